@@ -1,7 +1,9 @@
 """A lab: nodes of one machine, each in a network namespace of its own with two interfaces. `peers` is for what nodes say
-to each other, over a bridge in a namespace apart; `clients` leads here, so that a node whose peers' cable is pulled can
-still be asked. Needs root and ip (Debian: iproute2). Everything has the lab's name, and is deleted by name."""
+to each other, over a bridge in a namespace apart; `clients` leads to the drill, so that a node whose peers' cable is pulled
+can still be asked. The drill itself leaves the machine's network: browsers break off all requests when an interface comes
+or goes there. Needs root and ip (Debian: iproute2). Everything has the lab's name, and is deleted by name."""
 import contextlib
+import ctypes
 import os
 import re
 import shutil
@@ -11,6 +13,7 @@ import tempfile
 from drilling.nodes import Node, Process, Unable, wait
 
 HTTP_PORT, PEER_PORT = 8080, 9080
+CLONE_NEWNET = 0x40000000
 
 
 def ip(*args, check=True):
@@ -20,41 +23,38 @@ def ip(*args, check=True):
     return done.stdout
 
 
-def free_third():
-    """The third byte of networks 10.83.x.0/24 and 10.84.x.0/24 that nobody here uses."""
-    used = ip("-4", "-o", "addr") + ip("-4", "route")
-    for third in range(1, 250):
-        if not re.search(r"\b10\.8[34]\.%d\." % third, used):
-            return third
-    raise Unable("no free network in 10.84.0.0/16")
+def leave_network():
+    """This thread, and what it starts, is on a new, empty network from now on, which ends with them."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
+        raise Unable("unshare: " + os.strerror(ctypes.get_errno()))
+    ip("link", "set", "lo", "up")
 
 
 class LabNode(Node):
     def __init__(self, lab, number):
         self.lab, self.namespace = lab, "%s-%d" % (lab.name, number)
-        self.host_end = "%sc%d" % (lab.short, number)
+        self.host_end = "c%d" % number
         self.dir = os.path.join(lab.dir, "node%d" % number)
-        super().__init__(number, "http://10.84.%d.%d:%d" % (lab.third, 4 * number + 2, HTTP_PORT))
+        super().__init__(number, "http://10.84.0.%d:%d" % (4 * number + 2, HTTP_PORT))
         self.data = self.dir
         self.prefix = ("ip", "netns", "exec", self.namespace)
 
     def wire(self):
-        third = self.lab.third
         ip("netns", "add", self.namespace)
         ip("-n", self.namespace, "link", "set", "lo", "up")
         ip("link", "add", self.host_end, "type", "veth", "peer", "name", "clients", "netns", self.namespace)
-        ip("addr", "add", "10.84.%d.%d/30" % (third, 4 * self.number + 1), "dev", self.host_end)
+        ip("addr", "add", "10.84.0.%d/30" % (4 * self.number + 1), "dev", self.host_end)
         ip("link", "set", self.host_end, "up")
         ip("-n", self.namespace, "addr", "add", "%s/30" % self.host, "dev", "clients")
         ip("-n", self.namespace, "link", "set", "clients", "up")
         ip("-n", self.namespace, "link", "add", "peers", "type", "veth", "peer", "name", "p%d" % self.number, "netns",
            self.lab.switch)
-        ip("-n", self.namespace, "addr", "add", "10.83.%d.%d/24" % (third, self.number), "dev", "peers")
+        ip("-n", self.namespace, "addr", "add", "10.83.0.%d/24" % self.number, "dev", "peers")
         ip("-n", self.namespace, "link", "set", "peers", "up")
         ip("-n", self.lab.switch, "link", "set", "p%d" % self.number, "master", "bridge", "up")
 
     def launch(self):
-        peer = "10.83.%d.%d:%d" % (self.lab.third, self.number, PEER_PORT)
+        peer = "10.83.0.%d:%d" % (self.number, PEER_PORT)
         argv = [self.lab.binary, "serve", "--data", self.data, "--listen", "%s:%d" % (self.host, self.port),
                 "--peer-listen", peer, "--join", self.lab.join, "--secret-file", self.lab.secret, *self.lab.flags]
         env = dict(os.environ)
@@ -79,7 +79,7 @@ class LabNode(Node):
     def link_to_next(self, *change):
         other = self.lab.nodes[self.number % len(self.lab.nodes)]
         for one, far in ((self, other), (other, self)):
-            ip("-n", one.namespace, "neigh", *change[:1], "10.83.%d.%d" % (self.lab.third, far.number), "dev", "peers", *change[1:])
+            ip("-n", one.namespace, "neigh", *change[:1], "10.83.0.%d" % far.number, "dev", "peers", *change[1:])
 
     def local_cut(self):
         """Between this node and the next one alone: what they send to each other goes to nobody's address."""
@@ -101,20 +101,20 @@ class Lab:
             raise Unable("a lab needs root, and ip (Debian: iproute2), for network namespaces")
         if not os.access(binary, os.X_OK):
             raise Unable("there is no %s: build first, or say --binary" % binary)
-        self.name, self.short = "belfry-lab-%d" % os.getpid(), "bl%d" % os.getpid()
+        self.name = "belfry-lab-%d" % os.getpid()
         self.binary, self.flags = os.path.abspath(binary), flags
         self.shim = os.path.join(os.path.dirname(self.binary), "wall_shim.so") if lies else None
         if lies and not os.path.exists(self.shim):
             raise Unable("there is no %s: build all first" % self.shim)
         self.switch = self.name + "-switch"
-        self.third = free_third()
-        self.join = ",".join("10.83.%d.%d:%d" % (self.third, n, PEER_PORT) for n in range(1, count + 1))
+        self.join = ",".join("10.83.0.%d:%d" % (n, PEER_PORT) for n in range(1, count + 1))
         self.dir = tempfile.mkdtemp(prefix=self.name + "-")
         self.secret = os.path.join(self.dir, "secret")
         self.nodes = [LabNode(self, n) for n in range(1, count + 1)]
 
     def open(self):
         try:
+            leave_network()
             ip("netns", "add", self.switch)
             ip("-n", self.switch, "link", "add", "bridge", "type", "bridge")
             ip("-n", self.switch, "link", "set", "bridge", "up")
@@ -148,8 +148,6 @@ class Lab:
             except subprocess.TimeoutExpired:
                 child.kill()
                 child.wait(timeout=10)
-        for node in self.nodes:
-            ip("link", "del", node.host_end, check=False)
         for name in [n.namespace for n in self.nodes] + [self.switch]:
             ip("netns", "del", name, check=False)
         if keep:
@@ -173,6 +171,3 @@ def clean():
                 os.kill(int(pid), 9)
         ip("netns", "del", name)
         print("deleted " + name)
-    for link in re.findall(r"^\d+: (bl(\d+)c\d+)@", ip("-o", "link"), re.M):
-        if not os.path.exists("/proc/" + link[1]):
-            ip("link", "del", link[0], check=False)
