@@ -4,6 +4,7 @@ import collections
 import concurrent.futures
 import os
 import re
+import select
 import signal
 import socket
 import subprocess
@@ -11,7 +12,7 @@ import threading
 import time
 import unittest
 
-from belfry import SLOW, Node, main
+from belfry import SLOW, Node, main, wait_until
 from cluster import free_ports
 
 SECONDS = float(os.environ.get("SECONDS_EACH", "4"))
@@ -270,19 +271,21 @@ class Kills(BalanceTest):
 
 class Overload(BalanceTest):
     def test_what_no_node_has_room_for_is_refused_and_the_rest_waits(self):
-        """256 wait on each of three nodes; nobody computes for longer than a retry takes."""
+        """256 wait on each of three nodes, so of 800 at least 32 are refused while nobody computes. All are sent at once: a
+        hash without an answer goes to another node after a second, and then takes a place on both."""
         request = 'POST /v1/auth/signup HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s'
+        sockets = [socket.create_connection(("127.0.0.1", self.nodes[0].port), timeout=60 * SLOW) for _ in range(800)]
+        answered = select.poll()
         hindered = [Hindered(n) for n in self.nodes]
         for h in hindered:
             h.signal(signal.SIGSTOP)
         try:
-            sockets = []
-            for i in range(800):
+            for i, s in enumerate(sockets):
                 body = '{"username":"o%d","email":"o%d@example.org","password":"correct horse"}' % (i, i)
-                s = socket.create_connection(("127.0.0.1", self.nodes[0].port), timeout=60 * SLOW)
                 s.sendall((request % (len(body), body)).encode())
-                sockets.append(s)
-            time.sleep(2.5)
+                answered.register(s, select.POLLIN)
+            wait_until("32 are refused", lambda: len(answered.poll(0)) >= 32, timeout=15)
+            time.sleep(1.5)  # those that wait are sent again meanwhile, and must not be refused for it
         finally:
             for h in hindered:
                 h.signal(signal.SIGCONT)
