@@ -4,6 +4,7 @@ A step names the cores that it keeps busy, so that suites that mostly wait run b
 prints is kept in a file; the terminal gets a line for each step that ended, and the end of what a failed one said."""
 import contextlib
 import os
+import shlex
 import signal
 import subprocess
 import tempfile
@@ -28,7 +29,7 @@ class Step:
 
     def line(self):
         """What repeats it in a shell."""
-        return " ".join(["%s=%s" % pair for pair in self.env.items()] + self.command)
+        return " ".join([*("%s=%s" % pair for pair in self.env.items()), shlex.join(self.command)])
 
 
 ALONE = float("inf")
