@@ -172,7 +172,7 @@ if(NOT BELFRY_SANITIZE)
     target_link_libraries(bench_${name} PRIVATE belfry_core)
     add_dependencies(benches bench_${name})
   endforeach()
-  # The load of bench/queue: belfry, RabbitMQ and NATS over their own protocols.
+  # A load of bench/run: belfry, RabbitMQ, NATS and beanstalkd over their own protocols.
   file(GLOB BELFRY_QUEUE_LOAD CONFIGURE_DEPENDS bench/queue_load/*.c)
   add_executable(bench_queue_load ${BELFRY_QUEUE_LOAD})
   target_compile_options(bench_queue_load PRIVATE ${BELFRY_WARNINGS})

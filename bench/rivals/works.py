@@ -1,0 +1,180 @@
+"""The works that are measured. Each starts the servers of one kind, loads them, and gives (what, figure) for each figure.
+A name that ends with "@ N" is a point of a curve."""
+import json
+import os
+import random
+import resource
+import time
+import urllib.request
+
+from queues import number
+from rivals import loads
+from rivals.loads import SECONDS, Meter, wrk
+from rivals.servers import JSON, VALUE, Beanstalkd, Belfry, Etcd, Failed, Nats, NatsSynced, Nginx, Rabbitmq, Redis
+
+KILLS, FILL, RECORDS = number("KILLS", 2), number("FILL", 400_000), number("RECORDS", 10_000_000)
+SOCKETS = min(number("SOCKETS", 100_000), resource.getrlimit(resource.RLIMIT_NOFILE)[1] - 1000)
+CONNECTIONS, PACE = 64, 500
+ANSWER = {"body": "x" * 300}  # what belfry last answered to a GET: nginx answers the same
+
+
+def measured(servers, what, load, disk=False):
+    with Meter(servers) as used:
+        result = load()
+    yield what + ", a second", result.count / result.seconds
+    yield what + ", a CPU-second", result.count / max(used.cpu, 0.01)
+    yield what + ", p99 ms", result.p99_ms
+    if disk:
+        yield what + ", bytes to disk a byte", used.written / (result.count * len(VALUE))
+
+
+def gets(kind, count, what):
+    """All connections go to the first server."""
+    with Nginx(count, ANSWER["body"]) if kind is Nginx else Belfry(count) as servers:
+        requests = [("GET", "/", {}, "")]
+        if kind is Belfry:
+            requests = servers.reads()
+            ANSWER["body"] = servers.get(servers.ports[0], *requests[0][1:3]).decode()
+            if count > 1:
+                servers.lead_nothing(0)
+        yield from measured(servers, what, lambda: wrk(servers, requests, CONNECTIONS, servers.ports[:1]))
+
+
+def get(kind):
+    yield from gets(kind, 1, "GET")
+
+
+def get_through(kind):
+    yield from gets(kind, 3, "GET through another node")
+
+
+def writes(kind):
+    with kind() as servers:
+        yield "memory of a server at the start, MiB", servers.anonymous_kib() / 1024 / servers.count
+        if kind is Redis:
+            yield from measured(servers, "write", lambda: loads.redis_sets(servers, CONNECTIONS), disk=True)
+        else:
+            yield from measured(servers, "write at 500/s", lambda: loads.paced(servers, servers.writes(), PACE), disk=True)
+            yield from measured(servers, "write", lambda: wrk(servers, servers.writes(), CONNECTIONS), disk=True)
+            reads = servers.reads(VALUE)
+            yield from measured(servers, "linearizable read", lambda: wrk(servers, reads, CONNECTIONS))
+        yield "memory of a server after writes, MiB", servers.anonymous_kib() / 1024 / servers.count
+        for _ in range(KILLS if servers.count > 1 else 0):
+            yield "pause after kill -9, ms", loads.pause_ms(servers)
+
+
+def declared(servers, name, batch):
+    flags = ["--queue=" + name, "--batch=%d" % batch]
+    loads.queue(servers, "declare", *flags)
+    time.sleep(0.5)
+    return flags
+
+
+def rates(what, result):
+    yield what + ", a second", result["messages"] / result["seconds"]
+    yield what + ", a CPU-second", result["messages"] / max(result["server_cpu"], 0.01)
+
+
+def way(servers):
+    """From when a message is due to be published, until one of 8 waiting consumers has it."""
+    flags, syncs = declared(servers, "way", 100), servers.syncs() if isinstance(servers, Belfry) else None
+    with Meter(servers) as used:
+        result = loads.queue(servers, "latency", *flags, "--publishers=16", "--consumers=8", "--rate=%d" % PACE, "--seconds=%d" % SECONDS)
+    if result["issued"] != result["received"]:
+        raise Failed("%(issued)d messages were published, %(received)d received" % result)
+    yield "a message's way, p50 ms", result["p50_ms"]
+    yield "a message's way, p99 ms", result["p99_ms"]
+    yield "a message's way, % of the machine stolen", 100 * used.steal
+    yield "a message's way, cores", result["server_cpu"] / result["seconds"]
+    yield "a message's way, bytes to disk a byte", used.written / (result["issued"] * len(VALUE))
+    if syncs is not None:
+        yield "a message's way, syncs a node", (servers.syncs() - syncs) / result["issued"] / servers.count
+
+
+def queue(kind):
+    with kind() as servers:
+        yield from way(servers)
+        for batch, publishers in (1, 64), (100, 8):
+            flags = declared(servers, "by%d-" % batch, batch)
+            with Meter(servers) as used:
+                result = loads.queue(servers, "publish", *flags, "--publishers=%d" % publishers, "--seconds=%d" % SECONDS)
+            yield from rates("publish by %d" % batch, result)
+            yield "publish by %d, bytes to disk a byte" % batch, used.written / (result["confirmed"] * len(VALUE))
+        flags = declared(servers, "receive", 100)
+        servers.filling(True)
+        filled = loads.queue(servers, "publish", *flags, "--count=%d" % FILL, "--warm-up=0", "--seconds=%d" % (3 * SECONDS))["confirmed"]
+        servers.filling(False)
+        time.sleep(1)
+        yield from rates("receive by 100", loads.queue(servers, "receive", *flags, "--count=%d" % filled, "--warm-up=0.2", "--seconds=%d" % SECONDS))
+        yield "memory of a server after messages, MiB", servers.anonymous_kib() / 1024 / servers.count
+
+
+def sign_ups(kind):
+    body = json.dumps({"username": "uNUMBER", "email": "uNUMBER@example.org", "password": "correct horse"})
+    with kind(1) as servers:
+        yield "raw Argon2id, a second", loads.raw_hashes(servers)
+        result = wrk(servers, [("POST", "/v1/auth/signup", JSON, body)], 4 * os.cpu_count())
+        yield "sign-up, a second", result.count / result.seconds
+
+
+def sockets(kind):
+    """GETs of 10 connections, beside ever more idle ones."""
+    with kind(1) as servers:
+        reads, idle = servers.reads(), []
+        wrk(servers, reads, 10, seconds=1)
+        before = servers.anonymous_kib()
+        try:
+            for count in [n for n in (10, 100, 1000, 10_000) if n < SOCKETS] + [SOCKETS]:
+                idle += loads.idle_sockets(servers, count - 10 - len(idle), reads[0])
+                grown = servers.anonymous_kib() - before
+                result = wrk(servers, reads, 10, seconds=1)
+                yield "GETs a second, by open connections @ %d" % count, result.count / result.seconds
+            yield "idle sockets on one node", SOCKETS
+            yield "idle socket, KiB", grown / len(idle)
+        finally:
+            for s in idle:
+                s.close()
+
+
+def records(kind):
+    """One node is filled with reminders. At each power of ten: GETs of reminders of all ages, and writes."""
+    with kind(1) as servers:
+        reads, count, size, logged_in = [], 0, 10_000, time.monotonic()
+        while size <= RECORDS:
+            while count < size:
+                if time.monotonic() > logged_in + 300:
+                    servers.log_in_again()
+                    logged_in = time.monotonic()
+                made = wrk(servers, servers.writes(), CONNECTIONS if size > 10_000 else 4, seconds=1).count
+                reads += [(path, n) for n, (_, path, _, _) in enumerate(servers.reads(VALUE))]
+                count += made + len(servers.tokens)
+            bearers = servers.bearers()
+            gets_of_all = [("GET", path, bearers[n], "") for path, n in random.sample(reads, len(reads))]
+            yield "GET p99 ms, by records @ %d" % size, wrk(servers, gets_of_all, CONNECTIONS).p99_ms
+            written = wrk(servers, servers.writes(), CONNECTIONS, seconds=1 if size < 1_000_000 else SECONDS)
+            yield "writes a second, by records @ %d" % size, written.count / written.seconds
+            count, size = count + written.count, size * 10
+
+
+def nodes(kind):
+    for count in 1, 3, 5, 7:
+        with kind(count) as servers:
+            for what, requests in ("GETs", servers.reads()), ("writes", servers.writes()):
+                result = wrk(servers, requests, CONNECTIONS * count, seconds=2)
+                yield "%s a second, by nodes @ %d" % (what, count), result.count / result.seconds
+
+
+def sizes(kind):
+    with kind() as servers:
+        headers = {**JSON, **servers.bearers()[0]}
+        for size in 16, 256, 4096, 65536:
+            path = "/v1/topics/size%d" % size
+            urllib.request.urlopen(urllib.request.Request("http://127.0.0.1:%d%s" % (servers.ports[0], path), b"{}", headers, method="PUT"), timeout=30)
+            result = wrk(servers, [("POST", path + "/messages", headers, json.dumps({"messages": [{"body": "x" * size}]}))], CONNECTIONS, seconds=2)
+            yield "messages a second, by bytes @ %d" % size, result.count / result.seconds
+
+
+# The kinds of each work. belfry is the first in the first round.
+WORKS = {get: (Belfry, Nginx), get_through: (Belfry, Nginx), writes: (Belfry, Etcd, Redis), queue: (Belfry, Rabbitmq, Nats, NatsSynced, Beanstalkd),
+         sign_ups: (Belfry,), sockets: (Belfry,), records: (Belfry,), nodes: (Belfry,), sizes: (Belfry,)}
+ONCE = (records, nodes, sizes)  # curves that take long: in the first round alone
