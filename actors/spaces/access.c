@@ -45,6 +45,24 @@ static enum err add_roles(struct rows *rows, struct standing *who)
     return OK;
 }
 
+static enum err add_restrictions(struct rows *rows, struct standing *who)
+{
+    struct bytes ids = who->member.restrictions, value;
+    for (size_t at = 0;
+         at + sizeof(struct id) <= ids.len && who->roles_len + who->restrictions_len < LIMIT_ROLES_OF_MEMBER;
+         at += sizeof(struct id)) {
+        struct id id;
+        memcpy(id.b, ids.ptr + at, sizeof id.b);
+        struct id_pair key = id_pair(who->space, id);
+        enum err err = rows_get(rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), &value);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (err == OK) { /* a deleted role denies nothing */
+            who->roles[who->roles_len + who->restrictions_len++] = id;
+        }
+    }
+    return OK;
+}
+
 enum err standing_find(struct rows *rows, struct arena *arena, struct id space, struct id account, struct standing *out)
 {
     struct id_pair key = id_pair(space, account);
@@ -56,6 +74,7 @@ enum err standing_find(struct rows *rows, struct arena *arena, struct id space, 
         return OK;
     }
     TRY(add_roles(rows, out));
+    TRY(add_restrictions(rows, out));
     if (out->member.owner) {
         out->rights = RIGHTS_ALL;
         out->position = INT64_MAX;
@@ -107,10 +126,10 @@ struct passing {
     int64_t from_ms;
 };
 
-static bool has_role(const struct standing *who, struct id role)
+static bool is_among(const struct id *roles, size_t len, struct id role)
 {
-    for (size_t i = 0; i < who->roles_len; i++) {
-        if (id_eq(who->roles[i], role)) {
+    for (size_t i = 0; i < len; i++) {
+        if (id_eq(roles[i], role)) {
             return true;
         }
     }
@@ -129,7 +148,9 @@ static enum err pass(const struct standing *who, const struct channel *channel, 
         if (id_eq(said.role, who->space)) {
             to_all = (unsigned)said.allow;
             from_all = (unsigned)said.deny;
-        } else if (has_role(who, said.role)) {
+        } else if (is_among(who->roles, who->roles_len + who->restrictions_len, said.role)) {
+            bool holds = is_among(who->roles, who->roles_len, said.role); /* or it only restricts him */
+            said.allow = holds ? said.allow : 0;
             allow |= (unsigned)said.allow;
             deny |= (unsigned)said.deny;
             bool views = (said.allow & RIGHT_VIEW) != 0;

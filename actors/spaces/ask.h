@@ -43,7 +43,7 @@ struct member_out {
     struct fieldset set;
     struct id id;
     struct bytes username, nickname;
-    struct bytes roles; /* TYPE_STRINGS: their ids */
+    struct bytes roles, restrictions; /* TYPE_STRINGS: their ids */
     bool owner;
     int64_t joined_at;
 };

@@ -141,9 +141,10 @@ static enum err check_webhooks(struct rows *rows)
     return count_is(rows, TABLE_CHANNEL_WEBHOOKS, BYTES_NONE, count);
 }
 
-static enum err check_bans(struct rows *rows)
+/* A table of space | account, and its index of account | space. */
+static enum err check_by_account(struct rows *rows, uint8_t table, uint8_t index)
 {
-    struct walk walk = walk_of(rows, TABLE_SPACE_BAN, BYTES_NONE);
+    struct walk walk = walk_of(rows, table, BYTES_NONE);
     struct bytes key, value;
     uint64_t count = 0;
     enum err err;
@@ -152,11 +153,11 @@ static enum err check_bans(struct rows *rows)
         memcpy(space.b, key.ptr, sizeof space.b);
         memcpy(account.b, key.ptr + sizeof space.b, sizeof account.b);
         struct id_pair back = id_pair(account, space);
-        TRY(is_there(rows, TABLE_SPACE_BANNED, id_pair_bytes(&back)));
+        TRY(is_there(rows, index, id_pair_bytes(&back)));
         count++;
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    return count_is(rows, TABLE_SPACE_BANNED, BYTES_NONE, count);
+    return count_is(rows, index, BYTES_NONE, count);
 }
 
 /* ---- spaces ---- */
@@ -201,7 +202,7 @@ static enum err check_orphans(struct rows *rows)
 {
     static const uint8_t tables[] = {TABLE_SPACE,         TABLE_SPACE_MEMBER,     TABLE_SPACE_ROLE,
                                      TABLE_SPACE_CHANNEL, TABLE_SPACE_INVITATION, TABLE_SPACE_BAN,
-                                     TABLE_SPACE_PUBLIC,  TABLE_SPACE_AUDIT};
+                                     TABLE_SPACE_PUBLIC,  TABLE_SPACE_AUDIT,      TABLE_SPACE_LEFT};
     for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
         struct id space = {{0}};
         enum err err;
@@ -233,7 +234,8 @@ enum err spaces_check(struct rows *rows, struct arena *arena)
     TRY(check_channels(rows));
     TRY(check_invitations(rows));
     TRY(check_webhooks(rows));
-    TRY(check_bans(rows));
+    TRY(check_by_account(rows, TABLE_SPACE_BAN, TABLE_SPACE_BANNED));
+    TRY(check_by_account(rows, TABLE_SPACE_LEFT, TABLE_SPACE_LEFT_BY));
     TRY(check_orphans(rows));
     TRY(walk_count(rows, TABLE_SPACE_GONE, BYTES_NONE, &gone));
     return count_is(rows, TABLE_SPACE_GONE_AGE, BYTES_NONE, gone);

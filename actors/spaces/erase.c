@@ -63,6 +63,15 @@ static enum err erase_ban(struct rows *rows, struct arena *arena, struct id spac
     return ban_erase(rows, space, id);
 }
 
+static enum err erase_leaver(struct rows *rows, struct arena *arena, struct id space)
+{
+    struct bytes value;
+    struct id id;
+    (void)arena;
+    TRY(first_of(rows, TABLE_SPACE_LEFT, space, &id, &value));
+    return restrictions_erase(rows, space, id);
+}
+
 static enum err erase_audit_line(struct rows *rows, struct arena *arena, struct id space)
 {
     struct bytes value;
@@ -77,7 +86,7 @@ static enum err erase_audit_line(struct rows *rows, struct arena *arena, struct 
 static enum err erase_part(struct rows *rows, struct arena *arena, struct id space)
 {
     static enum err (*const parts[])(struct rows *, struct arena *, struct id) = {
-        erase_member, erase_channel, erase_invitation, erase_ban, erase_audit_line, erase_role};
+        erase_member, erase_channel, erase_invitation, erase_ban, erase_leaver, erase_audit_line, erase_role};
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
         enum err err = parts[i](rows, arena, space);
         if (err != ERR_NOT_FOUND) {

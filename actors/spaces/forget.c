@@ -102,6 +102,10 @@ static enum err forget_one(struct command_context *ctx, struct id account)
     if (err != ERR_NOT_FOUND) {
         return err == OK ? leave(ctx, space, account) : err;
     }
+    err = first_space(ctx->rows, TABLE_SPACE_LEFT_BY, account, &space);
+    if (err != ERR_NOT_FOUND) {
+        return err == OK ? restrictions_erase(ctx->rows, space, account) : err;
+    }
     TRY(first_space(ctx->rows, TABLE_SPACE_BANNED, account, &space));
     return unban(ctx, space, account);
 }

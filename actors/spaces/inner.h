@@ -166,6 +166,15 @@ extern const struct step role_create_steps[], role_patch_steps[], role_delete_st
 /* One holder of a deleted role has it no more. ERR_NOT_FOUND: nobody has it. */
 enum err role_erase_holder(struct rows *rows, struct arena *arena, struct id space, struct id role) MUST_USE;
 
+/* restriction.c */
+/* Whether the role allows anything, and denies anything, anywhere in the space. */
+enum err role_effect(struct rows *rows, struct id space, struct id role, bool *out_allows, bool *out_denies) MUST_USE;
+/* The member goes: the space remembers which roles deny him something. */
+enum err restrictions_keep(struct rows *rows, struct id space, const struct member *member) MUST_USE;
+/* He has just come in: what they still deny holds for him again. */
+enum err restrictions_restore(struct command_context *ctx, struct id space, struct member *member) MUST_USE;
+enum err restrictions_erase(struct rows *rows, struct id space, struct id account) MUST_USE;
+
 /* renamed.c */
 enum err members_rename(struct command_context *ctx, struct id account, struct bytes username);
 enum err member_renamed_take(struct command_context *ctx, struct id nobody, struct bytes data);

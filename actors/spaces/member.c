@@ -145,6 +145,7 @@ enum err member_enter(struct command_context *ctx, struct id space, struct bytes
     }
     TRY(member_check_gone(ctx->rows, ctx->caller.account));
     TRY(member_add(ctx, &who, ctx->caller.account, username, false));
+    TRY(restrictions_restore(ctx, space, &who.member));
     return standing_save(ctx, &who, false); /* nobody who is there may do less or more */
 }
 
@@ -229,6 +230,7 @@ enum err member_go(struct command_context *ctx, struct standing *who, const stru
         enum err err = member_inherit(ctx, who->space, member->id);
         TRY(err == ERR_NOT_FOUND ? ERR_CONFLICT : err);
     }
+    TRY(restrictions_keep(ctx->rows, who->space, member));
     TRY(member_erase(ctx->rows, who->space, member));
     STATE_SET(&who->state, members, who->state.members - 1);
     return standing_save(ctx, who, true);

@@ -26,29 +26,39 @@ const struct field member_out_fields[] = {
     FIELD_STRINGS(4, member_out, roles, FIELD_REQUIRED),
     FIELD_BOOL(5, member_out, owner, FIELD_REQUIRED),
     FIELD_TIME(6, member_out, joined_at, FIELD_REQUIRED),
+    FIELD_STRINGS(7, member_out, restrictions, 0),
     FIELDS_NAMED("Member")};
 
 #define OUT(which, value) FIELD_SET(member_out_fields, out, struct member_out, which, value)
 
+static struct bytes as_strings(struct arena *arena, const struct id *ids, size_t len)
+{
+    struct buf list = {0};
+    field_strings_begin(&list, (uint32_t)len);
+    for (size_t i = 0; i < len; i++) {
+        char text[ID_TEXT_BYTES];
+        id_format(ids[i], text);
+        field_strings_add(&list, bytes_of(text, sizeof text));
+    }
+    struct bytes out = arena_copy(arena, buf_bytes(&list));
+    buf_free(&list);
+    return out;
+}
+
 void member_show(struct arena *arena, const struct standing *member, struct member_out *out)
 {
-    struct buf roles = {0};
-    field_strings_begin(&roles, (uint32_t)member->roles_len);
-    for (size_t i = 0; i < member->roles_len; i++) {
-        char text[ID_TEXT_BYTES];
-        id_format(member->roles[i], text);
-        field_strings_add(&roles, bytes_of(text, sizeof text));
-    }
     *out = (struct member_out){0};
     OUT(id, member->member.id);
     OUT(username, member->member.username);
     if (member->member.nickname.len > 0) {
         OUT(nickname, member->member.nickname);
     }
-    OUT(roles, arena_copy(arena, buf_bytes(&roles)));
+    OUT(roles, as_strings(arena, member->roles, member->roles_len));
+    if (member->restrictions_len > 0) {
+        OUT(restrictions, as_strings(arena, member->roles + member->roles_len, member->restrictions_len));
+    }
     OUT(owner, member->member.owner);
     OUT(joined_at, member->member.joined_at);
-    buf_free(&roles);
 }
 
 /* ---- the list: by username; who is found by his nickname alone comes behind those found by username ---- */

@@ -37,6 +37,7 @@ const struct field member_fields[] = {
     FIELD_BOOL(9, member, unheard, 0),
     FIELD_INT(16, member, joined_ms, 0, INT64_MAX, 0),
     FIELD_INT(18, member, named_ms, 0, INT64_MAX, 0),
+    FIELD_BLOB(19, member, restrictions, LIMIT_ROLES_OF_MEMBER * sizeof(struct id)),
     FIELD_OBJECTS(17, member, notify, notify_fields, struct notify_setting, 0, LIMIT_NOTIFY_SETTINGS, 0),
     FIELDS_END};
 

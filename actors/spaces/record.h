@@ -5,6 +5,12 @@
 #include "actors/spaces/limits.h"
 #include "actors/spaces/spaces.h"
 
+/* The tables of restriction.c. Never reused, as those of spaces.h. */
+enum {
+    TABLE_SPACE_LEFT = 148,   /* space | account; value: ids of the roles that denied him something when he went */
+    TABLE_SPACE_LEFT_BY = 149 /* account | space */
+};
+
 /* TABLE_SPACE: what its administrators set. */
 struct space {
     struct fieldset set;
@@ -34,7 +40,8 @@ struct member {
     struct fieldset set;
     struct id id; /* the account */
     struct bytes username, nickname;
-    struct bytes roles; /* ids, one behind another */
+    struct bytes roles;        /* ids, one behind another */
+    struct bytes restrictions; /* the same: roles that he has no more, but what they are denied holds for him */
     int64_t joined_at;
     int64_t named_ms;     /* when he got another username, by the order_ms of his account's partition */
     int64_t joined_ms;    /* the same as order_ms: he is not told of what called everybody before */
@@ -151,11 +158,11 @@ struct standing {
     struct id space;
     struct space_state state;
     struct member member;
-    unsigned rights;  /* in the space; each channel may give more or less */
-    int64_t position; /* of his highest role; of the owner above all */
-    int64_t from_ms;  /* since when these rights allow to view */
-    struct id roles[LIMIT_ROLES_OF_MEMBER];
-    size_t roles_len;
+    unsigned rights;                        /* in the space; each channel may give more or less */
+    int64_t position;                       /* of his highest role; of the owner above all */
+    int64_t from_ms;                        /* since when these rights allow to view */
+    struct id roles[LIMIT_ROLES_OF_MEMBER]; /* his roles, and behind them his restrictions */
+    size_t roles_len, restrictions_len;
 };
 /* ERR_NOT_FOUND: there is no such space, or he is no member. */
 enum err standing_find(struct rows *rows, struct arena *arena, struct id space, struct id account,

@@ -136,16 +136,17 @@ static enum err repair_webhooks(struct rows *rows)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static enum err repair_bans(struct rows *rows)
+/* A table of space | account, and its index of account | space. */
+static enum err repair_by_account(struct rows *rows, uint8_t table, uint8_t index)
 {
-    struct walk walk = walk_of(rows, TABLE_SPACE_BAN, BYTES_NONE);
+    struct walk walk = walk_of(rows, table, BYTES_NONE);
     struct bytes key, value;
     enum err err;
     while ((err = walk_next(&walk, &key, &value)) == OK) {
         struct id_pair back;
         memcpy(back.b, key.ptr + sizeof(struct id), sizeof(struct id));
         memcpy(back.b + sizeof(struct id), key.ptr, sizeof(struct id));
-        TRY(rows_put(rows, TABLE_SPACE_BANNED, id_pair_bytes(&back), BYTES_NONE));
+        TRY(rows_put(rows, index, id_pair_bytes(&back), BYTES_NONE));
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -264,13 +265,13 @@ static enum err repair_space(struct rows *rows, struct arena *arena, struct id i
 
 enum err spaces_repair(struct rows *rows)
 {
-    static const uint8_t indexes[] = {TABLE_SPACE_BY_MEMBER, TABLE_SPACE_DIRECT,    TABLE_SPACE_NAME,
-                                      TABLE_SPACE_HOLDER,    TABLE_SPACE_CHANNEL,   TABLE_SPACE_PUBLIC,
-                                      TABLE_INVITATION,      TABLE_SPACE_BANNED,    TABLE_SPACE_GONE,
-                                      TABLE_SPACE_GONE_AGE,  TABLE_CHANNEL_WEBHOOKS};
+    static const uint8_t indexes[] = {TABLE_SPACE_BY_MEMBER, TABLE_SPACE_DIRECT,     TABLE_SPACE_NAME,
+                                      TABLE_SPACE_HOLDER,    TABLE_SPACE_CHANNEL,    TABLE_SPACE_PUBLIC,
+                                      TABLE_INVITATION,      TABLE_SPACE_BANNED,     TABLE_SPACE_GONE,
+                                      TABLE_SPACE_GONE_AGE,  TABLE_CHANNEL_WEBHOOKS, TABLE_SPACE_LEFT_BY};
     static const uint8_t tables[] = {TABLE_SPACE,      TABLE_SPACE_STATE,   TABLE_SPACE_MEMBER,
                                      TABLE_SPACE_ROLE, TABLE_SPACE_CHANNEL, TABLE_SPACE_INVITATION,
-                                     TABLE_SPACE_BAN,  TABLE_SPACE_AUDIT};
+                                     TABLE_SPACE_BAN,  TABLE_SPACE_AUDIT,   TABLE_SPACE_LEFT};
     struct arena arena = {0};
     enum err err = OK;
     for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
@@ -279,7 +280,8 @@ enum err spaces_repair(struct rows *rows)
     err = repair_members(rows, &arena);
     err = err == OK ? repair_channels(rows) : err;
     err = err == OK ? repair_invitations(rows) : err;
-    err = err == OK ? repair_bans(rows) : err;
+    err = err == OK ? repair_by_account(rows, TABLE_SPACE_BAN, TABLE_SPACE_BANNED) : err;
+    err = err == OK ? repair_by_account(rows, TABLE_SPACE_LEFT, TABLE_SPACE_LEFT_BY) : err;
     err = err == OK ? repair_webhooks(rows) : err;
     for (size_t i = 0; i < ARRAY_LEN(tables) && err == OK; i++) {
         struct id space = {{0}};

@@ -220,17 +220,44 @@ enum err role_delete(struct command_context *ctx, const void *raw, struct reply 
 
 /* ---- who has them ---- */
 
-/* His roles without this one, and without those that were deleted. */
-static struct bytes without(struct arena *arena, const struct standing *member, struct id role, size_t *count)
+enum hold { HOLD_NONE, HOLD_RESTRICTION, HOLD_ROLE };
+
+/* These ids, with the role or without it. Arena memory. */
+static struct bytes list_of(struct arena *arena, const struct id *ids, size_t len, struct id role, bool with)
 {
-    struct id *left = arena_alloc(arena, (LIMIT_ROLES_OF_MEMBER + 1) * sizeof *left);
-    *count = 0;
-    for (size_t i = 0; i < member->roles_len; i++) {
-        if (!id_eq(member->roles[i], role)) {
-            left[(*count)++] = member->roles[i];
+    struct id *list = arena_alloc(arena, (len + 1) * sizeof *list);
+    size_t count = 0;
+    for (size_t i = 0; i < len; i++) {
+        if (!id_eq(ids[i], role)) {
+            list[count++] = ids[i];
         }
     }
-    return bytes_of(left, *count * sizeof *left);
+    if (with) {
+        list[count++] = role;
+    }
+    return bytes_of(list, count * sizeof *list);
+}
+
+static enum hold hold_of(const struct standing *member, struct id role)
+{
+    for (size_t i = 0; i < member->roles_len + member->restrictions_len; i++) {
+        if (id_eq(member->roles[i], role)) {
+            return i < member->roles_len ? HOLD_ROLE : HOLD_RESTRICTION;
+        }
+    }
+    return HOLD_NONE;
+}
+
+/* Roles that were deleted go from his row, too. */
+static enum err set_hold(struct rows *rows, struct arena *arena, struct standing *member, struct id role,
+                         enum hold hold)
+{
+    struct bytes roles = list_of(arena, member->roles, member->roles_len, role, hold == HOLD_ROLE);
+    struct bytes restrictions =
+        list_of(arena, member->roles + member->roles_len, member->restrictions_len, role, hold == HOLD_RESTRICTION);
+    TRY(roles.len + restrictions.len <= sizeof member->roles ? OK : ERR_LIMIT_REACHED);
+    MEMBER_SET(&member->member, restrictions, restrictions);
+    return member_set_roles(rows, member->space, &member->member, roles);
 }
 
 enum err role_give(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -238,7 +265,6 @@ enum err role_give(struct command_context *ctx, const void *raw, struct reply *r
     const struct space_role_in *in = raw;
     struct standing who, target;
     struct space_role role;
-    size_t count;
     (void)reply;
     TRY(find_below(ctx, in, &who, &role));
     TRY((role.rights & ~(int64_t)who.rights) == 0 && !id_eq(in->role, in->id) ? OK : ERR_FORBIDDEN);
@@ -247,34 +273,43 @@ enum err role_give(struct command_context *ctx, const void *raw, struct reply *r
     } else {
         TRY(member_find_below(ctx, &who, in->member, &target));
     }
-    struct bytes roles = without(ctx->arena, &target, in->role, &count);
-    TRY(count < LIMIT_ROLES_OF_MEMBER ? OK : ERR_LIMIT_REACHED);
-    memcpy((struct id *)(uintptr_t)roles.ptr + count, &in->role, sizeof in->role);
-    TRY(member_set_roles(ctx->rows, in->id, &target.member, bytes_of(roles.ptr, roles.len + sizeof in->role)));
+    TRY(set_hold(ctx->rows, ctx->arena, &target, in->role, HOLD_ROLE));
     TRY(space_audit(ctx, in->id, AUDIT_ROLE_GIVEN, in->member, role.name));
     return standing_save(ctx, &who, true);
 }
 
-/* Everybody may give up a role of his own. */
+/* Everybody may give up what a role allows him. What it denies him stays, unless he manages the role. */
+static enum err give_up(struct rows *rows, const struct standing *who, const struct space_role *role, enum hold *out)
+{
+    enum hold hold = hold_of(who, role->id);
+    bool allows, denies, manages = (who->rights & RIGHT_MANAGE_ROLES) != 0 && role->position < who->position;
+    if (hold == HOLD_NONE || manages) {
+        return OK;
+    }
+    TRY(role_effect(rows, who->space, role->id, &allows, &denies));
+    *out = denies ? HOLD_RESTRICTION : HOLD_NONE;
+    return !denies || (allows && hold == HOLD_ROLE) ? OK : ERR_FORBIDDEN;
+}
+
 enum err role_take(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct space_role_in *in = raw;
     struct standing who, target;
     struct space_role role = {0};
-    size_t count;
+    enum hold left = HOLD_NONE;
     (void)reply;
     if (id_eq(in->member, ctx->caller.account)) {
         struct id_pair key = id_pair(in->id, in->role);
         TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, 0, &who));
         TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role));
+        TRY(give_up(ctx->rows, &who, &role, &left));
         target = who;
     } else {
         TRY(find_below(ctx, in, &who, &role));
         TRY(member_find_below(ctx, &who, in->member, &target));
     }
-    struct bytes roles = without(ctx->arena, &target, in->role, &count);
-    TRY(count < target.roles_len ? OK : ERR_NOT_FOUND);
-    TRY(member_set_roles(ctx->rows, in->id, &target.member, roles));
+    TRY(hold_of(&target, in->role) != HOLD_NONE ? OK : ERR_NOT_FOUND);
+    TRY(set_hold(ctx->rows, ctx->arena, &target, in->role, left));
     TRY(space_audit(ctx, in->id, AUDIT_ROLE_TAKEN, in->member, role.name));
     return standing_save(ctx, &who, true);
 }
@@ -286,11 +321,10 @@ enum err role_erase_holder(struct rows *rows, struct arena *arena, struct id spa
     struct standing member;
     struct bytes rest, value;
     struct id id;
-    size_t count;
     TRY(walk_next(&walk, &rest, &value));
     memcpy(id.b, rest.ptr, sizeof id.b);
     TRY(standing_find(rows, arena, space, id, &member));
-    return member_set_roles(rows, space, &member.member, without(arena, &member, role, &count));
+    return set_hold(rows, arena, &member, role, HOLD_NONE);
 }
 
 /* ---- procedures ---- */

@@ -22,6 +22,8 @@ static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
                                       {TABLE_SPACE_DIRECT, "direct_by_member", false},
                                       {TABLE_CHANNEL_WEBHOOK, "channel_webhooks", true},
                                       {TABLE_CHANNEL_WEBHOOKS, "webhooks_by_channel", false},
+                                      {TABLE_SPACE_LEFT, "space_leavers", false},
+                                      {TABLE_SPACE_LEFT_BY, "spaces_by_leaver", false},
                                       {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)

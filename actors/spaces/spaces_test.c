@@ -216,6 +216,7 @@ static void test_nobody_sees_or_does_what_he_may_not(void **state)
         bool stays = table == TABLE_CHANNEL_ERASED || table == TABLE_SPACE_GONE || table == TABLE_SPACE_GONE_AGE;
         assert_true(stays || is_table_empty(m, table));
     }
+    assert_true(is_table_empty(m, TABLE_SPACE_LEFT) && is_table_empty(m, TABLE_SPACE_LEFT_BY));
     world_close(&m->world);
     free(m);
 }

@@ -314,6 +314,62 @@ class Roles(SpacesTest):
         self.expect(self.ben.delete(roles + "/" + high["id"]), 403)
 
 
+class Muted(SpacesTest):
+    """Ben has a role that may not send in a channel."""
+
+    def setUp(self):
+        super().setUp()
+        self.general, self.muted = "/v1/channels/" + self.channel()["id"], self.role(self.ben)
+        self.expect(self.ada.put(self.general + "/overrides/" + self.muted["id"], {"deny": SEND}), 200)
+        self.member = "%s/members/%s" % (self.path, self.id_of(self.ben))
+        self.his_role = self.member + "/roles/" + self.muted["id"]
+
+    def come_back(self):
+        self.expect(self.ben.delete(self.path + "/members/me"), 204)
+        self.expect(self.ben.post(self.path + "/join"), 200)
+
+    def check(self, status, roles=(), restrictions=()):
+        self.expect(self.ben.post(self.general + "/messages", {"text": "hello"}), status)
+        ben, = self.ada.get(self.path + "/members?q=ben").json["items"]
+        self.assertEqual((ben["roles"], ben.get("restrictions", [])), ([r["id"] for r in roles], [r["id"] for r in restrictions]))
+
+    def open_appeals(self):
+        path = "/v1/channels/%s/overrides/" % self.channel(name="appeals")["id"]
+        self.expect(self.ada.put(path + self.muted["id"], {"allow": VIEW}), 200)
+        self.expect(self.ada.put(path + self.space["id"], {"deny": VIEW}), 200)
+        self.assertIn("appeals", self.sees(self.ben))
+
+    def test_also_when_he_comes_back(self):
+        self.role(self.ben, rights=MANAGE_CHANNELS)
+        self.come_back()
+        self.check(403, roles=[self.muted])
+        self.expect(self.ada.delete(self.member), 204)
+        self.expect(self.ben.post(self.path + "/join"), 200)
+        self.check(403, roles=[self.muted])
+        self.expect(self.ada.delete(self.his_role), 204)
+        self.come_back()
+        self.check(201)
+
+    def test_what_the_role_allows_does_not_come_back(self):
+        self.open_appeals()
+        for _ in range(2):
+            self.come_back()
+            self.check(403, restrictions=[self.muted])
+            self.assertEqual(self.sees(self.ben), ["general"])
+        self.expect(self.ada.delete(self.his_role), 204)
+        self.check(201)
+
+    def test_he_gives_up_only_what_the_role_allows(self):
+        self.expect(self.ben.delete(self.his_role), 403)
+        self.open_appeals()
+        self.expect(self.ben.delete(self.his_role), 204)
+        self.expect(self.ben.delete(self.his_role), 403)
+        self.check(403, restrictions=[self.muted])
+        self.assertEqual(self.sees(self.ben), ["general"])
+        self.give(self.ben, self.muted)
+        self.check(403, roles=[self.muted])
+
+
 class Invitations(SpacesTest):
     def setUp(self):
         super().setUp()

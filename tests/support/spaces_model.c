@@ -42,7 +42,8 @@ static bool m_said(const struct m_space *space, const struct m_channel *channel,
     may = (channel->deny[0] & right) != 0 ? false : may;
     for (int role = 1; role < ROLES; role++) {
         allowed = allowed || (space->has[who][role] && (channel->allow[role] & right) != 0);
-        denied = denied || (space->has[who][role] && (channel->deny[role] & right) != 0);
+        denied =
+            denied || ((space->has[who][role] || space->restricted[who][role]) && (channel->deny[role] & right) != 0);
     }
     return !denied && (may || allowed);
 }
@@ -97,11 +98,44 @@ void m_forget_history(struct m_space *space, int who)
     }
 }
 
+bool m_allows(const struct m_space *space, int role)
+{
+    bool allows = space->roles[role].rights != 0;
+    for (int i = 0; i < CHANNELS; i++) {
+        allows = allows || (space->channels[i].live && space->channels[i].allow[role] != 0);
+    }
+    return allows;
+}
+
+bool m_denies(const struct m_space *space, int role)
+{
+    bool denies = false;
+    for (int i = 0; i < CHANNELS; i++) {
+        denies = denies || (space->channels[i].live && space->channels[i].deny[role] != 0);
+    }
+    return denies;
+}
+
+void m_enter(struct m_space *space, int who)
+{
+    space->member[who] = true;
+    for (int role = 1; role < ROLES; role++) {
+        bool back = space->kept[who][role] && m_denies(space, role);
+        space->has[who][role] = back && !m_allows(space, role);
+        space->restricted[who][role] = back && m_allows(space, role);
+    }
+    m_forget_history(space, who);
+}
+
 void m_leave(struct model *m, struct m_space *space, int who)
 {
     int heir = space->owner == who ? m_heir(m, space, who) : NONE;
     space->owner = heir != NONE ? heir : space->owner;
+    for (int role = 1; role < ROLES && space->member[who]; role++) {
+        space->kept[who][role] = (space->has[who][role] || space->restricted[who][role]) && m_denies(space, role);
+    }
     space->member[who] = false;
+    memset(space->restricted[who], 0, sizeof space->restricted[who]);
     memset(space->has[who], 0, sizeof space->has[who]);
 }
 

@@ -35,6 +35,8 @@ struct m_space {
     bool live, public;
     int owner;
     bool member[PEOPLE + 1], banned[PEOPLE + 1], has[PEOPLE + 1][ROLES]; /* the last is nobody */
+    bool restricted[PEOPLE + 1][ROLES]; /* he does not have the role, but is denied what it is denied */
+    bool kept[PEOPLE + 1][ROLES];       /* it denied him something when he went */
     struct m_role roles[ROLES];
     struct m_channel channels[CHANNELS];
     struct m_code codes[CODES];
@@ -61,6 +63,10 @@ unsigned m_rights(const struct m_space *space, const struct m_channel *channel, 
 int64_t m_position(const struct m_space *space, int who);
 /* Another administrator, with the oldest account; NONE. */
 int m_heir(const struct model *m, const struct m_space *space, int but);
+/* Anything, anywhere. */
+bool m_allows(const struct m_space *space, int role);
+bool m_denies(const struct m_space *space, int role);
+void m_enter(struct m_space *space, int who);
 void m_leave(struct model *m, struct m_space *space, int who);
 /* He is new, or has other roles: what he was promised before does not hold. */
 void m_forget_history(struct m_space *space, int who);

@@ -234,8 +234,7 @@ static void join(struct model *m, struct m_space *space, int who)
     bool there = space->member[who];
     bool allowed = space->live && space->public && (there || !space->banned[who]);
     if (run(m, MEMBER_JOIN, who, &in, allowed, !space->live || !space->public, NULL) && !there) {
-        space->member[who] = true;
-        m_forget_history(space, who);
+        m_enter(space, who);
     }
 }
 
@@ -251,6 +250,19 @@ static void leave(struct model *m, struct m_space *space, int who)
     bool allowed = space->live && space->member[who] && !is_last(m, space, who);
     if (chance(m, 3) && run(m, MEMBER_LEAVE, who, &in, allowed, !m_knows(space, who), NULL)) {
         m_leave(m, space, who);
+    }
+}
+
+/* Chance alone would hardly ever let the same one be denied something, go, and come back. */
+static void try_to_shed(struct model *m, struct m_space *space, int who)
+{
+    for (int i = 0; i < PEOPLE * ROLES && space->live && space->public; i++) {
+        int member = (who + i / ROLES) % PEOPLE, role = i % ROLES;
+        if ((space->has[member][role] || space->restricted[member][role]) && m_denies(space, role)) {
+            leave(m, space, member);
+            join(m, space, member);
+            return;
+        }
     }
 }
 
@@ -346,9 +358,8 @@ static void accept_invitation(struct model *m, struct m_space *space, int who)
     PUT(invitation_accept_fields, &in, invitation_in, username, BYTES_LIT("someone"));
     bool good = space->live && code->live && m_may(space, code->by, RIGHT_INVITE), there = space->member[who];
     if (run(m, INVITATION_ACCEPT, who, &in, good && (there || !space->banned[who]), !good, NULL) && !there) {
-        space->member[who] = true;
+        m_enter(space, who);
         code->live = !code->once;
-        m_forget_history(space, who);
     }
 }
 
@@ -429,8 +440,8 @@ static void delete_role(struct model *m, struct m_space *space, int who)
         space->channels[i].allow[slot] = space->channels[i].deny[slot] = 0;
     }
     for (int i = 0; i < PEOPLE; i++) {
-        bool had = space->has[i][slot];
-        space->has[i][slot] = false;
+        bool had = space->has[i][slot] || space->restricted[i][slot];
+        space->has[i][slot] = space->restricted[i][slot] = space->kept[i][slot] = false;
         if (had) {
             m_forget_history(space, i);
         }
@@ -447,10 +458,13 @@ static void give_or_take(struct model *m, struct m_space *space, int who)
     PUT(role_member_fields, &in, space_role_in, role, role->id);
     PUT(role_member_fields, &in, space_role_in, member, m->people[target]);
     bool manages = m_manages(space, slot, who) && there && (own || is_below(space, target, who));
+    bool has = space->has[target][slot], stays = !give && !manages && m_denies(space, slot);
+    bool gives_up = own && (!stays || (has && m_allows(space, slot)));
     bool allowed = give ? manages && slot > 0 && (role->rights & ~m_rights(space, NULL, who)) == 0
-                        : space->has[target][slot] && there && role->live && (own || manages);
+                        : (has || space->restricted[target][slot]) && there && role->live && (gives_up || manages);
     if (run(m, give ? ROLE_GIVE : ROLE_TAKE, who, &in, allowed, !m_knows(space, who), NULL)) {
         space->has[target][slot] = give;
+        space->restricted[target][slot] = stays;
         m_forget_history(space, target);
     }
 }
@@ -464,6 +478,7 @@ void model_replace_person(struct model *m, int who)
         struct m_space *space = &m->spaces[i];
         space->live = space->live && !(space->member[who] && is_last(m, space, who));
         m_leave(m, space, who);
+        memset(space->kept[who], 0, sizeof space->kept[who]);
         space->banned[who] = false;
         for (int code = 0; code < CODES; code++) { /* nobody can use it, but it is there */
             space->codes[code].by = space->codes[code].by == who ? PEOPLE : space->codes[code].by;
@@ -485,31 +500,13 @@ void model_erase_some(struct model *m)
 void model_step(struct model *m)
 {
     /* The more often a name stands here, the more often it is done. */
-    static void (*const calm[])(struct model *, struct m_space *, int) = {create_role,
-                                                                          give_or_take,
-                                                                          give_or_take,
-                                                                          give_or_take,
-                                                                          accept_invitation,
-                                                                          create_space,
-                                                                          patch_space,
-                                                                          delete_space,
-                                                                          create_channel,
-                                                                          create_channel,
-                                                                          delete_channel,
-                                                                          join,
-                                                                          join,
-                                                                          leave,
-                                                                          throw_out,
-                                                                          rename_member,
-                                                                          ban,
-                                                                          invite,
-                                                                          accept_invitation,
-                                                                          end_invitation,
-                                                                          create_role,
-                                                                          delete_role,
-                                                                          give_or_take,
-                                                                          give_or_take,
-                                                                          give_or_take};
+    static void (*const calm[])(struct model *, struct m_space *,
+                                int) = {create_role,    give_or_take,  give_or_take, give_or_take,   accept_invitation,
+                                        create_space,   patch_space,   delete_space, create_channel, create_channel,
+                                        delete_channel, join,          join,         leave,          try_to_shed,
+                                        throw_out,      rename_member, ban,          invite,         accept_invitation,
+                                        end_invitation, create_role,   delete_role,  give_or_take,   give_or_take,
+                                        give_or_take};
     static void (*const telling[])(struct model *, struct m_space *, int,
                                    bool *) = {move_channel, move_channel, say, say, say, say, patch_role, patch_role};
     struct m_space *space = &m->spaces[pick(m, SPACES)];
