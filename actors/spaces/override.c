@@ -69,16 +69,31 @@ static enum err hide_history(struct command_context *ctx, struct channel *channe
     return err;
 }
 
+/* A folder that says nothing is viewed by the rights in the space. If these do not let everybody view all that ever
+ * was, it keeps somebody from what the channel itself allows him to view. */
+static enum err is_held_back(struct rows *rows, const struct channel *channel, bool *out)
+{
+    struct space_role everybody = {0};
+    struct id_pair key = id_pair(channel->space, channel->space);
+    struct words own;
+    TRY(words_of(rows, channel, &own));
+    TRY(record_load(rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &everybody));
+    *out = (own.allow & RIGHT_VIEW) != 0 && ((everybody.rights & RIGHT_VIEW) == 0 || everybody.from_ms != 0);
+    return OK;
+}
+
 enum err override_move(struct command_context *ctx, struct channel *channel, unsigned rights, const struct channel *old,
                        const struct channel *folder, bool history)
 {
     struct words before, after;
+    bool freed = false;
     TRY(words_of(ctx->rows, old, &before));
     TRY(words_of(ctx->rows, folder, &after));
     if (((before.deny | after.allow) & ~rights) != 0) { /* somebody gets these rights */
         return ERR_FORBIDDEN;
     }
-    if ((before.views || after.views) && !history) {
+    TRY(old != NULL && folder == NULL ? is_held_back(ctx->rows, channel, &freed) : OK);
+    if ((before.views || after.views || freed) && !history) {
         TRY(hide_history(ctx, channel));
     }
     if (folder == NULL) {

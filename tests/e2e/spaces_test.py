@@ -178,6 +178,15 @@ class Channels(SpacesTest):
         self.expect(self.ada.put(path + "/overrides/" + self.space["id"], {"history": True}), 200)
         self.assertEqual(reads(self.cat), ["to all", "to gardeners", "to all again"])
 
+    def test_nor_is_it_read_when_a_channel_leaves_a_folder_that_says_nothing(self):
+        path = "/v1/channels/" + self.channel(parent=self.channel(name="f", type="folder")["id"])["id"]
+        self.expect(self.ada.put(path + "/overrides/" + self.space["id"], {"allow": VIEW}), 200)
+        self.expect(self.ada.patch("%s/roles/%s" % (self.path, self.space["id"]), {"rights": 0}), 200)
+        self.make(self.ada, path + "/messages", text="secret")
+        self.expect(self.ben.get(path + "/messages"), 404)
+        self.expect(self.ada.patch(path, {"parent": None}), 200)
+        self.assertEqual(self.expect(self.ben.get(path + "/messages"), 200).json["items"], [])
+
     def test_where_roles_disagree_less_wins(self):
         loud, quiet = self.role(self.ben), self.role(self.ben, self.cat)
         path = "/v1/channels/%s" % self.channel()["id"]
