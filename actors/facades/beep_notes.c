@@ -193,7 +193,7 @@ static enum err begin(struct query_context *ctx, struct buf *place)
     struct place head = {.partitions = ctx->partitions};
     struct id me = ctx->caller.account;
     TRY(events_newest(ctx->rows(ctx, id_partition(me)), me, &head.events));
-    buf_add(place, &head, sizeof head);
+    buf_add(place, &head, offsetof(struct place, at)); /* sizeof has padding, in which `at` begins */
     for (unsigned p = 1; p <= ctx->partitions; p++) {
         struct id newest;
         TRY(message_log_newest(ctx->rows(ctx, p), p, &newest));

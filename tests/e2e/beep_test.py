@@ -605,6 +605,37 @@ class Calls(FacadeTest):
         self.expect(self.ada.post("/servers/%s/channels/null/join" % self.server, {}), 200)
 
 
+class Streams(FacadeTest):
+    """What a page hears, and when."""
+    facade = "beep"
+    flags = ("--workers", "1", "--partitions", "2", "--cors-origins", ORIGIN)
+
+    def person(self, name):
+        client = Beep(self.facade_port)
+        self.addCleanup(client.close)
+        self.expect(client.send("POST", "/authentication/signup", email=name + "@example.org", username=name, firstName="A", lastName="L", password=PASSWORD), 201)
+        self.expect(client.sign_in(name + "@example.org", PASSWORD), 200)
+        return client
+
+    def test_a_page_hears_the_new_mentions_and_no_old_ones(self):
+        """In each of two partitions somebody has a server, and names Grace there."""
+        grace, owners, channels = self.person("grace"), {}, {}
+        while len(owners) < 2:
+            owner = self.person("ada" + os.urandom(4).hex())
+            owners[owner.me[15:18]] = owner
+        for partition, owner in sorted(owners.items()):
+            server = self.expect(owner.send("POST", "/servers", name="Engine", description="", visibility="public"), 201).json["id"]
+            self.expect(grace.post("/v1/servers/%s/join" % server), 201)
+            for name in ("old" + partition, "new" + partition):
+                channels[name] = self.expect(owner.post("/servers/%s/channels" % server, {"name": name, "type": 0}), 201).json["id"]
+            self.expect(owner.write(channels["old" + partition], "@$" + grace.me), 201)
+        notes = "notifications/users/" + grace.me
+        grace.listen(notes)
+        for partition, owner in sorted(owners.items(), reverse=True):
+            self.expect(owner.write(channels["new" + partition], "@$" + grace.me), 201)
+            self.assertEqual(json.loads(grace.events.hear(notes)["event"])["payload"]["channelName"], "new" + partition)
+
+
 class WebRoot(FacadeTest):
     """The built client comes from the same listener."""
     facade = "beep"
