@@ -371,10 +371,6 @@ static enum flow_next request_submit(struct flow *flow)
 
 /* ---- encode ---- */
 
-/* When a client whose stream has ended comes back. If the node, or a proxy before it, stops or dies, its clients do not
- * all come to the others in one moment. */
-enum { RETRY_MS = 500, RETRY_SPREAD_MS = 9500 };
-
 /* Answers a read with preconditions: 304 if the client has this version already, 412 if it asked for another one. */
 static enum err encode_tag(struct request *request)
 {
@@ -470,9 +466,9 @@ static enum flow_next request_encode(struct flow *flow)
     if (op->type == OP_STREAM && request->status == 200) {
         request->type = "text/event-stream";
         buf_add_lit(&request->headers, "X-Accel-Buffering: no\r\n"); /* so that no proxy holds back the events */
-        unsigned later_ms = (unsigned)(random_u64(&request->worker->worker.random) % RETRY_SPREAD_MS);
         buf_add_str(&request->body, request->facade == NULL ? "" : ":ok\n\n");
-        buf_printf(&request->body, "retry: %u\n\n", RETRY_MS + later_ms);
+        bool resumes = request->facade == NULL;
+        event_stream_retry(&request->body, resumes, random_u64(&request->worker->worker.random));
         event_stream_add(&request->body, buf_bytes(&reply->body));
     } else if ((op->flags & OP_PAGE) != 0 && reply->type == NULL) {
         err = answer_list(&request->body, reply);

@@ -4,6 +4,9 @@
 
 #include "node/base/event_list.h"
 
+/* Appends the block that says when a client comes back whose stream has ended. resumes: it is told then what it has
+ * missed. chance: any random number. */
+void event_stream_retry(struct buf *out, bool resumes, uint64_t chance);
 /* Appends the blocks of all events of a list. */
 void event_stream_add(struct buf *out, struct bytes events);
 

@@ -635,6 +635,14 @@ class Streams(FacadeTest):
             self.expect(owner.write(channels["new" + partition], "@$" + grace.me), 201)
             self.assertEqual(json.loads(grace.events.hear(notes)["event"])["payload"]["channelName"], "new" + partition)
 
+    def test_a_broken_stream_comes_back_soon(self):
+        """But not at once: the client gives up after five attempts. The number is random."""
+        for _ in range(8):
+            client = Beep(self.facade_port)
+            self.addCleanup(client.close)
+            self.assertTrue(client.listen().block().beat)
+            self.assertIn(int(client.events.block().retry), range(2000, 2500))
+
 
 class WebRoot(FacadeTest):
     """The built client comes from the same listener."""
