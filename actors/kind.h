@@ -181,7 +181,7 @@ struct alarm_in {
 
 /* Work that goes on for as long as a row is there, like sending messages to a server that the row names: a procedure of
  * the kind, run again and again on the leader of the row's partition. Each row has its own, so a slow one holds up no
- * other. When the leader changes, the procedure is given up wherever it is, and begins anew on the next leader. */
+ * other. When the leader changes, it is given up (node/exec/errands.h), and begins anew on the next leader. */
 struct errand {
     const char *name; /* NULL ends the table */
     uint8_t op;       /* an internal OP_PROCEDURE of the kind; its input is struct errand_in */

@@ -46,6 +46,7 @@ struct call {
     uint64_t by;            /* the replica that did the work; 0: this one */
     const struct op *newer; /* ERR_UPGRADING: the operation that not all members know, and the version that it needs */
     unsigned needed;
+    bool mail_given; /* a mail server was given a text: only this call learns what became of it */
     /* For call.c only. */
     bool under_way;
     struct procedure procedure;

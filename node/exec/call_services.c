@@ -124,6 +124,7 @@ void service_mail(struct procedure *procedure, struct mail_post *post)
     if (!post->begun) {
         call->mailing = mailing_start(call->worker, post, mail_step, call);
     } else if (call->mailing != NULL) {
+        call->mail_given = true;
         mailing_go_on(call->mailing);
     }
     post->begun = true;

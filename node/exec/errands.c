@@ -71,6 +71,11 @@ static void drop(struct errand_run *run)
     free(run);
 }
 
+static bool leads(const struct partition *partition)
+{
+    return partition->number != 0 && atomic_load_explicit(&partition->leader, memory_order_relaxed);
+}
+
 static void run_done(struct call *call)
 {
     struct errand_run *run = container_of(call, struct errand_run, call);
@@ -81,7 +86,7 @@ static void run_done(struct call *call)
         log_text(worker->node->log, LOG_DEBUG, "an errand was not carried out", "%s: %s", run->errand->name,
                  err_code(call->err));
     }
-    if (gone || worker->draining) {
+    if (gone || worker->draining || !leads(run->errands->partition)) {
         drop(run); /* if the row is there after all, it is found again */
         return;
     }
@@ -183,14 +188,27 @@ static void drop_all(struct errands *errands)
     }
 }
 
+/* Who has given a mail to the server goes on to the end of this run: no other node can know what the server says. Its
+ * command finds the new leader. */
+static void drop_unled(struct errands *errands)
+{
+    struct list *next;
+    for (struct list *link = errands->runs.next; link != &errands->runs; link = next) {
+        struct errand_run *run = container_of(link, struct errand_run, link);
+        next = link->next;
+        if (!run->call.under_way || !run->call.mail_given) {
+            drop(run);
+        }
+    }
+}
+
 static void tick(struct partition *partition)
 {
     struct node *node = partition->node;
     int64_t boot_ms = clock_boot_ms(node->clock);
-    bool leads = partition->number != 0 && atomic_load_explicit(&partition->leader, memory_order_relaxed);
-    if (!leads || damage_any(node->damage)) {
+    if (!leads(partition) || damage_any(node->damage)) {
         if (partition->errands != NULL) {
-            drop_all(partition->errands);
+            drop_unled(partition->errands);
         }
         return;
     }

@@ -7,8 +7,8 @@
 
 struct errands; /* of one partition; opaque */
 
-/* Begins errands for new rows, and gives up those of partitions that this node leads no longer. Call this every 100
- * ms. */
+/* Begins errands for new rows, and gives up those of partitions that this node leads no longer, unless a mail server
+ * has their text. Call this every 100 ms. */
 void errands_tick(struct node_worker *worker);
 /* Gives up all errands of this worker. */
 void errands_stop(struct node_worker *worker);

@@ -8,6 +8,7 @@ import os
 import re
 import ssl
 import tempfile
+import threading
 import time
 
 from aiosmtpd.controller import Controller
@@ -290,6 +291,26 @@ class Failures(ClusterTest):
         server.wait("ada@example.org")
         wait_until("no mail waits", lambda: self.status(admin) == [])
         self.assertEqual(len(server.mails), 2)
+
+    def test_a_node_that_leads_no_longer_says_that_the_server_took_the_mail(self):
+        answer = threading.Event()
+        server = MailServer(on_text=lambda to: to == "ada@example.org" and answer.wait())
+        self.addCleanup(server.close)
+        self.addCleanup(answer.set)
+        cluster = self.cluster(3, *server.flags, "--partitions", "2")
+        cluster.wait("leaderships move no more", lambda: cluster.wait_led(3) == [1, 1, 1], 60)
+        admin = administrator(cluster.nodes[0])
+        server.wait("root@example.org")
+        cluster.wait("no mail waits", lambda: self.status(admin) == [], 60)
+        ada = cluster.signup(0, "ada")
+        server.wait("ada@example.org")
+        leader = cluster.leader(int(ada.user["id"][15:18], 16))
+        self.operator(cluster.nodes[0], "drain", self.node_id(cluster.nodes[leader]))
+        cluster.wait("the next leader is unsure", lambda: any("it may have arrived" in why for _, why in self.status(admin) or []), 60)
+        time.sleep(0.5)  # a node looks ten times a second whether it still leads
+        answer.set()
+        cluster.wait("the mail is listed no more", lambda: self.status(admin) == [])
+        self.assertEqual(len(server.to("ada@example.org")), 1)
 
     def test_each_mail_comes_once_though_its_node_dies(self):
         """Once before the server has the text: another node sends the mail. Once after it: the mail has come, and no other node sends it."""
