@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "actors/system/system.h"
+#include "node/base/wipe.h"
 #include "node/core/identity.h"
 #include "node/crypto/key_file.h"
 #include "node/crypto/token.h"
@@ -142,14 +143,6 @@ bool sealed_open_secret(const struct node *node, const struct sealed_secret *sea
     return seals_open(node->seals, &place, sealed->value, out) == OK;
 }
 
-void sealed_wipe(struct buf *secret)
-{
-    if (secret->ptr != NULL) {
-        sodium_memzero(secret->ptr, secret->cap);
-    }
-    buf_free(secret);
-}
-
 bool sealed_reseal(const struct node *node, const struct sealed_secret *old, struct buf *out)
 {
     struct buf secret = {0};
@@ -157,7 +150,7 @@ bool sealed_reseal(const struct node *node, const struct sealed_secret *old, str
     if (good) {
         sealed_seal(node, old, buf_bytes(&secret), out);
     }
-    sealed_wipe(&secret);
+    buf_wipe(&secret);
     return good;
 }
 
@@ -192,7 +185,7 @@ enum err sealed_add_key(struct node *node, struct bytes packed)
         log_text(node->log, LOG_ERROR, "a signing key is not used", "it was changed after it was sealed");
         err = OK;
     }
-    sealed_wipe(&secret);
+    buf_wipe(&secret);
     return err;
 }
 

@@ -25,9 +25,8 @@ enum err sealed_read_given(const struct config *config, struct secrets *out, cha
 enum err sealed_open(struct node *node, char *why, size_t why_cap) MUST_USE;
 /* Seals a secret for its row (actors/procedure.h). Any thread, also the three that follow. */
 void sealed_seal(const struct node *node, const struct sealed_secret *place, struct bytes secret, struct buf *out);
-/* Appends the secret, which the caller must wipe. Returns false if it cannot be opened. */
+/* Appends the secret, which the caller must wipe (buf_wipe). Returns false if it cannot be opened. */
 bool sealed_open_secret(const struct node *node, const struct sealed_secret *sealed, struct buf *out) MUST_USE;
-void sealed_wipe(struct buf *secret);
 /* Returns false if the secret is sealed with the newest key, or cannot be opened. */
 bool sealed_reseal(const struct node *node, const struct sealed_secret *old, struct buf *out) MUST_USE;
 /* Appends a signing key in the form of the rows of TABLE_KEYS. Any thread. */

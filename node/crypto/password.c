@@ -3,14 +3,9 @@
 #include <sodium.h>
 
 #include "node/base/text.h"
+#include "node/base/wipe.h"
 
 _Static_assert(LIMIT_PHC_BYTES >= crypto_pwhash_STRBYTES, "a PHC string fits");
-
-static void wipe(struct buf *text)
-{
-    sodium_memzero(text->ptr, text->cap);
-    buf_free(text);
-}
 
 enum err password_hash(const struct password_cost *cost, struct bytes password, char phc[LIMIT_PHC_BYTES])
 {
@@ -19,7 +14,7 @@ enum err password_hash(const struct password_cost *cost, struct bytes password, 
     text_normalise(password, &text);
     int failed = crypto_pwhash_str_alg(out, (const char *)text.ptr, text.len, cost->passes, cost->memory_bytes,
                                        crypto_pwhash_ALG_ARGON2ID13);
-    wipe(&text);
+    buf_wipe(&text);
     if (failed != 0) {
         return ERR_OVERLOADED;
     }
@@ -32,7 +27,7 @@ bool password_verify(const char *phc, struct bytes password)
     struct buf text = {0};
     text_normalise(password, &text);
     bool matches = crypto_pwhash_str_verify(phc, (const char *)text.ptr, text.len) == 0;
-    wipe(&text);
+    buf_wipe(&text);
     return matches;
 }
 

@@ -4,6 +4,7 @@
 
 #include "node/base/map.h"
 #include "node/base/trace.h"
+#include "node/base/wipe.h"
 #include "node/core/metrics.h"
 #include "node/core/sealed.h"
 #include "node/crypto/totp.h"
@@ -238,7 +239,7 @@ bool service_find_code(struct procedure *procedure, const struct sealed_secret *
     struct buf text = {0};
     bool opened = sealed_open_secret(node, secret, &text);
     bool found = opened && totp_find(buf_bytes(&text), code, procedure->wall_ms, out_step);
-    sealed_wipe(&text);
+    buf_wipe(&text);
     if (!opened) {
         log_text(node->log, LOG_ERROR, "a second factor cannot be checked",
                  "it was sealed with a secret that this node does not have");

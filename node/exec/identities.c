@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "actors/procedure.h"
+#include "node/base/c_string.h"
 #include "node/core/public_url.h"
 #include "node/crypto/key_file.h"
 #include "node/identity/provider.h"
@@ -121,12 +122,6 @@ static void on_answer(struct provider_ask *ask)
     free(identifying);
 }
 
-static void add_text(struct buf *out, struct bytes text)
-{
-    buf_add_bytes(out, text);
-    buf_add_char(out, 0);
-}
-
 struct identifying *identifying_start(struct node_worker *worker, struct identity_ask *ask, struct arena *arena,
                                       void (*done)(void *data, enum err err), void *data)
 {
@@ -142,12 +137,12 @@ struct identifying *identifying_start(struct node_worker *worker, struct identit
     question->now_s = stamp_now(worker->node).wall_ms / 1000;
     question->done = on_answer;
     question->data = identifying;
-    add_text(&question->state, ask->state);
-    add_text(&question->nonce, ask->nonce);
-    add_text(&question->verifier, ask->verifier);
-    add_text(&question->code, ask->code);
-    add_text(&question->login, ask->login);
-    add_text(&question->password, ask->password);
+    buf_add_c_string(&question->state, ask->state);
+    buf_add_c_string(&question->nonce, ask->nonce);
+    buf_add_c_string(&question->verifier, ask->verifier);
+    buf_add_c_string(&question->code, ask->code);
+    buf_add_c_string(&question->login, ask->login);
+    buf_add_c_string(&question->password, ask->password);
     if (!providers_ask(identities->providers, question)) {
         provider_ask_free(question);
         free(identifying);

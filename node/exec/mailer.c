@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "node/base/c_string.h"
 #include "node/core/public_url.h"
 #include "node/crypto/key_file.h"
 #include "node/net/smtp.h"
@@ -83,12 +84,6 @@ static void on_done(struct smtp_mail *mail)
     free(mailing);
 }
 
-static void add_text(struct buf *out, struct bytes text)
-{
-    buf_add_bytes(out, text);
-    buf_add_char(out, 0);
-}
-
 struct mailing *mailing_start(struct node_worker *worker, struct mail_post *post, void (*step)(void *data, bool ended),
                               void *data)
 {
@@ -99,8 +94,8 @@ struct mailing *mailing_start(struct node_worker *worker, struct mail_post *post
                                 .post = post,
                                 .step = step,
                                 .data = data};
-    add_text(&mailing->mail.from, mailer->sender.from);
-    add_text(&mailing->mail.to, post->to);
+    buf_add_c_string(&mailing->mail.from, mailer->sender.from);
+    buf_add_c_string(&mailing->mail.to, post->to);
     buf_add_bytes(&mailing->mail.text, post->text);
     smtp_send(mailer->client, &mailing->mail);
     return mailing;

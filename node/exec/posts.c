@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "node/base/wipe.h"
 #include "node/core/metrics.h"
 #include "node/core/sealed.h"
 #include "node/core/tracer.h"
@@ -64,7 +65,7 @@ static void sign(struct http_post *http, struct buf *headers)
 
 static void free_post(struct signed_post *post)
 {
-    sealed_wipe(&post->secret);
+    buf_wipe(&post->secret);
     buf_free(&post->id);
     buf_free(&post->http.url);
     buf_free(&post->http.body);

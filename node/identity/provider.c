@@ -1,8 +1,9 @@
 #include "node/identity/provider.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#include "node/base/wipe.h"
 
 enum { THREADS = 4, WAITING_MAX = 64 };
 
@@ -133,20 +134,12 @@ bool providers_ask(struct providers *providers, struct provider_ask *ask)
     return may;
 }
 
-static void wipe(struct buf *buf)
-{
-    if (buf->ptr != NULL) {
-        sodium_memzero(buf->ptr, buf->cap);
-    }
-    buf_free(buf);
-}
-
 void provider_ask_free(struct provider_ask *ask)
 {
     struct buf *const texts[] = {&ask->state, &ask->nonce,    &ask->verifier, &ask->code,
                                  &ask->login, &ask->password, &ask->url};
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-        wipe(texts[i]);
+        buf_wipe(texts[i]);
     }
     person_close(&ask->person);
     free(ask);
