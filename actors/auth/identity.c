@@ -46,6 +46,15 @@ enum err identity_first(struct rows *rows, struct id account, struct arena *aren
     return OK;
 }
 
+enum err identity_find(struct rows *rows, struct id account, struct bytes key, struct identity *out)
+{
+    struct walk walk = walk_of(rows, TABLE_IDENTITY, id_bytes(&account));
+    do {
+        TRY(next_row(&walk, out));
+    } while (!bytes_eq(out->key, key));
+    return OK;
+}
+
 enum err identity_must_be(struct rows *rows, struct id account, struct id identity)
 {
     struct id_pair key = id_pair(account, identity);
@@ -56,19 +65,16 @@ enum err identity_must_be(struct rows *rows, struct id account, struct id identi
 
 enum err identity_add(struct command_context *ctx, struct id account, struct identity *identity)
 {
-    struct walk walk = walk_of(ctx->rows, TABLE_IDENTITY, id_bytes(&account));
     struct identity row;
     struct buf packed = {0};
-    unsigned count = 0;
-    enum err err;
-    while ((err = next_row(&walk, &row)) == OK) {
-        if (bytes_eq(row.key, identity->key)) {
-            identity->id = row.id;
-            return OK;
-        }
-        count++;
+    uint64_t count;
+    enum err err = identity_find(ctx->rows, account, identity->key, &row);
+    if (err == OK) {
+        identity->id = row.id;
+        return OK;
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(walk_count(ctx->rows, TABLE_IDENTITY, id_bytes(&account), &count));
     TRY(count < LIMIT_IDENTITIES ? OK : ERR_LIMIT_REACHED);
     FIELD_SET(identity_fields, identity, struct identity, id, context_new_id(ctx));
     FIELD_SET(identity_fields, identity, struct identity, created_at, ctx->wall_ms);

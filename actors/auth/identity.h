@@ -45,6 +45,8 @@ enum err identity_add_packed(struct command_context *ctx, struct id account, str
 enum err identity_must_be(struct rows *rows, struct id account, struct id identity) MUST_USE;
 enum err identity_put(struct command_context *ctx, const void *in, struct reply *reply);
 enum err identity_drop(struct command_context *ctx, const void *in, struct reply *reply);
+/* The account's identity with this key; its strings point into the row. Errors: ERR_NOT_FOUND. */
+enum err identity_find(struct rows *rows, struct id account, struct bytes key, struct identity *out) MUST_USE;
 /* The account's first identity. Errors: ERR_NOT_FOUND. */
 enum err identity_first(struct rows *rows, struct id account, struct arena *arena, struct identity *out) MUST_USE;
 

@@ -3,7 +3,6 @@
 
 #include "actors/auth/limits.h"
 #include "node/base/text.h"
-#include "node/base/walk.h"
 
 enum { CODE_CHARS = 2048, SECRET_CHARS = 100, BASE_CHARS = LIMIT_USERNAME_CHARS - 8, NAME_TRIES = 8 };
 
@@ -111,16 +110,7 @@ static enum err enter_account(struct procedure *p)
 static enum err find_row(struct procedure *p, struct identity_state *st)
 {
     struct id account = st->login.token.account;
-    struct walk walk = walk_of(procedure_rows(p, id_partition(account)), TABLE_IDENTITY, id_bytes(&account));
-    struct bytes key, value;
-    enum err err;
-    while ((err = walk_next(&walk, &key, &value)) == OK) {
-        st->row = (struct identity){0};
-        TRY(field_unpack(identity_fields, value, &st->row));
-        if (bytes_eq(st->row.key, st->key)) {
-            return OK;
-        }
-    }
+    enum err err = identity_find(procedure_rows(p, id_partition(account)), account, st->key, &st->row);
     return err == ERR_NOT_FOUND ? ERR_CONFLICT : err;
 }
 
