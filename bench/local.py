@@ -2,9 +2,17 @@
 import json
 import os
 import socket
+import subprocess
 import urllib.request
 
 os.environ.setdefault("BELFRY_LIMITS", "off")  # no client may send as much as is sent here
+
+
+def build(*targets):
+    """Of the release build, in build/."""
+    subprocess.run(["tools/deps"], check=True)
+    for words in ["--preset", "release"], ["--build", "build", "-j", str(os.cpu_count()), "--target", *targets]:
+        subprocess.run(["cmake", *words], check=True, stdout=subprocess.DEVNULL)
 
 
 def free_ports(count):
