@@ -28,6 +28,9 @@ static const struct op ops[] = {
      .also = 206, .address = picture_address, .query = picture_query},
     {FILES_EXPIRE, OP_PROCEDURE, .name = "expire", .steps = files_expire_steps},
 
+    {FILES_RESERVE, OP_COMMAND, .name = "reserve", IN(file_add_fields, file_add_in), .reduce = file_reserve_reduce},
+    {FILES_RELEASE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "release", IN(file_in_fields, file_in),
+     .reduce = file_release_reduce},
     {FILES_ADD, OP_COMMAND, .name = "add", IN(file_add_fields, file_add_in), .out = file_fields,
      .reduce = file_add_reduce},
     {FILES_APPEND, OP_COMMAND, .name = "append", IN(file_append_fields, file_append_in), .out = file_fields,

@@ -86,8 +86,29 @@ static void add(struct model *model)
     bool fits = used_by(model, caller) + made->size <= QUOTA;
     made->partly = partly;
     struct reply reply = {0};
-    enum err err = world_run(&model->world, &files_kind, FILES_ADD, id_bytes(&key), person(caller), &in, &reply);
+    struct file_in release = {.set.has = 1, .id = made->id};
+    struct world *world = &model->world;
+    enum err err = world_run(world, &files_kind, FILES_RESERVE, id_bytes(&key), person(caller), &in, &reply);
     assert_int_equal(err, caller != wall ? ERR_FORBIDDEN : !fits ? ERR_LIMIT_REACHED : OK);
+    int64_t counted;
+    assert_int_equal(quota_used(&world->replicas[0].rows.rows, TABLE_FILE_BYTES, person(caller), &counted), OK);
+    assert_int_equal(counted, used_by(model, caller) + (err == OK ? made->size : 0)); /* before its bytes come */
+    made->gone = err == OK && some(model, 8) == 0;
+    if (made->gone) {
+        reply_close(&reply);
+        assert_int_equal(world_run(world, &files_kind, FILES_RELEASE, id_bytes(&key), person(caller), &release, &reply),
+                         OK);
+    }
+    reply_close(&reply);
+    assert_int_equal(world_run(world, &files_kind, FILES_ADD, id_bytes(&key), person(caller), &in, &reply),
+                     caller != wall        ? ERR_FORBIDDEN
+                     : !fits || made->gone ? ERR_NOT_FOUND
+                                           : OK);
+    if (err == OK && !made->gone && parts_len > 0) { /* what has come is not released */
+        reply_close(&reply);
+        assert_int_equal(world_run(world, &files_kind, FILES_RELEASE, id_bytes(&key), person(caller), &release, &reply),
+                         ERR_CONFLICT);
+    }
     made->added_ms = id_ms(made->id);
     model->files_len += err == OK;
     reply_close(&reply);

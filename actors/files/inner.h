@@ -16,7 +16,9 @@ enum files_op {
     FILES_ADD = 32,
     FILES_APPEND,
     FILES_DO_DELETE,
-    FILES_DO_EXPIRE
+    FILES_DO_EXPIRE,
+    FILES_RESERVE,
+    FILES_RELEASE
 };
 
 #define FILE_SET(ptr, member, value) FIELD_SET(file_fields, ptr, struct file, member, value)
@@ -80,7 +82,7 @@ extern const struct field file_upload_fields[], file_go_on_fields[];
 struct file_add_in {
     struct fieldset set;
     struct bytes file; /* struct file, packed */
-    int64_t quota;     /* the bytes that the owner may have here */
+    int64_t quota;     /* FILES_RESERVE: the bytes that the owner may have here */
 };
 extern const struct field file_add_fields[];
 struct file_append_in {
@@ -90,7 +92,10 @@ struct file_append_in {
     struct bytes parts;
 };
 extern const struct field file_append_fields[];
-enum { UPLOAD_KEEP = 2 }; /* a step */
+struct file_in {
+    struct fieldset set;
+    struct id id;
+};
 struct upload_state {
     struct file file;
     struct bytes rest; /* that is still to be kept */
@@ -100,17 +105,17 @@ struct upload_state {
     size_t parts_len;
     struct file_add_in add;
     struct file_append_in append;
+    struct file_in release;
+    enum err failed; /* why the file that was reserved did not come */
 };
 extern const struct step file_upload_steps[], file_go_on_steps[];
+enum err file_reserve_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+enum err file_release_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err file_add_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err file_append_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 
 /* ---- erase.c ---- */
 
-struct file_in {
-    struct fieldset set;
-    struct id id;
-};
 extern const struct field file_in_fields[], file_expire_fields[];
 extern const struct step file_delete_steps[], files_expire_steps[];
 enum err file_delete_reduce(struct command_context *ctx, const void *in, struct reply *reply);

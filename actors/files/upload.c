@@ -1,4 +1,5 @@
-/* A file comes, in one request or in several. Its bytes lie on a majority of the nodes before a command names them. */
+/* A file comes, in one request or in several. It counts against its owner's quota before any of its bytes is written,
+ * and its bytes lie on a majority of the nodes before a command names them. */
 #include "actors/files/inner.h"
 #include "actors/files/jpeg.h"
 #include "actors/quota.h"
@@ -28,35 +29,78 @@ const struct field file_append_fields[] = {FIELD_ID(1, file_append_in, id, 0),
 
 /* ---- the commands ---- */
 
+static enum err check_rights(struct rows *rows, const struct caller *caller, const struct file *file)
+{
+    struct channel_access access;
+    if (FILE_HAS(file, picture)) {
+        return picture_check(rows, caller, file->channel, (enum picture)file->picture);
+    }
+    TRY(channel_access(rows, file->channel, caller, &access));
+    return (access.rights & RIGHT_ATTACH) != 0 ? OK : ERR_FORBIDDEN;
+}
+
 /* May he put a file of this size there? In a snapshot before the upload, and again in the reducer. */
 static enum err check(struct rows *rows, const struct caller *caller, const struct file *file, int64_t quota)
 {
-    struct channel_access access;
     int64_t used;
-    if (FILE_HAS(file, picture)) {
-        TRY(picture_check(rows, caller, file->channel, (enum picture)file->picture));
-    } else {
-        TRY(channel_access(rows, file->channel, caller, &access));
-        TRY((access.rights & RIGHT_ATTACH) != 0 ? OK : ERR_FORBIDDEN);
-    }
+    TRY(check_rights(rows, caller, file));
     TRY(quota_used(rows, TABLE_FILE_BYTES, caller->account, &used));
     return used <= quota && file->size <= quota - used ? OK : ERR_LIMIT_REACHED;
 }
 
-enum err file_add_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+static enum err unpack_file(const struct command_context *ctx, const struct file_add_in *in, struct file *out)
 {
-    const struct file_add_in *in = raw;
-    struct file file = {0}, other;
-    if (field_unpack(file_fields, in->file, &file) != OK || id_partition(file.id) != ctx->partition) {
+    *out = (struct file){0};
+    if (field_unpack(file_fields, in->file, out) != OK || id_partition(out->id) != ctx->partition) {
         return ERR_BAD_REQUEST;
     }
+    FILE_SET(out, owner, ctx->caller.account);
+    FILE_SET(out, created_at, ctx->wall_ms);
+    return OK;
+}
+
+/* The file has its size and none of its bytes. If they never come, it goes like any file that no message shows. */
+enum err file_reserve_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct file_add_in *in = raw;
+    struct file file, other;
+    (void)reply;
+    TRY(unpack_file(ctx, in, &file));
     TRY(check(ctx->rows, &ctx->caller, &file, in->quota));
     enum err err = file_find(ctx->rows, file.id, &other);
     TRY(err == ERR_NOT_FOUND ? OK : err == OK ? ERR_CONFLICT : err);
-    FILE_SET(&file, owner, ctx->caller.account);
-    FILE_SET(&file, created_at, ctx->wall_ms);
+    FILE_SET(&file, received, 0);
+    FIELD_CLEAR(file_fields, &file, struct file, parts);
+    FIELD_CLEAR(file_fields, &file, struct file, place);
+    FIELD_CLEAR(file_fields, &file, struct file, picture); /* the old one stays until this one is there */
+    return file_add(ctx, &file);
+}
+
+/* Errors: ERR_NOT_FOUND; ERR_CONFLICT: it has bytes. */
+static enum err find_reserved(struct command_context *ctx, struct id id, struct file *out)
+{
+    TRY(file_find_own(ctx->rows, ctx->arena, id, &ctx->caller, out));
+    return FILE_HAS(out, received) && out->received == 0 && out->parts.len == 0 ? OK : ERR_CONFLICT;
+}
+
+enum err file_release_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct file_in *in = raw;
+    struct file file;
+    (void)reply;
+    TRY(find_reserved(ctx, in->id, &file));
+    return file_erase(ctx, &file);
+}
+
+/* The first bytes of a file that is reserved, or all of them. */
+enum err file_add_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    struct file file, reserved;
+    TRY(unpack_file(ctx, raw, &file));
+    TRY(check_rights(ctx->rows, &ctx->caller, &file));
+    TRY(find_reserved(ctx, file.id, &reserved));
     file_end_upload(&file);
-    TRY(file_add(ctx, &file));
+    TRY(file_change(ctx, &file, reserved.size));
     TRY(FILE_HAS(&file, picture) ? picture_show(ctx, &file) : OK);
     reply_struct(reply, file_fields, &file);
     reply->location = file.id;
@@ -139,7 +183,7 @@ static enum err keep(struct procedure *p)
     if (len > 0) {
         st->rest = bytes_of(st->rest.ptr + len, st->rest.len - len);
         procedure_keep(p, &st->part);
-        procedure_goto(p, UPLOAD_KEEP);
+        procedure_goto(p, p->next - 1); /* this step again */
     }
     return OK;
 }
@@ -195,26 +239,77 @@ static enum err look(struct procedure *p)
     return take_body(p);
 }
 
-static enum err add(struct procedure *p)
+static void send(struct procedure *p, enum files_op op, const void *in)
+{
+    struct upload_state *st = p->state;
+    struct address address = {id_partition(st->file.channel), id_bytes(&st->file.channel)};
+    procedure_command(p, KIND_FILES, (uint8_t)op, address, in, op == FILES_ADD);
+}
+
+static void send_file(struct procedure *p, enum files_op op)
 {
     struct upload_state *st = p->state;
     struct buf packed = {0};
-    FILE_SET(&st->file, parts, bytes_of(st->parts, st->parts_len * sizeof *st->parts));
-    FILE_SET(&st->file, received, st->read);
     field_pack(&packed, file_fields, &st->file);
     ADD_SET(&st->add, file, arena_copy(p->arena, buf_bytes(&packed)));
     buf_free(&packed);
-    procedure_command(p, KIND_FILES, FILES_ADD,
-                      (struct address){id_partition(st->file.channel), id_bytes(&st->file.channel)}, &st->add, true);
+    send(p, op, &st->add);
+}
+
+static enum err reserve(struct procedure *p)
+{
+    send_file(p, FILES_RESERVE);
     return OK;
 }
 
-const struct step file_upload_steps[] = {{"begin", begin, false},
-                                         {"look", look, false},
-                                         {"keep", keep, false},
-                                         {"add", add, false},
-                                         {"answer", procedure_answer, false},
-                                         {0}};
+/* From here on a failure leads to `release`. */
+static enum err reserved(struct procedure *p)
+{
+    struct upload_state *st = p->state;
+    FIELD_SET(file_in_fields, &st->release, struct file_in, id, st->file.id);
+    return OK;
+}
+
+static enum err keep_first(struct procedure *p)
+{
+    struct upload_state *st = p->state;
+    st->failed = p->err;
+    return st->failed == OK ? keep(p) : OK;
+}
+
+static enum err add(struct procedure *p)
+{
+    struct upload_state *st = p->state;
+    if (st->failed == OK) {
+        FILE_SET(&st->file, parts, bytes_of(st->parts, st->parts_len * sizeof *st->parts));
+        FILE_SET(&st->file, received, st->read);
+        send_file(p, FILES_ADD);
+    }
+    return OK;
+}
+
+/* The room is given back if the upload has failed, or if its Idempotency-Key names an earlier file. */
+static enum err release(struct procedure *p)
+{
+    struct upload_state *st = p->state;
+    st->failed = st->failed == OK ? p->err : st->failed;
+    TRY(st->failed == OK ? procedure_answer(p) : OK);
+    if (st->failed != OK || !id_eq(p->reply->location, st->file.id)) {
+        send(p, FILES_RELEASE, &st->release);
+    }
+    return OK;
+}
+
+static enum err end(struct procedure *p)
+{
+    const struct upload_state *st = p->state;
+    return st->failed;
+}
+
+const struct step file_upload_steps[] = {
+    {"begin", begin, false},       {"look", look, false},      {"reserve", reserve, false},
+    {"reserved", reserved, false}, {"keep", keep_first, true}, {"add", add, false},
+    {"release", release, true},    {"end", end, true},         {0}};
 
 /* ---- more of it ---- */
 

@@ -1,6 +1,8 @@
 """Files: uploads, downloads and ranges, who gets them, and what lies on the nodes' disks."""
 import os
 import random
+import socket
+import struct
 import subprocess
 import urllib.parse
 
@@ -247,6 +249,28 @@ class Quota(FilesTest):
         self.upload(bob, b"1")
         self.expect(amy.delete("/v1/files/" + first["id"]), 204)
         self.upload(amy, b"1")
+
+    def test_uploads_that_are_broken_off_count(self):
+        cat, before, size = self.node.signup("cat"), on_disk(self.node), MIB + 1  # there is room for one
+        head = "POST /v1/files HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n" % (cat.token, size)
+        conns = [socket.create_connection(("127.0.0.1", self.node.port)) for _ in range(6)]
+        for conn in conns:
+            conn.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # close resets it
+            conn.sendall(head.encode() + bytes(size - 1))
+        for conn in conns:
+            conn.sendall(b"x")
+        wait_until("bytes are written", lambda: on_disk(self.node) - before)
+        for conn in conns:
+            conn.close()
+        last = self.upload(cat, b"1").json["id"]  # the disk does one job after the other
+        self.assertEqual(len(on_disk(self.node) - before - {last}), 1)
+        self.upload(cat, bytes(size), status=422, code="limit_reached")
+
+    def test_an_upload_that_is_sent_again_counts_once(self):
+        dan, before = self.node.signup("dan"), on_disk(self.node)
+        ids = {self.expect(dan.post("/v1/files", bytes(MIB), raw=True, headers={"Idempotency-Key": "once"}), 201).json["id"] for _ in range(3)}
+        self.assertEqual(len(ids), 1)
+        wait_until("the copies are erased", lambda: on_disk(self.node) - before == ids)
 
 
 class ThreeNodes(ClusterTest):
