@@ -178,8 +178,7 @@ const struct field tick_fields[] = {FIELD_INT(1, tick, offset_ms, INT64_MIN, INT
 
 static enum err tick_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
-    const struct tick *in = raw;
-    struct tick before = {0};
+    struct tick tick = *(const struct tick *)raw, before = {0};
     struct bytes value;
     struct buf packed = {0};
     enum err err = rows_get(ctx->rows, TABLE_DATES, system_address.key, &value);
@@ -187,10 +186,11 @@ static enum err tick_reduce(struct command_context *ctx, const void *raw, struct
         TRY(err);
         TRY(field_unpack(tick_fields, value, &before));
     }
-    if (in->number != before.number + 1) {
+    if (FIELD_HAS(tick_fields, &tick, struct tick, number) && tick.number != before.number + 1) {
         return ERR_CONFLICT;
     }
-    field_pack(&packed, tick_fields, in);
+    FIELD_SET(tick_fields, &tick, struct tick, number, before.number + 1);
+    field_pack(&packed, tick_fields, &tick);
     err = rows_put(ctx->rows, TABLE_DATES, system_address.key, buf_bytes(&packed));
     if (err == OK) {
         context_notify(ctx, NOTICE_DATES, buf_bytes(&packed));

@@ -62,7 +62,9 @@ struct tick {
     struct fieldset set;
     int64_t offset_ms, settled_ms, lost_ms;
     bool settled;
-    int64_t number; /* one more than that of the one before, which it was made of; else it is refused */
+    /* One more than that of the one before, which it was made of; else it is refused. A command without it is an
+     * operator's: that is made of wall clocks alone, and follows whichever tick came before. */
+    int64_t number;
 };
 extern const struct field tick_fields[];
 

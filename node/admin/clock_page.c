@@ -68,7 +68,7 @@ struct passed_set {
 static void run_set(struct worker *base, struct worker_message *message)
 {
     struct passed_set *passed = container_of(message, struct passed_set, message);
-    timekeeper_propose(node_worker_of(base), &passed->walls);
+    timekeeper_set(node_worker_of(base), &passed->walls.dates);
     free(passed);
 }
 

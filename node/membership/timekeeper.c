@@ -65,14 +65,18 @@ void timekeeper_count(struct node *node)
 
 /* ---- dates ---- */
 
-void timekeeper_propose(struct node_worker *worker, const struct clock_walls *walls)
+static struct tick tick_of(const struct dates *dates)
 {
-    struct tick tick = {.set.has = field_bit(5) - 1,
-                        .offset_ms = walls->dates.offset_ms,
-                        .settled_ms = walls->dates.settled_ms,
-                        .lost_ms = walls->dates.lost_ms,
-                        .settled = walls->dates.settled,
-                        .number = walls->number + 1};
+    return (struct tick){.set.has = field_bit(4) - 1,
+                         .offset_ms = dates->offset_ms,
+                         .settled_ms = dates->settled_ms,
+                         .lost_ms = dates->lost_ms,
+                         .settled = dates->settled};
+}
+
+void timekeeper_set(struct node_worker *worker, const struct dates *dates)
+{
+    struct tick tick = tick_of(dates);
     forward_system(worker, SYSTEM_TICK, &tick);
 }
 
@@ -96,7 +100,9 @@ static void keep_dates(struct node_worker *worker, int64_t boot_ms)
         keeper->ticked_ms = boot_ms;
     }
     if (changed || due) {
-        timekeeper_propose(worker, &walls);
+        struct tick tick = tick_of(&walls.dates);
+        FIELD_SET(tick_fields, &tick, struct tick, number, walls.number + 1);
+        forward_system(worker, SYSTEM_TICK, &tick);
     }
 }
 

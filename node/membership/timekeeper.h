@@ -16,8 +16,8 @@ enum err timekeeper_open(struct node *node, const struct raft_group_start *start
 void timekeeper_count(struct node *node);
 /* Call this on the first worker, every 100 ms. */
 void timekeeper_tend(struct node_worker *worker);
-/* Commits these dates. On the first worker. */
-void timekeeper_propose(struct node_worker *worker, const struct clock_walls *walls);
+/* Commits the dates that an operator has set, whatever tick comes in between. On the first worker. */
+void timekeeper_set(struct node_worker *worker, const struct dates *dates);
 /* Appends which wall clocks differ from the cluster's date, and what to do about it. Appends nothing if none does.
  * Returns their number. Any thread. */
 unsigned timekeeper_describe(struct node *node, struct buf *out);

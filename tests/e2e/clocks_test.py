@@ -2,8 +2,10 @@
 SECONDS (50) of jumps under load, SEED."""
 import collections
 import concurrent.futures
+import http.client
 import os
 import random
+import socket
 import struct
 import subprocess
 import tempfile
@@ -147,6 +149,25 @@ class Alone(ClusterTest):
             time.sleep(1)
             self.assertNotIn("fired_at", client.get("/v1/reminders/" + reminder).json)
         self.assertEqual([m["body"] for m in receive(client, "kept", wait_ms=1000)], ["kept"])
+
+    def test_the_clock_is_set_whatever_tick_is_under_way(self):
+        """The tick that is under way is that of the call before: a regular one comes too seldom."""
+        node = can_lie(Node())
+        self.addCleanup(node.close)
+        node.start().signup("ada")
+        subprocess.run([BINARY, "admin", "--data", node.data, "ada"], check=True, capture_output=True)
+        client = node.client()
+        client = node.client(self.expect(client.post("/v1/auth/login", {"login": "ada", "password": "correct horse"}), 200).json["access_token"])
+        call = ("POST /v1/cluster/clock HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\nContent-Length: 0\r\n\r\n" % client.token).encode()
+        with socket.create_connection(("127.0.0.1", node.port), timeout=30 * SLOW) as conn:
+            for minutes in range(1, 41):
+                node.jump(minutes * 60 * S)
+                conn.sendall(call)
+                answer = http.client.HTTPResponse(conn)
+                answer.begin()
+                self.assertEqual(answer.status, 202, answer.read())
+                if minutes % 2 == 0:
+                    wait_until("the second call counts", lambda: abs(client.get("/v1/cluster/clock").json["nodes"][0]["ahead_ms"]) < 30 * S, 5)
 
     def test_the_machine_was_off_for_eight_days(self):
         """What lasts gets the rest of its time, what was missed rings."""
