@@ -262,12 +262,6 @@ static inline int64_t procedure_date(const struct procedure *p, int64_t ms)
 {
     return ms + (p->wall_ms - p->now_ms);
 }
-/* And back; what lies before all time is 0. */
-static inline int64_t procedure_time_of(const struct procedure *p, int64_t date)
-{
-    int64_t ms = date - (p->wall_ms - p->now_ms);
-    return ms < 0 ? 0 : ms;
-}
 static inline void procedure_goto(struct procedure *p, unsigned step)
 {
     p->next = step;

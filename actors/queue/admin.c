@@ -306,7 +306,7 @@ static enum err seek_send(struct procedure *p)
         return reply_invalid(p->reply, "/time", given ? "conflict" : "required",
                              "With \"to\": \"time\", and only there");
     }
-    return queue_group_send(p, verbs[in->to], given ? procedure_time_of(p, in->time) : 0);
+    return queue_group_send(p, verbs[in->to], given && in->time > 0 ? in->time : 0);
 }
 
 /* A group is in those partitions in which anything was received. */

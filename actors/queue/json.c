@@ -76,7 +76,7 @@ static void add_members(struct buf *out, const struct procedure *p, unsigned par
     if (message->priority != PRIORITY_DEFAULT) {
         json_out_int(out, "priority", message->priority);
     }
-    json_out_time(out, "published_at", procedure_date(p, message->published_at));
+    json_out_time(out, "published_at", message->published_date);
     if (message->expires_at > 0) {
         bool dated = (message->flags & QUEUE_MESSAGE_DATED) != 0;
         json_out_time(out, "expires_at", dated ? message->expires_at : procedure_date(p, message->expires_at));

@@ -340,7 +340,8 @@ enum err dead_reduce(struct command_context *ctx, const void *raw, struct reply 
 
 /* ---- groups ---- */
 
-/* Places rise with time: the first message that became available at that time or later. */
+/* Places rise with dates: the first message that became available at that date or later. If dates were set back, a date
+ * may have been passed twice; then it is one of these places. */
 static enum err find_time(struct queue *queue, int64_t at, uint64_t *out)
 {
     uint64_t low = queue->state.first, high = queue->state.next;
@@ -354,7 +355,7 @@ static enum err find_time(struct queue *queue, int64_t at, uint64_t *out)
         if (err == OK) {
             TRY(queue_message_read(row, &message));
         }
-        if (err == OK && message.available_at < at) {
+        if (err == OK && message.available_date < at) {
             low = key_read_u64(found.ptr + 8) + 1;
         } else {
             high = middle;

@@ -2,13 +2,13 @@
 
 #include "node/base/digest.h"
 
-enum { FORMAT = 1 };
+enum { FORMAT = 2 };
 
 struct head {
     uint8_t format, flags;
     uint16_t key_len;
     uint32_t priority;
-    int64_t published_at, available_at, expires_at;
+    int64_t published_at, available_at, expires_at, published_date, available_date;
     uint64_t id, key_hash, ordinal;
     uint32_t headers_len, destinations_len, body_len, lease_s;
 };
@@ -23,6 +23,8 @@ void queue_message_add(struct buf *out, const struct queue_message *message)
                         .published_at = message->published_at,
                         .available_at = message->available_at,
                         .expires_at = message->expires_at,
+                        .published_date = message->published_date,
+                        .available_date = message->available_date,
                         .id = message->id,
                         .key_hash = message->key_hash,
                         .ordinal = message->ordinal,
@@ -54,6 +56,8 @@ enum err queue_message_read(struct bytes row, struct queue_message *out)
                                   .published_at = head.published_at,
                                   .available_at = head.available_at,
                                   .expires_at = head.expires_at,
+                                  .published_date = head.published_date,
+                                  .available_date = head.available_date,
                                   .lease_s = head.lease_s,
                                   .id = head.id,
                                   .key_hash = head.key_hash,

@@ -10,7 +10,7 @@ enum { PRIORITY_DEFAULT = 1024 }; /* as in beanstalkd, a smaller one is more urg
 enum queue_message_flags {
     QUEUE_MESSAGE_OUT_OF_ORDER = 1, /* delivered out of its place: it has another priority, or was delayed */
     QUEUE_MESSAGE_BASE64 = 2,       /* the publisher gave the body in base64, or raw */
-    QUEUE_MESSAGE_DATED = 4         /* delayed until a date: until then the times below are dates, but for the first */
+    QUEUE_MESSAGE_DATED = 4         /* delayed until a date: until then available_at and expires_at are dates */
 };
 
 struct queue_message {
@@ -22,10 +22,12 @@ struct queue_message {
     uint64_t id;                        /* what clients call it; its number, unless it was delayed */
     uint64_t key_hash;                  /* 0: no key */
     uint64_t ordinal;                   /* as many became available before it */
+    /* By command.wall_ms: what clients are shown, and what they seek by. The second is 0 while it is delayed. */
+    int64_t published_date, available_date;
     struct bytes key, headers, destinations, body;
 };
 
-enum { QUEUE_MESSAGE_HEAD_BYTES = 72 };
+enum { QUEUE_MESSAGE_HEAD_BYTES = 88 };
 void queue_message_add(struct buf *out, const struct queue_message *message);
 /* Parts point into the row. Errors: ERR_CORRUPT. */
 enum err queue_message_read(struct bytes row, struct queue_message *out) MUST_USE;

@@ -167,6 +167,7 @@ enum err queue_append(struct queue *queue, struct queue_message message)
     uint64_t number = queue->state.next++;
     message.id = message.id == 0 ? number : message.id;
     message.available_at = queue->ctx->now_ms;
+    message.available_date = queue->ctx->wall_ms;
     message.ordinal = queue->state.available;
     bool out_of_order = message.id != number || message.priority != PRIORITY_DEFAULT;
     message.flags =

@@ -205,6 +205,7 @@ static enum err publish_new(struct queue *queue, const struct caller *caller, co
     message.id = 0;
     message.flags = (uint8_t)((message.flags & ~QUEUE_MESSAGE_DATED) | (dated ? QUEUE_MESSAGE_DATED : 0));
     message.published_at = queue->ctx->now_ms;
+    message.published_date = queue->ctx->wall_ms;
     if (message.destinations.len > 0) {
         message.destinations = routing_slip_sign(message.destinations, caller, queue->ctx->arena);
     }

@@ -17,7 +17,7 @@ enum { MESSAGES = 512, PLACES = 2048, BATCH = 8, PARTS = 4 };
 struct m_message {
     uint64_t number, id, key;
     uint32_t priority;
-    int64_t published_at, available_at, expires_at;
+    int64_t published_at, available_at, expires_at, published_date, available_date;
     size_t size;
     uint32_t lease_s; /* of a job */
     bool slip;        /* it goes on to another topic */
@@ -588,6 +588,7 @@ static void m_append(struct m_topic *topic, struct m_message message, int64_t no
     message.number = topic->next++;
     message.id = message.id == 0 ? message.number : message.id;
     message.available_at = now;
+    message.available_date = now + ahead;
     topic->messages[topic->messages_len++] = message;
     topic->slips += message.slip;
     topic->available++;
@@ -1017,6 +1018,7 @@ static void compare_message(struct world *world, struct m_topic *topic, const st
                 found.published_at == message->published_at && found.available_at == message->available_at &&
                 found.expires_at == message->expires_at && row.len == message->size &&
                 found.lease_s == message->lease_s);
+    assert_true(found.published_date == message->published_date && found.available_date == message->available_date);
 }
 
 static void compare_topic(struct world *world, int t)
@@ -1219,6 +1221,7 @@ static uint64_t m_publish_one(struct m_topic *topic, const struct p_message *in,
         return id;
     }
     message.published_at = now;
+    message.published_date = wall;
     message.dated = in->head.deliver_at > wall;
     at = message.dated ? in->head.deliver_at : at;
     message.expires_at = message.expires_at > 0 ? at + message.expires_at : 0;
@@ -1925,7 +1928,7 @@ static enum err m_group_op(struct world *world, struct m_topic *topic, int g, co
     case QUEUE_GROUP_SEEK_TIME:
         start = topic->next;
         for (size_t i = topic->messages_len; i-- > 0;) {
-            start = topic->messages[i].available_at >= ask->at ? topic->messages[i].number : start;
+            start = topic->messages[i].available_date >= ask->at ? topic->messages[i].number : start;
         }
         if (!topic->retain_acked ||
             (topic->messages_len > 0 && start != topic->messages[0].number && start < topic->holes)) {
@@ -1936,6 +1939,17 @@ static enum err m_group_op(struct world *world, struct m_topic *topic, int g, co
     m_look_anew(topic, false, world->now);
     (void)m_new_group(topic, g, start, world->now);
     return OK;
+}
+
+/* Dates were set back, so that a message before this date follows one that is not. */
+static bool m_passed_twice(const struct m_topic *topic, int64_t date)
+{
+    for (size_t i = 1; i < topic->messages_len; i++) {
+        if (topic->messages[i - 1].available_date >= date && topic->messages[i].available_date < date) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void step_group(struct world *world, int t)
@@ -1951,6 +1965,10 @@ static void step_group(struct world *world, int t)
               verbs[below(&world->random, ARRAY_LEN(verbs))]);
     FIELD_SET(queue_group_ask_fields, &ask, struct queue_group_ask, at,
               world->now + (int64_t)below(&world->random, 400) - (ask.verb == QUEUE_GROUP_PAUSE ? 50 : 350));
+    ask.at += ask.verb == QUEUE_GROUP_SEEK_TIME ? ahead : 0;
+    if (ask.verb == QUEUE_GROUP_SEEK_TIME && world->modelled && m_passed_twice(&world->topics[t], ask.at)) {
+        ask.verb = QUEUE_GROUP_SEEK_START; /* more than one place would be right */
+    }
     enum err err = run(world, QUEUE_DO_GROUP, t, caller, &ask, &reply);
     if (world->modelled) {
         assert_int_equal(err, m_group_op(world, &world->topics[t], g, &ask, caller));
@@ -3100,7 +3118,7 @@ static enum err seek_time(struct world *world, int64_t at)
     struct reply reply = {0};
     FIELD_SET(queue_group_ask_fields, &ask, struct queue_group_ask, group, bytes_str(group_names_of[0]));
     FIELD_SET(queue_group_ask_fields, &ask, struct queue_group_ask, verb, QUEUE_GROUP_SEEK_TIME);
-    FIELD_SET(queue_group_ask_fields, &ask, struct queue_group_ask, at, at);
+    FIELD_SET(queue_group_ask_fields, &ask, struct queue_group_ask, at, at + ahead);
     enum err err = run(world, QUEUE_DO_GROUP, RICH, ADMIN, &ask, &reply);
     reply_close(&reply);
     return err;

@@ -209,7 +209,7 @@ static void write_post(struct procedure *p, uint64_t tid, unsigned partition, co
     text->len = 0;
     json_out_open(text, NULL, '{');
     json_out_str(text, "type", "queue.message");
-    json_out_time(text, "timestamp", procedure_date(p, message->published_at));
+    json_out_time(text, "timestamp", message->published_date);
     json_out_text(text, "topic", run->in.topic);
     json_out_text(text, "group", run->in.group);
     json_out_key(text, "data");

@@ -169,6 +169,21 @@ class Alone(ClusterTest):
                 if minutes % 2 == 0:
                     wait_until("the second call counts", lambda: abs(client.get("/v1/cluster/clock").json["nodes"][0]["ahead_ms"]) < 30 * S, 5)
 
+    def test_a_message_keeps_its_date(self):
+        """The offset of dates also moves by itself, but by milliseconds, and only every ten seconds."""
+        node = can_lie(Node())
+        self.addCleanup(node.close)
+        client = node.start().signup("ada")
+        self.expect(client.put("/v1/topics/dated", {}), 201)
+        self.expect(client.post("/v1/topics/dated/messages", {"messages": [{"body": "x"}]}), 201)
+        published = receive(client, "dated")[0]["published_at"]
+        for ms in (-HOUR, HOUR):
+            node.jump(ms)
+            self.operator(node, "clock", "set")
+            wait_until("the date follows", lambda: ": wall" not in node.client().get("/readyz?verbose").text)
+            self.expect(client.post("/v1/topics/dated/groups/g/seek", {"to": "time", "time": published}), 204)
+            self.assertEqual([m["published_at"] for m in receive(client, "dated")], [published])
+
     def test_the_machine_was_off_for_eight_days(self):
         """What lasts gets the rest of its time, what was missed rings."""
         node = can_lie(Node())
