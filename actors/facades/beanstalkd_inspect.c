@@ -1,4 +1,4 @@
-/* Commands that only look: peeking, statistics, lists. */
+/* Commands that only look: peeking, statistics, lists. Those about whole tubes read their rows on a reader thread. */
 #include <stdlib.h>
 
 #include "actors/facades/beanstalkd_procedure.h"
@@ -190,6 +190,31 @@ static enum err read_all(struct procedure *p)
     return OK;
 }
 
+/* The input of the queries: what they need of the command and of the node's connections. */
+struct look_in {
+    struct fieldset set;
+    int64_t verb;
+    struct bytes names; /* of one tube; or of many, each with a line feed behind it */
+};
+static const struct field look_fields[] = {FIELD_INT(1, look_in, verb, 0, TUBE_VERBS, 0),
+                                           FIELD_BLOB(2, look_in, names, 0), FIELDS_END};
+#define LOOK_OP(name_, query_)                                                                                     \
+    {                                                                                                              \
+        .type = OP_QUERY, .flags = OP_LONG, .name = (name_), .in = look_fields, .in_size = sizeof(struct look_in), \
+        .query = (query_)                                                                                          \
+    }
+
+/* All connections have one account. They ask as nobody, or they would share the few places that an account has in the
+ * readers' line. */
+static enum err look(struct procedure *p, const struct op *op, struct bytes names)
+{
+    struct caller caller = p->caller;
+    p->caller = (struct caller){0};
+    procedure_query(p, op, &(struct look_in){.set.has = 3, .verb = tube_input(p)->command.verb, .names = names});
+    p->caller = caller;
+    return OK;
+}
+
 /* ---- peek-ready, peek-delayed, peek-buried ---- */
 
 static enum err first_of(struct tube_shard *shard, enum tube_verb verb, uint64_t *out_message)
@@ -217,34 +242,44 @@ static enum err first_of(struct tube_shard *shard, enum tube_verb verb, uint64_t
     return OK;
 }
 
-static enum err peek_tube(struct procedure *p)
+static enum err peek_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
-    struct bytes name = tube_text(&tube_input(p)->session->used);
+    const struct look_in *in = raw;
     struct tube_shard shard;
     unsigned shards = 1;
     for (unsigned i = 0; i < shards; i++) {
         struct job_found job;
         uint64_t message = 0;
-        enum err err = tube_shard_open(p, name, i, &shard);
+        enum err err = tube_shard_find(ctx, in->names, i, &shard);
         shards = err == OK ? (unsigned)shard.topic.partitions : shards;
-        err = err == OK ? first_of(&shard, tube_input(p)->command.verb, &message) : err;
+        err = err == OK ? first_of(&shard, (enum tube_verb)in->verb, &message) : err;
         err = err == OK ? job_find(&shard.queue, &shard.group, message, &job) : err;
         if (err == OK) {
             struct job_name job_name = {shard.partition, shard.state.ordinal, message};
-            return tube_say_job(p, "FOUND", job_id(job_name, p->partitions), job.message.body);
+            tube_add_job(&reply->body, "FOUND", job_id(job_name, ctx->partitions), job.message.body);
+            return OK;
         }
         TRY(err == ERR_NOT_FOUND ? OK : err);
     }
-    return not_found(p);
+    buf_add_lit(&reply->body, "NOT_FOUND\r\n");
+    return OK;
 }
 
-const struct step tube_peek_tube_steps[] = {{"read", read_all, false}, {"peek", peek_tube, false}, {0}};
+static enum err peek_tube(struct procedure *p)
+{
+    static const struct op op = LOOK_OP("peek-tube", peek_query);
+    return look(p, &op, tube_text(&tube_input(p)->session->used));
+}
+
+const struct step tube_peek_tube_steps[] = {
+    {"read", read_all, false}, {"peek", peek_tube, false}, {"answer", procedure_answer, false}, {0}};
 
 /* ---- numbers of tubes ---- */
 
+/* Queries answer with the bytes of this struct. */
 struct tube_numbers {
     unsigned looked; /* rows, for the urgent ones of all tubes: they are counted up to a bound */
-    uint64_t urgent, ready, reserved, delayed, buried, total, deleted, pauses, timeouts;
+    uint64_t tubes, urgent, ready, reserved, delayed, buried, total, deleted, pauses, timeouts;
     int64_t paused_at, paused_until;
 };
 
@@ -303,13 +338,13 @@ static enum err add_shard(struct tube_shard *shard, struct tube_numbers *sum)
 }
 
 /* Errors: ERR_NOT_FOUND. */
-static enum err add_tube(struct procedure *p, struct bytes name, struct tube_numbers *sum)
+static enum err add_tube(struct query_context *ctx, struct bytes name, struct tube_numbers *sum)
 {
     struct tube_shard shard;
     unsigned shards = 1;
     bool found = false;
     for (unsigned i = 0; i < shards; i++) {
-        enum err err = tube_shard_open(p, name, i, &shard);
+        enum err err = tube_shard_find(ctx, name, i, &shard);
         TRY(err == ERR_NOT_FOUND ? OK : err);
         if (err == OK) {
             shards = (unsigned)shard.topic.partitions;
@@ -329,18 +364,39 @@ static void add_jobs(struct buf *yaml, const struct tube_numbers *numbers)
     add(yaml, "current-jobs-buried", numbers->buried);
 }
 
-static enum err stats_tube_inspect(struct procedure *p)
+static struct tube_numbers numbers_answered(const struct procedure *p)
+{
+    struct tube_numbers numbers;
+    CHECK(p->answer.body.len == sizeof numbers);
+    memcpy(&numbers, p->answer.body.ptr, sizeof numbers);
+    return numbers;
+}
+
+static enum err stats_tube_query(struct query_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct look_in *in = raw;
+    struct tube_numbers numbers = {0};
+    enum err err = add_tube(ctx, in->names, &numbers);
+    numbers.tubes = err == OK;
+    buf_add(&reply->body, &numbers, sizeof numbers);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err stats_tube_look(struct procedure *p)
+{
+    static const struct op op = LOOK_OP("stats-tube", stats_tube_query);
+    return look(p, &op, tube_input(p)->command.tube);
+}
+
+static enum err stats_tube_answer(struct procedure *p)
 {
     const struct tube_in *in = tube_input(p);
-    struct tube_numbers numbers = {0};
+    struct tube_numbers numbers = numbers_answered(p);
     struct tube_users users = {0};
     struct buf yaml = {0};
-    bool known = in->host->users(in->host, in->command.tube, &users);
-    enum err err = add_tube(p, in->command.tube, &numbers);
-    if (err == ERR_NOT_FOUND && !known) {
+    if (!in->host->users(in->host, in->command.tube, &users) && numbers.tubes == 0) {
         return not_found(p);
     }
-    TRY(err == ERR_NOT_FOUND ? OK : err);
     bool paused = numbers.paused_until > p->now_ms;
     buf_add_lit(&yaml, "---\n");
     add_text(&yaml, "name", in->command.tube);
@@ -356,7 +412,8 @@ static enum err stats_tube_inspect(struct procedure *p)
     return say_yaml(p, &yaml);
 }
 
-const struct step tube_stats_tube_steps[] = {{"read", read_all, false}, {"look", stats_tube_inspect, false}, {0}};
+const struct step tube_stats_tube_steps[] = {
+    {"read", read_all, false}, {"look", stats_tube_look, false}, {"answer", stats_tube_answer, false}, {0}};
 
 /* ---- all tubes: topics that the facade has made, and what its connections here use or watch ---- */
 
@@ -365,40 +422,41 @@ struct tube_names {
     size_t len, cap;
 };
 
-static void add_name(struct procedure *p, struct tube_names *names, struct bytes name)
+static void add_name(struct query_context *ctx, struct tube_names *names, struct bytes name)
 {
     if (names->len >= LIMIT_TUBES_LISTED) {
         return;
     }
     if (names->len == names->cap) {
         size_t cap = names->cap == 0 ? 64 : 2 * names->cap;
-        struct bytes *list = arena_alloc(p->arena, cap * sizeof *list);
+        struct bytes *list = arena_alloc(ctx->arena, cap * sizeof *list);
         if (names->len > 0) {
             memcpy(list, names->list, names->len * sizeof *list);
         }
         names->list = list;
         names->cap = cap;
     }
-    names->list[names->len++] = arena_copy(p->arena, name);
+    names->list[names->len++] = arena_copy(ctx->arena, name);
 }
 
-static enum err names_of_partition(struct procedure *p, unsigned partition, struct tube_names *names)
+static enum err names_of_partition(struct query_context *ctx, unsigned partition, struct tube_names *names)
 {
     struct queue_key key = {.len = 0};
     struct bytes found, value;
+    struct id owner = tube_caller().account;
     enum err err = OK;
-    key_bytes_add(&key, id_bytes(&p->caller.account));
+    key_bytes_add(&key, id_bytes(&owner));
     const size_t prefix = key.len;
-    for (unsigned n = 0; n < LIMIT_TUBES_LISTED / p->partitions; n++) {
-        err = queue_seek_ge(procedure_rows(p, partition), TABLE_TOPIC_USER, &key, prefix, &found, &value);
+    for (unsigned n = 0; n < LIMIT_TUBES_LISTED / ctx->partitions; n++) {
+        err = queue_seek_ge(ctx->rows(ctx, partition), TABLE_TOPIC_USER, &key, prefix, &found, &value);
         if (err != OK) {
             break;
         }
         key.len = 0;
         key_bytes_add(&key, found);
         struct bytes name = bytes_of(key.b + prefix, key.len - prefix);
-        if (partition_of_name(name, p->partitions) == partition) { /* else of a wide topic another part */
-            add_name(p, names, name);
+        if (partition_of_name(name, ctx->partitions) == partition) { /* else of a wide topic another part */
+            add_name(ctx, names, name);
         }
         key_bytes_add(&key, bytes_of("", 1));
     }
@@ -410,18 +468,16 @@ static int by_text(const void *a, const void *b)
     return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
 }
 
-static enum err all_names(struct procedure *p, struct tube_names *names)
+static enum err all_names(struct query_context *ctx, const struct look_in *in, struct tube_names *names)
 {
-    const struct tube_host *host = tube_input(p)->host;
-    struct bytes *others;
-    size_t len = host->tubes(host, p->arena, &others), kept = 0;
-    for (unsigned part = 1; part <= p->partitions; part++) {
-        TRY(names_of_partition(p, part, names));
+    size_t kept = 0;
+    for (unsigned part = 1; part <= ctx->partitions; part++) {
+        TRY(names_of_partition(ctx, part, names));
     }
-    for (size_t i = 0; i < len; i++) {
-        add_name(p, names, others[i]);
+    for (struct bytes rest = in->names; rest.len > 0;) {
+        add_name(ctx, names, bytes_cut(&rest, '\n'));
     }
-    add_name(p, names, BYTES_LIT("default"));
+    add_name(ctx, names, BYTES_LIT("default"));
     qsort(names->list, names->len, sizeof *names->list, by_text);
     for (size_t i = 0; i < names->len; i++) {
         if (kept == 0 || !bytes_eq(names->list[kept - 1], names->list[i])) {
@@ -432,21 +488,47 @@ static enum err all_names(struct procedure *p, struct tube_names *names)
     return OK;
 }
 
-static enum err list_inspect(struct procedure *p)
+/* The query gets the tubes of this node's connections. */
+static enum err look_at_all(struct procedure *p, const struct op *op)
 {
-    struct tube_names names = {0};
-    struct buf yaml = {0};
-    TRY(all_names(p, &names));
-    buf_add_lit(&yaml, "---\n");
-    for (size_t i = 0; i < names.len; i++) {
-        buf_add_lit(&yaml, "- ");
-        buf_add_bytes(&yaml, names.list[i]);
-        buf_add_char(&yaml, '\n');
+    const struct tube_host *host = tube_input(p)->host;
+    struct bytes *tubes;
+    struct buf names = {0};
+    for (size_t len = host->tubes(host, p->arena, &tubes), i = 0; i < len; i++) {
+        buf_add_bytes(&names, tubes[i]);
+        buf_add_char(&names, '\n');
     }
-    return say_yaml(p, &yaml);
+    enum err err = look(p, op, buf_bytes(&names));
+    buf_free(&names);
+    return err;
 }
 
-const struct step tube_list_steps[] = {{"read", read_all, false}, {"look", list_inspect, false}, {0}};
+static enum err list_query(struct query_context *ctx, const void *in, struct reply *reply)
+{
+    struct tube_names names = {0};
+    TRY(all_names(ctx, in, &names));
+    buf_add_lit(&reply->body, "---\n");
+    for (size_t i = 0; i < names.len; i++) {
+        buf_add_lit(&reply->body, "- ");
+        buf_add_bytes(&reply->body, names.list[i]);
+        buf_add_char(&reply->body, '\n');
+    }
+    return OK;
+}
+
+static enum err list_look(struct procedure *p)
+{
+    static const struct op op = LOOK_OP("list-tubes", list_query);
+    return look_at_all(p, &op);
+}
+
+static enum err list_answer(struct procedure *p)
+{
+    return say_yaml(p, &p->answer.body);
+}
+
+const struct step tube_list_steps[] = {
+    {"read", read_all, false}, {"look", list_look, false}, {"answer", list_answer, false}, {0}};
 
 /* ---- stats ---- */
 
@@ -481,18 +563,32 @@ static void add_process(struct buf *yaml, const struct tube_totals *totals)
     buf_add_lit(yaml, "hostname: belfry\nos: Linux\nplatform: belfry\n");
 }
 
-static enum err stats_inspect(struct procedure *p)
+static enum err stats_query(struct query_context *ctx, const void *in, struct reply *reply)
 {
-    const struct tube_host *host = tube_input(p)->host;
     struct tube_names names = {0};
     struct tube_numbers sum = {0};
-    struct tube_totals totals = {0};
-    struct buf yaml = {0};
-    TRY(all_names(p, &names));
+    TRY(all_names(ctx, in, &names));
     for (size_t i = 0; i < names.len; i++) {
-        enum err err = add_tube(p, names.list[i], &sum);
+        enum err err = add_tube(ctx, names.list[i], &sum);
         TRY(err == ERR_NOT_FOUND ? OK : err);
     }
+    sum.tubes = names.len;
+    buf_add(&reply->body, &sum, sizeof sum);
+    return OK;
+}
+
+static enum err stats_look(struct procedure *p)
+{
+    static const struct op op = LOOK_OP("stats", stats_query);
+    return look_at_all(p, &op);
+}
+
+static enum err stats_answer(struct procedure *p)
+{
+    const struct tube_host *host = tube_input(p)->host;
+    struct tube_numbers sum = numbers_answered(p);
+    struct tube_totals totals = {0};
+    struct buf yaml = {0};
     host->totals(host, &totals);
     buf_add_lit(&yaml, "---\n");
     add_jobs(&yaml, &sum);
@@ -500,9 +596,10 @@ static enum err stats_inspect(struct procedure *p)
     add(&yaml, "job-timeouts", sum.timeouts);
     add(&yaml, "total-jobs", sum.total);
     add(&yaml, "max-job-size", LIMIT_QUEUE_MESSAGE_BYTES);
-    add(&yaml, "current-tubes", names.len);
+    add(&yaml, "current-tubes", sum.tubes);
     add_process(&yaml, &totals);
     return say_yaml(p, &yaml);
 }
 
-const struct step tube_stats_steps[] = {{"read", read_all, false}, {"look", stats_inspect, false}, {0}};
+const struct step tube_stats_steps[] = {
+    {"read", read_all, false}, {"look", stats_look, false}, {"answer", stats_answer, false}, {0}};

@@ -14,9 +14,8 @@ enum err tube_say(struct procedure *p, const char *text)
     return procedure_done(p);
 }
 
-enum err tube_say_job(struct procedure *p, const char *word, uint64_t id, struct bytes body)
+void tube_add_job(struct buf *out, const char *word, uint64_t id, struct bytes body)
 {
-    struct buf *out = &p->reply->body;
     buf_add_str(out, word);
     buf_add_char(out, ' ');
     buf_add_u64(out, id);
@@ -25,6 +24,11 @@ enum err tube_say_job(struct procedure *p, const char *word, uint64_t id, struct
     buf_add_lit(out, "\r\n");
     buf_add_bytes(out, body);
     buf_add_lit(out, "\r\n");
+}
+
+enum err tube_say_job(struct procedure *p, const char *word, uint64_t id, struct bytes body)
+{
+    tube_add_job(&p->reply->body, word, id, body);
     return procedure_done(p);
 }
 
@@ -40,14 +44,15 @@ void tube_set_topic(struct procedure *p, struct bytes name)
     st->client.home = partition_of_name(name, p->partitions);
 }
 
-enum err tube_shard_open(struct procedure *p, struct bytes name, unsigned shard, struct tube_shard *out)
+enum err tube_shard_find(struct query_context *ctx, struct bytes name, unsigned shard, struct tube_shard *out)
 {
     struct bytes ignored;
+    struct caller caller = tube_caller();
     uint32_t gid;
-    out->partition = (partition_of_name(name, p->partitions) - 1 + shard) % p->partitions + 1;
-    out->rows = procedure_rows(p, out->partition);
+    out->partition = (partition_of_name(name, ctx->partitions) - 1 + shard) % ctx->partitions + 1;
+    out->rows = ctx->rows(ctx, out->partition);
     TRY(topic_find(out->rows, name, &out->topic));
-    TRY(topic_allows(&out->topic, &p->caller, USE_CONSUME) ? OK : ERR_NOT_FOUND);
+    TRY(topic_allows(&out->topic, &caller, USE_CONSUME) ? OK : ERR_NOT_FOUND);
     out->tid = (uint64_t)out->topic.tid;
     TRY(topic_state_find(out->rows, out->tid, &out->state, &ignored));
     out->group = (struct queue_group){.name = bytes_str(tube_group)};
@@ -61,8 +66,8 @@ enum err tube_shard_open(struct procedure *p, struct bytes name, unsigned shard,
                                                       .cursor = out->state.first,
                                                       .passed = out->state.available - out->state.retained};
     }
-    out->ctx =
-        (struct command_context){.rows = out->rows, .arena = p->arena, .now_ms = p->now_ms, .wall_ms = p->wall_ms};
+    out->ctx = (struct command_context){
+        .rows = out->rows, .arena = ctx->arena, .now_ms = ctx->now_ms, .wall_ms = ctx->wall_ms};
     out->queue = (struct queue){.ctx = &out->ctx,
                                 .rows = out->rows,
                                 .topic = out->topic,
@@ -71,6 +76,12 @@ enum err tube_shard_open(struct procedure *p, struct bytes name, unsigned shard,
                                 .groups = &out->group,
                                 .all = true};
     return OK;
+}
+
+enum err tube_shard_open(struct procedure *p, struct bytes name, unsigned shard, struct tube_shard *out)
+{
+    struct procedure_context context;
+    return tube_shard_find(procedure_context(&context, p), name, shard, out);
 }
 
 enum err tube_of_job(struct procedure *p, const struct job_name *job, struct bytes *out_name, struct topic *out)

@@ -50,6 +50,7 @@ enum err tube_deliver(struct procedure *p, unsigned partition, const struct rece
 enum err tube_say(struct procedure *p, const char *text);
 /* "WORD id bytes", and the body. */
 enum err tube_say_job(struct procedure *p, const char *word, uint64_t id, struct bytes body);
+void tube_add_job(struct buf *out, const char *word, uint64_t id, struct bytes body);
 /* The tube of a job, as the partition's rows here have it; the name in arena memory. Errors: ERR_NOT_FOUND. */
 enum err tube_of_job(struct procedure *p, const struct job_name *job, struct bytes *out_name,
                      struct topic *out) MUST_USE;
@@ -66,5 +67,7 @@ struct tube_shard {
     struct queue_group group;
 };
 enum err tube_shard_open(struct procedure *p, struct bytes name, unsigned shard, struct tube_shard *out) MUST_USE;
+/* The same in a query. */
+enum err tube_shard_find(struct query_context *ctx, struct bytes name, unsigned shard, struct tube_shard *out) MUST_USE;
 
 #endif

@@ -65,14 +65,14 @@ void tasks_cast_error(struct reply *reply, const char *kind, struct bytes value,
     buf_free(&quoted);
 }
 
-enum err tasks_view_open(struct query_context *ctx, const struct facade_in *in, struct tasks_view **out)
+enum err tasks_view_open(struct query_context *ctx, bool ordinary, struct tasks_view **out)
 {
     struct tasks_view *view = arena_zalloc(ctx->arena, sizeof *view);
     struct id me = ctx->caller.account;
     view->ctx = ctx;
     view->budget = LIMIT_ANSWER_ROWS;
     enum err err = account_find(ctx->rows(ctx, id_partition(me)), me, &view->me);
-    view->admin = view->me.role == 1 && !in->ordinary;
+    view->admin = view->me.role == 1 && !ordinary;
     *out = view;
     return err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err;
 }
@@ -135,15 +135,41 @@ static enum err add_listed(struct tasks_view *view, struct buf *out, struct id i
     return tasks_add_task(view, out, NULL, &r, true);
 }
 
-static enum err list_query(struct query_context *ctx, const void *in, struct reply *reply)
+static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
+    const struct tasks_list_in *in = raw;
     struct tasks_view *view;
     struct facade_ids ids;
-    TRY(tasks_view_open(ctx, in, &view));
+    TRY(tasks_view_open(ctx, in->ordinary, &view));
     TRY(facade_reminders(ctx, FACADE_OWN | FACADE_PUBLIC | FACADE_ASSIGNED, ctx->caller.account, FACADE_LIST,
                          &view->budget, &ids));
     return tasks_add_list(view, &ids, add_listed, reply);
 }
+
+static const struct field list_fields[] = {FIELD_BOOL(1, tasks_list_in, ordinary, 0), FIELDS_END};
+#define LIST_OP(name_, query_)                                                  \
+    {                                                                           \
+        .type = OP_QUERY, .flags = OP_LONG, .name = (name_), .in = list_fields, \
+        .in_size = sizeof(struct tasks_list_in), .query = (query_)              \
+    }
+static const struct op tasks_op = LIST_OP("tasks", list_query), users_op = LIST_OP("users", tasks_users_query);
+
+static enum err list_read(struct procedure *p)
+{
+    procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+    return OK;
+}
+
+/* The route names the query. */
+static enum err list_ask(struct procedure *p)
+{
+    const struct facade_in *in = p->in;
+    procedure_query(p, in->route->own, &(struct tasks_list_in){.set.has = 1, .ordinary = in->ordinary});
+    return OK;
+}
+
+static const struct step list_steps[] = {
+    {"read", list_read, false}, {"ask", list_ask, false}, {"answer", procedure_answer, false}, {0}};
 
 /* The task that the caller may see. ERR_NOT_FOUND. */
 static enum err find_task(struct query_context *ctx, struct id least, struct reminder *out)
@@ -165,7 +191,7 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
     struct tasks_view *view;
     struct reminder r = {0};
     struct id least;
-    TRY(tasks_view_open(ctx, in, &view));
+    TRY(tasks_view_open(ctx, in->ordinary, &view));
     if (!facade_hex_parse(in->params[0], &least)) {
         tasks_cast_error(reply, "ObjectId", in->params[0], "_id");
         return OK;
@@ -544,14 +570,24 @@ static void fail(const struct facade_failure *why, struct reply *reply)
 
 #define ENTRY(path, name, steps) FACADE_ENTRY(path, name, steps, struct tasks_login)
 #define QUERY(path, name, query) FACADE_LIST(path, name, query, 0)
+#define LIST(path_, name_, op_)      \
+    {                                \
+        .op = {.method = METHOD_GET, \
+               .path = (path_),      \
+               .name = (name_),      \
+               .type = OP_PROCEDURE, \
+               .role = ROLE_USER,    \
+               .steps = list_steps}, \
+        .own = &(op_)                \
+    }
 #define WRITE(method, path, name, steps) \
     FACADE_PROCEDURE(method, path, ROLE_USER, name, steps, sizeof(struct task_write), 0)
 
 static const struct facade_route routes[] = {ENTRY("/users/signup", "signup", tasks_signup_steps),
                                              ENTRY("/users/login", "login", tasks_login_steps),
-                                             QUERY("/users", "users", tasks_users_query),
+                                             LIST("/users", "users", users_op),
                                              QUERY("/users/{id}", "user", tasks_user_query),
-                                             QUERY("/tasks", "tasks", list_query),
+                                             LIST("/tasks", "tasks", tasks_op),
                                              QUERY("/tasks/{id}", "task", get_query),
                                              WRITE(METHOD_POST, "/tasks", "create", create_steps),
                                              WRITE(METHOD_PUT, "/tasks/{id}", "change", put_steps),

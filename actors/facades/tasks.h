@@ -20,8 +20,14 @@ struct tasks_view {
     size_t users_len;
 };
 
-/* in: the request's. Errors: ERR_UNAUTHORIZED, when the caller's account is gone. */
-enum err tasks_view_open(struct query_context *ctx, const struct facade_in *in, struct tasks_view **out) MUST_USE;
+/* ordinary: as in struct facade_in. Errors: ERR_UNAUTHORIZED, when the caller's account is gone. */
+enum err tasks_view_open(struct query_context *ctx, bool ordinary, struct tasks_view **out) MUST_USE;
+
+/* The input of the queries for lists. They run on reader threads, and get nothing else of the request. */
+struct tasks_list_in {
+    struct fieldset set;
+    bool ordinary;
+};
 
 /* How a user's tasks, or a task's user, stand in it. */
 enum tasks_nesting { TASKS_NONE, TASKS_IDS, TASKS_WHOLE };

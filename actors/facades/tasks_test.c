@@ -103,11 +103,11 @@ static void world_close(struct world *world)
 
 static struct bytes ask(struct world *world, const char *path, struct reply *reply)
 {
-    struct facade_in in = {0};
+    struct tasks_list_in in = {0};
     for (const struct facade_route *route = tasks_facade.routes; route->op.path != NULL; route++) {
-        if (route->op.type == OP_QUERY && strcmp(route->op.path, path) == 0) {
-            in.route = route;
-            assert_int_equal(route->op.query(&world->ctx, &in, reply), OK);
+        if (route->op.method == METHOD_GET && strcmp(route->op.path, path) == 0) {
+            const struct op *op = route->own;
+            assert_int_equal(op->query(&world->ctx, &in, reply), OK);
         }
     }
     assert_int_equal(reply->status, 200);

@@ -393,11 +393,12 @@ static enum err add_listed(struct tasks_view *view, struct buf *out, struct id i
     return tasks_add_user(view, out, NULL, &account, TASKS_WHOLE, FACADE_NESTED);
 }
 
-enum err tasks_users_query(struct query_context *ctx, const void *in, struct reply *reply)
+enum err tasks_users_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
+    const struct tasks_list_in *in = raw;
     struct tasks_view *view;
     struct facade_ids ids;
-    TRY(tasks_view_open(ctx, in, &view));
+    TRY(tasks_view_open(ctx, in->ordinary, &view));
     if (!view->admin) {
         tasks_error(reply, 403, "error 403 unathorized",
                     "You are not authorized to perform this operation only for admin user!");
@@ -413,7 +414,7 @@ enum err tasks_user_query(struct query_context *ctx, const void *raw, struct rep
     struct tasks_view *view;
     struct account account = {0};
     struct id least, id;
-    TRY(tasks_view_open(ctx, in, &view));
+    TRY(tasks_view_open(ctx, in->ordinary, &view));
     if (!facade_hex_parse(in->params[0], &least)) {
         return ERR_NOT_FOUND;
     }

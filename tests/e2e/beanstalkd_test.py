@@ -77,6 +77,18 @@ class SameWords(FacadeTest):
         for b in conns:
             b.close()
 
+    def test_looks_at_whole_tubes_keep_no_worker_busy(self):
+        with Beanstalk(self.facade_port) as b:
+            for command in ("stats", "list-tubes", "stats-tube default", "peek-ready", "peek-delayed", "peek-buried"):
+                self.on_a_reader(command, lambda: b.say(command)[0] in ("OK", "FOUND", "NOT_FOUND"))
+
+    def test_many_look_at_once(self):
+        conns = [Beanstalk(self.facade_port) for _ in range(100)]  # more than LIMIT_LONG_QUERIES_EACH
+        for b in conns:
+            self.addCleanup(b.close)
+            b.socket.sendall(b"stats\r\n")
+        self.assertEqual({b.file.readline().split()[0] for b in conns}, {b"OK"})
+
     def test_a_tube_is_a_topic_that_administrators_see(self):
         with Beanstalk(self.facade_port) as b:
             b.say("use seen")

@@ -1,11 +1,12 @@
 """What the facades' tests share: nodes whose further listeners carry a facade, and clients as those products have them."""
 import base64
+import glob
 import http.client
 import json
 import time
 import urllib.parse
 
-from belfry import Answer, Node, NodeTest, SLOW
+from belfry import Answer, Node, NodeTest, SLOW, wait_until
 from cluster import Cluster, free_ports
 
 
@@ -20,6 +21,21 @@ class FacadeTest(NodeTest):
 
     def product(self, **kw):
         return Product(self.facade_port, **kw)
+
+    def on_a_reader(self, what, ask):
+        """A reader thread wakes for it. Readers sleep unless they have a query, and Linux counts how often they fall asleep."""
+        def sleeps():
+            count = 0
+            for path in glob.glob("/proc/%d/task/*/status" % self.node.process.pid):
+                try:
+                    with open(path) as f:
+                        status = dict(line.split(":", 1) for line in f)
+                except (FileNotFoundError, ProcessLookupError):  # another thread, which has ended
+                    continue
+                count += int(status["voluntary_ctxt_switches"]) if status["Name"].strip() == "reader" else 0
+            return count
+        before = sleeps()
+        wait_until("readers answer " + what, lambda: ask() and sleeps() >= before + 10, 10)
 
 
 def facade_cluster(facade, count=3):

@@ -407,6 +407,11 @@ class Tasks(TasksTest):
 
 
 class Edges(TasksTest):
+    def test_lists_keep_no_worker_busy(self):
+        client = self.signup("lister")
+        self.on_a_reader("/tasks", lambda: self.expect(client.get("/tasks"), 200))
+        self.on_a_reader("/users", lambda: self.expect(client.get("/users"), 403))
+
     def test_everything_else_is_404_and_misspelt(self):
         for method, path in (("GET", "/"), ("GET", "/nix"), ("POST", "/users"), ("DELETE", "/users/" + "0" * 24), ("PATCH", "/tasks"), ("GET", "/users/signup"), ("GET", "/users/signup/x"),
                              ("GET", "/v1/users/me"), ("GET", "/livez"), ("GET", "/metrics"), ("GET", "/openapi.json"), ("OPTIONS", "/tasks"), ("POST", "/v1/auth/login")):
