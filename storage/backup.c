@@ -20,6 +20,7 @@ enum {
     MAGIC = 8,
     MARK_ROW = 'R',
     MARK_FILE = 'F',
+    MARK_LACKING = 'L',
     MARK_END = 'E',
     ROW_HEAD = 1 + 2 + 1 + 2 + 4, /* mark, partition, table, length of key, of value */
     FILE_HEAD = 1 + 16 + 8 + 4,   /* mark, id, place in the file, length */
@@ -176,7 +177,7 @@ static enum err add_files(struct writer *writer, const char *dir)
     return err == ERR_NOT_FOUND ? OK : err; /* no file was ever sent */
 }
 
-static enum err write_rows(struct writer *writer, struct state_reader *reader, const uint8_t *key,
+static enum err write_rows(struct writer *writer, struct state *state, struct state_reader *reader, const uint8_t *key,
                            struct backup_manifest *manifest)
 {
     uint8_t header[HEADER];
@@ -194,8 +195,16 @@ static enum err write_rows(struct writer *writer, struct state_reader *reader, c
         TRY(state_reader_scan(reader, p, add_row, writer));
     }
     TRY(is_complete(manifest, writer->seen) ? OK : ERR_CORRUPT);
+    /* Counted first: a file that comes meanwhile must not be taken for one that was copied. */
+    TRY(manifest->count_lacking == NULL ? OK
+                                        : manifest->count_lacking(state, reader, manifest, &manifest->files_lacking));
     TRY(add_files(writer, manifest->files));
-    uint8_t mark = MARK_END;
+    uint8_t mark = MARK_LACKING;
+    if (manifest->files_lacking > 0) {
+        add(writer, &mark, sizeof mark);
+        add(writer, &manifest->files_lacking, sizeof manifest->files_lacking);
+    }
+    mark = MARK_END;
     add(writer, &mark, sizeof mark);
     seal_chunk(writer, writer->plain.len, true);
     return writer->err;
@@ -206,7 +215,7 @@ enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct
     struct writer writer = {.file = file, .seen = mem_zalloc(manifest->partitions * sizeof *writer.seen)};
     struct state_reader *reader = NULL;
     enum err err = state_reader_new(state, &reader);
-    err = err == OK ? write_rows(&writer, reader, key, manifest) : err;
+    err = err == OK ? write_rows(&writer, state, reader, key, manifest) : err;
     if (err == OK && fflush(file) != 0) {
         err = err_of_errno();
     }
@@ -414,7 +423,7 @@ static enum err check_end(struct reader *reader, const struct backup_manifest *m
     return is_complete(manifest, seen) ? OK : damaged(reader, "its rows do not have the hash that its manifest says");
 }
 
-static enum err read_rows(struct reader *reader, const struct backup_manifest *manifest, const struct backup_sink *sink)
+static enum err read_rows(struct reader *reader, struct backup_manifest *manifest, const struct backup_sink *sink)
 {
     struct state_partition *seen = mem_zalloc(manifest->partitions * sizeof *seen);
     enum err err = sink->begin == NULL ? OK : sink->begin(sink->ctx, manifest);
@@ -426,6 +435,10 @@ static enum err read_rows(struct reader *reader, const struct backup_manifest *m
         } else if (err == OK && mark == MARK_FILE) {
             err = read_file(reader, sink);
         }
+    }
+    if (err == OK && mark == MARK_LACKING) {
+        err = take_into(reader, &manifest->files_lacking, sizeof manifest->files_lacking);
+        err = err == OK ? take_into(reader, &mark, sizeof mark) : err;
     }
     if (err == OK) {
         err = mark == MARK_END ? check_end(reader, manifest, seen) : damaged(reader, "it holds an unknown record");

@@ -3,8 +3,8 @@
  *
  * The file: magic (8), the header of libsodium's secretstream (24), then chunks. A chunk is the length of its
  * ciphertext (4, little endian) and the ciphertext; the last one carries the tag FINAL. The chunks together hold the
- * manifest, then the rows in the order of partition, table and key, then the files in parts, then an end mark. Source:
- * libsodium, crypto_secretstream_xchacha20poly1305. */
+ * manifest, then the rows in the order of partition, table and key, then the files in parts, then how many files it
+ * lacks (if any), then an end mark. Source: libsodium, crypto_secretstream_xchacha20poly1305. */
 #ifndef BELFRY_STORAGE_BACKUP_H
 #define BELFRY_STORAGE_BACKUP_H
 
@@ -24,6 +24,10 @@ struct backup_manifest {
     struct secrets secrets;        /* that open what is sealed in the rows, as far as they were known */
     struct state_partition *books; /* a partition: applied index, set hash, counts; malloc'd */
     const char *files;             /* to write: the folder of people's files (storage/file_bytes.h) */
+    /* To write: counts the files that the rows of this reader name and the folder lacks. NULL: none. */
+    enum err (*count_lacking)(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,
+                              uint64_t *out);
+    uint64_t files_lacking; /* known when all is written, or read */
 };
 
 /* Writes what the state holds now to a new file, reads it back, and only then gives it its name. On an

@@ -18,6 +18,7 @@
 #include "node/core/identity.h"
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
+#include "node/data/backup_files.h"
 #include "node/data/log_tail.h"
 #include "node/http/s3.h"
 #include "storage/backup.h"
@@ -57,6 +58,9 @@ static void print_manifest(const struct backup_manifest *manifest)
         (void)printf("everything acknowledged by %.*s is in it\n", WHEN_TEXT_BYTES, created);
     } else {
         (void)puts("how much it lacks is not known: its node did not run, or had not heard of the others");
+    }
+    if (manifest->files_lacking > 0) {
+        (void)printf("people's files that it lacks: %llu\n", (unsigned long long)manifest->files_lacking);
     }
     for (unsigned p = 0; p < manifest->partitions; p++) {
         const struct state_partition *metadata = &manifest->books[p];
@@ -175,7 +179,11 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
                                        .created_ms = now_ms,
                                        .complete_ms = behind_ms < 0 ? 0 : now_ms - behind_ms,
                                        .partitions = identity.partitions + 1,
-                                       .files = files};
+                                       .files = files,
+                                       .count_lacking = backup_files_lacking};
+    if (behind_ms >= 0) { /* else nobody brings the files */
+        backup_files_wait(state, &manifest);
+    }
     (void)snprintf(why, sizeof why, "the secret file of the node cannot be read: what is sealed could not be restored");
     err = gather_secrets(data, &manifest.secrets);
     if (err == OK) {
@@ -193,6 +201,13 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
             "belfry: this backup is %lld s old already: the node does not hear of what the others do. If another "
             "node is ready, make one there\n",
             (long long)behind_ms / 1000);
+    }
+    if (err == OK && manifest.files_lacking > 0) {
+        (void)fprintf(
+            stderr,
+            "belfry: this backup lacks %llu of people's files: the node has not got them, or they are damaged "
+            "here. Make another one later, or at another node\n",
+            (unsigned long long)manifest.files_lacking);
     }
     free(manifest.books);
     return err == OK ? 0 : fail(why, err);

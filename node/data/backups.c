@@ -162,9 +162,9 @@ static void drill(struct backups *backups, const char *file, uint64_t bytes)
 static void report(const struct backups *backups, bool good, bool late, const char *file, const char *said)
 {
     log_text(backups->node->log,
-             !good  ? LOG_ERROR
-             : late ? LOG_WARN
-                    : LOG_INFO,
+             !good                  ? LOG_ERROR
+             : late || said[0] != 0 ? LOG_WARN
+                                    : LOG_INFO,
              !good  ? "backup failed"
              : late ? "backup made of a node that does not hear of what the others do: it lacks the newest"
                     : "backup made",

@@ -236,6 +236,30 @@ class Backup(FilesTest):
         again.start()
         self.assertTrue(self.expect(again.client(amy.token).get("/v1/files/" + file["id"]), 200).body == content)
 
+    def test_a_backup_waits_for_files_or_says_how_many_it_lacks(self):
+        node = Node().start()
+        self.addCleanup(node.close)
+        amy = node.signup("amy")
+        late, holed = (os.path.join(node.data, "files", self.upload(amy, some_bytes(PART + 5)).json["id"]) for _ in range(2))
+        self.upload(amy, some_bytes(PART), size=2 * PART)  # is not finished
+        key, aside, first, second = (os.path.join(node.dir, name) for name in ("key", "aside", "first", "second"))
+
+        def belfry(*args):
+            return subprocess.run([BINARY, *args, "--key-file", key], check=True, capture_output=True, text=True, timeout=60 * SLOW)
+        subprocess.run([BINARY, "secret", key], check=True, capture_output=True)
+        os.rename(late, aside)
+        with subprocess.Popen([BINARY, "backup", first, "--data", node.data, "--key-file", key], stdout=subprocess.PIPE, text=True) as backup:
+            self.assertRegex(backup.stdout.readline(), "^waiting for people's files .*: 1$")
+            os.rename(aside, late)
+            self.assertNotIn("files that it lacks", backup.stdout.read())
+        self.assertEqual(backup.returncode, 0)
+        node.stop()
+        os.remove(late)
+        with open(holed, "r+b") as f:
+            f.write(bytes(PART))  # as if only its end had been fetched
+        self.assertIn("lacks 2 of people's files", belfry("backup", second, "--data", node.data).stderr)
+        self.assertIn("people's files that it lacks: 2\n", belfry("verify", second).stdout)
+
 
 class Quota(FilesTest):
     flags = ("--quotas", "file-mib=2")
