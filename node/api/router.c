@@ -16,10 +16,18 @@ struct compiled {
     struct segment_list segments;
 };
 
+/* The paths are a tree of their segments, so a request is compared only with those that begin like its own. */
+struct branch {
+    struct bytes segment;         /* all parameters are one branch */
+    struct branch *first, *next;  /* of those behind it; of those beside it */
+    const struct compiled *route; /* the first one whose path ends here; NULL: none */
+};
+
 /* The routes from routes[from] to routes[to - 1] belong to this facade; NULL: to the node itself. */
 struct section {
     const struct facade *facade;
     size_t from, to;
+    struct branch root;
 };
 
 struct router {
@@ -29,6 +37,7 @@ struct router {
     unsigned sections_len;
     char **paths; /* by index; 0 is "unmatched" */
     unsigned paths_len;
+    struct arena branches;
 };
 
 static bool split(struct bytes path, struct segment_list *out)
@@ -76,6 +85,7 @@ static void add(struct router *router, struct route route)
     CHECK(route.op == NULL || route.op->body_max == 0 ||
           (route.op->body_max >= LIMIT_BODY_BYTES_MIN && route.op->body_max <= LIMIT_BODY_BYTES_MAX));
     CHECK(split(bytes_str(route.path), &compiled->segments));
+    CHECK(route_param_name(route.path, ROUTE_PARAMS).len == 0); /* there is room for its parameters */
 }
 
 static char *label(const struct facade *facade, const char *path)
@@ -99,13 +109,33 @@ static void number_paths(struct router *router, const struct section *section)
     }
 }
 
+static void add_to_tree(struct router *router, struct branch *branch, const struct compiled *compiled)
+{
+    for (unsigned i = 0; i < compiled->segments.len; i++) {
+        struct bytes segment = is_param(compiled->segments.parts[i]) ? BYTES_LIT("{any}") : compiled->segments.parts[i];
+        struct branch **link = &branch->first;
+        while (*link != NULL && !bytes_eq((*link)->segment, segment)) {
+            link = &(*link)->next;
+        }
+        if (*link == NULL) {
+            *link = arena_zalloc(&router->branches, sizeof **link);
+            (*link)->segment = segment;
+        }
+        branch = *link;
+    }
+    branch->route = branch->route == NULL ? compiled : branch->route;
+}
+
 static void end_section(struct router *router, const struct facade *facade, size_t from)
 {
     CHECK(router->sections_len < SECTIONS);
     struct section *section = &router->sections[router->sections_len++];
-    *section = (struct section){facade, from, router->len};
+    *section = (struct section){.facade = facade, .from = from, .to = router->len};
     qsort(router->routes + from, router->len - from, sizeof *router->routes, by_literal);
     number_paths(router, section);
+    for (size_t i = from; i < router->len; i++) {
+        add_to_tree(router, &section->root, &router->routes[i]);
+    }
 }
 
 static void add_own(struct router *router, const struct page_route *pages)
@@ -171,29 +201,36 @@ void router_free(struct router *router)
         while (router->paths_len > 0) {
             free(router->paths[--router->paths_len]);
         }
+        arena_close(&router->branches);
         free(router->routes);
         free(router->paths);
         free(router);
     }
 }
 
-static bool match(const struct segment_list *pattern, const struct segment_list *path, struct bytes *params)
+/* Of the routes behind this branch that fit the path from segment `at` on: the first in their order. NULL: none. */
+static const struct compiled *find(const struct branch *branch, const struct segment_list *path, unsigned at)
 {
-    unsigned count = 0;
-    if (pattern->len != path->len) {
-        return false;
+    const struct compiled *best = NULL;
+    if (at == path->len) {
+        return branch->route;
     }
-    for (unsigned i = 0; i < pattern->len; i++) {
-        if (is_param(pattern->parts[i])) {
-            if (path->parts[i].len == 0 || count == ROUTE_PARAMS) {
-                return false;
-            }
-            params[count++] = path->parts[i];
-        } else if (!bytes_eq(pattern->parts[i], path->parts[i])) {
-            return false;
+    for (const struct branch *next = branch->first; next != NULL; next = next->next) {
+        if (is_param(next->segment) ? path->parts[at].len > 0 : bytes_eq(next->segment, path->parts[at])) {
+            const struct compiled *found = find(next, path, at + 1);
+            best = found != NULL && (best == NULL || found < best) ? found : best;
         }
     }
-    return true;
+    return best;
+}
+
+static void take_params(const struct segment_list *pattern, const struct segment_list *path, struct bytes *params)
+{
+    for (unsigned i = 0, count = 0; i < pattern->len; i++) {
+        if (is_param(pattern->parts[i])) {
+            params[count++] = path->parts[i];
+        }
+    }
 }
 
 static const struct section *section_of(const struct router *router, const struct facade *facade)
@@ -216,20 +253,17 @@ void router_match(const struct router *router, const struct facade *facade, enum
         return;
     }
     const struct section *section = section_of(router, facade);
-    for (size_t i = section->from; i < section->to; i++) {
-        const struct compiled *compiled = &router->routes[i];
-        struct bytes params[ROUTE_PARAMS] = {{0}};
-        if (out->path_index != 0 && compiled->route.index != out->path_index) {
-            continue; /* the first path that fits decides; its other methods follow it */
-        }
-        if (match(&compiled->segments, &parts, params)) {
-            out->path_index = compiled->route.index;
-            out->allowed |= 1U << compiled->route.method;
-            if (compiled->route.method == wanted) {
-                out->route = &compiled->route;
-                memcpy(out->params, params, sizeof params);
-                return;
-            }
+    const struct compiled *compiled = find(&section->root, &parts, 0), *end = router->routes + section->to;
+    if (compiled == NULL) {
+        return;
+    }
+    out->path_index = compiled->route.index; /* the first path that fits decides; its other methods follow it */
+    for (; compiled < end && compiled->route.index == out->path_index; compiled++) {
+        out->allowed |= 1U << compiled->route.method;
+        if (compiled->route.method == wanted) {
+            out->route = &compiled->route;
+            take_params(&compiled->segments, &parts, out->params);
+            return;
         }
     }
 }
