@@ -241,7 +241,9 @@ class Restored(HostsTest):
             self.restore(h4, backup)
             at = h4.launch(*JOIN)
             self.wait_says(h4, "of which this one is a restored copy", at)
-            self.assertTrue(all(h.is_ready() for h in (h1, h2, h3)))
+            self.wait_ready(h1, h2, h3)  # on a busy machine there may be an election just now
+            self.assertFalse(h4.is_ready())
+            self.assertEqual([h.cluster() for h in (h2, h3)], [h1.cluster()] * 2)
             h4.stop()
 
         h2.kill()
