@@ -36,6 +36,8 @@ FLAGS = ["--headless", "--no-sandbox",  # in containers tests run as root, and t
          "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars", "--mute-audio",
          "--no-first-run", "--no-default-browser-check", "--disable-background-networking", "--disable-component-update",
          "--disable-sync", "--disable-extensions", "--disable-breakpad", "--password-store=basic", "--lang=en",
+         # Nobody sees the window. Its tabs and address bar cost CPU for each page, and the bar's lists are pages in a process of their own.
+         "--kiosk", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup",
          "--remote-debugging-pipe"]
 
 
@@ -185,6 +187,12 @@ class Page:
                 raise AssertionError("%s: %s" % (url, failure))
         self.arrive(go, url)
         return self
+
+    def open_as_stranger(self, url):
+        """The console, which then knows of no session, and of nobody who was here before."""
+        self.call("Network.deleteCookies", name="belfry_until", url=url)
+        self.call("Storage.clearDataForOrigin", origin="/".join(url.split("/")[:3]), storageTypes="local_storage")
+        return self.open(url)
 
     def back(self):
         history, before = self.call("Page.getNavigationHistory"), self.arrivals + self.moves

@@ -38,9 +38,8 @@ class Operator(BrowserTest):
     def enter(self, name="ada", address=None):
         """The first page, as somebody who signs in sees it."""
         address = address or "http://127.0.0.1:%d/" % self.node.port
-        page = self.page(address, width=1200, height=900)
-        page.js("localStorage.setItem('belfry.left', 1), document.cookie = 'belfry_until=0; Path=/; Max-Age=0'")
-        page.open(address)
+        page = self.page(width=1200, height=900).open_as_stranger(address)
+        page.click("main p a")  # he has an account
         page.type("[name=login]", name)
         page.type("[name=password]", "correct horse")
         page.press("Enter")

@@ -52,9 +52,7 @@ class Console(BrowserTest):
 
     def stranger(self, node=0, host="127.0.0.1"):
         """A tab of a browser that knows nobody yet."""
-        page = self.page(self.address(node, host), width=1100, height=800)
-        page.js("localStorage.clear(), document.cookie = 'belfry_until=0; Path=/; Max-Age=0'")
-        return page.open(self.address(node, host))
+        return self.page(width=1100, height=800).open_as_stranger(self.address(node, host))
 
     def enter(self, name, node=0, host="127.0.0.1"):
         """Somebody new, who signs up in a tab."""
