@@ -321,9 +321,26 @@ class Console(BrowserTest):
         }""", [text for text, *_ in QUICK])
         self.assertEqual(found, [list(expected) for _, *expected in QUICK])
 
+    def test_the_door_needs_no_view_and_views_that_do_not_come_are_loaded_again(self):
+        self.expect_errors("ERR_BLOCKED|Failed to fetch dynamically")
+        self.cluster.nodes[0].signup("patient")
+        page = self.page()
+        page.call("Network.enable")
+        page.call("Network.setBlockedURLs", urls=["*/reminders.js"])
+        page.open_as_stranger(self.address(0))
+        page.sees("Create an account")
+        page.arrive(lambda: page.js("""import(document.querySelector("script").src.replace("main", "api"))
+            .then(({enter}) => { enter("login", {login: "patient", password: "correct horse"}) })"""), "it tries again by itself")
+        page.sees("A part of this page could not be loaded.")
+        page.call("Network.setBlockedURLs", urls=[])
+        page.follow(".empty button")
+        page.sees("Nothing to remember.")
+
     def test_the_first_view_is_small_and_kept(self):
         page = self.stranger()
         page.sees("Create an account")
+        page.wait("performance.getEntriesByType('resource').some(({name}) => name.endsWith('/inside.js'))")  # it is asked for before anybody signs in
+        page.js("import(document.querySelector('script').src.replace('main', 'inside')).then(() => 0)")  # all that comes behind the door counts, too
         sent = page.js("""[...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]
             .map(({name, encodedBodySize}) => [name, encodedBodySize])""")
         self.assertGreater(len(sent), 10)
@@ -339,6 +356,9 @@ class Console(BrowserTest):
         self.assertEqual((other.status, other.headers["Location"]), (307, "/" + module))
         self.assertEqual(client.get("/console/x/nothing.js").status, 404)
         out, _ = raw(self.cluster.nodes[0].port, b"GET / HTTP/1.1\r\nHost: a\r\nAccept: text/html\r\nConnection: close\r\n\r\n")
+        first, later = (re.findall(rb'modulepreload" href="[^"]*/([\w.]+)"', part) for part in out.split(b"<template"))
+        self.assertLessEqual(len(first), 10, first)
+        self.assertEqual({name.decode() for name in first + later}, {name.rsplit("/")[-1] for name, _ in sent if name.endswith(".js")})  # none is found late
         self.assertNotRegex(out, rb"unsafe|<script>|style=| on\w+=")
         self.assertTrue(re.search(rb"script-src 'self';", out))
 

@@ -84,11 +84,14 @@ export function forget() {
 }
 
 /** Renews the session if it ends soon. Tabs share it, and each sees when another one has done it. */
-export const renew = () => until() > 0 && Date.now() > until() - EARLY_MS ? keep() : null
+export const renew = () => hasSession() && Date.now() > until() - EARLY_MS ? keep() : null
+
+/** False: nobody is signed in here, and no node need be asked. */
+export const hasSession = () => until() > 0
 
 /** At the start of the page: who is signed in? */
 export async function resume() {
-  while (until() > 0 && !user.get()) { // forget() ends it, too
+  while (hasSession() && !user.get()) { // forget() ends it, too
     try {
       await renew()
       if (!user.get()) user.set(await call("GET", "/users/me"))

@@ -1,90 +1,32 @@
-import { html, render, useEffect, useErrorBoundary, useState } from "./preact.js"
-import { reached, resume, user } from "./api.js"
-import { Reminders } from "./reminders.js"
-import { Talks } from "./talks.js"
-import { Home } from "./home.js"
-import { Spaces } from "./spaces.js"
-import { Me } from "./me.js"
+/* The door, and what it takes to show it. All that is behind it is loaded once the door is shown, or at once for somebody who has a session. */
+import { html, render, useEffect, useState } from "./preact.js"
+import { hasSession, resume, user } from "./api.js"
 import { Door } from "./sign_in.js"
-import { Bell, Icon } from "./icons.js"
-import { Jump } from "./jump.js"
-import { News, Waiting, complain } from "./parts.js"
-import { ring } from "./ring.js"
-import { route, to } from "./route.js"
-import { unread, watchUnread } from "./unread.js"
+import { News, Unloaded, Unreached, Waiting, complain } from "./parts.js"
 import { store } from "./store.js"
-import { language, say } from "./words.js"
+import { language } from "./words.js"
 
-/* [first part of the address, icon, name, view, whether a channel counts for its number, a mark beside the name] */
-const PLACES = [
-  ["reminders", "bell", "reminders", Reminders],
-  ["talks", "talk", "talks", Talks, channel => !channel.space],
-  ["home", "home", "home", Home],
-  ["spaces", "people", "spaces", Spaces, channel => channel.space],
-  ["me", "person", "me", Me],
-]
+const PAINT_MS = 100 // so long the browser has for the door alone; nobody gets through it faster
 
-/** The operators' place, for administrators. null: there is none; undefined: it is not loaded yet. */
-const operators = store(null)
-function askForOperators() {
-  if (user.get().role !== "admin") return operators.set(null)
-  operators.set(undefined)
-  import("./operate.js").then(({ place }) => place()).then(operators.set, complain)
-}
-const Wait = () => html`<${Waiting} />`
-
-function placeOf(name) {
-  const place = [...PLACES, operators.use() ?? []].find(([known]) => known === name)
-  return place ?? (name === "operate" && operators.get() === undefined ? [name, , "loading", Wait] : PLACES[0])
+/** The module with the views. undefined: it is on its way; null: it has not come. */
+const inside = store(undefined)
+function loadInside() {
+  document.head.append(document.querySelector("#later").content) // all its modules at once, not one level of imports after the other
+  import("./inside.js").then(inside.set, problem => {
+    console.error(problem)
+    inside.set(null)
+  })
 }
 
-function Navigation({ at }) {
-  const counts = unread.use(), places = operators.use() ? [...PLACES.slice(0, -1), operators.get(), PLACES.at(-1)] : PLACES
-  return html`<nav aria-label=${say("places")}>
-    <a class="brand" href=${to("reminders")}><${Bell} />belfry</a>
-    <${Jump} places=${places} />
-    ${places.map(([place, icon, name, , counted, Mark]) => {
-      const count = counted ? [...counts.values()].filter(counted).reduce((sum, channel) => sum + channel.unread, 0) : 0
-      return html`<a key=${place} class="place" href=${to(place)} aria-current=${at === place ? "page" : null}>
-        <${Icon} name=${icon} /><span>${say(name)}</span>
-        ${count > 0 && html`<b class="count" aria-label=${say("unread", { n: count })}>${count > 99 ? "99+" : count}</b>`}${Mark && html`<${Mark} />`}
-      </a>`
-    })}
-  </nav>`
-}
-
-/** An error in one view leaves the rest of the page as it is. */
-function Safely({ children }) {
-  const [broken, again] = useErrorBoundary(error => console.error(error))
-  return broken ? html`<div class="empty"><p><strong>${say("broken")}</strong></p>
-    <button onClick=${again}>${say("tryAgain")}</button></div>` : children
-}
-
-const Unreached = () => !reached.use() && html`<p class="unreached" role="alert">${say("unreached")}</p>`
-
-function Inside() {
-  const [place = "reminders", ...rest] = route.use()
-  const [, , name, View] = placeOf(place)
-  useEffect(() => { document.title = say(name) + " · belfry" }, [name])
-  useEffect(watchUnread, [])
-  useEffect(askForOperators, [])
-  useEffect(ring, [])
-  return html`<div class="frame">
-    <a class="skip" href="#main" onClick=${event => { event.preventDefault(); document.querySelector("main").focus() }}>${say("skip")}</a>
-    <${Navigation} at=${place} />
-    <main id="main" tabindex="-1" class=${place}>
-      <${Unreached} />
-      <${Safely} key=${place}><${View} at=${rest} /><//>
-    </main>
-  </div>`
-}
-
-function Page() {
-  const someone = user.use(), [ready, setReady] = useState(false)
-  useEffect(() => { resume().catch(complain).finally(() => setReady(true)) }, [])
+function Page({ resumed }) {
+  const someone = user.use(), views = inside.use(), [ready, setReady] = useState(!resumed)
+  useEffect(() => { resumed ? resumed.then(() => setReady(true)) : setTimeout(loadInside, PAINT_MS) }, [])
   useEffect(() => { if (!someone) document.title = "belfry" }, [someone])
-  return html`${someone ? html`<${Inside} key=${someone.id} />` : ready ? html`<${Door} />` : html`<main class="door"><${Waiting} /><${Unreached} /></main>`}<${News} />`
+  return html`${someone && views ? html`<${views.Inside} key=${someone.id} />` : !someone && ready ? html`<${Door} />`
+    : html`<main class="door">${someone && views === null ? html`<${Unloaded} />` : html`<${Waiting} />`}<${Unreached} /></main>`}<${News} />`
 }
 
+const resumed = hasSession() && resume().catch(complain)
+if (resumed) loadInside()
 document.documentElement.lang = language
-render(html`<${Page} />`, document.querySelector("#page"))
+render(html`<${Page} resumed=${resumed} />`, document.querySelector("#page"))

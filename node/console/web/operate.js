@@ -50,7 +50,7 @@ const dressed = new Promise(done => {
   document.head.append(link)
 })
 
-/** The place in the navigation, as main.js has them; null: operators do not work at this address. */
+/** The place in the navigation, as inside.js has them; null: operators do not work at this address. */
 export async function place() {
   try {
     await look()

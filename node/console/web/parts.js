@@ -1,6 +1,6 @@
 /* What several views are made of. */
 import { html, useEffect, useRef, useState } from "./preact.js"
-import { call } from "./api.js"
+import { call, reached } from "./api.js"
 import { Icon } from "./icons.js"
 import { store } from "./store.js"
 import { explain, say } from "./words.js"
@@ -31,6 +31,16 @@ export function Face({ name }) {
 
 /** A word that appears only if the wait is long enough to be noticed. */
 export const Waiting = () => html`<p class="waiting" role="status">${say("loading")}</p>`
+
+export const Unreached = () => !reached.use() && html`<p class="unreached" role="alert">${say("unreached")}</p>`
+
+/** Stands for modules that have not come. Browsers do not ask a second time for those, so the page is loaded anew as soon as a node answers:
+ * once by itself, then by the button. */
+export function Unloaded() {
+  const again = () => call("GET", "/users/me").then(() => location.reload(), complain)
+  useEffect(() => { if (performance.getEntriesByType("navigation")[0]?.type !== "reload") again() }, [])
+  return html`<${Empty} title=${say("unloaded")}><button type="button" onClick=${again}>${say("tryAgain")}</button><//>`
+}
 
 const isShort = text => !/[\p{L}\p{N}]/u.test(text) // an emoji
 

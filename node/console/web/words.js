@@ -20,6 +20,7 @@ const WORDS = {
   loading: ["One moment…", "Un instant…"],
   unreached: ["belfry cannot be reached. This page keeps trying.", "belfry est injoignable. Cette page réessaie sans cesse."],
   broken: ["This view has a fault.", "Cette vue a un défaut."],
+  unloaded: ["A part of this page could not be loaded.", "Une partie de cette page n’a pas pu être chargée."],
   tryAgain: ["Try again", "Réessayer"],
   undo: ["Undo", "Annuler"],
   close: ["Close", "Fermer"],
@@ -341,9 +342,9 @@ export function say(key, values = {}) {
   return (isOne(values.n) ? one : many).replace(/\{(\w+)\}/g, (all, name) => values[name] ?? all)
 }
 
-const conjunction = new Intl.ListFormat(locale, { type: "conjunction" })
+let conjunction // made when it is needed: the first format of a page is slow, and the door needs none
 /** "Ada, Bob and Eve" */
-export const list = names => conjunction.format(names)
+export const list = names => (conjunction ??= new Intl.ListFormat(locale, { type: "conjunction" })).format(names)
 
 /** A refused call in words. */
 export function explain(problem) {

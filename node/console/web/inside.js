@@ -1,0 +1,82 @@
+/* What somebody with a session sees: the navigation, and the view that the address names. */
+import { html, useEffect, useErrorBoundary } from "./preact.js"
+import { user } from "./api.js"
+import { Reminders } from "./reminders.js"
+import { Talks } from "./talks.js"
+import { Home } from "./home.js"
+import { Spaces } from "./spaces.js"
+import { Me } from "./me.js"
+import { Bell, Icon } from "./icons.js"
+import { Jump } from "./jump.js"
+import { Unloaded, Unreached, Waiting, tell } from "./parts.js"
+import { ring } from "./ring.js"
+import { route, to } from "./route.js"
+import { unread, watchUnread } from "./unread.js"
+import { store } from "./store.js"
+import { say } from "./words.js"
+
+/* [first part of the address, icon, name, view, whether a channel counts for its number, a mark beside the name] */
+const PLACES = [
+  ["reminders", "bell", "reminders", Reminders],
+  ["talks", "talk", "talks", Talks, channel => !channel.space],
+  ["home", "home", "home", Home],
+  ["spaces", "people", "spaces", Spaces, channel => channel.space],
+  ["me", "person", "me", Me],
+]
+
+/** The operators' place, for administrators. null: there is none; undefined: it is not loaded yet; false: its modules have not come. */
+const operators = store(null)
+function askForOperators() {
+  if (user.get().role !== "admin") return operators.set(null)
+  operators.set(undefined)
+  import("./operate.js").then(({ place }) => place()).then(operators.set, problem => {
+    console.error(problem)
+    operators.set(false)
+    tell(say("unloaded"))
+  })
+}
+const Wait = () => html`<${Waiting} />`
+
+function placeOf(name) {
+  const place = [...PLACES, operators.use() || []].find(([known]) => known === name)
+  return place ?? (name === "operate" && operators.get() !== null ? [name, , "loading", operators.get() === false ? Unloaded : Wait] : PLACES[0])
+}
+
+function Navigation({ at }) {
+  const counts = unread.use(), places = operators.use() ? [...PLACES.slice(0, -1), operators.get(), PLACES.at(-1)] : PLACES
+  return html`<nav aria-label=${say("places")}>
+    <a class="brand" href=${to("reminders")}><${Bell} />belfry</a>
+    <${Jump} places=${places} />
+    ${places.map(([place, icon, name, , counted, Mark]) => {
+      const count = counted ? [...counts.values()].filter(counted).reduce((sum, channel) => sum + channel.unread, 0) : 0
+      return html`<a key=${place} class="place" href=${to(place)} aria-current=${at === place ? "page" : null}>
+        <${Icon} name=${icon} /><span>${say(name)}</span>
+        ${count > 0 && html`<b class="count" aria-label=${say("unread", { n: count })}>${count > 99 ? "99+" : count}</b>`}${Mark && html`<${Mark} />`}
+      </a>`
+    })}
+  </nav>`
+}
+
+/** An error in one view leaves the rest of the page as it is. */
+function Safely({ children }) {
+  const [broken, again] = useErrorBoundary(error => console.error(error))
+  return broken ? html`<div class="empty"><p><strong>${say("broken")}</strong></p>
+    <button onClick=${again}>${say("tryAgain")}</button></div>` : children
+}
+
+export function Inside() {
+  const [place = "reminders", ...rest] = route.use()
+  const [, , name, View] = placeOf(place)
+  useEffect(() => { document.title = say(name) + " · belfry" }, [name])
+  useEffect(watchUnread, [])
+  useEffect(askForOperators, [])
+  useEffect(ring, [])
+  return html`<div class="frame">
+    <a class="skip" href="#main" onClick=${event => { event.preventDefault(); document.querySelector("main").focus() }}>${say("skip")}</a>
+    <${Navigation} at=${place} />
+    <main id="main" tabindex="-1" class=${place}>
+      <${Unreached} />
+      <${Safely} key=${place}><${View} at=${rest} /><//>
+    </main>
+  </div>`
+}
