@@ -109,11 +109,15 @@ class Console(BrowserTest):
     def test_somebody_new_makes_a_reminder_and_comes_back(self):
         self.expect_errors("status of (401|422)")
         page = self.stranger()
-        page.type("[name=username]", "new")
-        page.type("[name=email]", "new@example.org")
+        page.type("[name=username]", "new/old")
+        page.type("[name=email]", "new.example.org")
         page.type("[name=password]", "short")
         page.press("Enter")
-        page.sees("At least 8 characters.")
+        page.wait("document.querySelector('.error')")
+        self.assertEqual(page.js("[...document.querySelectorAll('.error')].map(one => one.textContent)"),  # all mistakes at once
+                         ["Letters, digits and most signs are good, but not @ and /.", "This is no email address.", "At least 8 characters."])
+        page.type("[name=username]", "new")
+        page.type("[name=email]", "new@example.org")
         page.type("[name=password]", "correct horse")
         page.press("Enter")
         page.sees("Nothing to remember.")

@@ -12,9 +12,17 @@ const FIELD_OF = { username_taken: "username", email_taken: "email", invalid_cod
 const INVITED = /^#\/(talks\/with|spaces\/join)\// // addresses that friends give each other
 const NEEDS_CODE = ["second_factor_required", "invalid_code"]
 
-function useForm(action) {
-  const [busy, problem, submit] = useSubmit(({ email, ldap, ...fields }) => enter(ldap ? "ldap" : action, email ? { ...fields, email } : fields))
-  const wrong = name => explainField(problem, name) ?? (problem && FIELD_OF[problem.code] === name ? explain(problem) : null)
+/** A node looks at the lengths of all fields, and only then at name and address, one after the other. When it refuses, the page adds what it would
+ * refuse next, as far as that is plain to see. */
+const slipsOf = ({ username, email }) => [
+  /[@/]|^ | $|  /.test(username) && { pointer: "/username", code: "not_a_username" },
+  email && !/^[^@ ]+@[^@ ]+$/.test(email) && { pointer: "/email", code: "not_an_email" },
+].filter(Boolean)
+
+function useForm(action, slips = () => []) {
+  const [busy, problem, submit] = useSubmit(({ email, ldap, ...fields }) => enter(ldap ? "ldap" : action, email ? { ...fields, email } : fields)
+    .catch(refusal => { throw Object.assign(refusal, { next: { errors: slips({ ...fields, email }) } }) }))
+  const wrong = name => explainField(problem, name) ?? (problem && FIELD_OF[problem.code] === name ? explain(problem) : explainField(problem?.next, name))
   const general = problem && !problem.errors && !FIELD_OF[problem.code] && problem.code !== "second_factor_required" && explain(problem)
   useEffect(() => { if (problem) document.querySelector("[aria-invalid], [name=code], [name=password]")?.focus() }, [problem])
   return { busy, problem, submit, wrong, alert: general && html`<p class="error" role="alert">${general}</p>` }
@@ -22,7 +30,7 @@ function useForm(action) {
 
 /** invitation: the code of the address that brought somebody here. Others are asked for one if they need it. */
 function SignUp({ invitation }) {
-  const { busy, submit, wrong, alert } = useForm("signup")
+  const { busy, submit, wrong, alert } = useForm("signup", slipsOf)
   const [invited, setInvited] = useState(false)
   useEffect(() => { if (invitation || wrong("invitation")) setInvited(true) })
   return html`<form onSubmit=${submit} novalidate>
