@@ -5,6 +5,7 @@ import hashlib
 import json
 import re
 import subprocess
+import time
 
 from belfry import BINARY, Node, SLOW, main, raw
 from browser import BrowserTest
@@ -17,8 +18,28 @@ LONG = "w" * 10000
 HOSTILE = "<img src=x onerror=window.ran=1>"  # a good username, too
 TALK = ".choices a:has(.name)"
 MANY = 180
+BUSY = 300
 QR = ["c2df1aba612433df", "da7bffc962b319b8", "eb57c110d0523bbe", ""]
 TURNED = "\u202egnp.exe \u2066"
+
+# From now on `marks` has the messages that the page has marked as read.
+MARKS = """() => {
+    const ask = fetch, marks = window.marks = []
+    window.fetch = (path, how) => ask(path, how).finally(() => path.endsWith("/read") && marks.push(JSON.parse(how.body).message))
+}"""
+# How many messages the page has, by the height of their list.
+ROWS = "document.querySelector('.messages').scrollHeight / document.querySelector('.messages li:nth-child(4)').offsetHeight"
+# Scrolls up or down to a message; the numbers of all that were drawn on the way.
+SCROLL = """async (way, goal) => {
+    const box = document.querySelector(".messages"), seen = new Set()
+    for (;;) {
+        for (const text of box.querySelectorAll(".text")) seen.add(parseInt(text.textContent.trim().slice(1)))
+        const isAtEdge = way < 0 ? box.scrollTop === 0 : box.scrollHeight - box.scrollTop - box.clientHeight < 2
+        if (seen.has(goal) && isAtEdge) return [...seen].sort((a, b) => a - b)
+        box.scrollTop += way * box.clientHeight
+        await new Promise(done => requestAnimationFrame(() => setTimeout(done)))
+    }
+}"""
 
 # (what somebody types on Wednesday, 5 June 2030 at 14:00, title, due, repetition)
 QUICK = [
@@ -63,6 +84,13 @@ class Console(BrowserTest):
         page.press("Enter")
         page.wait("document.querySelector('nav')")
         return page
+
+    def sign_in(self, page, name):
+        """As the door would."""
+        page.js("""async (login, password) => {
+            const {enter} = await import(document.querySelector("script").src.replace("main", "api"))
+            await enter("login", {login, password})
+        }""", name, "correct horse")
 
     def go(self, page, view):
         page.call("Page.bringToFront")
@@ -248,10 +276,7 @@ class Console(BrowserTest):
         talk = ann.post("/v1/direct", {"usernames": ["ben-long"]}).json["id"]
         ids = [ann.post("/v1/channels/%s/messages" % talk, {"text": "message %d\n" % i + "line\n" * (i % 4)}).json["id"] for i in range(MANY)]
         page = self.stranger()
-        page.js("""async (login, password) => {
-            const {enter} = await import(document.querySelector("script").src.replace("main", "api"))
-            await enter("login", {login, password})
-        }""", "ben-long", "correct horse")
+        self.sign_in(page, "ben-long")
         self.go(page, "talks/" + talk)
         page.sees("message %d" % (MANY - 1))
         box = "document.querySelector('.messages')"
@@ -266,6 +291,36 @@ class Console(BrowserTest):
         self.go(page, "talks/" + talk)
         self.expect(ann.post("/v1/channels/%s/messages" % talk, {"text": "the newest"}), 201)
         page.sees("the newest")
+
+    def test_a_busy_channel_fills_neither_the_page_nor_the_disks(self):
+        """What is far from the window is forgotten, and comes again without a hole. Marks of what is read are few, and the last one is right."""
+        ann, ben = (self.cluster.nodes[0].signup(name) for name in ("ann-busy", "ben-busy"))
+        talk = ann.post("/v1/direct", {"usernames": ["ben-busy"]}).json["id"]
+
+        def write(*numbers):
+            client = self.cluster.nodes[0].client(ann.token)  # the node may have closed an old connection
+            return [client.post("/v1/channels/%s/messages" % talk, {"text": "m%d." % i}).json["id"] for i in numbers][-1]
+        write(*range(100))
+        page, began = self.stranger(), time.monotonic()
+        page.look(width=800, height=500)
+        self.sign_in(page, "ben-busy")
+        page.js(MARKS, None)
+        self.go(page, "talks/" + talk)
+        page.sees("m99.")
+        newest = write(*range(100, BUSY))
+        page.sees("m%d." % (BUSY - 1))
+        page.wait("marks.includes('%s')" % newest)
+        self.assertEqual(self.cluster.nodes[0].client(ben.token).get("/v1/channels/%s/read" % talk).json["message"], newest)
+        self.assertLessEqual(page.js("marks.length"), 2 + (time.monotonic() - began) / 3)
+        page.wait(ROWS + " < %d" % (BUSY - 20))
+        self.assertEqual(page.js(SCROLL, -1, 0), list(range(BUSY)))
+        write(BUSY)  # while he reads the oldest
+        page.wait(ROWS + " < %d" % (BUSY - 20))
+        self.assertEqual(self.messages(page)[0], "m0.")
+        write(BUSY + 1)
+        self.assertEqual(page.js(SCROLL, 1, BUSY + 1), list(range(BUSY + 2)))
+        write(BUSY + 2)
+        page.sees("m%d." % (BUSY + 2))
 
     def test_another_site_cannot_act_in_the_users_name(self):
         """Its pages are on the same host, so the browser sends them the cookies: the node itself refuses."""

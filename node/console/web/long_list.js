@@ -24,6 +24,16 @@ function measures() {
       sum += height - (known.get(key) ?? 0)
       known.set(key, height)
     },
+    /** Forgets the rows that have left the list, once they are many. */
+    keep(keys) {
+      if (known.size <= 2 * keys.length) return
+      const kept = new Set(keys)
+      for (const [key, height] of known) {
+        if (kept.has(key)) continue
+        known.delete(key)
+        sum -= height
+      }
+    },
     /** Of the rows from one to before another. */
     between(keys, from, to) {
       const other = guess()
@@ -68,6 +78,7 @@ export function useLongList(keys, first, turn) {
     size.current = sizeOf(box.current)
     const above = list.firstElementChild, below = list.lastElementChild, rows = [...list.children].slice(1, -1)
     rows.forEach((row, i) => heights.current.set(keys[from + i], row.getBoundingClientRect().height))
+    heights.current.keep(keys)
     below.style.height = heights.current.between(keys, to, keys.length) + "px"
     const wanted = heights.current.between(keys, 0, from), edge = box.current.getBoundingClientRect().top
     if (atEnd) {

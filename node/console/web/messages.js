@@ -31,57 +31,60 @@ function merge(list, messages) {
   return merged
 }
 
+/** A message has come, or has changed. If it was written here, it waits no more. */
+function withMessages(now, messages) {
+  const mine = new Set(messages.filter(message => message.author_id === user.get()?.id).map(message => message.nonce))
+  return { ...now, known: merge(now.known ?? [], messages), waiting: now.waiting.filter(message => !mine.has(message.nonce)) }
+}
+
+/** Of the part of the channel that is not loaded. */
+const isBeyond = ({ known, older, newer }, { id }) => older && id < known[0]?.id || newer && id > known.at(-1)?.id
+
+/** Without the messages before the one id and behind the other. They can be loaded again. */
+function within(now, first, last) {
+  const from = Math.max(0, now.known.findIndex(({ id }) => id === first)), to = now.known.findIndex(({ id }) => id === last) + 1 || now.known.length
+  return { ...now, known: now.known.slice(from, to), ...(from > 0 && { older: "&before=" + first }), ...(to < now.known.length && { newer: "&after=" + last }) }
+}
+
+const goOn = cursor => cursor ? "&cursor=" + encodeURIComponent(cursor) : null
+
 /** around: a message to begin at; without it, one begins with the newest.
  * {known: oldest first, at: the `around` that this list belongs to, waiting: messages on their way, which have no id, older, newer: load more, or null,
- * send, put, drop, problem}. */
+ * newest: begins anew at the end, keep(first, last): forgets what is beyond these ids, send, put, drop, problem}. */
 export function useMessages(channel, around) {
-  const [state, setState] = useState({ known: null, waiting: [] }), stop = useRef(() => {}), turn = useRef(0)
+  // older, newer: how to ask for the next page on that side. position: from where on the changes are heard.
+  const [state, setState] = useState({ known: null, waiting: [] }), turn = useRef(0)
   const last = useRef(Promise.resolve()) // messages go one after the other, so that they keep their order
   const path = `/channels/${channel}/messages?limit=${PAGE}`
 
-  const put = (...messages) => setState(now => {
-    const mine = new Set(messages.filter(message => message.author_id === user.get()?.id).map(message => message.nonce))
-    return { ...now, known: merge(now.known ?? [], messages), waiting: now.waiting.filter(message => !mine.has(message.nonce)) }
-  })
+  const put = message => setState(now => withMessages(now, [message]))
   const drop = id => setState(now => ({ ...now, known: now.known.filter(message => message.id !== id) }))
+  const keep = (first, last) => setState(now => within(now, first, last))
 
-  /** position: of the list that was loaded. */
-  const follow = position => {
-    stop.current()
-    stop.current = listen(`events?channels=${channel}.${position}`, (event, message) => {
-      if (event === "stream.gap") load().catch(complain)
-      else if (message.channel !== channel) return
-      else if (event === "message.deleted") drop(message.id)
-      else if (event.startsWith("message.")) put(message)
-    })
-  }
   const load = async around => {
     const mine = ++turn.current
     const { items, next_cursor, position } = await call("GET", path + (around ? "&around=" + around : ""))
     if (mine !== turn.current) return
-    setState(now => ({ ...now, known: items.reverse(), cursor: next_cursor, at: around, hasNewer: Boolean(around), problem: null }))
-    if (!around) follow(position)
+    const known = items.reverse(), end = around ? { newer: "&after=" + (known.at(-1)?.id ?? around) } : { position }
+    setState(({ waiting }) => ({ known, waiting, at: around, older: goOn(next_cursor), ...end }))
   }
+  const newest = () => load().catch(complain)
   useEffect(() => {
     load(around).catch(problem => setState(now => ({ ...now, problem })))
-    return () => {
-      turn.current++
-      stop.current()
-      stop.current = () => {}
-    }
+    return () => { turn.current++ }
   }, [channel, around])
+  useEffect(() => state.position && listen(`events?channels=${channel}.${state.position}`, (event, message) => {
+    if (event === "stream.gap") newest()
+    else if (message.channel !== channel) return
+    else if (event === "message.deleted") drop(message.id)
+    else if (event.startsWith("message.")) setState(now => isBeyond(now, message) ? now : withMessages(now, [message]))
+  }), [channel, state.position])
 
-  const older = state.cursor && (async () => {
-    const { items, next_cursor } = await call("GET", path + "&cursor=" + encodeURIComponent(state.cursor))
-    setState(now => ({ ...now, cursor: next_cursor }))
-    put(...items)
-  })
-  const newer = state.hasNewer && (async () => {
-    const { items, next_cursor, position } = await call("GET", path + "&after=" + (state.known.at(-1)?.id ?? around))
-    put(...items)
-    if (next_cursor) return
-    setState(now => ({ ...now, hasNewer: false }))
-    follow(position)
+  /** A page is taken only if the list still ends where it did; else there would be a hole. */
+  const more = side => state[side] && (async () => {
+    const { items, next_cursor, position } = await call("GET", path + state[side])
+    setState(now => now[side] !== state[side] ? now
+      : { ...withMessages(now, items), [side]: goOn(next_cursor), ...(side === "newer" && !next_cursor && { position }) })
   })
 
   /** fields: text, reply_to, files. */
@@ -102,5 +105,5 @@ export function useMessages(channel, around) {
     setState(now => ({ ...now, waiting: [...now.waiting, message] }))
     message.again()
   }
-  return { known: state.known, at: state.at, waiting: state.waiting, older, newer, send, put, drop, problem: state.problem }
+  return { known: state.known, at: state.at, waiting: state.waiting, older: more("older"), newer: more("newer"), newest, keep, send, put, drop, problem: state.problem }
 }

@@ -10,12 +10,13 @@ import { Message } from "./message.js"
 import { keyOf, placeOf, useMessages } from "./messages.js"
 import { Empty, Waiting, complain } from "./parts.js"
 import { go, to } from "./route.js"
-import { markRead, unread } from "./unread.js"
+import { markRead, storeMark, unread } from "./unread.js"
 import { explain, list as listed, say } from "./words.js"
 
 const CLOSE_MS = 5 * 60000 // messages of one author in this time stand together
 const MANAGES = 0x401      // rights to delete messages of others: that one, or all
 const LOAD_ROWS = 50      // so close to what is loaded, more is loaded
+const SPARE_ROWS = 200    // so many are kept on each side of those that are drawn: more than LOAD_ROWS and a page
 
 /** Draws only what is new: a message that is the same as before keeps its element. */
 function useRows(known, all, keys, { from, to }, around, readTo, tools) {
@@ -59,6 +60,14 @@ function useMore({ from, to }, count, older, newer) {
   })
 }
 
+/** Whenever the list grows at its end, what is far from the window is forgotten: a page may stay open for weeks. */
+function useBound({ from, to }, known, keep) {
+  useEffect(() => {
+    const first = known?.[from - SPARE_ROWS], last = known?.[to + SPARE_ROWS]
+    if (first || last) keep(first?.id, last?.id)
+  }, [known?.at(-1)?.id])
+}
+
 const carriesFiles = event => event.dataTransfer?.types.includes("Files")
 
 /** Files that are dropped anywhere on it: [whether some hang over it, handlers]. */
@@ -83,17 +92,17 @@ function useDrop(add) {
 /** Marks what the user has seen: all, while he is at the end of the list and looks at the page. */
 function useReadMark(channel, newest, atEnd) {
   useEffect(() => {
-    const read = () => !document.hidden && atEnd && newest && newest.author_id !== user.get()?.id &&
-      markRead(channel, newest.id).catch(() => {}) // the next one marks it, too
+    const read = () => !document.hidden && atEnd && newest && newest.author_id !== user.get()?.id && markRead(channel, newest.id)
     read()
     document.addEventListener("visibilitychange", read)
     return () => document.removeEventListener("visibilitychange", read)
   }, [newest?.id, atEnd])
+  useEffect(() => storeMark, [atEnd]) // when he stops reading
 }
 
 /** channel: {id, rights?}; place: where it is shown, for to(); around: a message to begin at; people(start): who can be named here. */
 export function Thread({ channel, place, around, mayWrite = true, pins, people }) {
-  const { known, at, waiting, older, newer, send, put, drop, problem } = useMessages(channel.id, around)
+  const { known, at, waiting, older, newer, newest, keep, send, put, drop, problem } = useMessages(channel.id, around)
   const all = useMemo(() => known && [...known, ...waiting], [known, waiting]), keys = useMemo(() => all?.map(keyOf) ?? [], [all])
   const [answers, setAnswers] = useState(null), [readTo] = useState(() => unread.get().get(channel.id)?.message)
   const attached = useFiles(channel.id), [over, drops] = useDrop(attached.add)
@@ -102,8 +111,13 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
   const tools = useMemo(() => ({ put, drop, manages, pins: pins || manages, reply: mayWrite && setAnswers, address: id => to(...place, id) }), [channel.id, manages])
   const rows = useRows(known ?? [], all ?? [], keys, list, at, readTo, tools)
   useMore(list, keys.length, older, newer)
+  useBound(list, known, keep)
   useReadMark(channel.id, known?.at(-1), list.atEnd && !newer)
-  const toNewest = () => newer ? go(...place) : list.toEnd()
+  const toNewest = () => {
+    if (newer && around) return go(...place)
+    if (newer) newest()
+    list.toEnd()
+  }
   const write = fields => {
     toNewest()
     send(fields)

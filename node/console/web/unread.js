@@ -14,10 +14,13 @@ export const talks = store(null)
 const LOOK_MS = 30000, CHANNELS = 100 // of one event stream
 const COMMUNITIES = 10 // so many tell at once; of the others the page hears when it looks
 const told = new Map() // by channel: its newest message that this page was told of since it last looked
+const MARK_MS = 3000 // between two marks of what is read
+let mark = null, resting = 0 // {channel, message, isSent}: read, and not yet stored
 
 export async function look() {
+  const read = mark?.channel // the cluster still counts what is read there
   const [counts, conversations] = await Promise.all([call("GET", "/unread?limit=200"), call("GET", "/direct?limit=200")])
-  unread.set(new Map(counts.items.map(channel => [channel.channel, channel])))
+  unread.set(new Map(counts.items.filter(({ channel }) => channel !== read).map(channel => [channel.channel, channel])))
   const known = talks.get()?.map(talk => talk.id).join()
   if (known !== conversations.items.map(talk => talk.id).join()) talks.set(conversations.items)
   for (const [channel, message] of told) { // what the user does not want to be told of is not counted
@@ -70,8 +73,24 @@ export function watchUnread() {
   }
 }
 
+/** Each mark is a write to the disks of the cluster. So the first is stored at once, and of those that follow it closely only the last. */
 export function markRead(channel, message) {
   const left = new Map(unread.get())
   if (left.delete(channel)) unread.set(left)
-  return call("PUT", `/channels/${channel}/read`, { message })
+  if (mark && mark.channel !== channel) storeMark()
+  mark = { channel, message }
+  if (!resting) storeMark()
 }
+
+/** Stores the mark that waits, if one does. */
+export function storeMark() {
+  const own = mark
+  clearTimeout(resting)
+  resting = 0
+  if (!own || own.isSent) return
+  own.isSent = true
+  resting = setTimeout(storeMark, MARK_MS)
+  call("PUT", `/channels/${own.channel}/read`, { message: own.message }).catch(() => {}) // the next one marks it, too
+    .then(() => { if (mark === own) mark = null })
+}
+document.addEventListener("visibilitychange", () => document.hidden && storeMark())
