@@ -87,8 +87,8 @@ function Person({ name }) {
   if (!about) return html`<${Waiting} />`
   return html`<header class="person"><${Face} name=${about.username} />
       <div><h1><${Name}>${about.username}<//></h1>
-        <p class="hint"><bdi>${[about.first_name, about.last_name].filter(Boolean).join(" ")}</bdi>
-          ${say("follows", { n: about.following })} · ${say("followers", { n: about.followers })}${about.follows_you ? " · " + say("followsYou") : ""}</p></div>
+        <p><bdi>${[about.first_name, about.last_name].filter(Boolean).join(" ")}</bdi></p>
+        <p class="hint">${say("follows", { n: about.following })} · ${say("followers", { n: about.followers })}${about.follows_you ? " · " + say("followsYou") : ""}</p></div>
       ${!isMe && html`<p class="buttons"><button type="button" class=${about.followed ? "second" : ""} onClick=${follow}>${say(about.followed ? "unfollow" : "follow")}</button>
         <button type="button" class="second" onClick=${talk}>${say("talk")}</button>
         <${Menu} label=${say("more")} icon="more" actions=${[[say("block"), block]]} /></p>`}</header>
