@@ -5,6 +5,7 @@ import hashlib
 import json
 import re
 import subprocess
+import time
 
 from belfry import BINARY, Node, SLOW, main, raw
 from browser import BrowserTest
@@ -17,8 +18,28 @@ LONG = "w" * 10000
 HOSTILE = "<img src=x onerror=window.ran=1>"  # a good username, too
 TALK = ".choices a:has(.name)"
 MANY = 180
+BUSY = 300
 QR = ["c2df1aba612433df", "da7bffc962b319b8", "eb57c110d0523bbe", ""]
 TURNED = "\u202egnp.exe \u2066"
+
+# From now on `marks` has the messages that the page has marked as read.
+MARKS = """() => {
+    const ask = fetch, marks = window.marks = []
+    window.fetch = (path, how) => ask(path, how).finally(() => path.endsWith("/read") && marks.push(JSON.parse(how.body).message))
+}"""
+# How many messages the page has, by the height of their list.
+ROWS = "document.querySelector('.messages').scrollHeight / document.querySelector('.messages li:nth-child(4)').offsetHeight"
+# Scrolls up or down to a message; the numbers of all that were drawn on the way.
+SCROLL = """async (way, goal) => {
+    const box = document.querySelector(".messages"), seen = new Set()
+    for (;;) {
+        for (const text of box.querySelectorAll(".text")) seen.add(parseInt(text.textContent.trim().slice(1)))
+        const isAtEdge = way < 0 ? box.scrollTop === 0 : box.scrollHeight - box.scrollTop - box.clientHeight < 2
+        if (seen.has(goal) && isAtEdge) return [...seen].sort((a, b) => a - b)
+        box.scrollTop += way * box.clientHeight
+        await new Promise(done => requestAnimationFrame(() => setTimeout(done)))
+    }
+}"""
 
 # (what somebody types on Wednesday, 5 June 2030 at 14:00, title, due, repetition)
 QUICK = [
@@ -52,9 +73,7 @@ class Console(BrowserTest):
 
     def stranger(self, node=0, host="127.0.0.1"):
         """A tab of a browser that knows nobody yet."""
-        page = self.page(self.address(node, host), width=1100, height=800)
-        page.js("localStorage.clear(), document.cookie = 'belfry_until=0; Path=/; Max-Age=0'")
-        return page.open(self.address(node, host))
+        return self.page(width=1100, height=800).open_as_stranger(self.address(node, host))
 
     def enter(self, name, node=0, host="127.0.0.1"):
         """Somebody new, who signs up in a tab."""
@@ -65,6 +84,13 @@ class Console(BrowserTest):
         page.press("Enter")
         page.wait("document.querySelector('nav')")
         return page
+
+    def sign_in(self, page, name):
+        """As the door would."""
+        page.js("""async (login, password) => {
+            const {enter} = await import(document.querySelector("script").src.replace("main", "api"))
+            await enter("login", {login, password})
+        }""", name, "correct horse")
 
     def go(self, page, view):
         page.call("Page.bringToFront")
@@ -111,11 +137,15 @@ class Console(BrowserTest):
     def test_somebody_new_makes_a_reminder_and_comes_back(self):
         self.expect_errors("status of (401|422)")
         page = self.stranger()
-        page.type("[name=username]", "new")
-        page.type("[name=email]", "new@example.org")
+        page.type("[name=username]", "new/old")
+        page.type("[name=email]", "new.example.org")
         page.type("[name=password]", "short")
         page.press("Enter")
-        page.sees("At least 8 characters.")
+        page.wait("document.querySelector('.error')")
+        self.assertEqual(page.js("[...document.querySelectorAll('.error')].map(one => one.textContent)"),  # all mistakes at once
+                         ["Letters, digits and most signs are good, but not @ and /.", "This is no email address.", "At least 8 characters."])
+        page.type("[name=username]", "new")
+        page.type("[name=email]", "new@example.org")
         page.type("[name=password]", "correct horse")
         page.press("Enter")
         page.sees("Nothing to remember.")
@@ -246,10 +276,7 @@ class Console(BrowserTest):
         talk = ann.post("/v1/direct", {"usernames": ["ben-long"]}).json["id"]
         ids = [ann.post("/v1/channels/%s/messages" % talk, {"text": "message %d\n" % i + "line\n" * (i % 4)}).json["id"] for i in range(MANY)]
         page = self.stranger()
-        page.js("""async (login, password) => {
-            const {enter} = await import(document.querySelector("script").src.replace("main", "api"))
-            await enter("login", {login, password})
-        }""", "ben-long", "correct horse")
+        self.sign_in(page, "ben-long")
         self.go(page, "talks/" + talk)
         page.sees("message %d" % (MANY - 1))
         box = "document.querySelector('.messages')"
@@ -264,6 +291,36 @@ class Console(BrowserTest):
         self.go(page, "talks/" + talk)
         self.expect(ann.post("/v1/channels/%s/messages" % talk, {"text": "the newest"}), 201)
         page.sees("the newest")
+
+    def test_a_busy_channel_fills_neither_the_page_nor_the_disks(self):
+        """What is far from the window is forgotten, and comes again without a hole. Marks of what is read are few, and the last one is right."""
+        ann, ben = (self.cluster.nodes[0].signup(name) for name in ("ann-busy", "ben-busy"))
+        talk = ann.post("/v1/direct", {"usernames": ["ben-busy"]}).json["id"]
+
+        def write(*numbers):
+            client = self.cluster.nodes[0].client(ann.token)  # the node may have closed an old connection
+            return [client.post("/v1/channels/%s/messages" % talk, {"text": "m%d." % i}).json["id"] for i in numbers][-1]
+        write(*range(100))
+        page, began = self.stranger(), time.monotonic()
+        page.look(width=800, height=500)
+        self.sign_in(page, "ben-busy")
+        page.js(MARKS, None)
+        self.go(page, "talks/" + talk)
+        page.sees("m99.")
+        newest = write(*range(100, BUSY))
+        page.sees("m%d." % (BUSY - 1))
+        page.wait("marks.includes('%s')" % newest)
+        self.assertEqual(self.cluster.nodes[0].client(ben.token).get("/v1/channels/%s/read" % talk).json["message"], newest)
+        self.assertLessEqual(page.js("marks.length"), 2 + (time.monotonic() - began) / 3)
+        page.wait(ROWS + " < %d" % (BUSY - 20))
+        self.assertEqual(page.js(SCROLL, -1, 0), list(range(BUSY)))
+        write(BUSY)  # while he reads the oldest
+        page.wait(ROWS + " < %d" % (BUSY - 20))
+        self.assertEqual(self.messages(page)[0], "m0.")
+        write(BUSY + 1)
+        self.assertEqual(page.js(SCROLL, 1, BUSY + 1), list(range(BUSY + 2)))
+        write(BUSY + 2)
+        page.sees("m%d." % (BUSY + 2))
 
     def test_another_site_cannot_act_in_the_users_name(self):
         """Its pages are on the same host, so the browser sends them the cookies: the node itself refuses."""
@@ -323,9 +380,26 @@ class Console(BrowserTest):
         }""", [text for text, *_ in QUICK])
         self.assertEqual(found, [list(expected) for _, *expected in QUICK])
 
+    def test_the_door_needs_no_view_and_views_that_do_not_come_are_loaded_again(self):
+        self.expect_errors("ERR_BLOCKED|Failed to fetch dynamically")
+        self.cluster.nodes[0].signup("patient")
+        page = self.page()
+        page.call("Network.enable")
+        page.call("Network.setBlockedURLs", urls=["*/reminders.js"])
+        page.open_as_stranger(self.address(0))
+        page.sees("Create an account")
+        page.arrive(lambda: page.js("""import(document.querySelector("script").src.replace("main", "api"))
+            .then(({enter}) => { enter("login", {login: "patient", password: "correct horse"}) })"""), "it tries again by itself")
+        page.sees("A part of this page could not be loaded.")
+        page.call("Network.setBlockedURLs", urls=[])
+        page.follow(".empty button")
+        page.sees("Nothing to remember.")
+
     def test_the_first_view_is_small_and_kept(self):
         page = self.stranger()
         page.sees("Create an account")
+        page.wait("performance.getEntriesByType('resource').some(({name}) => name.endsWith('/inside.js'))")  # it is asked for before anybody signs in
+        page.js("import(document.querySelector('script').src.replace('main', 'inside')).then(() => 0)")  # all that comes behind the door counts, too
         sent = page.js("""[...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]
             .map(({name, encodedBodySize}) => [name, encodedBodySize])""")
         self.assertGreater(len(sent), 10)
@@ -341,6 +415,9 @@ class Console(BrowserTest):
         self.assertEqual((other.status, other.headers["Location"]), (307, "/" + module))
         self.assertEqual(client.get("/console/x/nothing.js").status, 404)
         out, _ = raw(self.cluster.nodes[0].port, b"GET / HTTP/1.1\r\nHost: a\r\nAccept: text/html\r\nConnection: close\r\n\r\n")
+        first, later = (re.findall(rb'modulepreload" href="[^"]*/([\w.]+)"', part) for part in out.split(b"<template"))
+        self.assertLessEqual(len(first), 10, first)
+        self.assertEqual({name.decode() for name in first + later}, {name.rsplit("/")[-1] for name, _ in sent if name.endswith(".js")})  # none is found late
         self.assertNotRegex(out, rb"unsafe|<script>|style=| on\w+=")
         self.assertTrue(re.search(rb"script-src 'self';", out))
 
