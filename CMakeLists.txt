@@ -178,12 +178,10 @@ if(NOT BELFRY_SANITIZE)
   target_compile_options(bench_queue_load PRIVATE ${BELFRY_WARNINGS})
   target_link_libraries(bench_queue_load PRIVATE belfry_core)
   add_dependencies(benches bench_queue_load)
-  # The node of bench/compare: it maps no more for its state than valgrind allows.
-  add_executable(belfry_counted node/main.c node/preflight.c node/start.c)
-  target_compile_options(belfry_counted PRIVATE ${BELFRY_WARNINGS})
-  target_compile_definitions(belfry_counted PRIVATE BELFRY_UNDER_VALGRIND)
-  target_link_libraries(belfry_counted PRIVATE belfry_core)
-  add_dependencies(benches belfry_counted)
+  add_library(valgrind_shim MODULE bench/valgrind/shim.c)
+  set_target_properties(valgrind_shim PROPERTIES PREFIX "")
+  target_compile_options(valgrind_shim PRIVATE ${BELFRY_WARNINGS})
+  add_dependencies(benches valgrind_shim)
 endif()
 
 # Records and fails what a node writes, for the power-loss tests.

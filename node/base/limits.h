@@ -160,8 +160,8 @@
 #define LIMIT_DISK_SPARE_BYTES (8ULL << 20) /* of a file that gives room for deletions, votes and durable points */
 #define LIMIT_SEGMENT_MIB_MIN 4             /* has room for any record, and for the first records */
 #define LIMIT_DISK_RESERVE_MIB 64           /* with less free space: 507, except for deletions */
-#if defined(__SANITIZE_THREAD__) || defined(BELFRY_UNDER_VALGRIND)
-#define LIMIT_MAP_BYTES (1ULL << 34) /* these tools leave no more room */
+#if defined(__SANITIZE_THREAD__)
+#define LIMIT_MAP_BYTES (1ULL << 34) /* TSan's shadow memory leaves no more room */
 #else
 #define LIMIT_MAP_BYTES (1ULL << 40) /* address space reserved for the state */
 #endif

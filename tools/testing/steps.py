@@ -26,10 +26,15 @@ def e2e(variant, suite, cores, seconds, part="", **env):
                 BELFRY=os.path.abspath(BUILD[variant] + "/belfry"), BELFRY_SLOW=slow, **env)
 
 
+def bench(name, cores, seconds, **env):
+    """A load of bench/. It fails if a request does; its figures are not judged."""
+    return Step("bench " + name, [PYTHON, "bench/" + name], cores, ("build release",), seconds,
+                BELFRY=os.path.abspath(BUILD["release"] + "/belfry"), BELFRY_SLOW=SLOW["release"], **env)
+
+
 def live(cores, seconds, **env):
     """Many sockets that listen to channels, while a node is killed: each message must come to each of them once, in order."""
-    return Step("live", [PYTHON, "bench/live"], cores, ("build release",), seconds, KILL=1,
-                BELFRY=os.path.abspath(BUILD["release"] + "/belfry"), BELFRY_SLOW=SLOW["release"], **env)
+    return bench("live", cores, seconds, KILL=1, **env)
 
 
 def build(variant, seconds, *targets):
@@ -116,7 +121,8 @@ def soak(minutes):
             e2e("release", "cluster", 0.8, times(6), ROUNDS=times(0.5), PAIRS=times(1500)),
             e2e("release", "minitwit", 1, times(3), "Load", USERS=200, ACTIONS=25000),
             e2e("release", "messages", 0.3, 30, "ThreeNodes", CUTS=100),
-            live(1, 30 + times(3), SOCKETS=5000, RATE=100, SECONDS=times(3)),
+            live(1, 30 + times(3), SOCKETS=5000, RATE=100, SECONDS=times(3)), bench("search", 0.8, 10 + times(0.5), MESSAGES=times(2500), QUESTIONS=30),
+            bench("messaging", ALONE, 30, POSTS=20000, WALLS=600, FOLLOWS=400, ROUNDS=1, SECONDS_EACH=1),
             e2e("release", "queue_cluster", 0.7, times(8), SECONDS=times(4)), e2e("release", "damage", 0.5, times(4), ROUNDS=times(5)),
             *([e2e("release", "mishaps", 0.6, 130, SEED=SEED, STEPS=100, SECONDS=120), e2e("release", "install", 0.8, 80)] if minutes >= 60 else []),
             *[e2e("release", suite, 0.3, 30) for suite in ("api", "http", "waits", "queue", "tasks", "reminders", "feed")],
