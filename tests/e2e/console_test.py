@@ -321,6 +321,11 @@ class Console(BrowserTest):
         self.assertEqual(page.js(SCROLL, 1, BUSY + 1), list(range(BUSY + 2)))
         write(BUSY + 2)
         page.sees("m%d." % (BUSY + 2))
+        page.wait("(document.querySelector('.messages').scrollTop = 0, document.body.innerText.includes('m0.'))")
+        write(BUSY + 3)
+        page.wait(ROWS + " < %d" % (BUSY - 20))
+        page.click(".newest")  # which the page has forgotten
+        page.sees("m%d." % (BUSY + 3))
 
     def test_another_site_cannot_act_in_the_users_name(self):
         """Its pages are on the same host, so the browser sends them the cookies: the node itself refuses."""
