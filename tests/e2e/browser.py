@@ -304,7 +304,7 @@ class BrowserTest(NodeTest):
 
     def setUp(self):
         self.browser.errors.clear()
-        self.expected = ["ERR_NETWORK_CHANGED"]  # another suite makes networks; the browser loads again what it broke off
+        self.expected = []
         self.addCleanup(lambda: self.assertEqual([e for e in self.browser.errors if not any(re.search(p, e) for p in self.expected)], []))
 
     def expect_errors(self, pattern):

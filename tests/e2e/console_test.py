@@ -128,7 +128,7 @@ class Console(BrowserTest):
         page.press("Enter")
         page.sees("This invitation is no longer good.")
         page.js("code => { location.hash = '#/signup/' + code }", code)  # as its address does
-        page.wait("document.querySelector('[name=invitation]').value == '%s' && !location.hash.includes('signup')" % code)
+        page.wait("document.querySelector('[name=invitation]')?.value == '%s' && !location.hash.includes('signup')" % code)
         page.type("[name=username]", "guest")
         page.type("[name=password]", "correct horse")
         page.press("Enter")
