@@ -48,7 +48,7 @@ static enum err ask_channel(struct rows *rows, struct bytes id, struct effects *
             struct effect *effect = &effects->list[i];
             if (id_eq(effect->role, said.role)) {
                 effect->allows = effect->allows || said.allow != 0;
-                effect->denies = effect->denies || said.deny != 0;
+                effect->denies = effect->denies || said.deny != 0 || said.again_ms != 0; /* or hides history */
             }
         }
     }

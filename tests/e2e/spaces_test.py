@@ -368,6 +368,15 @@ class Muted(SpacesTest):
         self.expect(self.ada.delete(self.his_role), 204)
         self.check(201)
 
+    def test_nor_does_he_get_to_read_what_was_written_while_he_was_shut_out(self):
+        override = self.general + "/overrides/" + self.muted["id"]
+        self.expect(self.ada.put(override, {"deny": VIEW}), 200)
+        self.make(self.ada, self.general + "/messages", text="about Ben")
+        self.expect(self.ada.delete(override), 204)
+        self.expect(self.ben.delete(self.his_role), 403)
+        self.come_back()
+        self.assertEqual(self.expect(self.ben.get(self.general + "/messages"), 200).json["items"], [])
+
     def test_he_gives_up_only_what_the_role_allows(self):
         self.expect(self.ben.delete(self.his_role), 403)
         self.open_appeals()

@@ -111,7 +111,8 @@ bool m_denies(const struct m_space *space, int role)
 {
     bool denies = false;
     for (int i = 0; i < CHANNELS; i++) {
-        denies = denies || (space->channels[i].live && space->channels[i].deny[role] != 0);
+        const struct m_channel *channel = &space->channels[i];
+        denies = denies || (channel->live && (channel->deny[role] != 0 || channel->hides[role]));
     }
     return denies;
 }

@@ -20,6 +20,7 @@ struct m_channel {
     bool live, folder;
     int parent;
     unsigned allow[ROLES], deny[ROLES];
+    bool hides[ROLES]; /* the role was denied to view, and what was written meanwhile is not shared */
     /* He sees it, and was promised not to read what was written before. */
     bool sees[PEOPLE + 1];
     int64_t from[PEOPLE + 1];

@@ -218,6 +218,9 @@ static void say(struct model *m, struct m_space *space, int who, bool *out_share
                    space->roles[role].position < m_position(space, who) && (gained & ~rights) == 0 &&
                    (allow & deny) == 0 && ((allow | deny) & ~(unsigned)CHANNEL_RIGHTS) == 0;
     if (run(m, OVERRIDE_PUT, who, &in, allowed, rights == 0, NULL)) {
+        if (role > 0 && (channel->deny[role] & ~deny & RIGHT_VIEW) != 0) {
+            channel->hides[role] = !in.history;
+        }
         channel->allow[role] = allow;
         channel->deny[role] = deny;
         *out_shared = in.history;
@@ -438,6 +441,7 @@ static void delete_role(struct model *m, struct m_space *space, int who)
     space->roles[slot].live = false;
     for (int i = 0; i < CHANNELS; i++) {
         space->channels[i].allow[slot] = space->channels[i].deny[slot] = 0;
+        space->channels[i].hides[slot] = false;
     }
     for (int i = 0; i < PEOPLE; i++) {
         bool had = space->has[i][slot] || space->restricted[i][slot];
@@ -465,7 +469,9 @@ static void give_or_take(struct model *m, struct m_space *space, int who)
     if (run(m, give ? ROLE_GIVE : ROLE_TAKE, who, &in, allowed, !m_knows(space, who), NULL)) {
         space->has[target][slot] = give;
         space->restricted[target][slot] = stays;
-        m_forget_history(space, target);
+        if (manages) { /* by giving up a role nobody gets to read more */
+            m_forget_history(space, target);
+        }
     }
 }
 
