@@ -185,13 +185,13 @@ static void copy_input(struct long_query *query)
 static bool add(struct long_queries *queries, struct long_query *query)
 {
     struct id account = query->ask.caller.account; /* none: somebody who needs no token, and so one of many */
-    unsigned own = 0;
+    unsigned own = 0, share = id_is_none(account) ? LIMIT_LONG_QUERIES / 2 : LIMIT_LONG_QUERIES_EACH;
     CHECK(pthread_mutex_lock(&queries->mutex) == 0);
     list_each(link, &queries->waiting)
     {
-        own += !id_is_none(account) && id_eq(container_of(link, struct long_query, link)->ask.caller.account, account);
+        own += id_eq(container_of(link, struct long_query, link)->ask.caller.account, account);
     }
-    bool fits = queries->len < LIMIT_LONG_QUERIES && own < LIMIT_LONG_QUERIES_EACH;
+    bool fits = queries->len < LIMIT_LONG_QUERIES && own < share;
     if (fits) {
         list_add_tail(&queries->waiting, &query->link);
         queries->len++;

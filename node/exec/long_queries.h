@@ -3,7 +3,7 @@
  *
  * A query gets a copy of its input, and nobody waits for it when its client has gone: it ends at the next row that it
  * wants to read. An account's queries do not keep those of others waiting: a thread takes the oldest query of an
- * account that did not have the last turn. */
+ * account that did not have the last turn. All callers without an account together may fill half of the queue. */
 #ifndef BELFRY_LONG_QUERIES_H
 #define BELFRY_LONG_QUERIES_H
 

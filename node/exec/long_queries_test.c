@@ -194,6 +194,23 @@ static void test_queue_is_bounded(void **state)
     wait_for(&answers[0]);
 }
 
+static void test_callers_without_an_account_leave_room_for_others(void **state)
+{
+    struct answer first = {0}, unheard = {0}, other = {0};
+    (void)state;
+    assert_non_null(ask('a', HOLD, &first));
+    assert_int_equal(sem_wait(&world.held), 0);
+    for (size_t i = 0; i < LIMIT_LONG_QUERIES / 2; i++) {
+        struct long_query *begun = ask(0, ANSWER, &unheard);
+        assert_non_null(begun);
+        long_query_abandon(begun);
+    }
+    assert_null(ask(0, ANSWER, &unheard));
+    assert_non_null(ask('b', ANSWER, &other));
+    assert_int_equal(sem_post(&world.go_on), 0);
+    wait_for(&other);
+}
+
 static void test_stop_ends_what_runs_and_what_waits(void **state)
 {
     struct answer running = {0}, waiting = {0};
@@ -217,6 +234,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_abandoned_query_ends_and_is_not_answered, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_account_with_many_queries_keeps_no_other_waiting, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_queue_is_bounded, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_callers_without_an_account_leave_room_for_others, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_stop_ends_what_runs_and_what_waits, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
