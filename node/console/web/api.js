@@ -26,9 +26,10 @@ const lines = async answer => (await answer.text()).trim().split("\n").map(line 
 async function send(method, path, body, headers = {}) {
   const raw = body instanceof Blob
   if (body !== undefined && !raw) headers["Content-Type"] = "application/json"
+  const keepalive = method === "PUT" && !raw && document.hidden // the tab may be closing, and stores its read mark
   let answer
   try {
-    answer = await fetch("/v1" + path, { method, headers, body: raw || body === undefined ? body : JSON.stringify(body) })
+    answer = await fetch("/v1" + path, { method, headers, keepalive, body: raw || body === undefined ? body : JSON.stringify(body) })
   } catch {
     throw new Problem({ status: 0, code: "unreachable", retryable: true })
   }
