@@ -103,6 +103,8 @@ def test():
         e2e("release", "halt", 0.2, 15), e2e("release", "balance", 0.3, 20, "Kills Overload Alone"),
         e2e("release", "balance", ALONE, 30, "RoundRobin WeightedResponseTime", SECONDS_EACH=2),
         e2e("release", "flood", ALONE, 50, FLOOD_BUSY, SECONDS=2, CONNECTIONS=8000)]
+    for step in steps:  # each start of a node fills two files of its log with zeros; tools/soak leaves them their usual size
+        step.env.update({"BELFRY_LOG_SEGMENT_MIB": "4"} if "BELFRY" in step.env else {})
     started = " ".join(step.line() for step in [*steps, *soak(60)])
     forgotten = [path for path in sorted(glob.glob("tests/e2e/*_test.py")) if path not in started]
     if forgotten:
