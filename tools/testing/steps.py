@@ -64,11 +64,11 @@ def check():
 
 
 def test():
-    """Every suite at least once: under ASan and UBSan, the threaded parts under TSan, with the release build what kills,
+    """Every suite at least once: under ASan and UBSan, or with the release build what kills,
     fills disks, cuts the power, runs other programs, or compares speeds."""
     steps = [
         *rules(), build("release", 60, *RELEASE),
-        build("asan", 90, "all", "fuzz"), build("tsan", 70, "belfry", "belfry_waits"),
+        build("asan", 90, "all", "fuzz"),
         units(RUNS=0.4), Step("fuzz", ["tests/fuzz/run", "0"], 1.5, ("build asan",), 8),
         Step("simulator", ["build/group_sim", "--seed", str(SEED), "--runs", "1000"], 0.8, ("build release",), 10),
 
@@ -83,14 +83,6 @@ def test():
         e2e("asan", "second_factor", 0.3, 15), e2e("asan", "identity", 0.4, 10), e2e("release", "second_factor", 0.2, 2, "Clocks"),
         e2e("asan", "logs", 0.3, 20),
         e2e("asan", "limits", 0.2, 15), e2e("asan", "bounds", 0.3, 15), e2e("asan", "webhooks", 0.15, 40),
-
-        e2e("tsan", "limits", 0.3, 15, "Rates Guessing"),
-        *[e2e("tsan", suite, 0.2, 40) for suite in ("queue", "tasks")], e2e("tsan", "api", 0.25, 20), e2e("tsan", "remindme", 0.3, 10),
-        e2e("tsan", "actors", 0.4, 20), e2e("tsan", "backup", 0.4, 35), e2e("tsan", "http", 0.12, 85),
-        e2e("tsan", "waits", 0.2, 60), e2e("tsan", "reminders", 0.15, 45, "Rings"), e2e("tsan", "events", 0.3, 90, CUTS=10),
-        e2e("tsan", "ws", 0.1, 30, "Sockets Stops"), e2e("tsan", "webhooks", 0.15, 25, "Delivery Events Failures"),
-        e2e("tsan", "kill", 0.25, 15, ROUNDS=4), e2e("tsan", "beanstalkd", 0.3, 30,
-            "SameWords.test_one_node_says_the_same Failover", ROUNDS=1),
 
         e2e("release", "s3", 0.4, 15), e2e("release", "metrics", 0.2, 1), e2e("release", "slow", 0.05, 30),
         e2e("release", "beanstalkd", 0.25, 130), e2e("release", "damage", 0.3, 60, ROUNDS=8), e2e("release", "disk", 0.2, 60),
@@ -112,12 +104,26 @@ def test():
     return steps
 
 
+def threads():
+    """The suites in which threads meet, once more under TSan."""
+    return [
+        build("tsan", 70, "belfry", "belfry_waits"),
+        e2e("tsan", "limits", 0.3, 15, "Rates Guessing"),
+        *[e2e("tsan", suite, 0.2, 40) for suite in ("queue", "tasks")], e2e("tsan", "api", 0.25, 20), e2e("tsan", "remindme", 0.3, 10),
+        e2e("tsan", "actors", 0.4, 20), e2e("tsan", "backup", 0.4, 35), e2e("tsan", "http", 0.12, 85),
+        e2e("tsan", "waits", 0.2, 60), e2e("tsan", "reminders", 0.4, 90), e2e("tsan", "events", 0.4, 90),
+        e2e("tsan", "ws", 0.1, 30, "Sockets Stops"), e2e("tsan", "webhooks", 0.15, 25, "Delivery Events Failures"),
+        e2e("tsan", "kill", 0.25, 15, ROUNDS=4), e2e("tsan", "beanstalkd", 0.3, 30,
+            "SameWords.test_one_node_says_the_same Failover", ROUNDS=1),
+        e2e("tsan", "beanstalkd", ALONE, 40, "ThreeNodes")]
+
+
 def soak(minutes):
     """A longer look from new seeds: loads that grow with the minutes, and what tools/test leaves out for its length."""
     def times(a_minute):
         return max(1, round(a_minute * minutes))
     models = "for i in $(seq %d); do SEED=$((%d + i)) build-fuzz/actors_queue_queue_test || exit 1; done" % (times(0.4), SEED)
-    return [build("release", 35, *RELEASE, "benches"), build("fuzz", 90, "all", "fuzz"), build("tsan", 30, "belfry", "belfry_waits"),
+    return [build("release", 35, *RELEASE, "benches"), build("fuzz", 90, "all", "fuzz"),
             e2e("release", "power", 1.2, times(7), IMAGES=times(50)), e2e("release", "kill", 0.3, times(4), ROUNDS=times(2.5)),
             e2e("release", "events", 0.4, times(4), CUTS=times(10)),
             e2e("release", "cluster", 0.8, times(6), ROUNDS=times(0.5), PAIRS=times(1500)),
@@ -128,8 +134,7 @@ def soak(minutes):
             e2e("release", "queue_cluster", 0.7, times(8), SECONDS=times(4)), e2e("release", "damage", 0.5, times(4), ROUNDS=times(5)),
             *([e2e("release", "mishaps", 0.6, 130, SEED=SEED, STEPS=100, SECONDS=120), e2e("release", "install", 0.8, 80)] if minutes >= 60 else []),
             *[e2e("release", suite, 0.3, 30) for suite in ("api", "http", "waits", "queue", "tasks", "reminders", "feed")],
-            e2e("tsan", "reminders", 0.4, 90), e2e("tsan", "events", 0.4, 90), e2e("tsan", "beanstalkd", ALONE, 40, "ThreeNodes"),
-            e2e("release", "flood", ALONE, 220), e2e("release", "balance", ALONE, 80),
+            *threads(), e2e("release", "flood", ALONE, 220), e2e("release", "balance", ALONE, 80),
             Step("simulator", ["build/group_sim", "--seed", str(SEED), "--runs", str(times(1000))], 0.9, ("build release",), times(8)),
             units("fuzz", times(10), RUNS=min(4, times(0.2))), Step("queue model", ["sh", "-c", models], 1, ("build fuzz",), times(12)),
             Step("fuzz", ["tests/fuzz/run", str(times(1.5))], CORES * 0.9, ("build fuzz",), times(14))]
