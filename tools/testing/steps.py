@@ -64,8 +64,8 @@ def check():
 
 
 def test():
-    """Every suite at least once: under ASan and UBSan, or with the release build what kills,
-    fills disks, cuts the power, runs other programs, or compares speeds."""
+    """Every suite at least once: under ASan and UBSan, or with the release build what kills, fills disks, cuts the power, runs
+    other programs, or compares speeds."""
     steps = [
         *rules(), build("release", 60, *RELEASE),
         build("asan", 90, "all", "fuzz"),
