@@ -12,7 +12,7 @@ import threading
 import time
 import unittest
 
-from belfry import SLOW, Node, main, wait_until
+from belfry import CHEAP, SLOW, Node, main, wait_until
 from cluster import free_ports
 
 SECONDS = float(os.environ.get("SECONDS_EACH", "4"))
@@ -270,6 +270,8 @@ class Kills(BalanceTest):
 
 
 class Overload(BalanceTest):
+    flags = CHEAP  # a busy machine must get through all queues before those who wait there get 504
+
     def test_what_no_node_has_room_for_is_refused_and_the_rest_waits(self):
         """256 wait on each of three nodes, so of 800 at least 32 are refused while nobody computes. All are sent at once: a
         hash without an answer goes to another node after a second, and then takes a place on both."""
