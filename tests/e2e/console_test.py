@@ -270,6 +270,31 @@ class Console(BrowserTest):
             page.sees("<img src=x")
             self.harmless(page, view)
 
+    def test_a_list_that_comes_late_does_not_take_away_what_is_newer(self):
+        self.expect(self.cluster.nodes[0].signup("late").post("/v1/reminders", {"title": "Older"}), 201)
+        page = self.stranger()
+        self.sign_in(page, "late")
+        self.go(page, "me")
+        page.wait("!document.querySelector('.quick')")
+        page.js("""held => {
+            const real = fetch, released = new Promise(done => { window.release = done })
+            window.fetch = async (url, ...more) => {
+                const answer = await real(url, ...more)
+                if (url.includes(held)) await (window.holds = released)
+                return answer
+            }
+        }""", "scope=mine")
+        self.go(page, "reminders")
+        page.wait("'holds' in window")
+        time.sleep(0.5)  # the page asks once more when its streams have begun
+        page.type(".quick input", "Newer")
+        page.press("Enter")
+        page.wait("document.querySelector('.reminders')?.innerText.includes('Newer')")
+        time.sleep(0.2)  # and hears of the new one
+        page.js("release()")
+        page.sees("Older")
+        self.assertIn("Newer", page.js("document.querySelector('.reminders').innerText"))
+
     def test_a_long_channel_is_drawn_in_parts(self):
         """The list begins at its end, loads what is older, and stays where the user reads."""
         ann, ben = (self.cluster.nodes[0].signup(name) for name in ("ann-long", "ben-long"))

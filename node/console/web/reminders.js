@@ -19,15 +19,22 @@ const DAY_RINGS_MS = 9 * 3600000 // what is due on a day rings so long after mid
 const GONE = ["reminder.deleted", "reminder.unassigned"]
 const byDue = (a, b) => (dueOf(a)?.at ?? Infinity) - (dueOf(b)?.at ?? Infinity) || (a.created_at < b.created_at ? 1 : -1)
 
+/** A new map of these entries, after the changes. */
+function changed(entries, changes) {
+  const map = new Map(entries)
+  changes.forEach(how => how(map))
+  return map
+}
+
 /** The open reminders, or those that are done, as they change: [by id, put, drop, more]. */
 function useReminders(completed) {
   const [all, setAll] = useState(null), cursors = useRef({})
-  const put = one => setAll(now => new Map(now).set(one.id, one))
-  const drop = id => setAll(now => {
-    const left = new Map(now)
-    left.delete(id)
-    return left
-  })
+  const meanwhile = useRef(null) // the changes since the list was asked for: its answer may be older than they are
+  const change = how => {
+    meanwhile.current?.push(how)
+    setAll(now => changed(now, [how]))
+  }
+  const put = one => change(map => map.set(one.id, one)), drop = id => change(map => map.delete(id))
   const page = async scope => {
     const after = cursors.current[scope] ? "&cursor=" + encodeURIComponent(cursors.current[scope]) : ""
     const { items, next_cursor } = await call("GET", `/reminders?limit=100&scope=${scope}&completed=${completed}${after}`)
@@ -36,8 +43,10 @@ function useReminders(completed) {
   }
   const load = () => {
     cursors.current = {}
+    const changes = meanwhile.current = []
     return Promise.all(["mine", "assigned"].map(page))
-      .then(lists => setAll(new Map(lists.flat().map(one => [one.id, one]))), complain)
+      .then(lists => meanwhile.current === changes && setAll(changed(lists.flat().map(one => [one.id, one]), changes)), complain)
+      .finally(() => { if (meanwhile.current === changes) meanwhile.current = null })
   }
   const next = Object.keys(cursors.current).filter(scope => cursors.current[scope])
   const more = next.length > 0 && (() => Promise.all(next.map(page)).then(lists => lists.flat().forEach(put), complain))
