@@ -156,10 +156,12 @@ class Village(Cluster):
         return [
             ("reminders", "/#/reminders", None), ("reminder", "/#/reminders", ".what"),
             ("conversations", "/#/talks", None), ("conversation", "/#/talks/" + self.talk, None),
-            ("home", "/#/home", None), ("person", "/#/home/bob", None),
+            ("mentions", "/#/talks/mentions", None), ("home", "/#/home", None), ("person", "/#/home/bob", None),
             ("communities", "/#/spaces", None), ("community", "/#/spaces/%s/%s" % (self.space, self.channel), None),
+            *[("community-" + view, "/#/spaces/%s/%s" % (self.space, view), None) for view in ("members", "settings")],
             ("account", "/#/me", None),
             *[("operate-" + view, "/#/operate/" + view, None) for view in ("cluster", "queues", "accounts", "logs", "drill")],
+            ("operate-topic", "/#/operate/queues/photos", None), ("operate-group", "/#/operate/queues/photos/workers", None),
             ("api", "/docs", None), ("api-call", "/docs#/listReminders", ".try > .buttons button"),
         ]
 
