@@ -7,6 +7,7 @@ import multiprocessing
 import os
 import re
 import resource
+import signal
 import socket
 import struct
 import subprocess
@@ -185,6 +186,13 @@ class Flood(unittest.TestCase):
         self.paced = Paced(self.node)
         self.paced.p99s(1)
 
+    def start_without_log(self, *flags):
+        """It writes no line for a request, once it has said that it is ready."""
+        config = self.enterContext(tempfile.NamedTemporaryFile("w", buffering=1))
+        self.start("--config", config.name, *flags)
+        config.write("log-level = warn\n")
+        self.node.process.send_signal(signal.SIGHUP)
+
     def memory(self):
         """The process's own: neither the state's mapped file nor what the kernel keeps of sockets."""
         with open("/proc/%d/smaps_rollup" % self.node.process.pid) as f:
@@ -312,8 +320,8 @@ class Flood(unittest.TestCase):
     def test_ranges(self):
         self.slow(SEND_S, ["-R", "/openapi.json"])
 
-    def flood(self, run, most_memory, *flags, most=RATIO):
-        self.start(*flags)
+    def flood(self, run, most_memory, *flags, most=RATIO, logs=True):
+        (self.start if logs else self.start_without_log)(*flags)
         before = self.memory()
 
         @contextlib.contextmanager
@@ -336,7 +344,8 @@ class Flood(unittest.TestCase):
         self.flood(pipelining, 200 * 4 * OUT_BYTES, most=BUSY_RATIO)
 
     def test_pipelining_one(self):
-        self.flood(pipelining_one, 16 * OUT_BYTES, most=BUSY_RATIO)
+        """Up to 8 MiB of lines wait for the log's thread when that is slow. They are not the connection's."""
+        self.flood(pipelining_one, 16 * OUT_BYTES, most=BUSY_RATIO, logs=False)
 
     def test_bodies(self):
         self.flood(bodies, HELD_BYTES * 1.2, "--workers", "1", most=BUSY_RATIO)
