@@ -5,6 +5,8 @@ import os
 import threading
 import time
 
+from local import anonymous_kib
+
 
 class Client:
     """One kept-alive connection to one node."""
@@ -70,11 +72,7 @@ def publish_many(clients, path, count, batch=1000, body="a message of little siz
 
 def anonymous_mib(cluster):
     """RssAnon of each node."""
-    sizes = []
-    for node in cluster.nodes:
-        with open("/proc/%d/status" % node.process.pid) as f:
-            sizes.append(next(int(line.split()[1]) for line in f if line.startswith("RssAnon")) / 1024)
-    return sizes
+    return [anonymous_kib(node.process.pid) / 1024 for node in cluster.nodes]
 
 
 def of(values, share):

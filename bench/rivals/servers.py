@@ -14,7 +14,7 @@ import tempfile
 import time
 import urllib.request
 
-from local import cpu_seconds, free_ports, post
+from local import anonymous_kib, cpu_seconds, free_ports, post
 from quota import BINARY, Quota
 
 SHARE = float(os.environ.get("SHARE", "0"))
@@ -130,10 +130,7 @@ class Servers:
         return self.sum_over_processes(cpu_seconds)
 
     def anonymous_kib(self):
-        def of(pid):
-            with open("/proc/%d/status" % pid) as f:
-                return sum(map(int, re.findall(r"RssAnon:\s+(\d+)", f.read())))
-        return self.sum_over_processes(of)
+        return self.sum_over_processes(anonymous_kib)
 
     def queue_flags(self):
         """What bench_queue_load must know besides."""
