@@ -50,28 +50,49 @@ static const char *const notes[] = {"You were successfully registered and can lo
                                     "You are no longer following"};
 enum { FLASHES_BYTES = 1000 };
 
-void minitwit_add_flash(struct buf *out, struct bytes before, enum minitwit_flash flash, struct bytes name)
+struct note {
+    enum minitwit_flash flash;
+    uint8_t name[FLASHES_BYTES];
+    size_t name_len;
+};
+
+/* The next note of a cookie. The browser wrote that cookie: what is none of ours is passed over. */
+static bool take_note(struct bytes *flashes, struct note *out)
 {
-    if (before.len > 0 && before.len < FLASHES_BYTES) {
-        buf_add_bytes(out, before);
-        buf_add_char(out, '.');
+    while (flashes->len > 0) {
+        struct bytes text = bytes_cut(flashes, '.');
+        if (text.len > 0 && text.ptr[0] >= FLASH_SIGNED_UP && text.ptr[0] <= FLASH_UNFOLLOWED &&
+            text_base64url_decode(bytes_of(text.ptr + 1, text.len - 1), out->name, sizeof out->name, &out->name_len)) {
+            out->flash = (enum minitwit_flash)text.ptr[0];
+            return true;
+        }
     }
+    return false;
+}
+
+static void encode_note(struct buf *out, enum minitwit_flash flash, struct bytes name)
+{
     buf_add_char(out, (char)flash);
     text_base64url_add(out, name);
 }
 
-static void add_note(struct buf *out, struct bytes note)
+void minitwit_add_flash(struct buf *out, struct bytes before, enum minitwit_flash flash, struct bytes name)
 {
-    uint8_t name[FLASHES_BYTES];
-    size_t len = 0;
-    if (note.len == 0 || note.ptr[0] < FLASH_SIGNED_UP || note.ptr[0] > FLASH_UNFOLLOWED ||
-        !text_base64url_decode(bytes_of(note.ptr + 1, note.len - 1), name, sizeof name, &len)) {
-        return; /* none of ours */
+    struct note note;
+    before = before.len < FLASHES_BYTES ? before : BYTES_NONE;
+    while (take_note(&before, &note)) {
+        encode_note(out, note.flash, bytes_of(note.name, note.name_len));
+        buf_add_char(out, '.');
     }
-    buf_printf(out, "<li>%s", notes[note.ptr[0] - FLASH_SIGNED_UP]);
-    if (len > 0) {
+    encode_note(out, flash, name);
+}
+
+static void add_note(struct buf *out, const struct note *note)
+{
+    buf_printf(out, "<li>%s", notes[note->flash - FLASH_SIGNED_UP]);
+    if (note->name_len > 0) {
         buf_add_lit(out, " &#34;");
-        minitwit_add_text(out, bytes_of(name, text_utf8_prefix(bytes_of(name, len))));
+        minitwit_add_text(out, bytes_of(note->name, text_utf8_prefix(bytes_of(note->name, note->name_len))));
         buf_add_lit(out, "&#34;");
     }
     buf_add_lit(out, "</li>\n");
@@ -83,8 +104,8 @@ static void add_notes(struct buf *out, struct bytes flashes)
         return;
     }
     buf_add_lit(out, "<ul class=flashes>\n");
-    while (flashes.len > 0) {
-        add_note(out, bytes_cut(&flashes, '.'));
+    for (struct note note; take_note(&flashes, &note);) {
+        add_note(out, &note);
     }
     buf_add_lit(out, "</ul>\n");
 }
