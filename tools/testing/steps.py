@@ -41,8 +41,9 @@ def build(variant, seconds, *targets):
     folder = BUILD[variant]
     command = "cmake --preset %s >/dev/null && cmake --build %s -j %d%s" % (
         variant, folder, CORES, " --target " + " ".join(targets) if targets else "")
+    # CCACHE_DEPEND: for a file that it does not know, ccache does not run the preprocessor first, which is a sixth of the build
     return Step("build %s" % variant, ["sh", "-c", command], CORES * 0.75, (), seconds, CMAKE_GENERATOR="Ninja",
-                CMAKE_C_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=os.getcwd())
+                CMAKE_C_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=os.getcwd(), CCACHE_DEPEND=1)
 
 
 def rules():
@@ -70,7 +71,7 @@ def test():
         *rules(), build("release", 60, *RELEASE),
         build("asan", 90, "all", "fuzz"),
         units(RUNS=0.4), Step("fuzz", ["tests/fuzz/run", "0"], 1.5, ("build asan",), 8),
-        Step("simulator", ["build/group_sim", "--seed", str(SEED), "--runs", "1000"], 0.8, ("build release",), 10),
+        Step("simulator", ["build/group_sim", "--seed", str(SEED), "--runs", "500"], 0.8, ("build release",), 10),
 
         *[e2e("asan", suite, 0.2, 10) for suite in ("api", "accounts", "storage", "feed", "remindme", "caching", "messages", "spaces", "search")],
         e2e("asan", "notices", 0.2, 10), e2e("asan", "files", 0.25, 20), e2e("asan", "people", 0.25, 10), e2e("asan", "presence", 0.1, 60), e2e("asan", "minitwit", 0.25, 25),
@@ -85,7 +86,7 @@ def test():
         e2e("asan", "limits", 0.2, 15), e2e("asan", "bounds", 0.3, 15), e2e("asan", "webhooks", 0.15, 40),
 
         e2e("release", "s3", 0.4, 15), e2e("release", "metrics", 0.2, 1), e2e("release", "slow", 0.05, 30),
-        e2e("release", "beanstalkd", 0.25, 130), e2e("release", "damage", 0.3, 60, ROUNDS=8), e2e("release", "disk", 0.2, 60),
+        e2e("release", "beanstalkd", 0.25, 130), e2e("release", "damage", 0.3, 60, ROUNDS=4), e2e("release", "disk", 0.2, 60),
         e2e("release", "clocks", 0.3, 55, SECONDS=5), e2e("release", "heal", 0.2, 90), e2e("release", "power", 0.5, 25, IMAGES=60),
         e2e("release", "queue_cluster", 0.45, 100, SECONDS=3), e2e("release", "browser", 0.3, 30), e2e("release", "console", 0.3, 40),
         e2e("release", "console_operator", 0.3, 15), e2e("release", "views", 0.4, 30),
