@@ -12,16 +12,16 @@ class Client:
     """One kept-alive connection to one node."""
 
     def __init__(self, port, token):
-        self.port, self.token, self.connection = port, token, None
+        self.port, self.token, self.connection, self.used = port, token, None, 0.0
 
     def ask(self, method, path, body=None, timeout=120):
         """The bytes of a good answer; anything else ends the measuring."""
-        if self.connection is None:
+        if self.connection is None or time.monotonic() - self.used > 60:  # a node closes those that are idle for 75 s
             self.connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
         raw = body if isinstance(body, (bytes, type(None))) else json.dumps(body).encode()
         self.connection.request(method, path, raw, {"Authorization": "Bearer " + self.token, "Content-Type": "application/json"})
         answer = self.connection.getresponse()
-        text = answer.read()
+        text, self.used = answer.read(), time.monotonic()
         if answer.status >= 300:
             raise RuntimeError("%s %s: %d %s" % (method, path, answer.status, text[:500]))
         return text
