@@ -10,6 +10,7 @@ import subprocess
 import threading
 import time
 
+from local import machine_ticks
 from queues import in_threads, of
 from quota import BINARY
 from rivals.servers import Failed
@@ -43,9 +44,7 @@ class Meter:
                 written = 512 * int(f.read().split()[6])
         except OSError:
             written = float("nan")  # the folder is on no block device
-        with open("/proc/stat") as f:
-            ticks = [int(word) for word in f.readline().split()[1:9]]
-        return self.servers.cpu_seconds(), written, ticks[7], sum(ticks)
+        return self.servers.cpu_seconds(), written, *machine_ticks()
 
     def __enter__(self):
         self.before = self.read()

@@ -2,6 +2,8 @@
 
 The client holds every answer against the node's own description (openapi.py). A test file runs alone: BELFRY=path/to/belfry python3 tests/e2e/api_test.py
 """
+import contextlib
+import glob
 import http.client
 import json
 import os
@@ -65,6 +67,16 @@ class Node:
     def log_text(self):
         with open(os.path.join(self.dir, "log"), "rb") as f:
             return f.read().decode("utf-8", "replace")
+
+    def runners(self):
+        """The processes `belfry scripts` that it has at present."""
+        found = []
+        for path in glob.glob("/proc/%d/task/*/children" % self.process.pid):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(path) as children:  # the thread, or the child, has ended
+                for pid in children.read().split():
+                    with open("/proc/%s/cmdline" % pid) as f:
+                        found += [int(pid)] if f.read() == "belfry\0scripts\0" else []
+        return found
 
     def kill(self):
         self.process.send_signal(signal.SIGKILL)

@@ -130,6 +130,7 @@ def soak(minutes):
             e2e("release", "minitwit", 1, times(3), "Load", USERS=200, ACTIONS=25000),
             e2e("release", "messages", 0.3, 30, "ThreeNodes", CUTS=100),
             live(1, 30 + times(3), SOCKETS=5000, RATE=100, SECONDS=times(3)), bench("search", 0.8, 10 + times(0.5), MESSAGES=times(2500), QUESTIONS=30),
+            bench("beep", 0.8, 10, PEOPLE=1000, RATE=100, SECONDS=5), bench("scripts", 0.8, 10, PEOPLE=200, RATE=100, SECONDS=2, ROUNDS=1),
             bench("messaging", ALONE, 30, POSTS=20000, WALLS=600, FOLLOWS=400, ROUNDS=1, SECONDS_EACH=1),
             e2e("release", "queue_cluster", 0.7, times(8), SECONDS=times(4)), e2e("release", "damage", 0.5, times(4), ROUNDS=times(5)),
             *([e2e("release", "mishaps", 0.6, 130, SEED=SEED, STEPS=100, SECONDS=120), e2e("release", "install", 0.8, 80)] if minutes >= 60 else []),
