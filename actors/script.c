@@ -45,6 +45,7 @@ const struct field script_result_fields[] = {FIELD_STRING(1, script_result, fail
                                              FIELD_STRING(4, script_result, text, 0, 0, 0),
                                              VALUES(5, script_result, replies, 0),
                                              VALUES(6, script_result, store, 0),
+                                             FIELD_BOOL(7, script_result, not_run, 0),
                                              FIELDS_END};
 const struct field script_ran_fields[] = {
     FIELD_ID(1, script_ran, id, FIELD_REQUIRED),

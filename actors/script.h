@@ -80,6 +80,7 @@ extern const struct field script_job_fields[];
 struct script_result {
     struct fieldset set;
     struct bytes failure; /* why it failed, if it did. Then nothing else of it counts but the log */
+    bool not_run;         /* the failure is not its own: there was no process for it */
     struct bytes log;
     bool dropped;         /* its owner is not to see the message */
     struct bytes text;    /* message.text, if the program changed it */

@@ -116,10 +116,13 @@ const struct step beep_factor_off_steps[] = {{"command", off_command, false}, {"
 
 enum { CODE_BYTES = 16, KEY_S = 60 };
 
+/* Whenever the client loads, it passes its page for signing in. With a code that page would leave a stream open, which
+ * takes one of the browser's six connections: so who is signed in gets none. */
 static enum err new_code(struct procedure *p)
 {
     uint8_t code[CODE_BYTES];
     char text[2 * CODE_BYTES + 1];
+    TRY(id_is_none(p->caller.account) ? OK : ERR_CONFLICT);
     p->services->random(p, code, sizeof code);
     for (size_t i = 0; i < sizeof code; i++) {
         (void)snprintf(text + 2 * i, 3, "%02x", code[i]);

@@ -33,6 +33,7 @@ static enum err put_send(struct procedure *p)
 {
     const struct script_put_state *st = p->state;
     struct bytes why = st->run.result.failure;
+    TRY(st->run.result.not_run ? ERR_OVERLOADED : OK);
     if (why.len > 0) {
         const char *text = arena_text(p->arena, (const char *)arena_copy(p->arena, why).ptr);
         return reply_invalid(p->reply, "/source", "not_a_program", text);

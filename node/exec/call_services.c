@@ -158,6 +158,7 @@ void service_script(struct procedure *procedure, struct script_run *run)
     call->script = script_pool_run(call->worker->node->scripts, &call->worker->worker, run, script_done, call);
     if (call->script == NULL) {
         set_failure(&run->result, "script: too many others wait for their run");
+        FIELD_SET(script_result_fields, &run->result, struct script_result, not_run, true);
     }
 }
 

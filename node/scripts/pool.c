@@ -94,6 +94,7 @@ static void fail(struct script_ticket *ticket, const char *why)
 {
     struct script_result result = {0};
     FIELD_SET(script_result_fields, &result, struct script_result, failure, bytes_str(why));
+    FIELD_SET(script_result_fields, &result, struct script_result, not_run, true);
     ticket->result.len = 0;
     field_pack(&ticket->result, script_result_fields, &result);
 }

@@ -84,12 +84,13 @@ static const char *why_ended(int status)
     }
 }
 
-static void fail(struct runner *runner, const char *why)
+static void fail(struct runner *runner, const char *why, bool not_run)
 {
     struct script_result result = {0};
     struct buf text = {0};
     buf_printf(&text, "script: %s", why);
     FIELD_SET(script_result_fields, &result, struct script_result, failure, buf_bytes(&text));
+    FIELD_SET(script_result_fields, &result, struct script_result, not_run, not_run);
     field_pack(&runner->result, script_result_fields, &result);
     buf_free(&text);
 }
@@ -141,14 +142,14 @@ static void run(struct runner *runner)
     runner->result.len = 0;
     pid_t pid = start(runner, &alive);
     if (pid < 0) {
-        fail(runner, "the machine has no room for its process");
+        fail(runner, "the machine has no room for its process", true);
         return;
     }
     int status = wait_for(pid, alive, known ? (int)job.run_ms : LIMIT_SCRIPT_RUN_MS);
     uint32_t len = runner->answer->len;
     (void)close(alive);
     if (status != 0 || len == 0 || len > sizeof runner->answer->packed) {
-        fail(runner, why_ended(status));
+        fail(runner, why_ended(status), false);
     } else {
         buf_add(&runner->result, runner->answer->packed, len);
     }

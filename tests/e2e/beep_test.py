@@ -15,8 +15,9 @@ import urllib.parse
 import zlib
 
 from beep import ORIGIN, Beep
-from belfry import SLOW, main
-from facade import FacadeTest, ended
+from belfry import SLOW, main, wait_until
+from cluster import ClusterTest
+from facade import FacadeTest, ended, facade_cluster
 from mail_test import MailServer, token
 from second_factor_test import App
 from ws import Refused, Socket
@@ -428,6 +429,7 @@ class Steps(FacadeTest):
         other = Beep(self.facade_port)
         code = self.expect(other.get("/authentication/qr-code"), 200).json["token"]
         other.listen("qr-code/" + code)
+        self.expect(self.ada.get("/authentication/qr-code"), 400)  # else each of her tabs would hold two connections
         self.expect(other.post("/authentication/qr-code/" + code), 401)
         self.expect(self.ada.post("/authentication/qr-code/" + code), 204)
         key = other.events.hear("qr-code/" + code)
@@ -642,6 +644,35 @@ class Streams(FacadeTest):
             self.addCleanup(client.close)
             self.assertTrue(client.listen().block().beat)
             self.assertIn(int(client.events.block().retry), range(2000, 2500))
+
+
+class Nodes(ClusterTest):
+    def test_pages_at_other_nodes_while_one_dies(self):
+        cluster, ports = facade_cluster("beep", 3, "--cors-origins", ORIGIN)
+        self.addCleanup(cluster.close)
+        ada, grace = Beep(ports[0]), Beep(ports[1])
+        for client, name in ((ada, "ada"), (grace, "grace")):
+            self.addCleanup(client.close)
+            self.expect(client.send("POST", "/authentication/signup", email=name + "@example.org", username=name, firstName="A", lastName="L", password=PASSWORD), 201)
+            self.expect(client.sign_in(name + "@example.org", PASSWORD), 200)
+        server = self.expect(ada.send("POST", "/servers", name="Engine", description="", visibility="public"), 201).json["id"]
+        channel = self.expect(ada.post("/servers/%s/channels" % server, {"name": "general", "type": 0}), 201).json["id"]
+        self.expect(grace.post("/v1/servers/%s/join" % server), 201)
+        messages = "channels/%s/messages" % channel
+
+        def talk(text):
+            sent = self.expect(ada.write(channel, text), 201).json
+            self.assertEqual(grace.events.hear(messages)["message"], sent)
+        grace.listen()
+        grace.port = ports[2]  # behind a balancer a subscription comes to another node than the stream
+        grace.listen(messages)
+        talk("before")
+        cluster.kill(1)
+        grace.close()
+        wait_until("the channel has a leader", lambda: ada.put("/servers/%s/channels/%s" % (server, channel), {"name": "lobby"}).status == 200)
+        grace.listen(messages)  # the page comes back under the same name
+        talk("after")
+        self.assertEqual(sorted(m["content"] for m in self.expect(grace.get("/" + messages), 200).json), ["after", "before"])
 
 
 class WebRoot(FacadeTest):

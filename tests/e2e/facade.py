@@ -38,10 +38,10 @@ class FacadeTest(NodeTest):
         wait_until("readers answer " + what, lambda: ask() and sleeps() >= before + 10, 10)
 
 
-def facade_cluster(facade, count=3):
+def facade_cluster(facade, count=3, *flags):
     """A cluster, and the port of the facade at each node."""
     ports = free_ports(count)
-    cluster = Cluster(count, start=False)
+    cluster = Cluster(count, *flags, start=False)
     for node, port in zip(cluster.nodes, ports):
         node.flags += ["--listen", "127.0.0.1:%d,facade=%s" % (port, facade)]
     cluster.start()

@@ -35,7 +35,7 @@ class Browser:
     def __init__(self):
         self.open = urllib.request.build_opener(urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()), NoRedirects()).open
 
-    def sign_in(self, url, name, home=PUBLIC):
+    def sign_in(self, url, name, home=PUBLIC, refused=False):
         form = None
         for _ in range(20):
             try:
@@ -48,6 +48,8 @@ class Browser:
             url = urllib.parse.urljoin(url, re.search(r'action="([^"]+)"', page).group(1))
             prompt = re.search(r'name="prompt" value="(\w+)"', page).group(1)
             form = urllib.parse.urlencode({"prompt": prompt, "login": name, "password": "any"}).encode()
+            if refused:  # the provider's own forms take any password, so the refusal is asked for
+                url, form = url + "/abort", None
         raise AssertionError("the provider never sent the browser back")
 
 
@@ -132,6 +134,15 @@ class Oidc(NodeTest):
         back = self.come_back("ada-1")
         self.expect(anybody.post("/v1/auth/oidc/session", back), 200)
         self.expect(anybody.post("/v1/auth/oidc/session", back), 401, "invalid_credentials")
+
+    def test_the_provider_refuses_somebody(self):
+        """As after wrong passwords. It sends the browser back without a code, and one that is made up is worth nothing."""
+        anybody = self.node.client()
+        begun = self.expect(anybody.post("/v1/auth/oidc", {}), 200).json
+        query = Browser().sign_in(begun["url"], "ada-1", refused=True)
+        self.assertEqual((query["error"], query.get("code")), ("access_denied", None))
+        made_up = {"code": "x" * 43, "nonce": begun["nonce"], "verifier": begun["verifier"]}
+        self.expect(anybody.post("/v1/auth/oidc/session", made_up), 401, "invalid_credentials")
 
     def test_joining_and_ending(self):
         eve, mallory = self.node.signup("eve"), self.node.signup("mallory")

@@ -1,7 +1,9 @@
 """People's own programs: they see direct messages before anybody else does."""
+import concurrent.futures
 import http.client
 import os
 import re
+import signal
 import threading
 import time
 
@@ -138,6 +140,35 @@ class Programs(NodeTest):
             self.assertEqual((self.runs(self.bob)[0]["log"], self.runs(self.bob)[0]["event"]), ("begins\n", "incoming"))
         self.assertNotIn("begins", str(self.runs(self.amy)))
 
+    def test_runners_that_die_lose_and_double_nothing(self):
+        self.upload(self.bob, "incoming", "reply('re: ' .. message.text)")
+        with concurrent.futures.ThreadPoolExecutor(1) as sender:
+            for i in range(8):
+                runners = self.node.runners()
+                self.assertTrue(runners)
+                for pid in runners:
+                    os.kill(pid, signal.SIGSTOP)  # so the run cannot be over before the kill
+                sent = sender.submit(self.say, self.amy, "m%d" % i)
+                for _ in range(i):  # the kills meet the message at different places of its way
+                    self.expect(self.cat.get("/v1/users/me"), 200)
+                for pid in runners:
+                    os.kill(pid, signal.SIGKILL)
+                sent.result()
+                wait_until("they are dead", lambda: not set(runners) & set(self.node.runners()))
+        self.assertEqual([text for _, text, _ in self.texts(self.amy, 16)][::-1], [re + "m%d" % i for i in range(8) for re in ("", "re: ")])
+
+    def test_who_wastes_processor_time_keeps_nobody_else_waiting(self):
+        def tries(who, source):
+            return self.node.client(who.token).post(PROGRAMS + "incoming/try", {"source": source, "text": "hey"})
+
+        def overtakes():
+            with concurrent.futures.ThreadPoolExecutor(8) as threads:
+                bombs = [threads.submit(tries, self.cat, "string.find(string.rep('a', 1e5), '.-.-.-.-b')") for _ in range(8)]
+                first = next(concurrent.futures.as_completed(bombs)).result()  # the others wait by now
+                self.assertIn("script: ", first.json["failure"])
+                return tries(self.bob, "reply('here')").json.get("replies") == ["here"] and sum(bomb.done() for bomb in bombs) <= 4
+        wait_until("his program runs before most of hers", overtakes)
+
     def test_a_program_remembers(self):
         self.upload(self.bob, "incoming", "store.count = (store.count or 0) + 1 log('message', store.count)")
         for i in (1, 2):
@@ -161,6 +192,21 @@ class Programs(NodeTest):
         self.expect(self.amy.delete(PROGRAMS + "incoming"), 204)
         self.expect(self.amy.delete(PROGRAMS + "incoming"), 404)
 
+    def test_a_program_that_cannot_be_checked_now_is_not_called_wrong(self):
+        def refused():
+            runners = self.node.runners()
+            with concurrent.futures.ThreadPoolExecutor(20) as threads:
+                for pid in runners:
+                    os.kill(pid, signal.SIGSTOP)
+                puts = [threads.submit(self.node.client(self.amy.token).put, PROGRAMS + "incoming", {"source": "x = 1"}) for _ in range(20)]
+                next(concurrent.futures.as_completed(puts))  # more than may wait; or a new runner has taken one
+                for pid in runners:
+                    os.kill(pid, signal.SIGCONT)
+            statuses = {put.result().status for put in puts}
+            self.assertLessEqual(statuses, {200, 503})
+            return 503 in statuses
+        wait_until("one is refused", refused, 60)
+
     def test_trying(self):
         tried = self.expect(self.amy.post(PROGRAMS + "incoming/try", {
             "source": "store.x = 1 log(message.from) reply(message.text) drop()", "text": "hey", "from": "bob"}), 200).json
@@ -168,7 +214,6 @@ class Programs(NodeTest):
         self.expect(self.amy.post(PROGRAMS + "incoming/try", {"text": "hey"}), 404)
         self.upload(self.amy, "outgoing", "message.text = message.text:upper() assert(store.x == nil)")
         self.assertEqual(self.amy.post(PROGRAMS + "outgoing/try", {"text": "hey"}).json["text"], "HEY")
-
 
     def test_the_examples_of_the_manual(self):
         with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/scripts.md")) as page:
