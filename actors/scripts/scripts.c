@@ -31,7 +31,7 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
     return OK;
 }
 
-static bool want_run(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
+static bool want_all(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
 {
     (void)ctx;
     *out_packed = row->value;
@@ -39,14 +39,24 @@ static bool want_run(void *ctx, const struct page_row *row, struct bytes *out_pa
     return true;
 }
 
-static enum err runs_query(struct query_context *ctx, const void *raw, struct reply *reply)
+static enum err list_own(struct query_context *ctx, const struct list_in *in, uint8_t table, const struct field *fields,
+                         struct reply *reply)
 {
-    const struct list_in *in = raw;
     struct id account = ctx->caller.account;
     struct page page;
     TRY(page_open(&page, ctx, in->limit, in->cursor));
-    page_add(&page, id_partition(account), TABLE_SCRIPT_LOG, id_bytes(&account));
-    return page_fill(&page, script_ran_fields, want_run, NULL, reply);
+    page_add(&page, id_partition(account), table, id_bytes(&account));
+    return page_fill(&page, fields, want_all, NULL, reply);
+}
+
+static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
+{
+    return list_own(ctx, raw, TABLE_SCRIPT, script_fields, reply);
+}
+
+static enum err runs_query(struct query_context *ctx, const void *raw, struct reply *reply)
+{
+    return list_own(ctx, raw, TABLE_SCRIPT_LOG, script_ran_fields, reply);
 }
 
 static const struct table tables[] = {{TABLE_SCRIPT, "scripts", true},
@@ -60,6 +70,9 @@ static const struct table tables[] = {{TABLE_SCRIPT, "scripts", true},
 #define PATH "/v1/users/me/scripts/{event}"
 #define AUTO_REPLY "/v1/users/me/auto-reply"
 static const struct op ops[] = {
+    {SCRIPTS_LIST, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_scripts", METHOD_GET, "/v1/users/me/scripts",
+     "The own programs", IN(list_fields, list_in), .out = script_fields, .address = caller_address,
+     .query = list_query},
     {SCRIPTS_GET, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_script", METHOD_GET, PATH,
      "The own program for such events", IN(script_in_fields, script_in), .out = script_fields,
      .address = caller_address, .query = get_query},

@@ -7,7 +7,7 @@ import re
 import subprocess
 import time
 
-from belfry import BINARY, Node, SLOW, main, raw
+from belfry import BINARY, Node, SLOW, main, raw, wait_until
 from browser import BrowserTest
 from browser_test import Elsewhere
 from cluster import Cluster
@@ -424,6 +424,47 @@ class Console(BrowserTest):
         page.call("Network.setBlockedURLs", urls=[])
         page.follow(".empty button")
         page.sees("Nothing to remember.")
+
+    def test_a_program_from_its_file_to_its_end(self):
+        self.expect_errors("status of 422 .*/scripts/incoming$")
+        page, bob = self.enter("author"), self.cluster.nodes[0].signup("reader")
+        stored = lambda: page.js("fetch('/v1/users/me/scripts').then(answer => answer.json())")["items"]
+        self.go(page, "me")
+        page.click("a[href='#/me/scripts']")
+        page.click("a[href='#/me/scripts/incoming']")
+        page.type("[name=source]", "log(1)\nif then")
+        self.push(page, "Save")
+        self.assertIn("2", page.wait("document.querySelector('.field .error')?.textContent"))  # the line
+        source = 'log(message.text) reply("not now, " .. message.from) if message.text == "boom" then error("it burst") end'
+        page.js("""source => {
+            const files = new DataTransfer()
+            files.items.add(new File([source], "away.lua"))
+            Object.assign(document.querySelector("[type=file]"), {files: files.files}).dispatchEvent(new Event("change"))
+        }""", source)
+        page.wait("document.querySelector('[name=source]').value.includes('boom')")
+        page.type(".trial [name=text]", HOSTILE)
+        page.type(".trial [name=from]", "eve")
+        page.press("Enter")
+        page.sees("not now, eve")
+        page.sees(HOSTILE)
+        self.assertEqual(stored(), [])
+        self.push(page, "Save")
+        page.sees("Saved.")
+        talk = bob.post("/v1/direct", {"usernames": ["author"]}).json["id"]
+        self.assertEqual(bob.post("/v1/channels/%s/messages" % talk, {"text": "boom"}).status, 201)
+        wait_until("the failure is stored", lambda: page.js("fetch('/v1/users/me/script-runs').then(answer => answer.json())")["items"])
+        self.go(page, "me/scripts")
+        page.sees("it burst")
+        self.assertEqual(bob.get("/v1/users/me/scripts").json["items"], [])
+        page.click(".programs [type=checkbox]")
+        wait_until("it is off", lambda: not stored()[0]["enabled"])
+        page.wait("!document.querySelector('.programs :checked')")
+        self.push(page, "Delete")
+        page.sees("Deleted.")
+        self.assertEqual(stored(), [])
+        self.push(page, "Undo")
+        page.wait("document.querySelector('.programs [type=checkbox]')")
+        self.assertEqual([(one["event"], one["source"]) for one in stored()], [("incoming", source)])
 
     def test_the_first_view_is_small_and_kept(self):
         page = self.stranger()

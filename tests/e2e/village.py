@@ -32,6 +32,12 @@ TALK = [("bob", "Are the tomatoes ripe?"), ("ada", "Since today! Come with a bag
         ("ada", "They are *tomatoes*, Bob"), ("bob", "You never know 🪜")]
 GARDEN = [("cleo", "The shed has a new lock. The code is in the usual place."), ("dan", "Who has the wheelbarrow?"), ("eve", "Me, until Sunday. It carries more than my car"),
           ("ada", "Today’s harvest:"), ("cleo", "These are beautiful!"), ("dan", "I take two kilos. In exchange for honey?")]
+PROGRAM = """local count = (store[message.from] or 0) + 1
+store[message.from] = count
+log("message " .. count .. " of " .. message.from)
+if message.text:find("tomato") then
+  reply("They are ripe. Bring a bag!")
+end"""
 
 # Some tomatoes on a table.
 PICTURE = """() => {
@@ -98,6 +104,7 @@ class Village(Cluster):
         self.write(group, [("cleo", "Dan’s birthday is on the 9th, by the way")])
         self.found_the_garden(picture)
         self.work()
+        self.program()
 
     def remind(self, title, days, hour, more):
         now = datetime.datetime.now(datetime.timezone.utc)
@@ -137,6 +144,11 @@ class Village(Cluster):
                 self.ask(ada, "POST", "/topics/%s/messages" % topic, {"messages": [{"body": "%s %d" % (topic, n)} for n in range(count)]})
             self.ask(ada, "POST", "/topics/%s/groups/workers/receive" % topic, {"max": 1})
 
+    def program(self):
+        """Ada's program sees a message."""
+        self.ask(self.people["ada"], "PUT", "/users/me/scripts/incoming", {"source": PROGRAM})
+        self.ask(self.people["bob"], "POST", "/channels/%s/messages" % self.talk, {"text": "See you at five"})
+
     # ---- looking at it ----
 
     def address(self, path="/", node=0):
@@ -159,7 +171,7 @@ class Village(Cluster):
             ("mentions", "/#/talks/mentions", None), ("home", "/#/home", None), ("person", "/#/home/bob", None),
             ("communities", "/#/spaces", None), ("community", "/#/spaces/%s/%s" % (self.space, self.channel), None),
             *[("community-" + view, "/#/spaces/%s/%s" % (self.space, view), None) for view in ("members", "settings")],
-            ("account", "/#/me", None),
+            ("account", "/#/me", None), ("scripts", "/#/me/scripts", None), ("script", "/#/me/scripts/incoming", ".trial button"),
             *[("operate-" + view, "/#/operate/" + view, None) for view in ("cluster", "queues", "accounts", "logs", "drill")],
             ("operate-topic", "/#/operate/queues/photos", None), ("operate-group", "/#/operate/queues/photos/workers", None),
             ("api", "/docs", None), ("api-call", "/docs#/listReminders", ".try > .buttons button"),

@@ -2,12 +2,14 @@
 import { html, useEffect, useState } from "./preact.js"
 import { call, forget, leave, user } from "./api.js"
 import { inFull, past } from "./dates.js"
+import { later } from "./later.js"
 import { Field, Name, Waiting, complain, tell, useLoaded, useSubmit } from "./parts.js"
 import { to } from "./route.js"
 import { AppPasswords, Proof, SecondFactor } from "./second_factor.js"
 import { explain, explainField, language, say, speak } from "./words.js"
 
 const LANGUAGES = { en: "English", fr: "Français" }
+const Scripts = later(() => import("./scripts.js"))
 
 function Profile() {
   const me = user.use()
@@ -114,9 +116,11 @@ function Data() {
       <button type="button" class="second bad" onClick=${remove}>${say("endAccount")}</button></p></section>`
 }
 
-export function Me() {
+export function Me({ at: [part, event] }) {
+  if (part === "scripts") return html`<${Scripts} event=${event} />`
   return html`<div class="column"><h1>${say("me")}</h1>
-    <${Profile} /><${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${Sessions} /><${Calendar} /><${Blocked} /><${Data} />
+    <${Profile} /><p class="buttons"><a class="second button" href=${to("me", "scripts")}>${say("programs")}</a></p>
+    <${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${Sessions} /><${Calendar} /><${Blocked} /><${Data} />
     <section class="card"><h2>${say("language")}</h2><p class="buttons">${Object.entries(LANGUAGES).map(([code, name]) => html`
       <button type="button" lang=${code} class=${code === language ? "" : "second"} aria-pressed=${String(code === language)} onClick=${() => speak(code)}>${name}</button>`)}</p></section>
   </div>`

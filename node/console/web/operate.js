@@ -3,6 +3,7 @@
 import "./operate_words.js"
 import { html, useEffect } from "./preact.js"
 import { call } from "./api.js"
+import { dress } from "./later.js"
 import { Accounts } from "./operate_accounts.js"
 import { Cluster } from "./operate_cluster.js"
 import { Drill } from "./operate_drill.js"
@@ -44,11 +45,7 @@ function Operate({ at: [view, ...rest] }) {
     <${View} at=${rest} /></div>`
 }
 
-/** The styles of these views; it waits for them, so that nothing is shown without. */
-const dressed = new Promise(done => {
-  const link = Object.assign(document.createElement("link"), { rel: "stylesheet", href: new URL("operate.css", import.meta.url), onload: done, onerror: done })
-  document.head.append(link)
-})
+const dressed = dress("operate.css")
 
 /** The place in the navigation, as inside.js has them; null: operators do not work at this address. */
 export async function place() {

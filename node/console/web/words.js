@@ -247,6 +247,7 @@ const WORDS = {
 
   // the own account
   me: ["Account", "Compte"],
+  programs: ["Your programs", "Vos programmes"],
   profile: ["Profile", "Profil"],
   myPosts: ["my posts", "mes messages"],
   firstName: ["First name", "Prénom"],
