@@ -19,6 +19,8 @@
 #include "node/api/request_end.h"
 #include "node/api/stream_hub.h"
 #include "node/api/streams.h"
+#include "node/calls/calls.h"
+#include "node/calls/media_server.h"
 #include "node/core/damage.h"
 #include "node/core/identity.h"
 #include "node/core/io_thread.h"
@@ -454,6 +456,7 @@ static enum err start(struct node *node, char *why, size_t why_cap)
     TRY(err);
     atomic_store(&node->disk_low, !damaged && space_is_low(&node->space));
     TRY(gate_load(node->config.minitwit_key_file, node->gate_key));
+    TRY(media_server_open(node));
     TRY(outside_open(node));
     node->backups = damaged ? NULL : backups_new(node);
     for (unsigned w = 0; w < node->workers_len; w++) {
@@ -521,6 +524,7 @@ static void close_worker(struct worker *base, struct worker_message *message)
     struct node_worker *worker = node_worker_of(base);
     ticks_stop(worker);
     streams_stop(worker);
+    calls_stop(worker->calls);
     server_close(&worker->server);
     beanstalkd_worker_stop(worker->tubes);
     peer_net_close(worker->peers);

@@ -16,6 +16,7 @@
 #include "node/api/signed_link.h"
 #include "node/api/web_root.h"
 #include "node/base/digest.h"
+#include "node/calls/call_client.h"
 #include "node/calls/call_socket.h"
 #include "node/calls/calls.h"
 #include "node/core/revocations.h"
@@ -648,8 +649,8 @@ struct http_handler request_handler(struct node_worker *worker)
 {
     worker->named_streams = named_streams_new();
     open_web_root(worker->node);
-    worker->call_sockets = call_sockets_new();
-    worker->calls = calls_new(worker, call_socket_tell);
+    worker->call_clients = call_clients_new(worker);
+    worker->calls = calls_new(worker, call_client_tell);
     worker->node->hear = named_streams_hear;
     return (struct http_handler){.request = on_request,
                                  .body_limit = body_limit,

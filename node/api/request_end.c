@@ -10,7 +10,7 @@
 #include "node/api/web_root.h"
 #include "node/base/digest.h"
 #include "node/base/log_mask.h"
-#include "node/calls/call_socket.h"
+#include "node/calls/call_client.h"
 #include "node/calls/calls.h"
 #include "node/core/tracer.h"
 #include "node/http/event_stream.h"
@@ -198,7 +198,7 @@ void requests_close(struct node_worker *worker)
     worker->node->web_root = NULL;
     named_streams_free(worker->named_streams);
     calls_free(worker->calls);
-    call_sockets_free(worker->call_sockets);
+    call_clients_free(worker->call_clients);
     while (worker->spare_len > 0) {
         request_close(worker->spare[--worker->spare_len]);
     }

@@ -12,6 +12,7 @@
 #include "node/api/socket_text.h"
 #include "node/api/streams.h"
 #include "node/base/json_text.h"
+#include "node/calls/call_client.h"
 #include "node/exec/presence.h"
 #include "node/http/cors.h"
 #include "node/http/websocket.h"
@@ -39,9 +40,10 @@ struct socket {
     bool stopping;             /* the node stops: the socket closes when its calls are answered */
     enum presence_state state; /* of the client's user, as the client says; offline until there is a token */
     struct id typing;          /* the channel in which he types, or did lately; none */
+    struct call_client *voice; /* the calls between people that he is in or looks at; NULL until there is one */
 };
 
-/* A call, a subscription, or a sign that the client types, that is under way. */
+/* A call, a subscription, a sign that the client types, or its way into a voice channel, that is under way. */
 struct socket_call {
     struct list link;
     enum message_type type;
@@ -50,7 +52,9 @@ struct socket_call {
     struct buf text;
     struct message_id id;
     struct buf name;   /* of the source for a subscription; as in struct socket_source */
-    struct id channel; /* in which the client types */
+    struct id channel; /* in which the client types, or wants to be */
+    struct call_devices devices;
+    char seat[CALL_TEXT];
 };
 
 struct socket_source {
@@ -172,6 +176,12 @@ static void on_stop(void *self)
     }
 }
 
+static void leave_voice(struct socket *socket)
+{
+    call_client_free(socket->voice);
+    socket->voice = NULL;
+}
+
 static void on_ended(struct stream *stream)
 {
     static const struct {
@@ -181,6 +191,7 @@ static void on_ended(struct stream *stream)
     struct socket *socket = stream->owner;
     unsigned code = CLOSE_INTERNAL;
     sources_free(socket);
+    leave_voice(socket);
     if (strcmp(stream->reason, "shutting_down") == 0) {
         on_stop(socket);
         return;
@@ -279,6 +290,28 @@ static void call_end(struct socket_call *call)
     }
 }
 
+/* The request for the channel has counted for the rate limits, and has waited until this node knows the newest rights.
+ */
+static void enter_voice(const struct socket_call *call)
+{
+    struct socket *socket = call->socket;
+    const struct claims *claims = &socket->stream.claims;
+    struct caller caller = {claims->account, claims->session, claims->role};
+    enum err err = socket->stream.open ? OK : ERR_UNAUTHORIZED;
+    if (err == OK && socket->voice == NULL) {
+        socket->voice = call_client_new(socket->worker, socket->websocket, false);
+    }
+    if (err == OK) {
+        err = call_client_enter(socket->voice, &caller, call->channel, bytes_str(call->seat),
+                                call->type == MESSAGE_SPEAK ? &call->devices : NULL);
+    }
+    if (err == OK) {
+        say_ok(socket, call->id);
+    } else {
+        refuse(socket, call->id, err, &(struct field_errors){0});
+    }
+}
+
 static void on_answered(struct inner_request *inner, const struct http_reply *reply)
 {
     struct socket_call *call = container_of(inner, struct socket_call, inner);
@@ -287,6 +320,10 @@ static void on_answered(struct inner_request *inner, const struct http_reply *re
         socket_text_result(&out, call->id, reply);
     } else if (reply->status >= 300) {
         socket_text_refused(&out, call->id, reply);
+    } else if (call->type == MESSAGE_WATCH || call->type == MESSAGE_SPEAK) {
+        enter_voice(call);
+        call_end(call);
+        return;
     } else { /* a subscription that is taken is answered by on_streams */
         set_typing(call->socket, call->channel);
         socket_text_ok(&out, call->id);
@@ -324,6 +361,10 @@ static void start_call(struct socket *socket, const struct socket_message *messa
     call->type = (enum message_type)message->type;
     call->id = socket_message_id(message);
     call->channel = message->channel;
+    call->devices = (struct call_devices){message->audio, message->video, message->screen};
+    if (message->seat.len > 0) {
+        memcpy(call->seat, message->seat.ptr, message->seat.len);
+    }
     call->text = *text;
     *text = (struct buf){0};
     if (message->type == MESSAGE_SUBSCRIBE) { /* without more room: a source keeps it */
@@ -427,11 +468,38 @@ static enum err on_presence(struct socket *socket, const struct socket_message *
     return OK;
 }
 
+static enum err on_enter(struct socket *socket, const struct socket_message *message)
+{
+    struct buf text = {0};
+    TRY(may_call(socket));
+    socket_text_channel(&text, message, buf_bytes(&socket->token));
+    start_call(socket, message, BYTES_NONE, &text);
+    return OK;
+}
+
+static enum err on_answer(struct socket *socket, const struct socket_message *message)
+{
+    TRY(socket->voice == NULL ? ERR_NOT_FOUND : OK);
+    TRY(call_client_answer(socket->voice, message->channel, BYTES_NONE, message->link, message->sdp));
+    say_ok(socket, socket_message_id(message));
+    return OK;
+}
+
+static enum err on_leave(struct socket *socket, const struct socket_message *message)
+{
+    TRY(socket->voice == NULL ? ERR_NOT_FOUND : OK);
+    TRY(call_client_leave(socket->voice, message->channel, BYTES_NONE));
+    say_ok(socket, socket_message_id(message));
+    return OK;
+}
+
 static void on_message(void *self, struct bytes text, bool is_text)
 {
     static enum err (*const handlers[])(struct socket *, const struct socket_message *) = {
-        [MESSAGE_AUTH] = on_auth, [MESSAGE_SUBSCRIBE] = on_subscribe, [MESSAGE_UNSUBSCRIBE] = on_unsubscribe,
-        [MESSAGE_CALL] = on_call, [MESSAGE_TYPING] = on_typing,       [MESSAGE_PRESENCE] = on_presence};
+        [MESSAGE_AUTH] = on_auth,   [MESSAGE_SUBSCRIBE] = on_subscribe, [MESSAGE_UNSUBSCRIBE] = on_unsubscribe,
+        [MESSAGE_CALL] = on_call,   [MESSAGE_TYPING] = on_typing,       [MESSAGE_PRESENCE] = on_presence,
+        [MESSAGE_WATCH] = on_enter, [MESSAGE_SPEAK] = on_enter,         [MESSAGE_ANSWER] = on_answer,
+        [MESSAGE_LEAVE] = on_leave};
     struct socket *socket = self;
     struct arena arena = {0};
     struct field_errors errors = {0};
@@ -460,7 +528,7 @@ static void on_taken(void *self)
 static size_t on_held(const void *self)
 {
     const struct socket *socket = self;
-    return socket->held + socket->sources_len * SOURCE_BYTES;
+    return socket->held + socket->sources_len * SOURCE_BYTES + call_client_held(socket->voice);
 }
 
 static void on_gone(void *self)
@@ -474,6 +542,7 @@ static void on_gone(void *self)
     }
     set_typing(socket, (struct id){{0}});
     set_state(socket, PRESENCE_OFFLINE);
+    leave_voice(socket);
     stream_close(&socket->stream);
     sources_free(socket);
     buf_free(&socket->token);

@@ -3,13 +3,15 @@
 #include "actors/presence/presence.h"
 #include "node/base/json_out.h"
 #include "node/base/text.h"
+#include "node/calls/calls.h"
 #include "node/codec/field_map.h"
 #include "node/codec/json_member.h"
 #include "node/http/problem.h"
 
 /* ---- what clients send ---- */
 
-static const char *const types[] = {"auth", "subscribe", "unsubscribe", "call", "typing", "presence", NULL};
+static const char *const types[] = {"auth",  "subscribe", "unsubscribe", "call",  "typing", "presence",
+                                    "watch", "speak",     "answer",      "leave", NULL};
 static const char *const methods[] = {"GET", "POST", "PUT", "PATCH", "DELETE", NULL};
 
 #define ID_MOST ((int64_t)1 << 53) /* JavaScript reads no larger number exactly */
@@ -26,14 +28,27 @@ static const struct field message_fields[] = {
     FIELD_MAP(8, socket_message, headers, HEADERS, 0),
     FIELD_ID(9, socket_message, channel, 0),
     FIELD_ENUM(10, socket_message, state, presence_names, 0),
+    FIELD_BOOL(11, socket_message, audio, 0),
+    FIELD_BOOL(12, socket_message, video, 0),
+    FIELD_BOOL(13, socket_message, screen, 0),
+    FIELD_STRING(14, socket_message, seat, 1, CALL_TEXT - 1, FIELD_IN_BYTES),
+    FIELD_STRING(15, socket_message, sdp, 1, LIMIT_SOCKET_BYTES, FIELD_IN_BYTES | FIELD_TEXT),
+    FIELD_INT(16, socket_message, link, 0, ID_MOST, 0),
     FIELDS_END};
 /* The decoder passes over the body, whatever it is: it is taken from the text, and the operation decodes it. */
 static const struct field body_fields[] = {FIELD_STRING(1, socket_message, body, 0, 0, 0), FIELDS_END};
 
 /* The members that a message of this type must have. */
-static const char *const needed[][2] = {
-    [MESSAGE_AUTH] = {"token"},          [MESSAGE_SUBSCRIBE] = {"source"}, [MESSAGE_UNSUBSCRIBE] = {"source"},
-    [MESSAGE_CALL] = {"method", "path"}, [MESSAGE_TYPING] = {"channel"},   [MESSAGE_PRESENCE] = {"state"}};
+static const char *const needed[][3] = {[MESSAGE_AUTH] = {"token"},
+                                        [MESSAGE_SUBSCRIBE] = {"source"},
+                                        [MESSAGE_UNSUBSCRIBE] = {"source"},
+                                        [MESSAGE_CALL] = {"method", "path"},
+                                        [MESSAGE_TYPING] = {"channel"},
+                                        [MESSAGE_PRESENCE] = {"state"},
+                                        [MESSAGE_WATCH] = {"channel"},
+                                        [MESSAGE_SPEAK] = {"channel"},
+                                        [MESSAGE_ANSWER] = {"channel", "link", "sdp"},
+                                        [MESSAGE_LEAVE] = {"channel"}};
 
 static bool has(const struct socket_message *message, const char *name)
 {
@@ -163,14 +178,24 @@ void socket_text_call(struct buf *out, const struct socket_message *message, str
     buf_add_bytes(out, message->body);
 }
 
-void socket_text_typing(struct buf *out, const struct socket_message *message, struct bytes token)
+static void ask_channel(struct buf *out, const char *method, struct id id, const char *behind, struct bytes token)
 {
     char channel[ID_TEXT_BYTES];
-    id_format(message->channel, channel);
-    begin_request(out, "POST", "/v1/channels/", bytes_of(channel, sizeof channel));
-    buf_add_lit(out, "/typing");
+    id_format(id, channel);
+    begin_request(out, method, "/v1/channels/", bytes_of(channel, sizeof channel));
+    buf_add_str(out, behind);
     add_head(out, token);
     buf_add_lit(out, "\r\n");
+}
+
+void socket_text_typing(struct buf *out, const struct socket_message *message, struct bytes token)
+{
+    ask_channel(out, "POST", message->channel, "/typing", token);
+}
+
+void socket_text_channel(struct buf *out, const struct socket_message *message, struct bytes token)
+{
+    ask_channel(out, "GET", message->channel, "", token);
 }
 
 /* ---- what clients get ---- */

@@ -12,7 +12,11 @@ enum message_type {
     MESSAGE_UNSUBSCRIBE,
     MESSAGE_CALL,
     MESSAGE_TYPING,
-    MESSAGE_PRESENCE
+    MESSAGE_PRESENCE,
+    MESSAGE_WATCH, /* this one and the following: for calls between people */
+    MESSAGE_SPEAK,
+    MESSAGE_ANSWER,
+    MESSAGE_LEAVE
 };
 
 /* What a client has sent. Which members there must be depends on the type. */
@@ -25,7 +29,10 @@ struct socket_message {
     int method;
     struct bytes path, headers;
     struct id channel;
-    int state;         /* enum presence_state */
+    int state; /* enum presence_state */
+    bool audio, video, screen;
+    struct bytes seat, sdp;
+    int64_t link;
     struct bytes body; /* JSON, as it stands in the message */
 };
 
@@ -44,6 +51,8 @@ struct message_id socket_message_id(const struct socket_message *message);
 void socket_text_subscribe(struct buf *out, const struct socket_message *message, struct bytes token);
 void socket_text_call(struct buf *out, const struct socket_message *message, struct bytes token);
 void socket_text_typing(struct buf *out, const struct socket_message *message, struct bytes token);
+/* Asks for the channel of a call. */
+void socket_text_channel(struct buf *out, const struct socket_message *message, struct bytes token);
 
 /* ---- what clients get ---- */
 

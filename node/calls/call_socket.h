@@ -6,15 +6,8 @@
 #include "node/core/node.h"
 #include "node/http/server.h"
 
-struct call_sockets; /* each worker has one */
-struct call_sockets *call_sockets_new(void);
-void call_sockets_free(struct call_sockets *sockets);
-
 /* struct page_out.upgrade: the request's facade has checked its token, which is in the query. */
 void call_socket_accept(struct node_worker *worker, struct http_conn *conn, const struct http_request *request,
                         struct bytes headers);
-
-/* Any worker: sends a text to the client of this socket, if it is there. */
-void call_socket_tell(struct node *node, uint64_t socket, struct bytes text);
 
 #endif

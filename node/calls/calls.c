@@ -1,327 +1,284 @@
 #include "node/calls/calls.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
-#include "node/base/json_out.h"
 #include "node/base/map.h"
-#include "node/calls/sdp.h"
-#include "node/calls/stun.h"
-#include "node/codec/phoenix.h"
-#include "node/net/udp.h"
+#include "node/calls/media_server.h"
+#include "node/calls/room.h"
+#include "node/peers/peers.h"
 
 enum {
-    PORTS_MAX = 500,            /* of a worker; further people are in a call without sound and pictures, */
-    ROOM_PORTS = 10,            /* as beyond these in a channel, */
-    ACCOUNT_PORTS = 2,          /* and these of an account */
-    SILENT_MS = 30000,          /* who has not asked for so long (RFC 7675) gets nothing any more */
-    SECOND_BYTES = 1024 * 1024, /* from one person; the rest of the second is dropped */
-    SECOND_ASKS = 50,           /* binding requests that are answered in a second */
-    USERNAME_CHARS = 8,
-    PASSWORD_CHARS = 24
+    PORTS_MAX = 500,   /* of a worker; further people get no seat, */
+    ROOM_SEATS = 10,   /* as beyond these in a channel (clients of Beep; others: CALL_PEOPLE), */
+    ACCOUNT_SEATS = 2, /* and these of an account */
+    SWEEP_MS = 1000
 };
 
 struct calls {
     struct node_worker *worker;
     calls_tell_fn *tell;
     struct map rooms, holders; /* of struct room; of struct holder */
+    struct list guests;        /* of struct person: those whose sockets are at other nodes */
+    struct timer sweep;        /* set while there are any */
     unsigned ports;
     uint64_t refs;
+    bool stopped;
 };
 
-struct room {
-    struct id channel;
-    struct list people;
-    unsigned ports;
-};
-
-/* An account, and how many ports it has. */
+/* An account, and how many seats it has. */
 struct holder {
     struct id account;
-    unsigned ports;
-};
-
-/* What a person's port has taken in this second. */
-struct taken {
-    int64_t second;
-    size_t bytes;
-    unsigned asks;
-};
-
-struct person {
-    struct list link;
-    struct calls *calls;
-    struct room *room;
-    struct call_place place;
-    uint64_t ref;
-    bool speaks, audio, video;
-    char username[CALL_NAME], address[NET_ADDRESS_TEXT];
-    struct person *other; /* whom he hears and sees; NULL: he is alone */
-    bool told;            /* he was offered the other one's streams */
-    struct sdp_answer answer;
-    unsigned offers;
-    struct udp_port *port; /* NULL: he has none */
-    char ice_username[USERNAME_CHARS + 1], ice_password[PASSWORD_CHARS + 1];
-    struct sockaddr_storage client; /* good until heard_ms + SILENT_MS */
-    int64_t heard_ms;               /* 0: never */
-    struct taken taken;
+    unsigned seats;
 };
 
 /* ---- what clients are told ---- */
 
-static void write_topic(struct id channel, char out[64])
+static void tell_text(struct person *person, struct bytes text)
 {
-    char id[ID_TEXT_BYTES];
-    id_format(channel, id);
-    (void)snprintf(out, 64, "peer:signalling-%.*s", ID_TEXT_BYTES, id);
-}
-
-static void tell(const struct person *person, const char *event, struct bytes payload)
-{
-    char topic[64];
-    struct buf text = {0};
-    write_topic(person->room->channel, topic);
-    phoenix_write(&text, bytes_str(person->place.join_ref), BYTES_NONE, bytes_str(topic), event, payload);
-    person->calls->tell(person->calls->worker->node, person->place.socket, buf_bytes(&text));
-    buf_free(&text);
-}
-
-static void add_id(struct buf *out, const char *name, struct id id)
-{
-    char text[ID_TEXT_BYTES];
-    id_format(id, text);
-    json_out_word(out, name, bytes_of(text, sizeof text));
-}
-
-/* "outbounds": {ID: {"stream": ID, "video": "v-ID", "audio": "a-ID"}} */
-static void add_outbounds(struct buf *out, const struct person *person)
-{
-    json_out_open(out, "outbounds", '{');
-    if (person->other != NULL && person->told) {
-        char id[ID_TEXT_BYTES + 1] = {0};
-        id_format(person->other->place.account, id);
-        json_out_open(out, id, '{');
-        json_out_str(out, "stream", id);
-        json_out_format(out, "video", "v-%s", id);
-        json_out_format(out, "audio", "a-%s", id);
-        buf_add_char(out, '}');
+    struct calls *calls = person->calls;
+    if (!calls->tell(calls->worker, &person->place, text)) {
+        person->missed = true;
     }
-    buf_add_char(out, '}');
 }
 
-/* {ID: {"metas": [{"phx_ref": …, "user": {…}}]}} without the outer brackets */
-static void add_presence(struct buf *out, const struct person *person)
+/* Frees the text. */
+static void tell(struct person *person, struct buf *text)
 {
-    char id[ID_TEXT_BYTES + 1] = {0};
-    id_format(person->place.account, id);
-    json_out_open(out, id, '{');
-    json_out_open(out, "metas", '[');
-    json_out_open(out, NULL, '{');
-    json_out_format(out, "phx_ref", "F%llu", (unsigned long long)person->ref);
-    json_out_open(out, "user", '{');
-    if (person->speaks) {
-        add_id(out, "id", person->place.account);
-        json_out_str(out, "username", person->username);
-        add_id(out, "channel", person->room->channel);
-        json_out_int(out, "audio", person->audio ? 1 : -1);
-        json_out_int(out, "video", person->video ? 1 : -1);
-        add_outbounds(out, person);
-    } else {
-        json_out_bool(out, "watcher", true);
-    }
-    buf_add_lit(out, "}}]}");
+    tell_text(person, buf_bytes(text));
+    buf_free(text);
 }
 
-/* Who speaks, and himself: nobody is told of onlookers. */
-static void tell_state(const struct person *to)
+static struct buf presence_of(const struct person *person)
 {
     struct buf out = {0};
-    json_out_open(&out, NULL, '{');
-    list_each(link, &to->room->people)
+    if (person->speaks) {
+        room_text_presence(&out, person);
+    }
+    return out;
+}
+
+/* Tells the clients of Beep that somebody is another than before, which is freed. */
+static void tell_presence(struct person *changed, struct buf *before)
+{
+    changed->ref = ++changed->calls->refs;
+    struct buf now = presence_of(changed);
+    list_each(link, &changed->room->people)
     {
-        const struct person *person = container_of(link, struct person, link);
-        if (person->speaks || person == to) {
-            add_presence(&out, person);
+        struct person *person = container_of(link, struct person, link);
+        struct buf text = {0};
+        if (person->place.phoenix) {
+            room_text_change(&text, person, buf_bytes(before), buf_bytes(&now));
+            tell(person, &text);
         }
     }
-    buf_add_char(&out, '}');
-    tell(to, "presence_state", buf_bytes(&out));
-    buf_free(&out);
-}
-
-/* Somebody comes, goes, or is another than before. before: how he was, or empty; now: the same. */
-static void tell_change(const struct room *room, struct bytes before, struct bytes now)
-{
-    struct buf out = {0};
-    buf_add_lit(&out, "{\"joins\":{");
-    buf_add_bytes(&out, now);
-    buf_add_lit(&out, "},\"leaves\":{");
-    buf_add_bytes(&out, before);
-    buf_add_lit(&out, "}}");
-    list_each(link, &room->people)
-    {
-        tell(container_of(link, struct person, link), "presence_diff", buf_bytes(&out));
-    }
-    buf_free(&out);
-}
-
-static void renew(struct person *person, struct buf *before)
-{
-    struct buf now = {0};
-    person->ref = ++person->calls->refs;
-    add_presence(&now, person);
-    tell_change(person->room, buf_bytes(before), buf_bytes(&now));
     buf_free(&now);
     buf_free(before);
 }
 
-/* ---- sound and pictures ---- */
-
-static void offer(struct person *person, bool begins)
+/* Tells the other clients who is there. */
+static void tell_people(const struct room *room)
 {
-    struct buf sdp = {0}, out = {0};
-    char other[ID_TEXT_BYTES + 1] = {0};
-    bool both = person->other != NULL && person->other->answer.fingerprint[0] != 0;
-    if (person->port == NULL) {
+    struct buf text = {0};
+    list_each(link, &room->people)
+    {
+        struct person *person = container_of(link, struct person, link);
+        if (!person->place.phoenix) {
+            if (text.len == 0) {
+                room_text_people(&text, person);
+            }
+            tell_text(person, buf_bytes(&text));
+        }
+    }
+    buf_free(&text);
+}
+
+static void tell_ended(struct person *person, const char *reason, struct bytes url)
+{
+    struct buf text = {0};
+    room_text_ended(&text, person->room->channel, reason, url);
+    tell(person, &text);
+}
+
+/* If there is a media server, he is led there, and those in the call are asked to follow. */
+static void tell_full(struct person *refused)
+{
+    const struct node *node = refused->calls->worker->node;
+    struct room *room = refused->room;
+    struct buf url = {0}, text = {0};
+    media_server_url(node, room->channel, refused->place.account, refused->username, &url);
+    tell_ended(refused, "full", buf_bytes(&url));
+    list_each(link, &room->people)
+    {
+        struct person *person = container_of(link, struct person, link);
+        if (url.len > 0 && person->seated && !person->place.phoenix) {
+            url.len = 0;
+            media_server_url(node, room->channel, person->place.account, person->username, &url);
+            room_text_crowded(&text, room->channel, buf_bytes(&url));
+            tell(person, &text);
+        }
+    }
+    buf_free(&url);
+}
+
+/* ---- pairs ---- */
+
+/* NULL: there is no port for it. */
+static struct end *end_open(struct person *person)
+{
+    struct calls *calls = person->calls;
+    struct worker *worker = &calls->worker->worker;
+    struct end *end = mem_zalloc(sizeof *end);
+    if (calls->ports == PORTS_MAX || person->address[0] == 0 ||
+        relay_open(&end->relay, worker, person->address) != OK) {
+        free(end);
+        return NULL;
+    }
+    end->person = person;
+    end->number = (int64_t)(random_u64(&worker->random) >> 12); /* JavaScript reads it exactly */
+    list_add_tail(&person->ends, &end->link);
+    person->ends_len++;
+    calls->ports++;
+    return end;
+}
+
+static void end_close(struct end *end)
+{
+    udp_close(end->relay.port);
+    list_remove(&end->link);
+    end->person->ends_len--;
+    end->person->calls->ports--;
+    free(end);
+}
+
+/* A client of Beep keeps its one port. */
+static void end_alone(struct end *end)
+{
+    end->relay.other = NULL;
+    end->told = end->relay.ready = false;
+    if (!end->person->place.phoenix) {
+        end_close(end);
+    }
+}
+
+static void offer(struct end *end, bool begins)
+{
+    struct buf sdp = {0}, text = {0};
+    char other_id[ID_TEXT_BYTES + 1] = {0};
+    const struct end *other = end_other(end);
+    end->told = other != NULL && other->answer.fingerprint[0] != 0;
+    if (end->told) {
+        id_format(other->person->place.account, other_id);
+    }
+    sdp_write(&sdp, &(struct sdp_offer){.version = ++end->offers,
+                                        .username = end->relay.username,
+                                        .password = end->relay.password,
+                                        .address = end->person->address,
+                                        .port = udp_number(end->relay.port),
+                                        .other = end->told ? &other->answer : NULL,
+                                        .other_id = other_id,
+                                        .begins = begins});
+    room_text_offer(&text, end, buf_bytes(&sdp));
+    tell(end->person, &text);
+    buf_free(&sdp);
+}
+
+/* The one end of a client of Beep. NULL: it has none. */
+static struct end *only_end(const struct person *person)
+{
+    return person->ends_len == 0 ? NULL : container_of(person->ends.next, struct end, link);
+}
+
+/* Whether he can have one more pair, with that account. */
+static bool may_pair(const struct person *person, struct id with)
+{
+    list_each(link, &person->ends)
+    {
+        const struct end *other = end_other(container_of(link, struct end, link));
+        if (other != NULL && (person->place.phoenix || id_eq(other->person->place.account, with))) {
+            return false;
+        }
+    }
+    return person->seated && !id_eq(person->place.account, with) &&
+           (person->place.phoenix ? person->ends_len == 1 : person->ends_len < CALL_PEOPLE - 1);
+}
+
+/* The one who was there first is asked for his key, unless he has been. His answer lets the second one go on. */
+static void pair(struct person *first, struct person *second)
+{
+    struct end *one = first->place.phoenix ? only_end(first) : end_open(first);
+    struct end *two = one == NULL ? NULL : second->place.phoenix ? only_end(second) : end_open(second);
+    if (two == NULL) {
+        if (one != NULL) {
+            end_alone(one);
+        }
         return;
     }
-    if (both) {
-        id_format(person->other->place.account, other);
+    one->relay.other = &two->relay;
+    two->relay.other = &one->relay;
+    if (one->answer.fingerprint[0] != 0) {
+        offer(two, false);
+    } else if (one->offers == 0) {
+        offer(one, false);
     }
-    person->told = both;
-    sdp_write(&sdp, &(struct sdp_offer){.version = ++person->offers,
-                                        .username = person->ice_username,
-                                        .password = person->ice_password,
-                                        .address = person->address,
-                                        .port = udp_number(person->port),
-                                        .other = both ? &person->other->answer : NULL,
-                                        .other_id = other,
-                                        .begins = begins});
-    json_out_open(&out, NULL, '{');
-    json_out_text(&out, "body", buf_bytes(&sdp));
-    buf_add_char(&out, '}');
-    tell(person, "sdp_offer", buf_bytes(&out));
-    buf_free(&sdp);
-    buf_free(&out);
 }
 
-/* Both hear of each other's streams. */
-static void tell_paired(struct person *person)
+/* With everybody who can. */
+static void pair_up(struct person *person)
 {
-    struct buf before = {0};
-    add_presence(&before, person);
-    renew(person, &before);
-}
-
-/* Takes somebody who is alone. The one who came first has answered already, or his answer lets this one go on. */
-static void pair(struct person *person)
-{
+    struct end *own = person->place.phoenix ? end_open(person) : NULL;
     list_each(link, &person->room->people)
     {
         struct person *other = container_of(link, struct person, link);
-        if (other != person && other->port != NULL && other->other == NULL &&
-            !id_eq(other->place.account, person->place.account)) {
-            person->other = other;
-            other->other = person;
-            other->told = person->told = false;
-            break;
+        if (other->seated && may_pair(other, person->place.account) && may_pair(person, other->place.account)) {
+            pair(other, person);
         }
     }
-    if (person->other == NULL || person->other->answer.fingerprint[0] != 0) {
-        offer(person, false);
+    if (own != NULL && own->relay.other == NULL) { /* its switches need an offer */
+        offer(own, false);
     }
 }
 
-static void on_answer(struct person *person, struct bytes text)
+/* He hears of the other one's streams. */
+static void tell_paired(struct person *person)
+{
+    struct buf before = presence_of(person);
+    tell_presence(person, &before);
+}
+
+static void on_answer(struct end *end, struct bytes sdp)
 {
     struct sdp_answer answer = {{0}};
-    bool first = person->answer.fingerprint[0] == 0;
-    struct person *other = person->other;
-    if (!person->speaks || !sdp_read(text, &answer)) {
+    bool first = end->answer.fingerprint[0] == 0;
+    struct end *other = end_other(end);
+    if (!sdp_read(sdp, &answer)) {
         return;
     }
-    person->answer = answer;
+    end->answer = answer;
+    end->relay.ready = end->told;
     if (other == NULL || other->told) {
         return;
     }
-    if (first && !person->told) { /* the other one has waited for this */
+    if (first && !end->told) { /* the other one has waited for this */
         offer(other, false);
     } else {
         offer(other, true);
-        tell_paired(person);
-        tell_paired(other);
+        tell_paired(end->person);
+        tell_paired(other->person);
     }
 }
 
-static bool may_take(struct person *person, struct bytes datagram, bool asks)
-{
-    int64_t second = person->calls->worker->worker.now_ms / 1000;
-    if (person->taken.second != second) {
-        person->taken = (struct taken){.second = second};
-    }
-    person->taken.bytes += datagram.len;
-    person->taken.asks += asks;
-    return person->taken.bytes <= SECOND_BYTES && person->taken.asks <= SECOND_ASKS;
-}
-
-static void answer_ask(struct person *person, const struct sockaddr_storage *from, struct bytes datagram)
-{
-    struct buf out = {0};
-    bool chosen, known = person->heard_ms != 0;
-    if (!stun_read(datagram, person->ice_username, person->ice_password, &chosen)) {
-        return;
-    }
-    if (chosen || !known || memcmp(from, &person->client, sizeof *from) == 0) {
-        person->client = *from;
-        person->heard_ms = person->calls->worker->worker.now_ms;
-    }
-    stun_answer(&out, datagram, from, person->ice_password);
-    if (out.len <= datagram.len) { /* else somebody could make more of his bytes than they are */
-        udp_send(person->port, from, buf_bytes(&out));
-    }
-    buf_free(&out);
-}
-
-static bool listens(const struct person *person)
-{
-    return person->port != NULL && person->heard_ms != 0 &&
-           person->calls->worker->worker.now_ms - person->heard_ms < SILENT_MS;
-}
-
-static void on_datagram(void *owner, const struct sockaddr_storage *from, struct bytes datagram)
-{
-    struct person *person = owner;
-    const struct person *other = person->other;
-    bool asks = stun_is(datagram);
-    if (!may_take(person, datagram, asks)) {
-        return;
-    }
-    if (asks) {
-        answer_ask(person, from, datagram);
-    } else if (other != NULL && listens(person) && listens(other) && memcmp(from, &person->client, sizeof *from) == 0) {
-        udp_send(other->port, &other->client, datagram);
-    }
-}
-
-static void draw(struct person *person, char *out, size_t len)
-{
-    static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    random_fill(&person->calls->worker->worker.random, out, len);
-    for (size_t i = 0; i < len; i++) {
-        out[i] = letters[(unsigned char)out[i] % 64];
-    }
-    out[len] = 0;
-}
+/* ---- seats ---- */
 
 static bool same_account(const void *item, const void *key)
 {
     return id_eq(((const struct holder *)item)->account, *(const struct id *)key);
 }
 
-/* Counts one port more or fewer. False: the account, the channel or the worker has enough. */
-static bool count_port(struct person *person, bool more)
+/* Gives him a seat or takes it. He gets none if the account, the channel or the worker has enough. */
+static void set_seated(struct person *person, bool wanted)
 {
     struct calls *calls = person->calls;
+    struct room *room = person->room;
     struct id account = person->place.account;
     uint64_t hash = map_hash(id_bytes(&account));
     struct holder *holder = map_find(&calls->holders, hash, &account);
@@ -330,30 +287,85 @@ static bool count_port(struct person *person, bool more)
         holder->account = account;
         map_add(&calls->holders, hash, holder);
     }
-    bool may = !more || (calls->ports < PORTS_MAX && person->room->ports < ROOM_PORTS && holder->ports < ACCOUNT_PORTS);
-    int by = !may ? 0 : more ? 1 : -1;
-    calls->ports += (unsigned)by;
-    person->room->ports += (unsigned)by;
-    holder->ports += (unsigned)by;
-    if (holder->ports == 0) {
+    bool seated = wanted && holder->seats < ACCOUNT_SEATS &&
+                  (person->place.phoenix ? room->seats < ROOM_SEATS && calls->ports < PORTS_MAX
+                                         : room->seats < CALL_PEOPLE && calls->ports + 2 * room->seats <= PORTS_MAX);
+    unsigned by = (unsigned)seated - (unsigned)person->seated;
+    person->seated = seated;
+    room->seats += by;
+    holder->seats += by;
+    if (holder->seats == 0) {
         map_remove(&calls->holders, hash, holder);
         free(holder);
     }
-    return may;
 }
 
-static void open_port(struct person *person)
+/* He is an onlooker afterwards. */
+static void stop_speaking(struct person *person)
 {
-    int family = strchr(person->address, ':') == NULL ? AF_INET : AF_INET6;
-    if (person->address[0] == 0 || !count_port(person, true)) {
+    if (!person->speaks) {
         return;
     }
-    if (udp_open(&person->calls->worker->worker, family, on_datagram, person, &person->port) != OK) {
-        (void)count_port(person, false);
-        return;
+    bool seated = person->seated;
+    struct buf before = presence_of(person);
+    person->speaks = false;
+    set_seated(person, false);
+    tell_presence(person, &before);
+    while (person->ends_len > 0) {
+        struct end *end = container_of(person->ends.next, struct end, link), *other = end_other(end);
+        if (other != NULL) {
+            struct person *left = other->person;
+            before = presence_of(left);
+            end_alone(other);
+            tell_presence(left, &before);
+        }
+        end_close(end);
     }
-    draw(person, person->ice_username, USERNAME_CHARS);
-    draw(person, person->ice_password, PASSWORD_CHARS);
+    if (seated) {
+        tell_people(person->room);
+    }
+}
+
+/* An account is in a call with one client of /v1/ws: the newest. So nobody waits for the seat of a socket that has
+ * broken. */
+static void displace(const struct person *newest)
+{
+    list_each(link, &newest->room->people)
+    {
+        struct person *person = container_of(link, struct person, link);
+        if (person->speaks && !person->place.phoenix && id_eq(person->place.account, newest->place.account)) {
+            tell_ended(person, "elsewhere", BYTES_NONE);
+            stop_speaking(person);
+        }
+    }
+}
+
+static void begin_speaking(struct person *person, const struct call_ask *ask)
+{
+    struct buf before = {0};
+    person->devices = ask->devices;
+    memcpy(person->username, ask->username, sizeof person->username);
+    memcpy(person->address, ask->address, sizeof person->address);
+    if (!person->place.phoenix) {
+        displace(person);
+    }
+    set_seated(person, true);
+    person->speaks = person->seated || person->place.phoenix;
+    if (person->speaks) {
+        tell_presence(person, &before);
+    } else {
+        tell_full(person);
+    }
+}
+
+static void switch_devices(struct person *person, struct call_devices devices)
+{
+    struct buf before = presence_of(person);
+    person->devices = devices;
+    tell_presence(person, &before);
+    if (person->seated) {
+        tell_people(person->room);
+    }
 }
 
 /* ---- coming and going ---- */
@@ -376,131 +388,177 @@ static struct room *find_room(struct calls *calls, struct id channel, bool make)
     return room;
 }
 
+static bool is_guest(const struct person *person)
+{
+    return person->place.replica != person->calls->worker->node->replica;
+}
+
+/* His socket is that one from now on. */
+static void set_place(struct person *person, const struct call_place *place)
+{
+    struct calls *calls = person->calls;
+    if (is_guest(person)) {
+        list_remove(&person->guest);
+    }
+    person->place = *place;
+    if (is_guest(person)) {
+        if (list_empty(&calls->guests)) {
+            worker_timer(&calls->worker->worker, &calls->sweep, SWEEP_MS);
+        }
+        list_add_tail(&calls->guests, &person->guest);
+    }
+}
+
+/* The room goes with the last one. */
 static void leave(struct person *person)
 {
     struct room *room = person->room;
-    struct person *other = person->other;
-    struct buf before = {0}, alone = {0};
-    add_presence(&before, person);
     list_remove(&person->link);
-    if (person->port != NULL) {
-        udp_close(person->port);
-        (void)count_port(person, false);
+    if (is_guest(person)) {
+        list_remove(&person->guest);
     }
-    if (person->speaks) {
-        tell_change(room, buf_bytes(&before), BYTES_NONE);
+    stop_speaking(person);
+    if (list_empty(&room->people)) {
+        map_remove(&person->calls->rooms, map_hash(id_bytes(&room->channel)), room);
+        free(room);
     }
-    if (other != NULL) {
-        add_presence(&alone, other);
-        other->other = NULL;
-        other->told = false;
-        renew(other, &alone);
-    }
-    buf_free(&before);
     free(person);
 }
 
-static void drop_if_empty(struct calls *calls, struct room *room)
+/* person: NULL if he is not there yet. */
+static void be_there(struct calls *calls, struct room *room, struct person *person, const struct call_ask *ask)
 {
-    if (list_empty(&room->people)) {
-        map_remove(&calls->rooms, map_hash(id_bytes(&room->channel)), room);
-        free(room);
+    bool comes = person == NULL;
+    if (comes) {
+        person = mem_zalloc(sizeof *person);
+        *person = (struct person){.calls = calls, .room = room, .ref = ++calls->refs};
+        person->place.replica = calls->worker->node->replica; /* he is no guest yet */
+        list_init(&person->ends);
+    }
+    set_place(person, &ask->place);
+    person->heard_ms = calls->worker->worker.now_ms;
+    if (person->speaks) {
+        if (ask->wish == CALL_SPEAK) {
+            switch_devices(person, ask->devices);
+        } else {
+            stop_speaking(person);
+        }
+        return;
+    }
+    if (ask->wish == CALL_SPEAK) {
+        begin_speaking(person, ask);
+    }
+    if (comes) {
+        list_add_tail(&room->people, &person->link);
+    }
+    if (person->place.phoenix || !person->seated) {
+        struct buf text = {0};
+        room_text_people(&text, person);
+        tell(person, &text);
+    }
+    if (person->seated) {
+        tell_people(room);
+        pair_up(person);
     }
 }
 
-static void join(struct calls *calls, struct room *room, const struct call_ask *ask)
+static void on_sweep(struct timer *timer)
 {
-    struct person *person = mem_zalloc(sizeof *person);
-    person->calls = calls;
-    person->room = room;
-    person->place = ask->place;
-    person->ref = ++calls->refs;
-    person->speaks = ask->wish == CALL_SPEAK;
-    person->audio = ask->audio;
-    person->video = ask->video;
-    memcpy(person->username, ask->username, sizeof person->username);
-    memcpy(person->address, ask->address, sizeof person->address);
-    if (person->speaks) {
-        struct buf now = {0};
-        add_presence(&now, person);
-        tell_change(room, BYTES_NONE, buf_bytes(&now));
-        buf_free(&now);
-        open_port(person);
+    struct calls *calls = container_of(timer, struct calls, sweep);
+    struct worker *worker = &calls->worker->worker;
+    for (struct list *link = calls->guests.next; link != &calls->guests;) {
+        struct person *person = container_of(link, struct person, guest);
+        link = link->next;
+        if (person->missed || worker->now_ms - person->heard_ms > CALL_LAPSE_MS ||
+            !peers_reach(calls->worker, person->place.replica)) {
+            leave(person);
+        }
     }
-    list_add_tail(&room->people, &person->link);
-    tell_state(person);
-    if (person->port != NULL) {
-        pair(person);
+    if (!list_empty(&calls->guests)) {
+        worker_timer(worker, timer, SWEEP_MS);
     }
 }
 
 /* ---- what sockets ask ---- */
 
+static bool same_socket(const struct call_place *a, const struct call_place *b)
+{
+    return a->replica == b->replica && a->socket == b->socket;
+}
+
+/* A client of /v1/ws that has named its seat is the same at another socket. */
 static struct person *find(const struct room *room, const struct call_place *place)
 {
     list_each(link, &room->people)
     {
         struct person *person = container_of(link, struct person, link);
-        if (person->place.socket == place->socket && strcmp(person->place.join_ref, place->join_ref) == 0) {
+        const struct call_place *his = &person->place;
+        if (id_eq(his->account, place->account) && his->phoenix == place->phoenix &&
+            strcmp(his->join_ref, place->join_ref) == 0 &&
+            (same_socket(his, place) || (!place->phoenix && place->join_ref[0] != 0))) {
             return person;
         }
     }
     return NULL;
 }
 
-static void switch_device(struct person *person, const struct call_ask *ask)
+/* NULL: it is gone. */
+static struct end *find_end(const struct person *person, int64_t number)
 {
-    struct buf before = {0};
-    add_presence(&before, person);
-    person->audio = ask->wish == CALL_AUDIO ? ask->audio : person->audio;
-    person->video = ask->wish == CALL_VIDEO ? ask->video : person->video;
-    renew(person, &before);
+    list_each(link, &person->ends)
+    {
+        struct end *end = container_of(link, struct end, link);
+        if (person->place.phoenix || end->number == number) {
+            return end;
+        }
+    }
+    return NULL;
 }
 
-static void carry_out(struct calls *calls, const struct call_ask *ask)
+static void carry_out(struct calls *calls, const struct call_ask *ask, struct bytes sdp)
 {
-    bool joins = ask->wish == CALL_WATCH || ask->wish == CALL_SPEAK;
-    struct room *room = find_room(calls, ask->place.channel, joins);
+    bool stays = ask->wish == CALL_WATCH || ask->wish == CALL_SPEAK;
+    struct room *room = find_room(calls, ask->place.channel, stays);
     struct person *person = room == NULL ? NULL : find(room, &ask->place);
-    if (joins && person == NULL) {
-        join(calls, room, ask);
-    } else if (person == NULL) {
-        return; /* he has left */
+    if (stays && (person == NULL || !ask->again)) {
+        be_there(calls, room, person, ask);
+    } else if (person == NULL || !same_socket(&person->place, &ask->place)) {
+        return; /* he has left, or gone on at another socket */
+    } else if (stays) {
+        person->heard_ms = calls->worker->worker.now_ms;
     } else if (ask->wish == CALL_LEAVE) {
         leave(person);
-        drop_if_empty(calls, room);
-    } else if (ask->wish == CALL_ANSWER) {
-        on_answer(person, ask->text);
-    } else if (!joins && person->speaks) {
-        switch_device(person, ask);
+    } else if (find_end(person, ask->link) != NULL) {
+        on_answer(find_end(person, ask->link), sdp);
     }
 }
 
 struct ask_message {
     struct worker_message message;
     struct call_ask ask;
-    uint8_t text[];
+    size_t len;
+    uint8_t sdp[];
 };
 
 static void on_ask(struct worker *base, struct worker_message *message)
 {
     struct node_worker *worker = container_of(base, struct node_worker, worker);
     struct ask_message *ask = container_of(message, struct ask_message, message);
-    carry_out(worker->calls, &ask->ask);
+    if (!worker->calls->stopped) {
+        carry_out(worker->calls, &ask->ask, bytes_of(ask->sdp, ask->len));
+    }
     free(ask);
 }
 
-void calls_ask(struct node_worker *worker, const struct call_ask *ask)
+void calls_ask(struct node_worker *worker, const struct call_ask *ask, struct bytes sdp)
 {
     struct node *node = worker->node;
     struct node_worker *home = &node->workers[map_hash(id_bytes(&ask->place.channel)) % node->workers_len];
-    struct ask_message *message = mem_alloc(sizeof *message + ask->text.len);
-    message->message.run = on_ask;
-    message->ask = *ask;
-    if (ask->text.len > 0) {
-        memcpy(message->text, ask->text.ptr, ask->text.len);
+    struct ask_message *message = mem_alloc(sizeof *message + sdp.len);
+    *message = (struct ask_message){.message.run = on_ask, .ask = *ask, .len = sdp.len};
+    if (sdp.len > 0) {
+        memcpy(message->sdp, sdp.ptr, sdp.len);
     }
-    message->ask.text = bytes_of(message->text, ask->text.len);
     worker_post(&home->worker, &message->message);
 }
 
@@ -511,27 +569,37 @@ struct calls *calls_new(struct node_worker *worker, calls_tell_fn *out)
     struct calls *calls = mem_zalloc(sizeof *calls);
     calls->tell = out;
     calls->worker = worker;
+    calls->sweep.fire = on_sweep;
+    list_init(&calls->guests);
     map_init(&calls->rooms, same_channel);
     map_init(&calls->holders, same_account);
     return calls;
 }
 
-void calls_free(struct calls *calls)
+void calls_stop(struct calls *calls)
 {
-    if (calls == NULL) {
-        return;
-    }
     size_t at = 0;
+    calls->stopped = true;
+    timers_clear(&calls->worker->worker.timers, &calls->sweep);
     for (struct room *room = map_next(&calls->rooms, &at); room != NULL; room = map_next(&calls->rooms, &at)) {
         while (!list_empty(&room->people)) {
             struct person *person = container_of(room->people.next, struct person, link);
+            while (person->ends_len > 0) {
+                end_close(container_of(person->ends.next, struct end, link));
+            }
+            set_seated(person, false);
             list_remove(&person->link);
             free(person);
         }
         free(room);
     }
-    map_close(&calls->rooms);
-    CHECK(calls->holders.len == 0); /* each port is closed with its socket */
-    map_close(&calls->holders);
-    free(calls);
+}
+
+void calls_free(struct calls *calls)
+{
+    if (calls != NULL) {
+        map_close(&calls->rooms);
+        map_close(&calls->holders);
+        free(calls);
+    }
 }

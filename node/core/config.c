@@ -174,8 +174,13 @@ static const struct flag flags[] = {
     CHECKED(
         "call-address", call_address, "",
         "IP address of this node for the sound and pictures of calls; default: the one that the client's socket came "
-        "to",
+        "to, or for clients of other nodes the one that it has among the nodes",
         setting_address),
+    CHECKED("media-server-url", media_server_url, "",
+            "URL of a Jitsi Meet, to which people are led when a call is full", setting_url),
+    TEXT("media-server-app", media_server_app, "belfry", "the app id that it expects in tokens"),
+    TEXT("media-server-secret-file", media_server_secret_file, "",
+         "FILE with the secret of its tokens; default: people get none"),
     TEXT("tls-cert-file", tls_cert_file, "",
          "FILE (PEM) with this node's certificate and those that lead to its root: then clients speak TLS, but where "
          "--listen says tls=off"),
@@ -535,6 +540,9 @@ static void check_together(const struct config *config, struct buf *refused)
     if ((config->smtp_user[0] != 0) != (config->smtp_password_file[0] != 0)) {
         config_refuse(config, refused, config->smtp_user[0] != 0 ? "smtp-user" : "smtp-password-file",
                       "--smtp-user and --smtp-password-file belong together");
+    }
+    if (config->media_server_secret_file[0] != 0 && config->media_server_url[0] == 0) {
+        config_refuse(config, refused, "media-server-secret-file", "needs --media-server-url");
     }
     check_identities(config, refused);
     if (config->backup_dir[0] != 0 && config->backup_key_file[0] == 0) {

@@ -20,6 +20,7 @@ struct config {
     char data[CONFIG_PATH], backup_dir[CONFIG_PATH], backup_key_file[CONFIG_PATH];
     char s3_endpoint[CONFIG_TEXT], s3_region[CONFIG_TEXT], s3_credentials_file[CONFIG_PATH];
     char minitwit_key_file[CONFIG_PATH], web_root[CONFIG_PATH], call_address[CONFIG_TEXT];
+    char media_server_url[CONFIG_TEXT], media_server_app[CONFIG_TEXT], media_server_secret_file[CONFIG_PATH];
     char tls_cert_file[CONFIG_PATH], tls_key_file[CONFIG_PATH], tls_client_ca_file[CONFIG_PATH];
     char listen[CONFIG_LISTENS][CONFIG_LISTEN], admin_listen[CONFIG_LISTEN]; /* config_listen.h */
     unsigned listen_len;

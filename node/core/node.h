@@ -127,7 +127,7 @@ struct node_worker {
     struct streams *streams;
     struct beanstalkd_worker *tubes;
     struct named_streams *named_streams;
-    struct call_sockets *call_sockets;
+    struct call_clients *call_clients;
     struct calls *calls; /* between people: those whose home this worker is (node/calls/calls.h) */
     atomic_uint_fast64_t actors_live, mails, activated, passivated, overloaded;
 };
@@ -198,6 +198,7 @@ struct node {
     struct revocations *revocations;       /* revoked tokens; its own lock */
     struct keyring *keyring;               /* signing keys; its own lock */
     char gate_key[65];                     /* node/api/gate.h; it does not change after the start */
+    char media_secret[CONFIG_TEXT];        /* node/calls/media_server.h; the same */
     struct router *router;                 /* does not change after the start */
     struct buf openapi;                    /* what describes the routes; it does not change either */
     struct metrics *metrics;               /* atomics */

@@ -337,6 +337,21 @@ enum err token_sign_facade(struct keyring *keyring, const struct claims *claims,
     return OK;
 }
 
+void token_sign_shared(struct bytes secret, struct buf *claims, int64_t issued_s, int64_t lifetime_s, struct buf *out)
+{
+    crypto_auth_hmacsha256_state state;
+    uint8_t code[crypto_auth_hmacsha256_BYTES];
+    size_t start = out->len;
+    text_base64url_add(out, BYTES_LIT("{\"alg\":\"HS256\",\"typ\":\"JWT\"}"));
+    buf_add_char(out, '.');
+    add_claims(out, claims, issued_s, lifetime_s);
+    crypto_auth_hmacsha256_init(&state, secret.ptr, secret.len);
+    crypto_auth_hmacsha256_update(&state, out->ptr + start, out->len - start);
+    crypto_auth_hmacsha256_final(&state, code);
+    buf_add_char(out, '.');
+    text_base64url_add(out, bytes_of(code, sizeof code));
+}
+
 static bool read_facade_claims(struct bytes payload, int64_t now_ms, struct claims *out)
 {
     char issuer[MAC_TEXT_MAX];

@@ -56,6 +56,10 @@ enum err token_sign_facade(struct keyring *keyring, const struct claims *claims,
 enum err token_verify_facade(struct keyring *keyring, const char *facade, struct bytes token, int64_t now_ms,
                              struct claims *out) MUST_USE;
 
+/* A token for a server of others, HS256 with a secret that both have. claims: a JSON object that is still open; it gets
+ * the times, and is freed. */
+void token_sign_shared(struct bytes secret, struct buf *claims, int64_t issued_s, int64_t lifetime_s, struct buf *out);
+
 /* Tokens that a worker has verified. Not thread-safe. */
 struct token_cache;
 struct token_entry {

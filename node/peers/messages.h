@@ -40,6 +40,8 @@ enum peer_message {
     PEER_LOG_ASK = 40,      /* search in your log (node/exec/log_searches.h) */
     PEER_LOG_FOUND = 41,    /* these lines fit */
     PEER_TRAFFIC = 42,      /* how many requests I answered (node/admin/traffic.h) */
+    PEER_CALL_ASK = 50,     /* what a client wants in a call (node/calls/call_client.h) */
+    PEER_CALL_TELL = 51,    /* a text for that client */
     PEER_MESSAGES
 };
 

@@ -10,6 +10,7 @@
 #include "cluster/wire.h"
 #include "node/base/limits.h"
 #include "node/net/listen.h"
+#include "node/net/tcp_write.h"
 
 enum { TICK_MS = 10, BACKLOG = 128, REPLICA_ANY = 0, MESSAGE_HEAD_MAX = 16 };
 
@@ -54,45 +55,6 @@ static void on_alloc(uv_handle_t *handle, size_t size, uv_buf_t *out)
     struct worker *worker = handle->loop->data;
     (void)size;
     *out = uv_buf_init((char *)worker->read_buffer, sizeof worker->read_buffer);
-}
-
-/* ---- writing ---- */
-
-struct write {
-    uv_write_t req;
-    struct buf bytes;
-};
-
-static void on_written(uv_write_t *req, int status)
-{
-    struct write *write = container_of(req, struct write, req);
-    (void)status; /* the reading side sees a broken connection too */
-    buf_free(&write->bytes);
-    free(write);
-}
-
-/* At once if the kernel takes it: uv_write costs a change of the poll set, and one more turn of the loop. */
-static void write_out(uv_tcp_t *tcp, struct link *wire)
-{
-    struct buf *out = link_output(wire);
-    if (out->len == 0 || uv_is_closing((uv_handle_t *)tcp)) {
-        return;
-    }
-    uv_buf_t buf = uv_buf_init((char *)out->ptr, (unsigned)out->len);
-    int n = uv_try_write((uv_stream_t *)tcp, &buf, 1);
-    if (n >= 0 && (size_t)n == out->len) {
-        out->len = 0;
-        return;
-    }
-    struct write *write = mem_zalloc(sizeof *write);
-    write->bytes = *out;
-    *out = (struct buf){0};
-    size_t sent = n > 0 ? (size_t)n : 0;
-    buf = uv_buf_init((char *)write->bytes.ptr + sent, (unsigned)(write->bytes.len - sent));
-    if (uv_write(&write->req, (uv_stream_t *)tcp, &buf, 1, on_written) != 0) {
-        buf_free(&write->bytes);
-        free(write);
-    }
 }
 
 /* ---- dialing ---- */
@@ -190,7 +152,7 @@ static void on_dial_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         dial_close(dial, link_reason(dial->wire));
         return;
     }
-    write_out(&dial->tcp, dial->wire);
+    tcp_write(&dial->tcp, link_output(dial->wire));
     if (!was_up && link_is_up(dial->wire)) {
         dial->failures = 0;
         dial->up_ms = clock_boot_ms(dial->net->worker->clock);
@@ -225,7 +187,7 @@ static void on_connected(uv_connect_t *connect, int status)
         dial_close(dial, "the connection broke");
         return;
     }
-    write_out(&dial->tcp, dial->wire);
+    tcp_write(&dial->tcp, link_output(dial->wire));
 }
 
 static void dial_begin(struct peer_dial *dial, int64_t now_ms)
@@ -317,6 +279,20 @@ bool peer_dial_is_up(const struct peer_dial *dial)
     return dial->state == DIAL_SPEAKS && link_is_up(dial->wire);
 }
 
+struct net_address peer_net_here(struct peer_net *net)
+{
+    peer_net_each(link, net)
+    {
+        const struct peer_dial *dial = peer_dial_of(link);
+        struct sockaddr_storage here = {0};
+        int len = sizeof here;
+        if (peer_dial_is_up(dial) && uv_tcp_getsockname(&dial->tcp, (struct sockaddr *)&here, &len) == 0) {
+            return net_address_of(&here);
+        }
+    }
+    return (struct net_address){{0}};
+}
+
 int64_t peer_dial_up_ms(const struct peer_dial *dial)
 {
     return dial->up_ms;
@@ -356,7 +332,7 @@ static void dial_flush(struct peer_dial *dial)
 {
     if (dial->frame.len > 0 && peer_dial_is_up(dial)) {
         link_send(dial->wire, buf_bytes(&dial->frame));
-        write_out(&dial->tcp, dial->wire);
+        tcp_write(&dial->tcp, link_output(dial->wire));
     }
     frame_wipe(dial);
     if (dial->frame.cap > LIMIT_PEER_FRAME_BYTES) {
@@ -463,7 +439,7 @@ static void incoming_feed(struct incoming *incoming, struct bytes input)
     if (incoming->closing) {
         return;
     }
-    write_out(&incoming->tcp, incoming->wire);
+    tcp_write(&incoming->tcp, link_output(incoming->wire));
     if (err != OK) {
         incoming_close(incoming, link_reason(incoming->wire));
     }

@@ -11,6 +11,7 @@
 #define BELFRY_PEER_NET_H
 
 #include "cluster/link.h"
+#include "node/base/net_address.h"
 #include "node/core/identity.h"
 #include "node/loop/worker.h"
 #include "node/peers/refusals.h"
@@ -76,6 +77,8 @@ void peer_dial_keep(struct peer_dial *dial, uint64_t replica);
 const struct link_hello *peer_dial_peer(const struct peer_dial *dial);
 /* Returns false if the link is not up, or if too much waits on it. */
 bool peer_net_send(struct peer_net *net, struct peer_dial *dial, uint8_t type, struct bytes body);
+/* The address from which this node reaches the others; none while no link is up. */
+struct net_address peer_net_here(struct peer_net *net);
 /* Checks all peers again, and ends the links to those that are no longer welcome. */
 void peer_net_meet_again(struct peer_net *net);
 /* Sends the messages that the turn has added. Call this at the end of the turn. */

@@ -1,8 +1,6 @@
 """The facade `beep` (docs/facades.md), step by step as people use the product's client; the numbers are those of its list of
 acceptance steps."""
 import base64
-import hashlib
-import hmac
 import json
 import os
 import pathlib
@@ -16,6 +14,7 @@ import zlib
 
 from beep import ORIGIN, Beep
 from belfry import SLOW, main
+from calls import Caller, Port, stun
 from facade import FacadeTest, ended
 from mail_test import MailServer, token
 from second_factor_test import App
@@ -452,27 +451,14 @@ class Steps(FacadeTest):
         self.assertEqual(self.ada.get("/v1/users/@me/servers").json, [])
 
 
-def stun(username, password, *attributes, secret=None):
-    """A binding request as browsers send it (RFC 8489), and its id."""
-    add = lambda kind, value: struct.pack("!HH", kind, len(value)) + value + b"\0" * (-len(value) % 4)
-    number = os.urandom(12)
-    body = add(0x0006, username.encode()) + b"".join(add(*a) for a in attributes)
-    head = lambda size: struct.pack("!HHI", 1, size, 0x2112a442) + number
-    body += add(0x0008, hmac.new((secret or password).encode(), head(len(body) + 24) + body, hashlib.sha1).digest())
-    body += add(0x8028, struct.pack("!I", zlib.crc32(head(len(body) + 8) + body) ^ 0x5354554e))
-    return head(len(body)) + body, number
-
-
-class Call:
+class Call(Port):
     """One browser in a voice channel: its socket, and the port from which it sends sound and pictures."""
 
     def __init__(self, port, client, server, channel, test):
         token = test.expect(client.post("/servers/%s/channels/%s/join" % (server, channel), {"muted": False, "voiceMuted": False, "camera": True}), 200).json["token"]
         self.me, self.topic, self.refs, self.kept = client.me, "peer:signalling-" + channel, 0, []
         self.socket = Socket(port, "/socket/%s/websocket?user=%s&server=%s&token=%s&vsn=2.0.0" % (server, client.me, server, token))
-        self.media = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self.media.bind(("127.0.0.1", 0))
-        self.media.settimeout(10 * SLOW)
+        super().__init__()
 
     def say(self, event, payload, topic=None):
         self.refs += 1
@@ -505,21 +491,8 @@ class Call:
     def take_offer(self, fingerprint, stream):
         """Answers it, as a browser with that fingerprint does."""
         offer = self.hear("sdp_offer")["body"]
-        line = lambda name: next(text[len(name):] for text in offer.split("\r\n") if text.startswith(name))
-        self.username, self.password = line("a=ice-ufrag:"), line("a=ice-pwd:")
-        candidate = line("a=candidate:").split()
-        self.port = (candidate[4], int(candidate[5]))
-        answer = "v=0\r\na=fingerprint:sha-256 %s\r\nm=video 9 X 96\r\na=ssrc:%d cname:x\r\nm=audio 9 X 111\r\na=ssrc:%d cname:x\r\n"
-        assert self.say("sdp_answer", {"body": answer % (fingerprint, stream, stream + 1)}) == "ok"
+        assert self.say("sdp_answer", {"body": self.answer(offer, fingerprint, stream)}) == "ok"
         return offer
-
-    def ask(self, **more):
-        """What the port answers to a binding request."""
-        request, number = stun(self.username + ":me", self.password, (0x0025, b""), **more)
-        self.media.sendto(request, self.port)
-        answer = self.media.recv(2000)
-        assert answer[8:20] == number
-        return answer
 
     def close(self):
         self.socket.close()
@@ -591,10 +564,24 @@ class Calls(FacadeTest):
         stranger.sendto(stun(ada.username + ":me", "x" * 24)[0], ada.port)
         stranger.sendto(stun("beep:me", ada.password)[0], ada.port)
         for sender, taker in ((ada, grace), (grace, ada)):
-            sender.media.sendto(packet, sender.port)
-            self.assertEqual(taker.media.recvfrom(2000), (packet, taker.port))
+            self.assertEqual(sender.reach(taker, packet), (packet, taker.port))
         self.assertRaises(socket.timeout, stranger.recv, 2000)
         stranger.close()
+
+    def test_with_a_client_of_v1(self):
+        """Each hears of the other in its own words."""
+        self.lounge = self.ada.post("/servers/%s/channels" % self.server, {"name": "porch", "type": 1}).json["id"]
+        token = self.node.client().post("/v1/auth/login", {"login": "grace", "password": PASSWORD}).json["access_token"]
+        grace, ada = Caller(self, self.node.port, token, self.lounge), self.call(self.ada)
+        grace.speak(screen=True)
+        grace.sees("grace")
+        self.assertEqual(ada.join(True), "ok")
+        self.assertEqual(ada.hear("presence_state")[self.grace.me]["metas"][0]["user"]["video"], 1)
+        grace.sees("grace", "ada")
+        grace.take_offer()
+        self.assertIn(grace.fingerprint, ada.take_offer("A1:" * 31 + "A1", 1000))
+        self.assertIn("A1:" * 31, grace.take_offer())
+        self.relay(ada, grace.ports[self.ada.me])
 
     def test_who_may(self):
         eve = self.call(self.eve)

@@ -1,11 +1,19 @@
-"""Who is online and who types, over three nodes: who may know it, and that it ends. node/exec/roll_test.c has crowds and lost messages."""
+"""Who is online, who types, and who is in a call, over three nodes: who may know it, and that it ends. node/exec/roll_test.c has crowds and lost messages."""
+import base64
+import hmac
+import itertools
+import json
+import os
+import tempfile
 import time
 
 from belfry import SLOW, main, wait_until
+from calls import Caller, channel_at
 from cluster import Cluster, ClusterTest
 from ws import Socket
 
 ABSENT_S, TYPING_S, KILLED_S = 10, 6, 30  # docs/http-api.md
+MEDIA_SECRET = b"of belfry and the media server"
 
 
 class Listener:
@@ -29,10 +37,21 @@ class Listener:
         return time.monotonic() - began
 
 
+def found(clients):
+    """A community of these people, and a voice channel in it."""
+    space = clients[0].post("/v1/spaces", {"name": "Talkers", "public": True}).json["id"]
+    for client in clients[1:]:
+        assert client.post("/v1/spaces/%s/join" % space).status < 300
+    return space, clients[0].post("/v1/spaces/%s/channels" % space, {"name": "bench", "type": "voice"}).json["id"]
+
+
 class Presence(ClusterTest):
     @classmethod
     def setUpClass(cls):
-        cls.all = Cluster(3)
+        secret = tempfile.NamedTemporaryFile(buffering=0)
+        cls.addClassCleanup(secret.close)
+        secret.write(MEDIA_SECRET + b"\n")
+        cls.all = Cluster(3, "--media-server-url", "https://meet.example.org:8443", "--media-server-secret-file", secret.name)
         cls.addClassCleanup(cls.all.close)
         cls.nodes = cls.all.nodes
         cls.ada, cls.bob, cls.cy, cls.dan = (cls.nodes[i % 3].signup(name) for i, name in enumerate(("ada", "bob", "cy", "dan")))
@@ -144,6 +163,85 @@ class Presence(ClusterTest):
         self.expect(self.dan.post("/v1/channels/%s/typing" % self.channel), 404)
         self.expect(self.bob.delete("/v1/users/dan/block"), 204)
 
+    # ---- calls ----
+
+    def callers(self, *names):
+        """New people in a new community, and a socket of each for its voice channel, at one node after the other."""
+        clients = [self.nodes[i % 3].signup(name) for i, name in enumerate(names)]
+        self.place, self.voice = found(clients)
+        return clients, [Caller(self, self.nodes[i % 3].port, client.token, self.voice) for i, client in enumerate(clients)]
+
+    def test_three_at_three_nodes_hear_each_other(self):
+        clients, callers = self.callers("ann", "ben", "cat")
+        ann, ben, cat = callers
+        self.assertEqual(cat.say("watch"), "ok")
+        cat.sees()
+        ann.speak(audio=True, seat="mine")
+        self.assertEqual(cat.sees("ann")["ann"], {"id": clients[0].user["id"], "username": "ann", "audio": True, "video": False, "screen": False})
+        for count, newest in ((1, ben), (2, cat)):
+            newest.speak()
+            for earlier in callers[:count]:
+                self.assertNotIn("sendonly", earlier.take_offer())
+                self.assertIn(earlier.fingerprint, newest.take_offer())
+                self.assertIn(newest.fingerprint, earlier.take_offer())
+        ben.sees("ann", "ben", "cat")
+        later = Caller(self, self.nodes[1].port, clients[0].token, self.voice)  # Ann goes on at another socket, with the same ports
+        later.speak(screen=True, seat="mine")
+        seen = ben.sees("ann", "ben", "cat")["ann"]
+        self.assertEqual((seen["audio"], seen["screen"]), (False, True))
+        ann.socket.close()
+        pairs = [(callers[a].ports[clients[b].user["id"]], callers[b].ports[clients[a].user["id"]]) for a, b in itertools.combinations(range(3), 2)]
+        for one, other in pairs:
+            one.ask(), other.ask()
+            for sender, taker in ((one, other), (other, one)):
+                packet = b"\x80" + os.urandom(99)
+                self.assertEqual(sender.reach(taker, packet), (packet, taker.port))
+        self.assertEqual(ben.say("leave"), "ok")
+        later.sees("ann", "cat")
+        Caller(self, self.nodes[0].port, clients[2].token, self.voice).speak()  # Cat in another window
+        self.assertEqual(cat.hear("call.ended")["reason"], "elsewhere")
+        cat.kept.clear()
+        later.socket.close()
+        cat.sees("cat")
+
+    def test_who_may_be_in_a_call(self):
+        (owner, guest), (host, visitor) = self.callers("host", "visitor")
+        stranger, writer = Caller(self, self.nodes[2].port, self.cy.token, self.voice), Caller(self, self.nodes[0].port, self.ada.token, self.channel)
+        for caller in (stranger, writer):  # no member; no voice channel
+            self.assertEqual([caller.say(type) for type in ("watch", "speak", "leave")] + [caller.say("answer", link=1, sdp="v=0")], ["not_found"] * 4)
+        self.assertEqual([host.say("answer", link=1), host.say("speak", seat="x" * 64)], ["invalid_fields"] * 2)
+        host.speak()
+        visitor.speak()
+        host.sees("host", "visitor")
+        self.expect(owner.delete("/v1/spaces/%s/members/%s" % (self.place, guest.user["id"])), 204)
+        self.assertEqual(visitor.hear("call.ended")["reason"], "not_found")
+        host.sees("host")
+        self.assertEqual([visitor.say("watch"), stranger.say("watch")], ["not_found"] * 2)
+        self.assertEqual((visitor.socket.others, stranger.socket.others), ([], []))
+
+    def test_a_full_call_leads_to_the_media_server(self):
+        names = ["p%d" % n for n in range(7)]
+        clients, callers = self.callers(*names)
+        for caller in callers[:6]:
+            caller.speak()
+        callers[0].sees(*names[:6])
+        callers[6].speak()
+        ended = callers[6].hear("call.ended")
+        self.assertEqual(ended["reason"], "full")
+        callers[6].sees(*names[:6])
+        for n, url in ((6, ended["url"]), (1, callers[1].hear("call.crowded")["url"])):
+            room, _, token = url.partition("?jwt=")
+            self.assertEqual(room, "https://meet.example.org:8443/" + self.voice)
+            head, claims, signature = (base64.urlsafe_b64decode(part + "==") for part in token.split("."))
+            self.assertEqual((json.loads(head)["alg"], signature), ("HS256", hmac.digest(MEDIA_SECRET, token.rpartition(".")[0].encode(), "sha256")))
+            claims = json.loads(claims)
+            self.assertEqual(claims.pop("exp") - claims.pop("iat"), 3600)
+            self.assertEqual(claims, {"aud": "jitsi", "iss": "belfry", "sub": "meet.example.org", "room": self.voice, "context": {"user": {"id": clients[n].user["id"], "name": names[n]}}})
+        self.assertEqual(callers[1].say("watch"), "ok")
+        callers[6].sees(names[0], *names[2:6])
+        callers[6].speak()
+        callers[6].sees(names[0], *names[2:])
+
 
 class Killed(ClusterTest):
     def test_nobody_stays(self):
@@ -158,8 +256,24 @@ class Killed(ClusterTest):
         listener.until(lambda l: l.states.get(ada.user["id"]) == "online")
         writer.ask(type="typing", channel=conversation)
         listener.until(lambda l: l.typing.get(conversation) == ["ada"])
+        calls = self.calls(cluster, ada, bob)
         cluster.kill(0)
         listener.until(lambda l: l.states[ada.user["id"]] == "offline" and l.typing[conversation] == [], KILLED_S)
+        for caller in calls:
+            caller.sees("bob")
+
+    def calls(self, cluster, ada, bob):
+        """Bob's sockets in two calls with Ada: the home of one is her node, and that of the other is not."""
+        space, _ = found([ada, bob])
+        calls = []
+        for home in (0, 2):
+            channel = channel_at(self, cluster.nodes, home, space, ada, bob)
+            hers, his = (Caller(self, cluster.nodes[i].port, client.token, channel) for i, client in enumerate((ada, bob)))
+            hers.speak()
+            his.speak()
+            his.sees("ada", "bob")
+            calls.append(his)
+        return calls
 
 
 if __name__ == "__main__":

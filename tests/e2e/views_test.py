@@ -28,28 +28,14 @@ MISSED = """() => [...document.querySelectorAll("a[href], button, input, textare
 TITLE = "it's \"$HOME\" `id` \\n {a} <b>é</b> 🍅"
 
 
-class Views(BrowserTest):
+class Looks(BrowserTest):
+    """What is asked of every view."""
+
     @classmethod
-    def setUpClass(cls):
-        cls.village = Village(1)
-        cls.addClassCleanup(cls.village.close)
-        cls.start_browser()
+    def load_axe(cls):
         modules = subprocess.run([DEPS, "--npm"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
         with open(modules + "/axe-core/axe.min.js") as f:
             cls.axe = f.read()
-
-    def enter(self, name="ada"):
-        self.expect_errors("status of 403 .*/v1/cluster$")  # if an administrator was here before, his page has just asked once more
-        page = self.page(width=1280, height=800)
-        self.village.enter(page, name)
-        return page
-
-    def stranger(self, address="/", **look):
-        page = self.page(**look)
-        page.call("Network.clearBrowserCookies")
-        return page.open(self.village.address(address))
-
-    # ---- every view ----
 
     def check(self, page, view):
         if not page.js("'axe' in window"):
@@ -66,6 +52,28 @@ class Views(BrowserTest):
         for number in under_way:
             self.browser.result(number, "Tab")
         self.assertEqual(page.js(MISSED, None), [], view)
+
+
+class Views(Looks):
+    @classmethod
+    def setUpClass(cls):
+        cls.village = Village(1)
+        cls.addClassCleanup(cls.village.close)
+        cls.start_browser()
+        cls.load_axe()
+
+    def enter(self, name="ada"):
+        self.expect_errors("status of 403 .*/v1/cluster$")  # if an administrator was here before, his page has just asked once more
+        page = self.page(width=1280, height=800)
+        self.village.enter(page, name)
+        return page
+
+    def stranger(self, address="/", **look):
+        page = self.page(**look)
+        page.call("Network.clearBrowserCookies")
+        return page.open(self.village.address(address))
+
+    # ---- every view ----
 
     def test_each_view_is_accessible(self):
         page = self.enter()

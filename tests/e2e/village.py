@@ -10,6 +10,7 @@ import subprocess
 import urllib.parse
 
 from belfry import BINARY
+from browser import Browser
 from cluster import Cluster
 
 PASSWORD = "correct horse"
@@ -63,11 +64,16 @@ PICTURE = """() => {
 }"""
 
 
+def calling_browser():
+    """It has made-up microphones, cameras and screens, and gives them to every page."""
+    return Browser("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream")
+
+
 class Village(Cluster):
     """Ada is the administrator, and looks at everything."""
 
-    def __init__(self, count, picture=b""):
-        super().__init__(count)
+    def __init__(self, count, picture=b"", flags=()):
+        super().__init__(count, *flags)
         try:
             self.people = {name: self.nodes[0].signup(name) for name in PEOPLE}
             subprocess.run([BINARY, "admin", "--data", self.nodes[0].data, "ada"], check=True, capture_output=True)
@@ -128,6 +134,7 @@ class Village(Cluster):
         channels = [self.ask(cleo, "POST", "/spaces/%s/channels" % self.space, {"name": name, "topic": topic})["id"]
                     for name, topic in (("harvest", "What is ripe, and who wants it"), ("tools", ""), ("meetings", "First Monday of the month"))]
         self.channel = channels[0]
+        self.lounge = self.ask(cleo, "POST", "/spaces/%s/channels" % self.space, {"name": "bench", "type": "voice"})["id"]
         self.write(self.channel, GARDEN[:3])
         files = [self.ask(self.people["ada"], "POST", "/files?name=tomatoes.jpg&channel=" + self.channel, picture, raw=True)] if picture else []
         self.ask(self.people["ada"], "POST", "/channels/%s/messages" % self.channel, {"text": GARDEN[3][1], "files": [file["id"] for file in files]})
@@ -151,12 +158,12 @@ class Village(Cluster):
 
     # ---- looking at it ----
 
-    def address(self, path="/", node=0):
-        return "http://127.0.0.1:%d%s" % (self.nodes[node].port, path)
+    def address(self, path="/", node=0, host="127.0.0.1"):
+        return "http://%s:%d%s" % (host, self.nodes[node].port, path)
 
-    def enter(self, page, name):
+    def enter(self, page, name, node=0, host="127.0.0.1"):
         """Signs somebody in, as the page itself would."""
-        page.open(self.address())
+        page.open(self.address("/", node, host))
         page.js("""async (login, password) => {
             const {enter} = await import(document.querySelector("script").src.replace("main", "api"))
             await enter("login", {login, password})
@@ -175,6 +182,7 @@ class Village(Cluster):
             *[("operate-" + view, "/#/operate/" + view, None) for view in ("cluster", "queues", "accounts", "logs", "drill")],
             ("operate-topic", "/#/operate/queues/photos", None), ("operate-group", "/#/operate/queues/photos/workers", None),
             ("api", "/docs", None), ("api-call", "/docs#/listReminders", ".try > .buttons button"),
+            ("call", "/#/spaces/%s/%s" % (self.space, self.lounge), None),
         ]
 
     def show(self, page, address, click=None):

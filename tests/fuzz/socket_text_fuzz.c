@@ -40,6 +40,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     } else if (message.type == MESSAGE_TYPING) {
         socket_text_typing(&out, &message, BYTES_LIT("TOKEN"));
         check_request(buf_bytes(&out), &message);
+    } else if (message.type == MESSAGE_WATCH || message.type == MESSAGE_SPEAK) {
+        socket_text_channel(&out, &message, BYTES_LIT("TOKEN"));
+        check_request(buf_bytes(&out), &message);
     }
     buf_free(&out);
     arena_close(&arena);

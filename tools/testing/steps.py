@@ -128,7 +128,7 @@ def soak(minutes):
             e2e("release", "events", 0.4, times(4), CUTS=times(10)),
             e2e("release", "cluster", 0.8, times(6), ROUNDS=times(0.5), PAIRS=times(1500)),
             e2e("release", "minitwit", 1, times(3), "Load", USERS=200, ACTIONS=25000),
-            e2e("release", "messages", 0.3, 30, "ThreeNodes", CUTS=100),
+            e2e("release", "messages", 0.3, 30, "ThreeNodes", CUTS=100), e2e("release", "console_calls", 1.5, 60),
             live(1, 30 + times(3), SOCKETS=5000, RATE=100, SECONDS=times(3)), bench("search", 0.8, 10 + times(0.5), MESSAGES=times(2500), QUESTIONS=30),
             bench("messaging", ALONE, 30, POSTS=20000, WALLS=600, FOLLOWS=400, ROUNDS=1, SECONDS_EACH=1),
             e2e("release", "queue_cluster", 0.7, times(8), SECONDS=times(4)), e2e("release", "damage", 0.5, times(4), ROUNDS=times(5)),

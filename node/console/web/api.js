@@ -63,7 +63,7 @@ async function patiently(work) {
 export const LEFT = "belfry.left"
 let renewing = null
 
-const until = () => Number(new RegExp(UNTIL + "=(\\d+)").exec(document.cookie)?.[1] ?? 0)
+export const until = () => Number(new RegExp(UNTIL + "=(\\d+)").exec(document.cookie)?.[1] ?? 0)
 const remember = (ms, seconds) => { document.cookie = `${UNTIL}=${ms}; Path=/; SameSite=Strict; Max-Age=${seconds}` }
 
 function keep(refresh_token) {

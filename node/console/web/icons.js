@@ -24,6 +24,7 @@ const SHAPES = {
   picture: "M4 5h16v14H4zM4 16l5-5 4 4 2-2 5 4M15.5 9.5h.01",
   file: "M6 3h8l4 4v14H6zM14 3v4h4",
   pulse: "M2.5 12H7l3-8 4 16 3-8h4.5",
+  voice: "M4 9h4l5-4v14l-5-4H4zM17 8a6 6 0 0 1 0 8",
   hash: "M9 4L7 20M17 4l-2 16M4 9h17M3 15h17",
 }
 

@@ -1,12 +1,15 @@
 /* What happens while the page is open: one WebSocket for all event streams that the page listens to. If the connection
  * breaks, the next one goes on behind the last event that came, at whatever node answers: no event is missing or doubled. */
-import { reached, renew, user } from "./api.js"
+import { Problem, reached, renew, until, user } from "./api.js"
 
 const sources = new Map() // the path of a stream: {id, after: its last cursor, listeners}
 const FIRST_WAIT_MS = 300, LONGEST_WAIT_MS = 10000
 const BEAT_MS = 25000, ANSWER_MS = 10000
 const BEGINS = /\.|cursor=/ // a path that says from where on it wants events
 let lastId = 0, socket = null, heardAt = 0, wait = FIRST_WAIT_MS, again = 0, connecting = false
+const HAND_OVER_MS = 55000 // so long before its token ends a socket with a call gives way to a new one
+const asked = new Map() // by the id of a message: {socket, done, failed}
+let attendant = null, endsAt = 0, former = null
 
 /** False: there is no connection now. */
 function send(message) {
@@ -22,7 +25,7 @@ function subscribe(source) {
 
 async function connect() {
   clearTimeout(again)
-  if (socket || connecting || sources.size === 0) return
+  if (socket || connecting || sources.size === 0 && !attendant) return
   connecting = true
   try {
     await renew()
@@ -32,19 +35,34 @@ async function connect() {
     connecting = false
   }
   const own = socket = new WebSocket(location.origin.replace(/^http/, "ws") + "/v1/ws", "belfry")
-  own.onopen = () => {
+  endsAt = until()
+  own.onopen = async () => {
+    const old = former
     wait = FIRST_WAIT_MS
     beat()
     for (const path of sources.keys()) subscribe(path)
+    await attendant?.("socket.new")
+    old?.close()
   }
   own.onmessage = ({ data }) => {
     heardAt = Date.now()
-    if (own === socket) hear(JSON.parse(data))
+    const said = JSON.parse(data)
+    if (said.source === "calls") attendant(said.event, said.data)
+    else if (asked.has(said.id)) settle(said.id, said.error)
+    else if (own === socket) hear(said)
   }
-  own.onclose = () => own === socket && lose()
+  own.onclose = () => lose(own)
 }
 
-function lose() {
+function settle(id, error) {
+  const { done, failed } = asked.get(id)
+  asked.delete(id)
+  error ? failed(new Problem(error)) : done()
+}
+
+function lose(own) {
+  for (const [id, one] of asked) if (one.socket === own) settle(id, { code: "unreachable" })
+  if (own !== socket) return
   socket = null
   later()
 }
@@ -56,10 +74,21 @@ function beat() {
   setTimeout(() => {
     if (own !== socket || heardAt >= said) return
     own.close()
-    lose()
+    lose(own)
   }, ANSWER_MS)
 }
-setInterval(beat, BEAT_MS)
+
+/** A socket ends with its token, and a call with its socket. So a new one takes the call over before. */
+function handOver() {
+  if (!attendant || socket?.readyState !== WebSocket.OPEN || Date.now() < endsAt - HAND_OVER_MS) return
+  former = socket
+  socket = null
+  connect()
+}
+setInterval(() => {
+  handOver()
+  beat()
+}, BEAT_MS)
 
 /** After a random time, so that the clients of a node that has died do not all come to the next one at once. */
 function later() {
@@ -106,6 +135,18 @@ export function listen(source, hear) {
 
 /** Tells the others that the user writes in a channel. */
 export const typing = channel => send({ type: "typing", channel })
+
+/** Sends a message, and waits for its answer. Throws a Problem. */
+export const ask = message => new Promise((done, failed) => {
+  asked.set(++lastId, { socket, done, failed })
+  if (!send({ id: lastId, ...message })) settle(lastId, { code: "unreachable" })
+})
+
+/** Calls hear(event, data) for what the node says of calls between people. "socket.new": say anew where the user is, and return when that is answered. */
+export function attend(hear) {
+  attendant = hear
+  connect()
+}
 
 const soon = () => {
   wait = FIRST_WAIT_MS

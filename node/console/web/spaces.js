@@ -3,6 +3,7 @@ import { html, useEffect, useState } from "./preact.js"
 import { call } from "./api.js"
 import { Channel } from "./channel.js"
 import { Icon } from "./icons.js"
+import { later } from "./later.js"
 import { Members } from "./members.js"
 import { Empty, Face, Field, Menu, Name, Share, Waiting, complain, tell, useLoaded, useSubmit } from "./parts.js"
 import { go, to } from "./route.js"
@@ -71,8 +72,9 @@ function Lead({ channel, message }) {
 // ---- one community ----
 
 function NewChannel({ space, done }) {
-  const [busy, problem, submit] = useSubmit(async ({ name }) => done(await call("POST", `/spaces/${space}/channels`, { name })))
-  return html`<form class="begin" onSubmit=${submit}><${Field} name="name" label=${say("newChannel")} maxlength="100" required error=${problem && explain(problem)} />
+  const [busy, problem, submit] = useSubmit(async ({ name, type }) => done(await call("POST", `/spaces/${space}/channels`, { name, type })))
+  return html`<form onSubmit=${submit} class="card"><${Field} name="name" label=${say("newChannel")} maxlength="100" required error=${problem && explain(problem)} />
+    <label class="choice"><input type="checkbox" name="type" value="voice" /> ${say("voiceChannel")}</label>
     <button disabled=${busy}>${say("create")}</button></form>`
 }
 
@@ -99,14 +101,15 @@ function channelActions(channel, again) {
 }
 
 const PANELS = { members: Members, settings: Settings }
+const Voice = later(() => import("./voice_view.js"))
 
 function Space({ id, at, around }) {
   const [space, problem, again] = useLoaded("/spaces/" + id), [channels, , channelsAgain] = useLoaded(`/spaces/${id}/channels`)
   const [open, setOpen] = useState(null), counts = unread.use(), close = () => setOpen(null)
   if (problem) return html`<${Empty} title=${explain(problem)} />`
   if (!space || !channels) return html`<${Waiting} />`
-  const readable = channels.items.filter(one => one.type === "text"), Panel = PANELS[at]
-  const channel = Panel ? null : readable.find(one => one.id === at) ?? (matchMedia("(min-width: 50rem)").matches ? readable[0] : null)
+  const readable = channels.items.filter(one => one.type !== "folder"), Panel = PANELS[at]
+  const channel = Panel ? null : readable.find(one => one.id === at) ?? (matchMedia("(min-width: 50rem)").matches ? readable.find(one => one.type === "text") : null)
   const leave = () => {
     go("spaces")
     tell(say("left"), () => go("spaces", id), () => call("DELETE", `/spaces/${id}/members/me`).catch(complain))
@@ -127,10 +130,12 @@ function Space({ id, at, around }) {
       ${open === "invite" && html`<${Invite} space=${id} close=${close} />`}
       ${open === "channel" && html`<${NewChannel} space=${id} done=${made} />`}
       <ul class="choices">${readable.map(one => html`<li key=${one.id}><a href=${to("spaces", id, one.id)} aria-current=${one === channel ? "true" : null}>
-        <${Icon} name="hash" /><${Name}>${one.name}<//>${one !== channel && counts.has(one.id) && html`<b class="count" aria-label=${say("unread", { n: counts.get(one.id).unread })}>
+        <${Icon} name=${one.type === "voice" ? "voice" : "hash"} /><${Name}>${one.name}<//>${one.type === "voice" && html`<span class="hidden">${say("voiceChannel")}</span>`}
+        ${one !== channel && counts.has(one.id) && html`<b class="count" aria-label=${say("unread", { n: counts.get(one.id).unread })}>
           ${counts.get(one.id).unread}</b>`}</a></li>`)}${place("members", "people")}${manages && place("settings", "pen")}</ul></aside>
     ${Panel ? html`<section class="pane"><header><a class="back quiet button" href=${to("spaces", id)} aria-label=${say("back")}><${Icon} name="back" /></a><h2>${say(at)}</h2></header>
         <div class="panel whole"><${Panel} space=${space} again=${again} /></div></section>`
+      : channel?.type === "voice" ? html`<${Voice} key=${channel.id} channel=${channel} back=${to("spaces", id)} actions=${channelActions(channel, channelsAgain)} />`
       : channel ? html`<${Channel} key=${channel.id} channel=${channel} place=${["spaces", id, channel.id]} back=${to("spaces", id)} space=${id} around=${around} people=${people}
           mayWrite=${may(channel, WRITE)} title=${html`# <${Name}>${channel.name}<//>`} about=${html`<bdi>${channel.topic}</bdi>`} actions=${channelActions(channel, channelsAgain)} />`
         : html`<section class="pane"><${Empty} title=${say("noChannels")} /></section>`}

@@ -202,6 +202,7 @@ const WORDS = {
   discover: ["Discover", "Découvrir"],
   memberCount: ["{n} member|{n} members", "{n} membre|{n} membres"],
   members: ["Members", "Membres"],
+  voiceChannel: ["For calls", "Pour les appels"],
   join: ["Join", "Rejoindre"],
   leave: ["Leave", "Quitter"],
   invite: ["Invite", "Inviter"],

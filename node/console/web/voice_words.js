@@ -1,0 +1,30 @@
+/* The texts of calls, as words.js has them for all others. */
+import { learn } from "./words.js"
+
+learn({
+  joinCall: ["Join the call", "Rejoindre l’appel"],
+  leaveCall: ["Leave the call", "Quitter l’appel"],
+  yourCall: ["Your call", "Votre appel"],
+  callPeople: ["Who is in the call", "Qui participe à l’appel"],
+  inCall: ["{n} of at most {most} people", "{n} personne sur {most} au plus|{n} personnes sur {most} au plus"],
+  nobodyInCall: ["Nobody is in the call.", "Personne ne participe à l’appel."],
+  muted: ["muted", "micro coupé"],
+  showsScreen: ["shows a screen", "partage un écran"],
+  connecting: ["connecting…", "connexion…"],
+  notConnected: ["no connection: leave, and join again", "pas de connexion : quittez, puis revenez"],
+  shareScreen: ["Screen", "Écran"],
+  devices: ["Devices", "Appareils"],
+  device_audioinput: ["Microphone", "Micro"],
+  device_videoinput: ["Camera", "Caméra"],
+  device_audiooutput: ["Speaker", "Haut-parleur"],
+  noDevice_audio: ["The browser gives this page no microphone. You can listen.", "Le navigateur ne donne pas de micro à cette page. Vous pouvez écouter."],
+  noDevice_video: ["The browser gives this page no camera.", "Le navigateur ne donne pas de caméra à cette page."],
+  noDevice_screen: ["The browser cannot show your screen.", "Le navigateur ne peut pas partager votre écran."],
+  listenOnly: ["Here you can only listen: browsers give microphone and camera to pages with https alone.",
+    "Ici vous ne pouvez qu’écouter : les navigateurs ne donnent micro et caméra qu’aux pages en https."],
+  callFull: ["There is no room for you: a call has at most {n} people.", "Il n’y a plus de place : un appel compte au plus {n} personnes."],
+  callCrowded: ["Somebody found this call full, and was led to a larger room.", "Quelqu’un a trouvé cet appel complet et a été dirigé vers une salle plus grande."],
+  toMediaServer: ["Go to the larger room", "Aller dans la grande salle"],
+  callEnded_elsewhere: ["You have joined this call in another window.", "Vous avez rejoint cet appel dans une autre fenêtre."],
+  callEnded_not_found: ["The call has ended: its channel is no longer there for you.", "L’appel est terminé : son salon ne vous est plus accessible."],
+})
