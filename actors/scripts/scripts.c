@@ -31,7 +31,25 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
     return OK;
 }
 
-static bool want_all(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
+static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
+{
+    struct id account = ctx->caller.account;
+    (void)raw;
+    reply->fields = script_fields;
+    for (int event = 0; script_events[event] != NULL; event++) {
+        struct script_key key = script_key(account, (enum script_event)event);
+        struct bytes packed;
+        enum err err =
+            rows_get(ctx->rows(ctx, id_partition(account)), TABLE_SCRIPT, bytes_of(key.b, sizeof key.b), &packed);
+        if (err == OK) {
+            reply_item(reply, script_fields, packed);
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+    }
+    return OK;
+}
+
+static bool want_run(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
 {
     (void)ctx;
     *out_packed = row->value;
@@ -39,24 +57,14 @@ static bool want_all(void *ctx, const struct page_row *row, struct bytes *out_pa
     return true;
 }
 
-static enum err list_own(struct query_context *ctx, const struct list_in *in, uint8_t table, const struct field *fields,
-                         struct reply *reply)
+static enum err runs_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
+    const struct list_in *in = raw;
     struct id account = ctx->caller.account;
     struct page page;
     TRY(page_open(&page, ctx, in->limit, in->cursor));
-    page_add(&page, id_partition(account), table, id_bytes(&account));
-    return page_fill(&page, fields, want_all, NULL, reply);
-}
-
-static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
-{
-    return list_own(ctx, raw, TABLE_SCRIPT, script_fields, reply);
-}
-
-static enum err runs_query(struct query_context *ctx, const void *raw, struct reply *reply)
-{
-    return list_own(ctx, raw, TABLE_SCRIPT_LOG, script_ran_fields, reply);
+    page_add(&page, id_partition(account), TABLE_SCRIPT_LOG, id_bytes(&account));
+    return page_fill(&page, script_ran_fields, want_run, NULL, reply);
 }
 
 static const struct table tables[] = {{TABLE_SCRIPT, "scripts", true},
@@ -71,8 +79,7 @@ static const struct table tables[] = {{TABLE_SCRIPT, "scripts", true},
 #define AUTO_REPLY "/v1/users/me/auto-reply"
 static const struct op ops[] = {
     {SCRIPTS_LIST, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_scripts", METHOD_GET, "/v1/users/me/scripts",
-     "The own programs", IN(list_fields, list_in), .out = script_fields, .address = caller_address,
-     .query = list_query},
+     "All own programs", .out = script_fields, .address = caller_address, .query = list_query},
     {SCRIPTS_GET, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_script", METHOD_GET, PATH,
      "The own program for such events", IN(script_in_fields, script_in), .out = script_fields,
      .address = caller_address, .query = get_query},

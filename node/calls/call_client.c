@@ -103,6 +103,9 @@ static void set_address(const struct node *node, struct net_address here, struct
     } else if (!net_address_is_none(&here)) {
         net_address_format(&here, ask->address);
     }
+    if (strcmp(ask->address, "::1") == 0) { /* browsers send from a real interface, which may have no IPv6 */
+        (void)snprintf(ask->address, sizeof ask->address, "127.0.0.1");
+    }
 }
 
 static bool send_two(struct node_worker *worker, uint64_t replica, uint8_t type, struct bytes head, struct bytes rest)

@@ -72,5 +72,5 @@ enum err relay_open(struct relay *relay, struct worker *worker, const char *addr
     *relay = (struct relay){.worker = worker};
     draw(relay, relay->username, RELAY_USERNAME_CHARS);
     draw(relay, relay->password, RELAY_PASSWORD_CHARS);
-    return udp_open(worker, strchr(address, ':') == NULL ? AF_INET : AF_INET6, on_datagram, relay, &relay->port);
+    return udp_open(worker, address, on_datagram, relay, &relay->port);
 }

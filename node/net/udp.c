@@ -46,16 +46,21 @@ static unsigned number_of(uv_udp_t *handle)
                                                : ((const struct sockaddr_in *)(const void *)&address)->sin_port);
 }
 
-enum err udp_open(struct worker *worker, int family, udp_handler *handler, void *owner, struct udp_port **out)
+enum err udp_open(struct worker *worker, const char *address, udp_handler *handler, void *owner, struct udp_port **out)
 {
+    struct sockaddr_storage named = {0}, any = {0}; /* all zeros: any address, any port */
+    any.ss_family = strchr(address, ':') == NULL ? AF_INET : AF_INET6;
+    TRY((any.ss_family == AF_INET ? uv_ip4_addr(address, 0, (struct sockaddr_in *)(void *)&named)
+                                  : uv_ip6_addr(address, 0, (struct sockaddr_in6 *)(void *)&named)) == 0
+            ? OK
+            : ERR_IO);
     struct udp_port *port = mem_zalloc(sizeof *port);
-    struct sockaddr_storage any = {0};
-    any.ss_family = (sa_family_t)family; /* all zeros: any address, any port */
     port->handler = handler;
     port->owner = owner;
     port->handle.data = port;
     CHECK(uv_udp_init(&worker->loop, &port->handle) == 0);
-    if (uv_udp_bind(&port->handle, (const struct sockaddr *)&any, 0) != 0 ||
+    if ((uv_udp_bind(&port->handle, (const struct sockaddr *)&named, 0) != 0 &&
+         uv_udp_bind(&port->handle, (const struct sockaddr *)&any, 0) != 0) ||
         uv_udp_recv_start(&port->handle, allocate, receive) != 0) {
         udp_close(port);
         return ERR_IO;

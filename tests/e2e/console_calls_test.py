@@ -3,6 +3,7 @@ runs this. presence_test.py has the protocol."""
 import json
 
 from belfry import main
+from browser import TIMEOUT_S
 from calls import Caller, channel_at
 from village import Village, calling_browser
 from views_test import Looks
@@ -10,9 +11,9 @@ from views_test import Looks
 # From now on `voice` is the page's module of calls.
 VOICE = """import(document.querySelector("script").src.replace("main", "voice")).then(module => { window.voice = module })"""
 # Waits until more sound, and more decoded pictures, have come from each of the others than had at the beginning.
-FLOWS = """async (count, kinds) => {
+FLOWS = """async (count, kinds, ms) => {
     const first = new Map()
-    for (const until = performance.now() + 80000; performance.now() < until; await new Promise(done => setTimeout(done, 100))) {
+    for (const until = performance.now() + ms; performance.now() < until; await new Promise(done => setTimeout(done, 100))) {
         let risen = 0
         for (const {link, connection} of [...voice.links.get().values()]) {
             for (const one of (await connection.getStats().catch(() => [])).values()) {
@@ -55,6 +56,9 @@ class Calls(Looks):
         page.wait("document.querySelector('[name=audio][aria-pressed=true]')")
         return page
 
+    def flows(self, page, count, *kinds):
+        page.js(FLOWS, count, kinds, TIMEOUT_S * 900)
+
     def switch(self, page, name, on=True):
         page.click("[name=%s]" % name)
         page.wait("document.querySelector('[name=%s][aria-pressed=%s]')" % (name, json.dumps(on)))
@@ -64,7 +68,7 @@ class Calls(Looks):
         for page in (bob, cleo):
             self.switch(page, "video")
         for page in (bob, cleo):
-            page.js(FLOWS, 1, ["audio", "video"])
+            self.flows(page, 1, "audio", "video")
         cleo.wait("document.querySelector('video[aria-label=bob]')?.videoWidth > 0")
         cleo.wait("[...voice.links.get().values()].every(({sound}) => !sound.paused && sound.currentTime > 0)")
 
@@ -79,19 +83,19 @@ class Calls(Looks):
         self.switch(bob, "screen")
         bob.wait("%s[0][0] !== %s" % (SENT, json.dumps(camera)))
         cleo.sees("shows a screen")
-        cleo.js(FLOWS, 1, ["audio", "video"])
+        self.flows(cleo, 1, "audio", "video")
         self.switch(bob, "screen", False)
         self.switch(cleo, "video", False)
 
         dan = self.join("dan", 2)
         for page in (bob, cleo, dan):
-            page.js(FLOWS, 2, ["audio"])
+            self.flows(page, 2, "audio")
         self.village.show(bob, "/#/spaces/%s/%s" % (self.village.space, self.village.lounge))
         self.check(bob, "a call")
         self.walk(bob, "a call")
         self.village.show(dan, "/#/reminders")
         self.check(dan, "another view in a call")
-        dan.js(FLOWS, 2, ["audio"])
+        self.flows(dan, 2, "audio")
         microphone = "window.microphone ??= voice.current.get().microphone, microphone.readyState"
         self.assertEqual(dan.js(microphone), "live")
         dan.click(".going button")
@@ -101,7 +105,7 @@ class Calls(Looks):
 
     def test_a_call_outlasts_its_token(self):
         bob, cleo = self.join("bob", 0), self.join("cleo", 1)
-        bob.js(FLOWS, 1, ["audio"])
+        self.flows(bob, 1, "audio")
         before = bob.js(LINKS)
         bob.js("""() => {
             const now = Date.now, close = WebSocket.prototype.close
@@ -112,17 +116,17 @@ class Calls(Looks):
         self.switch(bob, "audio", False)
         cleo.sees("muted")
         self.assertEqual(bob.js(LINKS), before)
-        bob.js(FLOWS, 1, ["audio"])
+        self.flows(bob, 1, "audio")
 
     def test_a_call_outlasts_its_home(self):
         self.village.lounge = channel_at(self, self.village.nodes, 2, self.village.space, self.village.sign_in("cleo"), self.village.sign_in("dan"))
         bob, cleo = self.join("bob", 0), self.join("cleo", 1)
-        bob.js(FLOWS, 1, ["audio"])
+        self.flows(bob, 1, "audio")
         before = bob.js(LINKS)
         self.village.kill(2)
         bob.wait("%s.some(link => link !== %d)" % (LINKS, before[0]))
         for page in (bob, cleo):
-            page.js(FLOWS, 1, ["audio"])
+            self.flows(page, 1, "audio")
 
     def test_who_finds_it_full_is_led_elsewhere(self):
         village = self.village

@@ -78,4 +78,4 @@ function Going() {
     <a href=${to("spaces", channel.space, channel.id)}>${say("yourCall")} · <${Name}>${channel.name}<//></a>
     <button type="button" class="second bad" onClick=${hangUp}>${say("leaveCall")}</button></aside>`
 }
-render(html`<${Going} />`, document.body.insertBefore(document.createElement("div"), document.body.firstChild))
+render(html`<${Going} />`, document.body.appendChild(document.createElement("div")))
