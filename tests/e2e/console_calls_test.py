@@ -40,6 +40,7 @@ class Calls(Looks):
 
     def setUp(self):
         super().setUp()
+        self.browser.call("Storage.clearCookies")  # they are of another cluster
         self.village = Village(3, flags=("--media-server-url", "https://meet.example.org/"))
         self.addCleanup(self.village.close)
 

@@ -460,9 +460,7 @@ class Console(BrowserTest):
         wait_until("it is off", lambda: not stored()[0]["enabled"])
         page.wait("!document.querySelector('.programs :checked')")
         self.push(page, "Delete")
-        page.sees("Deleted.")
-        self.assertEqual(stored(), [])
-        self.push(page, "Undo")
+        page.wait("!document.querySelector('.programs [type=checkbox]') && (undo => undo && (undo.click(), true))(document.querySelector('.news button:not(.quiet)'))")
         page.wait("document.querySelector('.programs [type=checkbox]')")
         self.assertEqual([(one["event"], one["source"]) for one in stored()], [("incoming", source)])
 

@@ -261,6 +261,7 @@ class Killed(ClusterTest):
         listener.until(lambda l: l.states[ada.user["id"]] == "offline" and l.typing[conversation] == [], KILLED_S)
         for caller in calls:
             caller.sees("bob")
+        cluster.stop_all()  # in order, with people in calls
 
     def calls(self, cluster, ada, bob):
         """Bob's sockets in two calls with Ada: the home of one is her node, and that of the other is not."""
