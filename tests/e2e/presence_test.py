@@ -249,6 +249,7 @@ class Killed(ClusterTest):
         cluster = self.cluster()
         ada, bob = cluster.nodes[0].signup("ada"), cluster.nodes[1].signup("bob")
         conversation = ada.post("/v1/direct", {"usernames": ["bob"]}).json["id"]
+        calls = self.calls(cluster, ada, bob)
         writer = Socket(cluster.nodes[0].port, token=ada.token)
         self.addCleanup(writer.close)
         listener = Listener(cluster.nodes[1], bob, space=conversation, users=[ada.user["id"]], channels=conversation)
@@ -256,11 +257,10 @@ class Killed(ClusterTest):
         listener.until(lambda l: l.states.get(ada.user["id"]) == "online")
         writer.ask(type="typing", channel=conversation)
         listener.until(lambda l: l.typing.get(conversation) == ["ada"])
-        calls = self.calls(cluster, ada, bob)
         cluster.kill(0)
-        listener.until(lambda l: l.states[ada.user["id"]] == "offline" and l.typing[conversation] == [], KILLED_S)
         for caller in calls:
             caller.sees("bob")
+        listener.until(lambda l: l.states[ada.user["id"]] == "offline" and l.typing[conversation] == [], KILLED_S)
         cluster.stop_all()  # in order, with people in calls
 
     def calls(self, cluster, ada, bob):

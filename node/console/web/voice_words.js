@@ -26,5 +26,5 @@ learn({
   callCrowded: ["Somebody found this call full, and was led to a larger room.", "Quelqu’un a trouvé cet appel complet et a été dirigé vers une salle plus grande."],
   toMediaServer: ["Go to the larger room", "Aller dans la grande salle"],
   callEnded_elsewhere: ["You have joined this call in another window.", "Vous avez rejoint cet appel dans une autre fenêtre."],
-  callEnded_not_found: ["The call has ended: its channel is no longer there for you.", "L’appel est terminé : son salon ne vous est plus accessible."],
+  callEnded_not_found: ["The call has ended: its channel is no longer there for you.", "L’appel est terminé : son canal ne vous est plus accessible."],
 })
