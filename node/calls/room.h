@@ -2,7 +2,8 @@
 #ifndef BELFRY_CALLS_ROOM_H
 #define BELFRY_CALLS_ROOM_H
 
-#include "node/calls/calls.h"
+#include "node/base/list.h"
+#include "node/calls/call_ask.h"
 #include "node/calls/relay.h"
 #include "node/calls/sdp.h"
 
