@@ -31,6 +31,24 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
     return OK;
 }
 
+static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
+{
+    struct id account = ctx->caller.account;
+    (void)raw;
+    reply->fields = script_fields;
+    for (int event = 0; script_events[event] != NULL; event++) {
+        struct script_key key = script_key(account, (enum script_event)event);
+        struct bytes packed;
+        enum err err =
+            rows_get(ctx->rows(ctx, id_partition(account)), TABLE_SCRIPT, bytes_of(key.b, sizeof key.b), &packed);
+        if (err == OK) {
+            reply_item(reply, script_fields, packed);
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+    }
+    return OK;
+}
+
 static bool want_run(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
 {
     (void)ctx;
@@ -60,6 +78,8 @@ static const struct table tables[] = {{TABLE_SCRIPT, "scripts", true},
 #define PATH "/v1/users/me/scripts/{event}"
 #define AUTO_REPLY "/v1/users/me/auto-reply"
 static const struct op ops[] = {
+    {SCRIPTS_LIST, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_scripts", METHOD_GET, "/v1/users/me/scripts",
+     "All own programs", .out = script_fields, .address = caller_address, .query = list_query},
     {SCRIPTS_GET, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_script", METHOD_GET, PATH,
      "The own program for such events", IN(script_in_fields, script_in), .out = script_fields,
      .address = caller_address, .query = get_query},

@@ -10,6 +10,7 @@ import subprocess
 import urllib.parse
 
 from belfry import BINARY
+from browser import Browser
 from cluster import Cluster
 
 PASSWORD = "correct horse"
@@ -32,6 +33,12 @@ TALK = [("bob", "Are the tomatoes ripe?"), ("ada", "Since today! Come with a bag
         ("ada", "They are *tomatoes*, Bob"), ("bob", "You never know 🪜")]
 GARDEN = [("cleo", "The shed has a new lock. The code is in the usual place."), ("dan", "Who has the wheelbarrow?"), ("eve", "Me, until Sunday. It carries more than my car"),
           ("ada", "Today’s harvest:"), ("cleo", "These are beautiful!"), ("dan", "I take two kilos. In exchange for honey?")]
+PROGRAM = """local count = (store[message.from] or 0) + 1
+store[message.from] = count
+log("message " .. count .. " of " .. message.from)
+if message.text:find("tomato") then
+  reply("They are ripe. Bring a bag!")
+end"""
 
 # Some tomatoes on a table.
 PICTURE = """() => {
@@ -57,11 +64,16 @@ PICTURE = """() => {
 }"""
 
 
+def calling_browser():
+    """It has made-up microphones, cameras and screens, and gives them to every page."""
+    return Browser("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream")
+
+
 class Village(Cluster):
     """Ada is the administrator, and looks at everything."""
 
-    def __init__(self, count, picture=b""):
-        super().__init__(count)
+    def __init__(self, count, picture=b"", flags=()):
+        super().__init__(count, *flags)
         try:
             self.people = {name: self.nodes[0].signup(name) for name in PEOPLE}
             subprocess.run([BINARY, "admin", "--data", self.nodes[0].data, "ada"], check=True, capture_output=True)
@@ -98,6 +110,7 @@ class Village(Cluster):
         self.write(group, [("cleo", "Dan’s birthday is on the 9th, by the way")])
         self.found_the_garden(picture)
         self.work()
+        self.program()
 
     def remind(self, title, days, hour, more):
         now = datetime.datetime.now(datetime.timezone.utc)
@@ -121,6 +134,7 @@ class Village(Cluster):
         channels = [self.ask(cleo, "POST", "/spaces/%s/channels" % self.space, {"name": name, "topic": topic})["id"]
                     for name, topic in (("harvest", "What is ripe, and who wants it"), ("tools", ""), ("meetings", "First Monday of the month"))]
         self.channel = channels[0]
+        self.lounge = self.ask(cleo, "POST", "/spaces/%s/channels" % self.space, {"name": "bench", "type": "voice"})["id"]
         self.write(self.channel, GARDEN[:3])
         files = [self.ask(self.people["ada"], "POST", "/files?name=tomatoes.jpg&channel=" + self.channel, picture, raw=True)] if picture else []
         self.ask(self.people["ada"], "POST", "/channels/%s/messages" % self.channel, {"text": GARDEN[3][1], "files": [file["id"] for file in files]})
@@ -137,14 +151,19 @@ class Village(Cluster):
                 self.ask(ada, "POST", "/topics/%s/messages" % topic, {"messages": [{"body": "%s %d" % (topic, n)} for n in range(count)]})
             self.ask(ada, "POST", "/topics/%s/groups/workers/receive" % topic, {"max": 1})
 
+    def program(self):
+        """Ada's program sees a message."""
+        self.ask(self.people["ada"], "PUT", "/users/me/scripts/incoming", {"source": PROGRAM})
+        self.ask(self.people["bob"], "POST", "/channels/%s/messages" % self.talk, {"text": "See you at five"})
+
     # ---- looking at it ----
 
-    def address(self, path="/", node=0):
-        return "http://127.0.0.1:%d%s" % (self.nodes[node].port, path)
+    def address(self, path="/", node=0, host="127.0.0.1"):
+        return "http://%s:%d%s" % (host, self.nodes[node].port, path)
 
-    def enter(self, page, name):
+    def enter(self, page, name, node=0, host="127.0.0.1"):
         """Signs somebody in, as the page itself would."""
-        page.open(self.address())
+        page.open(self.address("/", node, host))
         page.js("""async (login, password) => {
             const {enter} = await import(document.querySelector("script").src.replace("main", "api"))
             await enter("login", {login, password})
@@ -159,10 +178,11 @@ class Village(Cluster):
             ("mentions", "/#/talks/mentions", None), ("home", "/#/home", None), ("person", "/#/home/bob", None),
             ("communities", "/#/spaces", None), ("community", "/#/spaces/%s/%s" % (self.space, self.channel), None),
             *[("community-" + view, "/#/spaces/%s/%s" % (self.space, view), None) for view in ("members", "settings")],
-            ("account", "/#/me", None),
+            ("account", "/#/me", None), ("scripts", "/#/me/scripts", None), ("script", "/#/me/scripts/incoming", ".trial button"),
             *[("operate-" + view, "/#/operate/" + view, None) for view in ("cluster", "queues", "accounts", "logs", "drill")],
             ("operate-topic", "/#/operate/queues/photos", None), ("operate-group", "/#/operate/queues/photos/workers", None),
             ("api", "/docs", None), ("api-call", "/docs#/listReminders", ".try > .buttons button"),
+            ("call", "/#/spaces/%s/%s" % (self.space, self.lounge), None),
         ]
 
     def show(self, page, address, click=None):

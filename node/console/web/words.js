@@ -202,6 +202,7 @@ const WORDS = {
   discover: ["Discover", "Découvrir"],
   memberCount: ["{n} member|{n} members", "{n} membre|{n} membres"],
   members: ["Members", "Membres"],
+  voiceChannel: ["For calls", "Pour les appels"],
   join: ["Join", "Rejoindre"],
   leave: ["Leave", "Quitter"],
   invite: ["Invite", "Inviter"],
@@ -247,6 +248,7 @@ const WORDS = {
 
   // the own account
   me: ["Account", "Compte"],
+  programs: ["Your programs", "Vos programmes"],
   profile: ["Profile", "Profil"],
   myPosts: ["my posts", "mes messages"],
   firstName: ["First name", "Prénom"],
