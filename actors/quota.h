@@ -9,7 +9,10 @@
  * several partitions at the same moment, it may exceed its quota by as many.
  *
  * To limit another kind of thing, add a value to `enum quota` and a line to the table in quota.c, and do what
- * actors/queue/manage.c does for topics. */
+ * actors/queue/manage.c does for topics.
+ *
+ * A community has quotas, too. All that it has is in one partition, so they are exact: the procedure sends along the
+ * setting itself (quota_of_spaces), and the reducer asks space_has_room (actors/spaces/spaces.h). */
 #ifndef BELFRY_ACTORS_QUOTA_H
 #define BELFRY_ACTORS_QUOTA_H
 
@@ -19,6 +22,10 @@ enum quota {
     QUOTA_TOPICS,        /* of the queue; a topic with n partitions counts n times */
     QUOTA_FILE_MIB,      /* all files together; counted in bytes */
     QUOTA_FILE_SIZE_MIB, /* each of them */
+    QUOTA_SPACE_MEMBERS, /* of a community, as those below */
+    QUOTA_SPACE_CHANNELS,
+    QUOTA_SPACE_MESSAGES,
+    QUOTA_SPACE_FILE_MIB, /* counted in bytes */
     QUOTAS
 };
 
@@ -35,9 +42,23 @@ bool quotas_parse(const char *text, struct quotas *out, struct buf *why) MUST_US
 enum err quota_count(struct rows *rows, uint8_t table, struct id account, int64_t by) MUST_USE;
 /* How many things the account has here. */
 enum err quota_used(struct rows *rows, uint8_t table, struct id account, int64_t *out) MUST_USE;
+/* For struct kind.check: all numbers of the table together are this one. Errors: ERR_CORRUPT. */
+enum err quota_check(struct rows *rows, uint8_t table, int64_t all) MUST_USE;
 
 /* In the step after procedure_read of all partitions: how many things the caller may have in the partition `home`.
  * INT64_MAX for administrators, and for callers without an account. */
 enum err quota_left(struct procedure *p, enum quota quota, uint8_t table, unsigned home, int64_t *out) MUST_USE;
+
+/* What a community may have, unless an administrator has said otherwise. INT64_MAX: any number. */
+int64_t quota_of_spaces(const struct procedure *p, enum quota quota);
+/* A command takes that along in a member named `space_quota`, which has no value if there is no limit. */
+#define SPACE_QUOTA_FIELD(tag, s) FIELD_INT(tag, s, space_quota, 0, INT64_MAX, FIELD_HIDDEN)
+#define SPACE_QUOTA_SEND(fields, ptr, type, p, quota)                             \
+    do {                                                                          \
+        if (quota_of_spaces(p, quota) != INT64_MAX) {                             \
+            FIELD_SET(fields, ptr, type, space_quota, quota_of_spaces(p, quota)); \
+        }                                                                         \
+    } while (0)
+#define SPACE_QUOTA_SENT(fields, ptr, type) (FIELD_HAS(fields, ptr, type, space_quota) ? (ptr)->space_quota : INT64_MAX)
 
 #endif

@@ -13,6 +13,9 @@ static void test_settings(void **state)
     assert_true(quotas_parse("", &quotas, &why));
     int64_t usual = quotas.list[QUOTA_TOPICS];
     assert_true(usual > 0 && usual < INT64_MAX);
+    assert_int_equal(quotas.list[QUOTA_SPACE_FILE_MIB], INT64_MAX);
+    assert_true(quotas_parse("space-file-mib=2", &quotas, &why));
+    assert_int_equal(quotas.list[QUOTA_SPACE_FILE_MIB], 2 << 20);
     assert_true(quotas_parse("topics=7", &quotas, &why));
     assert_int_equal(quotas.list[QUOTA_TOPICS], 7);
     assert_true(quotas_parse("topics=off", &quotas, &why));

@@ -28,26 +28,22 @@ static enum err next_file(struct walk *walk, struct file *out)
     return bytes_eq(key, id_bytes(&out->id)) && fits ? OK : ERR_CORRUPT;
 }
 
-/* Each owner's bytes are counted. */
+/* The bytes of each owner, and of each community, are counted. */
 static enum err check_bytes(struct rows *rows)
 {
-    struct walk owners = walk_of(rows, TABLE_FILE_BYTES, BYTES_NONE), files = walk_of(rows, TABLE_FILE, BYTES_NONE);
-    struct bytes key, value;
+    struct walk files = walk_of(rows, TABLE_FILE, BYTES_NONE);
     struct file file;
-    int64_t all = 0, counted = 0, some;
+    int64_t owned = 0, in_spaces = 0;
     enum err err;
     while ((err = next_file(&files, &file)) == OK) {
-        TRY(file.size > 0 ? has_row(rows, TABLE_FILE_BYTES, id_bytes(&file.owner)) : OK);
-        all += file.size;
+        bool counts = file.size > 0 && !id_is_none(file.owner);
+        TRY(counts ? has_row(rows, TABLE_FILE_BYTES, id_bytes(&file.owner)) : OK);
+        owned += counts ? file.size : 0;
+        in_spaces += id_is_none(file.space) ? 0 : file.size;
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    while ((err = walk_next(&owners, &key, &value)) == OK) {
-        TRY(value.len == sizeof some ? OK : ERR_CORRUPT);
-        memcpy(&some, value.ptr, sizeof some);
-        counted += some;
-    }
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    return all == counted ? OK : ERR_CORRUPT;
+    TRY(quota_check(rows, TABLE_FILE_BYTES, owned));
+    return quota_check(rows, TABLE_SPACE_FILE_BYTES, in_spaces);
 }
 
 enum err files_check_rows(struct rows *rows, struct arena *arena)
@@ -74,7 +70,7 @@ enum err files_check_rows(struct rows *rows, struct arena *arena)
 /* The records are right; all other rows are made anew. */
 enum err files_repair(struct rows *rows)
 {
-    static const uint8_t tables[] = {TABLE_FILE_BY_OWNER, TABLE_FILE_LOOSE, TABLE_FILE_BYTES};
+    static const uint8_t tables[] = {TABLE_FILE_BY_OWNER, TABLE_FILE_LOOSE, TABLE_FILE_BYTES, TABLE_SPACE_FILE_BYTES};
     struct walk walk = walk_of(rows, TABLE_FILE, BYTES_NONE);
     struct file file;
     enum err err;
@@ -85,7 +81,7 @@ enum err files_repair(struct rows *rows)
         struct id_pair owned = id_pair(file.owner, file.id);
         TRY(rows_put(rows, TABLE_FILE_BY_OWNER, id_pair_bytes(&owned), BYTES_NONE));
         TRY(id_is_none(file.message) ? rows_put(rows, TABLE_FILE_LOOSE, id_bytes(&file.id), BYTES_NONE) : OK);
-        TRY(quota_count(rows, TABLE_FILE_BYTES, file.owner, file.size));
+        TRY(file_count(rows, &file, file.size));
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     return pictures_repair(rows);

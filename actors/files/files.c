@@ -8,6 +8,7 @@ static const struct table tables[] = {{TABLE_FILE, "files", true},
                                       {TABLE_FILE_BYTES, "file_bytes", false},
                                       {TABLE_FILE_LOG, "file_log", false},
                                       {TABLE_PICTURE, "pictures", false},
+                                      {TABLE_SPACE_FILE_BYTES, "space_file_bytes", false},
                                       {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)

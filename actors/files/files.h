@@ -42,7 +42,8 @@ struct file {
     /* Only while more is to come: how many of the client's bytes are here, and where in a picture they end (jpeg.h).
      * The size is what the client has announced. */
     int64_t received, place;
-    int picture; /* enum picture: it stands for `channel`, and `message` has the same id */
+    int picture;     /* enum picture: it stands for `channel`, and `message` has the same id */
+    struct id space; /* the community against whose quota it counts; none: there is none */
 };
 extern const struct field file_fields[];
 #define FILE_HAS(ptr, member) FIELD_HAS(file_fields, ptr, struct file, member)

@@ -4,6 +4,7 @@
 
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
+#include "actors/spaces/spaces.h"
 
 /* In logs for ever: never reused. */
 enum files_op {
@@ -25,6 +26,8 @@ enum files_op {
 
 /* ---- record.c ---- */
 
+/* Its owner and its community have so many more bytes, or fewer. */
+enum err file_count(struct rows *rows, const struct file *file, int64_t by) MUST_USE;
 /* Writes a new file with all its rows. */
 enum err file_add(struct command_context *ctx, const struct file *file) MUST_USE;
 /* Writes a file that had another size before. */
@@ -83,6 +86,7 @@ struct file_add_in {
     struct fieldset set;
     struct bytes file; /* struct file, packed */
     int64_t quota;     /* FILES_RESERVE: the bytes that the owner may have here */
+    int64_t space_quota;
 };
 extern const struct field file_add_fields[];
 struct file_append_in {

@@ -16,6 +16,7 @@ const struct field file_fields[] = {SHOWN(file),
                                     FIELD_INT(10, file, received, 0, INT64_MAX, 0),
                                     FIELD_INT(11, file, place, 0, INT64_MAX, FIELD_HIDDEN),
                                     FIELD_ENUM(12, file, picture, picture_names, 0),
+                                    FIELD_ID(13, file, space, FIELD_HIDDEN),
                                     FIELDS_NAMED("File")};
 const struct field attachment_fields[] = {SHOWN(attachment), FIELDS_NAMED("Attachment")};
 #define ATTACHMENT_SET(ptr, member, value) FIELD_SET(attachment_fields, ptr, struct attachment, member, value)
@@ -80,20 +81,26 @@ static enum err add_to_log(struct command_context *ctx, struct id file)
 
 /* ---- writing ---- */
 
+enum err file_count(struct rows *rows, const struct file *file, int64_t by)
+{
+    TRY(quota_count(rows, TABLE_FILE_BYTES, file->owner, by));
+    return quota_count(rows, TABLE_SPACE_FILE_BYTES, file->space, by);
+}
+
 enum err file_add(struct command_context *ctx, const struct file *file)
 {
     struct id_pair owned = id_pair(file->owner, file->id);
     TRY(file_store(ctx->rows, file));
     TRY(rows_put(ctx->rows, TABLE_FILE_BY_OWNER, id_pair_bytes(&owned), BYTES_NONE));
     TRY(rows_put(ctx->rows, TABLE_FILE_LOOSE, id_bytes(&file->id), BYTES_NONE));
-    TRY(quota_count(ctx->rows, TABLE_FILE_BYTES, file->owner, file->size));
+    TRY(file_count(ctx->rows, file, file->size));
     return FILE_HAS(file, received) ? OK : add_to_log(ctx, file->id);
 }
 
 enum err file_change(struct command_context *ctx, const struct file *file, int64_t before)
 {
     TRY(file_store(ctx->rows, file));
-    TRY(quota_count(ctx->rows, TABLE_FILE_BYTES, file->owner, file->size - before));
+    TRY(file_count(ctx->rows, file, file->size - before));
     return FILE_HAS(file, received) ? OK : add_to_log(ctx, file->id);
 }
 
@@ -111,7 +118,7 @@ enum err file_erase(struct command_context *ctx, const struct file *file)
     struct id_pair owned = id_pair(file->owner, file->id);
     struct id id = file->id;
     bool loose = id_is_none(file->message);
-    TRY(quota_count(ctx->rows, TABLE_FILE_BYTES, file->owner, -file->size));
+    TRY(file_count(ctx->rows, file, -file->size));
     TRY(rows_del(ctx->rows, TABLE_FILE_BY_OWNER, id_pair_bytes(&owned)));
     TRY(loose ? rows_del(ctx->rows, TABLE_FILE_LOOSE, id_bytes(&id)) : OK);
     TRY(FILE_HAS(file, picture) ? picture_forget(ctx->rows, file) : OK);

@@ -17,7 +17,8 @@ const struct field file_go_on_fields[] = {BODY, FIELD_ID(2, upload_in, id, FIELD
                                           FIELD_INT(3, upload_in, at, 0, INT64_MAX, FIELD_QUERY | FIELD_REQUIRED),
                                           FIELDS_END};
 const struct field file_add_fields[] = {FIELD_BLOB(1, file_add_in, file, 0),
-                                        FIELD_INT(2, file_add_in, quota, 0, INT64_MAX, 0), FIELDS_END};
+                                        FIELD_INT(2, file_add_in, quota, 0, INT64_MAX, 0),
+                                        SPACE_QUOTA_FIELD(3, file_add_in), FIELDS_END};
 const struct field file_append_fields[] = {FIELD_ID(1, file_append_in, id, 0),
                                            FIELD_INT(2, file_append_in, at, 0, INT64_MAX, 0),
                                            FIELD_INT(3, file_append_in, read, 0, LIMIT_UPLOAD_BYTES, 0),
@@ -50,12 +51,15 @@ static enum err check(struct rows *rows, const struct caller *caller, const stru
 
 static enum err unpack_file(const struct command_context *ctx, const struct file_add_in *in, struct file *out)
 {
+    struct id space = {{0}}; /* pictures are few, and do not count for a community */
     *out = (struct file){0};
     if (field_unpack(file_fields, in->file, out) != OK || id_partition(out->id) != ctx->partition) {
         return ERR_BAD_REQUEST;
     }
     FILE_SET(out, owner, ctx->caller.account);
     FILE_SET(out, created_at, ctx->wall_ms);
+    TRY(FILE_HAS(out, picture) ? OK : space_of_channel(ctx->rows, out->channel, &space));
+    FILE_SET(out, space, space);
     return OK;
 }
 
@@ -67,6 +71,10 @@ enum err file_reserve_reduce(struct command_context *ctx, const void *raw, struc
     (void)reply;
     TRY(unpack_file(ctx, in, &file));
     TRY(check(ctx->rows, &ctx->caller, &file, in->quota));
+    if (!id_is_none(file.space)) {
+        int64_t quota = SPACE_QUOTA_SENT(file_add_fields, in, struct file_add_in);
+        TRY(space_has_room(ctx->rows, file.space, QUOTA_SPACE_FILE_MIB, quota, file.size));
+    }
     enum err err = file_find(ctx->rows, file.id, &other);
     TRY(err == ERR_NOT_FOUND ? OK : err == OK ? ERR_CONFLICT : err);
     FILE_SET(&file, received, 0);
@@ -99,6 +107,7 @@ enum err file_add_reduce(struct command_context *ctx, const void *raw, struct re
     TRY(unpack_file(ctx, raw, &file));
     TRY(check_rights(ctx->rows, &ctx->caller, &file));
     TRY(find_reserved(ctx, file.id, &reserved));
+    FILE_SET(&file, space, reserved.space);
     file_end_upload(&file);
     TRY(file_change(ctx, &file, reserved.size));
     TRY(FILE_HAS(&file, picture) ? picture_show(ctx, &file) : OK);
@@ -231,6 +240,7 @@ static enum err look(struct procedure *p)
     TRY(quota_left(p, QUOTA_FILE_MIB, TABLE_FILE_BYTES, home, &quota));
     TRY(check(procedure_rows(p, home), &p->caller, file, quota));
     ADD_SET(&st->add, quota, quota);
+    SPACE_QUOTA_SEND(file_add_fields, &st->add, struct file_add_in, p, QUOTA_SPACE_FILE_MIB);
     p->services->random(p, &chance, sizeof chance);
     FILE_SET(file, id, id_make(p->now_ms, home, chance));
     FILE_SET(file, name, in->name.len > 0 ? in->name : BYTES_LIT("file"));

@@ -90,6 +90,7 @@ enum err messages_check(struct rows *rows, struct arena *arena)
     struct walk walk = walk_of(rows, TABLE_MESSAGE, BYTES_NONE);
     struct bytes key, value;
     uint64_t wanted = 0, found = 0, reactions = 0, count;
+    int64_t in_spaces = 0;
     enum err err;
     (void)arena;
     while ((err = walk_next(&walk, &key, &value)) == OK) {
@@ -98,8 +99,12 @@ enum err messages_check(struct rows *rows, struct arena *arena)
         TRY(check_message(rows, key, &message));
         TRY(check_indexes(rows, &message, &wanted));
         TRY(check_reactions(rows, &message, &reactions));
+        struct id space;
+        TRY(space_of_channel(rows, message.channel, &space));
+        in_spaces += !message.deleted && !id_is_none(space);
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(quota_check(rows, TABLE_SPACE_MESSAGES, in_spaces));
     for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
         TRY(walk_count(rows, indexes[i], BYTES_NONE, &count));
         found += count;
@@ -138,6 +143,7 @@ static enum err repair_message(struct rows *rows, struct bytes packed)
         MESSAGE_CLEAR(&message, change);
         err = count_reactions(rows, &arena, &message);
         err = err == OK ? message_index(rows, &message, true) : err;
+        err = err == OK ? message_count(rows, &message, 1) : err;
         err = err == OK ? message_store(rows, &message) : err;
     }
     arena_close(&arena);
@@ -152,6 +158,7 @@ enum err messages_repair(struct rows *rows)
     for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
         TRY(walk_erase(rows, indexes[i], BYTES_NONE));
     }
+    TRY(walk_erase(rows, TABLE_SPACE_MESSAGES, BYTES_NONE));
     TRY(message_log_restart(rows));
     TRY(reactions_repair(rows));
     while ((err = walk_next(&walk, &key, &value)) == OK) {

@@ -34,6 +34,7 @@ static enum err erase_first(struct command_context *ctx, struct id channel)
     TRY(err);
     struct id_pair key = id_pair(channel, message.id);
     TRY(message_index(ctx->rows, &message, false));
+    TRY(message_count(ctx->rows, &message, -1));
     TRY(forget_row(rows_del(ctx->rows, TABLE_MESSAGE_LOG, id_bytes(&message.id))));
     if (MESSAGE_HAS(&message, change)) {
         TRY(forget_row(rows_del(ctx->rows, TABLE_MESSAGE_LOG, id_bytes(&message.change))));

@@ -51,6 +51,8 @@ enum err message_find_shown(struct rows *rows, struct arena *arena, const struct
                             struct id id, struct channel_access *out_access, struct message *out) MUST_USE;
 /* Writes or erases the rows of all indexes but that of changes. */
 enum err message_index(struct rows *rows, const struct message *message, bool there) MUST_USE;
+/* The message counts for its community's quota from now on (1), or no more (-1). */
+enum err message_count(struct rows *rows, const struct message *message, int by) MUST_USE;
 enum err message_store(struct rows *rows, const struct message *message) MUST_USE;
 /* Writes a message that is another one now, and logs it. indexes: other rows may have to change too. Both are of memory
  * that outlives a write. */

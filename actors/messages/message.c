@@ -109,6 +109,13 @@ enum err message_index(struct rows *rows, const struct message *message, bool th
 
 /* ---- writing ---- */
 
+enum err message_count(struct rows *rows, const struct message *message, int by)
+{
+    struct id space;
+    TRY(space_of_channel(rows, message->channel, &space));
+    return message->deleted ? OK : quota_count(rows, TABLE_SPACE_MESSAGES, space, by);
+}
+
 enum err message_store(struct rows *rows, const struct message *message)
 {
     struct id_pair key = id_pair(message->channel, message->id);
@@ -143,6 +150,7 @@ enum err message_delete(struct command_context *ctx, const struct message *messa
         TRY(rows_put(ctx->rows, TABLE_MESSAGE_ERASE, id_bytes(&message->id), BYTES_NONE));
     }
     TRY(files_erase(ctx, message->files));
+    TRY(message_count(ctx->rows, message, -1));
     TRY(search_deleted(ctx->rows, message));
     return message_rewrite(ctx, message, &gone, true);
 }

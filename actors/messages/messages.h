@@ -79,7 +79,7 @@ extern const struct field message_fields[];
 /* The command that writes a message. Coalesced: posts to one channel that come together become one log entry. Address:
  * the channel's partition, key = channel. Item: struct message_post, packed; answer: the record, packed. A facade sends
  * it for the procedure's caller by message_send. Errors: ERR_NOT_FOUND, ERR_FORBIDDEN, ERR_INVALID_FIELDS (there is no
- * message reply_to), ERR_CONFLICT (one of the files cannot be shown). */
+ * message reply_to), ERR_CONFLICT (one of the files cannot be shown), ERR_SPACE_FULL. */
 enum { MESSAGES_POST = 32 };
 struct message_post {
     struct fieldset set;
@@ -94,6 +94,7 @@ struct message_post {
     bool dropped;        /* a program of whoever was to get it does not want him to see it */
     struct bytes ran;    /* of struct message_program */
     struct bytes called; /* ids, one behind the other: those named whose programs want to know */
+    int64_t space_quota; /* message_send sets it */
 };
 /* What somebody's program, which saw the message before it was written, wants done with it (actors/script.h). */
 struct message_program {

@@ -14,19 +14,14 @@
 const struct field message_send_in_fields[] = {FIELD_ID(1, send_in, id, FIELD_QUERY | FIELD_REQUIRED), SEND_FIELDS,
                                                FIELDS_NAMED("NewChannelMessage")};
 const struct field message_send_post_in_fields[] = {FIELD_ID(1, send_in, id, FIELD_HIDDEN), SEND_FIELDS, FIELDS_END};
-const struct field message_post_fields[] = {FIELD_STRING(1, message_post, text, 0, 0, 0),
-                                            FIELD_STRING(2, message_post, nonce, 0, 0, 0),
-                                            FIELD_ID(3, message_post, reply_to, 0),
-                                            FIELD_STRING(4, message_post, author, 0, 0, 0),
-                                            FIELD_BOOL(5, message_post, automatic, 0),
-                                            FIELD_BLOB(6, message_post, mentions, 0),
-                                            FIELD_BOOL(7, message_post, quiet, 0),
-                                            FIELD_BLOB(8, message_post, files, 0),
-                                            FIELD_ID(12, message_post, webhook, 0),
-                                            FIELD_BOOL(13, message_post, dropped, 0),
-                                            FIELD_BLOB(14, message_post, ran, 0),
-                                            FIELD_BLOB(15, message_post, called, 0),
-                                            FIELDS_END};
+const struct field message_post_fields[] = {
+    FIELD_STRING(1, message_post, text, 0, 0, 0), FIELD_STRING(2, message_post, nonce, 0, 0, 0),
+    FIELD_ID(3, message_post, reply_to, 0),       FIELD_STRING(4, message_post, author, 0, 0, 0),
+    FIELD_BOOL(5, message_post, automatic, 0),    FIELD_BLOB(6, message_post, mentions, 0),
+    FIELD_BOOL(7, message_post, quiet, 0),        FIELD_BLOB(8, message_post, files, 0),
+    FIELD_ID(12, message_post, webhook, 0),       FIELD_BOOL(13, message_post, dropped, 0),
+    FIELD_BLOB(14, message_post, ran, 0),         FIELD_BLOB(15, message_post, called, 0),
+    SPACE_QUOTA_FIELD(16, message_post),          FIELDS_END};
 #define POST_HAS(ptr, member) FIELD_HAS(message_post_fields, ptr, struct message_post, member)
 
 /* ---- nonces: a message that is sent again is stored once ---- */
@@ -117,6 +112,7 @@ enum err message_write(struct command_context *ctx, const struct channel_access 
     struct id_pair key = id_pair(message->channel, message->id);
     TRY(rows_put(ctx->rows, TABLE_MESSAGE, id_pair_bytes(&key), packed));
     TRY(message_index(ctx->rows, message, true));
+    TRY(quota_count(ctx->rows, TABLE_SPACE_MESSAGES, space_of_access(access), 1));
     TRY(message_log_new(ctx, message));
     TRY(access->type == CHANNEL_DIRECT ? direct_touch(ctx, access->space) : OK);
     if (access->type != CHANNEL_WALL && !id_is_none(message->author_id)) { /* who writes has read what was before */
@@ -206,6 +202,7 @@ static enum err find_access(const struct command_context *ctx, struct id channel
     *out = (struct channel_access){.channel = channel, .type = CHANNEL_TEXT, .rights = RIGHT_VIEW | RIGHT_SEND};
     TRY(channel_webhook_find(ctx->rows, post->webhook, &webhook));
     POST_SET(post, author, arena_copy(ctx->arena, webhook.name));
+    TRY(space_of_channel(ctx->rows, channel, &out->space));
     return id_eq(webhook.channel, channel) ? OK : ERR_NOT_FOUND;
 }
 
@@ -229,6 +226,10 @@ static enum err post_one(struct command_context *ctx, struct id channel, const s
     }
     TRY(check(ctx, caller, &post, &access, &answered));
     TRY(check_files(ctx, caller, &post, &access, &files));
+    if (!id_is_none(space_of_access(&access))) {
+        int64_t quota = SPACE_QUOTA_SENT(message_post_fields, &post, struct message_post);
+        TRY(space_has_room(ctx->rows, access.space, QUOTA_SPACE_MESSAGES, quota, 1));
+    }
     fill(ctx, channel, caller, &post, &message);
     if (!id_is_none(answered)) {
         MESSAGE_SET(&message, answered, answered);
@@ -279,8 +280,10 @@ void message_send(struct procedure *p, struct id channel, const struct message_p
 {
     struct buf item = {0};
     struct id *key = arena_alloc(p->arena, sizeof *key);
+    struct message_post sent = *post;
     *key = channel;
-    field_pack(&item, message_post_fields, post);
+    SPACE_QUOTA_SEND(message_post_fields, &sent, struct message_post, p, QUOTA_SPACE_MESSAGES);
+    field_pack(&item, message_post_fields, &sent);
     procedure_coalesce(p, KIND_MESSAGES, MESSAGES_POST, (struct address){id_partition(channel), id_bytes(key)},
                        arena_copy(p->arena, buf_bytes(&item)));
     buf_free(&item);

@@ -27,6 +27,7 @@ struct channel_in {
     struct id parent;
     int64_t position;
     bool history;
+    int64_t space_quota;
 };
 extern const struct field channel_create_fields[], channel_patch_fields[];
 
@@ -35,6 +36,7 @@ struct member_in {
     struct id id, member;
     struct bytes nickname;
     struct bytes username; /* of who joins */
+    int64_t space_quota;
 };
 extern const struct field member_join_fields[], member_ask_fields[], member_patch_fields[];
 
@@ -79,6 +81,7 @@ struct invitation_in {
     struct id id, invitation;
     int64_t max_uses, expires_at;
     struct bytes code, digest, username; /* of who accepts */
+    int64_t space_quota;
 };
 extern const struct field invitation_create_fields[], invitation_ask_fields[], invitation_code_fields[],
     invitation_accept_fields[];
@@ -104,6 +107,13 @@ struct notify_in {
     int64_t until;
 };
 extern const struct field notify_put_fields[];
+
+struct space_quota_in {
+    struct fieldset set;
+    struct id id;
+    int64_t members, channels, messages, file_mib;
+};
+extern const struct field space_quota_put_fields[], space_usage_fields[];
 
 /* A page of what a space has. */
 struct list_of_space_in {

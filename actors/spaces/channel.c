@@ -11,9 +11,9 @@ static const char *const made_types[] = {"text", "voice", "folder", NULL};
         FIELD_STRING(4, channel_in, topic, 0, LIMIT_SPACE_TEXT_BYTES, FIELD_NULLABLE | FIELD_IN_BYTES | FIELD_TEXT), \
         FIELD_ID(5, channel_in, parent, FIELD_NULLABLE),                                                             \
         FIELD_INT(6, channel_in, position, 0, LIMIT_SPACE_POSITION, 0)
-const struct field channel_create_fields[] = {FIELD_ID(1, channel_in, id, FIELD_QUERY | FIELD_REQUIRED),
-                                              FIELD_ENUM(2, channel_in, type, made_types, 0),
-                                              CHANNEL_BODY(FIELD_REQUIRED), FIELDS_NAMED("NewChannel")};
+const struct field channel_create_fields[] = {
+    FIELD_ID(1, channel_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELD_ENUM(2, channel_in, type, made_types, 0),
+    CHANNEL_BODY(FIELD_REQUIRED), SPACE_QUOTA_FIELD(8, channel_in), FIELDS_NAMED("NewChannel")};
 const struct field channel_patch_fields[] = {FIELD_ID(1, channel_in, id, FIELD_QUERY | FIELD_REQUIRED), CHANNEL_BODY(0),
                                              FIELD_BOOL(7, channel_in, history, 0), FIELDS_NAMED("ChannelPatch")};
 
@@ -160,6 +160,8 @@ enum err channel_create(struct command_context *ctx, const void *raw, struct rep
     struct seen parent;
     TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, RIGHT_MANAGE_CHANNELS, &who));
     TRY(who.state.channels < LIMIT_SPACE_CHANNELS ? OK : ERR_LIMIT_REACHED);
+    TRY(space_has_room(ctx->rows, who.space, QUOTA_SPACE_CHANNELS,
+                       SPACE_QUOTA_SENT(channel_create_fields, in, struct channel_in), 1));
     if (!id_is_none(in->parent)) {
         TRY(check_parent(ctx, &who, in->parent, in->type, &parent, reply));
         CHANNEL_SET(&channel, parent, in->parent);
@@ -225,8 +227,9 @@ enum err channel_erase(struct rows *rows, const struct channel *channel)
     TRY(rows_del(rows, TABLE_SPACE_CHANNEL, id_pair_bytes(&key)));
     TRY(rows_del(rows, TABLE_CHANNEL, id_bytes(&channel->id)));
     TRY(channel_webhooks_erase(rows, channel->id));
-    return channel->type == CHANNEL_FOLDER ? OK
-                                           : rows_put(rows, TABLE_CHANNEL_ERASED, id_bytes(&channel->id), BYTES_NONE);
+    return channel->type == CHANNEL_FOLDER
+               ? OK
+               : rows_put(rows, TABLE_CHANNEL_ERASED, id_bytes(&channel->id), id_bytes(&channel->space));
 }
 
 /* What is in a folder goes with it: nobody sees it from now on, and its rows go in steps. */
@@ -256,7 +259,13 @@ enum err channel_tag(const struct command_context *ctx, const void *in, uint64_t
 
 static enum err send_create(struct procedure *p)
 {
-    return spaces_send(p, CHANNEL_CREATE);
+    struct channel_in *in = p->state;
+    struct address address;
+    TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
+    *in = *(const struct channel_in *)p->in;
+    SPACE_QUOTA_SEND(channel_create_fields, in, struct channel_in, p, QUOTA_SPACE_CHANNELS);
+    procedure_command(p, KIND_SPACES, SPACES_DO + CHANNEL_CREATE, address, in, true);
+    return OK;
 }
 
 /* A channel's address is not below its space's. */

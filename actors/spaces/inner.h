@@ -53,6 +53,8 @@ enum spaces_op {
     SPACE_LIST_ALL,
     SPACE_GET_ANY,
     SPACE_DELETE_ANY,
+    SPACE_QUOTA_GET,
+    SPACE_QUOTA_PUT,
     SPACES_ERASE = 60,
     SPACES_DO = 64, /* and above: commands */
     SPACES_DO_ERASE = SPACES_DO + SPACES_ERASE
@@ -123,8 +125,9 @@ enum err member_add(struct command_context *ctx, struct standing *who, struct id
 /* Another administrator owns the space. Errors: ERR_NOT_FOUND, there is none. */
 enum err member_inherit(struct command_context *ctx, struct id space, struct id from) MUST_USE;
 /* The caller becomes a member; out_new: he was none before. Errors: ERR_FORBIDDEN for who is banned, ERR_NOT_FOUND,
- * ERR_LIMIT_REACHED. */
-enum err member_enter(struct command_context *ctx, struct id space, struct bytes username, bool *out_new) MUST_USE;
+ * ERR_LIMIT_REACHED, ERR_SPACE_FULL. */
+enum err member_enter(struct command_context *ctx, struct id space, struct bytes username, int64_t quota,
+                      bool *out_new) MUST_USE;
 /* Does the same to each index row of a member: rows_del, member_row_put, or a check. */
 typedef enum err (*member_row)(struct rows *rows, uint8_t table, struct bytes key);
 enum err member_row_put(struct rows *rows, uint8_t table, struct bytes key) MUST_USE;
@@ -228,6 +231,10 @@ enum err notify_query(struct query_context *ctx, const void *in, struct reply *r
 enum err notify_put(struct command_context *ctx, const void *in, struct reply *reply);
 enum err notify_delete(struct command_context *ctx, const void *in, struct reply *reply);
 extern const struct step notify_put_steps[], notify_delete_steps[];
+
+/* quota.c */
+enum err space_quota_put(struct command_context *ctx, const void *in, struct reply *reply);
+extern const struct step space_quota_get_steps[], space_quota_put_steps[];
 
 /* audit.c */
 enum err audit_list_query(struct query_context *ctx, const void *in, struct reply *reply);

@@ -20,7 +20,7 @@ const struct field invitation_code_fields[] = {
     FIELD_STRING(6, invitation_in, code, 0, 0, FIELD_QUERY | FIELD_REQUIRED | FIELD_SECRET), FIELDS_END};
 const struct field invitation_accept_fields[] = {FIELD_BLOB(4, invitation_in, digest, DIGEST_BYTES),
                                                  FIELD_STRING(7, invitation_in, username, 0, LIMIT_USERNAME_CHARS, 0),
-                                                 FIELDS_END};
+                                                 SPACE_QUOTA_FIELD(12, invitation_in), FIELDS_END};
 
 /* ---- the rows ---- */
 
@@ -222,7 +222,8 @@ enum err invitation_accept(struct command_context *ctx, const void *raw, struct 
     struct id space;
     bool new;
     TRY(find(ctx->rows, ctx->arena, in->digest, ctx->wall_ms, &space, &invitation));
-    TRY(member_enter(ctx, space, in->username, &new));
+    TRY(member_enter(ctx, space, in->username, SPACE_QUOTA_SENT(invitation_accept_fields, in, struct invitation_in),
+                     &new));
     TRY(new ? use(ctx, space, &invitation) : OK);
     return space_answer(ctx->rows, ctx->arena, space, &ctx->caller, reply);
 }
@@ -281,6 +282,7 @@ static enum err accept_send(struct procedure *p)
     FIELD_SET(invitation_accept_fields, &st->in, struct invitation_in, digest, address.key);
     FIELD_SET(invitation_accept_fields, &st->in, struct invitation_in, username,
               arena_copy(p->arena, account.username));
+    SPACE_QUOTA_SEND(invitation_accept_fields, &st->in, struct invitation_in, p, QUOTA_SPACE_MEMBERS);
     procedure_command(p, KIND_SPACES, SPACES_DO + INVITATION_ACCEPT, address, &st->in, true);
     return OK;
 }

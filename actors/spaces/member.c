@@ -129,7 +129,7 @@ enum err member_add(struct command_context *ctx, struct standing *who, struct id
     return OK;
 }
 
-enum err member_enter(struct command_context *ctx, struct id space, struct bytes username, bool *out_new)
+enum err member_enter(struct command_context *ctx, struct id space, struct bytes username, int64_t quota, bool *out_new)
 {
     struct standing who;
     struct bytes value;
@@ -144,6 +144,7 @@ enum err member_enter(struct command_context *ctx, struct id space, struct bytes
         return err == OK ? ERR_FORBIDDEN : err;
     }
     TRY(member_check_gone(ctx->rows, ctx->caller.account));
+    TRY(space_has_room(ctx->rows, space, QUOTA_SPACE_MEMBERS, quota, 1));
     TRY(member_add(ctx, &who, ctx->caller.account, username, false));
     TRY(restrictions_restore(ctx, space, &who.member));
     return standing_save(ctx, &who, false); /* nobody who is there may do less or more */
@@ -155,7 +156,7 @@ enum err member_join(struct command_context *ctx, const void *raw, struct reply 
     struct bytes value;
     bool new;
     TRY(rows_get(ctx->rows, TABLE_SPACE_PUBLIC, id_bytes(&in->id), &value));
-    TRY(member_enter(ctx, in->id, in->username, &new));
+    TRY(member_enter(ctx, in->id, in->username, SPACE_QUOTA_SENT(member_join_fields, in, struct member_in), &new));
     return space_answer(ctx->rows, ctx->arena, in->id, &ctx->caller, reply);
 }
 

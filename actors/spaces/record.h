@@ -32,6 +32,7 @@ struct space_state {
     int64_t invitations, bans;
     int64_t rights_rose;              /* the log entry of the last change of what anybody may do */
     int64_t members, channels, roles; /* how many there are, the role of everybody not counted */
+    int64_t max_members, max_channels, max_messages, max_file_mib; /* its own quotas; not set: the cluster's hold */
 };
 extern const struct field space_state_fields[];
 

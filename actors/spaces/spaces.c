@@ -46,6 +46,7 @@ static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
 #define PATCH_WEBHOOK IN(channel_webhook_patch_fields, channel_webhook_in), .out = channel_webhook_fields
 #define ASK_WEBHOOK IN(channel_webhook_ask_fields, channel_webhook_in)
 #define PUT_NOTIFY IN(notify_put_fields, notify_in), .out = notify_fields
+#define PUT_QUOTA IN(space_quota_put_fields, space_quota_in)
 #define LIST_OF_SPACE IN(list_of_space_fields, list_of_space_in)
 static const struct op ops[] = {
     {SPACE_CREATE, OP_PROCEDURE, 0, ROLE_USER, 201, "create_space", METHOD_POST, "/v1/spaces", "Found a community",
@@ -62,7 +63,8 @@ static const struct op ops[] = {
     {SPACE_DELETE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_space", METHOD_DELETE, "/v1/spaces/{id}",
      "Delete a community with all that is in it", ASK, .steps = space_delete_steps},
     {CHANNEL_CREATE, OP_PROCEDURE, 0, ROLE_USER, 201, "create_channel", METHOD_POST, "/v1/spaces/{id}/channels",
-     "Add a channel, or a folder for channels", CREATE_CHANNEL, .steps = channel_create_steps},
+     "Add a channel, or a folder for channels", CREATE_CHANNEL, .state_size = sizeof(struct channel_in),
+     .steps = channel_create_steps},
     {CHANNEL_LIST, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_channels", METHOD_GET, "/v1/spaces/{id}/channels",
      "All channels that the caller may view, by position", ASK, .out = channel_fields, .address = spaces_address,
      .query = channel_list_query},
@@ -163,6 +165,12 @@ static const struct op ops[] = {
      "Any community", ASK, .out = space_fields, .address = spaces_address, .query = space_get_any_query},
     {SPACE_DELETE_ANY, OP_PROCEDURE, 0, ROLE_ADMIN, 204, "delete_any_space", METHOD_DELETE, "/v1/cluster/spaces/{id}",
      "Delete any community with all that is in it", ASK, .steps = space_delete_any_steps},
+    {SPACE_QUOTA_GET, OP_PROCEDURE, 0, ROLE_USER, 200, "get_space_quota", METHOD_GET, "/v1/spaces/{id}/quota",
+     "How much a community has, and may have; for those who manage it, and for administrators", ASK,
+     .out = space_usage_fields, .steps = space_quota_get_steps},
+    {SPACE_QUOTA_PUT, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "put_space_quota", METHOD_PUT, "/v1/spaces/{id}/quota",
+     "Give a community quotas of its own; for what is left out the cluster's hold", PUT_QUOTA,
+     .out = space_usage_fields, .steps = space_quota_put_steps},
     {SPACES_ERASE, OP_PROCEDURE, .name = "erase", .state_size = sizeof(struct erase_state),
      .steps = spaces_erase_steps},
 
@@ -209,6 +217,8 @@ static const struct op ops[] = {
     {SPACES_DO + NOTIFY_PUT, OP_COMMAND, .name = "do_put_notifications", PUT_NOTIFY, .reduce = notify_put},
     {SPACES_DO + NOTIFY_DELETE, OP_COMMAND, OP_WHEN_FULL, .name = "do_delete_notifications", ASK,
      .reduce = notify_delete},
+    {SPACES_DO + SPACE_QUOTA_PUT, OP_COMMAND, OP_WHEN_FULL, .name = "do_put_quota", PUT_QUOTA,
+     .reduce = space_quota_put},
     {SPACES_DO_ERASE, OP_COMMAND, OP_WHEN_FULL, .name = "do_erase", .in = spaces_erase_fields,
      .in_size = sizeof(struct fieldset), .reduce = spaces_erase},
     {0}};

@@ -5,6 +5,7 @@
 #define BELFRY_ACTORS_SPACES_H
 
 #include "actors/kind.h"
+#include "actors/quota.h"
 
 extern const struct kind spaces_kind;
 
@@ -21,7 +22,7 @@ enum {
     TABLE_SPACE_BAN = 77,        /* space | account */
     TABLE_SPACE_PUBLIC = 78,     /* space: those that can be discovered */
     TABLE_SPACE_AUDIT = 79,      /* space | id of the line */
-    TABLE_CHANNEL_ERASED = 80,   /* channel: its messages are still to be erased (messages.h) */
+    TABLE_CHANNEL_ERASED = 80,   /* channel: its messages are still to be erased (messages.h); value: its community */
     TABLE_SPACE_STATE = 81,      /* space: its owner, counts and rights number */
     TABLE_SPACE_HOLDER = 82,     /* space | role | account */
     TABLE_SPACE_ERASE = 83,      /* space | what: what was deleted, and has rows left */
@@ -80,6 +81,24 @@ enum err space_access(struct rows *rows, struct id space, const struct caller *c
 
 /* Is the account a member of this community or direct conversation? ERR_NOT_FOUND: it is not, or there is none. */
 enum err space_find_member(struct rows *rows, struct id space, struct id account) MUST_USE;
+
+/* ---- quotas (actors/quota.h) ---- */
+
+/* The kinds `messages` and `files` count there what a community has. Never reused. */
+enum {
+    TABLE_SPACE_MESSAGES = 101,  /* space: how many, deleted ones not counted */
+    TABLE_SPACE_FILE_BYTES = 136 /* space */
+};
+/* May the community have so many more? usual: the quota that holds unless it has one of its own. Errors:
+ * ERR_SPACE_FULL, ERR_NOT_FOUND. */
+enum err space_has_room(struct rows *rows, struct id space, enum quota quota, int64_t usual, int64_t more) MUST_USE;
+/* The community of a channel, also of a deleted one whose messages are still there. *out none: it is of none. */
+enum err space_of_channel(struct rows *rows, struct id channel, struct id *out) MUST_USE;
+/* The same of a channel that was opened. */
+static inline struct id space_of_access(const struct channel_access *access)
+{
+    return access->type == CHANNEL_WALL || access->type == CHANNEL_DIRECT ? (struct id){{0}} : access->space;
+}
 
 /* ---- roles that messages name ---- */
 

@@ -173,6 +173,10 @@ static const struct command commands[] = {
      .path = "/v1/cluster/spaces", .columns = spaces, .heading = "Communities"},
     {"spaces show", "ID", "show a community", "spaces show 01a3185c-4ffb-0010-0000-8000", NULL, SHOWN, operator_call,
      .method = "GET", .path = "/v1/cluster/spaces/{}", .missing = no_space},
+    {"spaces quota", "ID", "show how much a community has, and may have", "spaces quota 01a3185c-4ffb-0010-0000-8000",
+     "To give it quotas of its own: belfry api PUT /v1/spaces/ID/quota\n"
+     "  '{\"members\":5000,\"channels\":50,\"messages\":1000000,\"file_mib\":20000}'",
+     SHOWN, operator_call, .method = "GET", .path = "/v1/spaces/{}/quota", .missing = no_space},
     {"spaces delete", "ID", "delete a community with all that is in it", "spaces delete 01a3185c-4ffb-0010-0000-8000",
      NULL, ASKED, operator_call, .method = "DELETE", .path = "/v1/cluster/spaces/{}",
      .question = "The community and all that is in it is erased.", .done = "{} is deleted", .missing = no_space},

@@ -67,7 +67,9 @@
     X(ERR_INVALID_CODE, 401, "invalid_code", "The code is wrong, too old, or was used", false)                         \
     X(ERR_PROVIDER_FAILED, 502, "provider_failed", "The identity provider did not answer as it should", true)          \
     X(ERR_INVITATION_REQUIRED, 403, "invitation_required", "Who signs up here needs an invitation", false)             \
-    X(ERR_INVALID_INVITATION, 403, "invalid_invitation", "The invitation was used, is too old, or is not right", false)
+    X(ERR_INVALID_INVITATION, 403, "invalid_invitation", "The invitation was used, is too old, or is not right",       \
+      false)                                                                                                           \
+    X(ERR_SPACE_FULL, 409, "space_full", "The community has as much of this as its quota allows", false)
 
 #define ERR_ENUM(name, status, code, title, retryable) name,
 enum err { OK = 0, ERR_LIST(ERR_ENUM) ERR_COUNT };

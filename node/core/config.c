@@ -100,7 +100,7 @@ static const struct flag flags[] = {
     CHECKED("limits", limits, RATE_POLICIES_DEFAULT,
             "how many requests a client may send in how many seconds; off: no limits", setting_limits),
     CHECKED("quotas", quotas, "topics=1000 file-mib=1000 file-size-mib=25",
-            "how many things an account may have; off: any number", setting_quotas),
+            "how many things an account or a community may have; off: any number", setting_quotas),
     CHECKED("signup", signup, "open",
             "who makes accounts; open: everybody; invite: who has an invitation; closed: only administrators",
             setting_signup),
