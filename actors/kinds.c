@@ -5,6 +5,7 @@
 #include "actors/files/files.h"
 #include "actors/mail/mail.h"
 #include "actors/messages/messages.h"
+#include "actors/moves/moves.h"
 #include "actors/people/people.h"
 #include "actors/presence/presence.h"
 #include "actors/queue/queue.h"
@@ -28,6 +29,7 @@ const struct kind *const kinds[] = {
     &people_kind,    /* who follows whom, the home timeline */
     &presence_kind,  /* who is online, and who types */
     &files_kind,     /* files that messages show */
+    &moves_kind,     /* communities that go to another cluster, or come from one */
     &mail_kind,      /* mails that wait for the mail server */
     &scripts_kind,   /* people's own programs */
 #ifdef TEST_KIND

@@ -46,6 +46,7 @@ struct file {
     struct id space; /* the community against whose quota it counts; none: there is none */
 };
 extern const struct field file_fields[];
+#define FILE_SET(ptr, member, value) FIELD_SET(file_fields, ptr, struct file, member, value)
 #define FILE_HAS(ptr, member) FIELD_HAS(file_fields, ptr, struct file, member)
 
 /* What a message says of a file that it shows. */
@@ -77,5 +78,21 @@ enum err files_check(struct rows *rows, struct id author, struct id channel, str
 enum err files_show(struct command_context *ctx, struct bytes attachments, struct id message) MUST_USE;
 /* The message that showed them is gone. */
 enum err files_erase(struct command_context *ctx, struct bytes attachments) MUST_USE;
+
+/* ---- a community moves (actors/moves/) ---- */
+
+/* In a reducer: makes room for a file, of which id, channel, space, name, type, size and created_at are set. It is the
+ * caller's, who sends its bytes with PUT /v1/files/{id}. Errors: ERR_LIMIT_REACHED. */
+enum err file_import_begin(struct command_context *ctx, struct file *file) MUST_USE;
+/* May these files (ids, one behind the other) go to the owner? Appends their attachments. ERR_CONFLICT: one is not
+ * whole, or is not of this channel. */
+enum err files_import_check(struct rows *rows, struct id owner, struct id channel, struct bytes ids,
+                            struct buf *out_attachments) MUST_USE;
+/* After that, in the same command: they are his; none: nobody's. */
+enum err files_import_give(struct command_context *ctx, struct id owner, struct bytes ids) MUST_USE;
+/* After that: the file stands for the community that is its channel. */
+enum err file_import_picture(struct command_context *ctx, struct id file, enum picture picture) MUST_USE;
+/* Erases those of these files that are there. */
+enum err files_import_cancel(struct command_context *ctx, struct bytes ids) MUST_USE;
 
 #endif

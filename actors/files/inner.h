@@ -22,10 +22,10 @@ enum files_op {
     FILES_RELEASE
 };
 
-#define FILE_SET(ptr, member, value) FIELD_SET(file_fields, ptr, struct file, member, value)
-
 /* ---- record.c ---- */
 
+/* Appends what a message says of the file. */
+void file_attach(const struct file *file, struct buf *attachments);
 /* Its owner and its community have so many more bytes, or fewer. */
 enum err file_count(struct rows *rows, const struct file *file, int64_t by) MUST_USE;
 /* Writes a new file with all its rows. */

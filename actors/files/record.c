@@ -139,10 +139,19 @@ static bool is_repeated(struct bytes ids, size_t at)
     return false;
 }
 
+void file_attach(const struct file *file, struct buf *attachments)
+{
+    struct attachment attachment = {0};
+    ATTACHMENT_SET(&attachment, id, file->id);
+    ATTACHMENT_SET(&attachment, name, file->name);
+    ATTACHMENT_SET(&attachment, type, file->type);
+    ATTACHMENT_SET(&attachment, size, file->size);
+    field_objects_add(attachments, attachment_fields, &attachment);
+}
+
 enum err files_check(struct rows *rows, struct id author, struct id channel, struct bytes ids, struct buf *out)
 {
     for (size_t at = 0; at + sizeof(struct id) <= ids.len; at += sizeof(struct id)) {
-        struct attachment attachment = {0};
         struct file file;
         struct id id;
         memcpy(id.b, ids.ptr + at, sizeof id.b);
@@ -152,11 +161,7 @@ enum err files_check(struct rows *rows, struct id author, struct id channel, str
             FILE_HAS(&file, received) || is_repeated(ids, at)) {
             return ERR_CONFLICT;
         }
-        ATTACHMENT_SET(&attachment, id, id);
-        ATTACHMENT_SET(&attachment, name, file.name);
-        ATTACHMENT_SET(&attachment, type, file.type);
-        ATTACHMENT_SET(&attachment, size, file.size);
-        field_objects_add(out, attachment_fields, &attachment);
+        file_attach(&file, out);
     }
     return OK;
 }

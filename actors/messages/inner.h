@@ -40,8 +40,6 @@ enum message_op {
     MESSAGES_DO_SEAL = 42
 };
 
-#define MESSAGE_SET(ptr, member, value) FIELD_SET(message_fields, ptr, struct message, member, value)
-#define MESSAGE_HAS(ptr, member) FIELD_HAS(message_fields, ptr, struct message, member)
 #define MESSAGE_CLEAR(ptr, member) FIELD_CLEAR(message_fields, ptr, struct message, member)
 
 /* ---- message.c ---- */

@@ -126,6 +126,14 @@ enum err message_store(struct rows *rows, const struct message *message)
     return err;
 }
 
+enum err message_import(struct command_context *ctx, struct id space, const struct message *message)
+{
+    TRY(message_store(ctx->rows, message));
+    TRY(message_index(ctx->rows, message, true));
+    TRY(quota_count(ctx->rows, TABLE_SPACE_MESSAGES, space, 1));
+    return search_wrote(ctx, message->channel, LIMIT_SEARCH_SEAL_EACH); /* not by chance: there may be no next one */
+}
+
 enum err message_rewrite(struct command_context *ctx, const struct message *before, struct message *after, bool indexes)
 {
     if (indexes) {

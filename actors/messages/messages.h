@@ -73,6 +73,8 @@ struct message {
     struct id space;        /* the community of the roles that it names; none: it names none */
 };
 extern const struct field message_fields[];
+#define MESSAGE_SET(ptr, member, value) FIELD_SET(message_fields, ptr, struct message, member, value)
+#define MESSAGE_HAS(ptr, member) FIELD_HAS(message_fields, ptr, struct message, member)
 
 /* ---- writing ---- */
 
@@ -112,6 +114,22 @@ extern const struct field message_post_fields[];
 
 /* In a step of a procedure: sends it. In the next step the record is in p->answer.body. */
 void message_send(struct procedure *p, struct id channel, const struct message_post *post);
+
+/* ---- a community moves (actors/moves/) ---- */
+
+/* In a reducer: a message that was written elsewhere, behind all others of its channel. Nobody hears of it. Its id is
+ * no other message's in this partition, and it has no reactions yet. */
+enum err message_import(struct command_context *ctx, struct id space, const struct message *message) MUST_USE;
+struct reaction {
+    struct fieldset set;
+    struct bytes emoji, username;
+    struct id account;
+};
+/* To such a message. Errors: ERR_NOT_FOUND; ERR_CONFLICT, it is there already; ERR_LIMIT_REACHED; ERR_BAD_REQUEST. */
+enum err reaction_import(struct command_context *ctx, struct id channel, struct id message,
+                         const struct reaction *reaction) MUST_USE;
+/* Emoji and account of a row of TABLE_REACTION; rest is what follows the message in its key. */
+enum err reaction_parse(struct bytes rest, struct reaction *out) MUST_USE;
 
 /* ---- reading ---- */
 

@@ -20,11 +20,6 @@ const struct field message_react_fields[] = {FIELD_ID(1, react_in, id, 0),
                                              FIELDS_END};
 #define REACT_SET(ptr, member, value) FIELD_SET(message_react_fields, ptr, struct react_in, member, value)
 
-struct reaction {
-    struct fieldset set;
-    struct bytes emoji, username;
-    struct id account;
-};
 const struct field reaction_fields[] = {
     FIELD_STRING(1, reaction, emoji, 1, LIMIT_EMOJI_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES),
     FIELD_STRING(2, reaction, username, 0, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),
@@ -72,7 +67,7 @@ static struct reaction_key account_key(struct id message, struct bytes emoji, st
 }
 
 /* What follows the message in a key. */
-static enum err parse(struct bytes rest, struct reaction *out)
+enum err reaction_parse(struct bytes rest, struct reaction *out)
 {
     size_t len = rest.len == 0 ? 0 : rest.ptr[0];
     if (rest.len != 1 + len + sizeof out->account.b) {
@@ -124,7 +119,7 @@ static enum err count(struct arena *arena, struct message *message, struct bytes
 enum err reaction_count_again(struct arena *arena, struct message *message, struct bytes rest)
 {
     struct reaction reaction = {0};
-    TRY(parse(rest, &reaction));
+    TRY(reaction_parse(rest, &reaction));
     return count(arena, message, reaction.emoji, 1);
 }
 
@@ -137,18 +132,21 @@ static enum err del(struct rows *rows, struct id message, struct bytes emoji, st
     return rows_del(rows, TABLE_REACTION_BY_ACCOUNT, key_bytes(&mine));
 }
 
+static enum err put(struct rows *rows, const struct message *message, struct bytes emoji, struct id account,
+                    struct bytes username)
+{
+    struct reaction_key key = reaction_key(message->id, emoji, account),
+                        mine = account_key(message->id, emoji, account);
+    TRY(rows_put(rows, TABLE_REACTION, key_bytes(&key), username));
+    return rows_put(rows, TABLE_REACTION_BY_ACCOUNT, key_bytes(&mine), id_bytes(&message->channel));
+}
+
 static enum err set(struct command_context *ctx, const struct message *before, struct bytes emoji, struct id account,
                     struct bytes username, bool on)
 {
-    struct reaction_key key = reaction_key(before->id, emoji, account), mine = account_key(before->id, emoji, account);
     struct message after = *before;
     TRY(count(ctx->arena, &after, emoji, on ? 1 : -1));
-    if (on) {
-        TRY(rows_put(ctx->rows, TABLE_REACTION, key_bytes(&key), username));
-        TRY(rows_put(ctx->rows, TABLE_REACTION_BY_ACCOUNT, key_bytes(&mine), id_bytes(&before->channel)));
-    } else {
-        TRY(del(ctx->rows, before->id, emoji, account));
-    }
+    TRY(on ? put(ctx->rows, before, emoji, account, username) : del(ctx->rows, before->id, emoji, account));
     return message_rewrite(ctx, before, &after, false);
 }
 
@@ -173,6 +171,25 @@ enum err message_react_reduce(struct command_context *ctx, const void *raw, stru
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     return access.unheard ? OK : set(ctx, &message, in->emoji, ctx->caller.account, in->username, !in->off);
+}
+
+enum err reaction_import(struct command_context *ctx, struct id channel, struct id id, const struct reaction *reaction)
+{
+    struct id_pair of = id_pair(channel, id);
+    struct message message = {0};
+    struct bytes value;
+    TRY(reaction->emoji.len > 0 && reaction->emoji.len <= LIMIT_EMOJI_BYTES ? OK : ERR_BAD_REQUEST);
+    struct reaction_key key = reaction_key(id, reaction->emoji, reaction->account);
+    enum err err = rows_get(ctx->rows, TABLE_REACTION, key_bytes(&key), &value);
+    TRY(err == ERR_NOT_FOUND ? OK : err == OK ? ERR_CONFLICT : err);
+    TRY(rows_get(ctx->rows, TABLE_MESSAGE, id_pair_bytes(&of), &value));
+    TRY(field_unpack(message_fields, arena_copy(ctx->arena, value), &message));
+    if (message.deleted) { /* with its author's account, a moment ago */
+        return OK;
+    }
+    TRY(count(ctx->arena, &message, reaction->emoji, 1));
+    TRY(put(ctx->rows, &message, reaction->emoji, reaction->account, reaction->username));
+    return message_store(ctx->rows, &message);
 }
 
 enum err reaction_forget(struct command_context *ctx, struct id account)
@@ -202,7 +219,7 @@ enum err reaction_erase(struct rows *rows, struct id message)
     struct reaction reaction = {0};
     struct bytes rest, value;
     TRY(walk_next(&walk, &rest, &value));
-    TRY(parse(rest, &reaction));
+    TRY(reaction_parse(rest, &reaction));
     struct reaction_key mine = account_key(message, reaction.emoji, reaction.account);
     TRY(rows_del(rows, TABLE_REACTION_BY_ACCOUNT, key_bytes(&mine)));
     return rows_del(rows, TABLE_REACTION, walk_key(&walk));
@@ -237,7 +254,7 @@ static enum err repair_reactions(struct rows *rows)
         bool whole;
         TRY(key.len > sizeof message.b ? OK : ERR_CORRUPT);
         memcpy(message.b, key.ptr, sizeof message.b);
-        TRY(parse(bytes_of(key.ptr + sizeof message.b, key.len - sizeof message.b), &reaction));
+        TRY(reaction_parse(bytes_of(key.ptr + sizeof message.b, key.len - sizeof message.b), &reaction));
         TRY(is_whole(rows, message, &reaction, &whole));
         TRY(whole ? OK : rows_del(rows, TABLE_REACTION, key));
     }
@@ -347,7 +364,7 @@ static enum err list_one(const struct blocks *blocks, struct bytes rest, struct 
                          bool *out_blocked)
 {
     struct reaction reaction = {0};
-    TRY(parse(rest, &reaction));
+    TRY(reaction_parse(rest, &reaction));
     TRY(blocks_has(blocks, reaction.account, out_blocked));
     if (!*out_blocked) {
         struct buf packed = {0};

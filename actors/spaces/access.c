@@ -63,7 +63,7 @@ static enum err add_restrictions(struct rows *rows, struct standing *who)
     return OK;
 }
 
-enum err standing_find(struct rows *rows, struct arena *arena, struct id space, struct id account, struct standing *out)
+enum err standing_load(struct rows *rows, struct arena *arena, struct id space, struct id account, struct standing *out)
 {
     struct id_pair key = id_pair(space, account);
     *out = (struct standing){.space = space};
@@ -86,12 +86,19 @@ enum err standing_find(struct rows *rows, struct arena *arena, struct id space, 
     return OK;
 }
 
+enum err standing_find(struct rows *rows, struct arena *arena, struct id space, struct id account, struct standing *out)
+{
+    TRY(standing_load(rows, arena, space, account, out));
+    return out->state.closed ? ERR_NOT_FOUND : OK;
+}
+
 enum err space_find_member(struct rows *rows, struct id space, struct id account)
 {
     struct id_pair key = id_pair(space, account);
+    struct space_state state = {0};
     struct bytes value;
-    TRY(rows_get(rows, TABLE_SPACE_STATE, id_bytes(&space), &value));
-    return rows_get(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), &value);
+    TRY(record_load(rows, NULL, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, &state));
+    return state.closed ? ERR_NOT_FOUND : rows_get(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), &value);
 }
 
 enum err standing_check(struct rows *rows, struct arena *arena, struct id space, const struct caller *caller,

@@ -16,7 +16,12 @@ const struct field list_of_space_fields[] = {FIELD_ID(1, list_of_space_in, id, F
                                              FIELD_INT(2, list_of_space_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
                                              FIELD_CURSOR(3, list_of_space_in), FIELDS_END};
 
-#define BAN_SET(row, which, value) FIELD_SET(ban_fields, row, struct ban, which, value)
+enum err ban_store(struct rows *rows, struct id space, const struct ban *ban)
+{
+    struct id_pair key = id_pair(space, ban->id), back = id_pair(ban->id, space);
+    TRY(record_store(rows, TABLE_SPACE_BAN, id_pair_bytes(&key), ban_fields, ban));
+    return rows_put(rows, TABLE_SPACE_BANNED, id_pair_bytes(&back), BYTES_NONE);
+}
 
 static enum err throw_out(struct command_context *ctx, struct standing *who, struct id account)
 {
@@ -33,7 +38,7 @@ enum err ban_put(struct command_context *ctx, const void *raw, struct reply *rep
     const struct ban_in *in = raw;
     struct standing who;
     struct ban ban = {0};
-    struct id_pair key = id_pair(in->id, in->member), back = id_pair(in->member, in->id);
+    struct id_pair key = id_pair(in->id, in->member);
     struct bytes value;
     (void)reply;
     TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, RIGHT_MANAGE_MEMBERS, &who));
@@ -48,8 +53,7 @@ enum err ban_put(struct command_context *ctx, const void *raw, struct reply *rep
     BAN_SET(&ban, reason, in->reason);
     BAN_SET(&ban, created_at, ctx->wall_ms);
     STATE_SET(&who.state, bans, who.state.bans + new);
-    TRY(record_store(ctx->rows, TABLE_SPACE_BAN, id_pair_bytes(&key), ban_fields, &ban));
-    TRY(rows_put(ctx->rows, TABLE_SPACE_BANNED, id_pair_bytes(&back), BYTES_NONE));
+    TRY(ban_store(ctx->rows, in->id, &ban));
     TRY(space_audit(ctx, in->id, AUDIT_MEMBER_BANNED, in->member, in->reason));
     return standing_save(ctx, &who, false);
 }

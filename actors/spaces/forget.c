@@ -58,7 +58,7 @@ static enum err leave(struct command_context *ctx, struct id space, struct id ac
     struct standing who;
     struct member member = {0};
     struct id_pair key = id_pair(space, account);
-    enum err err = standing_find(ctx->rows, ctx->arena, space, account, &who);
+    enum err err = standing_load(ctx->rows, ctx->arena, space, account, &who);
     if (err == ERR_NOT_FOUND) { /* the space was deleted, and is being erased */
         TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));
         return member_erase(ctx->rows, space, &member);

@@ -70,6 +70,9 @@ enum err spaces_address(const struct caller *caller, const void *in, struct aren
 enum erase_type { ERASE_SPACE = 's', ERASE_DIRECT = 'd', ERASE_FOLDER = 'f', ERASE_ROLE = 'r' };
 
 /* space.c */
+/* Writes a new community, of which the caller has set all but updated_at, with its owner and the role of everybody.
+ * Errors: ERR_LIMIT_REACHED. */
+enum err space_found(struct command_context *ctx, struct space *space, bool closed) MUST_USE;
 enum err space_create(struct command_context *ctx, const void *in, struct reply *reply);
 enum err space_patch(struct command_context *ctx, const void *in, struct reply *reply);
 enum err space_delete(struct command_context *ctx, const void *in, struct reply *reply);
@@ -136,8 +139,6 @@ enum err member_index(struct rows *rows, struct id space, const struct member *m
 enum err member_find_below(struct command_context *ctx, const struct standing *who, struct id member,
                            struct standing *out) MUST_USE;
 enum err member_set_roles(struct rows *rows, struct id space, struct member *member, struct bytes roles) MUST_USE;
-/* Is the account being deleted? ERR_NOT_FOUND: then it joins nothing any more. */
-enum err member_check_gone(struct rows *rows, struct id account) MUST_USE;
 enum err member_join(struct command_context *ctx, const void *in, struct reply *reply);
 enum err member_leave(struct command_context *ctx, const void *in, struct reply *reply);
 enum err member_remove(struct command_context *ctx, const void *in, struct reply *reply);
@@ -158,6 +159,7 @@ struct join_state {
 extern const struct step member_join_steps[], member_leave_steps[], member_remove_steps[], member_patch_steps[];
 
 /* role.c */
+bool role_is_colour(struct bytes text);
 enum err role_create(struct command_context *ctx, const void *in, struct reply *reply);
 enum err role_patch(struct command_context *ctx, const void *in, struct reply *reply);
 enum err role_delete(struct command_context *ctx, const void *in, struct reply *reply);
@@ -176,6 +178,8 @@ enum err role_effect(struct rows *rows, struct id space, struct id role, bool *o
 enum err restrictions_keep(struct rows *rows, struct id space, const struct member *member) MUST_USE;
 /* He has just come in: what they still deny holds for him again. */
 enum err restrictions_restore(struct command_context *ctx, struct id space, struct member *member) MUST_USE;
+/* Who is no member has these roles (ids, one behind another) to come back to. */
+enum err restrictions_put(struct rows *rows, struct id space, struct id account, struct bytes roles) MUST_USE;
 enum err restrictions_erase(struct rows *rows, struct id space, struct id account) MUST_USE;
 
 /* renamed.c */
@@ -207,6 +211,7 @@ extern const struct export_part spaces_exports[];
 enum err ban_put(struct command_context *ctx, const void *in, struct reply *reply);
 enum err ban_delete(struct command_context *ctx, const void *in, struct reply *reply);
 enum err ban_list_query(struct query_context *ctx, const void *in, struct reply *reply);
+enum err ban_store(struct rows *rows, struct id space, const struct ban *ban) MUST_USE;
 enum err ban_erase(struct rows *rows, struct id space, struct id account) MUST_USE;
 struct ban_state {
     struct ban_in in;

@@ -27,6 +27,7 @@ const struct field space_state_fields[] = {FIELD_BOOL(1, space_state, direct, 0)
                                            FIELD_INT(10, space_state, max_channels, 0, INT64_MAX, 0),
                                            FIELD_INT(11, space_state, max_messages, 0, INT64_MAX, 0),
                                            FIELD_INT(12, space_state, max_file_mib, 0, INT64_MAX, 0),
+                                           FIELD_BOOL(13, space_state, closed, 0),
                                            FIELDS_END};
 
 const struct field member_fields[] = {

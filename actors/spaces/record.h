@@ -29,6 +29,7 @@ extern const struct field space_fields[];
 struct space_state {
     struct fieldset set;
     bool direct;
+    bool closed; /* it is being imported (import.h): nobody has a standing there yet */
     int64_t invitations, bans;
     int64_t rights_rose;              /* the log entry of the last change of what anybody may do */
     int64_t members, channels, roles; /* how many there are, the role of everybody not counted */
@@ -127,6 +128,7 @@ struct ban {
     int64_t created_at;
 };
 extern const struct field ban_fields[];
+#define BAN_SET(row, which, value) FIELD_SET(ban_fields, row, struct ban, which, value)
 
 /* TABLE_SPACE_AUDIT. Names are looked up when it is read, so that none is left of a deleted account. */
 struct audit_line {
@@ -153,6 +155,9 @@ enum err record_load(struct rows *rows, struct arena *arena, uint8_t table, stru
 enum err record_store(struct rows *rows, uint8_t table, struct bytes key, const struct field *fields,
                       const void *in) MUST_USE;
 
+/* Is the account being deleted? ERR_NOT_FOUND: then it joins nothing any more. */
+enum err member_check_gone(struct rows *rows, struct id account) MUST_USE;
+
 /* ---- access.c: who somebody is in a space ---- */
 
 struct standing {
@@ -167,6 +172,9 @@ struct standing {
 };
 /* ERR_NOT_FOUND: there is no such space, or he is no member. */
 enum err standing_find(struct rows *rows, struct arena *arena, struct id space, struct id account,
+                       struct standing *out) MUST_USE;
+/* The same, also in a community that is closed. */
+enum err standing_load(struct rows *rows, struct arena *arena, struct id space, struct id account,
                        struct standing *out) MUST_USE;
 /* The caller's standing, if he has all these rights. Errors: ERR_NOT_FOUND for who may not know of the space,
  * ERR_FORBIDDEN. */

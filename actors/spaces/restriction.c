@@ -79,9 +79,15 @@ enum err role_effect(struct rows *rows, struct id space, struct id role, bool *o
 
 /* ---- going, and coming back ---- */
 
+enum err restrictions_put(struct rows *rows, struct id space, struct id account, struct bytes roles)
+{
+    struct id_pair key = id_pair(space, account), back = id_pair(account, space);
+    TRY(rows_put(rows, TABLE_SPACE_LEFT, id_pair_bytes(&key), roles));
+    return rows_put(rows, TABLE_SPACE_LEFT_BY, id_pair_bytes(&back), BYTES_NONE);
+}
+
 enum err restrictions_keep(struct rows *rows, struct id space, const struct member *member)
 {
-    struct id_pair key = id_pair(space, member->id), back = id_pair(member->id, space);
     struct effects effects = {.len = 0};
     struct id kept[LIMIT_ROLES_OF_MEMBER];
     size_t len = 0;
@@ -93,11 +99,7 @@ enum err restrictions_keep(struct rows *rows, struct id space, const struct memb
             kept[len++] = effects.list[i].role;
         }
     }
-    if (len == 0) {
-        return OK;
-    }
-    TRY(rows_put(rows, TABLE_SPACE_LEFT, id_pair_bytes(&key), bytes_of(kept, len * sizeof *kept)));
-    return rows_put(rows, TABLE_SPACE_LEFT_BY, id_pair_bytes(&back), BYTES_NONE);
+    return len == 0 ? OK : restrictions_put(rows, space, member->id, bytes_of(kept, len * sizeof *kept));
 }
 
 enum err restrictions_erase(struct rows *rows, struct id space, struct id account)

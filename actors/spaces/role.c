@@ -96,7 +96,7 @@ enum err role_reaches(struct rows *rows, struct id space, struct id role, struct
 
 /* ---- roles ---- */
 
-static bool is_colour(struct bytes text)
+bool role_is_colour(struct bytes text)
 {
     for (size_t i = 1; i < text.len; i++) {
         if (strchr("0123456789abcdefABCDEF", text.ptr[i]) == NULL || text.ptr[i] == 0) {
@@ -124,7 +124,7 @@ static enum err set_all(struct command_context *ctx, const struct space_role_in 
 {
     bool everybody = id_eq(role->id, who->space);
     int64_t gained = GIVEN(in, rights) ? in->rights & ~role->rights : 0;
-    if (GIVEN(in, colour) && !is_colour(in->colour)) {
+    if (GIVEN(in, colour) && !role_is_colour(in->colour)) {
         return reply_invalid(reply, "/colour", "not_a_colour", "As in #1e90ff");
     }
     if (everybody && (gained & RIGHT_ADMINISTRATOR) != 0) {

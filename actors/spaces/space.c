@@ -207,30 +207,37 @@ static enum err put_everybody(struct command_context *ctx, const struct space *s
     return record_store(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role);
 }
 
+enum err space_found(struct command_context *ctx, struct space *space, bool closed)
+{
+    struct standing owner = {.space = space->id};
+    if (closed) {
+        STATE_SET(&owner.state, closed, true);
+    }
+    TRY(member_add(ctx, &owner, space->owner_id, space->owner, true));
+    TRY(put_everybody(ctx, space));
+    TRY(space->public ? make_public(ctx->rows, space, true) : OK);
+    TRY(store(ctx, space));
+    return standing_save(ctx, &owner, false);
+}
+
 /* In the account's own partition, so that accounts spread spaces as they are spread themselves. */
 enum err space_create(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct space_in *in = raw;
     struct account account;
     struct space space = {0};
-    struct standing owner = {0};
     enum err err = account_find(ctx->rows, ctx->caller.account, &account);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err;
     }
-    owner.space = context_new_id(ctx);
-    SPACE_SET(&space, id, owner.space);
+    SPACE_SET(&space, id, context_new_id(ctx));
     SPACE_SET(&space, name, in->name);
     SPACE_SET(&space, description, in->description);
     SPACE_SET(&space, public, in->public);
     SPACE_SET(&space, owner, arena_copy(ctx->arena, account.username));
     SPACE_SET(&space, owner_id, ctx->caller.account);
     SPACE_SET(&space, created_at, ctx->wall_ms);
-    TRY(member_add(ctx, &owner, ctx->caller.account, space.owner, true));
-    TRY(put_everybody(ctx, &space));
-    TRY(space.public ? make_public(ctx->rows, &space, true) : OK);
-    TRY(store(ctx, &space));
-    TRY(standing_save(ctx, &owner, false));
+    TRY(space_found(ctx, &space, false));
     reply->location = space.id;
     return space_answer(ctx->rows, ctx->arena, space.id, &ctx->caller, reply);
 }

@@ -26,7 +26,9 @@ void operator_close(struct line *line);
 int operator_ask(struct line *line, const char *method, const char *path, struct bytes body, struct buf *out);
 /* The same, but says nothing: for a node that may be restarting. */
 int operator_try(struct line *line, const char *method, const char *path, struct bytes body, struct buf *out);
-/* The same without the sign-in. */
+/* From now on a GET asks for these bytes alone: "0-1023". NULL: for all again. */
+void operator_range(struct line *line, const char *range);
+/* Sends a request without the sign-in. */
 int client_send(struct operator_client *client, const struct client_request *request, struct buf *out, char *why,
                 size_t why_cap);
 /* Without a slash at the end. NULL: the node of this machine. */
@@ -79,6 +81,9 @@ int operator_redrive(struct line *line);
 int operator_purge(struct line *line);
 int operator_publish(struct line *line);
 int operator_receive(struct line *line);
+int operator_space_export(struct line *line);
+int operator_space_people(struct line *line);
+int operator_space_import(struct line *line);
 int operator_backup(struct line *line);
 int operator_backups(struct line *line);
 int operator_restore(struct line *line);

@@ -209,6 +209,11 @@ int operator_try(struct line *line, const char *method, const char *path, struct
     return ask(line, method, path, body, out, why, sizeof why);
 }
 
+void operator_range(struct line *line, const char *range)
+{
+    (void)curl_easy_setopt(line->client->handle, CURLOPT_RANGE, range);
+}
+
 int64_t operator_behind_ms(const char *data)
 {
     struct line line = {.options[OPTION_DATA] = data};

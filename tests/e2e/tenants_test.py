@@ -1,9 +1,21 @@
-"""Communities as tenants: their quotas."""
+"""Communities as tenants: their quotas, and their move to another cluster."""
+import hashlib
+import json
+import os
+import random
+import re
+import select
+import socket
 import subprocess
+import threading
 
-from belfry import BINARY, SLOW, NodeTest, main, wait_until
+from belfry import BINARY, SLOW, Node, NodeTest, main, wait_until
 
 MIB = 1 << 20
+VIEW, SEND = 0x40, 0x80
+PNG = b"\x89PNG\r\n\x1a\n"
+JPEG = b"\xff\xd8" + (b"\xff\xdb\xff\xff" + bytes(65533)) * 17 + b"\xff\xda\x00\x02data\xff\xd9"  # a segment lies across the end of the first MiB
+ID = r"[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}"
 
 
 class TenantsTest(NodeTest):
@@ -76,6 +88,215 @@ class Quotas(TenantsTest):
         self.expect(boss.put(path + "/quota", {}), 200)
         self.make(ada, "/v1/channels/%s/messages" % two, text="more")
         self.assertIn("messages", self.belfry(self.node, "spaces", "quota", space["id"]))
+
+
+class Breaking:
+    """A data directory whose socket leads to a node, until a request has these bytes."""
+
+    def __init__(self, node, mark):
+        self.data = node.dir
+        self.listener, self.node = socket.socket(socket.AF_UNIX), socket.socket(socket.AF_UNIX)
+        self.listener.bind(os.path.join(self.data, "belfry.sock"))
+        self.listener.listen()
+        self.listener.settimeout(60 * SLOW)
+        self.node.connect(os.path.join(node.data, "belfry.sock"))
+        self.thread = threading.Thread(target=self.relay, args=(mark,))
+
+    def relay(self, mark):
+        with self.listener:
+            client = self.listener.accept()[0]
+        with client, self.node:
+            while True:  # until the command has ended
+                source = select.select([client, self.node], [], [])[0][0]
+                data = source.recv(MIB)
+                if not data or mark in data:
+                    return
+                (self.node if source is client else client).sendall(data)
+
+    def __enter__(self):
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.thread.join()
+
+
+class Moves(TenantsTest):
+    """Ada's community goes from `node` to `target`. There ben is called benedict, and dan is somebody else."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.target = Node().start()
+
+    @classmethod
+    def tearDownClass(cls):
+        cls.target.close()
+        super().tearDownClass()
+
+    def build(self, people):
+        ada, ben, cat, dan, eve, fay = people.values()
+        space = self.make(ada, "/v1/spaces", name="Garden", description="two\nlines", public=True)["id"]
+        path = "/v1/spaces/" + space
+
+        def channel(name, **more):
+            return "/v1/channels/" + self.make(ada, path + "/channels", name=name, **more)["id"]
+
+        def say(who, where, text, **more):
+            return where + "/messages/" + self.make(who, where + "/messages", text=text, **more)["id"]
+
+        def last(address):
+            return address.rpartition("/")[2]
+
+        for member in (ben, cat, dan, eve, fay):
+            self.expect(member.post(path + "/join"), 200)
+        staff, muted, gone = (self.make(ada, path + "/roles", name=name, colour="#112233", position=position)["id"]
+                              for name, position in (("staff", 3), ("muted", 2), ("gone", 1)))
+        late = channel("late", topic="opened later", position=1)  # older than the folder that it goes into
+        folder, talk, hidden = channel("folder", type="folder", position=2), channel("talk", position=3), channel("hidden", position=4)
+        self.expect(ada.patch(late, {"parent": last(folder)}), 200)
+        for where, role, words in ((hidden, space, {"deny": VIEW}), (hidden, staff, {"allow": VIEW}), (late, space, {"deny": VIEW}), (talk, muted, {"deny": SEND}),
+                                   (folder, muted, {"deny": SEND}), (folder, gone, {"allow": SEND})):
+            self.expect(ada.put("%s/overrides/%s" % (where, role), words), 200)
+        for member, role in ((ben, staff), (dan, staff), (cat, muted), (fay, muted), (ben, gone)):
+            self.expect(ada.put("%s/members/%s/roles/%s" % (path, member.user["id"], role)), 204)
+        self.expect(ada.delete(path + "/roles/" + gone), 204)
+        self.expect(ada.put("%s/overrides/%s" % (folder, muted), {"deny": SEND}), 200)  # which forgets the deleted role
+        self.expect(ben.patch("%s/members/%s" % (path, ben.user["id"]), {"nickname": "Benny"}), 200)
+        liked = say(ada, talk, "more reactions than a page has")
+        for who in (ada, ben, cat, eve, fay):
+            for emoji in range(20):
+                self.expect(who.put("%s/reactions/%d" % (liked, emoji)), 204)
+        self.expect(fay.delete(path + "/members/me"), 204)
+        self.expect(ada.put("%s/bans/%s" % (path, eve.user["id"]), {"reason": "rude"}), 204)
+        say(ada, late, "before it was opened")
+        self.expect(ada.delete("%s/overrides/%s" % (late, space)), 204)
+        wait_until("a message is behind the opening", lambda: cat.get(say(ada, late, "after it was opened")).status == 200)
+        first = say(ada, talk, "hello @ben and @staff")
+        answer = say(ben, talk, "an answer", reply_to=last(first))
+        self.expect(ben.patch(answer, {"text": "an edited answer with a \0"}), 200)
+        self.expect(ada.put(first + "/pin"), 200)
+        self.expect(ada.patch(say(ben, talk, "moderated"), {"hidden": True}), 200)
+        self.expect(ben.delete(say(ben, talk, "deleted")), 204)
+        for who, emoji in ((ada, "a"), (ben, "a"), (cat, "b")):
+            self.expect(who.put(first + "/reactions/" + emoji), 204)
+        address = self.make(ada, talk + "/webhooks", name="hook")["address"]
+        self.make(self.node.client(), address[address.index("/v1/"):], text="by a webhook")
+        for i in range(110):  # more than a page
+            say(ada, talk, "number %d" % i)
+        files = [self.expect(ben.post("/v1/files?name=f%d&channel=%s" % (i, last(hidden)), content, raw=True), 201).json["id"]
+                 for i, content in enumerate((PNG + random.randbytes(MIB + 5), b"", JPEG))]
+        say(ben, hidden, "a secret", files=files)
+        self.expect(ada.post("/v1/files?picture=icon&channel=" + space, PNG + b"icon", raw=True), 201)
+        by_dan = self.expect(dan.post("/v1/files?channel=" + last(hidden), b"of dan", raw=True), 201).json["id"]
+        self.expect(dan.put(say(dan, hidden, "of dan", files=[by_dan]) + "/reactions/c"), 204)
+        say(ada, hidden, "for @dan")
+        return space
+
+    def items(self, client, path):
+        found, cursor = [], ""
+        for _ in range(10):
+            page = self.expect(client.get(path + cursor), 200).json
+            found += page["items"]
+            if not page.get("next_cursor"):
+                return found
+            cursor = ("&" if "?" in path else "?") + "cursor=" + page["next_cursor"]
+        self.fail("too many pages")
+
+    def view(self, client, space):
+        """All that somebody sees, with each id replaced by the number of its first place; without what is of dan."""
+        path = "/v1/spaces/" + space
+        seen = [self.expect(client.get(path), 200).json, self.items(client, path + "/roles"), client.get("/v1/pictures/%s/icon" % space).body.hex(),
+                [m for m in self.items(client, path + "/members") if m["username"] != "dan"], client.get(path + "/bans").json.get("items")]
+        del seen[0]["members"], seen[0]["updated_at"]
+        for channel in self.items(client, path + "/channels"):
+            seen.append(channel)
+            where = "/v1/channels/" + channel["id"]
+            messages = [] if channel["type"] == "folder" else self.items(client, where + "/messages?limit=100") + self.items(client, where + "/pins")
+            for message in messages:
+                if message["text"] != "of dan" and not message["text"].startswith("for "):
+                    seen.append(message)
+                    seen += [hashlib.sha256(self.expect(client.get("/v1/files/" + file["id"]), 200).body).hexdigest() for file in message.get("files", ())]
+                    if message.get("reactions"):
+                        seen.append(sorted((r["emoji"], r["username"]) for r in self.items(client, "%s/messages/%s/reactions?limit=100" % (where, message["id"]))))
+        seen += [[m["text"] for m in self.items(client, at)] for at in ("/v1/inbox", path + "/search?q=answer")]
+        numbers = {}
+        return json.loads(re.sub(ID, lambda id: "#%d" % numbers.setdefault(id.group(), len(numbers)), json.dumps(seen).replace("benedict", "ben")))
+
+    def write(self, name, text):
+        with open(os.path.join(self.node.dir, name), "w") as f:
+            f.write(text)
+        return f.name
+
+    def test_members_see_what_they_saw(self):
+        here = {name: self.node.signup(name) for name in ("ada", "ben", "cat", "dan", "eve", "fay")}
+        there = {name: self.target.signup("benedict" if name == "ben" else name) for name in here}
+        boss = self.administrator(self.target)
+        space = self.build(here)
+        file = os.path.join(self.node.dir, "garden.space")
+        self.expect(here["ada"].get("/v1/cluster/spaces/%s/export" % space), 403)
+        self.belfry(self.node, "spaces", "export", space, file)
+        self.assertEqual(os.stat(file).st_mode & 0o777, 0o600)
+        with open(file) as f:
+            lines = f.readlines()
+
+        def imports(file, people, status=0):
+            return self.belfry(self.target, "spaces", "import", file, self.write("people", people), status=status)
+
+        # nobody is matched unless the operator says so
+        self.assertIn("needs an account", imports(file, self.belfry(self.target, "spaces", "people", file), 1))
+        people = self.belfry(self.target, "spaces", "people", file, "--same-names")
+        ben, dan = here["ben"].user["id"], here["dan"].user["id"]
+        self.assertIn(ben + "\n", people)
+        self.assertIn(dan + " dan\n", people)
+        people = people.replace(dan + " dan", dan).replace(ben, ben + " benedict")
+        self.assertIn("in another line", imports(file, people.replace(dan, dan + " cat"), 1))
+        self.assertIn("not a whole file", imports(self.write("short", "".join(lines[:-1])), people, 1))
+        self.assertEqual(self.items(boss, "/v1/cluster/spaces"), [])
+
+        # an item that no export has: what came before it stays closed, and stands in the way of another file
+        twice = next(i for i, line in enumerate(lines) if "number 7" in line)
+        self.assertIn("out of order", imports(self.write("twice", "".join(lines[:twice + 1] + lines[twice:])), people, 1))
+        [half] = self.items(boss, "/v1/cluster/spaces")
+        self.expect(there["ada"].get("/v1/spaces/" + half["id"]), 404)
+        self.expect(there["dan"].post("/v1/spaces/%s/join" % half["id"]), 404)
+        self.assertEqual(self.items(there["ada"], "/v1/spaces") + self.items(there["ben"], "/v1/inbox"), [])
+        self.assertIn("another file", imports(file, people, 1))
+        self.belfry(self.target, "spaces", "delete", half["id"])
+
+        # a break in the middle of a file
+        with Breaking(self.target, b"?at=%d " % MIB) as way:
+            self.belfry(way, "spaces", "import", file, self.write("people", people), status=3)
+        self.assertEqual(len(self.items(boss, "/v1/cluster/spaces")), 1)
+        said = imports(file, people)
+        self.assertEqual(imports(file, people), said)
+        [moved] = self.items(boss, "/v1/cluster/spaces")
+        self.assertEqual(said, moved["id"] + " is the community here; 5 of its 6 people have an account\n")
+        path = "/v1/spaces/" + moved["id"]
+
+        views = {name: self.view(there[name], moved["id"]) for name in ("ada", "ben", "cat")}
+        for name, view in views.items():
+            self.assertEqual(view, self.view(here[name], space), name)
+        for text, readers in (("a secret", ["ada", "ben"]), ("before it was opened", ["ada"]), ("after it was opened", ["ada", "ben", "cat"]), ("moderated", ["ada", "ben"])):
+            self.assertEqual([name for name, view in views.items() if text in json.dumps(view)], readers, text)
+        usage = [self.expect(client.get("/v1/spaces/%s/quota" % id), 200).json for client, id in ((here["ada"], space), (there["ada"], moved["id"]))]
+        self.assertEqual({**usage[0], "members": 0}, {**usage[1], "members": 0})
+
+        channels = {c["name"]: "/v1/channels/%s/messages" % c["id"] for c in self.items(there["ada"], path + "/channels")}
+        named, of_dan, secret = self.items(there["ben"], channels["hidden"])
+        self.assertEqual((named["text"], of_dan["author"], of_dan.get("author_id"), of_dan.get("reactions")), ("for @dan", "dan@elsewhere", None, None))
+        self.assertEqual(there["ben"].get("/v1/files/" + of_dan["files"][0]["id"]).body, b"of dan")
+        self.assertEqual([file["size"] for file in secret["files"]], [len(PNG) + MIB + 5, 0, len(JPEG)])
+        self.assertEqual(self.items(there["dan"], "/v1/spaces"), [])
+        self.expect(there["dan"].post(path + "/join"), 200)
+        self.expect(there["dan"].get(channels["hidden"]), 404)
+        self.expect(there["dan"].get("/v1/files/" + secret["files"][0]["id"]), 404)
+        self.expect(there["eve"].post(path + "/join"), 403)
+        self.expect(there["fay"].post(path + "/join"), 200)
+        self.expect(there["fay"].post(channels["talk"], {"text": "still muted"}), 403)
+        new = self.make(there["ben"], channels["talk"], text="life goes on")
+        self.assertEqual(self.items(there["cat"], channels["talk"] + "?limit=100")[0]["id"], new["id"])
+        self.expect(there["ben"].delete(channels["hidden"] + "/" + secret["id"]), 204)
 
 
 if __name__ == "__main__":
