@@ -221,9 +221,12 @@ static void one_run(uint64_t seed, unsigned *taken)
         MOVE_SET(move_match, &match, username, bytes_str(names[i]));
         field_objects_add(&m.people, move_match_fields, &match);
     }
-    m.world.now += seed % 2 * CLOCK_MS; /* with times that stay as they are, ids would meet if anything let them */
+    bool twins = seed % 2 == 1; /* the same items twice, whose times stay as they are: ids meet if anything lets them */
+    m.world.now += twins ? CLOCK_MS : 0;
+    random_init_seed(&m.world.random, seed);
     import_anything(&m, old_id(100));
     struct bytes before = snapshot(&m);
+    random_init_seed(&m.world.random, twins ? seed : ~seed);
     import_anything(&m, old_id(101));
     assert_false(bytes_eq(snapshot(&m), before));
     delete_all_of(&m, m.move.space);
@@ -242,7 +245,7 @@ static void test_any_items(void **state)
 {
     (void)state;
     unsigned taken[11] = {0};
-    for (int seed = 1; seed <= test_runs(6); seed++) {
+    for (int seed = 1; seed <= 3 || seed <= test_runs(6); seed++) {
         one_run((uint64_t)seed, taken);
     }
     for (size_t i = 0; i < ARRAY_LEN(taken); i++) {

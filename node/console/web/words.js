@@ -319,6 +319,7 @@ const PROBLEMS = {
   forbidden: ["You may not do this.", "Vous n’en avez pas le droit."],
   not_found: ["This is not here, or not for you.", "Cela n’existe pas, ou pas pour vous."],
   too_large: ["This is too large.", "C’est trop grand."],
+  space_full: ["This community is full: an administrator can give it more room.", "Cette communauté est pleine : un administrateur peut lui donner plus de place."],
   limit_reached: ["You have as many of these as you may have.", "Vous en avez autant que permis."],
   invalid_fields: ["Something in it is not right.", "Quelque chose n’y est pas juste."],
   disk_full: ["belfry has no room left. An administrator must help.", "belfry n’a plus de place. Un administrateur doit intervenir."],
