@@ -40,8 +40,6 @@ enum message_op {
     MESSAGES_DO_SEAL = 42
 };
 
-#define MESSAGE_SET(ptr, member, value) FIELD_SET(message_fields, ptr, struct message, member, value)
-#define MESSAGE_HAS(ptr, member) FIELD_HAS(message_fields, ptr, struct message, member)
 #define MESSAGE_CLEAR(ptr, member) FIELD_CLEAR(message_fields, ptr, struct message, member)
 
 /* ---- message.c ---- */
@@ -51,6 +49,8 @@ enum err message_find_shown(struct rows *rows, struct arena *arena, const struct
                             struct id id, struct channel_access *out_access, struct message *out) MUST_USE;
 /* Writes or erases the rows of all indexes but that of changes. */
 enum err message_index(struct rows *rows, const struct message *message, bool there) MUST_USE;
+/* The message counts for its community's quota from now on (1), or no more (-1). */
+enum err message_count(struct rows *rows, const struct message *message, int by) MUST_USE;
 enum err message_store(struct rows *rows, const struct message *message) MUST_USE;
 /* Writes a message that is another one now, and logs it. indexes: other rows may have to change too. Both are of memory
  * that outlives a write. */

@@ -109,6 +109,13 @@ enum err message_index(struct rows *rows, const struct message *message, bool th
 
 /* ---- writing ---- */
 
+enum err message_count(struct rows *rows, const struct message *message, int by)
+{
+    struct id space;
+    TRY(space_of_channel(rows, message->channel, &space));
+    return message->deleted ? OK : quota_count(rows, TABLE_SPACE_MESSAGES, space, by);
+}
+
 enum err message_store(struct rows *rows, const struct message *message)
 {
     struct id_pair key = id_pair(message->channel, message->id);
@@ -117,6 +124,14 @@ enum err message_store(struct rows *rows, const struct message *message)
     enum err err = rows_put(rows, TABLE_MESSAGE, id_pair_bytes(&key), buf_bytes(&packed));
     buf_free(&packed);
     return err;
+}
+
+enum err message_import(struct command_context *ctx, struct id space, const struct message *message)
+{
+    TRY(message_store(ctx->rows, message));
+    TRY(message_index(ctx->rows, message, true));
+    TRY(quota_count(ctx->rows, TABLE_SPACE_MESSAGES, space, 1));
+    return search_wrote(ctx, message->channel, LIMIT_SEARCH_SEAL_EACH); /* not by chance: there may be no next one */
 }
 
 enum err message_rewrite(struct command_context *ctx, const struct message *before, struct message *after, bool indexes)
@@ -143,6 +158,7 @@ enum err message_delete(struct command_context *ctx, const struct message *messa
         TRY(rows_put(ctx->rows, TABLE_MESSAGE_ERASE, id_bytes(&message->id), BYTES_NONE));
     }
     TRY(files_erase(ctx, message->files));
+    TRY(message_count(ctx->rows, message, -1));
     TRY(search_deleted(ctx->rows, message));
     return message_rewrite(ctx, message, &gone, true);
 }

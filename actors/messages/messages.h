@@ -73,13 +73,15 @@ struct message {
     struct id space;        /* the community of the roles that it names; none: it names none */
 };
 extern const struct field message_fields[];
+#define MESSAGE_SET(ptr, member, value) FIELD_SET(message_fields, ptr, struct message, member, value)
+#define MESSAGE_HAS(ptr, member) FIELD_HAS(message_fields, ptr, struct message, member)
 
 /* ---- writing ---- */
 
 /* The command that writes a message. Coalesced: posts to one channel that come together become one log entry. Address:
  * the channel's partition, key = channel. Item: struct message_post, packed; answer: the record, packed. A facade sends
  * it for the procedure's caller by message_send. Errors: ERR_NOT_FOUND, ERR_FORBIDDEN, ERR_INVALID_FIELDS (there is no
- * message reply_to), ERR_CONFLICT (one of the files cannot be shown). */
+ * message reply_to), ERR_CONFLICT (one of the files cannot be shown), ERR_SPACE_FULL. */
 enum { MESSAGES_POST = 32 };
 struct message_post {
     struct fieldset set;
@@ -94,6 +96,7 @@ struct message_post {
     bool dropped;        /* a program of whoever was to get it does not want him to see it */
     struct bytes ran;    /* of struct message_program */
     struct bytes called; /* ids, one behind the other: those named whose programs want to know */
+    int64_t space_quota; /* message_send sets it */
 };
 /* What somebody's program, which saw the message before it was written, wants done with it (actors/script.h). */
 struct message_program {
@@ -111,6 +114,22 @@ extern const struct field message_post_fields[];
 
 /* In a step of a procedure: sends it. In the next step the record is in p->answer.body. */
 void message_send(struct procedure *p, struct id channel, const struct message_post *post);
+
+/* ---- a community moves (actors/moves/) ---- */
+
+/* In a reducer: a message that was written elsewhere, behind all others of its channel. Nobody hears of it. Its id is
+ * no other message's in this partition, and it has no reactions yet. */
+enum err message_import(struct command_context *ctx, struct id space, const struct message *message) MUST_USE;
+struct reaction {
+    struct fieldset set;
+    struct bytes emoji, username;
+    struct id account;
+};
+/* To such a message. Errors: ERR_NOT_FOUND; ERR_CONFLICT, it is there already; ERR_LIMIT_REACHED; ERR_BAD_REQUEST. */
+enum err reaction_import(struct command_context *ctx, struct id channel, struct id message,
+                         const struct reaction *reaction) MUST_USE;
+/* Emoji and account of a row of TABLE_REACTION; rest is what follows the message in its key. */
+enum err reaction_parse(struct bytes rest, struct reaction *out) MUST_USE;
 
 /* ---- reading ---- */
 

@@ -53,6 +53,8 @@ enum spaces_op {
     SPACE_LIST_ALL,
     SPACE_GET_ANY,
     SPACE_DELETE_ANY,
+    SPACE_QUOTA_GET,
+    SPACE_QUOTA_PUT,
     SPACES_ERASE = 60,
     SPACES_DO = 64, /* and above: commands */
     SPACES_DO_ERASE = SPACES_DO + SPACES_ERASE
@@ -68,6 +70,9 @@ enum err spaces_address(const struct caller *caller, const void *in, struct aren
 enum erase_type { ERASE_SPACE = 's', ERASE_DIRECT = 'd', ERASE_FOLDER = 'f', ERASE_ROLE = 'r' };
 
 /* space.c */
+/* Writes a new community, of which the caller has set all but updated_at, with its owner and the role of everybody.
+ * Errors: ERR_LIMIT_REACHED. */
+enum err space_found(struct command_context *ctx, struct space *space, bool closed) MUST_USE;
 enum err space_create(struct command_context *ctx, const void *in, struct reply *reply);
 enum err space_patch(struct command_context *ctx, const void *in, struct reply *reply);
 enum err space_delete(struct command_context *ctx, const void *in, struct reply *reply);
@@ -123,8 +128,9 @@ enum err member_add(struct command_context *ctx, struct standing *who, struct id
 /* Another administrator owns the space. Errors: ERR_NOT_FOUND, there is none. */
 enum err member_inherit(struct command_context *ctx, struct id space, struct id from) MUST_USE;
 /* The caller becomes a member; out_new: he was none before. Errors: ERR_FORBIDDEN for who is banned, ERR_NOT_FOUND,
- * ERR_LIMIT_REACHED. */
-enum err member_enter(struct command_context *ctx, struct id space, struct bytes username, bool *out_new) MUST_USE;
+ * ERR_LIMIT_REACHED, ERR_SPACE_FULL. */
+enum err member_enter(struct command_context *ctx, struct id space, struct bytes username, int64_t quota,
+                      bool *out_new) MUST_USE;
 /* Does the same to each index row of a member: rows_del, member_row_put, or a check. */
 typedef enum err (*member_row)(struct rows *rows, uint8_t table, struct bytes key);
 enum err member_row_put(struct rows *rows, uint8_t table, struct bytes key) MUST_USE;
@@ -133,8 +139,6 @@ enum err member_index(struct rows *rows, struct id space, const struct member *m
 enum err member_find_below(struct command_context *ctx, const struct standing *who, struct id member,
                            struct standing *out) MUST_USE;
 enum err member_set_roles(struct rows *rows, struct id space, struct member *member, struct bytes roles) MUST_USE;
-/* Is the account being deleted? ERR_NOT_FOUND: then it joins nothing any more. */
-enum err member_check_gone(struct rows *rows, struct id account) MUST_USE;
 enum err member_join(struct command_context *ctx, const void *in, struct reply *reply);
 enum err member_leave(struct command_context *ctx, const void *in, struct reply *reply);
 enum err member_remove(struct command_context *ctx, const void *in, struct reply *reply);
@@ -155,6 +159,7 @@ struct join_state {
 extern const struct step member_join_steps[], member_leave_steps[], member_remove_steps[], member_patch_steps[];
 
 /* role.c */
+bool role_is_colour(struct bytes text);
 enum err role_create(struct command_context *ctx, const void *in, struct reply *reply);
 enum err role_patch(struct command_context *ctx, const void *in, struct reply *reply);
 enum err role_delete(struct command_context *ctx, const void *in, struct reply *reply);
@@ -173,6 +178,8 @@ enum err role_effect(struct rows *rows, struct id space, struct id role, bool *o
 enum err restrictions_keep(struct rows *rows, struct id space, const struct member *member) MUST_USE;
 /* He has just come in: what they still deny holds for him again. */
 enum err restrictions_restore(struct command_context *ctx, struct id space, struct member *member) MUST_USE;
+/* Who is no member has these roles (ids, one behind another) to come back to. */
+enum err restrictions_put(struct rows *rows, struct id space, struct id account, struct bytes roles) MUST_USE;
 enum err restrictions_erase(struct rows *rows, struct id space, struct id account) MUST_USE;
 
 /* renamed.c */
@@ -204,6 +211,7 @@ extern const struct export_part spaces_exports[];
 enum err ban_put(struct command_context *ctx, const void *in, struct reply *reply);
 enum err ban_delete(struct command_context *ctx, const void *in, struct reply *reply);
 enum err ban_list_query(struct query_context *ctx, const void *in, struct reply *reply);
+enum err ban_store(struct rows *rows, struct id space, const struct ban *ban) MUST_USE;
 enum err ban_erase(struct rows *rows, struct id space, struct id account) MUST_USE;
 struct ban_state {
     struct ban_in in;
@@ -228,6 +236,10 @@ enum err notify_query(struct query_context *ctx, const void *in, struct reply *r
 enum err notify_put(struct command_context *ctx, const void *in, struct reply *reply);
 enum err notify_delete(struct command_context *ctx, const void *in, struct reply *reply);
 extern const struct step notify_put_steps[], notify_delete_steps[];
+
+/* quota.c */
+enum err space_quota_put(struct command_context *ctx, const void *in, struct reply *reply);
+extern const struct step space_quota_get_steps[], space_quota_put_steps[];
 
 /* audit.c */
 enum err audit_list_query(struct query_context *ctx, const void *in, struct reply *reply);
