@@ -61,6 +61,7 @@ find_library(LIB_LDAP ldap REQUIRED)
 find_library(LIB_LBER lber REQUIRED)
 find_library(LIB_SSL ssl REQUIRED)     # shared, so that Debian's security updates arrive
 find_library(LIB_CRYPTO crypto REQUIRED)
+find_library(LIB_CRYPT crypt REQUIRED) # bcrypt; it comes with the C library
 find_path(LLHTTP_SOURCE llhttp.c PATHS /usr/share/llhttp REQUIRED NO_DEFAULT_PATH)
 find_path(LLHTTP_INCLUDE llhttp.h PATHS /usr/share/include/llhttp REQUIRED NO_DEFAULT_PATH)
 
@@ -98,7 +99,7 @@ list(REMOVE_ITEM BELFRY_SOURCES ${CMAKE_SOURCE_DIR}/node/main.c)
 add_library(belfry_core STATIC ${BELFRY_SOURCES} ${CMAKE_BINARY_DIR}/console_files.c)
 target_compile_options(belfry_core PRIVATE ${BELFRY_WARNINGS})
 target_link_libraries(belfry_core PUBLIC llhttp ${LIB_UV} ${LIB_LMDB} ${LIB_SODIUM} ${LIB_JANSSON}
-                      ${LIB_UTF8PROC} ${LIB_RAFT} ${LIB_MD} ${LIB_OATH} ${LIB_LUA} ${LIB_SECCOMP} ${LIB_ZSTD} ${LIB_WSLAY} ${LIB_CURL} ${LIB_LDAP} ${LIB_LBER} ${LIB_SSL} ${LIB_CRYPTO} pthread m dl)
+                      ${LIB_UTF8PROC} ${LIB_RAFT} ${LIB_MD} ${LIB_OATH} ${LIB_LUA} ${LIB_SECCOMP} ${LIB_ZSTD} ${LIB_WSLAY} ${LIB_CURL} ${LIB_LDAP} ${LIB_LBER} ${LIB_SSL} ${LIB_CRYPTO} ${LIB_CRYPT} pthread m dl)
 
 add_executable(belfry node/main.c)
 target_compile_options(belfry PRIVATE ${BELFRY_WARNINGS})

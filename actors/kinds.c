@@ -3,6 +3,7 @@
 #include "actors/auth/auth.h"
 #include "actors/events/events.h"
 #include "actors/files/files.h"
+#include "actors/imports/imports.h"
 #include "actors/mail/mail.h"
 #include "actors/messages/messages.h"
 #include "actors/people/people.h"
@@ -30,6 +31,7 @@ const struct kind *const kinds[] = {
     &files_kind,     /* files that messages show */
     &mail_kind,      /* mails that wait for the mail server */
     &scripts_kind,   /* people's own programs */
+    &imports_kind,   /* what came from other products' databases */
 #ifdef TEST_KIND
     &TEST_KIND,
 #endif

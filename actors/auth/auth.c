@@ -6,6 +6,7 @@
 #include "actors/auth/identity.h"
 #include "actors/auth/invite.h"
 #include "actors/auth/login.h"
+#include "actors/auth/old_password.h"
 #include "actors/auth/second_factor_steps.h"
 #include "actors/auth/username.h"
 #include "actors/export.h"
@@ -293,6 +294,8 @@ static const struct op ops[] = {
      .reduce = session_end},
     {AUTH_SET_PASSWORD, OP_COMMAND, .name = "set_password", IN(set_password_fields, set_password),
      .reduce = account_set_password},
+    {AUTH_REPLACE_HASH, OP_COMMAND, .name = "replace_hash", IN(set_password_fields, set_password),
+     .reduce = account_replace_hash},
     {AUTH_CHANGE, OP_COMMAND, .name = "change", IN(account_change_fields, account_change), .etag = account_tag,
      .reduce = account_change},
     {AUTH_PUT_LINK, OP_COMMAND, .name = "put_link", IN(put_link_fields, put_link), .reduce = account_put_link},

@@ -68,6 +68,17 @@ enum err email_erase(struct rows *rows, struct id account)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+enum err email_note_verified(struct command_context *ctx, struct id id, struct bytes address)
+{
+    struct account account;
+    struct email email;
+    TRY(load_account(ctx->rows, id, ctx->arena, &account));
+    TRY(load(ctx->rows, id, ctx->arena, &email));
+    FIELD_SET(email_fields, &email, struct email, verified, true);
+    bool has = address.len > 0 && bytes_eq(account.email, address);
+    return has ? store(ctx->rows, TABLE_EMAIL, id, email_fields, &email) : OK;
+}
+
 enum err email_wants_reminders(struct rows *rows, struct id account, bool *out)
 {
     struct bytes packed;

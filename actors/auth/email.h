@@ -34,6 +34,8 @@ struct email {
 extern const struct field email_fields[];
 /* In reducers. */
 enum err email_erase(struct rows *rows, struct id account) MUST_USE;
+/* Another product has seen that the address is the account's. Does nothing if the account has another one here. */
+enum err email_note_verified(struct command_context *ctx, struct id account, struct bytes address) MUST_USE;
 enum err email_wants_reminders(struct rows *rows, struct id account, bool *out) MUST_USE;
 
 /* ---- for mails (actors/mail/send.c) ---- */

@@ -7,6 +7,7 @@
 #include "actors/auth/first_admin.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/old_password.h"
 #include "actors/auth/username.h"
 #include "actors/system/system.h"
 #include "node/base/limits.h"
@@ -385,7 +386,7 @@ enum err login_verify(struct procedure *p)
         return err;
     }
     st->verified = err == OK;
-    st->job.known = false;
+    st->job.known = st->job.rehash = false;
     st->job.barred = OK;
     if (st->verified) {
         TRY(second_factor_judge(p, &account, in->code, &st->session.code, &st->job.barred));
@@ -412,7 +413,8 @@ enum err login_verify(struct procedure *p)
 
 static enum err login_verified(struct procedure *p)
 {
-    procedure_chain(p, ((struct login_state *)p->state)->then);
+    const struct login_state *st = p->state;
+    procedure_chain(p, st->by_app ? login_renew_steps : st->then); /* else the new session brings the new hash */
     return OK;
 }
 

@@ -43,6 +43,7 @@ struct login_state {
     struct bytes username_key, email_key;
     struct auth_create create;
     struct new_session session;
+    struct set_password renewal;
     struct name_in name_in;
     struct auth_rotate rotate;
     uint8_t salt[DERIVED_BYTES];

@@ -20,6 +20,11 @@ _Static_assert(TOKEN_S <= LIMIT_FACADE_TOKEN_S, "revocations are kept as long as
 
 /* ---- answers: always 200 ---- */
 
+static int64_t number_of(struct query_context *ctx, struct id account)
+{
+    return (int64_t)facade_number(ctx, PRODUCT_CHAT, account, facade_int_unordered(account));
+}
+
 static void say(struct reply *reply, const char *member, struct bytes text, const char *type)
 {
     struct buf *out = facade_json(reply, 200);
@@ -98,7 +103,8 @@ static enum err login_answer(struct procedure *p)
         return refuse(p, "Failed to authenticate");
     }
     TRY(err);
-    json_out_int(&more, "id", (int64_t)facade_int_unordered(id));
+    struct procedure_context ctx;
+    json_out_int(&more, "id", number_of(procedure_context(&ctx, p), id));
     json_out_text(&more, "username", account.username);
     struct facade_claims claims = {"chat", id, st->shared.stamp_ms, TOKEN_S, buf_bytes(&more), {{0}}};
     err = p->services->sign_facade(p, &claims, &token);
@@ -155,7 +161,7 @@ static enum err users_query(struct query_context *ctx, const void *in, struct re
         struct id id = ids.list[i - 1];
         TRY(account_find(ctx->rows(ctx, id_partition(id)), id, &account));
         json_out_open(out, NULL, '[');
-        json_out_int(out, NULL, (int64_t)facade_int_unordered(id));
+        json_out_int(out, NULL, number_of(ctx, id));
         json_out_text(out, NULL, account.username);
         buf_add_char(out, ']');
     }
@@ -164,11 +170,18 @@ static enum err users_query(struct query_context *ctx, const void *in, struct re
 }
 
 /* The account whose id has this number: among those that were made in the same millisecond. */
-static enum err find_account(struct rows *rows, struct id least, uint64_t number, struct account *out)
+static enum err find_account(struct query_context *ctx, struct bytes text, struct account *out)
 {
-    struct id from = id_make(id_ms(least), id_partition(least), 0);
     struct bytes key, value;
-    struct id id;
+    struct id least, id;
+    uint64_t number;
+    if (import_is_old_id(PRODUCT_CHAT, text)) {
+        TRY(import_find(ctx, PRODUCT_CHAT, THING_ACCOUNT, text, &id));
+        return account_find(ctx->rows(ctx, id_partition(id)), id, out);
+    }
+    TRY(facade_int_parse(text, &least) && text_parse_u64(text, &number) ? OK : ERR_NOT_FOUND);
+    struct rows *rows = ctx->rows(ctx, id_partition(least));
+    struct id from = id_make(id_ms(least), id_partition(least), 0);
     for (;;) {
         TRY(rows_seek_ge(rows, TABLE_ACCOUNT, id_bytes(&from), &key, &value));
         TRY(key.len == sizeof id.b ? OK : ERR_CORRUPT);
@@ -189,8 +202,7 @@ static enum err find_account(struct rows *rows, struct id least, uint64_t number
 
 struct chat_send {
     unsigned at; /* of the receivers */
-    uint64_t number;
-    struct id least;
+    struct bytes number;
 };
 enum { SEND_NEXT = 0 };
 
@@ -206,12 +218,13 @@ static enum err send_next(struct procedure *p)
         p->reply->status = 204;
         return procedure_done(p);
     }
-    if (!facade_int_parse(number, &st->least) || !text_parse_u64(number, &st->number) ||
-        !id_is_placed(st->least, p->partitions)) {
+    unsigned partition;
+    if (facade_partition(PRODUCT_CHAT, number, p->partitions, &partition) != OK) {
         procedure_goto(p, SEND_NEXT); /* nobody has this id */
         return OK;
     }
-    procedure_read(p, id_partition(st->least));
+    st->number = number;
+    procedure_read(p, partition);
     return OK;
 }
 
@@ -219,7 +232,8 @@ static enum err send_talk(struct procedure *p)
 {
     const struct chat_send *st = p->state;
     struct account account = {0};
-    enum err err = find_account(procedure_rows(p, id_partition(st->least)), st->least, st->number, &account);
+    struct procedure_context ctx;
+    enum err err = find_account(procedure_context(&ctx, p), st->number, &account);
     if (err == ERR_NOT_FOUND) {
         procedure_goto(p, SEND_NEXT);
         return OK;
@@ -314,7 +328,7 @@ static enum err tell(struct query_context *ctx, struct rows *rows, const struct 
     size_t event = event_list_begin(out, "", BYTES_NONE);
     json_out_open(out, NULL, '{');
     json_out_text(out, "msg", buf_bytes(&text));
-    json_out_int(out, "userId", (int64_t)facade_int_unordered(message->author_id));
+    json_out_int(out, "userId", number_of(ctx, message->author_id));
     json_out_str(out, "$type", "ReceiveMessage");
     buf_add_char(out, '}');
     event_list_end(out, event);

@@ -1,5 +1,7 @@
 #include "actors/facades/facade_id.h"
 
+#include "actors/auth/auth.h"
+#include "actors/reminders/reminders.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
 
@@ -111,4 +113,43 @@ bool facade_int_parse(struct bytes text, struct id *out_least)
 enum err facade_int_find(struct rows *rows, uint8_t table, struct id least, struct id *out)
 {
     return find(rows, table, least, RANDOM_BITS - SEQUENCE_BITS, out);
+}
+
+/* ---- with old ids ---- */
+
+uint64_t facade_number(struct query_context *ctx, enum product product, struct id id, uint64_t ours)
+{
+    uint64_t old;
+    return text_parse_u64(import_old_id(ctx, product, id), &old) ? old : ours;
+}
+
+static enum err parse(enum product product, struct bytes text, unsigned partitions, struct id *out_least)
+{
+    bool good = product == PRODUCT_TASKS ? facade_hex_parse(text, out_least) : facade_int_parse(text, out_least);
+    return good && id_is_placed(*out_least, partitions) ? OK : ERR_NOT_FOUND;
+}
+
+enum err facade_partition(enum product product, struct bytes text, unsigned partitions, unsigned *out)
+{
+    struct id least;
+    *out = PROCEDURE_ALL_PARTITIONS;
+    if (!import_is_old_id(product, text)) {
+        TRY(parse(product, text, partitions, &least));
+        *out = id_partition(least);
+    }
+    return OK;
+}
+
+enum err facade_id_find(struct query_context *ctx, enum product product, enum thing_type type, struct bytes text,
+                        struct id *out)
+{
+    struct id least;
+    if (import_is_old_id(product, text)) {
+        return import_find(ctx, product, type, text, out);
+    }
+    TRY(parse(product, text, ctx->partitions, &least));
+    struct rows *rows = ctx->rows(ctx, id_partition(least));
+    uint8_t table = type == THING_ACCOUNT ? TABLE_ACCOUNT : TABLE_REMINDER;
+    return product == PRODUCT_TASKS ? facade_hex_find(rows, table, least, out)
+                                    : facade_int_find(rows, table, least, out);
 }

@@ -4,12 +4,13 @@
  *   an integer below 2^53   41 bits of milliseconds since 2024, 5 of partition, 7 of sequence in the millisecond
  *
  * Such an id names a partition. To find the record, the code looks there for the one record whose id begins with the
- * same bits. Both forms sort by time. */
+ * same bits. Both forms sort by time.
+ *
+ * What was imported from a product keeps its old id there. That is stored (actors/imports/). */
 #ifndef BELFRY_ACTORS_FACADES_FACADE_ID_H
 #define BELFRY_ACTORS_FACADES_FACADE_ID_H
 
-#include "node/base/id.h"
-#include "node/base/rows.h"
+#include "actors/imports/imports.h"
 
 enum { FACADE_HEX_BYTES = 24, FACADE_INT_PARTITIONS = 31 };
 
@@ -25,5 +26,15 @@ uint64_t facade_int(struct id id);
 uint64_t facade_int_unordered(struct id id);
 bool facade_int_parse(struct bytes text, struct id *out_least) MUST_USE;
 enum err facade_int_find(struct rows *rows, uint8_t table, struct id least, struct id *out) MUST_USE;
+
+/* ---- with old ids ---- */
+
+/* The number that the product's clients are shown: the old one, or else `ours`. */
+uint64_t facade_number(struct query_context *ctx, enum product product, struct id id, uint64_t ours);
+/* What must be read to find what a client names: all partitions for an old id. Errors: ERR_NOT_FOUND, it is no id. */
+enum err facade_partition(enum product product, struct bytes text, unsigned partitions, unsigned *out) MUST_USE;
+/* The account (THING_ACCOUNT) or reminder that a client of tasks or remindme names. Errors: ERR_NOT_FOUND. */
+enum err facade_id_find(struct query_context *ctx, enum product product, enum thing_type type, struct bytes text,
+                        struct id *out) MUST_USE;
 
 #endif

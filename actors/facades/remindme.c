@@ -36,9 +36,13 @@ enum { FIRST, SECOND };
 static const char *const creator_names[] = {"created_by", "author"};
 static const char *const time_names[] = {"regisDate", "created_at"};
 
-static void add_id(struct buf *out, struct id id)
+static uint64_t number_of(struct query_context *ctx, struct id id)
 {
-    uint64_t number = facade_int(id);
+    return facade_number(ctx, PRODUCT_REMINDME, id, facade_int(id));
+}
+
+static void add_id(struct buf *out, uint64_t number)
+{
     if (number == 0) {
         json_out_null(out, "id");
     } else {
@@ -46,10 +50,10 @@ static void add_id(struct buf *out, struct id id)
     }
 }
 
-static void add_reminder(struct buf *out, const struct reminder *r, int variant)
+static void add_reminder(struct buf *out, const struct reminder *r, uint64_t number, int variant)
 {
     json_out_open(out, NULL, '{');
-    add_id(out, r->id);
+    add_id(out, number);
     json_out_text(out, "title", r->title);
     json_out_text(out, "content", r->content);
     json_out_bool(out, "completed", r->completed);
@@ -76,8 +80,9 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
         struct reminder r = {0};
         struct bytes packed;
         TRY(reminder_load(ctx->rows(ctx, id_partition(ids.list[i])), ids.list[i], &r, &packed));
-        if (facade_int(r.id) != 0) {
-            add_reminder(out, &r, in->route->variant);
+        uint64_t number = number_of(ctx, r.id);
+        if (number != 0) {
+            add_reminder(out, &r, number, in->route->variant);
         }
     }
     buf_add_char(out, ']');
@@ -87,14 +92,10 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
 /* The one with that number, if the caller may see it. ERR_NOT_FOUND. */
 static enum err find(struct query_context *ctx, struct bytes number, struct reminder *out)
 {
-    struct id least, id;
+    struct id id;
     struct bytes packed;
-    if (!facade_int_parse(number, &least) || !id_is_placed(least, ctx->partitions)) {
-        return ERR_NOT_FOUND;
-    }
-    struct rows *rows = ctx->rows(ctx, id_partition(least));
-    TRY(facade_int_find(rows, TABLE_REMINDER, least, &id));
-    TRY(reminder_load(rows, id, out, &packed));
+    TRY(facade_id_find(ctx, PRODUCT_REMINDME, THING_REMINDER, number, &id));
+    TRY(reminder_load(ctx->rows(ctx, id_partition(id)), id, out, &packed));
     return reminder_may_see(out, &ctx->caller) ? OK : ERR_NOT_FOUND;
 }
 
@@ -102,13 +103,10 @@ static enum err detail_address(const struct caller *caller, const void *raw, str
                                struct address *out)
 {
     const struct facade_in *in = raw;
-    struct id least;
     (void)caller;
-    if (!facade_int_parse(in->params[0], &least) || !id_is_placed(least, partitions)) {
-        return ERR_NOT_FOUND;
-    }
-    *out = (struct address){id_partition(least), arena_copy(arena, id_bytes(&least))};
-    return OK;
+    (void)arena;
+    out->key = in->params[0];
+    return facade_partition(PRODUCT_REMINDME, in->params[0], partitions, &out->partition);
 }
 
 static enum err detail_query(struct query_context *ctx, const void *raw, struct reply *reply)
@@ -116,7 +114,7 @@ static enum err detail_query(struct query_context *ctx, const void *raw, struct 
     const struct facade_in *in = raw;
     struct reminder r = {0};
     TRY(find(ctx, in->params[0], &r));
-    add_reminder(facade_json(reply, 200), &r, in->route->variant);
+    add_reminder(facade_json(reply, 200), &r, number_of(ctx, r.id), in->route->variant);
     return OK;
 }
 
@@ -224,7 +222,7 @@ static enum err create_answer(struct procedure *p)
     TRY(field_unpack(reminder_fields, buf_bytes(&p->answer.body), &r));
     struct buf *out = facade_json(p->reply, 200);
     json_out_open(out, NULL, '{');
-    add_id(out, r.id);
+    add_id(out, facade_int(r.id));
     json_out_text(out, "title", r.title);
     json_out_text(out, "content", r.content);
     json_out_text(out, creator_names[in->route->variant], r.created_by);
@@ -243,11 +241,11 @@ static enum err no_access(struct procedure *p)
 static enum err change_find(struct procedure *p)
 {
     const struct facade_in *in = p->in;
-    struct id least;
-    if (!facade_int_parse(in->params[0], &least) || !id_is_placed(least, p->partitions)) {
+    unsigned partition;
+    if (facade_partition(PRODUCT_REMINDME, in->params[0], p->partitions, &partition) != OK) {
         return no_access(p);
     }
-    procedure_read(p, id_partition(least));
+    procedure_read(p, partition);
     return OK;
 }
 
@@ -307,7 +305,8 @@ static enum err update_answer(struct procedure *p)
     const struct facade_in *in = p->in;
     struct reminder r = {0};
     TRY(field_unpack(reminder_fields, buf_bytes(&p->answer.body), &r));
-    add_reminder(facade_json(p->reply, 200), &r, in->route->variant);
+    struct procedure_context ctx;
+    add_reminder(facade_json(p->reply, 200), &r, number_of(procedure_context(&ctx, p), r.id), in->route->variant);
     return OK;
 }
 

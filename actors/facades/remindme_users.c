@@ -200,7 +200,7 @@ enum err remindme_me_query(struct query_context *ctx, const void *in, struct rep
     TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
     struct buf *out = facade_json(reply, 200);
     json_out_open(out, NULL, '{');
-    json_out_int(out, "id", (int64_t)facade_int_unordered(account.id));
+    json_out_int(out, "id", (int64_t)facade_number(ctx, PRODUCT_REMINDME, me, facade_int_unordered(me)));
     json_out_null(out, "last_login");
     json_out_bool(out, "is_superuser", account.role == 1);
     json_out_text(out, "username", account.username);

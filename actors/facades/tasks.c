@@ -14,11 +14,12 @@
 
 /* ---- answers ---- */
 
-void tasks_add_id(struct buf *out, const char *name, struct id id)
+void tasks_add_id(struct query_context *ctx, struct buf *out, const char *name, struct id id)
 {
     char hex[FACADE_HEX_BYTES];
     facade_hex(id, hex);
-    json_out_text(out, name, bytes_of(hex, sizeof hex));
+    struct bytes old = import_old_id(ctx, PRODUCT_TASKS, id);
+    json_out_text(out, name, old.len > 0 ? old : bytes_of(hex, sizeof hex));
 }
 
 void tasks_error(struct reply *reply, int status, const char *error, const char *message)
@@ -79,18 +80,18 @@ enum err tasks_view_open(struct query_context *ctx, bool ordinary, struct tasks_
 
 static const char *const statuses[] = {[TODO] = "to Do", [DOING] = "Doing", [DONE] = "Done"};
 
-enum err tasks_add_task(struct tasks_view *view, struct buf *out, const char *name, const struct reminder *r,
-                        bool whole_user)
+enum err tasks_add_task(struct query_context *ctx, struct tasks_view *view, struct buf *out, const char *name,
+                        const struct reminder *r)
 {
     json_out_open(out, name, '{');
-    tasks_add_id(out, "_id", r->id);
+    tasks_add_id(ctx, out, "_id", r->id);
     json_out_text(out, "title", r->title);
     json_out_text(out, "status", bytes_str(statuses[r->status]));
     if (!id_is_none(r->assignee_id)) {
-        if (whole_user) {
+        if (view != NULL) {
             TRY(tasks_add_assignee(view, out, "assignedTo", r->assignee_id));
         } else {
-            tasks_add_id(out, "assignedTo", r->assignee_id);
+            tasks_add_id(ctx, out, "assignedTo", r->assignee_id);
         }
     }
     if (FIELD_HAS(reminder_fields, r, struct reminder, due_at)) {
@@ -132,7 +133,7 @@ static enum err add_listed(struct tasks_view *view, struct buf *out, struct id i
     struct reminder r = {0};
     struct bytes packed;
     TRY(reminder_load(view->ctx->rows(view->ctx, id_partition(id)), id, &r, &packed));
-    return tasks_add_task(view, out, NULL, &r, true);
+    return tasks_add_task(view->ctx, view, out, NULL, &r);
 }
 
 static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
@@ -172,16 +173,12 @@ static const struct step list_steps[] = {
     {"read", list_read, false}, {"ask", list_ask, false}, {"answer", procedure_answer, false}, {0}};
 
 /* The task that the caller may see. ERR_NOT_FOUND. */
-static enum err find_task(struct query_context *ctx, struct id least, struct reminder *out)
+static enum err find_task(struct query_context *ctx, struct bytes text, struct reminder *out)
 {
     struct bytes packed;
     struct id id;
-    if (!id_is_placed(least, ctx->partitions)) {
-        return ERR_NOT_FOUND;
-    }
-    struct rows *rows = ctx->rows(ctx, id_partition(least));
-    TRY(facade_hex_find(rows, TABLE_REMINDER, least, &id));
-    TRY(reminder_load(rows, id, out, &packed));
+    TRY(facade_id_find(ctx, PRODUCT_TASKS, THING_REMINDER, text, &id));
+    TRY(reminder_load(ctx->rows(ctx, id_partition(id)), id, out, &packed));
     return reminder_may_see(out, &ctx->caller) ? OK : ERR_NOT_FOUND;
 }
 
@@ -196,14 +193,14 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
         tasks_cast_error(reply, "ObjectId", in->params[0], "_id");
         return OK;
     }
-    enum err err = find_task(ctx, least, &r);
+    enum err err = find_task(ctx, in->params[0], &r);
     struct buf *out = facade_json(reply, 200);
     if (err == ERR_NOT_FOUND) {
         json_out_null(out, NULL);
         return OK;
     }
     TRY(err);
-    return tasks_add_task(view, out, NULL, &r, true);
+    return tasks_add_task(view->ctx, view, out, NULL, &r);
 }
 
 /* ---- what a client sends ---- */
@@ -211,8 +208,8 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
 struct task_write {
     struct reminder_body sent, body; /* the body is what was sent, and what becomes of the times */
     struct reminder_id gone;
-    struct id least, assignee;
-    struct bytes before; /* DELETE: the task as it was */
+    struct bytes task, assignee; /* their ids, as the client has them */
+    struct bytes before;         /* DELETE: the task as it was */
     unsigned tries;
     bool day; /* the deadline is one */
 };
@@ -329,7 +326,9 @@ static bool take_assignee(struct procedure *p, struct task_write *st)
         return true;
     }
     struct bytes text = inner != NULL ? inner->text : assignee->text;
-    if (!facade_hex_parse(text, &st->assignee)) {
+    struct id least;
+    st->assignee = text;
+    if (!facade_hex_parse(text, &least)) {
         tasks_cast_error(p->reply, "ObjectId", text, "assignedTo");
         return false;
     }
@@ -345,8 +344,9 @@ static enum err write_begin(struct procedure *p)
         return procedure_done(p);
     }
     BODY_SET(&st->sent, of_tasks, true);
-    if (!id_is_none(st->assignee) && id_is_placed(st->assignee, p->partitions)) {
-        procedure_read(p, id_partition(st->assignee));
+    unsigned partition;
+    if (facade_partition(PRODUCT_TASKS, st->assignee, p->partitions, &partition) == OK) {
+        procedure_read(p, partition);
     }
     return OK;
 }
@@ -356,15 +356,12 @@ static enum err write_assignee(struct procedure *p)
     struct task_write *st = p->state;
     struct account account = {0};
     struct id id;
-    if (id_is_none(st->assignee)) {
+    struct procedure_context ctx;
+    if (st->assignee.len == 0) {
         return OK;
     }
-    enum err err = ERR_NOT_FOUND;
-    if (id_is_placed(st->assignee, p->partitions)) {
-        struct rows *rows = procedure_rows(p, id_partition(st->assignee));
-        err = facade_hex_find(rows, TABLE_ACCOUNT, st->assignee, &id);
-        err = err == OK ? account_find(rows, id, &account) : err;
-    }
+    enum err err = facade_id_find(procedure_context(&ctx, p), PRODUCT_TASKS, THING_ACCOUNT, st->assignee, &id);
+    err = err == OK ? account_find(procedure_rows(p, id_partition(id)), id, &account) : err;
     if (err == ERR_NOT_FOUND) {
         close_error(open_error(p->reply, "TypeError"), BYTES_LIT("assignedTo is nobody"));
         return procedure_done(p);
@@ -393,7 +390,8 @@ static enum err write_answer(struct procedure *p)
 {
     struct reminder r = {0};
     TRY(field_unpack(reminder_fields, buf_bytes(&p->answer.body), &r));
-    return tasks_add_task(NULL, facade_json(p->reply, 200), NULL, &r, false);
+    struct procedure_context ctx;
+    return tasks_add_task(procedure_context(&ctx, p), NULL, facade_json(p->reply, 200), NULL, &r);
 }
 
 static enum err no_task(struct procedure *p)
@@ -420,14 +418,17 @@ static enum err change_find(struct procedure *p)
 {
     const struct facade_in *in = p->in;
     struct task_write *st = p->state;
-    if (!facade_hex_parse(in->params[0], &st->least)) {
+    struct id least;
+    unsigned partition;
+    st->task = in->params[0];
+    if (!facade_hex_parse(st->task, &least)) {
         tasks_cast_error(p->reply, "ObjectId", in->params[0], "_id");
         return procedure_done(p);
     }
-    if (!id_is_placed(st->least, p->partitions)) {
+    if (facade_partition(PRODUCT_TASKS, st->task, p->partitions, &partition) != OK) {
         return no_task(p);
     }
-    procedure_read(p, id_partition(st->least));
+    procedure_read(p, partition);
     return OK;
 }
 
@@ -442,7 +443,7 @@ static enum err change_command(struct procedure *p)
     struct task_write *st = p->state;
     struct procedure_context ctx;
     struct reminder r = {0};
-    enum err err = find_task(procedure_context(&ctx, p), st->least, &r);
+    enum err err = find_task(procedure_context(&ctx, p), st->task, &r);
     if (err == ERR_NOT_FOUND) {
         return no_task(p);
     }
@@ -461,12 +462,12 @@ static enum err delete_command(struct procedure *p)
     struct procedure_context ctx;
     struct reminder r = {0};
     struct buf json = {0};
-    enum err err = find_task(procedure_context(&ctx, p), st->least, &r);
+    enum err err = find_task(procedure_context(&ctx, p), st->task, &r);
     if (err == ERR_NOT_FOUND) {
         return no_task(p);
     }
     TRY(err);
-    TRY(tasks_add_task(NULL, &json, NULL, &r, false)); /* fails only where users are looked up */
+    TRY(tasks_add_task(&ctx.ctx, NULL, &json, NULL, &r)); /* fails only where users are looked up */
     st->before = arena_copy(p->arena, buf_bytes(&json));
     buf_free(&json);
     FIELD_SET(reminder_id_in, &st->gone, struct reminder_id, id, r.id);

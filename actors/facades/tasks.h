@@ -31,10 +31,12 @@ struct tasks_list_in {
 
 /* How a user's tasks, or a task's user, stand in it. */
 enum tasks_nesting { TASKS_NONE, TASKS_IDS, TASKS_WHOLE };
-enum err tasks_add_user(struct tasks_view *view, struct buf *out, const char *name, const struct account *account,
-                        enum tasks_nesting tasks, unsigned limit) MUST_USE;
-enum err tasks_add_task(struct tasks_view *view, struct buf *out, const char *name, const struct reminder *r,
-                        bool whole_user) MUST_USE;
+/* view: NULL if nobody is signed in; then no tasks are added. */
+enum err tasks_add_user(struct query_context *ctx, struct tasks_view *view, struct buf *out, const char *name,
+                        const struct account *account, enum tasks_nesting tasks, unsigned limit) MUST_USE;
+/* view: NULL if its user stands in it as an id. */
+enum err tasks_add_task(struct query_context *ctx, struct tasks_view *view, struct buf *out, const char *name,
+                        const struct reminder *r) MUST_USE;
 /* The user of a task, by id; null when there is none any more. */
 enum err tasks_add_assignee(struct tasks_view *view, struct buf *out, const char *name, struct id id) MUST_USE;
 
@@ -43,7 +45,7 @@ enum err tasks_add_list(struct tasks_view *view, const struct facade_ids *ids,
                         enum err (*add)(struct tasks_view *view, struct buf *out, struct id id),
                         struct reply *reply) MUST_USE;
 
-void tasks_add_id(struct buf *out, const char *name, struct id id);
+void tasks_add_id(struct query_context *ctx, struct buf *out, const char *name, struct id id);
 /* {"error": ..., "message": ...} */
 void tasks_error(struct reply *reply, int status, const char *error, const char *message);
 /* What mongoose says of a value that does not fit. */

@@ -1,6 +1,7 @@
 /* Users as the product knows them: no unique names, no validation; see actors/auth/alias.h. */
 #include <stdio.h>
 
+#include "actors/auth/old_password.h"
 #include "actors/facades/facade_id.h"
 #include "actors/facades/limits.h"
 #include "actors/facades/tasks.h"
@@ -42,17 +43,17 @@ static enum err add_tasks(struct tasks_view *view, struct buf *out, struct id ac
         struct reminder r = {0};
         struct bytes packed;
         if (!whole) {
-            tasks_add_id(out, NULL, id);
+            tasks_add_id(view->ctx, out, NULL, id);
             continue;
         }
         TRY(reminder_load(view->ctx->rows(view->ctx, id_partition(id)), id, &r, &packed));
-        TRY(tasks_add_task(view, out, NULL, &r, false));
+        TRY(tasks_add_task(view->ctx, NULL, out, NULL, &r));
     }
     return OK;
 }
 
-enum err tasks_add_user(struct tasks_view *view, struct buf *out, const char *name, const struct account *account,
-                        enum tasks_nesting tasks, unsigned limit)
+enum err tasks_add_user(struct query_context *ctx, struct tasks_view *view, struct buf *out, const char *name,
+                        const struct account *account, enum tasks_nesting tasks, unsigned limit)
 {
     json_out_open(out, name, '{');
     json_out_text(out, "role", account->role == 1 ? BYTES_LIT("Admin") : BYTES_LIT("worker"));
@@ -61,7 +62,7 @@ enum err tasks_add_user(struct tasks_view *view, struct buf *out, const char *na
         TRY(add_tasks(view, out, account->id, tasks == TASKS_WHOLE, limit));
     }
     buf_add_char(out, ']');
-    tasks_add_id(out, "_id", account->id);
+    tasks_add_id(ctx, out, "_id", account->id);
     add_names(view, out, account);
     json_out_time(out, "createdAt", account->created_at);
     json_out_time(out, "updatedAt", account->updated_at);
@@ -86,7 +87,7 @@ enum err tasks_add_assignee(struct tasks_view *view, struct buf *out, const char
     }
     TRY(err);
     struct buf json = {0};
-    err = tasks_add_user(view, &json, NULL, &account, TASKS_IDS, FACADE_NESTED);
+    err = tasks_add_user(view->ctx, view, &json, NULL, &account, TASKS_IDS, FACADE_NESTED);
     struct bytes text = arena_copy(view->ctx->arena, buf_bytes(&json));
     buf_free(&json);
     TRY(err);
@@ -101,7 +102,8 @@ enum err tasks_add_assignee(struct tasks_view *view, struct buf *out, const char
 static enum err add_token(struct procedure *p, struct buf *out, const struct account *account, int64_t stamp_ms)
 {
     struct buf more = {0}, token = {0};
-    tasks_add_id(&more, "_id", account->id);
+    struct procedure_context ctx;
+    tasks_add_id(procedure_context(&ctx, p), &more, "_id", account->id);
     json_out_text(&more, "preferred_username", account->username);
     struct facade_claims claims = {"tasks", account->id, stamp_ms, TOKEN_S, buf_bytes(&more)};
     enum err err = p->services->sign_facade(p, &claims, &token);
@@ -223,7 +225,8 @@ static enum err signup_answer(struct procedure *p)
     p->services->audit(p, "signup", account.username, BYTES_LIT("tasks"));
     struct buf *out = facade_json(p->reply, 200);
     json_out_open(out, NULL, '{');
-    TRY(tasks_add_user(NULL, out, "user", &account, TASKS_NONE, 0));
+    struct procedure_context ctx;
+    TRY(tasks_add_user(procedure_context(&ctx, p), NULL, out, "user", &account, TASKS_NONE, 0));
     TRY(add_token(p, out, &account, p->services->stamp(p, account.id)));
     buf_add_char(out, '}');
     return OK;
@@ -286,7 +289,7 @@ static enum err login_answer(struct procedure *p)
     struct buf *out = facade_json(p->reply, 200);
     json_out_open(out, NULL, '{');
     TRY(add_token(p, out, &view->me, st->shared.stamp_ms));
-    TRY(tasks_add_user(view, out, "user", &view->me, TASKS_IDS, FACADE_LIST));
+    TRY(tasks_add_user(view->ctx, view, out, "user", &view->me, TASKS_IDS, FACADE_LIST));
     buf_add_char(out, '}');
     return OK;
 }
@@ -376,7 +379,8 @@ static enum err login_matched(struct procedure *p)
     if (refused || !st->shared.job.matches) {
         return try_names(p);
     }
-    procedure_chain(p, login_rest);
+    st->shared.then = login_rest;
+    procedure_chain(p, login_renew_steps);
     return OK;
 }
 
@@ -390,7 +394,7 @@ static enum err add_listed(struct tasks_view *view, struct buf *out, struct id i
 {
     struct account account = {0};
     TRY(account_find(view->ctx->rows(view->ctx, id_partition(id)), id, &account));
-    return tasks_add_user(view, out, NULL, &account, TASKS_WHOLE, FACADE_NESTED);
+    return tasks_add_user(view->ctx, view, out, NULL, &account, TASKS_WHOLE, FACADE_NESTED);
 }
 
 enum err tasks_users_query(struct query_context *ctx, const void *raw, struct reply *reply)
@@ -418,14 +422,13 @@ enum err tasks_user_query(struct query_context *ctx, const void *raw, struct rep
     if (!facade_hex_parse(in->params[0], &least)) {
         return ERR_NOT_FOUND;
     }
-    struct rows *rows = id_is_placed(least, ctx->partitions) ? ctx->rows(ctx, id_partition(least)) : NULL;
-    enum err err = rows == NULL ? ERR_NOT_FOUND : facade_hex_find(rows, TABLE_ACCOUNT, least, &id);
-    err = err == OK ? account_find(rows, id, &account) : err;
+    enum err err = facade_id_find(ctx, PRODUCT_TASKS, THING_ACCOUNT, in->params[0], &id);
+    err = err == OK ? account_find(ctx->rows(ctx, id_partition(id)), id, &account) : err;
     struct buf *out = facade_json(reply, 200);
     if (err == ERR_NOT_FOUND) {
         json_out_null(out, NULL);
         return OK;
     }
     TRY(err);
-    return tasks_add_user(view, out, NULL, &account, TASKS_WHOLE, FACADE_LIST);
+    return tasks_add_user(view->ctx, view, out, NULL, &account, TASKS_WHOLE, FACADE_LIST);
 }

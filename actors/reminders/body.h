@@ -79,6 +79,9 @@ extern const struct field reminder_fire_in[];
 
 /* commands.c */
 enum err reminder_create(struct command_context *ctx, const void *in, struct reply *reply);
+/* Of one that another product made earlier (actors/imports/). Without an id it gets a new one. */
+enum err reminder_create_as(struct command_context *ctx, const struct reminder_body *in, struct id id,
+                            int64_t created_at, struct reply *reply) MUST_USE;
 enum err reminder_put(struct command_context *ctx, const void *in, struct reply *reply);
 enum err reminder_patch(struct command_context *ctx, const void *in, struct reply *reply);
 enum err reminder_delete(struct command_context *ctx, const void *in, struct reply *reply);

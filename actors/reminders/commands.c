@@ -127,9 +127,14 @@ static enum err set_all(const struct command_context *ctx, struct reminder *r, c
     return schedule_status(r, in, ctx->wall_ms, reply);
 }
 
-enum err reminder_create(struct command_context *ctx, const void *raw, struct reply *reply)
+enum err reminder_create(struct command_context *ctx, const void *in, struct reply *reply)
 {
-    const struct reminder_body *in = raw;
+    return reminder_create_as(ctx, in, (struct id){{0}}, ctx->wall_ms, reply);
+}
+
+enum err reminder_create_as(struct command_context *ctx, const struct reminder_body *in, struct id id,
+                            int64_t created_at, struct reply *reply)
+{
     struct reminder r = {0};
     struct account owner = {0};
     enum err err = account_find(ctx->rows, ctx->caller.account, &owner);
@@ -139,12 +144,12 @@ enum err reminder_create(struct command_context *ctx, const void *raw, struct re
     set_defaults(&r);
     SET(&r, owner, ctx->caller.account);
     SET(&r, created_by, arena_copy(ctx->arena, owner.username));
-    SET(&r, created_at, ctx->wall_ms);
+    SET(&r, created_at, created_at);
     if (in->of_tasks) {
         SET(&r, of_tasks, true);
     }
     TRY(set_all(ctx, &r, in, reply));
-    SET(&r, id, context_new_id(ctx));
+    SET(&r, id, id_is_none(id) ? context_new_id(ctx) : id);
     TRY(reminder_index(ctx->rows, &r));
     reply->location = r.id;
     TRY(reminder_store(ctx, &r, reply));

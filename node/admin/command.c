@@ -20,6 +20,7 @@ static const struct {
     [OPTION_ALL] = {"--all", NULL, NULL, "all nodes, one after the other"},
     [OPTION_OFF] = {"--off", NULL, NULL, "the node takes part again"},
     [OPTION_REVOKE] = {"--revoke", NULL, NULL, "take the role away"},
+    [OPTION_PRUNE] = {"--prune", NULL, NULL, "delete here what came earlier and is not in the file any more"},
     [OPTION_LIMIT] = {"--limit", "N", NULL, "at most so many lines"},
     [OPTION_SINCE] = {"--since", "TIME", NULL, "a date, or how long ago: 90s, 15m, 1h, 7d"},
     [OPTION_UNTIL] = {"--until", "TIME", NULL, "the same"},

@@ -26,6 +26,7 @@ enum option {
     OPTION_ALL,
     OPTION_OFF,
     OPTION_REVOKE,
+    OPTION_PRUNE,
     OPTION_LIMIT,
     OPTION_SINCE,
     OPTION_UNTIL,

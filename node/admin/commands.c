@@ -142,6 +142,10 @@ static const struct command commands[] = {
      .missing = "there is no such invitation; belfry invitations lists them"},
     {"admin", "USERNAME", "make an account an administrator", "admin ada", NULL, SHOWN | WITH(REVOKE), operator_admin,
      .path = "/v1/users/{}", .missing = no_account},
+    {"import", "PRODUCT FILE", "take over the database of another product", "import beep beep.sql",
+     "PRODUCT is minitwit, remindme, tasks, chat or beep. FILE is what pg_dump, Django's dumpdata, mongoexport or\n"
+     "  sqlite3 -json writes; - is standard input. A later run brings what is new or changed.",
+     SHOWN | WITH(PRUNE), operator_import},
 
     {"topics", "", "list the topics of the queue", "topics -o json", NULL, LISTED, operator_call, .path = "/v1/topics",
      .columns = topics, .heading = "The queue"},

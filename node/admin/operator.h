@@ -73,6 +73,7 @@ int operator_remove(struct line *line);
 int operator_restart(struct line *line);
 int operator_clock(struct line *line);
 int operator_admin(struct line *line);
+int operator_import(struct line *line);
 int operator_logs(struct line *line);
 int operator_peek(struct line *line);
 int operator_redrive(struct line *line);

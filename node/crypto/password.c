@@ -1,9 +1,12 @@
 #include "node/crypto/password.h"
 
+#include <crypt.h>
+#include <openssl/evp.h>
 #include <sodium.h>
 
 #include "node/base/text.h"
 #include "node/base/wipe.h"
+#include "node/codec/old_hash.h"
 
 _Static_assert(LIMIT_PHC_BYTES >= crypto_pwhash_STRBYTES, "a PHC string fits");
 
@@ -22,9 +25,49 @@ enum err password_hash(const struct password_cost *cost, struct bytes password, 
     return OK;
 }
 
+/* ---- hashes of other products: these took the bytes as they came ---- */
+
+/* It looks at 72 bytes, and cannot look behind a NUL. */
+static bool bcrypt_matches(const struct old_hash *hash, struct bytes password)
+{
+    char text[72 + 1] = {0};
+    struct crypt_data data = {0};
+    size_t len = password.len < sizeof text ? password.len : sizeof text - 1;
+    memcpy(text, password.ptr, len);
+    const char *made = strlen(text) == len ? crypt_rn(text, hash->bcrypt, &data, sizeof data) : NULL;
+    bool matches = made != NULL && sodium_memcmp(made, hash->bcrypt, OLD_HASH_BCRYPT_BYTES) == 0;
+    sodium_memzero(text, sizeof text);
+    sodium_memzero(&data, sizeof data);
+    return matches;
+}
+
+static bool old_hash_matches(const struct old_hash *hash, struct bytes password)
+{
+    uint8_t key[OLD_HASH_KEY_BYTES];
+    bool made = false;
+    switch (hash->type) {
+    case OLD_HASH_BCRYPT: return bcrypt_matches(hash, password);
+    case OLD_HASH_PBKDF2:
+        made = PKCS5_PBKDF2_HMAC((const char *)password.ptr, (int)password.len, hash->salt, (int)hash->salt_len,
+                                 (int)hash->cost, EVP_get_digestbyname(hash->digest), (int)hash->key_len, key) == 1;
+        break;
+    case OLD_HASH_SCRYPT:
+        made = crypto_pwhash_scryptsalsa208sha256_ll(password.ptr, password.len, hash->salt, hash->salt_len, hash->cost,
+                                                     (uint32_t)hash->r, (uint32_t)hash->p, key, hash->key_len) == 0;
+        break;
+    }
+    return made && sodium_memcmp(key, hash->key, hash->key_len) == 0;
+}
+
+/* ---- any hash ---- */
+
 bool password_verify(const char *phc, struct bytes password)
 {
     struct buf text = {0};
+    struct old_hash old;
+    if (old_hash_parse(bytes_str(phc), &old)) {
+        return password.len > 0 && old_hash_matches(&old, password);
+    }
     text_normalise(password, &text);
     bool matches = crypto_pwhash_str_verify(phc, (const char *)text.ptr, text.len) == 0;
     buf_wipe(&text);
@@ -33,5 +76,7 @@ bool password_verify(const char *phc, struct bytes password)
 
 bool password_needs_rehash(const struct password_cost *cost, const char *phc)
 {
-    return crypto_pwhash_str_needs_rehash(phc, cost->passes, cost->memory_bytes) == 1;
+    struct old_hash old;
+    return old_hash_parse(bytes_str(phc), &old) ||
+           crypto_pwhash_str_needs_rehash(phc, cost->passes, cost->memory_bytes) == 1;
 }

@@ -1,0 +1,64 @@
+/* The kind's table, and what a thing is. */
+#include "actors/auth/limits.h"
+#include "actors/imports/inner.h"
+#include "actors/messages/limits.h"
+#include "actors/reminders/limits.h"
+#include "actors/reminders/record.h"
+#include "actors/spaces/limits.h"
+
+const char *const product_names[] = {"minitwit", "remindme", "tasks", "chat", "beep", NULL};
+const char *const thing_names[] = {"account", "follow", "post",    "reminder", "space",        "role",    "member",
+                                   "holder",  "folder", "channel", "friend",   "conversation", "message", NULL};
+
+#define OLD_ID(tag, member, flags) FIELD_STRING(tag, thing, member, 1, LIMIT_IMPORT_ID_BYTES, FIELD_IN_BYTES | (flags))
+#define TEXT(tag, member, most) FIELD_STRING(tag, thing, member, 0, most, FIELD_IN_BYTES | FIELD_TEXT)
+const struct field thing_fields[] = {
+    FIELD_ENUM(1, thing, type, thing_names, FIELD_REQUIRED),
+    OLD_ID(2, id, FIELD_REQUIRED),
+    FIELD_BOOL(3, thing, gone, 0),
+    OLD_ID(4, owner, 0),
+    OLD_ID(5, other, 0),
+    OLD_ID(6, place, 0),
+    OLD_ID(7, parent, 0),
+    FIELD_STRINGS(8, thing, members, 0),
+    FIELD_TIME(9, thing, created_at, 0),
+    FIELD_TIME(10, thing, updated_at, 0),
+    FIELD_TIME(11, thing, due_at, 0),
+    FIELD_STRING(12, thing, username, 0, LIMIT_EMAIL_BYTES, FIELD_IN_BYTES),
+    FIELD_STRING(13, thing, email, 0, LIMIT_EMAIL_BYTES, FIELD_IN_BYTES),
+    FIELD_STRING(14, thing, password_hash, 0, LIMIT_IMPORT_HASH_BYTES, FIELD_IN_BYTES | FIELD_TEXT | FIELD_SECRET),
+    FIELD_STRING(15, thing, first_name, 0, LIMIT_NAME_CHARS, 0),
+    FIELD_STRING(16, thing, last_name, 0, LIMIT_NAME_CHARS, 0),
+    FIELD_BOOL(17, thing, disabled, 0),
+    FIELD_BOOL(18, thing, verified, 0),
+    FIELD_BOOL(19, thing, second_factor, 0),
+    FIELD_STRING(20, thing, title, 0, LIMIT_TITLE_CHARS, 0),
+    TEXT(21, content, LIMIT_CONTENT_BYTES),
+    FIELD_STRING(22, thing, name, 0, LIMIT_SPACE_NAME_CHARS, 0),
+    TEXT(23, description, LIMIT_SPACE_TEXT_BYTES),
+    TEXT(24, text, LIMIT_MESSAGE_BYTES),
+    FIELD_ENUM(25, thing, status, reminder_statuses, 0),
+    FIELD_BOOL(26, thing, public, 0),
+    FIELD_BOOL(27, thing, hidden, 0),
+    FIELD_BOOL(28, thing, pinned, 0),
+    FIELD_BOOL(29, thing, voice, 0),
+    FIELD_INT(30, thing, position, 0, LIMIT_SPACE_POSITION, 0),
+    FIELD_INT(31, thing, rights, 0, INT32_MAX, 0),
+    FIELDS_NAMED("ImportedThing")};
+
+static const struct table tables[] = {{TABLE_ORIGIN, "imported_things", true}, {TABLE_OLD_ID, "old_ids", false}, {0}};
+
+#define IN(table, type) .in = table, .in_size = sizeof(struct type)
+static const struct op ops[] = {
+    {IMPORTS_BRING, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "import_things", METHOD_POST, "/v1/cluster/imports/{product}",
+     "Take over rows of another product's database", IN(bring_fields, bring_in), .out = import_out_fields,
+     .state_size = sizeof(struct bring_state), .steps = bring_steps},
+    {IMPORTS_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_ADMIN, 200, "list_imported_things", METHOD_GET,
+     "/v1/cluster/imports/{product}", "What came from a product, and its ids here", IN(origins_in_fields, origins_in),
+     .out = origin_out_fields, .query = origins_query},
+    {IMPORTS_TAKE, OP_COMMAND, .name = "take", IN(take_fields, take_in), .out = import_out_fields,
+     .reduce = imports_take},
+    {0}};
+
+const struct kind imports_kind = {
+    .id = KIND_IMPORTS, .name = "imports", .tables = tables, .ops = ops, .repeatable = true /* by origins */};

@@ -1,0 +1,135 @@
+#include "node/codec/old_hash.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+
+#include "node/base/text.h"
+
+enum { KEY_BYTES_MIN = 16, KEY_BYTES_MAX = 128 };
+enum coding { HEX, BASE64 };
+
+static bool skip(struct bytes *text, const char *prefix)
+{
+    size_t len = strlen(prefix);
+    bool has = bytes_start_with(*text, bytes_str(prefix));
+    *text = has ? bytes_of(text->ptr + len, text->len - len) : *text;
+    return has;
+}
+
+static bool take_number(struct bytes *text, char end, uint64_t most, uint64_t *out)
+{
+    return text_parse_u64(bytes_cut(text, end), out) && *out >= 1 && *out <= most;
+}
+
+/* base64 may have its padding or not. */
+static bool decode(struct bytes text, enum coding coding, uint8_t *out, size_t cap, size_t *out_len)
+{
+    const char *from = (const char *)text.ptr;
+    int variant = sodium_base64_VARIANT_ORIGINAL_NO_PADDING;
+    return text.len > 0 &&
+           (coding == HEX ? sodium_hex2bin(out, cap, from, text.len, NULL, out_len, NULL)
+                          : sodium_base642bin(out, cap, from, text.len, "=", out_len, NULL, variant)) == 0;
+}
+
+static bool take_key(struct bytes text, enum coding coding, struct old_hash *out)
+{
+    uint8_t key[KEY_BYTES_MAX];
+    size_t len;
+    if (!decode(text, coding, key, sizeof key, &len) || len < KEY_BYTES_MIN) {
+        return false;
+    }
+    out->key_len = len < sizeof out->key ? len : sizeof out->key;
+    memcpy(out->key, key, out->key_len);
+    return true;
+}
+
+/* A salt whose characters are its bytes. */
+static bool take_salt(struct bytes *text, struct old_hash *out)
+{
+    struct bytes salt = bytes_cut(text, '$');
+    for (; out->salt_len < salt.len; out->salt_len++) {
+        uint8_t c = salt.ptr[out->salt_len];
+        if (out->salt_len == sizeof out->salt || c <= ' ' || c > '~') {
+            return false;
+        }
+        out->salt[out->salt_len] = c;
+    }
+    return salt.len > 0;
+}
+
+static bool take_pbkdf2(struct bytes text, char behind_digest, enum coding coding, struct old_hash *out)
+{
+    static const char *const digests[] = {"sha1", "sha256", "sha512"};
+    struct bytes digest = bytes_cut(&text, behind_digest);
+    for (size_t i = 0; i < ARRAY_LEN(digests); i++) {
+        out->digest = bytes_is(digest, digests[i]) ? digests[i] : out->digest;
+    }
+    out->type = OLD_HASH_PBKDF2;
+    return out->digest != NULL && take_number(&text, '$', OLD_HASH_PBKDF2_ROUNDS, &out->cost) &&
+           take_salt(&text, out) && take_key(text, coding, out);
+}
+
+/* RFC 7914 section 2 says which N there are. */
+static bool take_scrypt_cost(struct bytes *text, bool named, struct old_hash *out)
+{
+    enum { MOST = OLD_HASH_SCRYPT_BLOCKS, R_MOST = 32, P_MOST = 16 };
+    char between = named ? ',' : ':';
+    out->type = OLD_HASH_SCRYPT;
+    return skip(text, named ? "n=" : "") && take_number(text, between, MOST, &out->cost) &&
+           skip(text, named ? "r=" : "") && take_number(text, between, R_MOST, &out->r) &&
+           skip(text, named ? "p=" : "") && take_number(text, '$', P_MOST, &out->p) && out->cost > 1 &&
+           (out->cost & (out->cost - 1)) == 0 && (out->r > 1 || out->cost < 1 << 16) &&
+           out->cost * out->r * out->p <= MOST;
+}
+
+static bool take_bcrypt(struct bytes whole, struct old_hash *out)
+{
+    static const char alphabet[] = "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+    enum { COST_MIN = 4, SALT_AND_KEY_CHARS = 53 };
+    struct bytes text = whole;
+    if (whole.len != OLD_HASH_BCRYPT_BYTES || !(skip(&text, "$2a$") || skip(&text, "$2b$") || skip(&text, "$2y$")) ||
+        !take_number(&text, '$', OLD_HASH_BCRYPT_COST, &out->cost) || text.len != SALT_AND_KEY_CHARS) {
+        return false;
+    }
+    out->type = OLD_HASH_BCRYPT;
+    memcpy(out->bcrypt, whole.ptr, whole.len);
+    return out->cost >= COST_MIN && strspn(out->bcrypt + whole.len - text.len, alphabet) == text.len;
+}
+
+bool old_hash_parse(struct bytes text, struct old_hash *out)
+{
+    *out = (struct old_hash){0};
+    if (skip(&text, "pbkdf2:")) {
+        return take_pbkdf2(text, ':', HEX, out);
+    }
+    if (skip(&text, "pbkdf2_")) {
+        return take_pbkdf2(text, '$', BASE64, out);
+    }
+    if (skip(&text, "scrypt:")) {
+        return take_scrypt_cost(&text, false, out) && take_salt(&text, out) && take_key(text, HEX, out);
+    }
+    if (skip(&text, "$scrypt$")) {
+        return take_scrypt_cost(&text, true, out) &&
+               decode(bytes_cut(&text, '$'), BASE64, out->salt, sizeof out->salt, &out->salt_len) &&
+               take_key(text, BASE64, out);
+    }
+    return take_bcrypt(text, out);
+}
+
+void old_hash_format(const struct old_hash *hash, struct buf *out)
+{
+    struct bytes salt = bytes_of(hash->salt, hash->salt_len);
+    switch (hash->type) {
+    case OLD_HASH_BCRYPT: buf_add_str(out, hash->bcrypt); return;
+    case OLD_HASH_PBKDF2:
+        buf_printf(out, "pbkdf2_%s$%" PRIu64 "$", hash->digest, hash->cost);
+        buf_add_bytes(out, salt);
+        break;
+    case OLD_HASH_SCRYPT:
+        buf_printf(out, "$scrypt$n=%" PRIu64 ",r=%" PRIu64 ",p=%" PRIu64 "$", hash->cost, hash->r, hash->p);
+        text_base64_add(out, salt);
+        break;
+    }
+    buf_add_char(out, '$');
+    text_base64_add(out, bytes_of(hash->key, hash->key_len));
+}
