@@ -40,7 +40,7 @@ if(BELFRY_SANITIZE AND MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-# Debian's archives, linked statically: the binary needs libc, libm, the loader, libwslay, libcurl, libldap and OpenSSL alone.
+# Debian's archives, linked statically: the binary needs libc, libm, libcrypt, the loader, libwslay, libcurl, libldap and OpenSSL alone.
 function(find_archive var name)
   find_library(${var} NAMES ${name} REQUIRED)
 endfunction()

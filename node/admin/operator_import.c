@@ -6,9 +6,9 @@
 
 #include "actors/facades/facade.h"
 #include "actors/imports/limits.h"
-#include "node/admin/dump.h"
-#include "node/admin/old_rows.h"
 #include "node/admin/operator.h"
+#include "node/admin/operator_dump.h"
+#include "node/admin/operator_rows.h"
 #include "node/admin/operator_table.h"
 #include "node/base/text.h"
 
@@ -304,7 +304,7 @@ int operator_import(struct line *line)
     }
     struct import import = {.line = line, .batch = json_array()};
     (void)snprintf(import.path, sizeof import.path, "/v1/cluster/imports/%s", product_names[product]);
-    old_rows_convert((enum product)product, tables, import.things);
+    dump_convert((enum product)product, tables, import.things);
     for (int type = 0; type < THING_TYPES; type++) {
         import.ids[type] = json_object();
         import.gone[type] = json_array();

@@ -75,7 +75,7 @@ def test():
         *[e2e("asan", suite, 0.2, 10) for suite in ("api", "accounts", "storage", "feed", "remindme", "caching", "messages", "spaces", "search")],
         e2e("asan", "notices", 0.2, 10), e2e("asan", "files", 0.25, 20), e2e("asan", "people", 0.25, 10), e2e("asan", "presence", 0.1, 60), e2e("asan", "minitwit", 0.25, 25),
         e2e("asan", "beep", 0.3, 30), e2e("asan", "http", 0.08, 70), e2e("asan", "tasks", 0.1, 30), e2e("asan", "queue", 0.1, 30),
-        e2e("asan", "scripts", 0.3, 10), e2e("asan", "chat", 0.3, 8),
+        e2e("asan", "scripts", 0.3, 10), e2e("asan", "chat", 0.3, 8), e2e("asan", "import", 0.5, 12),
         e2e("asan", "actors", 0.3, 15), e2e("asan", "backup", 0.4, 25), e2e("asan", "waits", 0.15, 50),
         e2e("asan", "reminders", 0.1, 70), e2e("asan", "events", 0.2, 60, CUTS=15), e2e("asan", "kill", 0.15, 15, ROUNDS=4),
         e2e("asan", "ws", 0.1, 30), e2e("asan", "cluster", 0.3, 70, ROUNDS=1, PAIRS=300), e2e("asan", "upgrade", 0.2, 25),

@@ -3,8 +3,8 @@
  *   pg_dump's plain text: the rows of each COPY. All values are texts or null.
  *   JSON: objects, or arrays of them, one behind the other. Those of Django's dumpdata name their table, and their
  *   key becomes the column `id`. Those of mongoexport and sqlite3 -json do not. */
-#ifndef BELFRY_DUMP_H
-#define BELFRY_DUMP_H
+#ifndef BELFRY_OPERATOR_DUMP_H
+#define BELFRY_OPERATOR_DUMP_H
 
 #include <jansson.h>
 

@@ -1,4 +1,4 @@
-#include "node/admin/dump.h"
+#include "node/admin/operator_dump.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "node/admin/old_rows.h"
+#include "node/admin/operator_rows.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include "actors/facades/facade.h"
 #include "actors/reminders/limits.h"
 #include "actors/spaces/limits.h"
-#include "node/admin/dump.h"
+#include "node/admin/operator_dump.h"
 #include "node/base/text.h"
 #include "node/base/when.h"
 
@@ -438,7 +438,7 @@ static void spread(json_t *posts)
     }
 }
 
-void old_rows_convert(enum product product, json_t *tables, json_t *things[THING_TYPES])
+void dump_convert(enum product product, json_t *tables, json_t *things[THING_TYPES])
 {
     struct converter c = {.noted = json_object()};
     json_t *used = json_object();
