@@ -15,7 +15,7 @@ struct world {
     struct query_context ctx;
     struct arena arena;
     struct model_rows model;
-    size_t asked; /* how often the rows were asked for: for each one looked at, and where the next one is */
+    size_t asked; /* how often the rows were asked for: for each one looked at, its old id, and where the next one is */
 };
 
 static struct rows *world_rows(struct query_context *ctx, unsigned partition)
@@ -138,7 +138,7 @@ static void test_tasks_look_at_bounded_rows(void **state)
     struct reply reply = {0};
     world_open(&world);
     struct bytes json = ask(&world, "/tasks", &reply);
-    assert_true(world.asked < 2 * LIMIT_ANSWER_ROWS + FACADE_LIST + USERS + 10);
+    assert_true(world.asked < 3 * LIMIT_ANSWER_ROWS + 2 * (FACADE_LIST + USERS) + 10);
     assert_true(shows(json, task_id(TASKS - 1)) && shows(json, task_id(TASKS - FACADE_LIST)));
     assert_true(shows(json, task_id(USERS - 1))); /* the oldest of the newest task's user, */
     assert_false(shows(json, task_id(0)));        /* not of the last one in line */
@@ -155,7 +155,7 @@ static void test_users_end_behind_bounded_bytes(void **state)
     world_open(&world);
     struct bytes json = ask(&world, "/users", &reply);
     assert_true(json.len > LIMIT_ANSWER_BYTES && json.len < LIMIT_ANSWER_BYTES + 256 * 1024);
-    assert_true(world.asked < 2 * LIMIT_ANSWER_ROWS);
+    assert_true(world.asked < 3 * LIMIT_ANSWER_ROWS);
     assert_true(shows(json, user_id(USERS - 1)) && !shows(json, user_id(0))); /* the newest are kept */
     expect_json(json);
     reply_close(&reply);

@@ -220,7 +220,7 @@ static int find_gone(struct import *import)
 
 /* ---- the command ---- */
 
-/* Of rows with the same id the oldest one counts. MiniTwit stores a follow again each time. */
+/* Of rows with the same id the first one counts. MiniTwit stores a follow again each time. */
 static void drop_repeated(struct import *import, int type)
 {
     json_t *all = import->things[type];

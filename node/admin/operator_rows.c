@@ -423,6 +423,19 @@ static int by_age(const void *a, const void *b)
     return order != 0 ? order : id.len != other_id.len ? (id.len > other_id.len ? 1 : -1) : bytes_cmp(id, other_id);
 }
 
+static struct bytes home_of(const json_t *thing)
+{
+    const json_t *place = json_object_get(thing, "place");
+    return text_of(place != NULL ? place : json_object_get(thing, "owner"));
+}
+
+/* What is in one place, or of one owner, goes to one partition: a request of such things is a single command. */
+static int by_home(const void *a, const void *b)
+{
+    int order = bytes_cmp(home_of(*(json_t *const *)a), home_of(*(json_t *const *)b));
+    return order != 0 ? order : by_age(a, b);
+}
+
 /* MiniTwit may count in seconds: the posts of one second keep their order by a millisecond each. */
 static void spread(json_t *posts)
 {
@@ -460,10 +473,11 @@ void dump_convert(enum product product, json_t *tables, json_t *things[THING_TYP
     for (void *at = json_object_iter(used); at != NULL; at = json_object_iter_next(used, at)) {
         (void)json_object_del(tables, json_object_iter_key(at));
     }
-    for (int type = 0; type < THING_TYPES; type++) {
-        sort(things[type], by_age);
-    }
+    sort(things[THING_POST], by_age);
     spread(things[THING_POST]);
+    for (int type = 0; type < THING_TYPES; type++) {
+        sort(things[type], by_home);
+    }
     json_decref(used);
     json_decref(c.noted);
 }

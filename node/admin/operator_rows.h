@@ -6,9 +6,9 @@
 
 #include "actors/imports/imports.h"
 
-/* Fills things with an array for each type, the oldest things first. They are JSON as thing_fields describe it, unless
- * a row has something else than it should. The tables that were used are taken out of `tables`
- * (node/admin/operator_dump.h). */
+/* Fills things with an array for each type, those of one place together, the oldest first. They are JSON as
+ * thing_fields describe it, unless a row has something else than it should. The tables that were used are taken out of
+ * `tables` (node/admin/operator_dump.h). */
 void dump_convert(enum product product, json_t *tables, json_t *things[THING_TYPES]);
 
 #endif

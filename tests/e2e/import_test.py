@@ -255,7 +255,7 @@ class Products(ImportTest):
         self.assertEqual({name: (c["type"], c.get("parent")) for name, c in channels.items()},
                          {"folder": ("folder", None), "general": ("text", channels["folder"]["id"]), "voice": ("voice", None)})
         self.assertEqual([(m["nickname"], len(m["roles"]), m["joined_at"]) for m in own.get(space + "/members").json["items"]],
-                         [("WES", 0, "2024-05-01T10:00:03.250Z"), ("XIA", 1, "2024-05-01T10:00:03.250Z")])
+                         [("WES", 0, "2024-05-01T10:00:01.250Z"), ("XIA", 1, "2024-05-01T10:00:03.250Z")])
         self.assertEqual(own.get(space).json["rights"] & 0xfff, 0x8c0 | 0x410)
         general = "/channels/%s/messages" % channels["general"]["id"]
         self.expect(xia.write(channels["general"]["id"], "new here"), 201)
