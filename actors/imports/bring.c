@@ -1,4 +1,4 @@
-/* POST /v1/cluster/imports/{product}: a plan for each thing, then one command for each partition. */
+/* POST /v1/cluster/products/{product}/things: a plan for each thing, then one command for each partition. */
 #include <stdio.h>
 
 #include "actors/imports/inner.h"
@@ -74,7 +74,7 @@ static enum err bring_take(struct procedure *p)
     for (size_t i = 0; i < st->len; i++) {
         st->partition = st->partition == 0 ? st->plans[i].partition : st->partition;
         if (st->partition != 0 && st->plans[i].partition == st->partition) {
-            field_objects_add(&moves, move_fields, &st->plans[i].move);
+            field_objects_add(&moves, import_move_fields, &st->plans[i].move);
         }
     }
     if (st->partition == 0) {

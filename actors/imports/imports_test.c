@@ -52,8 +52,8 @@ static enum fate bring(struct importer *im, const struct thing *thing)
         struct import_out out = {0};
         struct thing_result results[2] = {0};
         struct bytes item;
-        field_objects_add(&moves, move_fields, &plan.move); /* twice, as by two requests that meet */
-        field_objects_add(&moves, move_fields, &plan.move);
+        field_objects_add(&moves, import_move_fields, &plan.move); /* twice, as by two requests that meet */
+        field_objects_add(&moves, import_move_fields, &plan.move);
         FIELD_SET(take_fields, &take, struct take_in, product, PRODUCT_BEEP);
         FIELD_SET(take_fields, &take, struct take_in, moves, buf_bytes(&moves));
         assert_int_equal(

@@ -59,8 +59,8 @@ struct move {
     struct bytes owner_name, other_name;
     struct bytes input; /* packed: struct auth_create, reminder_body, group_in or message_post */
 };
-extern const struct field move_fields[];
-#define MOVE_SET(ptr, member, value) FIELD_SET(move_fields, ptr, struct move, member, value)
+extern const struct field import_move_fields[];
+#define MOVE_SET(ptr, member, value) FIELD_SET(import_move_fields, ptr, struct move, member, value)
 
 struct take_in {
     struct fieldset set;

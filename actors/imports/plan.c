@@ -310,9 +310,6 @@ static enum err plan_reminder(struct planner *to)
     }
     body = sent;
     TRY(reminder_schedule(to->p, to->came ? &before : NULL, !to->came, &sent, &body));
-    if (THING_HAS(thing, due_at) && thing->due_at < to->p->wall_ms) { /* what was due long ago does not ring now */
-        CLEAR(&body.times, armed_at);
-    }
     set_input(to, reminder_patch_in, &body);
     return OK;
 }

@@ -9,13 +9,13 @@
 #include "actors/spaces/inner.h"
 #include "node/codec/old_hash.h"
 
-const struct field move_fields[] = {FIELD_BLOB(1, move, thing, 0),
-                                    FIELD_OBJECT(2, move, origin, origin_fields, 0),
-                                    FIELD_ID(3, move, parent, 0),
-                                    FIELD_STRING(4, move, owner_name, 0, 0, 0),
-                                    FIELD_STRING(5, move, other_name, 0, 0, 0),
-                                    FIELD_BLOB(6, move, input, 0),
-                                    FIELDS_END};
+const struct field import_move_fields[] = {FIELD_BLOB(1, move, thing, 0),
+                                           FIELD_OBJECT(2, move, origin, origin_fields, 0),
+                                           FIELD_ID(3, move, parent, 0),
+                                           FIELD_STRING(4, move, owner_name, 0, 0, 0),
+                                           FIELD_STRING(5, move, other_name, 0, 0, 0),
+                                           FIELD_BLOB(6, move, input, 0),
+                                           FIELDS_END};
 const struct field take_fields[] = {FIELD_ENUM(1, take_in, product, product_names, 0), FIELD_BLOB(2, take_in, moves, 0),
                                     FIELDS_END};
 static const char *const fates[] = {"new", "changed", "same", "removed", "refused", NULL};
@@ -355,7 +355,7 @@ static enum err drop_one(struct taker *t)
 static enum err take_one(struct taker *t, struct bytes item, enum fate *out)
 {
     struct origin origin;
-    TRY(field_unpack(move_fields, item, &t->move));
+    TRY(field_unpack(import_move_fields, item, &t->move));
     TRY(field_unpack(thing_fields, t->move.thing, &t->thing));
     struct origin_key key = origin_key(t->product, t->thing.type, t->thing.id);
     enum err err = origin_load(t->ctx->rows, &key, &origin);

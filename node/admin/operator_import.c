@@ -303,7 +303,7 @@ int operator_import(struct line *line)
         return END_FAILED;
     }
     struct import import = {.line = line, .batch = json_array()};
-    (void)snprintf(import.path, sizeof import.path, "/v1/cluster/imports/%s", product_names[product]);
+    (void)snprintf(import.path, sizeof import.path, "/v1/cluster/products/%s/things", product_names[product]);
     dump_convert((enum product)product, tables, import.things);
     for (int type = 0; type < THING_TYPES; type++) {
         import.ids[type] = json_object();

@@ -191,13 +191,6 @@ class Products(ImportTest):
         self.assertEqual([t["_id"] for t in tom.get("/users/" + oid(1)).json["tasks"]], [oid(12)])
         self.assertIsNone(tom.get("/tasks/" + oid(99)).json)
 
-        # Reminders ring in the order of their times: so the one that came overdue would have rung before this one.
-        own = self.enter("user-" + oid(2), "U*U*")
-        now = own.post("/v1/reminders", {"title": "now", "due_at": "2099-01-01T00:00:00Z"}).json["id"]
-        self.expect(own.post("/v1/reminders/%s/snooze" % now, {"for_ms": 1}), 200)
-        wait_until("it rings", lambda: "fired_at" in own.get("/v1/reminders/" + now).json)
-        self.assertEqual([r.get("fired_at") for r in own.get("/v1/reminders").json["items"] if r["title"] == "first"], [None])
-
         tasks[0] = row(11, title="first", status="Done")
         self.assertEqual(self.bring("tasks", lines(*users, *tasks))["reminder"], {"same": 1, "changed": 1})
         gone = tom.delete("/tasks/" + oid(11)).json
@@ -298,7 +291,7 @@ class Hostile(ImportTest):
     def test_only_administrators(self):
         user, admin = self.node.signup("user"), self.node.signup("boss")
         subprocess.run([BINARY, "admin", "boss", "--data", self.node.data], check=True, capture_output=True)
-        admin, path = self.enter("boss", "correct horse"), "/v1/cluster/imports/chat"
+        admin, path = self.enter("boss", "correct horse"), "/v1/cluster/products/chat/things"
         body = {"things": [{"type": "account", "id": str(i), "username": "sneak%d" % i, "password_hash": BCRYPT["U*U"]} for i in (1, 2, 3)]}
         for client, status in ((self.node.client(), 401), (user, 403)):
             self.expect(client.post(path, body), status)
