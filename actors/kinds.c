@@ -3,6 +3,7 @@
 #include "actors/auth/auth.h"
 #include "actors/events/events.h"
 #include "actors/files/files.h"
+#include "actors/imports/imports.h"
 #include "actors/mail/mail.h"
 #include "actors/messages/messages.h"
 #include "actors/moves/moves.h"
@@ -32,6 +33,7 @@ const struct kind *const kinds[] = {
     &moves_kind,     /* communities that go to another cluster, or come from one */
     &mail_kind,      /* mails that wait for the mail server */
     &scripts_kind,   /* people's own programs */
+    &imports_kind,   /* what came from other products' databases */
 #ifdef TEST_KIND
     &TEST_KIND,
 #endif

@@ -28,6 +28,7 @@ static const struct {
     [OPTION_FOLLOW] = {"--follow", NULL, NULL, "go on with what comes, the newest lines last"},
     [OPTION_FROM] = {"--from", "ID", NULL, "begin at this message"},
     [OPTION_MAX] = {"--max", "N", NULL, "at most so many messages"},
+    [OPTION_PRUNE] = {"--prune", NULL, NULL, "delete here what came earlier and is not in the file any more"},
     [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the key of the backup, made by belfry secret"},
     [OPTION_WITH_LOG] = {"--with-log", "DIR", NULL,
                          "the data directory of the node that made the backup: its log may have later writes"},
