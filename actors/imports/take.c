@@ -289,7 +289,7 @@ static enum err take_member(struct taker *t)
     bool new;
     TRY(rows_get(t->ctx->rows, TABLE_SPACE, id_bytes(&in.id), &value));
     t->ctx->caller = (struct caller){.account = in.member, .role = ROLE_USER};
-    TRY(t->came ? OK : member_enter(t->ctx, in.id, t->move.owner_name, &new));
+    TRY(t->came ? OK : member_enter(t->ctx, in.id, t->move.owner_name, INT64_MAX, &new));
     FIELD_SET(member_patch_fields, &in, struct member_in, nickname, t->thing.name);
     return t->came || in.nickname.len > 0 ? run_in(t, in.id, member_patch, &in) : OK;
 }

@@ -32,6 +32,7 @@ enum err message_move_in(struct command_context *ctx, const struct message *mess
         TRY(marker_move(ctx->rows, row.author_id, row.channel, &(struct marker){row.id, row.id}));
     }
     TRY(message_index(ctx->rows, &row, true));
+    TRY(message_count(ctx->rows, &row, 1));
     TRY(message_rewrite(ctx, message, &row, false));
     return search_edited(ctx, &row);
 }
