@@ -390,7 +390,7 @@ static enum err add_message(struct exporting *e, const struct message *message)
     return OK;
 }
 
-/* The next one to the last message, which is there. */
+/* The next one to the last message. Their keys have no channel, and a cursor can name anybody's message. */
 static enum err next_reaction(struct exporting *e)
 {
     struct place *at = &e->at;
@@ -398,9 +398,11 @@ static enum err next_reaction(struct exporting *e)
     struct reaction reaction = {0};
     struct moved_reaction out = {0};
     struct moved_person who;
+    struct message message;
     struct bytes rest, value;
     walk_begin(&walk, bytes_of(at->reaction, at->reaction_len));
     at->reaction_len = 0;
+    TRY(message_find(e->rows, at->last, at->message, &message, &value));
     TRY(walk_next(&walk, &rest, &value));
     TRY(rest.len < sizeof at->reaction ? reaction_parse(rest, &reaction) : ERR_CORRUPT);
     memcpy(at->reaction, rest.ptr, rest.len);

@@ -131,7 +131,8 @@ enum err move_add_reduce(struct command_context *ctx, const void *raw, struct re
     TRY(open_move(ctx, in, &taking));
     struct move *move = &taking->move;
     TRY(id_is_none(move->space) ? ERR_NOT_FOUND : in->at > move->done ? ERR_CONFLICT : OK);
-    for (int64_t at = in->at; id_is_none(move->file) && field_objects_next(&rest, &packed); at++) {
+    int64_t at = in->at;
+    for (; id_is_none(move->file) && field_objects_next(&rest, &packed); at++) {
         struct move_item item = {0};
         if (at < move->done) {
             continue;
@@ -143,6 +144,11 @@ enum err move_add_reduce(struct command_context *ctx, const void *raw, struct re
             break;
         }
         MOVE_SET(move, move, done, move->done + 1);
+    }
+    if (at == move->done && move->refused == OK && move->files.len > 0) { /* also for a request that is repeated */
+        struct id file;
+        memcpy(file.b, move->files.ptr + move->files.len - sizeof file.b, sizeof file.b);
+        MOVE_SET(move, move, file, file);
     }
     return store_move(taking, reply);
 }

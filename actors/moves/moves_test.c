@@ -137,9 +137,12 @@ static void add(struct model *m, unsigned sort, struct bytes item)
     assert_int_equal(run(m, MOVES_DO_ADD, (const char *)json.ptr, at + 1), ERR_CONFLICT);
     assert_int_equal(run(m, MOVES_DO_ADD, (const char *)json.ptr, at), OK);
     bool taken = m->move.refused == OK;
+    struct id file = m->move.file;
     size_t rows = m->world.replicas[0].rows.len;
     assert_int_equal(run(m, MOVES_DO_ADD, (const char *)json.ptr, at), OK);
     assert_int_equal(m->move.done, at + taken);
+    assert_true(id_eq(m->move.file, file));
+    assert_int_equal(!id_is_none(file), taken && sort == 5);
     assert_int_equal(m->world.replicas[0].rows.len, rows);
     m->taken[sort] += taken;
     buf_free(&json);

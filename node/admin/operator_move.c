@@ -82,17 +82,18 @@ static void write_item(FILE *out, const json_t *item)
     (void)fputc('\n', out);
 }
 
-/* One that was deleted since its page was made is left out. */
+/* One that was deleted since its page was made is left out, and stderr says so. */
 static int export_file(struct line *line, FILE *out, const json_t *item)
 {
     const json_t *file = json_object_get(item, "file");
+    const char *id = id_at(file, "id") == NULL ? "" : id_at(file, "id");
     long long size = json_integer_value(json_object_get(file, "size"));
     struct buf path = {0}, part = {0}, text = {0};
     char range[48];
     int end = END_GOOD;
     operator_fill(&path, "/v1/cluster/spaces/{}/files/", line, true);
     path.len--;
-    buf_printf(&path, "%s%c", id_at(file, "id") == NULL ? "" : id_at(file, "id"), 0);
+    buf_printf(&path, "%s%c", id, 0);
     if (size == 0) {
         write_item(out, item);
     }
@@ -103,6 +104,7 @@ static int export_file(struct line *line, FILE *out, const json_t *item)
         int status = ask(line, "GET", (const char *)path.ptr, BYTES_NONE, &part);
         operator_range(line, NULL);
         if (status == 404 && at == 0) {
+            (void)fprintf(stderr, "belfry: file %s is left out as deleted: the node does not find it\n", id);
             break;
         }
         if (operator_end(status) != END_GOOD) {

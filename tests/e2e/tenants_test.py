@@ -1,4 +1,5 @@
 """Communities as tenants: their quotas, and their move to another cluster."""
+import base64
 import hashlib
 import json
 import os
@@ -227,6 +228,17 @@ class Moves(TenantsTest):
         with open(os.path.join(self.node.dir, name), "w") as f:
             f.write(text)
         return f.name
+
+    def test_a_forged_cursor_gives_no_reactions_of_another_channel(self):
+        boss = self.administrator(self.node)
+        space = self.make(boss, "/v1/spaces", name="Yard")["id"]
+        first, second = sorted(self.make(boss, "/v1/spaces/%s/channels" % space, name=name)["id"] for name in ("one", "two"))
+        message = self.make(boss, "/v1/channels/%s/messages" % first, text="liked")["id"]
+        self.expect(boss.put("/v1/channels/%s/messages/%s/reactions/a" % (first, message)), 204)
+        for channel, sorts in ((first, ["reaction", "end"]), (second, ["end"])):
+            place = b"\x08" + bytes(16) + bytes.fromhex((channel + message).replace("-", "")) + b"\0"  # before the first reaction
+            page = self.expect(boss.get("/v1/cluster/spaces/%s/export?cursor=%s" % (space, base64.urlsafe_b64encode(place).decode().rstrip("="))), 200).json
+            self.assertEqual([sort for item in page["items"] for sort in item], sorts)
 
     def test_members_see_what_they_saw(self):
         here = {name: self.node.signup(name) for name in ("ada", "ben", "cat", "dan", "eve", "fay")}
