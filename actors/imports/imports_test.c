@@ -2,6 +2,7 @@
  * (tests/support/world.h). The plans are those of the procedure, made on the first replica's rows. */
 #include <stdio.h>
 
+#include "actors/auth/auth.h"
 #include "actors/imports/inner.h"
 #include "tests/support/world.h"
 
@@ -10,6 +11,7 @@ enum { IDS = 3, STEPS = 1200 };
 struct importer {
     struct procedure procedure;
     struct world world;
+    bool cut; /* the request ends after it has reserved the address */
     unsigned fates[THING_TYPES][FATE_REFUSED + 1];
 };
 
@@ -19,14 +21,7 @@ static struct rows *rows_of(struct procedure *p, unsigned partition)
     return &container_of(p, struct importer, procedure)->world.replicas[0].rows.rows;
 }
 
-static void draw(struct procedure *p, void *to, size_t len)
-{
-    uint64_t chance = random_u64(&container_of(p, struct importer, procedure)->world.random);
-    assert_int_equal(len, sizeof chance);
-    memcpy(to, &chance, len);
-}
-
-static const struct procedure_services services = {.rows = rows_of, .random = draw};
+static const struct procedure_services services = {.rows = rows_of};
 
 static enum fate bring(struct importer *im, const struct thing *thing)
 {
@@ -47,7 +42,12 @@ static enum fate bring(struct importer *im, const struct thing *thing)
     field_pack(&packed, thing_fields, thing);
     MOVE_SET(&plan.move, thing, buf_bytes(&packed));
     assert_int_equal(import_plan(&im->procedure, &plan), OK);
-    if (plan.partition != 0) {
+    if (im->cut) {
+        const struct side_command *side = &plan.before[0];
+        assert_non_null(side->in);
+        assert_int_equal(
+            world_run(&im->world, &auth_kind, side->op, side->address.key, (struct id){{0}}, side->in, &reply), OK);
+    } else if (plan.partition != 0) {
         struct take_in take = {0};
         struct import_out out = {0};
         struct thing_result results[2] = {0};
@@ -141,8 +141,29 @@ static void test_any_things_keep_all_kinds_whole(void **state)
     world_close(&im.world);
 }
 
+static void test_a_reservation_serves_only_its_own_account(void **state)
+{
+    (void)state;
+    struct importer im = {.cut = true};
+    struct thing thing = {0};
+    world_open(&im.world, 20);
+    THING_SET(&thing, type, THING_ACCOUNT);
+    THING_SET(&thing, id, BYTES_LIT("1"));
+    THING_SET(&thing, username, BYTES_LIT("ada"));
+    THING_SET(&thing, email, BYTES_LIT("ada@example.org"));
+    (void)bring(&im, &thing);
+    im.cut = false;
+    im.world.now += 1000;
+    THING_SET(&thing, id, BYTES_LIT("2"));
+    assert_int_equal(bring(&im, &thing), FATE_REFUSED);
+    THING_SET(&thing, id, BYTES_LIT("1"));
+    assert_int_equal(bring(&im, &thing), FATE_NEW);
+    world_close(&im.world);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_any_things_keep_all_kinds_whole)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_any_things_keep_all_kinds_whole),
+                                       cmocka_unit_test(test_a_reservation_serves_only_its_own_account)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

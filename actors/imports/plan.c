@@ -98,17 +98,22 @@ static enum err find_space(struct planner *to)
     return set_place(to, space);
 }
 
-/* Ids sort by time, and lists by ids: so it has the time at which it was made. The same thing always gets the same
- * random bits. The highest one is set, as in no id that has a facade's number. */
-static void make_old_id(struct planner *to)
+/* The same thing always gets the same random bits in its id. */
+static uint64_t chance_of(const struct planner *to)
 {
     struct origin_key key = origin_key((int)to->product, to->thing->type, to->thing->id);
     struct digest digest = digest_of(BYTES_LIT("id"), origin_key_bytes(&key));
+    return key_u64(digest_bytes(&digest));
+}
+
+/* Ids sort by time, and lists by ids: so it has the time at which it was made. Of its random bits
+ * the highest one is set, as in no id that has a facade's number. */
+static void make_old_id(struct planner *to)
+{
     int64_t ago = THING_HAS(to->thing, created_at) ? to->p->wall_ms - to->thing->created_at : 0;
     int64_t ms = to->p->now_ms - (ago > 0 ? ago : 0);
     if (!to->came) {
-        ORIGIN_SET(to->origin, id,
-                   id_make(ms > 0 ? ms : 1, to->plan->partition, key_u64(digest_bytes(&digest)) | 1ULL << 61));
+        ORIGIN_SET(to->origin, id, id_make(ms > 0 ? ms : 1, to->plan->partition, chance_of(to) | 1ULL << 61));
     }
 }
 
@@ -191,9 +196,14 @@ static enum err plan_email(struct planner *to, struct auth_create *create)
     struct id holder;
     TRY(email_is_good(key) ? OK : refuse(to, "Its email address is none"));
     TRY(find_holder(to, key, &holder));
-    TRY(id_is_none(holder) ? OK : refuse(to, "Another account here has this email address"));
+    if (id_is_none(holder)) {
+        to->plan->before[0] = for_email(to, AUTH_RESERVE_NAME, key);
+    } else if (id_eq(holder, id_make(id_ms(holder), to->plan->partition, chance_of(to)))) {
+        ORIGIN_SET(to->origin, id, holder); /* a request that was cut off has reserved it for this very account */
+    } else {
+        return refuse(to, "Another account here has this email address");
+    }
     CREATE_SET(create, email, to->thing->email);
-    to->plan->before[0] = for_email(to, AUTH_RESERVE_NAME, key);
     to->plan->after[0] = for_email(to, AUTH_CONFIRM_NAME, key);
     to->plan->after[1] = to->thing->verified ? for_email(to, AUTH_CLAIM_EMAIL, key) : (struct side_command){0};
     return OK;
@@ -207,15 +217,13 @@ static enum err plan_new_account(struct planner *to, struct auth_create *create)
     const struct thing *thing = to->thing;
     struct bytes username = username_of(to), key = name_key(NAME_USERNAME, username, to->p->arena);
     struct id holder;
-    uint64_t chance;
     TRY(text_chars(username) <= LIMIT_USERNAME_CHARS ? OK : refuse(to, "Its username is too long"));
     TRY(username_check(key, "/username", &to->said));
     TRY(find_holder(to, key, &holder));
     TRY(id_is_none(holder) ? OK : refuse(to, "Another account here has this username"));
     put_in(to, partition_of_name(key, to->p->partitions));
-    to->p->services->random(to->p, &chance, sizeof chance);
     st->newest_ms = st->newest_ms < to->p->now_ms ? to->p->now_ms : st->newest_ms + 1;
-    ORIGIN_SET(to->origin, id, id_make(st->newest_ms, to->plan->partition, chance));
+    ORIGIN_SET(to->origin, id, id_make(st->newest_ms, to->plan->partition, chance_of(to)));
     CREATE_SET(create, username, username);
     CREATE_SET(create, name, key);
     if (to->product == PRODUCT_TASKS) {
@@ -454,8 +462,13 @@ static enum err check_name(struct planner *to)
 
 static enum err plan_space(struct planner *to)
 {
+    struct id owner;
     TRY(check_name(to));
-    return to->came ? OK : find_owner(to);
+    if (!to->came) {
+        return find_owner(to);
+    }
+    TRY(find(to, THING_ACCOUNT, to->thing->owner, "An account that it needs has not come", &owner));
+    return id_eq(owner, to->origin->owner) ? OK : refuse(to, "It came before, and its owner cannot be changed");
 }
 
 static enum err plan_role(struct planner *to)

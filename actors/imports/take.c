@@ -99,10 +99,13 @@ static enum err change_account(struct taker *t, const struct auth_create *in)
     struct old_hash hash;
     TRY(account_find(t->ctx->rows, t->origin->id, &account));
     change.old = arena_copy(t->ctx->arena, account.password);
+    bool shut = account.disabled && !t->thing.disabled; /* an administrator here may have done that */
     if (change.old.len == 0 || old_hash_parse(change.old, &hash)) {
+        t->note = shut ? "It is disabled here, and stays so" : NULL;
         TRY(run(t, t->origin->id, account_replace_hash, &change));
     } else {
-        t->note = "Its password was used or set here, and stays";
+        t->note = shut ? "It is disabled here, and stays so. Its password was used or set here, and stays"
+                       : "Its password was used or set here, and stays";
     }
     if (THING_HAS(&t->thing, first_name)) {
         FIELD_SET(account_patch_fields, &names, struct account_patch, first_name, t->thing.first_name);
@@ -221,7 +224,7 @@ static enum err take_friend(struct taker *t)
 
 static enum err drop_friend(struct taker *t)
 {
-    return run_pair(t, PAIR_PART, false);
+    return run_pair(t, PAIR_UNFRIEND, false);
 }
 
 static enum err take_conversation(struct taker *t)
@@ -239,9 +242,11 @@ static enum err take_conversation(struct taker *t)
     return OK;
 }
 
+/* A pair has only one, which may have begun here, or stand for another one of the product too: so it stays. The
+ * messages that came go one by one. */
 static enum err drop_conversation(struct taker *t)
 {
-    return direct_end(t->ctx, t->origin->id);
+    return !id_is_none(t->origin->other) ? OK : direct_end(t->ctx, t->origin->id);
 }
 
 /* ---- communities ---- */

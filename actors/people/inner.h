@@ -48,7 +48,14 @@ struct pair {
     struct id conversation; /* the same in both */
     int64_t named_ms;       /* of `username`; 0: it is the first one */
 };
-enum pair_action { PAIR_ASK, PAIR_PART, PAIR_BLOCK, PAIR_UNBLOCK, PAIR_TALK };
+enum pair_action {
+    PAIR_ASK,
+    PAIR_PART,
+    PAIR_BLOCK,
+    PAIR_UNBLOCK,
+    PAIR_TALK,
+    PAIR_UNFRIEND /* by an import: their conversation stays */
+};
 /* To the pair's partition, from one of them about the other. The answer is struct conversation after PAIR_TALK. Errors:
  * ERR_NOT_FOUND, ERR_UNAUTHORIZED (one of them is being deleted), ERR_CONFLICT (first the caller must unblock). */
 struct pair_in {

@@ -169,6 +169,7 @@ static enum err act(struct command_context *ctx, struct both *both, enum pair_ac
         PAIR_SET(&both->me.row, blocks, action == PAIR_BLOCK);
         return silence(ctx, both);
     case PAIR_TALK: return begin_conversation(ctx, both);
+    case PAIR_UNFRIEND: forget_requests(both); return OK;
     }
     return ERR_BAD_REQUEST;
 }

@@ -21,6 +21,7 @@ struct import {
     json_t *ids[THING_TYPES];    /* of those, as the keys of an object */
     json_t *gone[THING_TYPES];   /* things that came earlier and are not among them */
     json_t *counts[THING_TYPES]; /* by outcome */
+    json_t *failed[THING_TYPES]; /* ids of those that were refused in this run, as keys */
     bool refused;
     /* The next request. */
     struct buf body;
@@ -66,6 +67,14 @@ static void tell(struct import *import, int type, const json_t *thing, const cha
         (void)fputs(")", stderr);
     }
     (void)fprintf(stderr, ": %s\n", note);
+}
+
+static void settle(struct import *import, int type, const json_t *thing, const char *outcome, const char *note)
+{
+    if (strcmp(outcome, "refused") == 0) {
+        CHECK(json_object_set_new_nocheck(import->failed[type], text_at(thing, "id"), json_true()) == 0);
+    }
+    tell(import, type, thing, outcome, note);
 }
 
 static void print_counts(const struct import *import)
@@ -133,7 +142,7 @@ static int flush(struct import *import, int type)
     const json_t *results = json_object_get(answer, "results");
     for (size_t i = 0; i < json_array_size(results); i++) {
         const json_t *result = json_array_get(results, i);
-        tell(import, type, json_array_get(import->batch, i), text_at(result, "outcome"), text_at(result, "note"));
+        settle(import, type, json_array_get(import->batch, i), text_at(result, "outcome"), text_at(result, "note"));
     }
     json_decref(answer);
     import->body.len = 0;
@@ -158,10 +167,42 @@ static bool is_good(struct import *import, int type, const json_t *thing, const 
         err = ERR_TOO_LARGE;
     }
     if (err != OK) {
-        tell(import, type, thing, "refused", why);
+        settle(import, type, thing, "refused", why);
     }
     arena_close(&arena);
     return err == OK;
+}
+
+static bool has_failed(const struct import *import, int type, const json_t *id)
+{
+    return json_is_string(id) && json_object_get(import->failed[type], json_string_value(id)) != NULL;
+}
+
+/* The node would find what came under the refused id in an earlier run, and that may be other people's. NULL: the thing
+ * needs nothing that was refused. */
+static const char *why_withheld(const struct import *import, int type, const json_t *thing)
+{
+    const json_t *place = json_object_get(thing, "place"), *other = json_object_get(thing, "other");
+    const json_t *members = json_object_get(thing, "members");
+    bool account = has_failed(import, THING_ACCOUNT, json_object_get(thing, "owner")) ||
+                   (type != THING_HOLDER && has_failed(import, THING_ACCOUNT, other));
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        account = account || has_failed(import, THING_ACCOUNT, json_array_get(members, i));
+    }
+    if (account) {
+        return "An account that it needs was refused";
+    }
+    if (type == THING_MESSAGE) {
+        bool failed = has_failed(import, THING_CONVERSATION, place) || has_failed(import, THING_CHANNEL, place);
+        return failed ? "Its channel or conversation was refused" : NULL;
+    }
+    if (type == THING_HOLDER && has_failed(import, THING_ROLE, other)) {
+        return "Its role was refused";
+    }
+    if (type == THING_CHANNEL && has_failed(import, THING_FOLDER, json_object_get(thing, "parent"))) {
+        return "Its folder was refused";
+    }
+    return has_failed(import, THING_SPACE, place) ? "Its community was refused" : NULL;
 }
 
 static int send_all(struct import *import, int type, const json_t *things)
@@ -170,7 +211,10 @@ static int send_all(struct import *import, int type, const json_t *things)
     for (size_t i = 0; i < json_array_size(things) && end == END_GOOD; i++) {
         json_t *thing = json_array_get(things, i);
         char *json = json_dumps(thing, JSON_COMPACT);
-        if (is_good(import, type, thing, json)) {
+        const char *withheld = why_withheld(import, type, thing);
+        if (withheld != NULL) {
+            settle(import, type, thing, "refused", withheld);
+        } else if (is_good(import, type, thing, json)) {
             bool full =
                 json_array_size(import->batch) == LIMIT_IMPORT_THINGS || import->body.len + strlen(json) > BODY_BYTES;
             end = full ? flush(import, type) : END_GOOD;
@@ -220,7 +264,8 @@ static int find_gone(struct import *import)
 
 /* ---- the command ---- */
 
-/* Of rows with the same id the first one counts. MiniTwit stores a follow again each time. */
+/* Of rows with the same id the first one counts. MiniTwit stores a follow again each time, and friends may have a row
+ * each. */
 static void drop_repeated(struct import *import, int type)
 {
     json_t *all = import->things[type];
@@ -231,7 +276,7 @@ static void drop_repeated(struct import *import, int type)
         if (id[0] == 0 || json_object_get(import->ids[type], id) == NULL) {
             CHECK(json_object_set_new_nocheck(import->ids[type], id, json_true()) == 0);
             CHECK(json_array_append(import->things[type], thing) == 0);
-        } else if (type != THING_FOLLOW) {
+        } else if (type != THING_FOLLOW && type != THING_FRIEND) {
             tell(import, type, thing, "refused", "Another row has this id");
         }
     }
@@ -307,6 +352,7 @@ int operator_import(struct line *line)
     dump_convert((enum product)product, tables, import.things);
     for (int type = 0; type < THING_TYPES; type++) {
         import.ids[type] = json_object();
+        import.failed[type] = json_object();
         import.gone[type] = json_array();
         import.counts[type] = json_pack("{sssisisisisisi}", "thing", thing_names[type], "new", 0, "changed", 0, "same",
                                         0, "refused", 0, "removed", 0, "left", 0);
@@ -321,6 +367,7 @@ int operator_import(struct line *line)
     for (int type = 0; type < THING_TYPES; type++) {
         json_decref(import.things[type]);
         json_decref(import.ids[type]);
+        json_decref(import.failed[type]);
         json_decref(import.gone[type]);
         json_decref(import.counts[type]);
     }

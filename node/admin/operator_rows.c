@@ -261,8 +261,14 @@ static bool beep_channel(struct converter *c)
     return !bytes_is(column(c, "type"), "2") && !bytes_is(column(c, "type"), "3") && beep_any_channel(c);
 }
 
+/* It is the same friendship, whoever asked. */
 static bool beep_friend(struct converter *c)
 {
+    if (bytes_cmp(text_of(member(c, "owner")), text_of(member(c, "other"))) > 0) {
+        json_t *owner = json_incref(member(c, "owner"));
+        set(c, "owner", json_incref(member(c, "other")));
+        set(c, "other", owner);
+    }
     set_joint_id(c, "owner", "other");
     return true;
 }

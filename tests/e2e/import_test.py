@@ -165,6 +165,9 @@ class Products(ImportTest):
         self.expect(self.login("sam", "pw sam"), 403, "account_disabled")
         self.assertEqual(self.bring("remindme", dumpdata(users, tasks[:1]), "--prune")["reminder"], {"same": 1, "removed": 3})
         self.expect(rita.get("/api/task-detail/12/"), 404)
+        users[1]["is_active"] = True
+        self.bring("remindme", dumpdata(users, tasks[:1]))
+        self.assertIn("changed: account 4 (sam): It is disabled here, and stays so", self.said)
 
     def test_tasks(self):
         def oid(n):
@@ -323,10 +326,50 @@ class Hostile(ImportTest):
         self.expect(self.enter("leaves", "pw leaves").delete("/v1/users/me"), 204)
         # The same ids, of another installation; and who has deleted his account does not get it back.
         self.assertEqual(self.bring("remindme", dumpdata([{"id": 3, "username": "stranger", "password": mine}, users[5]]), status=1), {"account": {"refused": 1, "same": 1}})
+        theirs = dumpdata([{"id": 3, "username": "stranger", "password": mine}], [{"id": 3, "title": "secret", "created_by": "stranger"}])
+        self.assertEqual(self.bring("remindme", theirs, status=1)["reminder"], {"refused": 1})
+        self.assertEqual(self.enter("fine", "pw fine").get("/v1/reminders").json["items"], [])
         for name in ("ada", "fine", "stranger", "twin"):
             self.expect(self.login(name, "the intruder's"), 401)
         self.expect(self.login("leaves", "pw leaves"), 401)
         self.expect(self.login("fine@example.org", "pw fine"), 200)
+
+    def test_what_changes_hands_there(self):
+        def say(channel, text):
+            db["messages"].append({"id": text, "content": text, "owner_id": "al", "channel_id": channel})
+
+        def texts(channel):
+            return sorted(m["text"] for m in self.expect(bo.get("/v1/channels/%s/messages" % channel), 200).json["items"])
+        db = {"users": [{"id": name, "username": name + "-beep", "password": adonis("pw")} for name in ("al", "bo", "cy")],
+              "servers": [{"id": "s", "name": "place", "owner_id": "bo"}],
+              "channels": [{"id": "c", "name": "c", "type": 0, "server_id": "s"}, {"id": "t", "type": 2}],
+              "channels_users": [{"channel_id": "t", "user_id": name} for name in ("al", "bo")], "friends": [{"user_id": "bo", "friend_id": "al"}], "messages": []}
+        say("t", "first")
+        self.bring("beep", pg_dump(**db))
+        bo = self.enter("bo-beep", "pw")
+        self.node.signup("chief")
+        subprocess.run([BINARY, "admin", "chief", "--data", self.node.data], check=True, capture_output=True)
+        here = {item["id"]: item.get("here") for item in self.enter("chief", "correct horse").get("/v1/cluster/products/beep/things").json["items"]}
+        # A friendship has no direction, and its conversation outlives it.
+        db["friends"].insert(0, {"user_id": "al", "friend_id": "bo"})
+        self.assertEqual(self.bring("beep", pg_dump(**db), "--prune")["friend"], {"same": 1})
+        db["friends"] = []
+        say("t", "second")
+        self.assertEqual(self.bring("beep", pg_dump(**db), "--prune")["friend"], {"removed": 1})
+        self.assertEqual(texts(here["t"]), ["first", "second"])
+        # What is written after bo has lost his place is not for him.
+        db["channels_users"][1]["user_id"] = db["servers"][0]["owner_id"] = "cy"
+        say("t", "for cy")
+        say("c", "under cy")
+        counts = self.bring("beep", pg_dump(**db), "--prune", status=1)
+        self.assertEqual([counts[thing] for thing in ("space", "conversation", "message")], [{"refused": 1}, {"refused": 1}, {"refused": 4}])
+        self.assertEqual((texts(here["t"]), texts(here["c"])), (["first", "second"], []))
+        # What a pair wrote here is not the import's to delete.
+        self.expect(bo.post("/v1/channels/%s/messages" % here["t"], {"text": "here"}), 201)
+        self.assertEqual(self.bring("beep", pg_dump(users=db["users"]), "--prune")["conversation"], {"removed": 1})
+        self.assertEqual(texts(here["t"]), ["here"])
+        self.assertEqual(self.bring("beep", pg_dump(**db))["message"], {"new": 4})
+        self.assertEqual(texts(here["t"]), ["here"])
 
     def test_rows(self):
         good = werkzeug("pw")
