@@ -39,4 +39,10 @@ struct call_ask {
     int64_t link;                   /* CALL_ANSWER: as the offer has said; not for Beep's client */
 };
 
+/* What comes with a text of the home for a client. It goes between nodes as it is. */
+struct call_tell {
+    struct call_place place;
+    bool ended; /* the text says that he is an onlooker now, though he has asked to speak */
+};
+
 #endif

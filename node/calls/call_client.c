@@ -13,9 +13,14 @@
 
 enum {
     STAYS_MAX = 200,            /* channels of one socket */
+    CHANNEL_STAYS = 2,          /* of one socket in one channel: each is told of every change there */
     UNSENT_BYTES = 1024 * 1024, /* a client that takes less than it is told is disconnected */
     LOOK_MS = 1000
 };
+
+/* What a socket may ask of homes in a second: it goes over the links that the log needs, too. An onlooker costs 1, so a
+ * client can look at all its channels at once. */
+enum { SECOND_BUDGET = 500, SPEAK_COST = 20 /* all in the channel hear of it */, ANSWER_BYTES = 512 /* cost 1 */ };
 
 struct call_clients {
     struct map clients; /* of struct call_client, by number */
@@ -38,6 +43,8 @@ struct call_client {
     struct caller caller;
     struct buf stays;  /* of struct stay */
     struct timer look; /* set while there are any */
+    int64_t second;
+    size_t spent; /* of SECOND_BUDGET, in that second */
 };
 
 static size_t stays_len(const struct call_client *client)
@@ -168,7 +175,7 @@ static void leave(struct call_client *client, struct stay *stay)
 
 struct text_message {
     struct worker_message message;
-    struct call_place place;
+    struct call_tell tell;
     uint64_t home;
     size_t len;
     uint8_t text[];
@@ -190,41 +197,44 @@ static void on_text(struct worker *base, struct worker_message *message)
 {
     struct node_worker *worker = container_of(base, struct node_worker, worker);
     struct text_message *text = container_of(message, struct text_message, message);
-    const struct call_place *place = &text->place;
+    const struct call_place *place = &text->tell.place;
     struct call_client *client = map_find(&worker->call_clients->clients, hash_of(&place->socket), &place->socket);
-    const struct stay *stay = client == NULL ? NULL : find(client, place->channel, bytes_str(place->join_ref));
+    struct stay *stay = client == NULL ? NULL : find(client, place->channel, bytes_str(place->join_ref));
     if (stay != NULL && stay->home == text->home && id_eq(stay->ask.place.account, place->account)) {
+        if (text->tell.ended && !stay->unsaid) { /* else the next home would seat him unasked */
+            stay->ask.wish = CALL_WATCH;
+        }
         websocket_send(client->websocket, bytes_of(text->text, text->len), true);
         flush(client);
     }
     free(text);
 }
 
-static void post_text(struct node *node, uint64_t home, const struct call_place *place, struct bytes text)
+static void post_text(struct node *node, uint64_t home, const struct call_tell *tell, struct bytes text)
 {
     struct text_message *message = mem_alloc(sizeof *message + text.len);
-    *message = (struct text_message){.message.run = on_text, .place = *place, .home = home, .len = text.len};
+    *message = (struct text_message){.message.run = on_text, .tell = *tell, .home = home, .len = text.len};
     memcpy(message->text, text.ptr, text.len);
-    worker_post(&node->workers[(place->socket & 0xff) % node->workers_len].worker, &message->message);
+    worker_post(&node->workers[(tell->place.socket & 0xff) % node->workers_len].worker, &message->message);
 }
 
-bool call_client_tell(struct node_worker *worker, const struct call_place *place, struct bytes text)
+bool call_client_tell(struct node_worker *worker, const struct call_tell *tell, struct bytes text)
 {
-    if (place->replica != worker->node->replica) {
-        return send_two(worker, place->replica, PEER_CALL_TELL, bytes_of(place, sizeof *place), text);
+    if (tell->place.replica != worker->node->replica) {
+        return send_two(worker, tell->place.replica, PEER_CALL_TELL, bytes_of(tell, sizeof *tell), text);
     }
-    post_text(worker->node, place->replica, place, text);
+    post_text(worker->node, tell->place.replica, tell, text);
     return true;
 }
 
 void call_client_on_tell(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
-    struct call_place place;
-    if (body.len > sizeof place) {
-        memcpy(&place, body.ptr, sizeof place);
-        place.join_ref[CALL_TEXT - 1] = 0;
-        post_text(worker->node, replica_of(from->node), &place,
-                  bytes_of(body.ptr + sizeof place, body.len - sizeof place));
+    struct call_tell tell;
+    if (body.len > sizeof tell) {
+        memcpy(&tell, body.ptr, sizeof tell);
+        tell.place.join_ref[CALL_TEXT - 1] = 0;
+        post_text(worker->node, replica_of(from->node), &tell,
+                  bytes_of(body.ptr + sizeof tell, body.len - sizeof tell));
     }
 }
 
@@ -275,6 +285,27 @@ static void on_look(struct timer *timer)
     flush(client);
 }
 
+static enum err spend(struct call_client *client, size_t cost)
+{
+    int64_t second = client->worker->worker.now_ms / 1000;
+    if (client->second != second) {
+        client->second = second;
+        client->spent = 0;
+    }
+    TRY(client->spent + cost > SECOND_BUDGET ? ERR_RATE_LIMITED : OK);
+    client->spent += cost;
+    return OK;
+}
+
+static bool has_room(const struct call_client *client, struct id channel)
+{
+    size_t there = 0;
+    for (size_t i = 0; i < stays_len(client); i++) {
+        there += id_eq(stay_at(client, i)->ask.place.channel, channel);
+    }
+    return there < CHANNEL_STAYS && stays_len(client) < STAYS_MAX;
+}
+
 /* In the snapshot of check. */
 static enum err add_stay(struct call_client *client, struct id channel, struct bytes ref)
 {
@@ -287,7 +318,7 @@ static enum err add_stay(struct call_client *client, struct id channel, struct b
                                       .socket = client->number,
                                       .phoenix = client->phoenix},
                         .home = home_of(worker, channel)};
-    TRY(ref.len >= CALL_TEXT ? ERR_BAD_REQUEST : stays_len(client) == STAYS_MAX ? ERR_LIMIT_REACHED : OK);
+    TRY(ref.len >= CALL_TEXT ? ERR_BAD_REQUEST : has_room(client, channel) ? OK : ERR_LIMIT_REACHED);
     TRY(account_find(snapshot_rows(worker, id_partition(me)), me, &account));
     (void)snprintf(stay.ask.username, CALL_NAME, "%.*s", (int)account.username.len, (const char *)account.username.ptr);
     if (ref.len > 0) {
@@ -305,6 +336,7 @@ enum err call_client_enter(struct call_client *client, const struct caller *call
                            const struct call_devices *devices)
 {
     struct stay *stay = find(client, channel, ref);
+    TRY(spend(client, devices == NULL ? 1 : SPEAK_COST));
     TRY(check(client->worker, caller, channel));
     client->caller = *caller;
     if (stay == NULL) {
@@ -337,6 +369,7 @@ enum err call_client_answer(struct call_client *client, struct id channel, struc
 {
     const struct stay *stay = find(client, channel, ref);
     TRY(stay == NULL ? ERR_NOT_FOUND : OK);
+    TRY(spend(client, 1 + sdp.len / ANSWER_BYTES));
     struct call_ask ask = {.place = stay->ask.place, .wish = CALL_ANSWER, .link = link};
     return ask_home(client->worker, stay->home, &ask, sdp) ? OK : ERR_OVERLOADED;
 }

@@ -25,18 +25,19 @@ size_t call_client_held(const struct call_client *client);
 
 /* From now on the client is in the channel, and speaks with these devices; NULL: it looks on. ref: of the client's
  * choice. Beep's client has a place for each; others have one in a channel, which keeps its first ref. Errors:
- * ERR_NOT_FOUND: no voice channel that he may view; ERR_LIMIT_REACHED; ERR_BAD_REQUEST: the ref is too long. */
+ * ERR_NOT_FOUND: no voice channel that he may view; ERR_LIMIT_REACHED; ERR_BAD_REQUEST: the ref is too long;
+ * ERR_RATE_LIMITED: the socket has asked enough in this second. */
 enum err call_client_enter(struct call_client *client, const struct caller *caller, struct id channel, struct bytes ref,
                            const struct call_devices *devices) MUST_USE;
 /* What it has said last about a channel. NULL: it is not there. */
 const struct call_ask *call_client_find(const struct call_client *client, struct id channel, struct bytes ref);
-/* Errors of both: ERR_NOT_FOUND: it is not there. */
+/* Errors of both: ERR_NOT_FOUND: it is not there. Of an answer also ERR_RATE_LIMITED and ERR_OVERLOADED. */
 enum err call_client_leave(struct call_client *client, struct id channel, struct bytes ref);
 enum err call_client_answer(struct call_client *client, struct id channel, struct bytes ref, int64_t link,
                             struct bytes sdp);
 
 /* A calls_tell_fn. */
-bool call_client_tell(struct node_worker *worker, const struct call_place *place, struct bytes text);
+bool call_client_tell(struct node_worker *worker, const struct call_tell *tell, struct bytes text);
 /* Handle PEER_CALL_ASK and PEER_CALL_TELL. */
 void call_client_on_ask(struct node_worker *worker, const struct link_hello *from, struct bytes body);
 void call_client_on_tell(struct node_worker *worker, const struct link_hello *from, struct bytes body);

@@ -7,7 +7,7 @@
 #include "node/codec/phoenix.h"
 #include "node/exec/signing.h"
 
-enum { MESSAGE_BYTES = 64 * 1024, REFUSED = 4403 };
+enum { MESSAGE_BYTES = 64 * 1024, REFUSED = 4403, VERIFY_MS = 5000 };
 
 struct call_socket {
     struct websocket *websocket;
@@ -15,6 +15,7 @@ struct call_socket {
     struct call_client *client;
     struct buf token;
     struct caller caller; /* as is_allowed has found */
+    struct timer verify;
 };
 
 /* ---- what clients say ---- */
@@ -67,9 +68,6 @@ static void handle(struct call_socket *socket, const struct phoenix_message *mes
     struct id channel;
     if (bytes_is(message->topic, "phoenix")) {
         reply(socket, message, true);
-        if (!is_allowed(socket)) { /* the client says every half a minute that it is there */
-            websocket_close(socket->websocket, REFUSED, "revoked");
-        }
         return;
     }
     bool named = message->topic.len > len && memcmp(message->topic.ptr, topic, len) == 0 &&
@@ -107,6 +105,16 @@ static void on_message(void *self, struct bytes text, bool is_text)
 
 /* ---- the connection ---- */
 
+static void on_verify(struct timer *timer)
+{
+    struct call_socket *socket = container_of(timer, struct call_socket, verify);
+    if (is_allowed(socket)) {
+        worker_timer(&socket->worker->worker, timer, VERIFY_MS);
+    } else {
+        websocket_close(socket->websocket, REFUSED, "revoked");
+    }
+}
+
 struct begin {
     struct node_worker *worker;
     struct bytes token;
@@ -120,6 +128,8 @@ static void *on_open(struct websocket *websocket, void *ctx)
     socket->worker = begin->worker;
     socket->client = call_client_new(begin->worker, websocket, true);
     buf_add_bytes(&socket->token, begin->token);
+    socket->verify.fire = on_verify;
+    worker_timer(&socket->worker->worker, &socket->verify, VERIFY_MS);
     return socket;
 }
 
@@ -131,6 +141,7 @@ static void on_stop(void *self)
 static void on_gone(void *self)
 {
     struct call_socket *socket = self;
+    timers_clear(&socket->worker->worker.timers, &socket->verify);
     call_client_free(socket->client);
     buf_free(&socket->token);
     free(socket);

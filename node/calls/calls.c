@@ -33,10 +33,10 @@ struct holder {
 
 /* ---- what clients are told ---- */
 
-static void tell_text(struct person *person, struct bytes text)
+static void tell_text(struct person *person, struct bytes text, bool ended)
 {
     struct calls *calls = person->calls;
-    if (!calls->tell(calls->worker, &person->place, text)) {
+    if (!calls->tell(calls->worker, &(struct call_tell){person->place, ended}, text)) {
         person->missed = true;
     }
 }
@@ -44,7 +44,7 @@ static void tell_text(struct person *person, struct bytes text)
 /* Frees the text. */
 static void tell(struct person *person, struct buf *text)
 {
-    tell_text(person, buf_bytes(text));
+    tell_text(person, buf_bytes(text), false);
     buf_free(text);
 }
 
@@ -86,7 +86,7 @@ static void tell_people(const struct room *room)
             if (text.len == 0) {
                 room_text_people(&text, person);
             }
-            tell_text(person, buf_bytes(&text));
+            tell_text(person, buf_bytes(&text), false);
         }
     }
     buf_free(&text);
@@ -96,7 +96,8 @@ static void tell_ended(struct person *person, const char *reason, struct bytes u
 {
     struct buf text = {0};
     room_text_ended(&text, person->room->channel, reason, url);
-    tell(person, &text);
+    tell_text(person, buf_bytes(&text), true);
+    buf_free(&text);
 }
 
 /* If there is a media server, he is led there, and those in the call are asked to follow. */
@@ -165,6 +166,7 @@ static void offer(struct end *end, bool begins)
     struct buf sdp = {0}, text = {0};
     char other_id[ID_TEXT_BYTES + 1] = {0};
     const struct end *other = end_other(end);
+    end->begins = begins;
     end->told = other != NULL && other->answer.fingerprint[0] != 0;
     if (end->told) {
         id_format(other->person->place.account, other_id);
@@ -180,6 +182,19 @@ static void offer(struct end *end, bool begins)
     room_text_offer(&text, end, buf_bytes(&sdp));
     tell(end->person, &text);
     buf_free(&sdp);
+}
+
+/* He has gone on at another socket: an offer to the old one, or its answer, may be lost. */
+static void offer_again(struct person *person)
+{
+    list_each(link, &person->ends)
+    {
+        struct end *end = container_of(link, struct end, link);
+        bool answered = end->told ? end->relay.ready : end->answer.fingerprint[0] != 0;
+        if (end->offers > 0 && !answered) {
+            offer(end, end->begins);
+        }
+    }
 }
 
 /* The one end of a client of Beep. NULL: it has none. */
@@ -393,6 +408,11 @@ static bool is_guest(const struct person *person)
     return person->place.replica != person->calls->worker->node->replica;
 }
 
+static bool same_socket(const struct call_place *a, const struct call_place *b)
+{
+    return a->replica == b->replica && a->socket == b->socket;
+}
+
 /* His socket is that one from now on. */
 static void set_place(struct person *person, const struct call_place *place)
 {
@@ -428,7 +448,7 @@ static void leave(struct person *person)
 /* person: NULL if he is not there yet. */
 static void be_there(struct calls *calls, struct room *room, struct person *person, const struct call_ask *ask)
 {
-    bool comes = person == NULL;
+    bool comes = person == NULL, moves = !comes && !same_socket(&person->place, &ask->place);
     if (comes) {
         person = mem_zalloc(sizeof *person);
         *person = (struct person){.calls = calls, .room = room, .ref = ++calls->refs};
@@ -442,6 +462,9 @@ static void be_there(struct calls *calls, struct room *room, struct person *pers
             switch_devices(person, ask->devices);
         } else {
             stop_speaking(person);
+        }
+        if (moves) {
+            offer_again(person);
         }
         return;
     }
@@ -480,11 +503,6 @@ static void on_sweep(struct timer *timer)
 }
 
 /* ---- what sockets ask ---- */
-
-static bool same_socket(const struct call_place *a, const struct call_place *b)
-{
-    return a->replica == b->replica && a->socket == b->socket;
-}
 
 /* A client of /v1/ws that has named its seat is the same at another socket. */
 static struct person *find(const struct room *room, const struct call_place *place)

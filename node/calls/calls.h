@@ -16,7 +16,7 @@
 void calls_ask(struct node_worker *worker, const struct call_ask *ask, struct bytes sdp);
 
 /* Sends a text to the client of a place, if it is there. False: its node cannot be reached. */
-typedef bool calls_tell_fn(struct node_worker *worker, const struct call_place *place, struct bytes text);
+typedef bool calls_tell_fn(struct node_worker *worker, const struct call_tell *tell, struct bytes text);
 struct calls *calls_new(struct node_worker *worker, calls_tell_fn *tell);
 /* The worker stops: closes all ports, and takes nobody any more. */
 void calls_stop(struct calls *calls);

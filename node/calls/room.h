@@ -37,6 +37,7 @@ struct end {
     struct relay relay;
     int64_t number; /* clients call it the link */
     bool told;      /* he was offered the other one's streams */
+    bool begins;    /* as his last offer has said */
     unsigned offers;
     struct sdp_answer answer;
 };

@@ -18,7 +18,7 @@ from calls import Caller, Port, stun
 from facade import FacadeTest, ended
 from mail_test import MailServer, token
 from second_factor_test import App
-from ws import Refused, Socket
+from ws import Refused, Socket, frame
 
 PASSWORD = "Secret!123"
 
@@ -582,6 +582,26 @@ class Calls(FacadeTest):
         self.assertIn(grace.fingerprint, ada.take_offer("A1:" * 31 + "A1", 1000))
         self.assertIn("A1:" * 31, grace.take_offer())
         self.relay(ada, grace.ports[self.ada.me])
+
+    def test_a_socket_cannot_flood_the_others(self):
+        self.lounge = self.ada.post("/servers/%s/channels" % self.server, {"name": "attic", "type": 1}).json["id"]
+        ada = self.call(self.ada)
+
+        def statuses(event, payload, joins):
+            """Of messages that come at once."""
+            ada.socket.socket.sendall(b"".join(frame(1, json.dumps([join, "0", ada.topic, event, payload]).encode()) for join in joins))
+            replies = (heard[4]["status"] for heard in iter(ada.next, None) if heard[3] == "phx_reply")
+            return [next(replies) for _ in joins]
+        self.assertEqual(statuses("phx_join", {"in": True}, "123"), ["ok", "ok", "error"])
+        self.assertEqual(set(statuses("device_event", {"device": "audio", "event": True}, "1" * 200)), {"ok", "error"})
+
+    def test_a_silent_socket_ends_with_its_token(self):
+        client = Beep(self.facade_port)
+        self.addCleanup(client.close)
+        self.expect(client.sign_in("eve@example.org", PASSWORD), 200)
+        eve = self.call(client)
+        self.expect(client.post("/authentication/logout"), 200)
+        self.assertEqual(eve.socket.closed(30), (4403, "revoked"))
 
     def test_who_may(self):
         eve = self.call(self.eve)

@@ -210,8 +210,13 @@ class Presence(ClusterTest):
         for caller in (stranger, writer):  # no member; no voice channel
             self.assertEqual([caller.say(type) for type in ("watch", "speak", "leave")] + [caller.say("answer", link=1, sdp="v=0")], ["not_found"] * 4)
         self.assertEqual([host.say("answer", link=1), host.say("speak", seat="x" * 64)], ["invalid_fields"] * 2)
-        host.speak()
+        host.speak(seat="mine")
+        host.sees("host")
         visitor.speak()
+        link = host.hear("call.offer")["link"]
+        host = Caller(self, self.nodes[2].port, owner.token, self.voice)  # he goes on at another socket before he has answered
+        host.speak(seat="mine")
+        self.assertEqual(host.hear("call.offer")["link"], link)
         host.sees("host", "visitor")
         self.expect(owner.delete("/v1/spaces/%s/members/%s" % (self.place, guest.user["id"])), 204)
         self.assertEqual(visitor.hear("call.ended")["reason"], "not_found")
@@ -260,20 +265,27 @@ class Killed(ClusterTest):
         cluster.kill(0)
         for caller in calls:
             caller.sees("bob")
+        for caller in calls:  # the new home has not seated the one who was displaced
+            self.assertEqual(caller.socket.call("GET", "/livez")["status"], 200)
+            self.assertNotIn("call.ended", str(caller.kept + caller.socket.others))
         listener.until(lambda l: l.states[ada.user["id"]] == "offline" and l.typing[conversation] == [], KILLED_S)
         cluster.stop_all()  # in order, with people in calls
 
     def calls(self, cluster, ada, bob):
-        """Bob's sockets in two calls with Ada: the home of one is her node, and that of the other is not."""
+        """Bob's sockets in two calls with Ada: the home of one is her node, and that of the other is not. In each, one has displaced another."""
         space, _ = found([ada, bob])
         calls = []
         for home in (0, 2):
             channel = channel_at(self, cluster.nodes, home, space, ada, bob)
-            hers, his = (Caller(self, cluster.nodes[i].port, client.token, channel) for i, client in enumerate((ada, bob)))
+            hers, former, his = (Caller(self, cluster.nodes[i].port, client.token, channel) for i, client in ((0, ada), (1, bob), (1, bob)))
             hers.speak()
+            hers.sees("ada")
+            former.speak()
+            former.sees("ada", "bob")
             his.speak()
+            self.assertEqual(former.hear("call.ended")["reason"], "elsewhere")
             his.sees("ada", "bob")
-            calls.append(his)
+            calls += [former, his]
         return calls
 
 

@@ -36,17 +36,22 @@ async function connect() {
   }
   const own = socket = new WebSocket(location.origin.replace(/^http/, "ws") + "/v1/ws", "belfry")
   endsAt = until()
+  const old = former, arrived = new Set() // the channels whose homes know this socket
+  let call = null
   own.onopen = async () => {
-    const old = former
     wait = FIRST_WAIT_MS
     beat()
     for (const path of sources.keys()) subscribe(path)
-    await attendant?.("socket.new")
-    old?.close()
+    call = await attendant?.("socket.new")
+    if (!call || arrived.has(call)) old?.close() // not sooner: its end could reach the home first, and end the call
   }
   own.onmessage = ({ data }) => {
     heardAt = Date.now()
     const said = JSON.parse(data)
+    if (said.source === "calls" && said.event === "call.people") {
+      arrived.add(said.data.channel)
+      if (said.data.channel === call) old?.close()
+    }
     if (said.source === "calls") attendant(said.event, said.data)
     else if (asked.has(said.id)) settle(said.id, said.error)
     else if (own === socket) hear(said)
@@ -142,7 +147,7 @@ export const ask = message => new Promise((done, failed) => {
   if (!send({ id: lastId, ...message })) settle(lastId, { code: "unreachable" })
 })
 
-/** Calls hear(event, data) for what the node says of calls between people. "socket.new": say anew where the user is, and return when that is answered. */
+/** Calls hear(event, data) for what the node says of calls between people. "socket.new": say anew where the user is, and when that is answered return the channel of his call, if any. */
 export function attend(hear) {
   attendant = hear
   connect()

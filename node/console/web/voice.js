@@ -91,7 +91,7 @@ function answer({ channel, link: number, with: id, sdp }) {
 
 attend((event, data) => {
   const own = current.get()
-  if (event === "socket.new") return Promise.all([...new Set(own ? [own.channel.id, ...watched] : watched)].map(declare))
+  if (event === "socket.new") return Promise.all([...new Set(own ? [own.channel.id, ...watched] : watched)].map(declare)).then(() => current.get()?.channel.id)
   if (event === "call.people") rooms.set({ ...rooms.get(), [data.channel]: data })
   if (data.channel !== own?.channel.id) return
   if (event === "call.offer") answer(data)
