@@ -319,7 +319,8 @@ static enum err add_stay(struct call_client *client, struct id channel, struct b
                                       .phoenix = client->phoenix},
                         .home = home_of(worker, channel)};
     TRY(ref.len >= CALL_TEXT ? ERR_BAD_REQUEST : has_room(client, channel) ? OK : ERR_LIMIT_REACHED);
-    TRY(account_find(snapshot_rows(worker, id_partition(me)), me, &account));
+    enum err err = account_find(snapshot_rows(worker, id_partition(me)), me, &account);
+    TRY(err == ERR_NOT_FOUND ? ERR_OVERLOADED : err); /* a new account that this node has not heard of yet */
     (void)snprintf(stay.ask.username, CALL_NAME, "%.*s", (int)account.username.len, (const char *)account.username.ptr);
     if (ref.len > 0) {
         memcpy(stay.ask.place.join_ref, ref.ptr, ref.len);

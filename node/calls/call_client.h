@@ -26,7 +26,7 @@ size_t call_client_held(const struct call_client *client);
 /* From now on the client is in the channel, and speaks with these devices; NULL: it looks on. ref: of the client's
  * choice. Beep's client has a place for each; others have one in a channel, which keeps its first ref. Errors:
  * ERR_NOT_FOUND: no voice channel that he may view; ERR_LIMIT_REACHED; ERR_BAD_REQUEST: the ref is too long;
- * ERR_RATE_LIMITED: the socket has asked enough in this second. */
+ * ERR_RATE_LIMITED: the socket has asked enough in this second; ERR_OVERLOADED: this node is behind. */
 enum err call_client_enter(struct call_client *client, const struct caller *caller, struct id channel, struct bytes ref,
                            const struct call_devices *devices) MUST_USE;
 /* What it has said last about a channel. NULL: it is not there. */

@@ -68,8 +68,14 @@ class Caller:
 
     def say(self, type, **more):
         """The type of the answer, or the code of its error."""
-        answer = self.socket.ask(type=type, channel=self.channel, **more)
-        return answer["error"]["code"] if answer["type"] == "error" else answer["type"]
+        codes = []
+
+        def taken():
+            answer = self.socket.ask(type=type, channel=self.channel, **more)
+            codes.append(answer["error"]["code"] if answer["type"] == "error" else answer["type"])
+            return codes[-1] != "overloaded"  # the node may not know a new account yet
+        wait_until("the node takes it", taken)
+        return codes[-1]
 
     def speak(self, **more):
         self.test.assertEqual(self.say("speak", **more), "ok")
