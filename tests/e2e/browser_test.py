@@ -234,6 +234,8 @@ class OneAfterTheOther(BrowserTest):
         said = self.expect(client.post("/v1/channels/%s/messages" % channel, {"text": "said by " + name}), 201).json["id"]
         invitation = self.expect(client.post("/v1/spaces/%s/invitations" % space, {}), 201).json["code"]
         file = self.expect(client.post("/v1/files?name=notes-of-" + name, b"written by " + name.encode(), raw=True), 201).json["id"]
+        shared = self.expect(client.post("/v1/files?name=plan&channel=" + channel, b"planned by " + name.encode(), raw=True), 201).json["id"]
+        self.expect(client.post("/v1/channels/%s/messages" % channel, {"text": "a plan", "files": [shared]}), 201)
         self.expect(client.post("/v1/files?name=me.gif&picture=profile&channel=" + me, PICTURE, raw=True), 201)
         for path, body in (("scripts/incoming", {"source": "-- by " + name}), ("auto-reply", {"text": name + " is away"})):
             self.assertIn(client.put("/v1/users/me/" + path, body).status, (200, 201))
@@ -242,6 +244,7 @@ class OneAfterTheOther(BrowserTest):
                          "/v1/topics/{topic}/groups/{group}": "group", "/v1/topics/{topic}/messages/{id}": message,
                          "/v1/spaces/{id}": space, "/v1/cluster/spaces/{id}": space, "/v1/channels/{id}": channel, "/v1/channels/{id}/messages/{message}": said,
                          "/v1/invitations/{code}": invitation, "/v1/users/{username}": name, "/v1/files/{id}": file,
+                         "/v1/cluster/spaces/{id}/files/{file}": shared, "/v1/cluster/products/{product}": "minitwit",
                          "/v1/users/me/scripts/{event}": "incoming", "/v1/pictures/{id}": me, "/v1/pictures/{id}/{picture}": "profile"}
         return client
 
