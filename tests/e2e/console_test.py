@@ -222,7 +222,7 @@ class Console(BrowserTest):
 
     def test_two_people_chat_and_the_node_of_one_dies(self):
         """Bob's browser knows two addresses of the cluster, and goes on at the other one by itself."""
-        self.expect_errors("ERR_CONNECTION|ERR_EMPTY|ERR_INCOMPLETE|WebSocket connection|status of 50[34]")
+        self.expect_errors("net::ERR_|WebSocket connection|status of 50[34]")  # a request can break off at any point, and each has its name
         ada, bob = self.enter("ada", node=2), self.enter("bob", host="localhost")
         self.go(ada, "talks")
         ada.type("[name=names]", "bob")
