@@ -153,7 +153,9 @@ class Together(ClusterTest):
             page = user.get("/v1/cluster/availability").json
             nodes = {node["id"]: node for node in page["nodes"]}
             over = all("to" in outage for node in page["nodes"] for outage in node.get("outages", [{}]))
-            return len(nodes) == 3 and over and (page, [nodes[i] for i in ids])
+            # Until the two tell again, the first node shows what they told before the kill, perhaps with an outage of a busy machine.
+            told = sum(any(outage["why"] == "ended unexpectedly" for outage in node.get("outages", [])) for node in page["nodes"])
+            return len(nodes) == 3 and over and told >= 2 and (page, [nodes[i] for i in ids])
         page, nodes = cluster.wait("all nodes tell", outages)
         whys = [{outage["why"] for outage in about["outages"]} for about in (page, *nodes)]
         self.assertEqual([("leaders" in why, "ended unexpectedly" in why) for why in whys[:2]], [(True, False)] * 2)
