@@ -14,7 +14,6 @@
 #include "node/time/stamp.h"
 
 enum { CHECK_MS = 500, TURN_NS = 500 * 1000 /* for all streams in a turn, so commands never wait longer */ };
-enum { LOOKS_SPARE = 32 }; /* a check's looks beyond its share, so that late ones catch up */
 /* Sources that are asked at intervals (struct op.every_ms) run after all others, and get a twentieth of the time. */
 enum { CASUAL_EVERY_NS = 10 * 1000 * 1000, CASUAL_NS = CASUAL_EVERY_NS / 20 };
 
@@ -582,11 +581,10 @@ static void note_taken(struct stream *stream, int64_t now_ms)
  * its share of the streams: thousands that began together, as after a node's death, would stay together for ever. */
 static void look_again(struct stream *stream, int64_t now_ms)
 {
-    struct streams *streams = stream->worker->streams;
-    if (now_ms - stream->looked_ms < LIMIT_STREAM_BEAT_MS || streams->looks == 0) {
+    if (now_ms - stream->looked_ms < LIMIT_STREAM_BEAT_MS || stream->worker->streams->looks == 0) {
         return;
     }
-    streams->looks--;
+    stream->worker->streams->looks--;
     stream->looked_ms = now_ms;
     list_each(link, &stream->sources)
     {
@@ -648,7 +646,7 @@ static void on_check(struct timer *timer)
 {
     struct streams *streams = container_of(timer, struct streams, check);
     struct node_worker *worker = streams->worker;
-    streams->looks = streams->len / (LIMIT_STREAM_BEAT_MS / CHECK_MS) + LOOKS_SPARE;
+    streams->looks = streams->len / (LIMIT_STREAM_BEAT_MS / CHECK_MS) + 32;
     each(streams, check_stream, stamp_now(worker->node).now_ms);
     if (streams->len > 0) {
         worker_timer(&worker->worker, timer, CHECK_MS);
