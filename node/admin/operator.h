@@ -24,7 +24,11 @@ void operator_close(struct line *line);
 /* Sends a request with the sign-in, and appends the body of the answer. Returns the HTTP status. 0: there was no
  * answer, and stderr says why. */
 int operator_ask(struct line *line, const char *method, const char *path, struct bytes body, struct buf *out);
-/* The same, but says nothing: for a node that may be restarting. */
+/* The same for a request that may arrive twice: after a rate limit or an election it is sent again, a second later, and
+ * so many times in all. `out` is emptied first. */
+int operator_insist(struct line *line, int tries, const char *method, const char *path, struct bytes body,
+                    struct buf *out);
+/* As operator_ask, but says nothing: for a node that may be restarting. */
 int operator_try(struct line *line, const char *method, const char *path, struct bytes body, struct buf *out);
 /* From now on a GET asks for these bytes alone: "0-1023". NULL: for all again. */
 void operator_range(struct line *line, const char *range);

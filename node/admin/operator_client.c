@@ -209,6 +209,19 @@ int operator_try(struct line *line, const char *method, const char *path, struct
     return ask(line, method, path, body, out, why, sizeof why);
 }
 
+int operator_insist(struct line *line, int tries, const char *method, const char *path, struct bytes body,
+                    struct buf *out)
+{
+    for (;;) {
+        out->len = 0;
+        int status = operator_ask(line, method, path, body, out);
+        if ((status != 429 && status != 503 && status != 504) || --tries <= 0) {
+            return status;
+        }
+        (void)sleep(1);
+    }
+}
+
 void operator_range(struct line *line, const char *range)
 {
     (void)curl_easy_setopt(line->client->handle, CURLOPT_RANGE, range);

@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "actors/facades/facade.h"
 #include "actors/imports/limits.h"
@@ -116,12 +115,7 @@ static void print_left_out(json_t *tables)
 static int ask(struct import *import, const char *method, const char *path, struct bytes body, json_t **out)
 {
     struct buf answer = {0};
-    int status = operator_ask(import->line, method, path, body, &answer);
-    for (int i = 1; i < TRIES && (status == 429 || status == 503 || status == 504); i++) {
-        (void)sleep(1);
-        answer.len = 0;
-        status = operator_ask(import->line, method, path, body, &answer);
-    }
+    int status = operator_insist(import->line, TRIES, method, path, body, &answer);
     *out = status == 200 ? json_loadb((const char *)answer.ptr, answer.len, 0, NULL) : NULL;
     if (status != 200) {
         return operator_answer(import->line, status, &answer,

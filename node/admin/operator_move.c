@@ -19,7 +19,7 @@ enum {
     PART_BYTES = 1 << 20,        /* of a file, in a line and in a request */
     LINE_BYTES = 2 * PART_BYTES, /* no export has a longer one */
     ITEM_PEOPLE = 52,            /* whom one message may name, with its author and whom it answers */
-    TRIES = 20
+    TRIES = 20                   /* of a request: each may be sent twice */
 };
 
 static int PRINTF_LIKE(1, 2) fail(const char *fmt, ...)
@@ -33,24 +33,11 @@ static int PRINTF_LIKE(1, 2) fail(const char *fmt, ...)
     return END_FAILED;
 }
 
-/* Every request here may be sent twice, so one that meets a rate limit or an election is sent again. */
-static int ask(struct line *line, const char *method, const char *path, struct bytes body, struct buf *out)
-{
-    for (int tries = 1;; tries++) {
-        out->len = 0;
-        int status = operator_ask(line, method, path, body, out);
-        if ((status != 429 && status != 503 && status != 504) || tries == TRIES) {
-            return status;
-        }
-        (void)sleep(1);
-    }
-}
-
 /* *out: the answer, if the exit status is good. Else stderr says why there is none. */
 static int ask_json(struct line *line, const char *method, const char *path, struct bytes body, json_t **out)
 {
     struct buf answer = {0};
-    int status = ask(line, method, path, body, &answer);
+    int status = operator_insist(line, TRIES, method, path, body, &answer);
     *out = NULL;
     if (status != 200) {
         int end = operator_answer(line, status, &answer, line->command->missing);
@@ -101,7 +88,7 @@ static int export_file(struct line *line, FILE *out, const json_t *item)
         long long len = size - at < PART_BYTES ? size - at : PART_BYTES;
         (void)snprintf(range, sizeof range, "%lld-%lld", at, at + len - 1);
         operator_range(line, range);
-        int status = ask(line, "GET", (const char *)path.ptr, BYTES_NONE, &part);
+        int status = operator_insist(line, TRIES, "GET", (const char *)path.ptr, BYTES_NONE, &part);
         operator_range(line, NULL);
         if (status == 404 && at == 0) {
             (void)fprintf(stderr, "belfry: file %s is left out as deleted: the node does not find it\n", id);
