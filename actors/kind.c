@@ -176,6 +176,13 @@ struct address address_of_account(const struct id *id)
     return (struct address){id_partition(*id), id_bytes(id)};
 }
 
+enum err address_of_id(const struct id *id, unsigned partitions, struct address *out)
+{
+    TRY(id_is_placed(*id, partitions) ? OK : ERR_NOT_FOUND);
+    *out = address_of_account(id);
+    return OK;
+}
+
 enum err caller_address(const struct caller *caller, const void *in, struct arena *arena, unsigned partitions,
                         struct address *out)
 {

@@ -224,6 +224,8 @@ struct query_context *procedure_context(struct procedure_context *out, struct pr
 unsigned partition_of_name(struct bytes name, unsigned partitions);
 /* The actor of an account. The key borrows the id. */
 struct address address_of_account(const struct id *id);
+/* The same for any id that a client names. Errors: ERR_NOT_FOUND, its partition does not exist. */
+enum err address_of_id(const struct id *id, unsigned partitions, struct address *out) MUST_USE;
 /* struct op.address: the actor is the caller's account. Errors: ERR_UNAUTHORIZED, for the operator has none. */
 enum err caller_address(const struct caller *caller, const void *in, struct arena *arena, unsigned partitions,
                         struct address *out);

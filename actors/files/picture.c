@@ -152,9 +152,7 @@ enum err picture_address(const struct caller *caller, const void *raw, struct ar
     const struct picture_in *in = raw;
     (void)caller;
     (void)arena;
-    TRY(id_is_placed(in->id, partitions) ? OK : ERR_NOT_FOUND);
-    *out = (struct address){id_partition(in->id), id_bytes(&in->id)};
-    return OK;
+    return address_of_id(&in->id, partitions, out);
 }
 
 enum err picture_query(struct query_context *ctx, const void *raw, struct reply *reply)

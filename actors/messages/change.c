@@ -27,11 +27,7 @@ enum err message_address(const struct caller *caller, const void *raw, struct ar
     const struct message_in *in = raw;
     (void)caller;
     (void)arena;
-    if (!id_is_placed(in->id, partitions)) {
-        return ERR_NOT_FOUND;
-    }
-    *out = (struct address){id_partition(in->id), id_bytes(&in->id)};
-    return OK;
+    return address_of_id(&in->id, partitions, out);
 }
 
 static void answer(const struct message *message, struct reply *reply)

@@ -4,6 +4,7 @@
 #include "actors/files/limits.h"
 #include "actors/messages/limits.h"
 #include "actors/messages/live.h"
+#include "actors/messages/search.h"
 #include "actors/moves/inner.h"
 #include "actors/spaces/record.h"
 #include "node/base/endian.h"
@@ -117,11 +118,6 @@ static enum err next_row(struct rows *rows, uint8_t table, struct id prefix, str
     } while (0)
 #define COPY(type, to, from, member) MOVE_SET(type, to, member, (from)->member)
 
-static enum err or_none(enum err err)
-{
-    return err == ERR_NOT_FOUND ? OK : err;
-}
-
 /* With the name that he has now: one that a row has kept may be somebody else's. */
 static enum err find_person(struct exporting *e, struct id id, struct moved_person *out)
 {
@@ -212,7 +208,7 @@ static enum err add_channel(struct exporting *e, struct bytes value)
         return OK;
     }
     while (field_objects_next(&channel.overrides, &value)) {
-        TRY(or_none(list_override(e, value)));
+        TRY(none_is_ok(list_override(e, value)));
     }
     COPY(moved_channel, &out, &channel, id);
     if (!id_is_none(channel.parent)) {
@@ -239,7 +235,7 @@ static enum err list_roles(struct exporting *e, struct bytes ids, bool restricti
         MOVE_SET(moved_hold, &hold, role, role);
         MOVE_SET(moved_hold, &hold, restriction, restriction);
         enum err err = find_role(e, role);
-        TRY(or_none(err));
+        TRY(none_is_ok(err));
         if (err == OK) {
             field_objects_add(&e->list, moved_hold_fields, &hold);
         }
@@ -340,18 +336,18 @@ static enum err set_people(struct exporting *e, const struct message *message, s
 {
     struct bytes rest = message->mentions, item;
     struct moved_person who;
-    TRY(or_none(find_person(e, message->author_id, &who)));
+    TRY(none_is_ok(find_person(e, message->author_id, &who)));
     if (!id_is_none(who.id)) {
         MOVE_SET(moved_message, out, who, who);
     } else {
         MOVE_SET(moved_message, out, author, id_is_none(message->author_id) ? message->author : BYTES_LIT("deleted"));
     }
-    TRY(or_none(find_person(e, message->answered, &who)));
+    TRY(none_is_ok(find_person(e, message->answered, &who)));
     if (!id_is_none(who.id)) {
         MOVE_SET(moved_message, out, answered, who);
     }
     while (field_objects_next(&rest, &item)) {
-        TRY(or_none(list_mention(e, item)));
+        TRY(none_is_ok(list_mention(e, item)));
     }
     if (MESSAGE_HAS(message, mentions)) {
         MOVE_SET(moved_message, out, mentions, buf_bytes(&e->list));
@@ -373,7 +369,7 @@ static enum err add_message(struct exporting *e, const struct message *message)
     while (field_objects_next(&rest, &item)) {
         struct attachment attachment = {0};
         TRY(field_unpack(attachment_fields, item, &attachment));
-        TRY(or_none(add_file(e, attachment.id)));
+        TRY(none_is_ok(add_file(e, attachment.id)));
     }
     TRY(set_people(e, message, &out));
     COPY(moved_message, &out, message, id);
@@ -424,7 +420,7 @@ static enum err next_of_messages(struct exporting *e)
     struct bytes value;
     enum err err = find_channel(e, at->last, &channel);
     if (err == OK && at->reaction_len > 0) {
-        return or_none(next_reaction(e));
+        return none_is_ok(next_reaction(e));
     }
     at->reaction_len = 0;
     err = err == OK ? next_row(e->rows, TABLE_MESSAGE, at->last, &at->message, &value) : err;
@@ -461,13 +457,13 @@ static enum err next_of_stage(struct exporting *e)
     switch (e->at.stage) {
     case STAGE_SPACE: TRY(add_space(e)); return ERR_NOT_FOUND;
     case STAGE_PICTURES:
-        TRY(or_none(add_picture(e, PICTURE_ICON)));
-        TRY(or_none(add_picture(e, PICTURE_BANNER)));
+        TRY(none_is_ok(add_picture(e, PICTURE_ICON)));
+        TRY(none_is_ok(add_picture(e, PICTURE_BANNER)));
         return ERR_NOT_FOUND;
     case STAGE_MESSAGES: return next_of_messages(e);
     default:
         TRY(next_row(e->rows, lists[e->at.stage].table, e->space, &e->at.last, &value));
-        return or_none(lists[e->at.stage].add(e, value));
+        return none_is_ok(lists[e->at.stage].add(e, value));
     }
 }
 
@@ -495,7 +491,7 @@ static enum err fill_page(struct exporting *e)
     struct place *at = &e->at;
     for (int i = 0; i < LIMIT_MOVE_ITEMS && e->items.len < LIMIT_MOVE_PAGE_BYTES && at->stage < STAGE_DONE; i++) {
         enum err err = next_of_stage(e);
-        TRY(or_none(err));
+        TRY(none_is_ok(err));
         if (err == ERR_NOT_FOUND) {
             *at = (struct place){
                 .stage = (uint8_t)(at->stage + 1), .until_ms = at->until_ms, .rights_rose = at->rights_rose};
@@ -554,9 +550,7 @@ enum err move_address(const struct caller *caller, const void *raw, struct arena
     const struct move_export_in *in = raw;
     (void)caller;
     (void)arena;
-    TRY(id_is_placed(in->id, partitions) ? OK : ERR_NOT_FOUND);
-    *out = (struct address){id_partition(in->id), id_bytes(&in->id)};
-    return OK;
+    return address_of_id(&in->id, partitions, out);
 }
 
 /* Only what a message of the community shows, and its pictures. */

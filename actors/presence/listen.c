@@ -23,11 +23,7 @@ enum err presence_address(const struct caller *caller, const void *raw, struct a
 {
     const struct presence_in *in = raw;
     TRY(caller_address(caller, raw, arena, partitions, out));
-    if (!id_is_none(in->space)) {
-        TRY(id_is_placed(in->space, partitions) ? OK : ERR_NOT_FOUND);
-        *out = (struct address){id_partition(in->space), id_bytes(&in->space)};
-    }
-    return OK;
+    return id_is_none(in->space) ? OK : address_of_id(&in->space, partitions, out);
 }
 
 /* ---- what wakes the client ---- */

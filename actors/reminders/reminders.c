@@ -66,11 +66,7 @@ static enum err id_address(const struct caller *caller, const void *raw, struct 
     const struct reminder_id *in = raw;
     (void)caller;
     (void)arena;
-    if (!id_is_placed(in->id, partitions)) {
-        return ERR_NOT_FOUND;
-    }
-    *out = (struct address){id_partition(in->id), id_bytes(&in->id)};
-    return OK;
+    return address_of_id(&in->id, partitions, out);
 }
 
 static enum err get_query(struct query_context *ctx, const void *raw, struct reply *reply)

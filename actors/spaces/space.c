@@ -308,11 +308,7 @@ enum err spaces_address(const struct caller *caller, const void *raw, struct are
     const struct space_ask *in = raw;
     (void)caller;
     (void)arena;
-    if (!id_is_placed(in->id, partitions)) {
-        return ERR_NOT_FOUND;
-    }
-    *out = (struct address){id_partition(in->id), id_bytes(&in->id)};
-    return OK;
+    return address_of_id(&in->id, partitions, out);
 }
 
 enum err spaces_send(struct procedure *p, enum spaces_op op)
