@@ -336,7 +336,7 @@ static enum err run_query(struct world *world, const struct op *op, const void *
     struct address address = {0};
     if ((op->flags & OP_ALL_PARTITIONS) == 0) {
         TRY(op->address(&caller, in, &world->arena, PARTITIONS, &address));
-        CHECK(address.partition == 1);
+        CHECK(address.partition == 1 || address.partition == PROCEDURE_ALL_PARTITIONS);
     }
     return op->query(&ctx.ctx, in, reply);
 }
