@@ -161,13 +161,15 @@ static void end_alone(struct end *end)
     }
 }
 
-static void offer(struct end *end, bool begins)
+static void offer(struct end *end)
 {
     struct buf sdp = {0}, text = {0};
     char other_id[ID_TEXT_BYTES + 1] = {0};
     const struct end *other = end_other(end);
-    end->begins = begins;
     end->told = other != NULL && other->answer.fingerprint[0] != 0;
+    if (end->offers == 0) { /* a browser that is left the choice begins */
+        end->begins = !end->told || !other->begins;
+    }
     if (end->told) {
         id_format(other->person->place.account, other_id);
     }
@@ -178,7 +180,7 @@ static void offer(struct end *end, bool begins)
                                         .port = udp_number(end->relay.port),
                                         .other = end->told ? &other->answer : NULL,
                                         .other_id = other_id,
-                                        .begins = begins});
+                                        .begins = end->begins});
     room_text_offer(&text, end, buf_bytes(&sdp));
     tell(end->person, &text);
     buf_free(&sdp);
@@ -192,7 +194,7 @@ static void offer_again(struct person *person)
         struct end *end = container_of(link, struct end, link);
         bool answered = end->told ? end->relay.ready : end->answer.fingerprint[0] != 0;
         if (end->offers > 0 && !answered) {
-            offer(end, end->begins);
+            offer(end);
         }
     }
 }
@@ -231,9 +233,9 @@ static void pair(struct person *first, struct person *second)
     one->relay.other = &two->relay;
     two->relay.other = &one->relay;
     if (one->answer.fingerprint[0] != 0) {
-        offer(two, false);
+        offer(two);
     } else if (one->offers == 0) {
-        offer(one, false);
+        offer(one);
     }
 }
 
@@ -249,7 +251,7 @@ static void pair_up(struct person *person)
         }
     }
     if (own != NULL && own->relay.other == NULL) { /* its switches need an offer */
-        offer(own, false);
+        offer(own);
     }
 }
 
@@ -273,10 +275,8 @@ static void on_answer(struct end *end, struct bytes sdp)
     if (other == NULL || other->told) {
         return;
     }
-    if (first && !end->told) { /* the other one has waited for this */
-        offer(other, false);
-    } else {
-        offer(other, true);
+    offer(other);
+    if (!first || end->told) { /* else the other one has waited for this, and his answer ends it */
         tell_paired(end->person);
         tell_paired(other->person);
     }

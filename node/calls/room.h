@@ -37,7 +37,7 @@ struct end {
     struct relay relay;
     int64_t number; /* clients call it the link */
     bool told;      /* he was offered the other one's streams */
-    bool begins;    /* as his last offer has said */
+    bool begins;    /* the exchange of keys. A browser keeps that role, also when another one comes to it */
     unsigned offers;
     struct sdp_answer answer;
 };

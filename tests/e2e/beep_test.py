@@ -549,6 +549,12 @@ class Calls(FacadeTest):
         ada.close()  # and leaves
         while self.ada.me not in (grace.hear("presence_diff")["leaves"]):
             pass
+        ada = self.call(self.ada)  # and comes back: a browser refuses another role in the exchange of keys, so grace keeps hers
+        self.assertEqual(ada.join(True), "ok")
+        self.assertIn("a=setup:passive\r\n", ada.take_offer("C3:" * 31 + "C3", 3000))
+        offer = grace.take_offer("B2:" * 31 + "B2", 2000)
+        for line in ("a=fingerprint:sha-256 " + "C3:" * 31 + "C3", "a=setup:active"):
+            self.assertIn(line + "\r\n", offer)
 
     def relay(self, ada, grace):
         """Packets of each come to the other as they are, and nobody else's do."""
