@@ -2,6 +2,7 @@
 a restart. And a process that may not map the state. Needs to mount a small tmpfs: it fails where that cannot be."""
 import os
 import shutil
+import signal
 import subprocess
 import time
 import unittest
@@ -69,7 +70,7 @@ class Full(NodeTest):
         ready = self.node.client().get("/readyz")
         return ready.status == 503 and "[-] disk: disk_full" in ready.text
 
-    def fill_from_outside(self, to_the_last=True):
+    def fill_from_outside(self):
         """Somebody else takes all the room there is."""
         self.filler = self.node.data + "/somebody-elses"
         with open(self.filler, "ab", buffering=0) as f:
@@ -136,8 +137,11 @@ class Full(NodeTest):
     def test_deletions_and_a_start_when_full_to_the_last_byte(self):
         for _ in range(50):
             self.expect(self.post(), 201)
-        time.sleep(0.3 * SLOW)  # the spare file is made
+        self.assertTrue(until(lambda: os.path.exists(self.node.data + "/spare") and os.path.getsize(self.node.data + "/spare")))
+        self.node.process.send_signal(signal.SIGSTOP)  # else it may give the spare file back early, and the other takes that room, too
+        os.waitpid(self.node.process.pid, os.WUNTRACED)
         self.fill_from_outside()
+        self.node.process.send_signal(signal.SIGCONT)
         self.assertTrue(until(lambda: self.post().status == 507))
         for id_ in list(self.made)[:20]:
             self.expect(self.user.delete("/v1/reminders/" + id_), 204)
