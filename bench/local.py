@@ -3,9 +3,12 @@ import asyncio
 import json
 import os
 import re
-import socket
 import subprocess
+import sys
 import urllib.request
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tests/e2e"))
+from ports import free_ports  # noqa: E402,F401
 
 os.environ.setdefault("BELFRY_LIMITS", "off")  # no client may send as much as is sent here
 
@@ -15,16 +18,6 @@ def build(*targets):
     subprocess.run(["tools/deps"], check=True)
     for words in ["--preset", "release"], ["--build", "build", "-j", str(os.cpu_count()), "--target", *targets]:
         subprocess.run(["cmake", *words], check=True, stdout=subprocess.DEVNULL)
-
-
-def free_ports(count):
-    sockets = [socket.socket() for _ in range(count)]
-    for s in sockets:
-        s.bind(("127.0.0.1", 0))
-    ports = [s.getsockname()[1] for s in sockets]
-    for s in sockets:
-        s.close()
-    return ports
 
 
 def post(port, path, body, headers=()):

@@ -4,38 +4,17 @@
         cluster.nodes[0].kill()
         cluster.launch(0); cluster.wait_ready(0)
 """
-import contextlib
 import datetime
 import http.client
-import random
 import re
 import signal
-import socket
 import subprocess
 import time
 import unittest
 
 import openapi
 from belfry import BINARY, Node, SLOW
-
-
-def free_ports(count):
-    """Ports nobody uses, below those the kernel gives to connections: a node that calls another which is not there yet
-    must not be given that one's port."""
-    held, ports = [], []
-    try:
-        for _ in range(1000):
-            s = socket.socket()
-            held.append(s)
-            with contextlib.suppress(OSError):
-                s.bind(("127.0.0.1", random.randrange(12000, 32000)))
-                ports.append(s.getsockname()[1])
-                if len(ports) == count:
-                    return ports
-    finally:
-        for s in held:
-            s.close()
-    raise AssertionError("no free ports")
+from ports import free_ports
 
 
 class Cluster:
