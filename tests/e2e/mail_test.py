@@ -165,6 +165,7 @@ class Mails(NodeTest):
 
     def test_who_verifies_an_address_has_it(self):
         self.node.signup("squatter")
+        self.server.wait("squatter@example.org")  # mails of two accounts come in any order
         owner, other = self.verified("owner"), self.node.signup("other")
         change = lambda user, address: self.expect(user.put("/v1/users/me/email", {"email": address, "password": "correct horse"}), 204)
         change(owner, "squatter@example.org")
