@@ -162,6 +162,8 @@ class Backup(NodeTest):
         self.addCleanup(node.close)
         user, own = node.signup("owner"), node.data + "/secret"
         file = node.dir + "/own"
+        node.signup("boss")
+        self.good(run("admin", "boss", "--data", node.data))  # else a node warns, a second after its start, that there is none
         node.stop()
         os.rename(own, file)
         with self.assertRaisesRegex(AssertionError, "were sealed with the secret [0-9a-f]{16}, and [0-9a-f]{16} is given") as refused:

@@ -70,6 +70,12 @@ class Full(NodeTest):
         ready = self.node.client().get("/readyz")
         return ready.status == 503 and "[-] disk: disk_full" in ready.text
 
+    def refuses_messages(self, topic):
+        """Here, too, there may be room again between the two requests."""
+        self.expect(self.fill_by_writing(), 507, "disk_full")
+        answer = self.user.post(topic + "/messages", {"messages": [{"body": "x"}]})
+        return answer.status != 201 and self.expect(answer, 507, "disk_full")
+
     def fill_from_outside(self):
         """Somebody else takes all the room there is."""
         self.filler = self.node.data + "/somebody-elses"
@@ -102,8 +108,7 @@ class Full(NodeTest):
         topic = "/v1/topics/full"
         self.expect(self.user.put(topic, {}), 201)
         self.expect(self.user.post(topic + "/messages", {"messages": [{"body": "x" * 1000}] * 100}), 201)
-        self.expect(self.fill_by_writing(), 507, "disk_full")
-        self.expect(self.user.post(topic + "/messages", {"messages": [{"body": "x"}]}), 507, "disk_full")
+        self.assertTrue(until(lambda: self.refuses_messages(topic)))
         for _ in range(4):  # consumers make room
             got = self.expect(self.user.post(topic + "/groups/g/receive", {"max": 25}), 200).json["messages"]
             self.assertEqual(len(got), 25)

@@ -81,7 +81,9 @@ class Forms(HostsTest):
 
     def test_3_addresses_change(self):
         h1, h2 = self.hosts[:2]
+        at = len(h1.log_text())
         h2.move(102)
+        self.hosts.wait("h1 has dialed h2 anew", lambda: 'a peer is back","detail":"h2:9080' in h1.log_text()[at:])  # until then "up" is old news
         self.hosts.wait("h1 reaches h2 at its new address", lambda: " up" in self.nodes(h1)["h2:9080"] and h2.is_ready())
         self.assertEqual(h2.sign_up("moved"), 201)
         for host in self.hosts[:6]:
@@ -171,7 +173,7 @@ class Leftover(HostsTest):
         h3.launch("--join", "h2:9080,h1:9080,h3:9080")
         self.wait_ready(h3)
         self.assertEqual(h3.sign_up("ada"), 409)
-        self.assertTrue(h1.is_ready())
+        self.wait_ready(h1)  # it may be handing a partition to h3 just now
         self.assertNotIn("takes nothing", h1.log_text())
         hint = "belongs to another cluster, which has a leader: if this node's own cluster is lost for good"
         self.hosts.wait("h2 says what to do", lambda: hint in h2.ask("GET", "/readyz")[1])

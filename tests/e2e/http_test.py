@@ -288,6 +288,7 @@ class Files(NodeTest):
         user = self.node.signup("files")
         self.expect(user.get("/v1/reminders"), 200)  # its connection is there before the others
         held = [socket.create_connection(("127.0.0.1", self.node.port)) for _ in range(900)]
+        wait_until("the node refuses some", lambda: "connections are refused" in self.node.log_text())
         time.sleep(0.2 * SLOW)
         files = len(os.listdir("/proc/%d/fd" % self.node.process.pid))
         self.assertTrue(700 < files < 800, files)

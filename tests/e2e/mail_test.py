@@ -161,6 +161,7 @@ class Mails(NodeTest):
         for address in ("bob@example.org", "nobody@example.org"):  # there, too, both are answered alike
             again = [self.node.client().post("/v1/auth/forgot", {"email": address}).status for _ in range(3)]
             self.assertEqual(again, [204, 204, 429])
+        self.server.wait("unsure@example.org")  # that of his sign-up: mails of two accounts come in any order
         self.assertEqual((len(self.server.to("unsure@example.org")), self.server.to("nobody@example.org")), (1, []))
 
     def test_who_verifies_an_address_has_it(self):
@@ -329,6 +330,8 @@ class Failures(ClusterTest):
             address = name + "@example.org"
             user = cluster.signup(0, name)
             server.wait(address)
+            if when:  # the node that was started again gets partitions back, and the one that dies must be the one that sends
+                cluster.wait("leaderships move no more", lambda: sorted(cluster.wait_led()) == [5, 6, 6], 60)
             leader = cluster.leader(int(user.user["id"][15:18], 16))
             doomed[when + address] = leader
             asks = cluster.at((leader + 1) % 3, user)

@@ -132,7 +132,7 @@ class Together(ClusterTest):
         _, headers, body = hook.requests[0]
         self.assertEqual(headers["traceparent"], "00-%032x-%s-01" % (8, post["spanId"]))
         self.assertEqual(json.loads(body)["data"]["headers"]["traceparent"], "00-%032x-%s-01" % (8, request["spanId"]))
-        self.assertIn('"traceparent":"00-%032x-' % 7, "".join(node.log_text() for node in cluster.nodes))
+        cluster.wait("the log has the trace", lambda: '"traceparent":"00-%032x-' % 7 in "".join(node.log_text() for node in cluster.nodes))
 
     def check_outages(self, cluster, user):
         ids = [self.node_id(node) for node in cluster.nodes]

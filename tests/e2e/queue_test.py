@@ -148,12 +148,12 @@ class Waiting(QueueTest):
 
     def test_a_delayed_message_comes_in_time_and_wakes_who_waits(self):
         queue = self.queue()
+        published = time.monotonic()  # the delay runs already while the answer is under way
         queue.publish({"body": "later", "delay_ms": 700})
-        published = time.monotonic()
         self.assertEqual(queue.take(), [])
         self.assertEqual(self.owner.get(queue.path).json["delayed"], 1)
         self.assertEqual(bodies(queue.take(wait_ms=20000)), ["later"])
-        self.assertGreaterEqual(time.monotonic() - published, 0.65)
+        self.assertGreaterEqual(time.monotonic() - published, 0.69)
         self.assertEqual(self.owner.get(queue.path).json["delayed"], 0)
 
     def test_a_lease_that_ends_gives_the_message_to_another(self):
@@ -310,8 +310,7 @@ class Order(QueueTest):
     def test_retention(self):
         queue = self.queue(retention_ms=1000)
         queue.publish("old")
-        time.sleep(1.5)
-        self.assertEqual(self.owner.get(queue.path).json["messages"], 0)
+        wait_until("it goes, though nobody asks for it", lambda: self.owner.get(queue.path).json["messages"] == 0)
         self.assertEqual(queue.take(), [])
 
 

@@ -78,6 +78,7 @@ class Communities(SpacesTest):
             self.assertEqual([s["name"] for s in client.get("/v1/spaces").json["items"]], ["Garden"])
 
     def test_a_deleted_community_leaves_no_rows(self):
+        self.expect(self.cat.get(self.path), 200)  # a read waits until the last join is in the state; /metrics does not
         before = self.rows()
         path = "/v1/spaces/" + self.make(self.ada, "/v1/spaces", name="short", public=True)["id"]
         folder = self.make(self.ada, path + "/channels", name="f", type="folder")

@@ -14,6 +14,7 @@ from belfry import BINARY, SLOW, Node, main, raw, wait_until
 from cluster import free_ports
 
 GET = b"GET %s HTTP/1.1\r\nHost: localhost\r\n\r\n"
+LAST = GET[:-2] + b"Connection: close\r\n\r\n"  # raw() waits for its answer, and no longer
 
 
 class Certificates:
@@ -144,14 +145,14 @@ class Speaks(TlsTest):
     def test_those_who_do_not_speak_it(self):
         self.assertIn(b"This port speaks TLS", raw(self.node.port, GET % b"/livez")[0])
         self.assertEqual(raw(self.node.port, b"\x16garbage" * 100)[1], True)
-        self.assertIn(b"ok\n", raw(self.plain, GET % b"/livez", wait=False)[0])
-        answer = raw(self.redirects, GET % b"/v1/reminders?limit=2", wait=False)[0]
+        self.assertIn(b"ok\n", raw(self.plain, LAST % b"/livez")[0])
+        answer = raw(self.redirects, LAST % b"/v1/reminders?limit=2")[0]
         self.assertIn(b"308 Permanent Redirect", answer)
         self.assertIn(b"\r\nLocation: https://localhost/v1/reminders?limit=2\r\n", answer)
 
     def test_browsers_are_told_to_come_back_this_way(self):
         self.assertEqual(self.ask(self.https(), "GET", "/livez")[1]["Strict-Transport-Security"], "max-age=3600")
-        self.assertNotIn(b"Strict-Transport-Security", raw(self.plain, GET % b"/livez", wait=False)[0])
+        self.assertNotIn(b"Strict-Transport-Security", raw(self.plain, LAST % b"/livez")[0])
         self.assertIn(b"https://localhost/v1", self.ask(self.https(), "GET", "/", Accept="text/plain")[2])
 
     def test_a_proxy_names_its_client_before_tls_begins(self):
@@ -187,8 +188,9 @@ class Renewed(TlsTest):
         thread.start()
         try:
             self.renew()
-            wait_until("the new one is shown", lambda: self.serial() != before)
-            new = self.serial()
+            shown = []
+            wait_until("the new one is shown", lambda: shown.append(self.serial()) or shown[-1] != before)
+            new = shown[-1]  # another worker may not have it yet
             self.renew("nonsense")
             wait_until("the log says so", lambda: "the certificate cannot be used: the one before stays" in self.node.log_text())
             self.assertEqual(self.serial(), new)

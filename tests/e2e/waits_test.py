@@ -77,8 +77,8 @@ class Waits(unittest.TestCase):
     def latencies(self, adder, waiter, tally, rounds):
         """From a change's begin until who waits for it elsewhere has its answer, in ms."""
         self.add(adder, tally)
-        count, out = self.good(self.wait(waiter, tally, 0, 0))["seen"], []
-        for _ in range(rounds):
+        count, out, late = self.good(self.wait(waiter, tally, 0, 0))["seen"], [], 0
+        while len(out) < rounds:
             got = []
             thread = threading.Thread(target=lambda above=count: got.append((self.good(self.wait(waiter, tally, above, 20000)), time.monotonic())))
             thread.start()
@@ -87,10 +87,13 @@ class Waits(unittest.TestCase):
             self.good(self.add(adder, tally))
             thread.join()
             answer, at = got[0]
-            self.assertTrue(answer["rung"])
-            self.assertEqual(answer["seen"], count + 1)
-            out.append((at - begun) * 1000)
             count += 1
+            self.assertEqual(answer["seen"], count)
+            if not answer["rung"] and at - begun < 10 and late < rounds:  # the change overtook him: he never waited
+                late += 1
+                continue
+            self.assertTrue(answer["rung"])
+            out.append((at - begun) * 1000)
         return statistics.median(out)
 
     def adding(self, client, tally, rounds):
