@@ -252,10 +252,22 @@ static enum err count_for_consumer(struct queue *queue, const struct queue_group
 
 /* ---- receipts ---- */
 
+/* Five hexadecimal numbers, written from the end. With printf this is a sixth of what a message costs its consumer. */
 void receipt_add(struct buf *out, const struct receipt *receipt)
 {
-    buf_printf(out, "%x-%x-%llx-%llx-%llx", receipt->partition, receipt->gid, (unsigned long long)receipt->smallest,
-               (unsigned long long)receipt->id, (unsigned long long)(receipt->number - receipt->smallest));
+    const uint64_t parts[] = {receipt->partition, receipt->gid, receipt->smallest, receipt->id,
+                              receipt->number - receipt->smallest};
+    char text[ARRAY_LEN(parts) * 17];
+    size_t at = sizeof text;
+    for (size_t i = ARRAY_LEN(parts); i > 0; i--) {
+        uint64_t rest = parts[i - 1];
+        do {
+            text[--at] = "0123456789abcdef"[rest & 15];
+            rest >>= 4;
+        } while (rest > 0);
+        text[--at] = '-';
+    }
+    buf_add(out, text + at + 1, sizeof text - at - 1);
 }
 
 static int digit_of(uint8_t c)
