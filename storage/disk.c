@@ -10,8 +10,15 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+enum { SECTOR_MAX = 4096, STAGE_BYTES = 1 << 20 };
+
 struct disk_file {
     int fd;
+    bool direct; /* O_DIRECT is set */
+    /* For append. */
+    uint8_t *stage; /* aligned; NULL before the first append */
+    size_t sector;  /* 0: the file system cannot do without the page cache */
+    uint64_t end; /* `stage` begins with the file's bytes from the last sector's begin up to here; 0: it has nothing */
 };
 
 static enum err err_of_errno(void)
@@ -26,7 +33,7 @@ static enum err posix_open(struct disk *disk, const char *path, bool create, str
     if (fd < 0) {
         return err_of_errno();
     }
-    *out = mem_alloc(sizeof **out);
+    *out = mem_zalloc(sizeof **out);
     (*out)->fd = fd;
     return OK;
 }
@@ -34,12 +41,22 @@ static enum err posix_open(struct disk *disk, const char *path, bool create, str
 static void posix_close(struct disk_file *file)
 {
     (void)close(file->fd);
+    free(file->stage);
     free(file);
+}
+
+static bool set_direct(struct disk_file *file, bool direct)
+{
+    if (file->direct != direct && fcntl(file->fd, F_SETFL, direct ? O_DIRECT : 0) == 0) {
+        file->direct = direct;
+    }
+    return file->direct == direct;
 }
 
 static enum err posix_read(struct disk_file *file, void *to, size_t len, uint64_t at, size_t *out_len)
 {
     size_t done = 0;
+    TRY(set_direct(file, false) ? OK : ERR_IO);
     while (done < len) {
         ssize_t n = pread(file->fd, (char *)to + done, len - done, (off_t)(at + done));
         if (n < 0 && errno == EINTR) {
@@ -57,7 +74,7 @@ static enum err posix_read(struct disk_file *file, void *to, size_t len, uint64_
     return OK;
 }
 
-static enum err posix_write(struct disk_file *file, const void *from, size_t len, uint64_t at)
+static enum err write_all(struct disk_file *file, const void *from, size_t len, uint64_t at)
 {
     size_t done = 0;
     while (done < len) {
@@ -70,6 +87,51 @@ static enum err posix_write(struct disk_file *file, const void *from, size_t len
         }
         done += (size_t)n;
     }
+    return OK;
+}
+
+static enum err posix_write(struct disk_file *file, const void *from, size_t len, uint64_t at)
+{
+    file->end = 0;
+    return set_direct(file, false) ? write_all(file, from, len, at) : ERR_IO;
+}
+
+/* Linux says from 6.1 on what O_DIRECT needs (statx(2)). */
+static void prepare_appends(struct disk_file *file)
+{
+    struct statx st;
+    bool known = statx(file->fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &st) == 0 && (st.stx_mask & STATX_DIOALIGN) != 0;
+    bool fits = known && st.stx_dio_offset_align <= SECTOR_MAX && st.stx_dio_mem_align <= SECTOR_MAX;
+    file->sector = fits && set_direct(file, true) ? st.stx_dio_offset_align : 0;
+    file->stage = aligned_alloc(SECTOR_MAX, STAGE_BYTES);
+    CHECK(file->stage != NULL);
+}
+
+static enum err posix_append(struct disk_file *file, const void *from, size_t len, uint64_t at)
+{
+    if (file->stage == NULL) {
+        prepare_appends(file);
+    }
+    if (file->sector == 0) {
+        return posix_write(file, from, len, at);
+    }
+    size_t held = at % file->sector, got = held;
+    if (held > 0 && file->end != at) {
+        TRY(posix_read(file, file->stage, held, at - held, &got));
+    }
+    TRY(got == held && set_direct(file, true) ? OK : ERR_IO);
+    file->end = 0;
+    for (size_t done = 0; done < len;) {
+        size_t part = len - done < STAGE_BYTES - held ? len - done : STAGE_BYTES - held, used = held + part;
+        size_t rest = used % file->sector, zeros = rest == 0 ? 0 : file->sector - rest;
+        memcpy(file->stage + held, (const uint8_t *)from + done, part);
+        memset(file->stage + used, 0, zeros);
+        TRY(write_all(file, file->stage, used + zeros, at + done - held));
+        memmove(file->stage, file->stage + used - rest, rest);
+        held = rest;
+        done += part;
+    }
+    file->end = at + len;
     return OK;
 }
 
@@ -168,9 +230,9 @@ static enum err posix_list(struct disk *disk, const char *path, void (*each)(voi
 
 struct disk *disk_posix(void)
 {
-    static struct disk disk = {posix_open,  posix_close,  posix_read,    posix_write,    posix_sync,
-                               posix_size,  posix_remove, posix_rename,  posix_sync_dir, posix_make_dir,
-                               posix_space, posix_list,   posix_capacity};
+    static struct disk disk = {posix_open,     posix_close, posix_read,   posix_write,   posix_append,
+                               posix_sync,     posix_size,  posix_remove, posix_rename,  posix_sync_dir,
+                               posix_make_dir, posix_space, posix_list,   posix_capacity};
     return &disk;
 }
 

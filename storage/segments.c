@@ -158,7 +158,7 @@ static enum err flush(struct segments *log)
     }
     seal(log);
     TRY(zero_tail(log));
-    TRY(log->options.disk->write(log->file, log->buf.ptr, log->buf.len, log->at));
+    TRY(log->options.disk->append(log->file, log->buf.ptr, log->buf.len, log->at));
     TRY(sync_log(log));
     segment_index_add(log->index, log->newest, log->at, buf_bytes(&log->buf));
     log->at += log->buf.len;
@@ -274,11 +274,11 @@ static enum err fill_file(struct segments *log, struct disk_file *file, uint64_t
         if (atomic_load(&log->stopping)) {
             return ERR_SHUTTING_DOWN;
         }
-        TRY(disk->write(file, zeros, size - at < ZERO_CHUNK ? (size_t)(size - at) : ZERO_CHUNK, at));
+        TRY(disk->append(file, zeros, size - at < ZERO_CHUNK ? (size_t)(size - at) : ZERO_CHUNK, at));
         TRY(disk->sync(file)); /* chunk by chunk: the log's own syncs never wait for long */
     }
     head.crc = record_crc(&head, NULL, 0);
-    TRY(disk->write(file, &head, sizeof head, 0));
+    TRY(disk->append(file, &head, sizeof head, 0));
     return disk->sync(file);
 }
 

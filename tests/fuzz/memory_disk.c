@@ -140,6 +140,7 @@ void memory_disk_init(struct memory_disk *disk)
                                           .close = memory_close,
                                           .read = memory_read,
                                           .write = memory_write,
+                                          .append = memory_write,
                                           .sync = memory_sync,
                                           .size = memory_size,
                                           .remove = memory_remove,
