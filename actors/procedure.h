@@ -129,7 +129,8 @@ static inline void procedure_query(struct procedure *p, const struct op *op, con
 {
     p->services->query(p, op, in);
 }
-/* The partition's rows as this replica has them: in the step right after procedure_read they are fresh. */
+/* The partition's rows as this replica has them: in the step right after procedure_read they are fresh. Values end with
+ * the step. */
 static inline struct rows *procedure_rows(struct procedure *p, unsigned partition)
 {
     return p->services->rows(p, partition);

@@ -84,10 +84,11 @@ static void drop(void *ctx, struct apply_entry *entry)
     (void)entry;
 }
 
-static void committed(void *ctx, struct state *state)
+static void shown(void *ctx, struct state *state, bool committed)
 {
     (void)ctx;
     (void)state;
+    (void)committed;
 }
 
 static void ignore(void *ctx, const struct segment_record *record)
@@ -120,8 +121,8 @@ int main(int argc, char **argv)
     (void)snprintf(path, sizeof path, "%s/state", argv[1]);
     struct state_options state_options = {path, 1, LIMIT_MAP_BYTES, 0};
     CHECK(state_open(&state_options, &state) == OK);
-    struct state_writer_options writer_options = {state, clock_system(), apply, drop, committed, NULL};
-    bench.log_writer = log_writer_new(segments, 1, clock_system());
+    struct state_writer_options writer_options = {state, clock_system(), apply, drop, shown, NULL};
+    bench.log_writer = log_writer_new(segments, 1, clock_system(), LIMIT_SYNC_GAP_US);
     bench.state_writer = state_writer_new(&writer_options);
     bench.samples = mem_alloc(SAMPLES * sizeof *bench.samples);
     CHECK(pthread_mutex_init(&bench.mutex, NULL) == 0);

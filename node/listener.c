@@ -54,31 +54,20 @@ static void damaged(struct node *node)
     }
 }
 
-const struct partition_listener node_listener = {carried_out, watch_committed, replaced, damaged};
+const struct partition_listener node_listener = {carried_out, watch_shown, replaced, damaged};
 
-/* ---- commits ---- */
-
-bool listener_may_wait(void *ctx)
-{
-    struct node *node = container_of(ctx, struct node, data_partitions);
-    bool waits = atomic_load(&node->stopping) || watch_wants_commit(node);
-    for (unsigned w = 0; w < node->workers_len; w++) {
-        waits = waits || atomic_load(&node->workers[w].reads_wait) || atomic_load(&node->workers[w].alarms_wait);
-    }
-    return !waits;
-}
-
-void listener_committed(void *ctx, struct state *state)
+void listener_shown(void *ctx, struct state *state, bool committed)
 {
     struct node *node = container_of(ctx, struct node, data_partitions);
     /* In this order, so that whoever sees an entry as applied also sees that its snapshot is old. */
-    atomic_fetch_add_explicit(&node->commit_seq, 1, memory_order_release);
+    atomic_fetch_add_explicit(&node->shown_seq, 1, memory_order_release);
     for (unsigned p = 0; p < node->partitions_len; p++) {
-        atomic_store_explicit(&node->partitions[p].applied, state_partition(state, p)->applied_index,
-                              memory_order_release);
+        atomic_store_explicit(&node->partitions[p].applied, state_applied_index(state, p), memory_order_release);
     }
-    atomic_store_explicit(&node->state_full, state_is_full(state), memory_order_relaxed);
-    watch_committed(node);
+    if (committed) {
+        atomic_store_explicit(&node->state_full, state_is_full(state), memory_order_relaxed);
+    }
+    watch_shown(node);
     atomic_thread_fence(memory_order_seq_cst); /* a read that waits does these steps in the other order */
     for (unsigned w = 0; w < node->workers_len; w++) {
         if (atomic_load(&node->workers[w].reads_wait)) {

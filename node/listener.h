@@ -7,7 +7,6 @@
 extern const struct partition_listener node_listener;
 
 /* For the state writer (storage/state_writer.h), on its thread. ctx: &node->data_partitions. */
-bool listener_may_wait(void *ctx);
-void listener_committed(void *ctx, struct state *state);
+void listener_shown(void *ctx, struct state *state, bool committed);
 
 #endif

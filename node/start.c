@@ -311,9 +311,9 @@ static void start_storage(struct node *node)
 {
     node->io_thread = io_thread_new();
     availability_open(node);
-    node->log_writer = log_writer_new(node->segments, node->partitions_len, node->clock);
-    struct state_writer_options options = {node->state,        node->clock,       apply_entry,           apply_drop,
-                                           listener_committed, listener_may_wait, &node->data_partitions};
+    node->log_writer = log_writer_new(node->segments, node->partitions_len, node->clock, node->config.sync_gap_us);
+    struct state_writer_options options = {node->state, node->clock,    apply_entry,
+                                           apply_drop,  listener_shown, &node->data_partitions};
     node->state_writer = state_writer_new(&options);
     node->durable = durable_new(disk_posix(), node->config.data, node->partitions_len, node->config.durable_interval_ms,
                                 node->state_writer, node->log_writer);
@@ -478,7 +478,7 @@ enum err node_start(const struct config *config, struct log *log, struct node **
     node->boot_ms = clock_boot_ms(node->clock);
     node->listener = &node_listener;
     node->peer_handlers = peer_messages;
-    atomic_init(&node->commit_seq, 1);
+    atomic_init(&node->shown_seq, 1);
     node->stream_hub = stream_hub_new();
     node->presence = presence_new(node->clock);
     node->tubes = beanstalkd_server_new(node);

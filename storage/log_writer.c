@@ -13,6 +13,8 @@ struct log_writer {
     struct segments *log;
     struct clock *clock;
     unsigned groups;
+    int64_t gap_ns;
+    int64_t next_ns; /* no sync begins earlier; the writer's own */
     pthread_mutex_t mutex;
     pthread_cond_t wake, helper_wake;
     struct list queue;
@@ -80,6 +82,7 @@ static enum err commit(struct log_writer *writer)
 static void write_batches(struct log_writer *writer, struct list *batches)
 {
     uint64_t records = 0, bytes = 0;
+    bool shared = batches->next != batches->prev;
     enum err err = (enum err)atomic_load(&writer->stats.err);
     list_each(link, batches)
     {
@@ -91,6 +94,7 @@ static void write_batches(struct log_writer *writer, struct list *batches)
         records += batch->len;
     }
     int64_t start = clock_boot_ns(writer->clock);
+    writer->next_ns = shared ? start + writer->gap_ns : 0;
     err = err == OK ? commit(writer) : err;
     count(writer, records, bytes, (uint64_t)(clock_boot_ns(writer->clock) - start));
     atomic_store(&writer->stats.err, (int)err);
@@ -122,6 +126,17 @@ static bool wait_for_batch(struct log_writer *writer)
     return writer->stopping || !list_empty(&writer->queue);
 }
 
+/* With the mutex held, which is let go meanwhile. */
+static void wait_for_gap(struct log_writer *writer)
+{
+    struct timespec pause = {0, writer->next_ns - clock_boot_ns(writer->clock)};
+    if (pause.tv_nsec > 0) {
+        CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
+        (void)nanosleep(&pause, NULL);
+        CHECK(pthread_mutex_lock(&writer->mutex) == 0);
+    }
+}
+
 static void *writer_main(void *arg)
 {
     (void)pthread_setname_np(pthread_self(), "log");
@@ -138,6 +153,9 @@ static void *writer_main(void *arg)
         bool idle = list_empty(&writer->queue) && !wait_for_batch(writer);
         if (!idle && list_empty(&writer->queue)) {
             continue; /* stopping */
+        }
+        if (!idle) {
+            wait_for_gap(writer);
         }
         list_splice(&batches, &writer->queue);
         CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
@@ -200,12 +218,13 @@ static void *helper_main(void *arg)
     return NULL;
 }
 
-struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct clock *clock)
+struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct clock *clock, int64_t gap_us)
 {
     struct log_writer *writer = mem_zalloc(sizeof *writer);
     writer->log = log;
     writer->clock = clock;
     writer->groups = groups;
+    writer->gap_ns = gap_us * 1000;
     list_init(&writer->queue);
     CHECK(pthread_mutex_init(&writer->mutex, NULL) == 0);
     cond_init(&writer->wake);

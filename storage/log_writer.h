@@ -30,7 +30,11 @@ struct log_writer_stats {
 
 struct log_writer; /* opaque */
 
-struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct clock *clock);
+/* After a sync that several batches have shared, the next one begins gap_us after it at the earliest, and so gathers
+ * more: disks allow only so many operations a second. So the only client of a node hardly ever waits. gap_us: below a
+ * second.
+ */
+struct log_writer *log_writer_new(struct segments *log, unsigned groups, struct clock *clock, int64_t gap_us);
 /* Writes what is queued, then joins the threads. The segments stay the caller's. */
 void log_writer_free(struct log_writer *writer);
 /* Any thread. */

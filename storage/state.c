@@ -10,22 +10,23 @@ enum { MAX_READERS = 256, NO_ROOM_BYTES = 16 << 20 };
 
 static const char metadata_key[] = "partition";
 
-static enum err load_metadata(MDB_txn *txn, MDB_dbi dbi, unsigned prefix, struct state_partition *out)
+/* found: what came of looking for the row. */
+static enum err unpack_metadata(enum err found, struct bytes value, struct state_partition *out)
 {
-    struct bytes value;
     *out = (struct state_partition){0};
-    enum err err = state_get_row(txn, dbi, prefix, ROW_TABLE_METADATA, BYTES_LIT(metadata_key), &value);
-    if (err == ERR_NOT_FOUND) {
+    if (found == ERR_NOT_FOUND) {
         return OK;
     }
-    TRY(err);
+    TRY(found);
     return partition_metadata_unpack(value, out);
 }
 
 /* Damage in one partition's row is no reason not to show the others. */
 static enum err open_metadata(struct state *state, MDB_txn *txn, unsigned prefix, struct state_partition *out)
 {
-    enum err err = load_metadata(txn, state->writer.dbi, prefix, out);
+    struct bytes value = BYTES_NONE;
+    enum err err = state_get_row(txn, state->writer.dbi, prefix, ROW_TABLE_METADATA, BYTES_LIT(metadata_key), &value);
+    err = unpack_metadata(err, value, out);
     if (err == ERR_CORRUPT && state->options.salvage) {
         state->options.damaged(state->options.ctx, prefix & (ROW_SLOT - 1));
         return OK;
@@ -70,6 +71,8 @@ static struct state *new_state(const struct state_options *options)
     state->books = mem_zalloc(views * sizeof *state->books);
     state->committed = mem_zalloc(views * sizeof *state->committed);
     state->edited = mem_zalloc(views * sizeof *state->edited);
+    state->unshown = mem_zalloc(views * sizeof *state->unshown);
+    CHECK(pthread_mutex_init(&state->mutex, NULL) == 0);
     state->slots = mem_zalloc(row_slots_bytes(options->partitions));
     state->committed_slots = mem_zalloc(row_slots_bytes(options->partitions));
     state->writer.state = state;
@@ -119,6 +122,10 @@ void state_close(struct state *state)
     free(state->books);
     free(state->committed);
     free(state->edited);
+    free(state->unshown);
+    overlay_let_go(state->shown);
+    overlay_let_go(state->writer.overlay);
+    (void)pthread_mutex_destroy(&state->mutex);
     free(state->slots);
     free(state->committed_slots);
     free(state);
@@ -128,6 +135,12 @@ const struct state_partition *state_partition(const struct state *state, unsigne
 {
     CHECK(partition < state->options.partitions);
     return &state->committed[partition];
+}
+
+uint64_t state_applied_index(const struct state *state, unsigned partition)
+{
+    CHECK(partition < state->options.partitions);
+    return state->books[partition].applied_index;
 }
 
 /* Pages that were freed and can be used again: LMDB's free list, one record a transaction, each of which
@@ -173,6 +186,49 @@ enum err state_begin(struct state *state)
     return state_err_of(mdb_txn_begin(state->env, NULL, 0, &state->writer.txn));
 }
 
+enum err state_begin_shown(struct state *state)
+{
+    CHECK(state->shown == NULL); /* else readers would see less than before */
+    TRY(state_begin(state));
+    state->writer.overlay = overlay_new(mdb_txn_id(state->writer.txn) - 1);
+    return OK;
+}
+
+static void set_shown(struct state *state, struct overlay *overlay)
+{
+    struct overlay *before = state->shown;
+    if (overlay != before) {
+        overlay_hold(overlay);
+        CHECK(pthread_mutex_lock(&state->mutex) == 0);
+        state->shown = overlay;
+        CHECK(pthread_mutex_unlock(&state->mutex) == 0);
+        overlay_let_go(before);
+    }
+}
+
+bool state_show(struct state *state)
+{
+    struct buf packed = {0};
+    if (state->writer.overlay == NULL) {
+        return false;
+    }
+    for (unsigned p = 0; p < state->options.partitions; p++) {
+        CHECK(!state->edited[state->options.partitions + p]);
+        if (state->unshown[p]) {
+            packed.len = 0;
+            partition_metadata_pack(&packed, &state->books[p]);
+            state_overlay_row(&state->writer.views[p], ROW_TABLE_METADATA, BYTES_LIT(metadata_key), buf_bytes(&packed));
+            state->unshown[p] = false;
+        }
+    }
+    buf_free(&packed);
+    if (!overlay_show(state->writer.overlay)) {
+        return false;
+    }
+    set_shown(state, state->writer.overlay);
+    return true;
+}
+
 struct rows *state_rows(struct state *state, unsigned partition)
 {
     CHECK(partition < state->options.partitions && state->writer.txn != NULL);
@@ -193,7 +249,12 @@ static void writer_end(struct state *state, bool committed)
             state->committed[i] = committed ? state->books[i] : state->committed[i];
             state->books[i] = state->committed[i];
         }
-        state->edited[i] = false;
+        state->edited[i] = state->unshown[i] = false;
+    }
+    overlay_let_go(state->writer.overlay);
+    state->writer.overlay = NULL;
+    if (committed) {
+        set_shown(state, NULL);
     }
     state_settle_switch(state, committed);
 }
@@ -282,6 +343,7 @@ enum err state_reader_new(struct state *state, struct state_reader **out)
 void state_reader_free(struct state_reader *reader)
 {
     if (reader != NULL) {
+        state_reader_reset(reader);
         state_owner_end(&reader->owner);
         mdb_txn_abort(reader->owner.txn);
         free(reader->owner.views);
@@ -289,10 +351,31 @@ void state_reader_free(struct state_reader *reader)
     }
 }
 
+/* The caller holds it. NULL: nothing was shown since the last commit. */
+static struct overlay *take_shown(struct state *state)
+{
+    if (state->shown == NULL) {
+        return NULL;
+    }
+    CHECK(pthread_mutex_lock(&state->mutex) == 0);
+    struct overlay *overlay = state->shown;
+    overlay_hold(overlay);
+    CHECK(pthread_mutex_unlock(&state->mutex) == 0);
+    return overlay;
+}
+
 enum err state_reader_renew(struct state_reader *reader)
 {
     state_reader_reset(reader);
-    TRY(state_err_of(mdb_txn_renew(reader->owner.txn)));
+    struct overlay *overlay = take_shown(reader->state); /* first: a commit in between has all that the overlay has */
+    enum err err = state_err_of(mdb_txn_renew(reader->owner.txn));
+    if (err == OK && overlay != NULL && overlay_base(overlay) == mdb_txn_id(reader->owner.txn)) {
+        reader->owner.overlay = overlay;
+        reader->owner.step = overlay_step(overlay);
+    } else {
+        overlay_let_go(overlay);
+    }
+    TRY(err);
     reader->open = true;
     TRY(state_err_of(mdb_cursor_renew(reader->owner.txn, reader->owner.cursor)));
     return state_aim_reader(reader);
@@ -302,6 +385,9 @@ void state_reader_reset(struct state_reader *reader)
 {
     if (reader->open) {
         mdb_txn_reset(reader->owner.txn);
+        overlay_let_go(reader->owner.overlay);
+        reader->owner.overlay = NULL;
+        arena_close(&reader->owner.lent);
         reader->open = false;
     }
 }
@@ -314,15 +400,17 @@ struct rows *state_reader_rows(struct state_reader *reader, unsigned partition)
 
 enum err state_reader_partition(struct state_reader *reader, unsigned partition, struct state_partition *out)
 {
-    CHECK(reader->open && partition < reader->state->options.partitions);
-    return load_metadata(reader->owner.txn, reader->owner.dbi, reader->owner.views[partition].prefix, out);
+    struct bytes value = BYTES_NONE;
+    enum err found =
+        rows_get(state_reader_rows(reader, partition), ROW_TABLE_METADATA, BYTES_LIT(metadata_key), &value);
+    return unpack_metadata(found, value, out);
 }
 
 enum err state_reader_scan(struct state_reader *reader, unsigned partition,
                            enum err (*each)(void *ctx, uint8_t table, struct bytes key, struct bytes value), void *ctx)
 {
     uint8_t raw_key[ROW_KEY_MAX];
-    CHECK(reader->open && partition < reader->state->options.partitions);
+    CHECK(reader->open && reader->owner.overlay == NULL && partition < reader->state->options.partitions);
     const struct view *view = &reader->owner.views[partition];
     MDB_val k = {row_key(raw_key, view->prefix, ROW_TABLE_METADATA + 1, BYTES_NONE), raw_key}, v;
     int rc = mdb_cursor_get(reader->owner.cursor, &k, &v, MDB_SET_RANGE);

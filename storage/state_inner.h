@@ -5,8 +5,11 @@
 #define BELFRY_STORAGE_STATE_INNER_H
 
 #include <lmdb.h>
+#include <pthread.h>
 #include <stdatomic.h>
 
+#include "node/base/arena.h"
+#include "storage/overlay.h"
 #include "storage/row.h"
 
 /* One open view of a slot: shared by readers and the writer, told apart by its ops. */
@@ -24,7 +27,10 @@ struct view_owner {
     struct state *state;
     struct view *views; /* of the live slots, a partition; the writer's: then of the stages */
     uint8_t last_key[ROW_KEY_MAX];
-    struct buf sealed; /* the value that is being written */
+    struct buf sealed;       /* the value that is being written */
+    struct overlay *overlay; /* what a reader lays over txn; what the writer adds its changes to; NULL: none */
+    struct arena lent;       /* with the address sanitizer: copies of the values that a reader has given out */
+    uint32_t step;           /* of a reader's overlay */
 };
 
 struct state {
@@ -33,10 +39,12 @@ struct state {
     struct view_owner writer;
     /* As the writer's views: of the live slots, then of the stages. */
     struct state_partition *books, *committed;
-    bool *edited;
+    bool *edited, *unshown;           /* in this transaction; since state_show */
     uint8_t *slots, *committed_slots; /* as the row of ROW_SLOTS */
     bool switched;                    /* in this transaction */
     atomic_uint_fast64_t switch_txn;  /* the newest transaction that switched, set before it commits; 0: none */
+    pthread_mutex_t mutex;            /* held while `shown` changes, and by a reader that takes it */
+    _Atomic(struct overlay *) shown;  /* since the last commit; NULL: nothing */
 };
 
 struct state_reader {
@@ -51,6 +59,8 @@ enum err state_err_of(int rc);
 enum err state_told(const struct view *view, enum err err);
 /* A row with its checksum. */
 enum err state_get_row(MDB_txn *txn, MDB_dbi dbi, unsigned prefix, uint8_t table, struct bytes key, struct bytes *out);
+/* Adds a row to the writer's overlay alone. */
+void state_overlay_row(struct view *view, uint8_t table, struct bytes key, struct bytes value);
 enum err state_put_row(MDB_txn *txn, MDB_dbi dbi, unsigned prefix, uint8_t table, struct bytes key, struct bytes value,
                        uint64_t *out_sum);
 enum err state_open_value(MDB_val key, MDB_val raw, struct bytes *out, uint64_t *out_sum);

@@ -54,6 +54,11 @@ enum err state_put_row(MDB_txn *txn, MDB_dbi dbi, unsigned prefix, uint8_t table
     return OK;
 }
 
+static MDB_val val_of(struct bytes bytes)
+{
+    return (MDB_val){bytes.len, (void *)(uintptr_t)bytes.ptr};
+}
+
 static struct view *view_of(struct rows *rows)
 {
     return container_of(rows, struct view, rows);
@@ -101,37 +106,41 @@ static enum err found(struct view *view, uint8_t table, MDB_val k, MDB_val v, st
     return state_told(view, state_open_value(k, v, out_value, &sum));
 }
 
-static enum err view_seek_ge(struct rows *rows, uint8_t table, struct bytes from, struct bytes *out_key,
-                             struct bytes *out_value)
+/* Moves the cursor to the first row from the key on, or to the last one before it. Returns what LMDB returns. */
+static int seek(MDB_cursor *cursor, bool back, MDB_val *k, MDB_val *v)
 {
-    struct view *view = view_of(rows);
+    int rc = mdb_cursor_get(cursor, k, v, MDB_SET_RANGE);
+    return back ? mdb_cursor_get(cursor, k, v, rc == MDB_NOTFOUND ? MDB_LAST : MDB_PREV) : rc;
+}
+
+static enum err view_seek(struct view *view, uint8_t table, struct bytes key, bool back, struct bytes *out_key,
+                          struct bytes *out_value)
+{
     MDB_cursor *cursor;
     uint8_t raw_key[ROW_KEY_MAX];
     TRY(state_cursor_of(view->owner, &cursor));
-    MDB_val k = {row_key(raw_key, view->prefix, table, from), raw_key}, v;
-    TRY(state_told(view, state_err_of(mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE))));
+    MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key}, v;
+    TRY(state_told(view, state_err_of(seek(cursor, back, &k, &v))));
     return found(view, table, k, v, out_key, out_value);
+}
+
+static enum err view_seek_ge(struct rows *rows, uint8_t table, struct bytes from, struct bytes *out_key,
+                             struct bytes *out_value)
+{
+    return view_seek(view_of(rows), table, from, false, out_key, out_value);
 }
 
 static enum err view_seek_lt(struct rows *rows, uint8_t table, struct bytes before, struct bytes *out_key,
                              struct bytes *out_value)
 {
-    struct view *view = view_of(rows);
-    MDB_cursor *cursor;
-    uint8_t raw_key[ROW_KEY_MAX];
-    TRY(state_cursor_of(view->owner, &cursor));
-    MDB_val k = {row_key(raw_key, view->prefix, table, before), raw_key}, v;
-    int rc = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE);
-    rc = mdb_cursor_get(cursor, &k, &v, rc == MDB_NOTFOUND ? MDB_LAST : MDB_PREV);
-    TRY(state_told(view, state_err_of(rc)));
-    return found(view, table, k, v, out_key, out_value);
+    return view_seek(view_of(rows), table, before, true, out_key, out_value);
 }
 
 struct state_partition *state_edit(struct view *view)
 {
     struct state *state = view->owner->state;
     size_t at = (size_t)(view - view->owner->views);
-    state->edited[at] = true;
+    state->edited[at] = state->unshown[at] = true;
     return &state->books[at];
 }
 
@@ -166,6 +175,21 @@ static MDB_val seal(struct view *view, MDB_val k, struct bytes value, uint64_t *
     return (MDB_val){sealed->len, sealed->ptr};
 }
 
+static void add_to_overlay(struct view *view, MDB_val k, struct bytes sealed)
+{
+    if (view->owner->overlay != NULL) {
+        overlay_add(view->owner->overlay, bytes_val(k), sealed);
+    }
+}
+
+void state_overlay_row(struct view *view, uint8_t table, struct bytes key, struct bytes value)
+{
+    uint8_t raw_key[ROW_KEY_MAX];
+    uint64_t sum;
+    MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key};
+    add_to_overlay(view, k, bytes_val(seal(view, k, value, &sum)));
+}
+
 /* One search, whether the row is there or not. */
 static enum err view_put(struct rows *rows, uint8_t table, struct bytes key, struct bytes value)
 {
@@ -184,6 +208,7 @@ static enum err view_put(struct rows *rows, uint8_t table, struct bytes key, str
     }
     TRY(state_told(view, state_err_of(rc)));
     remember(view, sum, table);
+    add_to_overlay(view, k, buf_bytes(&view->owner->sealed));
     return OK;
 }
 
@@ -196,10 +221,86 @@ static enum err view_del(struct rows *rows, uint8_t table, struct bytes key)
     MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key}, v;
     TRY(state_told(view, state_err_of(mdb_cursor_get(cursor, &k, &v, MDB_SET_KEY))));
     TRY(forget(view, k, v, table));
+    add_to_overlay(view, k, BYTES_NONE);
     return state_err_of(mdb_cursor_del(cursor, 0));
 }
 
-const struct rows_ops state_reader_ops = {view_get, view_seek_ge, view_seek_lt, NULL, NULL};
+/* ---- readers: the overlay lies over what LMDB has ---- */
+
+static enum err reader_find(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
+{
+    struct view *view = view_of(rows);
+    const struct view_owner *owner = view->owner;
+    uint8_t raw_key[ROW_KEY_MAX];
+    struct overlay_row row;
+    uint64_t sum;
+    if (owner->overlay == NULL || key.len > ROW_KEY_MAX - ROW_PREFIX_BYTES ||
+        !overlay_get(owner->overlay, owner->step, bytes_of(raw_key, row_key(raw_key, view->prefix, table, key)),
+                     &row)) {
+        return view_get(rows, table, key, out);
+    }
+    return row.value.len == 0 ? ERR_NOT_FOUND : state_told(view, row_open(row.key, row.value, out, &sum));
+}
+
+/* Of LMDB's nearest row and the overlay's it takes the nearer one, and passes over those that the overlay erases. */
+static enum err reader_seek(struct view *view, uint8_t table, struct bytes key, bool back, struct bytes *out_key,
+                            struct bytes *out_value)
+{
+    const struct view_owner *owner = view->owner;
+    uint8_t raw_key[ROW_KEY_MAX];
+    struct bytes from = bytes_of(raw_key, row_key(raw_key, view->prefix, table, key));
+    struct overlay_row row;
+    MDB_val k = val_of(from), v;
+    int rc = seek(owner->cursor, back, &k, &v);
+    enum overlay_way way = back ? OVERLAY_BEFORE : OVERLAY_FROM;
+    while ((rc == 0 || rc == MDB_NOTFOUND) && owner->overlay != NULL &&
+           overlay_seek(owner->overlay, owner->step, way, from, rc == 0 ? bytes_val(k) : BYTES_NONE, &row)) {
+        if (row.value.len > 0) {
+            return found(view, table, val_of(row.key), val_of(row.value), out_key, out_value);
+        }
+        if (rc == 0 && bytes_eq(bytes_val(k), row.key)) {
+            rc = mdb_cursor_get(owner->cursor, &k, &v, back ? MDB_PREV : MDB_NEXT);
+        }
+        from = row.key;
+        way = back ? OVERLAY_BEFORE : OVERLAY_AFTER;
+    }
+    TRY(state_told(view, state_err_of(rc)));
+    return found(view, table, k, v, out_key, out_value);
+}
+
+/* A value ends with its snapshot, but LMDB's pages stay for a while, and so does the overlay. With the address
+ * sanitizer it is a copy that is freed at once: so tests find whoever looks at it later. */
+static enum err lend(struct rows *rows, enum err err, struct bytes *value)
+{
+#ifdef __SANITIZE_ADDRESS__
+    if (err == OK) {
+        *value = arena_copy(&view_of(rows)->owner->lent, *value);
+    }
+#else
+    (void)rows;
+    (void)value;
+#endif
+    return err;
+}
+
+static enum err reader_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
+{
+    return lend(rows, reader_find(rows, table, key, out), out);
+}
+
+static enum err reader_seek_ge(struct rows *rows, uint8_t table, struct bytes from, struct bytes *out_key,
+                               struct bytes *out_value)
+{
+    return lend(rows, reader_seek(view_of(rows), table, from, false, out_key, out_value), out_value);
+}
+
+static enum err reader_seek_lt(struct rows *rows, uint8_t table, struct bytes before, struct bytes *out_key,
+                               struct bytes *out_value)
+{
+    return lend(rows, reader_seek(view_of(rows), table, before, true, out_key, out_value), out_value);
+}
+
+const struct rows_ops state_reader_ops = {reader_get, reader_seek_ge, reader_seek_lt, NULL, NULL};
 const struct rows_ops state_writer_ops = {view_get, view_seek_ge, view_seek_lt, view_put, view_del};
 
 void state_owner_init(struct view_owner *owner, const struct state *state, const struct rows_ops *ops, MDB_dbi dbi,

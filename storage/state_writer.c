@@ -19,11 +19,10 @@ struct state_writer {
     bool pin_wanted;
     struct state_pin *pin;
     enum err pin_err;
-    /* The transaction under way; but for is_open the thread's alone. */
-    atomic_bool is_open;
+    /* The transaction under way; the thread's alone. */
+    bool is_open;
     struct list open; /* batches in it */
     size_t open_entries;
-    bool open_waits; /* somebody waits for its end */
     int64_t open_ns; /* since when */
     pthread_t thread;
     struct state_writer_stats stats;
@@ -93,35 +92,35 @@ static void give_outcomes(struct state_writer *writer, struct apply_batch *batch
     }
 }
 
-static enum err begin(struct state_writer *writer)
+static enum err begin(struct state_writer *writer, bool shown)
 {
     if (writer->is_open) {
         return OK;
     }
-    TRY(state_begin(writer->options.state));
-    atomic_store(&writer->is_open, true);
+    TRY(shown ? state_begin_shown(writer->options.state) : state_begin(writer->options.state));
+    writer->is_open = true;
     writer->open_ns = clock_boot_ns(writer->options.clock);
     return OK;
 }
 
 static void roll_back(struct state_writer *writer)
 {
-    if (atomic_load(&writer->is_open)) {
+    if (writer->is_open) {
         state_abort(writer->options.state);
-        atomic_store(&writer->is_open, false);
+        writer->is_open = false;
     }
 }
 
 static enum err commit(struct state_writer *writer)
 {
-    atomic_store(&writer->is_open, false);
+    writer->is_open = false;
     return state_commit(writer->options.state);
 }
 
 /* All of them, from the first on, in a transaction of their own. */
 static enum err apply_again(struct state_writer *writer, struct list *batches)
 {
-    TRY(begin(writer));
+    TRY(begin(writer, false));
     list_each(link, batches)
     {
         enum err err = apply_batch(writer, container_of(link, struct apply_batch, link));
@@ -173,7 +172,7 @@ static enum err settle(struct state_writer *writer, enum err err, struct state_j
     }
     atomic_store(&writer->stats.err, *out_refused ? OK : (int)err);
     if (err == OK) {
-        writer->options.committed(writer->options.ctx, writer->options.state);
+        writer->options.shown(writer->options.ctx, writer->options.state, true);
     }
     return err;
 }
@@ -218,11 +217,10 @@ static void end_open(struct state_writer *writer, enum err err)
     err = settle(writer, err, NULL, &refused);
     finish(writer, &writer->open, err);
     writer->open_entries = 0;
-    writer->open_waits = false;
     count(writer, start);
 }
 
-/* Adds them to the transaction that is open. */
+/* Adds them, one at least, to the transaction that is open. Then readers see them. */
 static void apply(struct state_writer *writer, struct list *batches)
 {
     enum err err;
@@ -230,7 +228,8 @@ static void apply(struct state_writer *writer, struct list *batches)
         finish(writer, batches, err);
         return;
     }
-    err = begin(writer);
+    bool early = container_of(batches->next, struct apply_batch, link)->early; /* all of them, so far */
+    err = begin(writer, early);
     for (struct list *link = list_pop(batches); link != NULL; link = list_pop(batches)) {
         struct apply_batch *batch = container_of(link, struct apply_batch, link);
         list_add_tail(&writer->open, link);
@@ -239,11 +238,15 @@ static void apply(struct state_writer *writer, struct list *batches)
         if (err == OK && batch->early) {
             give_outcomes(writer, batch);
         }
-        writer->open_waits = writer->open_waits || !batch->early;
+        early = early && batch->early;
     }
     if (err != OK) {
         roll_back(writer);
         end_open(writer, err);
+    } else if (early && state_show(writer->options.state)) {
+        writer->options.shown(writer->options.ctx, writer->options.state, false);
+    } else {
+        end_open(writer, OK);
     }
 }
 
@@ -273,8 +276,7 @@ static int64_t open_for(const struct state_writer *writer)
 {
     const struct state_job *next = next_job(writer);
     bool wanted = writer->pin_wanted || writer->stopping || writer->open_entries >= LIMIT_APPLY_BATCH ||
-                  (next != NULL && next->turn == writer->taken) || writer->open_waits ||
-                  writer->options.may_wait == NULL || !writer->options.may_wait(writer->options.ctx);
+                  (next != NULL && next->turn == writer->taken);
     return wanted ? 0 : writer->open_ns + LIMIT_APPLY_MS * 1000000LL - clock_boot_ns(writer->options.clock);
 }
 
@@ -388,16 +390,6 @@ void state_writer_run(struct state_writer *writer, struct state_job *job)
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);
     job->turn = writer->submitted;
     list_add_tail(&writer->jobs, &job->link);
-    CHECK(pthread_cond_signal(&writer->wake) == 0);
-    CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
-}
-
-void state_writer_commit_now(struct state_writer *writer)
-{
-    if (!atomic_load(&writer->is_open)) {
-        return; /* it is set before may_wait is asked: one that begins now is hurried by that */
-    }
-    CHECK(pthread_mutex_lock(&writer->mutex) == 0);
     CHECK(pthread_cond_signal(&writer->wake) == 0);
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
 }

@@ -3,9 +3,11 @@
  * exact.
  *
  * The outcome of an entry is known before its transaction ends, and stays true even if the transaction is lost: the
- * entry is in the log, and has the same outcome when it is applied again. So an answer need not wait for the end of
- * the transaction, and many entries share the pages that one transaction writes (three nodes, 64 connections: the CPU
- * time of a write fell from 190 to 155 us). Only a reader of the state waits for the end, and makes it come at once.
+ * entry is in the log, and has the same outcome when it is applied again. So neither answers nor readers wait
+ * for the end of the transaction: the thread shows them each change at once (state_show). It commits after
+ * LIMIT_APPLY_MS, LIMIT_APPLY_BATCH entries or a full overlay, for a job or a pin, and at once for a batch that is not
+ * `early`. Commits must be few, because each writes a new copy of every page that it changes, and the next durable
+ * point takes all these copies to the disk.
  *
  * If the disk is full, the thread waits and tries again. Damage or a failed write stops it for good: later batches
  * complete with the error, and nothing is applied any more. */
@@ -58,10 +60,9 @@ struct state_writer_options {
      * again for the same entry then (an outcome made before is dropped with drop). */
     enum err (*apply)(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry);
     void (*drop)(void *ctx, struct apply_entry *entry);
-    /* After each commit, before the batches' or the job's done: for whoever waits for the applied index. */
-    void (*committed)(void *ctx, struct state *state);
-    /* Nobody waits for a commit, and a transaction may stay open for LIMIT_APPLY_MS. NULL: it never may. */
-    bool (*may_wait)(void *ctx);
+    /* Readers see more: for whoever waits for the applied index. Before the batches' or the job's done. committed: no
+     * transaction is open. */
+    void (*shown)(void *ctx, struct state *state, bool committed);
     void *ctx;
 };
 
@@ -80,8 +81,6 @@ void state_writer_free(struct state_writer *writer);
 void state_writer_submit(struct state_writer *writer, struct list *batches);
 /* Any thread: runs it when the batches submitted before are applied, and before those that follow. */
 void state_writer_run(struct state_writer *writer, struct state_job *job);
-/* Any thread: may_wait says no from now on. */
-void state_writer_commit_now(struct state_writer *writer);
 /* Any thread but the writer's: pins the newest commit. Blocks until the writer is between
  * transactions. Errors: ERR_IO, ERR_SHUTTING_DOWN. */
 enum err state_writer_pin(struct state_writer *writer, struct state_pin **out) MUST_USE;

@@ -16,7 +16,8 @@ struct world {
     pthread_mutex_t mutex; /* over what follows */
     pthread_cond_t changed;
     unsigned done, commits;
-    uint64_t applied; /* of partition 1, as of the last commit that was told */
+    uint64_t applied;            /* of partition 1, as readers were last shown it */
+    unsigned commits_when_shown; /* when that rose last */
 };
 
 /* What is submitted, one of the two; and what it found when it ran. */
@@ -45,12 +46,15 @@ static void drop(void *ctx, struct apply_entry *entry)
     (void)entry;
 }
 
-static void committed(void *ctx, struct state *state)
+static void shown(void *ctx, struct state *state, bool committed)
 {
     struct world *world = ctx;
     assert_int_equal(pthread_mutex_lock(&world->mutex), 0);
-    world->commits++;
-    world->applied = state_partition(state, 1)->applied_index;
+    world->commits += committed;
+    if (world->applied != state_applied_index(state, 1)) {
+        world->commits_when_shown = world->commits;
+    }
+    world->applied = state_applied_index(state, 1);
     assert_int_equal(pthread_mutex_unlock(&world->mutex), 0);
 }
 
@@ -101,12 +105,6 @@ static enum err run(void *ctx, struct state *state)
     return err;
 }
 
-static bool may_wait(void *ctx)
-{
-    (void)ctx;
-    return true;
-}
-
 static void open_world(struct world *world)
 {
     *world = (struct world){.dir = "/tmp/belfry-writer-XXXXXX"};
@@ -115,13 +113,8 @@ static void open_world(struct world *world)
     assert_int_equal(state_open(&options, &world->state), OK);
     assert_int_equal(pthread_mutex_init(&world->mutex, NULL), 0);
     assert_int_equal(pthread_cond_init(&world->changed, NULL), 0);
-    struct state_writer_options writer_options = {.state = world->state,
-                                                  .clock = clock_system(),
-                                                  .apply = apply,
-                                                  .drop = drop,
-                                                  .committed = committed,
-                                                  .may_wait = may_wait,
-                                                  .ctx = world};
+    struct state_writer_options writer_options = {
+        .state = world->state, .clock = clock_system(), .apply = apply, .drop = drop, .shown = shown, .ctx = world};
     world->writer = state_writer_new(&writer_options);
 }
 
@@ -295,9 +288,11 @@ static void test_outcomes_are_told_early_or_after_the_commit(void **unused)
     open_world(&world);
     submit_batch(&world, &early, &last);
     wait_for(&world, 1); /* nobody hurries it: it ends by itself */
+    assert_int_equal(world.commits_when_shown, 0);
     submit_batch(&world, &late, &last);
     wait_for(&world, 2);
     assert_true(early.batch.told && late.batch.told);
+    assert_int_equal(world.commits_when_shown, 2);
     assert_int_equal(early.commits_when_told, 0);
     assert_int_equal(early.commits_when_done, 1);
     assert_int_equal(late.commits_when_told, 2);

@@ -229,7 +229,7 @@ static void partition_add(const struct node *node, unsigned number, struct buf *
     struct partition_out out = {.partition = number,
                                 .term = (int64_t)atomic_load(&partition->term),
                                 .commit = (int64_t)atomic_load(&partition->commit),
-                                .applied = (int64_t)atomic_load(&partition->applied)};
+                                .applied = (int64_t)partition_carried_out(partition)};
     out.set.has = field_bit(field_index(partition_out_fields, offsetof(struct partition_out, leader))) - 1;
     if (leader != 0 && peers_name(node->peers, leader, name)) {
         FIELD_SET(partition_out_fields, &out, struct partition_out, leader, bytes_str(name));
@@ -240,6 +240,7 @@ static void partition_add(const struct node *node, unsigned number, struct buf *
 static void write_json(struct node *node, struct bytes nodes, struct bytes advice, struct page_out *out)
 {
     struct buf partitions = {0};
+    int64_t behind_ms = partitions_behind_ms(node); /* first, so that it holds for the applied indexes too */
     for (unsigned p = 0; p < node->partitions_len; p++) {
         partition_add(node, p, &partitions);
     }
@@ -248,7 +249,7 @@ static void write_json(struct node *node, struct bytes nodes, struct bytes advic
                                  .node = node->id,
                                  .nodes = nodes,
                                  .partitions = buf_bytes(&partitions),
-                                 .behind_ms = partitions_behind_ms(node),
+                                 .behind_ms = behind_ms,
                                  .advice = advice,
                                  .makes_backups = node->backups != NULL,
                                  .public_url = public_url_origin(node->config.public_url)};

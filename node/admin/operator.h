@@ -37,8 +37,8 @@ int client_send(struct operator_client *client, const struct client_request *req
                 size_t why_cap);
 /* Without a slash at the end. NULL: the node of this machine. */
 const char *operator_url(const struct line *line);
-/* For how long the directory's node may lack what others acknowledged. -1: the node does not know, or does not run. */
-int64_t operator_behind_ms(const char *data);
+/* An archive_behind (node/data/archive.h). */
+int64_t operator_behind_ms(const char *data, unsigned partitions, uint64_t *out_applied);
 
 /* ---- the sign-in (operator_login.c) ---- */
 

@@ -227,7 +227,7 @@ void operator_range(struct line *line, const char *range)
     (void)curl_easy_setopt(line->client->handle, CURLOPT_RANGE, range);
 }
 
-int64_t operator_behind_ms(const char *data)
+int64_t operator_behind_ms(const char *data, unsigned partitions, uint64_t *out_applied)
 {
     struct line line = {.options[OPTION_DATA] = data};
     struct buf answer = {0};
@@ -236,6 +236,10 @@ int64_t operator_behind_ms(const char *data)
     json_t *page = status == 200 ? json_loadb((const char *)answer.ptr, answer.len, 0, NULL) : NULL;
     const json_t *behind = json_object_get(page, "behind_ms");
     int64_t behind_ms = behind == NULL ? -1 : json_integer_value(behind);
+    for (unsigned p = 0; p < partitions; p++) {
+        const json_t *partition = json_array_get(json_object_get(page, "partitions"), p);
+        out_applied[p] = (uint64_t)json_integer_value(json_object_get(partition, "applied"));
+    }
     json_decref(page);
     buf_free(&answer);
     operator_close(&line);

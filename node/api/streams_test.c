@@ -109,7 +109,7 @@ static void post_to(struct channel *channel)
 {
     channel->newest++;
     watch_notice(&fixture.node, id_bytes(&channel->id));
-    watch_committed(&fixture.node);
+    watch_shown(&fixture.node);
 }
 
 /* The same channel, as a source that is asked at intervals. */

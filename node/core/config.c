@@ -151,6 +151,8 @@ static const struct flag flags[] = {
     NUMBER("max-connections", max_connections, 1, 1000000, LIMIT_CONNECTIONS,
            "connections that each worker keeps open; further ones are closed"),
     NUMBER("durable-interval-ms", durable_interval_ms, 10, 3600000, LIMIT_DURABLE_MS, "time between durable points"),
+    NUMBER("sync-gap-us", sync_gap_us, 0, 20000, LIMIT_SYNC_GAP_US,
+           "least time from one sync of the log to the next, while writes share them"),
     NUMBER("state-quota-mib", state_quota_mib, 0, 1048576, 0,
            "with a larger state file, only deletions are taken; 0: any size"),
     NUMBER("disk-reserve-mib", disk_reserve_mib, 0, 1048576, LIMIT_DISK_RESERVE_MIB,

@@ -104,10 +104,10 @@ struct node_worker {
     bool bounds_guesses;         /* false with --limits off */
     enum signup_mode signup;     /* --signup */
     struct state_reader *reader; /* node/core/snapshot.h */
-    uint64_t reader_seq;         /* commit_seq of the open snapshot; 0: none is open */
+    uint64_t reader_seq;         /* shown_seq of the open snapshot; 0: none is open */
     struct list read_waiters;
-    atomic_bool reads_wait, alarms_wait; /* something waits until newer commits can be read */
-    struct list resumed;                 /* flows that run at the turn's end */
+    atomic_bool reads_wait; /* a read waits until more is applied */
+    struct list resumed;    /* flows that run at the turn's end */
     struct token_cache *tokens;
     struct request *spare[SPARE_REQUESTS]; /* memory of earlier requests, for new ones */
     unsigned spare_len;
@@ -182,7 +182,7 @@ struct node {
     struct long_queries *long_queries; /* NULL: there is no state to read; its own threads and lock */
     struct log_reader *log_reader;     /* keeps and searches the log; a thread of its own */
     struct backups *backups;           /* NULL without --backup-dir; its own thread and lock */
-    atomic_uint_fast64_t commit_seq;   /* number of state commits so far, plus one */
+    atomic_uint_fast64_t shown_seq;    /* rises whenever readers can see more of the state; never 0 */
 
     struct http_client *http_client; /* sends requests to other servers; its own thread and lock */
     struct tracer *tracer;           /* NULL without --otlp-url; its own lock */

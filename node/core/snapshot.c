@@ -2,9 +2,9 @@
 
 enum err snapshot_renew(struct node_worker *worker)
 {
-    /* Read this before the snapshot is opened. A commit in between is then shown, and causes one needless renewal
+    /* Read this before the snapshot is opened. A change in between is then shown, and causes one needless renewal
      * later. */
-    uint64_t seq = atomic_load_explicit(&worker->node->commit_seq, memory_order_acquire);
+    uint64_t seq = atomic_load_explicit(&worker->node->shown_seq, memory_order_acquire);
     if (worker->reader_seq == seq) {
         return OK;
     }
@@ -18,7 +18,7 @@ enum err snapshot_renew(struct node_worker *worker)
 
 bool snapshot_is_newest(const struct node_worker *worker)
 {
-    return atomic_load_explicit(&worker->node->commit_seq, memory_order_relaxed) == worker->reader_seq;
+    return atomic_load_explicit(&worker->node->shown_seq, memory_order_relaxed) == worker->reader_seq;
 }
 
 struct rows *snapshot_rows(struct node_worker *worker, unsigned partition)

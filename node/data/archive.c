@@ -27,7 +27,7 @@
 #include "storage/partition_metadata.h"
 #include "storage/segments.h"
 
-enum { RESTORE_BATCH = 5000, LATE_MS = 5000, TRIES = 6 };
+enum { RESTORE_BATCH = 5000, LATE_MS = 5000, TRIES = 6, COMMIT_WAIT_MS = 10000, LOOK_MS = 20 };
 _Static_assert((int)KEY_FILE_BYTES == (int)BACKUP_KEY_BYTES, "a key file holds a backup's key");
 
 static int fail(const char *why, enum err err)
@@ -153,6 +153,42 @@ static enum err send_backup(const struct backup_where *where, const uint8_t *key
     return err;
 }
 
+/* Also true if the state cannot be read: the backup itself will say so. */
+static bool has_committed(struct state *state, unsigned partitions, const uint64_t *applied)
+{
+    struct state_reader *reader = NULL;
+    struct state_partition metadata;
+    bool has = true, readable = state_reader_new(state, &reader) == OK && state_reader_renew(reader) == OK;
+    for (unsigned p = 0; p < partitions && readable && has; p++) {
+        readable = state_reader_partition(reader, p, &metadata) == OK;
+        has = !readable || metadata.applied_index >= applied[p];
+    }
+    state_reader_free(reader);
+    return has;
+}
+
+/* This process sees only what the node has committed, so it waits until that is all that the node has applied by now.
+ * Returns for how long the state may lack what was acknowledged before this call; -1: nobody knows. */
+static int64_t catch_up(const char *data, archive_behind *ask_behind, struct state *state, unsigned partitions)
+{
+    uint64_t *applied = mem_zalloc(partitions * sizeof *applied);
+    int64_t behind_ms = ask_behind(data, partitions, applied);
+    int64_t until_ms = clock_boot_ms(clock_system()) + COMMIT_WAIT_MS;
+    while (!has_committed(state, partitions, applied)) {
+        if (clock_boot_ms(clock_system()) > until_ms) {
+            (void)fputs(
+                "belfry: this backup may lack the last writes: the node does not get them into its state's file. If "
+                "another node is ready, make one there\n",
+                stderr);
+            behind_ms = -1;
+            break;
+        }
+        (void)usleep(LOOK_MS * 1000);
+    }
+    free(applied);
+    return behind_ms;
+}
+
 static int backup(const char *data, archive_behind *ask_behind, const struct backup_where *where, const uint8_t *key)
 {
     struct identity identity;
@@ -173,7 +209,7 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
     if (err != OK) {
         return fail("the state cannot be opened", err);
     }
-    int64_t now_ms = clock_wall_ms(clock_system()), behind_ms = ask_behind(data);
+    int64_t now_ms = clock_wall_ms(clock_system()), behind_ms = catch_up(data, ask_behind, state, options.partitions);
     struct backup_manifest manifest = {.cluster = identity.cluster,
                                        .node = identity.node,
                                        .created_ms = now_ms,

@@ -8,8 +8,8 @@
 #define RESTORE_MARK "restoring"
 
 /* Asks the directory's node for how long it may lack what others acknowledged. -1: the node does not know, or does not
- * run. */
-typedef int64_t archive_behind(const char *data);
+ * run. out_applied: the index up to which it has applied each partition; 0 without an answer. */
+typedef int64_t archive_behind(const char *data, unsigned partitions, uint64_t *out_applied);
 
 /* Backs up a data directory, with or without a node that uses it. The reader is a process of its own and makes nobody
  * wait. The backup includes the node's secrets, because a restored node needs them. To a storage it is sent while it is

@@ -4,6 +4,7 @@
 
 #include "actors/files/files.h"
 #include "node/base/clock.h"
+#include "node/base/limits.h"
 #include "node/base/walk.h"
 #include "storage/file_bytes.h"
 
@@ -112,6 +113,11 @@ enum err backup_files_lacking(struct state *state, struct state_reader *reader, 
     struct buf ids = {0};
     enum err err = find_lacking(reader, manifest, is_whole, &ids);
     err = err == OK ? count_wanted(state, buf_bytes(&ids), out) : err;
+    /* The node may erase a file's bytes before it commits the deletion. */
+    for (int ms = 0; err == OK && *out > 0 && ms < 4 * LIMIT_APPLY_MS; ms += LOOK_MS) {
+        (void)nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
+        err = count_wanted(state, buf_bytes(&ids), out);
+    }
     buf_free(&ids);
     return err;
 }

@@ -84,8 +84,6 @@ static void run_done(struct call *call)
     }
     if (!entry->more) { /* the next due time must come from a snapshot that has this run's changes */
         partition->alarms->after = atomic_load_explicit(&partition->commit, memory_order_acquire);
-        atomic_store(&call->worker->alarms_wait, true);
-        state_writer_commit_now(node->state_writer);
     }
     run_free(run);
 }
@@ -168,15 +166,10 @@ static void tick(struct partition *partition)
 
 void alarms_tick(struct node_worker *worker)
 {
-    bool waits = false;
     list_each(link, &worker->partitions)
     {
-        struct partition *partition = container_of(link, struct partition, link);
-        tick(partition);
-        waits = waits || (partition->alarms != NULL &&
-                          partition->alarms->after > atomic_load_explicit(&partition->applied, memory_order_acquire));
+        tick(container_of(link, struct partition, link));
     }
-    atomic_store(&worker->alarms_wait, waits);
 }
 
 void alarms_stop(struct node_worker *worker)

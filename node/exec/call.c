@@ -100,7 +100,6 @@ static bool begin_read(struct call *call)
     call->reading = true;
     list_add_tail(&call->worker->read_waiters, &call->waiting);
     atomic_store(&call->worker->reads_wait, true);
-    state_writer_commit_now(call->worker->node->state_writer);
     set_deadline(call, LIMIT_READ_MS);
     if (!read_is_fresh(&call->read, call->worker)) {
         return false;
@@ -115,7 +114,7 @@ void call_run_readers(struct node_worker *worker)
 {
     struct list again;
     list_init(&again);
-    /* Set while we look, so that a commit in between wakes us once more. */
+    /* Set while we look, so that what is applied in between wakes us once more. */
     atomic_store(&worker->reads_wait, true);
     list_splice(&again, &worker->read_waiters);
     for (struct list *link = list_pop(&again); link != NULL; link = list_pop(&again)) {
@@ -134,8 +133,6 @@ void call_run_readers(struct node_worker *worker)
     }
     if (list_empty(&worker->read_waiters)) {
         atomic_store(&worker->reads_wait, false);
-    } else {
-        state_writer_commit_now(worker->node->state_writer);
     }
 }
 

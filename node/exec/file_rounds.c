@@ -14,7 +14,7 @@ enum { SOON_MS = 2000, NAMES_STEP = 500, MISSED_MAX = 10000 };
 struct file_rounds {
     struct node_worker *worker;
     atomic_bool anew;
-    uint64_t seen;     /* commit_seq when the log was last read to its end */
+    uint64_t seen;     /* shown_seq when the log was last read to its end */
     struct id *places; /* in each partition's log */
     /* The file that is being looked at. */
     bool busy, stopped;
@@ -238,7 +238,7 @@ static bool look_at_rows(struct file_rounds *rounds)
 static bool follow_logs(struct file_rounds *rounds)
 {
     const struct node *node = rounds->worker->node;
-    uint64_t now = atomic_load(&node->commit_seq);
+    uint64_t now = atomic_load(&node->shown_seq);
     for (unsigned p = 1; p <= node->data_partitions && now != rounds->seen; p++) {
         if (follow_log(rounds, p)) {
             return true;
@@ -254,7 +254,7 @@ static void go_on(struct file_rounds *rounds)
     struct node_worker *worker = rounds->worker;
     bool due = worker->worker.now_ms >= rounds->next_ms || atomic_load(&rounds->anew);
     bool resting = !due && rounds->partition == 0 && rounds->again.len == 0 && rounds->name == rounds->names.len &&
-                   atomic_load(&worker->node->commit_seq) == rounds->seen;
+                   atomic_load(&worker->node->shown_seq) == rounds->seen;
     if (rounds->busy || resting || rounds->stopped || snapshot_renew(worker) != OK) {
         return;
     }

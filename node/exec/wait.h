@@ -11,7 +11,7 @@ struct wait {
     /* Set by the owner. */
     struct node_worker *worker;
     void (*over)(struct wait *wait); /* called when the wait is over, at the end of a turn or at its time */
-    /* An id was touched, or something was committed while the watch began. The owner resets this. */
+    /* An id was touched, or something was applied while the watch began. The owner resets this. */
     bool touched;
     /* For wait.c only. */
     bool waits, backed_off; /* backed_off: an id was touched, and the procedure looks a little later */

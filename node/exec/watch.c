@@ -23,7 +23,6 @@ struct watches {
 struct watch_marks {
     uint64_t bits[WORDS];
     bool any;
-    bool urgent; /* somebody watches one of them */
 };
 
 static unsigned hash_of(struct bytes id)
@@ -43,16 +42,6 @@ void watch_marks_free(struct watch_marks *marks)
 
 /* ---- commits ---- */
 
-static bool is_watched(const struct node *node, unsigned hash)
-{
-    for (unsigned w = 0; w < node->workers_len; w++) {
-        if (atomic_load_explicit(&node->workers[w].watches->here[hash], memory_order_relaxed) > 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void watch_notice(struct node *node, struct bytes ids)
 {
     struct watch_marks *marks = node->watch_marks;
@@ -61,13 +50,7 @@ void watch_notice(struct node *node, struct bytes ids)
         unsigned hash = hash_of(bytes_of(ids.ptr + at, sizeof(struct id)));
         marks->bits[hash / 64] |= 1ULL << hash % 64;
         marks->any = true;
-        marks->urgent = marks->urgent || is_watched(node, hash);
     }
-}
-
-bool watch_wants_commit(const struct node *node)
-{
-    return node->watch_marks->urgent;
 }
 
 /* The marks whose hashes this worker watches. */
@@ -99,7 +82,7 @@ static void tell(struct node_worker *worker, const uint64_t marks[WORDS])
     }
 }
 
-void watch_committed(struct node *node)
+void watch_shown(struct node *node)
 {
     struct watch_marks *marks = node->watch_marks;
     if (LIKELY(!marks->any)) {

@@ -1,9 +1,8 @@
 /* Wakes those who wait for a commit that changes something, for example an account's event log or a topic.
  *
- * A reducer touches ids (context_touch). The state writer marks the hashes of these ids. After the commit it gives the
- * marks to the workers that watch an id with such a hash. All watches with the hash are woken, so a watch may wake
- * because of another id. Look at the state to find out what happened. If a watched id was touched, the state writer
- * commits at once.
+ * A reducer touches ids (context_touch). The state writer marks the hashes of these ids. When readers can see the
+ * changes, it gives the marks to the workers that watch an id with such a hash. All watches with the hash are woken, so
+ * a watch may wake because of another id. Look at the state to find out what happened.
  *
  * A watch belongs to a worker. Add the watch first, and look at the state after that; then you miss nothing. */
 #ifndef BELFRY_WATCH_H
@@ -44,12 +43,10 @@ void watches_turn_end(struct node_worker *worker);
 /* ---- for the node ---- */
 struct watch_marks *watch_marks_new(void);
 void watch_marks_free(struct watch_marks *marks);
-/* On the state writer's thread. watch_notice: a reducer has touched these ids (NOTICE_TOUCHED). watch_committed: their
+/* On the state writer's thread. watch_notice: a reducer has touched these ids (NOTICE_TOUCHED). watch_shown: their
  * changes can be read now. */
 void watch_notice(struct node *node, struct bytes ids);
-void watch_committed(struct node *node);
-/* On the state writer's thread: whether somebody waits for changes of the open transaction. */
-bool watch_wants_commit(const struct node *node);
+void watch_shown(struct node *node);
 /* Any thread: something has changed that no commit brings. */
 void watch_touch(struct node *node, struct id id);
 /* Any thread: the rows of a partition were replaced. */

@@ -142,7 +142,7 @@ static void apply_done(struct apply_batch *batch)
         damage_add(node->damage, DAMAGE_STATE, batch->group, text);
         node->listener->damaged(node);
     }
-    node->listener->committed(node); /* wakes those who wait for what this commit brought */
+    node->listener->shown(node); /* for the ids of outcomes that came after the commit */
     worker_post(&apply->partition->home->worker, &apply->done);
 }
 

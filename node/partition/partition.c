@@ -236,14 +236,18 @@ void partition_close(struct partition *partition)
     free(partition->proposals);
 }
 
+uint64_t partition_carried_out(const struct partition *partition)
+{
+    uint64_t applied = atomic_load(&partition->applied), answered = atomic_load(&partition->answered);
+    return answered > applied ? answered : applied;
+}
+
 /* When this follower last had everything that was committed. Heartbeats tell it the commit index, and under load it
  * always has something left to apply. So it takes the index of one moment, and waits until that is applied. */
 static int64_t follower_contact(struct partition *partition)
 {
-    uint64_t applied = atomic_load_explicit(&partition->applied, memory_order_relaxed);
-    uint64_t answered = atomic_load_explicit(&partition->answered, memory_order_relaxed);
+    uint64_t applied = partition_carried_out(partition);
     int64_t ns = INT64_MIN;
-    applied = answered > applied ? answered : applied;
     for (int i = 0; i < 2 && applied >= partition->mark; i++) {
         ns = partition->mark_ns;
         partition->mark = raft_group_known_commit(partition->group);

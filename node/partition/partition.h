@@ -19,9 +19,10 @@ enum { PARTITION_PROPOSALS = LIMIT_INFLIGHT_ENTRIES + 64 };
 
 /* Partitions report to the rooms above through these functions (node/listener.c). */
 struct partition_listener {
-    /* On the state writer's thread: the outcome of a command; and `committed` after each commit of the state. */
+    /* On the state writer's thread: the outcome of a command; and `shown` when readers can see what the outcomes so far
+     * have changed. */
     void (*carried_out)(struct node *node, const struct outcome *outcome);
-    void (*committed)(struct node *node);
+    void (*shown)(struct node *node);
     /* On the home worker: the partition's rows were replaced by those of another replica. */
     void (*replaced)(struct partition *partition);
     /* Any thread: a part of the partition is damaged. */
@@ -56,7 +57,7 @@ struct partition {
     int64_t unleased_ms; /* this node leads without a lease since then; 0: it has one */
 
     /* Published for readers on any worker. The home worker writes commit and lease; the state writer writes `applied`
-     * after its commit. */
+     * when readers can see that much. */
     atomic_uint_fast64_t term, commit, applied, last;
     atomic_uint_fast64_t answered; /* the state writer knows the outcomes up to here; `applied` follows soon */
     uint64_t at_start; /* the log's last entry at the start: any entry up to it may have been acknowledged */
@@ -152,6 +153,8 @@ bool partition_is_in_contact(const struct node *node);
  * partitions_behind_ms gives the longest such time of all partitions. */
 int64_t partition_behind_ms(const struct partition *partition);
 int64_t partitions_behind_ms(const struct node *node);
+/* The last entry whose outcome is known here, even if readers cannot see it yet. */
+uint64_t partition_carried_out(const struct partition *partition);
 /* The number of entries that are committed and not applied here; -1: unknown, because this node has heard no leader
  * lately. */
 int64_t partition_lag(const struct partition *partition);
