@@ -12,8 +12,8 @@ import time
 import unittest
 
 from belfry import BINARY, Node, NodeTest, main, raw, wait_until
-from cluster import free_ports
 from facade import Product
+from ports import free_ports
 
 
 def administrator(node, name="root"):

@@ -13,7 +13,7 @@ import time
 import unittest
 
 from belfry import CHEAP, SLOW, Node, main, wait_until
-from cluster import free_ports
+from ports import free_ports
 
 SECONDS = float(os.environ.get("SECONDS_EACH", "4"))
 # Long enough to outweigh what surrounds a hash; still a fraction of the default.

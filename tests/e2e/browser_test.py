@@ -10,8 +10,8 @@ import threading
 from accounts_test import administrator
 from belfry import BINARY, main, raw, wait_until
 from browser import BrowserTest
-from cluster import free_ports
 from facade import Product
+from ports import free_ports
 from second_factor_test import FactorTest
 
 PICTURE = bytes.fromhex("47494638396101000100800000000000ffffff21f90401000000002c00000000010001000002024401003b")

@@ -17,7 +17,8 @@ import time
 import unittest
 
 from belfry import BINARY, Node, SLOW, main
-from cluster import ClusterTest, free_ports
+from cluster import ClusterTest
+from ports import free_ports
 
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
 ROUNDS = int(os.environ.get("ROUNDS", "3"))

@@ -14,7 +14,8 @@ import time
 import unittest
 
 from belfry import BINARY, SLOW, Node, main
-from cluster import ClusterTest, free_ports
+from cluster import ClusterTest
+from ports import free_ports
 from second_factor_test import App
 from tls_test import Certificates
 

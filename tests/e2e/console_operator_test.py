@@ -6,7 +6,7 @@ import tempfile
 
 from belfry import BINARY, Node, main
 from browser import BrowserTest
-from cluster import free_ports
+from ports import free_ports
 
 HOSTILE = "<img src=x onerror=window.ran=1>\u202egnp"
 VIEWS = ("operate", "operate/queues", "operate/accounts", "operate/logs", "operate/drill")

@@ -7,7 +7,8 @@ import time
 import urllib.parse
 
 from belfry import Answer, Node, NodeTest, SLOW, wait_until
-from cluster import Cluster, free_ports
+from cluster import Cluster
+from ports import free_ports
 
 
 class FacadeTest(NodeTest):

@@ -14,7 +14,8 @@ import threading
 import time
 
 from belfry import BINARY, SLOW, Node, main
-from cluster import ClusterTest, free_ports
+from cluster import ClusterTest
+from ports import free_ports
 
 FAKETIME = "/usr/lib/%s/faketime/libfaketime.so.1" % sysconfig.get_config_var("MULTIARCH")  # of the package faketime
 

@@ -11,7 +11,7 @@ import urllib.parse
 import urllib.request
 
 from belfry import NodeTest, SLOW, main, wait_until
-from cluster import free_ports
+from ports import free_ports
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PUBLIC = "http://127.0.0.1:8080"

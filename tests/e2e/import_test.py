@@ -11,8 +11,8 @@ import uuid
 import ws
 from beep import ORIGIN, Beep
 from belfry import BINARY, SLOW, Node, NodeTest, main, wait_until
-from cluster import free_ports
 from facade import Product, claims
+from ports import free_ports
 
 FACADES = ("minitwit", "minitwit-api", "remindme", "tasks", "chat", "beep")
 SIMULATOR = {"Authorization": "Basic " + base64.b64encode(b"simulator:super_safe!").decode()}

@@ -7,7 +7,8 @@ import time
 import unittest
 
 from belfry import Client, Node, NodeTest, main, raw, wait_until
-from cluster import ClusterTest, free_ports
+from cluster import ClusterTest
+from ports import free_ports
 
 DAY = 86400  # in a window of a day nothing comes back while a test runs
 

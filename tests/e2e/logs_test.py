@@ -7,8 +7,9 @@ import unittest
 
 from accounts_test import administrator
 from belfry import BINARY, SLOW, Node, main, raw, wait_until
-from cluster import Cluster, free_ports
+from cluster import Cluster
 from facade import Product
+from ports import free_ports
 
 
 def run(node, *args):

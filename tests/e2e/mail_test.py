@@ -16,7 +16,8 @@ from aiosmtpd.smtp import AuthResult
 
 from accounts_test import administrator
 from belfry import Node, NodeTest, SLOW, main, wait_until
-from cluster import ClusterTest, free_ports
+from cluster import ClusterTest
+from ports import free_ports
 from tls_test import Certificates
 
 PUBLIC = "https://belfry.example"

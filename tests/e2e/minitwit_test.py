@@ -13,8 +13,8 @@ import unittest
 import urllib.parse
 
 from belfry import BINARY, Node, NodeTest, SLOW, main
-from cluster import free_ports
 from facade import Product, ended, facade_cluster
+from ports import free_ports
 
 GATE = "Basic c2ltdWxhdG9yOnN1cGVyX3NhZmUh"
 CLOSED = {"error_msg": "You are not authorized to use this resource!", "status": 403}

@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from belfry import BINARY, SLOW, Node, NodeTest, main, raw, wait_until
-from cluster import free_ports
+from ports import free_ports
 from tls_test import Certificates, TlsTest
 
 GET = b"GET %s HTTP/1.1\r\nHost: %s\r\n\r\n"

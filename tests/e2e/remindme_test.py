@@ -4,8 +4,8 @@ import re
 import unittest
 
 from belfry import Node, SLOW, main
-from cluster import free_ports
 from facade import FacadeTest, Product, claims, ended, facade_cluster, until_no_majority
+from ports import free_ports
 
 LOGGED_OUT = {"detail": "You are not logged in! Or Token Expired Log in again."}
 NO_ACCESS = {"msg": "You do not have access to this item!"}

@@ -17,7 +17,8 @@ import unittest
 
 from backup_test import hashes, run
 from belfry import BINARY, Node, NodeTest, SLOW, main, wait_until
-from cluster import Cluster, free_ports
+from cluster import Cluster
+from ports import free_ports
 
 ROOT = os.path.dirname(os.path.abspath(__file__)) + "/../.."
 USER, SECRET = "belfry-test", "a secret/with+signs"

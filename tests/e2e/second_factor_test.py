@@ -11,9 +11,10 @@ import urllib.parse
 from accounts_test import administrator
 from belfry import SLOW, Client, Node, NodeTest, main, wait_until
 from clocks_test import SHIM, YEAR, can_lie
-from cluster import Cluster, ClusterTest, free_ports
+from cluster import Cluster, ClusterTest
 from facade import Product
 from limits_test import sent_by
+from ports import free_ports
 
 GUESSES = int(os.environ.get("GUESSES", "300"))
 PASSWORD = "correct horse"

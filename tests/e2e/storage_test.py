@@ -6,7 +6,7 @@ import subprocess
 import time
 
 from belfry import BINARY, Node, NodeTest, SLOW, main, raw, wait_until
-from cluster import free_ports
+from ports import free_ports
 
 
 class Quota(NodeTest):

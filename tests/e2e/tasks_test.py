@@ -8,8 +8,8 @@ import time
 import unittest
 
 from belfry import BINARY, SANITIZER, SLOW, main
-from cluster import free_ports
 from facade import FacadeTest, Product, claims, ended, facade_cluster, until_no_majority
+from ports import free_ports
 
 NOT_FOUND = {"erro": "error 404", "message": "not found"}
 HEX = r"^[0-9a-f]{24}$"

@@ -11,7 +11,7 @@ import time
 import unittest
 
 from belfry import BINARY, SLOW, Node, main, raw, wait_until
-from cluster import free_ports
+from ports import free_ports
 
 GET = b"GET %s HTTP/1.1\r\nHost: localhost\r\n\r\n"
 LAST = GET[:-2] + b"Connection: close\r\n\r\n"  # raw() waits for its answer, and no longer
