@@ -134,6 +134,10 @@ class Cluster:
             return sum(map(len, led)) == partitions == len(set().union(*led)) and [len(x) for x in led]
         return self.wait("every partition has one leader", counts, timeout)
 
+    def wait_spread(self, shares=(5, 6, 6), timeout=30):
+        """Until the nodes lead so many partitions, in any order. At even shares leaderships move no more."""
+        self.wait("the nodes lead %s partitions" % (shares,), lambda: sorted(self.wait_led()) == sorted(shares), timeout)
+
     def logged(self, message, since):
         """(seconds since 1970, detail) of such lines in the nodes' logs, from that time on."""
         for node in self.nodes:

@@ -7,19 +7,18 @@ import subprocess
 import time
 import unittest
 
-from belfry import BINARY, Node, NodeTest, SLOW, main
+from belfry import BINARY, Node, NodeTest, SLOW, main, wait_until
 
 SHIM = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "power_shim.so")
 SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]
 
 
-def until(what, seconds=20):
-    end = time.monotonic() + seconds * SLOW
-    while not what():
-        if time.monotonic() > end:
-            return False
-        time.sleep(0.05)
-    return True
+def wait_to_write(node, post, after="the disk was full"):
+    """If it never does, /readyz says why."""
+    try:
+        wait_until("it writes again after " + after, lambda: post().status == 201)
+    except AssertionError as vain:
+        raise AssertionError("%s\n%s" % (vain, node.client().get("/readyz").text)) from None
 
 
 class Full(NodeTest):
@@ -38,7 +37,7 @@ class Full(NodeTest):
         if self.node.process.poll() is None:
             self.node.kill()
         gone = lambda: subprocess.run([*SUDO, "umount", self.node.data], capture_output=True).returncode == 0
-        self.assertTrue(until(gone))  # the processes that hash end when they notice
+        wait_until("it can be unmounted", gone)  # the processes that hash end when they notice
         self.node.log.close()
         shutil.rmtree(self.node.dir)
 
@@ -94,8 +93,8 @@ class Full(NodeTest):
 
     def heals(self):
         pid = self.node.process.pid
-        self.assertTrue(until(lambda: self.post(100).status == 201), self.node.client().get("/readyz").text)
-        self.assertTrue(until(lambda: self.node.client().get("/readyz").status == 200))
+        wait_to_write(self.node, lambda: self.post(100))
+        wait_until("it is ready again", lambda: self.node.client().get("/readyz").status == 200)
         self.assertEqual((self.node.process.pid, self.node.process.poll()), (pid, None))
 
     def restart_and_check(self):
@@ -108,12 +107,12 @@ class Full(NodeTest):
         topic = "/v1/topics/full"
         self.expect(self.user.put(topic, {}), 201)
         self.expect(self.user.post(topic + "/messages", {"messages": [{"body": "x" * 1000}] * 100}), 201)
-        self.assertTrue(until(lambda: self.refuses_messages(topic)))
+        wait_until("it refuses messages", lambda: self.refuses_messages(topic))
         for _ in range(4):  # consumers make room
             got = self.expect(self.user.post(topic + "/groups/g/receive", {"max": 25}), 200).json["messages"]
             self.assertEqual(len(got), 25)
             self.expect(self.user.post(topic + "/groups/g/ack", {"receipts": [m["receipt"] for m in got]}), 200)
-        self.assertTrue(until(self.says_that_it_is_full))
+        wait_until("it says that it is full", self.says_that_it_is_full)
         self.check_reads()
         for id_ in list(self.made)[::2]:  # deletions are taken
             self.expect(self.user.delete("/v1/reminders/" + id_), 204)
@@ -129,7 +128,7 @@ class Full(NodeTest):
         for _ in range(50):
             self.expect(self.post(), 201)
         self.fill_from_outside()
-        self.assertTrue(until(lambda: self.post().status == 507))
+        wait_until("it refuses writes", lambda: self.post().status == 507)
         self.fill_from_outside()  # what the node gave back is taken too
         for _ in range(5):
             self.expect(self.post(), 507, "disk_full")
@@ -142,12 +141,12 @@ class Full(NodeTest):
     def test_deletions_and_a_start_when_full_to_the_last_byte(self):
         for _ in range(50):
             self.expect(self.post(), 201)
-        self.assertTrue(until(lambda: os.path.exists(self.node.data + "/spare") and os.path.getsize(self.node.data + "/spare")))
+        wait_until("it has its spare file", lambda: os.path.exists(self.node.data + "/spare") and os.path.getsize(self.node.data + "/spare"))
         self.node.process.send_signal(signal.SIGSTOP)  # else it may give the spare file back early, and the other takes that room, too
         os.waitpid(self.node.process.pid, os.WUNTRACED)
         self.fill_from_outside()
         self.node.process.send_signal(signal.SIGCONT)
-        self.assertTrue(until(lambda: self.post().status == 507))
+        wait_until("it refuses writes", lambda: self.post().status == 507)
         for id_ in list(self.made)[:20]:
             self.expect(self.user.delete("/v1/reminders/" + id_), 204)
             del self.made[id_]
@@ -225,7 +224,7 @@ class Failing(NodeTest):
             self.expect(client.get("/v1/reminders/" + id_), 200)
 
     def expect_read_only(self, part):
-        self.assertTrue(until(lambda: self.node.client(self.user.token).post("/v1/reminders", {"title": "x"}).status == 503))
+        wait_until("it refuses writes", lambda: self.node.client(self.user.token).post("/v1/reminders", {"title": "x"}).status == 503)
         self.expect(self.user.post("/v1/reminders", {"title": "x"}), 503, "read_only")
         ready = self.node.client().get("/readyz")
         self.assertEqual(ready.status, 503)
@@ -256,7 +255,7 @@ class Failing(NodeTest):
         """No further durable points: the log is kept, so writes are safe and go on; the node asks for a restart."""
         self.fail("sync /state/ 5")
         self.expect(self.user.post("/v1/reminders", {"title": "x"}), 201)
-        self.assertTrue(until(lambda: self.node.client().get("/readyz").status == 503))
+        wait_until("it is not ready", lambda: self.node.client().get("/readyz").status == 503)
         self.assertIn("[-] durable points", self.node.client().get("/readyz").text)
         self.made.append(self.expect(self.user.post("/v1/reminders", {"title": "y"}), 201).json["id"])
         self.check_reads()
@@ -279,8 +278,8 @@ class Failing(NodeTest):
                 self.made.append(answer.json["id"])
             self.check_reads()
             os.remove(self.fault)
-            self.assertTrue(until(lambda: self.node.client(self.user.token).post("/v1/reminders", {"title": "w"}).status == 201), part + self.node.client().get("/readyz").text)
-            self.assertTrue(until(lambda: self.node.client().get("/readyz").status == 200))
+            wait_to_write(self.node, lambda: self.node.client(self.user.token).post("/v1/reminders", {"title": "w"}), part)
+            wait_until("it is ready again", lambda: self.node.client().get("/readyz").status == 200)
         self.node.kill()
         self.node.start()
         self.check_reads()

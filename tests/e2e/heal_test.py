@@ -123,12 +123,12 @@ class Heal(ClusterTest):
         self.operator(cluster.nodes[0], "admin", "root")
         admin.token = None
         admin.token = self.expect(admin.post("/v1/auth/login", {"login": "root", "password": "correct horse"}), 200).json["access_token"]
-        cluster.wait("all lead about as many", lambda: sorted(cluster.wait_led()) == [5, 6, 6])
+        cluster.wait_spread()
         self.operator(cluster.nodes[0], "drain", victim)
         cluster.wait("it leads nothing", lambda: not cluster.leads(1))
         self.assertEqual(cluster.get(1, "/readyz")[0], 503)
         cluster.wait("the log has it", lambda: '"action":"node_drained","detail":"%s"' % victim in cluster.nodes[0].log_text())
-        cluster.wait("the others lead about as many", lambda: sorted(cluster.wait_led()) == [0, 8, 9])
+        cluster.wait_spread((0, 8, 9))
         terms = self.terms(admin)
         time.sleep(3)  # the others find that they lead more than it does
         self.assertEqual(self.terms(admin), terms, "leadership wandered while a node drains")

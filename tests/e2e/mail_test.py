@@ -332,7 +332,7 @@ class Failures(ClusterTest):
             user = cluster.signup(0, name)
             server.wait(address)
             if when:  # the node that was started again gets partitions back, and the one that dies must be the one that sends
-                cluster.wait("leaderships move no more", lambda: sorted(cluster.wait_led()) == [5, 6, 6], 60)
+                cluster.wait_spread(timeout=60)
             leader = cluster.leader(int(user.user["id"][15:18], 16))
             doomed[when + address] = leader
             asks = cluster.at((leader + 1) % 3, user)
