@@ -12,7 +12,7 @@ import threading
 import time
 import unittest
 
-from belfry import CHEAP, SLOW, Node, main, wait_until
+from belfry import CHEAP, SLOW, Node, halt, main, wait_until
 from ports import free_ports
 
 SECONDS = float(os.environ.get("SECONDS_EACH", "4"))
@@ -50,7 +50,7 @@ class Cluster:
     def close(self):
         for node in self.nodes:
             if node.process and node.process.poll() is None:
-                node.process.send_signal(signal.SIGCONT)
+                node.go_on()
         with concurrent.futures.ThreadPoolExecutor(len(self.nodes)) as pool:
             list(pool.map(lambda n: n.close(), self.nodes))
 
@@ -128,7 +128,7 @@ class Hindered:
 
     def run(self):
         while not self.done.is_set():
-            self.signal(signal.SIGSTOP)
+            self.signal(signal.SIGSTOP)  # not halt(): its wait would change the share
             self.done.wait(self.period * (1 - self.share))
             self.signal(signal.SIGCONT)
             self.done.wait(self.period * self.share)
@@ -221,7 +221,7 @@ class WeightedResponseTime(Slow, BalanceTest):
     def test_a_stopped_node_is_left_alone_until_it_is_back(self):
         load = Load(self.nodes[0])
         load.wait_for(30)
-        self.nodes[2].process.send_signal(signal.SIGSTOP)
+        self.nodes[2].halt()
         try:
             load.wait_for(30)
             time.sleep(1.5 * SLOW)
@@ -229,7 +229,7 @@ class WeightedResponseTime(Slow, BalanceTest):
             load.wait_for(60)
             self.assertEqual(load.by[self.cluster.names[2]], before)
         finally:
-            self.nodes[2].process.send_signal(signal.SIGCONT)
+            self.nodes[2].go_on()
         until = time.monotonic() + 30 * SLOW
         while load.by[self.cluster.names[2]] < before + 10 and time.monotonic() < until:
             time.sleep(0.05)
@@ -280,7 +280,7 @@ class Overload(BalanceTest):
         answered = select.poll()
         hindered = [Hindered(n) for n in self.nodes]
         for h in hindered:
-            h.signal(signal.SIGSTOP)
+            halt(*h.pids)
         try:
             for i, s in enumerate(sockets):
                 body = '{"username":"o%d","email":"o%d@example.org","password":"correct horse"}' % (i, i)

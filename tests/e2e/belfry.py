@@ -78,6 +78,13 @@ class Node:
                         found += [int(pid)] if f.read() == "belfry\0scripts\0" else []
         return found
 
+    def halt(self):
+        """It stands still from now on, until go_on()."""
+        halt(self.process.pid)
+
+    def go_on(self):
+        self.process.send_signal(signal.SIGCONT)
+
     def kill(self):
         self.process.send_signal(signal.SIGKILL)
         self.process.wait()
@@ -204,6 +211,17 @@ def wait_until(what, condition, timeout=20):
         if time.monotonic() > until:
             raise AssertionError("waited in vain: " + what)
         time.sleep(0.01)
+
+
+def halt(*pids):
+    """SIGSTOP, and waits until no thread of these processes runs: on a busy machine they go on for a while after the signal was sent."""
+    def runs(path):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(path) as stat:  # the thread has ended
+            return stat.read().rpartition(") ")[2][0] not in "TZX"
+        return False
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
+    wait_until("all threads are stopped", lambda: not any(runs(path) for pid in pids for path in glob.glob("/proc/%d/task/*/stat" % pid)))
 
 
 class NodeTest(unittest.TestCase):

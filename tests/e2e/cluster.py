@@ -76,7 +76,7 @@ class Cluster:
     def close(self):
         for i, node in enumerate(self.nodes):
             if self.is_running(i):
-                node.process.send_signal(signal.SIGCONT)
+                node.go_on()
                 node.kill()
             node.close()
 

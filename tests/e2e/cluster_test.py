@@ -248,14 +248,14 @@ class Sessions(ClusterTest):
         user = cluster.signup((frozen + 1) % 3, "ada")
         old = user.refresh_token[:80] + ("A" if user.refresh_token[80] != "A" else "B") + user.refresh_token[81:]
         node = cluster.nodes[frozen]
-        node.process.send_signal(signal.SIGSTOP)
+        node.halt()
         try:
             client = node.client()
             client.connection = http.client.HTTPConnection("127.0.0.1", node.port)
             client.connection.request("POST", "/v1/auth/refresh", json.dumps({"refresh_token": old}), {"Content-Type": "application/json"})
             client.close()
         finally:
-            node.process.send_signal(signal.SIGCONT)
+            node.go_on()
         cluster.wait("it is answered", lambda: '"route":"/v1/auth/refresh"' in node.log_text())
         self.expect(cluster.at((frozen + 1) % 3, user).post("/v1/auth/refresh", {"refresh_token": user.refresh_token}), 200)
 
@@ -434,7 +434,7 @@ class Majority(ClusterTest):
         left, halted = [i for i in range(3) if i != leader]
         writer = cluster.at(leader, user)
         self.expect(writer.get("/v1/reminders"), 200)
-        cluster.nodes[halted].process.send_signal(signal.SIGSTOP)
+        cluster.nodes[halted].halt()
         cluster.wait("the last write", lambda: writer.post("/v1/reminders", {"title": "last"}).status == 201)
         for i in (leader, halted):
             cluster.nodes[i].process.send_signal(signal.SIGKILL)
@@ -476,12 +476,12 @@ class Majority(ClusterTest):
         made = self.expect(user.post("/v1/reminders", {"title": "v0"}), 201).json
         for i in range(3):
             paused, other = cluster.nodes[i], cluster.at((i + 1) % 3, user)
-            paused.process.send_signal(signal.SIGSTOP)
+            paused.halt()
             try:
                 for n in range(20):
                     self.expect(other.patch("/v1/reminders/" + made["id"], {"title": "%d.%d" % (i, n)}), 200)
             finally:
-                paused.process.send_signal(signal.SIGCONT)
+                paused.go_on()
             seen = self.expect(cluster.at(i, user).get("/v1/reminders/" + made["id"]), 200).json
             self.assertEqual(seen["title"], "%d.19" % i)
             cluster.wait_ready()
@@ -529,9 +529,9 @@ class Copies(ClusterTest):
         """As a virtual machine is: the node went on after it, was not started since, and has acknowledged more."""
         cluster = self.cluster()
         node, users = cluster.nodes[2], [cluster.signup(0, "ada%d" % i) for i in range(8)]
-        node.process.send_signal(signal.SIGSTOP)
+        node.halt()
         subprocess.run(["cp", "-a", node.data, node.dir + "/snapshot"], check=True)
-        node.process.send_signal(signal.SIGCONT)
+        node.go_on()
         for user in users * 5:
             self.expect(user.post("/v1/reminders", {"title": "later"}), 201)
         cluster.wait_ready()

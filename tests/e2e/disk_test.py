@@ -2,7 +2,6 @@
 a restart. And a process that may not map the state. Needs to mount a small tmpfs: it fails where that cannot be."""
 import os
 import shutil
-import signal
 import subprocess
 import time
 import unittest
@@ -142,10 +141,9 @@ class Full(NodeTest):
         for _ in range(50):
             self.expect(self.post(), 201)
         wait_until("it has its spare file", lambda: os.path.exists(self.node.data + "/spare") and os.path.getsize(self.node.data + "/spare"))
-        self.node.process.send_signal(signal.SIGSTOP)  # else it may give the spare file back early, and the other takes that room, too
-        os.waitpid(self.node.process.pid, os.WUNTRACED)
+        self.node.halt()  # else it may give the spare file back early, and the other takes that room, too
         self.fill_from_outside()
-        self.node.process.send_signal(signal.SIGCONT)
+        self.node.go_on()
         wait_until("it refuses writes", lambda: self.post().status == 507)
         for id_ in list(self.made)[:20]:
             self.expect(self.user.delete("/v1/reminders/" + id_), 204)

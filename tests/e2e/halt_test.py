@@ -4,11 +4,10 @@ the cluster serves again by itself."""
 import http.client
 import os
 import random
-import signal
 import threading
 import time
 
-from belfry import main
+from belfry import halt, main
 from cluster import ClusterTest
 
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
@@ -61,24 +60,21 @@ class Clients:
 
 
 class Halts(ClusterTest):
-    def go_on(self, cluster, i):
-        cluster.nodes[i].process.send_signal(signal.SIGCONT)
-
     def all_at_once(self, cluster, clients, which, askers):
         for i in which:
-            self.go_on(cluster, i)
+            cluster.nodes[i].go_on()
 
     def the_leader_last(self, cluster, clients, which, askers):
         """It is asked before it can know that another one leads: requests on open connections are the first that it reads."""
         for i in which[1:]:
-            self.go_on(cluster, i)
+            cluster.nodes[i].go_on()
         made = len(clients.made)
         cluster.wait("the others take writes", lambda: len(clients.made) > made + 3)
         asked = [threading.Thread(target=clients.look, args=(which[0], asker)) for asker in askers]
         for thread in asked:
             thread.start()
         time.sleep(0.1)
-        self.go_on(cluster, which[0])
+        cluster.nodes[which[0]].go_on()
         for thread in asked:
             thread.join()
 
@@ -95,8 +91,7 @@ class Halts(ClusterTest):
                 askers = [cluster.at(leader, user) for _ in range(10)]
                 for asker in askers:
                     self.expect(asker.get("/v1/reminders?limit=1"), 200)
-                for i in (leader, *others):
-                    cluster.nodes[i].process.send_signal(signal.SIGSTOP)
+                halt(*(cluster.nodes[i].process.pid for i in (leader, *others)))
                 time.sleep(chance.choice((0.3, 1, 3)))
                 made = len(clients.made)
                 (self.the_leader_last if n % 2 == 0 else self.all_at_once)(cluster, clients, (leader, *others), askers)
@@ -116,13 +111,13 @@ class Halts(ClusterTest):
             cluster.wait_ready()
             self.assertEqual([asker.get("/v1/reminders").status for asker in askers], [200] * len(askers))
             answers = []
-            cluster.nodes[node].process.send_signal(signal.SIGSTOP)
+            cluster.nodes[node].halt()
             time.sleep(seconds)
             threads = [threading.Thread(target=lambda asker: answers.append(asker.get("/v1/reminders").status), args=(asker,)) for asker in askers]
             for thread in threads:
                 thread.start()
             time.sleep(0.1)
-            self.go_on(cluster, node)
+            cluster.nodes[node].go_on()
             for thread in threads:
                 thread.join()
             self.assertEqual(answers, [200] * len(askers))

@@ -5,7 +5,6 @@ import os
 import random
 import re
 import shutil
-import signal
 import socket
 import subprocess
 import sysconfig
@@ -257,7 +256,7 @@ class Heal(ClusterTest):
         leader = cluster.leader(0)
         self.operator(cluster.nodes[leader], "drain", self.node_id(cluster.nodes[victim]), "--off")
         time.sleep(0.3)  # within a second it is told to lead the first partition of each of the others
-        cluster.nodes[victim].process.send_signal(signal.SIGSTOP)
+        cluster.nodes[victim].halt()
         time.sleep(1.7)
         cluster.kill(victim)
         shutil.rmtree(cluster.nodes[victim].data)

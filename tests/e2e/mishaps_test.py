@@ -12,7 +12,6 @@ import os
 import random
 import re
 import shutil
-import signal
 import socket
 import struct
 import subprocess
@@ -293,10 +292,10 @@ class Mishaps(unittest.TestCase):
         old = host.dir + "/old"
         at_once = host.is_running() and self.chance.random() < 0.7  # as a snapshot of a disk is
         if at_once:
-            host.process.send_signal(signal.SIGSTOP)
+            host.halt()
         subprocess.run(["cp", "-a", host.data, old], check=False, capture_output=True)
         if at_once:
-            host.process.send_signal(signal.SIGCONT)
+            host.go_on()
         if not host.is_running():
             self.launch(host)
         self.ready(host)

@@ -3,7 +3,6 @@ total_queue.py says what must be true of it in the end. SECONDS (50) of trouble,
 import os
 import random
 import re
-import signal
 import subprocess
 import sys
 import threading
@@ -64,12 +63,11 @@ class Trouble:
         self.cluster.start(self.chance.sample(range(3), 3), lambda: self.chance.uniform(0, 0.3))
 
     def pause(self, i):
-        process = self.cluster.nodes[i].process
-        process.send_signal(signal.SIGSTOP)
+        self.cluster.nodes[i].halt()
         try:
             self.away(0.5, 4)
         finally:
-            process.send_signal(signal.SIGCONT)
+            self.cluster.nodes[i].go_on()
 
     def restart(self, i):
         self.cluster.stop(i)

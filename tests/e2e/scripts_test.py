@@ -7,7 +7,7 @@ import signal
 import threading
 import time
 
-from belfry import NodeTest, main, wait_until
+from belfry import NodeTest, halt, main, wait_until
 from cluster import ClusterTest
 
 PROGRAMS = "/v1/users/me/scripts/"
@@ -146,8 +146,7 @@ class Programs(NodeTest):
             for i in range(8):
                 runners = self.node.runners()
                 self.assertTrue(runners)
-                for pid in runners:
-                    os.kill(pid, signal.SIGSTOP)  # so the run cannot be over before the kill
+                halt(*runners)  # so the run cannot be over before the kill
                 sent = sender.submit(self.say, self.amy, "m%d" % i)
                 for _ in range(i):  # the kills meet the message at different places of its way
                     self.expect(self.cat.get("/v1/users/me"), 200)
@@ -196,8 +195,7 @@ class Programs(NodeTest):
         def refused():
             runners = self.node.runners()
             with concurrent.futures.ThreadPoolExecutor(20) as threads:
-                for pid in runners:
-                    os.kill(pid, signal.SIGSTOP)
+                halt(*runners)
                 puts = [threads.submit(self.node.client(self.amy.token).put, PROGRAMS + "incoming", {"source": "x = 1"}) for _ in range(20)]
                 next(concurrent.futures.as_completed(puts))  # more than may wait; or a new runner has taken one
                 for pid in runners:
