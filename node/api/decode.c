@@ -53,8 +53,7 @@ enum err decode_consistency(struct bytes *query, struct arena *arena, bool *out_
 
 static bool is_named(const struct http_request *http, const struct http_header *header, const char *name)
 {
-    return header->name_len == strlen(name) &&
-           bytes_is_nocase(bytes_of(http->head + header->name, header->name_len), name);
+    return bytes_is_nocase(bytes_of(http->head + header->name, header->name_len), name);
 }
 
 bool decode_is_plain(const struct http_request *http)

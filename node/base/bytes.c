@@ -2,18 +2,12 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 int bytes_cmp(struct bytes a, struct bytes b)
 {
     size_t shared = a.len < b.len ? a.len : b.len;
     int order = shared == 0 ? 0 : memcmp(a.ptr, b.ptr, shared);
     return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
-}
-
-bool bytes_is_nocase(struct bytes a, const char *s)
-{
-    return a.len == strlen(s) && strncasecmp((const char *)a.ptr, s, a.len) == 0;
 }
 
 struct bytes bytes_trim(struct bytes a)
@@ -36,18 +30,15 @@ struct bytes bytes_cut(struct bytes *rest, char separator)
     return found;
 }
 
-uint8_t *buf_room(struct buf *buf, size_t more)
+void buf_grow(struct buf *buf, size_t more)
 {
-    if (buf->ptr == NULL || buf->cap - buf->len < more) {
-        size_t cap = buf->cap < 256 ? 256 : buf->cap;
-        while (cap - buf->len < more) {
-            CHECK(cap <= SIZE_MAX / 2);
-            cap *= 2;
-        }
-        buf->ptr = mem_realloc(buf->ptr, cap);
-        buf->cap = cap;
+    size_t cap = buf->cap < 256 ? 256 : buf->cap;
+    while (cap - buf->len < more) {
+        CHECK(cap <= SIZE_MAX / 2);
+        cap *= 2;
     }
-    return buf->ptr + buf->len;
+    buf->ptr = mem_realloc(buf->ptr, cap);
+    buf->cap = cap;
 }
 
 void buf_free(struct buf *buf)

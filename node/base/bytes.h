@@ -5,6 +5,7 @@
 
 #include <stdarg.h>
 #include <string.h>
+#include <strings.h>
 
 #include "node/base/check.h"
 
@@ -41,6 +42,12 @@ static inline bool bytes_is(struct bytes a, const char *s)
     return bytes_eq(a, bytes_str(s));
 }
 
+/* Equal if the case of ASCII letters is ignored. */
+static inline bool bytes_is_nocase(struct bytes a, const char *s)
+{
+    return a.len == strlen(s) && strncasecmp((const char *)a.ptr, s, a.len) == 0;
+}
+
 static inline bool bytes_start_with(struct bytes text, struct bytes prefix)
 {
     return text.len >= prefix.len && (prefix.len == 0 || memcmp(text.ptr, prefix.ptr, prefix.len) == 0);
@@ -48,22 +55,28 @@ static inline bool bytes_start_with(struct bytes text, struct bytes prefix)
 
 /* The order of memcmp; a prefix comes before the longer text. */
 int bytes_cmp(struct bytes a, struct bytes b);
-/* Equal if the case of ASCII letters is ignored. */
-bool bytes_is_nocase(struct bytes a, const char *s);
 /* Strips spaces and tabs from both ends (RFC 9110 OWS). */
 struct bytes bytes_trim(struct bytes a);
 /* Cuts off and returns the part before the separator, or all if there is no separator. *rest becomes the part behind
  * it, or has the ptr NULL. */
 struct bytes bytes_cut(struct bytes *rest, char separator);
 
-/* Makes room for `more` bytes behind the content, and returns the place for them. */
-uint8_t *buf_room(struct buf *buf, size_t more);
 void buf_free(struct buf *buf);
+void buf_grow(struct buf *buf, size_t more); /* for buf_room */
 void buf_add_slow(struct buf *buf, const void *ptr, size_t len);
 void buf_printf(struct buf *buf, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* Appends the decimal digits of a number; faster than printf. */
 void buf_add_u64(struct buf *buf, uint64_t value);
 void buf_add_i64(struct buf *buf, int64_t value);
+
+/* Makes room for `more` bytes behind the content, and returns the place for them. */
+static inline uint8_t *buf_room(struct buf *buf, size_t more)
+{
+    if (UNLIKELY(buf->ptr == NULL || buf->cap - buf->len < more)) {
+        buf_grow(buf, more);
+    }
+    return buf->ptr + buf->len;
+}
 
 static inline void buf_add(struct buf *buf, const void *ptr, size_t len)
 {

@@ -29,18 +29,21 @@ static bool is_named(const struct http_request *request, const struct http_heade
     return bytes_is_nocase(bytes_of(request->head + header->name, header->name_len), name);
 }
 
+static struct bytes value_of(const struct http_request *request, const struct http_header *header)
+{
+    return bytes_trim(bytes_of(request->head + header->value, header->value_len));
+}
+
 struct bytes http_header_at(const struct http_request *request, size_t i, const char *name)
 {
-    const struct http_header *header = &request->headers[i];
-    return is_named(request, header, name) ? bytes_trim(bytes_of(request->head + header->value, header->value_len))
-                                           : BYTES_NONE;
+    return is_named(request, &request->headers[i], name) ? value_of(request, &request->headers[i]) : BYTES_NONE;
 }
 
 struct bytes http_header(const struct http_request *request, const char *name)
 {
     for (size_t i = 0; i < request->headers_len; i++) {
         if (is_named(request, &request->headers[i], name)) {
-            return http_header_at(request, i, name);
+            return value_of(request, &request->headers[i]);
         }
     }
     return BYTES_NONE;
