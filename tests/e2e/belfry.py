@@ -213,6 +213,19 @@ def wait_until(what, condition, timeout=20):
         time.sleep(0.01)
 
 
+def in_time(seconds, attempt):
+    """For what holds only for a short while: repeats an attempt until one took less than that, and gives what this one gave. The machine
+    may have stood still during the others, so they prove nothing."""
+    results = []
+
+    def was_quick():
+        began = time.monotonic()
+        results.append(attempt())
+        return time.monotonic() - began < seconds
+    wait_until("an attempt that takes less than %g s" % seconds, was_quick)
+    return results[-1]
+
+
 def halt(*pids):
     """SIGSTOP, and waits until no thread of these processes runs: on a busy machine they go on for a while after the signal was sent."""
     def runs(path):

@@ -3,7 +3,7 @@ import datetime
 import re
 import time
 
-from belfry import SLOW, NodeTest, main, wait_until
+from belfry import SLOW, NodeTest, in_time, main, wait_until
 
 MANAGE_WEBHOOKS, MENTION_ALL = 0x20, 0x2000
 
@@ -202,9 +202,12 @@ class Notifications(Community):
         self.assertEqual(self.bob.get(self.path + "/notifications").json, {"level": "nothing"})  # the channel's own counts
         self.expect(self.bob.delete(self.path + "/notifications"), 204)
         self.assertEqual(self.bob.get(self.path + "/notifications").json, {"level": "mentions"})
-        soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=1 + SLOW / 4)
-        self.choose(self.bob, self.path, "nothing", until=soon.strftime("%Y-%m-%dT%H:%M:%S.%f")[:23] + "Z")
-        self.assertEqual(self.inbox(self.bob), [])
+
+        def for_a_while():
+            soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=1 + SLOW / 4)
+            chosen = self.bob.put(self.path + "/notifications", {"level": "nothing", "until": soon.strftime("%Y-%m-%dT%H:%M:%S.%f")[:23] + "Z"})
+            return chosen.status, self.inbox(self.bob)
+        self.assertEqual(in_time(1, for_a_while), (200, []))
         wait_until("the time to be over", lambda: self.inbox(self.bob) == [made["id"]])
         self.assertEqual(self.inbox(self.amy), [])
         self.choose(self.bob, self.path, "nothing", 422, until="2020-01-01T00:00:00Z")

@@ -1,5 +1,6 @@
 """The queue on one node: topics, publishing, receiving, settling, dead letters, looking, refusals."""
 import base64
+import itertools
 import json
 import re
 import socket
@@ -7,7 +8,7 @@ import subprocess
 import threading
 import time
 
-from belfry import BINARY, SLOW, NodeTest, main, wait_until
+from belfry import BINARY, SLOW, NodeTest, in_time, main, wait_until
 
 
 class Queue:
@@ -39,6 +40,8 @@ def bodies(messages):
 
 
 class QueueTest(NodeTest):
+    topic_numbers = itertools.count(1)
+
     def setUp(self):
         super().setUp()
         self.number = getattr(QueueTest, "number", 0) + 1
@@ -46,7 +49,7 @@ class QueueTest(NodeTest):
         self.owner = self.node.signup("owner%d" % self.number)
 
     def queue(self, **settings):
-        queue = Queue(self.owner, "topic%d" % self.number, **settings)
+        queue = Queue(self.owner, "topic%d" % next(self.topic_numbers), **settings)
         self.assertEqual(queue.created.status, 201, queue.created.text)
         return queue
 
@@ -148,31 +151,37 @@ class Waiting(QueueTest):
 
     def test_a_delayed_message_comes_in_time_and_wakes_who_waits(self):
         queue = self.queue()
-        published = time.monotonic()  # the delay runs already while the answer is under way
-        queue.publish({"body": "later", "delay_ms": 700})
+        queue.publish({"body": "in an hour", "delay_ms": 3600000})
         self.assertEqual(queue.take(), [])
         self.assertEqual(self.owner.get(queue.path).json["delayed"], 1)
-        self.assertEqual(bodies(queue.take(wait_ms=20000)), ["later"])
+        published = time.monotonic()  # the delay runs already while the answer is under way
+        queue.publish({"body": "later", "delay_ms": 700})
+        self.assertEqual(bodies(queue.take(max=10, wait_ms=20000)), ["later"])
         self.assertGreaterEqual(time.monotonic() - published, 0.69)
-        self.assertEqual(self.owner.get(queue.path).json["delayed"], 0)
+        self.assertEqual(self.owner.get(queue.path).json["delayed"], 1)
 
     def test_a_lease_that_ends_gives_the_message_to_another(self):
         queue = self.queue(visibility_ms=300)
         queue.publish("m")
         first = queue.take()
-        second = queue.take(wait_ms=20000)
+        second = queue.take(wait_ms=20000, visibility_ms=60000)
         self.assertEqual((second[0]["body"], second[0]["attempt"]), ("m", 2))
         self.assertEqual(queue.settle("ack", first), ["gone"])
         self.assertEqual(queue.settle("ack", second), ["ok"])
         self.assertEqual(queue.group()["redelivered"], 1)
 
     def test_a_longer_lease(self):
-        queue = self.queue(visibility_ms=400)
+        queue, groups = self.queue(visibility_ms=400), itertools.count()
+
+        def extend():
+            group = "g%d" % next(groups)
+            taken = queue.take(group)
+            return group, taken, queue.settle("extend", taken, group, visibility_ms=60000)
         queue.publish("m")
-        first = queue.take()
-        self.assertEqual(queue.settle("extend", first, visibility_ms=60000), ["ok"])
-        self.assertEqual(queue.take(wait_ms=900), [])
-        self.assertEqual(queue.settle("ack", first), ["ok"])
+        group, first, results = in_time(0.39, extend)
+        self.assertEqual(results, ["ok"])
+        self.assertEqual(queue.take(group, wait_ms=900), [])
+        self.assertEqual(queue.settle("ack", first, group), ["ok"])
 
 
 class Subscribing(QueueTest):
@@ -271,9 +280,11 @@ class Order(QueueTest):
         self.assertEqual(bodies(queue.take(max=10)), ["second of k"])
 
     def test_deduplication(self):
-        queue = self.queue(dedup_window_ms=600)
-        first = queue.publish({"body": "a", "dedup_id": "x"}).json["ids"]
-        self.assertEqual(queue.publish({"body": "a", "dedup_id": "x"}, {"body": "b", "dedup_id": "y"}).json["ids"][0], first[0])
+        def twice():
+            queue, a, b = self.queue(dedup_window_ms=600), {"body": "a", "dedup_id": "x"}, {"body": "b", "dedup_id": "y"}
+            return queue, queue.publish(a).json["ids"], queue.publish(a, b).json["ids"]
+        queue, first, second = in_time(0.59, twice)
+        self.assertEqual(second[0], first[0])
         self.assertEqual(bodies(queue.take(max=10)), ["a", "b"])
         self.assertEqual(self.owner.get(queue.path).json["duplicates"], 1)
         time.sleep(0.8)
@@ -355,11 +366,15 @@ class DeadLetters(QueueTest):
 
     def test_a_refusal_with_a_delay(self):
         queue = self.queue()
-        queue.publish("m")
-        self.assertEqual(queue.settle("nack", queue.take(), delay_ms=500), ["ok"])
+        queue.publish("in an hour")
+        self.assertEqual(queue.settle("nack", queue.take(), delay_ms=3600000), ["ok"])
         self.assertEqual(queue.take(), [])
         self.assertEqual(queue.group()["waiting"], 1)
-        self.assertEqual(queue.take(wait_ms=20000)[0]["attempt"], 2)
+        queue.publish("soon")
+        taken, refused = queue.take(), time.monotonic()
+        self.assertEqual(queue.settle("nack", taken, delay_ms=500), ["ok"])
+        self.assertEqual([(m["body"], m["attempt"]) for m in queue.take(max=10, wait_ms=20000)], [("soon", 2)])
+        self.assertGreaterEqual(time.monotonic() - refused, 0.49)
 
 
 class Looking(QueueTest):
