@@ -261,11 +261,15 @@ class UnderLoad(ClusterTest):
 
     def test_a_new_cluster_has_its_date_before_it_serves(self):
         cluster = self.lying_cluster()
+
+        def says(off):
+            status, text = cluster.get(0, "/readyz?verbose")
+            return status == 200 and (": wall" in text) == off
         for by in (10 * YEAR, 0):
             for node in cluster.nodes[:2]:
                 node.jump(by)
-            time.sleep(1.5)
-        self.assertNotIn(": wall", cluster.get(0, "/readyz?verbose")[1])
+            time.sleep(1.5)  # the leader looks at them every second
+            cluster.wait("wall clocks are off" if by else "the date is still right", lambda: says(off=by != 0))
 
     def test_the_queue_loses_nothing(self):
         """The total check: nothing lost, twice, early or stuck (total_queue.py)."""

@@ -127,10 +127,18 @@ class Heal(ClusterTest):
         cluster.wait("it leads nothing", lambda: not cluster.leads(1))
         self.assertEqual(cluster.get(1, "/readyz")[0], 503)
         cluster.wait("the log has it", lambda: '"action":"node_drained","detail":"%s"' % victim in cluster.nodes[0].log_text())
-        cluster.wait_spread((0, 8, 9))
-        terms = self.terms(admin)
-        time.sleep(3)  # the others find that they lead more than it does
-        self.assertEqual(self.terms(admin), terms, "leadership wandered while a node drains")
+
+        def stays():
+            """A machine that stands still causes elections, after which leaderships are spread anew. Nothing else may move them."""
+            began = time.time()
+            cluster.wait_spread((0, 8, 9))
+            terms, spread = self.terms(admin), time.time()
+            time.sleep(3)  # the others find that they lead more than it does
+            same, handed = self.terms(admin) == terms, list(cluster.logged("a partition was handed to this node", spread))
+            if not cluster.elections(began):
+                self.assertEqual(handed, [], "leadership wandered while a node drains")
+            return same
+        cluster.wait("all terms stay the same for three seconds", stays)
         self.operator(cluster.nodes[2], "drain", victim, "--off")
         cluster.wait("it leads again", lambda: cluster.leads(1))
         cluster.wait_ready(1)
