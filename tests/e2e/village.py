@@ -6,10 +6,11 @@
             village.show(page, address, click)
 """
 import datetime
+import json
 import subprocess
 import urllib.parse
 
-from belfry import BINARY
+from belfry import BINARY, wait_until
 from browser import Browser
 from cluster import Cluster
 
@@ -62,6 +63,16 @@ PICTURE = """() => {
     }
     return canvas.toDataURL("image/jpeg", 0.85).split(",")[1]
 }"""
+
+# Preact runs effects in a task after the next frame, and draws what they change before the frame after that.
+DRAWN = "new Promise(done => requestAnimationFrame(() => setTimeout(() => requestAnimationFrame(() => setTimeout(done)))))"
+# The page hears of a new address only later, and until then it shows the view of before.
+GO = """async view => {
+    const before = location.href
+    location.hash = view
+    if (location.href !== before) await new Promise(done => addEventListener("hashchange", done, {once: true}))
+    await %s
+}""" % DRAWN
 
 
 def calling_browser():
@@ -171,17 +182,17 @@ class Village(Cluster):
         page.wait("document.querySelector('nav')")
 
     def views(self):
-        """(name, address, what to click there, if anything) of all that somebody with a session can look at."""
+        """(name, address, click) of all that somebody with a session can look at. click: None, or (what to click there, what appears then)."""
         return [
-            ("reminders", "/#/reminders", None), ("reminder", "/#/reminders", ".what"),
+            ("reminders", "/#/reminders", None), ("reminder", "/#/reminders", (".what", ".reminders form")),
             ("conversations", "/#/talks", None), ("conversation", "/#/talks/" + self.talk, None),
             ("mentions", "/#/talks/mentions", None), ("home", "/#/home", None), ("person", "/#/home/bob", None),
             ("communities", "/#/spaces", None), ("community", "/#/spaces/%s/%s" % (self.space, self.channel), None),
             *[("community-" + view, "/#/spaces/%s/%s" % (self.space, view), None) for view in ("members", "settings")],
-            ("account", "/#/me", None), ("scripts", "/#/me/scripts", None), ("script", "/#/me/scripts/incoming", ".trial button"),
+            ("account", "/#/me", None), ("scripts", "/#/me/scripts", None), ("script", "/#/me/scripts/incoming", (".trial button:enabled", ".trial [role=status] > *")),
             *[("operate-" + view, "/#/operate/" + view, None) for view in ("cluster", "queues", "accounts", "logs", "drill")],
             ("operate-topic", "/#/operate/queues/photos", None), ("operate-group", "/#/operate/queues/photos/workers", None),
-            ("api", "/docs", None), ("api-call", "/docs#/listReminders", ".try > .buttons button"),
+            ("api", "/docs", None), ("api-call", "/docs#/listReminders", (".try > .buttons button", ".answer:not(:has(button))")),
             ("call", "/#/spaces/%s/%s" % (self.space, self.lounge), None),
         ]
 
@@ -190,10 +201,16 @@ class Village(Cluster):
         page.call("Page.bringToFront")
         where, _, view = address.partition("#")
         if page.js("location.pathname") == where:
-            page.js("view => { location.hash = view }", view)
+            page.js(GO, view)
         else:
             page.open(self.address(address))
-        page.wait("document.querySelector('main h1, main h2') && !document.querySelector('.waiting')")
+        self.settle(page, "main h1, main h2")
         if click:
-            page.click(click)
-            page.js("new Promise(done => setTimeout(done, 300))")  # what it opens
+            page.click(click[0])
+            self.settle(page, click[1])
+
+    @staticmethod
+    def settle(page, selector):
+        """Until that is there and nothing is loading, also after the effects of what was drawn last have run."""
+        shown = "document.querySelector(%s) !== null && !document.querySelector('.waiting')" % json.dumps(selector)
+        wait_until("the view rests", lambda: page.wait(shown) and page.js("%s.then(() => %s)" % (DRAWN, shown)))
