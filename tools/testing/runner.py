@@ -1,9 +1,11 @@
 """Runs steps beside each other as far as the cores reach: what tools/check, tools/test and tools/soak have in common.
 
 A step names the cores that it keeps busy, so that suites that mostly wait run beside those that compute. What a step
-prints is kept in a file; the terminal gets a line for each step that ended, and the end of what a failed one said."""
+prints is kept in a file; the terminal gets a line for each step that ended, and the end of what a failed one said.
+Which tests failed, and why, is said after that and again in the last lines of the run: CI shows only parts of the middle."""
 import contextlib
 import os
+import re
 import shlex
 import signal
 import subprocess
@@ -12,6 +14,32 @@ import threading
 import time
 
 CORES = os.cpu_count() or 1
+
+MOST_FAILURES, MOST_LINES, WIDTH = 5, 12, 200  # of what is said about one step's failures
+
+
+def in_brief(failure):
+    """Of unittest's report of one failure, or of a bare traceback: the test's name, the last places, and the start of the message,
+    whose rest may be pages of the nodes' logs."""
+    lines = failure.splitlines()
+    name = [line for line in lines[:1] if line.startswith(("FAIL: ", "ERROR: "))]
+    traces = re.findall(r"^Traceback .*\n((?: .*\n)+)(.*\n?.*)", failure, re.M)
+    if not traces:
+        return lines[:3]
+    places, message = traces[-1]  # those before it are its causes
+    return name + re.findall(r"^  File .*", places, re.M)[-4:] + [line for line in message.splitlines() if line]
+
+
+def failures_in(text):
+    """A few lines that say what failed, from all that a step printed."""
+    failures = re.split(r"^={70}\n(?=FAIL: |ERROR: )", text, flags=re.M)[1:]
+    if not failures:  # no suite of Python's, or one that did not come to its end
+        lines = re.findall(r"^.*(?:\[  FAILED  \]|\[  ERROR   \]|\[   LINE   \]|ERROR: |FAIL: |FAILED: |SUMMARY: |runtime error: |^killed: ).*", text, re.M)
+        lines = lines[:MOST_LINES] + (in_brief(text[text.index("Traceback ("):]) if "Traceback (" in text else [])
+    else:
+        lines = [line for failure in failures[:MOST_FAILURES] for line in in_brief(failure)]
+        lines += [failure.partition("\n")[0] for failure in failures[MOST_FAILURES:]]
+    return "".join("    %s\n" % line[:WIDTH] for line in lines)
 
 
 class Step:
@@ -26,6 +54,7 @@ class Step:
         self.env = {k: str(v) for k, v in env.items()}
         self.wall = self.cpu = 0.0
         self.status = None
+        self.failures = ""
 
     def line(self):
         """What repeats it in a shell."""
@@ -83,7 +112,10 @@ class Runner:
         print("%-6s %6.1f s  cpu %6.1f s  %s" % ("ok" if step.status == 0 else "FAILED", step.wall, step.cpu, step.line()), flush=True)
         if step.status != 0:
             with open(self.log_of(step), errors="replace") as log:
-                print("".join("    " + line for line in log.readlines()[-60:]), "    all of it:", self.log_of(step), flush=True)
+                lines = log.readlines()
+            step.failures = failures_in("".join(lines))
+            print("".join("    " + line for line in lines[-60:]), "    all of it:", self.log_of(step))
+            print(step.failures, end="", flush=True)
 
     # ---- all of them ----
 
@@ -129,6 +161,7 @@ class Runner:
         failed = [step for step in self.ended if step.status != 0]
         for step in failed:
             print("failed:", step.line())
+            print(step.failures, end="")
         cpu = sum(step.cpu for step in self.ended)
         print("%.0f s, %.0f s of CPU" % (time.monotonic() - self.began, cpu))
         print("%d passed, %d failed" % (len(self.ended) - len(failed), len(failed)), flush=True)
