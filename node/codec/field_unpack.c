@@ -112,7 +112,8 @@ static struct value next_long(struct reader *reader, uint8_t c)
     return (struct value){.type = VALUE_OTHER};
 }
 
-static struct value next(struct reader *reader)
+/* Inline, like next_pair, so that a value is built where it is used, and only those parts of it that are used. */
+static inline struct value next(struct reader *reader)
 {
     struct bytes first = take(reader, 1);
     uint8_t c = first.len == 1 ? first.ptr[0] : 0xc1;
@@ -157,8 +158,8 @@ static const struct field *field_of(const struct field *fields, const struct fie
 }
 
 /* The next pair of a map: its field (name NULL: unknown) and its value. */
-static const struct field *next_pair(struct reader *reader, const struct field *fields, const struct field *guess,
-                                     struct value *out)
+static inline const struct field *next_pair(struct reader *reader, const struct field *fields,
+                                            const struct field *guess, struct value *out)
 {
     struct value tag = next(reader);
     reader->bad = reader->bad || tag.type != VALUE_INT;
@@ -192,7 +193,7 @@ static bool are_objects(struct bytes left)
     return left.len == 0;
 }
 
-static bool fits(const struct field *field, const struct value *value)
+static inline bool fits(const struct field *field, const struct value *value)
 {
     int64_t day;
     if (field->type == TYPE_WHEN && value->type == VALUE_STR) {
