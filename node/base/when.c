@@ -25,12 +25,25 @@ struct civil civil_of(int64_t days)
     return (struct civil){yoe + era * 400 + (month <= 2), month, (int)(doy - (153 * mp + 2) / 5 + 1)};
 }
 
-static void put_digits(char *out, int64_t value, int digits)
+/* Writes a number below 100 as two digits. */
+static void put_pair(char *out, unsigned value)
 {
-    for (int i = digits - 1; i >= 0; i--) {
-        out[i] = (char)('0' + value % 10);
-        value /= 10;
-    }
+    out[0] = (char)('0' + value / 10);
+    out[1] = (char)('0' + value % 10);
+}
+
+static void put_year(char *out, int64_t year)
+{
+    put_pair(out, (unsigned)year / 100);
+    put_pair(out + 2, (unsigned)year % 100);
+}
+
+/* Writes the digits of 23:59:59. */
+static void put_time(char *out, unsigned seconds)
+{
+    put_pair(out, seconds / 3600);
+    put_pair(out + 3, seconds / 60 % 60);
+    put_pair(out + 6, seconds % 60);
 }
 
 /* The years 0001 to 9999, because the calendars of many clients have no others. */
@@ -46,16 +59,15 @@ void when_format(int64_t given, char *out)
 {
     int64_t ms = clamp(given);
     int64_t days = floor_div(ms, DAY_MS);
-    int64_t in_day = ms - days * DAY_MS;
+    unsigned in_day = (unsigned)(ms - days * DAY_MS);
     struct civil c = civil_of(days);
     memcpy(out, "0000-00-00T00:00:00.000Z", WHEN_TEXT_BYTES);
-    put_digits(out, c.year, 4);
-    put_digits(out + 5, c.month, 2);
-    put_digits(out + 8, c.day, 2);
-    put_digits(out + 11, in_day / 3600000, 2);
-    put_digits(out + 14, in_day / 60000 % 60, 2);
-    put_digits(out + 17, in_day / 1000 % 60, 2);
-    put_digits(out + 20, in_day % 1000, 3);
+    put_year(out, c.year);
+    put_pair(out + 5, (unsigned)c.month);
+    put_pair(out + 8, (unsigned)c.day);
+    put_time(out + 11, in_day / 1000);
+    put_pair(out + 20, in_day % 1000 / 10);
+    out[22] = (char)('0' + in_day % 10);
 }
 
 void when_format_http(int64_t given, char *out)
@@ -64,16 +76,14 @@ void when_format_http(int64_t given, char *out)
     static const char days[] = "SunMonTueWedThuFriSat";
     static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
     int64_t day = floor_div(ms, DAY_MS);
-    int64_t in_day = ms - day * DAY_MS;
+    unsigned in_day = (unsigned)(ms - day * DAY_MS);
     struct civil c = civil_of(day);
     memcpy(out, "Sun, 00 Jan 0000 00:00:00 GMT", WHEN_HTTP_BYTES);
     memcpy(out, days + 3 * ((day % 7 + 11) % 7), 3);
-    put_digits(out + 5, c.day, 2);
+    put_pair(out + 5, (unsigned)c.day);
     memcpy(out + 8, months + 3 * (c.month - 1), 3);
-    put_digits(out + 12, c.year, 4);
-    put_digits(out + 17, in_day / 3600000, 2);
-    put_digits(out + 20, in_day / 60000 % 60, 2);
-    put_digits(out + 23, in_day / 1000 % 60, 2);
+    put_year(out + 12, c.year);
+    put_time(out + 17, in_day / 1000);
 }
 
 /* Reads exactly n digits at *at. Returns -1 if there are fewer. */
