@@ -37,16 +37,25 @@ struct id id_previous(struct id id)
     return id;
 }
 
+static uint8_t hex_char(uint8_t value)
+{
+    return (uint8_t)(value + (value < 10 ? '0' : 'a' - 10));
+}
+
+/* The loop has no branch and no table, so the compiler makes all digits at once. */
 void id_format(struct id id, char *out)
 {
-    static const char hex[] = "0123456789abcdef";
+    uint8_t digits[2 * sizeof id.b];
     for (size_t i = 0; i < sizeof id.b; i++) {
-        if (i == 4 || i == 6 || i == 8 || i == 10) {
-            *out++ = '-';
-        }
-        *out++ = hex[id.b[i] >> 4];
-        *out++ = hex[id.b[i] & 15];
+        digits[2 * i] = hex_char(id.b[i] >> 4);
+        digits[2 * i + 1] = hex_char(id.b[i] & 15);
     }
+    memcpy(out, digits, 8);
+    memcpy(out + 9, digits + 8, 4);
+    memcpy(out + 14, digits + 12, 4);
+    memcpy(out + 19, digits + 16, 4);
+    memcpy(out + 24, digits + 20, 12);
+    out[8] = out[13] = out[18] = out[23] = '-';
 }
 
 static int hex_digit(uint8_t c)
