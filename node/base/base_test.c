@@ -271,6 +271,31 @@ static void test_integers_as_bytes(void **state)
     }
 }
 
+/* Long texts are looked at in strides. */
+static void test_a_byte_is_escaped_alike_in_every_place(void **state)
+{
+    (void)state;
+    struct buf alone = {0}, out = {0};
+    for (unsigned c = 0; c <= UINT8_MAX; c++) {
+        uint8_t text[50] = {(uint8_t)c};
+        alone.len = 0;
+        json_text_add(&alone, bytes_of(text, 1));
+        assert_int_equal(alone.len > 3, c < ' ' || c == '"' || c == '\\' || c == 0x7f);
+        for (size_t len = 1; len <= sizeof text; len++) {
+            for (size_t at = 0; at < len; at++) {
+                memset(text, 'x', len);
+                text[at] = (uint8_t)c;
+                out.len = 0;
+                json_text_add(&out, bytes_of(text, len));
+                assert_int_equal(out.len, alone.len + len - 1);
+                assert_memory_equal(out.ptr + 1 + at, alone.ptr + 1, alone.len - 2);
+            }
+        }
+    }
+    buf_free(&alone);
+    buf_free(&out);
+}
+
 static void test_json_has_its_commas(void **state)
 {
     struct buf out = {0};
@@ -303,6 +328,7 @@ int main(void)
         cmocka_unit_test(test_timers_fire_in_order_and_once),
         cmocka_unit_test(test_text),
         cmocka_unit_test(test_integers_as_bytes),
+        cmocka_unit_test(test_a_byte_is_escaped_alike_in_every_place),
         cmocka_unit_test(test_json_has_its_commas),
         cmocka_unit_test(test_addresses_as_operators_write_them),
     };

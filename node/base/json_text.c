@@ -17,31 +17,37 @@ static void add_escape(struct buf *buf, uint8_t c)
 }
 
 /* Bytes that must be escaped: controls, quote, backslash, DEL. */
-static const bool escapes[256] = {
-    [0x00] = true, [0x01] = true, [0x02] = true, [0x03] = true, [0x04] = true, [0x05] = true, [0x06] = true,
-    [0x07] = true, [0x08] = true, [0x09] = true, [0x0a] = true, [0x0b] = true, [0x0c] = true, [0x0d] = true,
-    [0x0e] = true, [0x0f] = true, [0x10] = true, [0x11] = true, [0x12] = true, [0x13] = true, [0x14] = true,
-    [0x15] = true, [0x16] = true, [0x17] = true, [0x18] = true, [0x19] = true, [0x1a] = true, [0x1b] = true,
-    [0x1c] = true, [0x1d] = true, [0x1e] = true, [0x1f] = true, ['"'] = true,  ['\\'] = true, [0x7f] = true};
+static bool is_escaped(uint8_t c)
+{
+    return (c < 0x20) | (c == '"') | (c == '\\') | (c == 0x7f);
+}
 
-/* Length of the longest prefix that needs no escape; eight bytes at a time (Hacker's Delight, 6-1:
- * a zero byte of x shows in (x - 0x01…) & ~x & 0x80…). */
+enum { STRIDE = 16 };
+
+/* Whether none of STRIDE bytes is escaped. The loop has no branch, so the compiler looks at all of them at once. */
+static inline bool is_plain(const uint8_t *from)
+{
+    union {
+        uint8_t each[STRIDE];
+        uint64_t halves[2];
+    } found;
+    for (size_t i = 0; i < STRIDE; i++) {
+        found.each[i] = is_escaped(from[i]);
+    }
+    return (found.halves[0] | found.halves[1]) == 0;
+}
+
+/* Length of the longest prefix that needs no escape. */
 static size_t plain_prefix(struct bytes text)
 {
-    const uint64_t ones = 0x0101010101010101ULL, highs = 0x8080808080808080ULL;
     size_t at = 0;
-    while (text.len - at >= 8) {
-        uint64_t word, found;
-        memcpy(&word, text.ptr + at, 8);
-        uint64_t quote = word ^ ones * '"', slash = word ^ ones * '\\', del = word ^ ones * 0x7f;
-        found = ((quote - ones) & ~quote) | ((slash - ones) & ~slash) | ((del - ones) & ~del) |
-                ((word - ones * 0x20) & ~word);
-        if ((found & highs) != 0) {
-            break;
-        }
-        at += 8;
+    while (text.len - at >= STRIDE && is_plain(text.ptr + at)) {
+        at += STRIDE;
     }
-    while (at < text.len && !escapes[text.ptr[at]]) {
+    if (at > 0 && text.len - at < STRIDE && is_plain(text.ptr + text.len - STRIDE)) { /* overlaps the stride before */
+        return text.len;
+    }
+    while (at < text.len && !is_escaped(text.ptr[at])) {
         at++;
     }
     return at;
