@@ -403,6 +403,13 @@ static bool same_token(const void *item, const void *raw)
     return bytes_eq(bytes_of(cached->token, cached->len), *token);
 }
 
+/* Of the token's end, which holds the whole signature: no two tokens that were verified have the same. */
+static uint64_t hash_of(struct bytes token)
+{
+    enum { END_BYTES = 96 };
+    return map_hash(token.len <= END_BYTES ? token : bytes_of(token.ptr + token.len - END_BYTES, END_BYTES));
+}
+
 struct token_cache *token_cache_new(void)
 {
     struct token_cache *cache = mem_zalloc(sizeof *cache);
@@ -429,7 +436,7 @@ void token_cache_free(struct token_cache *cache)
 
 struct token_entry *token_cache_find(struct token_cache *cache, struct bytes token)
 {
-    struct cached *cached = map_find(&cache->map, map_hash(token), &token);
+    struct cached *cached = map_find(&cache->map, hash_of(token), &token);
     return cached == NULL ? NULL : &cached->entry;
 }
 
@@ -443,6 +450,6 @@ struct token_entry *token_cache_add(struct token_cache *cache, struct bytes toke
     cached->entry.claims = *claims;
     cached->len = token.len;
     memcpy(cached->token, token.ptr, token.len);
-    map_add(&cache->map, map_hash(token), cached);
+    map_add(&cache->map, hash_of(token), cached);
     return &cached->entry;
 }
