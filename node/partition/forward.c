@@ -416,10 +416,10 @@ static void send_due(struct node_worker *worker, bool *due)
 
 void forward_turn_end(struct node_worker *worker)
 {
-    bool due[ID_PARTITION_MAX + 1] = {false};
     if (!worker->forwards->asking) {
         return;
     }
+    bool due[ID_PARTITION_MAX + 1] = {false};
     worker->forwards->asking = false;
     for (unsigned p = 0; p < worker->node->partitions_len; p++) {
         struct ask *ask = &worker->forwards->asks[p];
