@@ -9,6 +9,7 @@
 /* Of a line of 400 bytes, lz4 leaves 58 and takes 0.3 us, zlib 41 and 2.0 us, zstd 31 and 0.6 us; zstd's higher levels
  * take more and leave as much. */
 enum { ZSTD_LEVEL = 1, MARK_HASHES = 4 };
+enum { MEMBERS_KEPT = 16 }; /* add_line */
 
 struct block_packer {
     ZSTD_CCtx *zstd;
@@ -87,29 +88,48 @@ static const uint8_t *end_of_text(const uint8_t *text, const uint8_t *end)
     return to == NULL || to > end ? end : to;
 }
 
-/* Goes through the members, which log.c has written: {"ts":"...","name":"text","name":12.345}. */
-static void add_line(struct block_head *head, struct bytes line)
+/* Takes the member at `at`, which log.c has written: "name":"text" or "name":12.345. Returns its bytes, with the comma
+ * or bracket behind it; none if there is no member. */
+static struct bytes add_member(struct block_head *head, const uint8_t *at, const uint8_t *end)
 {
-    const uint8_t *at = line.ptr + 1, *end = line.ptr + line.len, *colon;
-    add_when(head, line_when(line));
-    while (at + 4 < end && *at == '"' && (colon = memchr(at, ':', (size_t)(end - at))) != NULL && colon + 1 < end) {
-        struct bytes name = bytes_of(at + 1, (size_t)(colon - at) - 2);
-        const uint8_t *value = colon + 1, *to = value;
-        if (*value == '"') {
-            to = end_of_text(++value, end);
-            if (bytes_eq(name, BYTES_LIT("level"))) {
-                add_level(head, bytes_of(value, (size_t)(to - value)));
-            } else if (!bytes_eq(name, BYTES_LIT("ts"))) {
-                add_text(head, bytes_of(name.ptr, (size_t)(to - name.ptr)));
-            }
-            to++;
-        } else {
-            while (to < end && *to != ',' && *to != '}') {
-                to++;
-            }
-            add_number(head, name, bytes_of(value, (size_t)(to - value)));
+    const uint8_t *colon = *at == '"' ? memchr(at, ':', (size_t)(end - at)) : NULL;
+    if (colon == NULL || colon + 1 == end) {
+        return BYTES_NONE;
+    }
+    struct bytes name = bytes_of(at + 1, (size_t)(colon - at) - 2);
+    const uint8_t *value = colon + 1, *to = value;
+    if (*value == '"') {
+        to = end_of_text(++value, end);
+        if (bytes_eq(name, BYTES_LIT("level"))) {
+            add_level(head, bytes_of(value, (size_t)(to - value)));
+        } else if (!bytes_eq(name, BYTES_LIT("ts"))) {
+            add_text(head, bytes_of(name.ptr, (size_t)(to - name.ptr)));
         }
-        at = to + 1;
+        to++;
+    } else {
+        while (to < end && *to != ',' && *to != '}') {
+            to++;
+        }
+        add_number(head, name, bytes_of(value, (size_t)(to - value)));
+    }
+    return to < end ? bytes_of(at, (size_t)(to + 1 - at)) : BYTES_NONE;
+}
+
+/* Most members are the same as in the line before, and the summary has them already. `before` holds those, by their
+ * places in the line. */
+static void add_line(struct block_head *head, struct bytes line, struct bytes before[MEMBERS_KEPT])
+{
+    const uint8_t *at = line.ptr + 1, *end = line.ptr + line.len;
+    add_when(head, line_when(line));
+    for (size_t i = 0; at + 4 < end; i++) {
+        struct bytes *member = &before[i % MEMBERS_KEPT];
+        if (member->len == 0 || !bytes_start_with(bytes_of(at, (size_t)(end - at)), *member)) {
+            *member = add_member(head, at, end);
+        }
+        if (member->len == 0) {
+            return;
+        }
+        at += member->len;
     }
 }
 
@@ -139,10 +159,10 @@ bool block_may_have(const struct block_head *head, const struct log_query *query
 void block_pack(struct block_packer *packer, uint64_t number, struct bytes lines, struct buf *out)
 {
     struct block_head head = {.magic = MAGIC, .number = number, .plain = (uint32_t)lines.len};
-    struct bytes rest = lines;
+    struct bytes rest = lines, before[MEMBERS_KEPT] = {{0}};
     CHECK(lines.len <= BLOCK_MAX);
     while (rest.len > 0) {
-        add_line(&head, bytes_cut(&rest, '\n'));
+        add_line(&head, bytes_cut(&rest, '\n'), before);
     }
     size_t room = ZSTD_compressBound(lines.len);
     uint8_t *to = buf_room(out, sizeof head + room);
