@@ -22,13 +22,14 @@ struct candidate {
     enum source source;
     uint32_t priority;
     uint64_t number;
+    struct bytes row; /* SOURCE_PLACE: the message, which was read to find it; good until the next write */
 };
 
-static void prefer(struct candidate *best, enum source source, uint32_t priority, uint64_t number)
+static void prefer(struct candidate *best, struct candidate other)
 {
-    bool before = priority < best->priority || (priority == best->priority && number < best->number);
+    bool before = other.priority < best->priority || (other.priority == best->priority && other.number < best->number);
     if (best->source == SOURCE_NONE || before) {
-        *best = (struct candidate){source, priority, number};
+        *best = other;
     }
 }
 
@@ -51,7 +52,8 @@ static enum err look_at_ready(struct pick *pick, struct candidate *best)
         return OK;
     }
     TRY(queue_seek_ge(pick->queue->rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value));
-    prefer(best, SOURCE_READY, key_read_u32(found.ptr + key.len), key_read_u64(found.ptr + key.len + 4));
+    prefer(best,
+           (struct candidate){SOURCE_READY, key_read_u32(found.ptr + key.len), key_read_u64(found.ptr + key.len + 4)});
     return OK;
 }
 
@@ -94,7 +96,7 @@ static enum err look_at_priorities(struct pick *pick, struct candidate *best)
         err = queue_seek_ge(queue->rows, TABLE_QUEUE, &key, prefix + 4, &found, &value);
         if (err == OK) {
             pick->priorities_from = priority;
-            prefer(best, SOURCE_PRIORITY, (uint32_t)priority, key_read_u64(found.ptr + prefix + 4));
+            prefer(best, (struct candidate){SOURCE_PRIORITY, (uint32_t)priority, key_read_u64(found.ptr + prefix + 4)});
             return OK;
         }
         TRY(err == ERR_NOT_FOUND ? OK : err);
@@ -122,7 +124,7 @@ static enum err look_at_places(struct pick *pick, struct candidate *best)
         group->cursor = key_read_u64(found.ptr + 8);
         pick->group->changed = true;
         if (!queue_message_is_out_of_order(&message)) {
-            prefer(best, SOURCE_PLACE, PRIORITY_DEFAULT, group->cursor);
+            prefer(best, (struct candidate){SOURCE_PLACE, PRIORITY_DEFAULT, group->cursor, row});
             return OK;
         }
         group->cursor++;
@@ -275,7 +277,8 @@ static enum err take(struct pick *pick, const struct candidate *candidate)
     if (candidate->source == SOURCE_READY) {
         return take_ready(pick, candidate);
     }
-    TRY(queue_message_load(pick->queue, candidate->number, &message));
+    TRY(candidate->source == SOURCE_PLACE ? queue_message_read(candidate->row, &message)
+                                          : queue_message_load(pick->queue, candidate->number, &message));
     return take_fresh(pick, candidate, &message);
 }
 
