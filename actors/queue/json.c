@@ -129,9 +129,10 @@ enum err client_deliver(struct procedure *p, struct rows *rows, const struct rec
     buf_add_str(out, events ? "" : "{\"messages\":[");
     for (size_t i = 0; i < delivery.len; i++) {
         struct queue_key key = queue_message_key((uint64_t)topic.tid, delivery.entries[i].number);
-        struct bytes row;
+        struct bytes found, row;
         struct queue_message message;
-        err = rows_get(rows, TABLE_QUEUE_MESSAGE, key_of(&key), &row);
+        /* Mostly they lie side by side. A seek begins on the page of the one before, a get at the root. */
+        err = queue_seek_ge(rows, TABLE_QUEUE_MESSAGE, &key, key.len, &found, &row);
         if (err == ERR_NOT_FOUND) {
             continue; /* retention has taken it */
         }
