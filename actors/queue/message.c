@@ -72,9 +72,12 @@ enum err queue_message_read(struct bytes row, struct queue_message *out)
 uint64_t queue_message_key_hash(struct bytes key)
 {
     uint64_t hash;
+    if (key.len == 0) {
+        return 0;
+    }
     struct digest digest = digest_of(BYTES_LIT("key"), key);
     memcpy(&hash, digest.b, sizeof hash);
-    return key.len == 0 ? 0 : hash == 0 ? 1 : hash;
+    return hash == 0 ? 1 : hash;
 }
 
 void publish_add(struct buf *out, struct publish_head head, const struct queue_message *message)
