@@ -14,6 +14,12 @@ struct head {
 };
 _Static_assert(sizeof(struct head) == QUEUE_MESSAGE_HEAD_BYTES, "no padding");
 
+static size_t row_bytes(const struct queue_message *message)
+{
+    return sizeof(struct head) + message->key.len + message->headers.len + message->destinations.len +
+           message->body.len;
+}
+
 void queue_message_add(struct buf *out, const struct queue_message *message)
 {
     struct head head = {.format = FORMAT,
@@ -32,6 +38,7 @@ void queue_message_add(struct buf *out, const struct queue_message *message)
                         .destinations_len = (uint32_t)message->destinations.len,
                         .body_len = (uint32_t)message->body.len,
                         .lease_s = message->lease_s};
+    (void)buf_room(out, row_bytes(message)); /* at once: mostly the buffer is new */
     buf_add(out, &head, sizeof head);
     buf_add_bytes(out, message->key);
     buf_add_bytes(out, message->headers);
@@ -82,8 +89,8 @@ uint64_t queue_message_key_hash(struct bytes key)
 
 void publish_add(struct buf *out, struct publish_head head, const struct queue_message *message)
 {
-    head.len = (uint32_t)(QUEUE_MESSAGE_HEAD_BYTES + message->key.len + message->headers.len +
-                          message->destinations.len + message->body.len);
+    head.len = (uint32_t)row_bytes(message);
+    (void)buf_room(out, sizeof head + head.len);
     buf_add(out, &head, sizeof head);
     queue_message_add(out, message);
 }
