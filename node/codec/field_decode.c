@@ -2,6 +2,7 @@
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "node/base/limits.h"
 #include "node/base/text.h"
@@ -439,22 +440,54 @@ static bool too_deep(json_t *json, int left)
     return false;
 }
 
+/* libjansson allocates every value on its own, and has one allocator for the whole process. While a thread parses a
+ * body, that takes from an arena, so the tree is freed at once. Everybody else gets malloc. */
+static _Thread_local struct arena *tree_arena;
+
+static void *tree_alloc(size_t size)
+{
+    return tree_arena != NULL ? arena_alloc(tree_arena, size) : malloc(size);
+}
+
+static void tree_free(void *ptr)
+{
+    if (tree_arena == NULL) {
+        free(ptr);
+    }
+}
+
+__attribute__((constructor)) static void set_allocator(void)
+{
+    json_set_alloc_funcs(tree_alloc, tree_free);
+}
+
+/* The result lies in `tree`: never give it to json_decref, and do not change it. */
+static json_t *parse(struct bytes body, struct arena *tree, json_error_t *out_why)
+{
+    tree_arena = tree;
+    json_t *json = json_loadb((const char *)body.ptr, body.len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, out_why);
+    tree_arena = NULL;
+    return json;
+}
+
 enum err field_decode_json(const struct field *fields, const struct field *shown, struct bytes body,
                            struct arena *arena, void *out, struct field_errors *errors)
 {
     struct decoder d = {.arena = arena, .errors_arena = arena, .errors = errors, .shown = shown};
+    struct arena tree = {0};
     json_error_t why;
-    json_t *json = json_loadb((const char *)body.ptr, body.len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &why);
+    json_t *json = parse(body, &tree, &why);
     if (json == NULL) {
         char detail[256];
         (void)snprintf(detail, sizeof detail, "line %d, column %d: %s", why.line, why.column, why.text);
         size_t valid = text_utf8_prefix(bytes_str(detail));
         errors->json_detail = (const char *)arena_copy(arena, bytes_of(detail, valid)).ptr;
+        arena_close(&tree);
         return ERR_INVALID_JSON;
     }
     if (too_deep(json, LIMIT_JSON_DEPTH)) {
         errors->json_detail = "nested too deeply";
-        json_decref(json);
+        arena_close(&tree);
         return ERR_INVALID_JSON;
     }
     if (json_is_object(json)) {
@@ -462,7 +495,7 @@ enum err field_decode_json(const struct field *fields, const struct field *shown
     } else {
         add_error(&d, "", "wrong_type", "The body must be an object");
     }
-    json_decref(json);
+    arena_close(&tree);
     return errors->len > 0 ? ERR_INVALID_FIELDS : OK;
 }
 
