@@ -11,7 +11,9 @@
  * too. A snapshot younger than twice that time is noticed by leaders that have led since (raft_group_forgetful).
  *
  * Until a new run is in the log, members believe the run that came first, and tell each other (node/peers/detour.h). Of
- * two runs that start at the same time they believe the one with the lower number. */
+ * two runs that start at the same time they believe the one with the lower number. Until they have told each other,
+ * each run may vote and acknowledge entries at another member. If the run that gets into the log lacks entries that
+ * the other one has acknowledged, a leader finds it forgetful, and so both are refused. */
 #ifndef BELFRY_RUNS_H
 #define BELFRY_RUNS_H
 

@@ -492,20 +492,45 @@ class Copies(ClusterTest):
         status, text = cluster.get(i, "/readyz")
         return status == 503 and "[-] copy: " in text
 
-    def test_of_a_copied_data_directory_one_takes_part(self):
-        cluster = self.cluster()
-        user = cluster.signup(0, "ada")
+    def copy_the_third(self, cluster):
+        """Stops node 2; node 3 is a copy of it, at other addresses."""
         cluster.stop(2)
         original, copy = cluster.nodes[2], Node(*cluster.nodes[2].flags)
         copy.port, peer = free_ports(2)
         copy.listen, copy.peer_listen = "127.0.0.1:%d" % copy.port, "127.0.0.1:%d" % peer
         shutil.copytree(original.data, copy.data)
-        shutil.copytree(original.data, original.dir + "/snapshot")
         cluster.nodes.append(copy)
+
+    def test_of_two_copies_that_start_at_once_one_at_most_stays(self):
+        """Each may have acknowledged entries that the other lacks, before the members agree on one. Then both are refused."""
+        cluster = self.cluster()
+        user = cluster.signup(0, "ada")
+        self.copy_the_third(cluster)
         cluster.launch(2)
         cluster.launch(3)
         out = cluster.wait("one of the two is refused", lambda: [i for i in (2, 3) if self.says_copy(cluster, i)])[0]
-        taken = 5 - out
+        other = 5 - out
+        cluster.wait("the other is ready, or refused too", lambda: cluster.get(other, "/readyz")[0] == 200 or self.says_copy(cluster, other))
+        cluster.wait_ready(0, 1)
+        for i in (0, 1):
+            cluster.wait("node %d writes" % i, lambda: cluster.at(i, user).post("/v1/reminders", {"title": "still"}).status == 201)
+        self.assertTrue(self.says_copy(cluster, out))
+        self.assertEqual(cluster.leads(out), set())
+
+    def test_of_a_copied_data_directory_the_first_to_start_takes_part(self):
+        cluster = self.cluster()
+        user = cluster.signup(0, "ada")
+        self.copy_the_third(cluster)
+        original = cluster.nodes[2]
+        shutil.copytree(original.data, original.dir + "/snapshot")
+        taken, out = random.Random(SEED).sample((2, 3), 2)
+        print("seed", SEED)
+        back, before = '"a peer is back","detail":"%s"' % cluster.nodes[taken].peer_listen, [len(cluster.nodes[i].log_text()) for i in (0, 1)]
+        cluster.launch(taken)
+        cluster.wait("both members have met the first", lambda: all(back in cluster.nodes[i].log_text()[before[i]:] for i in (0, 1)))
+        cluster.wait_ready(taken)
+        cluster.launch(out)
+        cluster.wait("the second is refused", lambda: self.says_copy(cluster, out))
         cluster.wait_ready(0, 1, taken)
         # Members remember it: who starts anew believes the same, and the one that is left out starts anew in vain.
         for i in (0, out, 1):
