@@ -165,7 +165,7 @@
 #else
 #define LIMIT_MAP_BYTES (1ULL << 40) /* address space reserved for the state */
 #endif
-#define LIMIT_SYNC_GAP_US 2000        /* between the log's syncs while writes share them (storage/log_writer.h) */
+#define LIMIT_SYNC_GAP_US 1000        /* between the log's syncs while writes share them (storage/log_writer.h) */
 #define LIMIT_DURABLE_MS 2000         /* between durable points */
 #define LIMIT_APPLY_BATCH 1024        /* entries applied in one transaction */
 #define LIMIT_APPLY_MS 500            /* a transaction stays open for at most this long (storage/state_writer.h), */
