@@ -5,6 +5,7 @@
 
 #include "node/core/identity.h"
 #include "node/peers/peer_net.h"
+#include "node/peers/runs.h"
 
 struct peers {
     const struct node *node;
@@ -94,7 +95,10 @@ void peers_learn(struct peers *peers, const struct link_hello *hello)
 
 bool peers_meet_round(struct peers *peers, const struct link_hello *hello)
 {
-    if (!id_eq(hello->cluster, peers->node->cluster_id) || id_eq(hello->node, peers->node->id)) {
+    const struct node *node = peers->node;
+    char why[LINK_REASON_BYTES];
+    if (!id_eq(hello->cluster, node->cluster_id) || id_eq(hello->node, node->id) ||
+        runs_meet(node->runs, hello, clock_boot_ms(node->clock), why) != OK) {
         return false;
     }
     peers_learn(peers, hello);

@@ -515,7 +515,7 @@ class Copies(ClusterTest):
         for i in (0, 1):
             cluster.wait("node %d writes" % i, lambda: cluster.at(i, user).post("/v1/reminders", {"title": "still"}).status == 201)
         self.assertTrue(self.says_copy(cluster, out))
-        self.assertEqual(cluster.leads(out), set())
+        cluster.wait("it leads nothing", lambda: not cluster.leads(out))
 
     def test_of_a_copied_data_directory_the_first_to_start_takes_part(self):
         cluster = self.cluster()
