@@ -29,6 +29,7 @@ def fired_events(port, token, count, ids=None):
     """The reminder.fired events of an account (of these reminders alone): so many, and what comes right behind them."""
     stream, fired = Stream(port, token, "?cursor=0"), []
     try:
+        assert stream.status == 200, stream.head
         while True:
             event = stream.next(10 if len(fired) < count else 0.2)
             if event.name == "reminder.fired" and (ids is None or event.data["id"] in ids):
