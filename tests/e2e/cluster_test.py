@@ -157,6 +157,18 @@ class Together(ClusterTest):
             dead += [how for node in cluster.nodes if node.client(token).get("/v1/users/me").status != 200]
         self.assertEqual(dead, [])
 
+    def test_a_backup_has_what_was_acknowledged_just_before(self):
+        """It is a process of its own, and the node's transaction is still open when it begins."""
+        cluster = self.cluster()
+        user, node = cluster.signup(0, "ada"), cluster.nodes[0]
+        subprocess.run([BINARY, "secret", node.dir + "/key"], check=True)
+        for n in range(4):
+            self.expect(user.get("/v1/reminders/" + self.expect(user.post("/v1/reminders", {"title": "r"}), 201).json["id"]), 200)
+            applied = [p["applied"] for p in json.loads(self.operator(node, "api", "GET", "/v1/cluster"))["partitions"]]
+            said = self.operator(node, "backup", "%s/%d.backup" % (node.dir, n), "--key-file", node.dir + "/key")
+            saved = [int(index) for index in re.findall(r"^partition \d+: applied (\d+)", said, re.M)]
+            self.assertEqual([has >= wanted for has, wanted in zip(saved, applied)], [True] * 17, (saved, applied))
+
     def write_here_read_there(self, cluster, user, pairs):
         clients = [cluster.at(i, user) for i in range(3)]
         made = self.expect(clients[0].post("/v1/reminders", {"title": "pair"}), 201)
