@@ -27,20 +27,21 @@ ZEROS, SECTOR, HARD_STATE = 1, 512, 2
 FLAGS = ("--log-segment-mib", "4", "--log-keep-mib", "0", "--durable-interval-ms", "40", "--workers", "2")
 
 
-def hard_states(data):
-    """(group, term, vote) of the hard states in a batch of log records."""
-    at, found = 0, []
-    while at + 48 <= len(data):
+def hard_states(data, at):
+    """(group, term, vote) of the hard states among the log records that begin at that place, and where the records end."""
+    found = []
+    while at + 48 <= len(data) and any(data[at:at + 48]):
         crc, length, chain, group, kind, flags, index, term = struct.unpack_from("<IIIHBBQQ", data, at)
         if kind == HARD_STATE:
             found.append((group, term, index))
         at += (48 + length + 7) & ~7
-    return found
+    return found, at
 
 
 class File:
     def __init__(self):
         self.durable, self.pending, self.covered, self.states = bytearray(), [], 0, []
+        self.end = 0  # of a segment's records: a write begins with the whole sector in which they end
 
     def write(self, at, data):
         self.pending.append((at, data))
@@ -70,7 +71,7 @@ class File:
                 continue
             for sector in range(at - at % SECTOR, at + len(data), SECTOR):
                 low, high = max(sector, at), min(sector + SECTOR, at + len(data))
-                if chance.random() < 600:
+                if chance.random() < 0.5:
                     self.apply(content, low, data[low - at:high - at])
         return content
 
@@ -91,9 +92,12 @@ class Disk:
             self.files[inode] = self.live[path] = File()
             self.changes.append(("link", path, self.files[inode]))
         elif op == WRITE:
-            self.live[path].write(at, data)
-            if path.endswith(".seg"):
-                self.live[path].states += [(len(self.live[path].pending), s) for s in hard_states(data)]
+            file = self.live[path]
+            file.write(at, data)
+            if path.endswith((".seg", "/log/next.tmp")) and at <= file.end:
+                states, end = hard_states(data, file.end - at)
+                file.states += [(len(file.pending), s) for s in states]
+                file.end = at + end
         elif op == TRUNCATE:
             raise AssertionError("nobody truncates files")
         elif op == SYNC_BEGIN:
