@@ -351,6 +351,8 @@ class Power(unittest.TestCase):
                 at = next(todo, None)
             if at is None:
                 break
+        if not disk.hard:
+            failures.append("the test found no hard state in what was written")
         shutil.rmtree(node.dir, ignore_errors=True)
         with open(out, "w") as f:
             json.dump([started, failures], f)
