@@ -20,6 +20,8 @@ if(BELFRY_SANITIZE MATCHES "address|fuzz")
   # Null pointers are found by address; the checks of undefined for them would cost an eighth of the build.
   add_compile_options(-fsanitize=address,undefined -fno-sanitize=null -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
+  # These ask for it, and clang does not define __SANITIZE_ADDRESS__.
+  set_source_files_properties(storage/state_rows.c cluster/link_test.c PROPERTIES COMPILE_DEFINITIONS BELFRY_ASAN)
   if(BELFRY_SANITIZE STREQUAL "fuzz")
     add_compile_options(-fsanitize=fuzzer-no-link)
   else() # Coverage and these two checks are for tools/soak: they would cost two fifths of the build.

@@ -6,8 +6,8 @@
 #include "tests/support/link_peer.h"
 #include "tests/support/test.h"
 
-#if defined(__SANITIZE_ADDRESS__)
-size_t __sanitizer_get_current_allocated_bytes(void); /* gcc has no header for it */
+#ifdef BELFRY_ASAN
+size_t __sanitizer_get_current_allocated_bytes(void); /* its header may not be installed */
 #endif
 
 enum {
@@ -792,7 +792,7 @@ static void test_length_out_of_bounds_ends_the_link(void **state)
 static void test_length_announced_takes_no_memory(void **state)
 {
     (void)state;
-#if defined(__SANITIZE_ADDRESS__)
+#ifdef BELFRY_ASAN
     struct side d = {0}, a = {0};
     uint32_t length = LINK_FRAME_BYTES;
     uint8_t some[1000] = {0};

@@ -272,7 +272,7 @@ static enum err reader_seek(struct view *view, uint8_t table, struct bytes key, 
  * sanitizer it is a copy that is freed at once: so tests find whoever looks at it later. */
 static enum err lend(struct rows *rows, enum err err, struct bytes *value)
 {
-#ifdef __SANITIZE_ADDRESS__
+#ifdef BELFRY_ASAN
     if (err == OK) {
         *value = arena_copy(&view_of(rows)->owner->lent, *value);
     }
