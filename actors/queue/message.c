@@ -14,7 +14,7 @@ struct head {
 };
 _Static_assert(sizeof(struct head) == QUEUE_MESSAGE_HEAD_BYTES, "no padding");
 
-static size_t row_bytes(const struct queue_message *message)
+size_t queue_message_bytes(const struct queue_message *message)
 {
     return sizeof(struct head) + message->key.len + message->headers.len + message->destinations.len +
            message->body.len;
@@ -38,7 +38,7 @@ void queue_message_add(struct buf *out, const struct queue_message *message)
                         .destinations_len = (uint32_t)message->destinations.len,
                         .body_len = (uint32_t)message->body.len,
                         .lease_s = message->lease_s};
-    (void)buf_room(out, row_bytes(message)); /* at once: mostly the buffer is new */
+    (void)buf_room(out, queue_message_bytes(message)); /* at once: mostly the buffer is new */
     buf_add(out, &head, sizeof head);
     buf_add_bytes(out, message->key);
     buf_add_bytes(out, message->headers);
@@ -89,7 +89,7 @@ uint64_t queue_message_key_hash(struct bytes key)
 
 void publish_add(struct buf *out, struct publish_head head, const struct queue_message *message)
 {
-    head.len = (uint32_t)row_bytes(message);
+    head.len = (uint32_t)queue_message_bytes(message);
     (void)buf_room(out, sizeof head + head.len);
     buf_add(out, &head, sizeof head);
     queue_message_add(out, message);

@@ -29,6 +29,8 @@ struct queue_message {
 
 enum { QUEUE_MESSAGE_HEAD_BYTES = 88 };
 void queue_message_add(struct buf *out, const struct queue_message *message);
+/* So many bytes queue_message_add writes. */
+size_t queue_message_bytes(const struct queue_message *message);
 /* Parts point into the row. Errors: ERR_CORRUPT. */
 enum err queue_message_read(struct bytes row, struct queue_message *out) MUST_USE;
 uint64_t queue_message_key_hash(struct bytes key);

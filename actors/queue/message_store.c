@@ -279,8 +279,7 @@ static struct leaving leaving_of(uint64_t number, const struct queue_message *me
                             .priority = message->priority,
                             .out_of_order = (message->flags & QUEUE_MESSAGE_OUT_OF_ORDER) != 0,
                             .job = message->lease_s > 0,
-                            .size = QUEUE_MESSAGE_HEAD_BYTES + message->key.len + message->headers.len +
-                                    message->destinations.len + message->body.len};
+                            .size = queue_message_bytes(message)};
 }
 
 /* The message, and what leads to it. */

@@ -205,12 +205,6 @@ static bool is_suspect(const struct queue *queue, const struct pending *pending)
     return pending->crashes >= 2 || (pending->crashes == 1 && last);
 }
 
-static size_t size_of(const struct queue_message *message)
-{
-    return QUEUE_MESSAGE_HEAD_BYTES + message->key.len + message->headers.len + message->destinations.len +
-           message->body.len;
-}
-
 static bool has_room(struct pick *pick, size_t size)
 {
     pick->full = pick->len > 0 && pick->bytes + size > LIMIT_RECEIVE_BYTES;
@@ -221,7 +215,7 @@ static bool has_room(struct pick *pick, size_t size)
 static enum err take_fresh(struct pick *pick, const struct candidate *candidate, const struct queue_message *message)
 {
     bool waits, expired = queue_message_has_expired(pick->queue, message);
-    size_t size = size_of(message);
+    size_t size = queue_message_bytes(message);
     uint64_t key_hash = message->key_hash;
     struct queue_message copy = *message;
     TRY(queue_group_must_wait(pick->queue, pick->group, candidate->number, &copy, &waits));
@@ -251,7 +245,7 @@ static enum err take_ready(struct pick *pick, const struct candidate *candidate)
     uint64_t number = candidate->number;
     TRY(queue_group_pending(pick->queue, pick->group, number, &pending));
     TRY(queue_message_load(pick->queue, number, &message));
-    size_t size = size_of(&message);
+    size_t size = queue_message_bytes(&message);
     uint32_t lease_s = message.lease_s;
     bool expired = pending.redriven == 0 && queue_message_has_expired(pick->queue, &message),
          lives = message.expires_at > 0;
