@@ -56,17 +56,7 @@ static void assert_same(struct rows *real, struct rows *model)
 {
     uint8_t raw[2];
     for (unsigned n = 0; n < TABLES * KEYS; n++) {
-        uint8_t table = (uint8_t)(1 + n / KEYS);
-        struct bytes key = key_number(n % KEYS, raw), a = BYTES_NONE, b = a, key_a = a, key_b = a;
-        enum err err = rows_get(model, table, key, &b);
-        assert_int_equal(rows_get(real, table, key, &a), err);
-        assert_true(err != OK || bytes_eq(a, b));
-        err = rows_seek_ge(model, table, key, &key_b, &b);
-        assert_int_equal(rows_seek_ge(real, table, key, &key_a, &a), err);
-        assert_true(err != OK || (bytes_eq(a, b) && bytes_eq(key_a, key_b)));
-        err = rows_seek_lt(model, table, key, &key_b, &b);
-        assert_int_equal(rows_seek_lt(real, table, key, &key_a, &a), err);
-        assert_true(err != OK || (bytes_eq(a, b) && bytes_eq(key_a, key_b)));
+        assert_true(model_rows_agree(real, model, (uint8_t)(1 + n / KEYS), key_number(n % KEYS, raw)));
     }
 }
 

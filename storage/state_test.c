@@ -83,16 +83,7 @@ static void compare_reads(struct rows *real, struct rows *model, struct random *
     uint8_t raw[8];
     for (int i = 0; i < 10; i++) {
         uint8_t table = (uint8_t)(1 + below(random, TABLES));
-        struct bytes key = random_key(random, raw), a = BYTES_NONE, b = BYTES_NONE, ka = BYTES_NONE, kb = BYTES_NONE;
-        enum err err = rows_get(model, table, key, &b);
-        assert_int_equal(rows_get(real, table, key, &a), err);
-        assert_true(err != OK || bytes_eq(a, b));
-        err = rows_seek_ge(model, table, key, &kb, &b);
-        assert_int_equal(rows_seek_ge(real, table, key, &ka, &a), err);
-        assert_true(err != OK || (bytes_eq(a, b) && bytes_eq(ka, kb)));
-        err = rows_seek_lt(model, table, key, &kb, &b);
-        assert_int_equal(rows_seek_lt(real, table, key, &ka, &a), err);
-        assert_true(err != OK || (bytes_eq(a, b) && bytes_eq(ka, kb)));
+        assert_true(model_rows_agree(real, model, table, random_key(random, raw)));
     }
 }
 

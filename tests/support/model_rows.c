@@ -216,3 +216,16 @@ void model_rows_close(struct model_rows *model)
     spoil(&model->lent_key);
     free(model->values);
 }
+
+bool model_rows_agree(struct rows *real, struct rows *model, uint8_t table, struct bytes key)
+{
+    struct bytes a = BYTES_NONE, b = a, key_a = a, key_b = a;
+    enum err err = rows_get(model, table, key, &b);
+    bool same = rows_get(real, table, key, &a) == err && (err != OK || bytes_eq(a, b));
+    for (int back = 0; back < 2 && same; back++) {
+        err = (back ? rows_seek_lt : rows_seek_ge)(model, table, key, &key_b, &b);
+        same = (back ? rows_seek_lt : rows_seek_ge)(real, table, key, &key_a, &a) == err &&
+               (err != OK || (bytes_eq(a, b) && bytes_eq(key_a, key_b)));
+    }
+    return same;
+}

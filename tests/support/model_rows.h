@@ -25,5 +25,7 @@ void model_rows_init(struct model_rows *model);
  * out, by the address sanitizer at the latest. */
 void model_rows_init_strict(struct model_rows *model);
 void model_rows_close(struct model_rows *model);
+/* Whether a get and both seeks at that key give the same errors, keys and values in both. */
+bool model_rows_agree(struct rows *real, struct rows *model, uint8_t table, struct bytes key) MUST_USE;
 
 #endif
