@@ -11,7 +11,6 @@
 enum { KEEP_IN_BYTES = 2048, KEEP_OUT_BYTES = 16384, LINGER_MS = 2000 };
 enum { KEEPALIVE_S = 60 /* then TCP asks a client that may be silent without limit whether it is alive */ };
 enum { SILENT_MS = 2 * LIMIT_SEND_MS };
-enum { TURN_NS = 300 * 1000 /* a turn's time for connections that send many messages */ };
 /* After this many bytes in a turn, connections with more than a small message unhandled are not read any more in that
  * turn. All others are read in small parts, mostly one whole message. So large bodies that come at once wait for each
  * other, and nobody else waits for them. */
@@ -20,10 +19,15 @@ enum { TURN_READ_BYTES = 1 << 18, SMALL_READ_BYTES = 4096 };
  */
 enum { TURN_HANDSHAKES = 4 };
 
+static bool holds_up_input(const struct conn *conn)
+{
+    return conn->state == CONN_HELD || conn->writing || !list_empty(&conn->waiting);
+}
+
 /* Whether something is under way that ends without further input. */
 static bool has_work(const struct conn *conn)
 {
-    return conn->state == CONN_HELD || conn->writing || !list_empty(&conn->waiting);
+    return holds_up_input(conn) || !list_empty(&conn->round);
 }
 
 static struct bytes input_of(const struct conn *conn)
@@ -34,21 +38,20 @@ static struct bytes input_of(const struct conn *conn)
 
 /* ---- buffers: a connection that becomes busy takes those of one that became idle ---- */
 
-static void take_buf(struct buf *buf, struct buf *spare)
+static void take_buf(struct buf *buf, struct spare_bufs *spare)
 {
-    if (buf->ptr == NULL) {
-        *buf = *spare;
-        *spare = (struct buf){0};
+    if (buf->ptr == NULL && spare->len > 0) {
+        *buf = spare->list[--spare->len];
     }
 }
 
-static void give_buf(struct buf *buf, struct buf *spare, size_t most)
+static void give_buf(struct buf *buf, struct spare_bufs *spare, size_t most)
 {
-    if (spare->ptr != NULL || buf->cap > most) {
+    if (buf->ptr == NULL || spare->len == ARRAY_LEN(spare->list) || buf->cap > most) {
         buf_free(buf);
         return;
     }
-    *spare = (struct buf){buf->ptr, 0, buf->cap};
+    spare->list[spare->len++] = (struct buf){buf->ptr, 0, buf->cap};
     *buf = (struct buf){0};
 }
 
@@ -106,6 +109,7 @@ void conn_close(struct conn *conn)
     }
     say_end(conn);
     conn->closing = true;
+    list_remove(&conn->round);
     list_remove(&conn->waiting);
     timers_clear(&conn->server->worker->timers, &conn->timer);
     if (conn->protocol != NULL) {
@@ -150,6 +154,8 @@ static void on_deadline(struct timer *timer)
     }
     if (worker->now_ms < conn->deadline_ms) {
         timers_set(&worker->timers, timer, conn->deadline_ms);
+    } else if (!list_empty(&conn->round)) { /* input has come in time, and is not handled yet */
+        timers_set(&worker->timers, timer, worker->now_ms + 1);
     } else if (conn->state == CONN_HELD) { /* the protocol has its own deadlines; only output has one here */
         set_deadline(conn, conn->writing ? LIMIT_SEND_MS : 0);
     } else if (conn->state != CONN_OPEN || conn->writing || conn->rest_ms == 0 || conn->protocol->late == NULL) {
@@ -407,18 +413,25 @@ static void sent_last(struct conn *conn)
 
 static void read_on(struct conn *conn);
 
-void conn_process(struct conn *conn)
+void conn_handle(struct conn *conn)
 {
-    if (conn->running) {
-        return; /* `input` has called us; the loop below goes on */
-    }
+    bool first = true;
     conn->running = true;
     list_remove(&conn->waiting);
-    bool again = true, first = true;
-    while (again) {
-        again = handle_batch(conn, &first);
+    list_remove(&conn->round);
+    conn->paused = handle_batch(conn, &first);
+    conn->running = false;
+}
+
+void conn_send(struct conn *conn)
+{
+    bool first = false;
+    conn->running = true;
+    list_remove(&conn->round);
+    flush(conn);
+    while (conn->paused && !conn->closing && !conn->writing) {
+        conn->paused = handle_batch(conn, &first);
         flush(conn);
-        again = again && !conn->closing && !conn->writing;
     }
     conn->running = false;
     if (!conn->closing && conn->state == CONN_ENDING && !conn->writing) {
@@ -436,6 +449,14 @@ void conn_process(struct conn *conn)
     }
     if (conn->peer_done && !has_work(conn)) {
         conn_close(conn);
+    }
+}
+
+void conn_process(struct conn *conn)
+{
+    if (!conn->running) { /* else `input` has called us, and its caller goes on */
+        conn_handle(conn);
+        conn_send(conn);
     }
 }
 
@@ -472,6 +493,12 @@ static void on_alloc(uv_handle_t *handle, size_t hint, uv_buf_t *buf)
  * which it could wait. */
 static void on_peer_done(struct conn *conn, bool in_order)
 {
+    if (!list_empty(&conn->round)) { /* first what it has sent before */
+        conn_process(conn);
+    }
+    if (conn->closing) {
+        return;
+    }
     conn->peer_done = true;
     (void)uv_read_stop(&conn->uv.stream);
     if (!in_order || !has_work(conn) || conn->one_way || conn->protocol->left(conn->self)) {
@@ -563,14 +590,14 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     } else {
         add_in(conn, came);
     }
-    if (has_work(conn) && unhandled(conn) > LIMIT_OUT_BYTES) {
+    if (holds_up_input(conn) && unhandled(conn) > LIMIT_OUT_BYTES) {
         (void)uv_read_stop(stream); /* the client sends and takes no answers; read_on reads again */
         conn->reading = false;
     }
     if (conn->state == CONN_HELD || !list_empty(&conn->waiting)) {
         bound_memory(conn);
     } else {
-        conn_process(conn);
+        server_add_to_round(conn);
     }
     if (ended && !conn->closing) {
         on_peer_done(conn, true);
@@ -658,38 +685,4 @@ const char *conn_certified_host(const struct conn *conn)
 bool conn_is_stopping(const struct conn *conn)
 {
     return conn->server->draining;
-}
-
-/* ---- who and where ---- */
-
-struct worker *conn_worker(const struct conn *conn)
-{
-    return conn->server->worker;
-}
-
-bool conn_is_local(const struct conn *conn)
-{
-    return conn->local;
-}
-
-void conn_set_address(struct conn *conn, const struct net_address *address)
-{
-    conn->address = *address;
-    net_address_format(address, conn->remote);
-    conn->proxied = networks_have(&conn->server->proxies, address);
-}
-
-const struct net_address *conn_address(const struct conn *conn)
-{
-    return &conn->address;
-}
-
-struct bytes conn_remote(const struct conn *conn)
-{
-    return bytes_str(conn->remote);
-}
-
-const struct networks *conn_proxies(const struct conn *conn)
-{
-    return conn->proxied ? &conn->server->proxies : NULL;
 }

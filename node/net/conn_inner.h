@@ -1,9 +1,11 @@
-/* The inside of a connection, for conn.c and server.c only. */
+/* The inside of a connection, for conn.c, conn_ends.c and server.c only. */
 #ifndef BELFRY_NET_CONN_INNER_H
 #define BELFRY_NET_CONN_INNER_H
 
 #include "node/net/server.h"
 #include "node/net/tls.h"
+
+enum { TURN_NS = 300 * 1000 /* a turn's time for connections that send many messages */ };
 
 /* A TCP socket, or the operator's Unix socket. */
 union endpoint {
@@ -21,7 +23,7 @@ enum conn_state {
 };
 
 struct conn {
-    struct list link, waiting;
+    struct list link, waiting, round;
     struct server *server;
     const struct protocol *protocol; /* NULL: the connection was not accepted */
     void *self;
@@ -32,6 +34,7 @@ struct conn {
     enum conn_state state;
     enum conn_end how;
     bool local, closing, peer_done, one_way, running, writing, reading;
+    bool paused;  /* messages wait until the output is sent */
     bool proxied; /* the address belongs to a trusted proxy */
     bool begins;  /* the first bytes may name the client of a trusted proxy (proxy_header.h) */
     struct net_address address;
@@ -59,6 +62,11 @@ void conn_open(struct conn *conn, const struct service *service);
 void conn_begin(struct conn *conn);
 /* Handles input and sends output, as far as both are possible at the moment. */
 void conn_process(struct conn *conn);
+/* Its two halves. The second must follow the first within the turn. */
+void conn_handle(struct conn *conn);
+void conn_send(struct conn *conn);
+/* Input has come. It is handled when the round is full, or at the end of the turn. */
+void server_add_to_round(struct conn *conn);
 /* The node stops: ends the connection, unless a message is under way. */
 void conn_stop(struct conn *conn);
 

@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -23,6 +24,7 @@ static struct {
     struct http_handler handler;
     unsigned port;
     atomic_int open;
+    atomic_bool stands;
 } fixture;
 
 /* ---- the protocol ---- */
@@ -272,6 +274,44 @@ static void test_half_a_line_has_its_time(void **state)
     hear_end(fd);
 }
 
+static void stand_still(struct worker *worker, struct worker_message *message)
+{
+    (void)worker;
+    free(message);
+    atomic_store(&fixture.stands, true);
+    for (int ms = 0; ms < PATIENCE_S * 1000 && atomic_load(&fixture.stands); ms++) {
+        (void)usleep(1000);
+    }
+}
+
+/* They send while the worker stands still, so one turn finds them all. Some have closed their side by then. */
+static void test_more_clients_at_once_than_a_round_has(void **state)
+{
+    (void)state;
+    int fds[2 * SERVER_ROUND + 3];
+    char line[32];
+    for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
+        say(fds[i] = client(), UPGRADE);
+        hear(fds[i], SWITCHED);
+    }
+    post(stand_still);
+    for (int ms = 0; ms < PATIENCE_S * 1000 && !atomic_load(&fixture.stands); ms++) {
+        (void)usleep(1000);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
+        (void)snprintf(line, sizeof line, "%s%zu\n", i % 3 == 0 ? "slow\n" : "", i);
+        say(fds[i], line);
+        assert_int_equal(i % 2 == 0 ? shutdown(fds[i], SHUT_WR) : 0, 0);
+    }
+    atomic_store(&fixture.stands, false);
+    for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
+        (void)snprintf(line, sizeof line, "%s%zu\n", i % 3 == 0 ? "slow, done\n" : "", i);
+        hear(fds[i], line);
+        assert_int_equal(i % 2 == 0 ? 0 : shutdown(fds[i], SHUT_WR), 0);
+        hear_end(fds[i]);
+    }
+}
+
 static void test_a_node_that_stops(void **state)
 {
     (void)state;
@@ -299,6 +339,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_line_that_takes_time_holds_up_those_behind_it, begin, end),
         cmocka_unit_test_setup_teardown(test_both_ways, begin, end),
         cmocka_unit_test_setup_teardown(test_half_a_line_has_its_time, begin, end),
+        cmocka_unit_test_setup_teardown(test_more_clients_at_once_than_a_round_has, begin, end),
         cmocka_unit_test_setup_teardown(test_a_node_that_stops, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -74,6 +74,7 @@ static void on_connection(uv_stream_t *stream, int status)
     conn->server = server;
     conn->local = listener->local;
     list_init(&conn->waiting);
+    list_init(&conn->round);
     list_add_tail(&server->conns, &conn->link);
     uint64_t open = atomic_fetch_add_explicit(&server->stats.open, 1, memory_order_relaxed) + 1;
     CHECK((conn->local ? uv_pipe_init(&server->worker->loop, &conn->uv.pipe, 0)
@@ -151,10 +152,45 @@ static void stop_listening(struct server *server)
 
 /* ---- the server ---- */
 
+/* Slow messages end a round early, so that the answers before them do not wait long. */
+static void run_round(struct server *server)
+{
+    struct list handled;
+    list_init(&handled);
+    server->round_len = 0;
+    while (!list_empty(&server->round)) {
+        int64_t until_ns = clock_boot_ns(server->worker->clock) + TURN_NS;
+        do {
+            struct conn *conn = container_of(server->round.next, struct conn, round);
+            conn_handle(conn);
+            if (!conn->closing) {
+                list_add_tail(&handled, &conn->round);
+            }
+        } while (!list_empty(&server->round) && server->now_ns < until_ns);
+        while (!list_empty(&handled)) {
+            conn_send(container_of(handled.next, struct conn, round));
+        }
+    }
+}
+
+void server_add_to_round(struct conn *conn)
+{
+    struct server *server = conn->server;
+    if (!list_empty(&conn->round)) { /* the client sends more than one read takes */
+        conn_process(conn);
+        return;
+    }
+    list_add_tail(&server->round, &conn->round);
+    if (++server->round_len == SERVER_ROUND) {
+        run_round(server);
+    }
+}
+
 /* At the end of a turn the connections that waited get as much time as a turn has, in the order in which they came. */
 static void turn_end(struct worker *worker, struct turn_hook *hook)
 {
     struct server *server = container_of(hook, struct server, hook);
+    run_round(server);
     server->turn_until_ns = 0;
     server->turn_read = 0;
     server->handshakes = 0;
@@ -183,6 +219,7 @@ void server_init(struct server *server, struct worker *worker, unsigned max_conn
     list_init(&server->conns);
     list_init(&server->listeners);
     list_init(&server->waiting);
+    list_init(&server->round);
     server->hook.run = turn_end;
     worker_add_hook(worker, &server->hook);
 }
@@ -213,20 +250,19 @@ void server_stop_idle(struct server *server)
     each(server, conn_stop);
 }
 
+static void free_spare(struct spare_bufs *spare)
+{
+    while (spare->len > 0) {
+        buf_free(&spare->list[--spare->len]);
+    }
+}
+
 void server_close(struct server *server)
 {
     stop_listening(server);
-    buf_free(&server->spare_in);
-    buf_free(&server->spare_out);
+    free_spare(&server->spare_in);
+    free_spare(&server->spare_out);
     buf_free(&server->deciphered);
     server_use_tls(server, NULL);
     each(server, conn_close);
-}
-
-struct net_address conn_reached(const struct conn *conn)
-{
-    struct sockaddr_storage here = {0};
-    int len = sizeof here;
-    bool found = !conn->local && uv_tcp_getsockname(&conn->uv.tcp, (struct sockaddr *)&here, &len) == 0;
-    return found ? net_address_of(&here) : (struct net_address){{0}};
 }

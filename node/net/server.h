@@ -1,5 +1,9 @@
 /* The listening sockets of a worker, and the connections that they accept. In each turn of the loop a connection gets a
- * bounded share of the time, so a client that sends many messages, or much at once, does not make the others wait. */
+ * bounded share of the time, so a client that sends many messages, or much at once, does not make the others wait.
+ *
+ * Connections are served in rounds: up to SERVER_ROUND are read, then their messages are handled, then their answers
+ * are sent. So the kernel's code and ours take turns in the processor's caches less often, and a client with many
+ * connections is woken less often. A round never waits for input: it ends with the turn. */
 #ifndef BELFRY_NET_SERVER_H
 #define BELFRY_NET_SERVER_H
 
@@ -12,6 +16,13 @@ struct server_stats {
     atomic_uint_fast64_t accepted, open, refused, bytes_in, bytes_out;
 };
 
+enum { SERVER_ROUND = 32 };
+
+struct spare_bufs {
+    struct buf list[SERVER_ROUND];
+    unsigned len;
+};
+
 struct server {
     struct worker *worker;
     unsigned max_connections;
@@ -21,14 +32,16 @@ struct server {
     struct list conns;
     struct list listeners;
     struct list waiting; /* connections whose turn ended before all their messages were handled */
+    struct list round;   /* connections whose input is read and not handled yet */
+    unsigned round_len;  /* how many were added to it */
     struct turn_hook hook;
     int64_t now_ns, turn_until_ns;
     size_t turn_read; /* bytes read in this turn from all connections */
     struct server_stats stats;
-    struct buf spare_in, spare_out; /* buffers for connections that become busy; idle ones have none */
-    struct ssl_ctx_st *tls;         /* for connections that begin with TLS; NULL: none do */
-    struct buf deciphered;          /* what TLS made of the bytes at hand */
-    unsigned handshakes;            /* steps of TLS handshakes in this turn */
+    struct spare_bufs spare_in, spare_out; /* buffers for connections that become busy; idle ones have none */
+    struct ssl_ctx_st *tls;                /* for connections that begin with TLS; NULL: none do */
+    struct buf deciphered;                 /* what TLS made of the bytes at hand */
+    unsigned handshakes;                   /* steps of TLS handshakes in this turn */
     bool draining;
     int64_t said_full_ms; /* when the log last said that connections are refused; 0: never */
 };
