@@ -28,8 +28,9 @@ enum op_flags {
     OP_TAGGED = 32,
     OP_PAGE = 64,    /* a page of `out` is answered: {"items": […], "next_cursor": …} */
     OP_HASHES = 128, /* hashes a password: such requests have a limit of their own (node/core/rate_policies.h) */
-    OP_LONG = 256    /* a query that may take over a millisecond: it runs on a reader thread, not on a worker
+    OP_LONG = 256,   /* a query that may take over a millisecond: it runs on a reader thread, not on a worker
                         (node/exec/long_queries.h) */
+    OP_PATIENT = 512 /* a command that may wait for the next one, to share its sync (node/partition/propose.h) */
 };
 
 struct op {
@@ -61,6 +62,8 @@ struct op {
      * same log entry, and when they do not hold nothing is written. ERR_NOT_FOUND: it is not there. NULL: it has none.
      */
     enum err (*etag)(const struct command_context *ctx, const void *in, uint64_t *out);
+    /* OP_COMMAND: it will probably touch this id, which follows from the actor's key (procedure_stand_in_line). */
+    struct id (*brings)(struct bytes key);
     enum err (*query)(struct query_context *ctx, const void *in, struct reply *reply);
     const struct step *steps;
     /* OP_STREAM: it is asked again whenever a commit touches one of these ids (context_touch). False: there is no n-th

@@ -56,6 +56,7 @@ struct procedure {
     struct reply answer; /* of a command; answer.index is the log entry that carried it out */
     bool conditional;    /* the client sent preconditions: its main command is needed even if nothing would change */
     bool woken;          /* procedure_wait: a watched id was touched; else the time was over */
+    unsigned foretold;   /* procedure_wait: the partition that is about to touch the id of its line; 0: none */
     bool draining;       /* the node stops, or the client is gone: nothing is to be waited for any more */
     bool left;           /* the client has closed its side since: it may have gone elsewhere */
     struct reply *reply; /* the operation's answer */
@@ -93,6 +94,7 @@ struct procedure_services {
     /* Whose token this is, of that facade; it may have been made for something else than requests. ERR_UNAUTHORIZED. */
     enum err (*verify_facade)(struct procedure *procedure, const char *facade, struct bytes token, struct caller *out);
     void (*watch)(struct procedure *procedure, struct id id);
+    void (*stand_in_line)(struct procedure *procedure, struct bytes line);
     void (*wait)(struct procedure *procedure, int64_t wait_ms);
     void (*applied)(struct procedure *procedure, unsigned partition, uint64_t index);
     void (*coalesce)(struct procedure *procedure, uint8_t kind, uint8_t op, struct address address, struct bytes item);
@@ -164,6 +166,14 @@ static inline void procedure_coalesce(struct procedure *p, uint8_t kind, uint8_t
 static inline void procedure_watch(struct procedure *p, struct id id)
 {
     p->services->watch(p, id);
+}
+/* Behind procedure_watch: the procedure competes for what that id stands for with all who name the same line, which
+ * must live as long as it does. When this node is about to propose a command that brings the id (struct op), the wait
+ * of the first in each line ends early, with p->foretold. What it asks for then follows that command in the log, and
+ * shares its sync. The command may bring nothing after all. */
+static inline void procedure_stand_in_line(struct procedure *p, struct bytes line)
+{
+    p->services->stand_in_line(p, line);
 }
 /* Before the next step: a watched id was touched since procedure_watch or since the last wait was over (p->woken; now
  * and then for another id's sake, so look), or that time is over, or p->draining: then the procedure answers what it

@@ -8,6 +8,7 @@
 #include "node/core/sealed.h"
 #include "node/core/upgrade.h"
 #include "node/exec/file_rounds.h"
+#include "node/exec/wait.h"
 #include "node/exec/watch.h"
 #include "node/membership/members.h"
 #include "node/time/clocks.h"
@@ -54,7 +55,12 @@ static void damaged(struct node *node)
     }
 }
 
-const struct partition_listener node_listener = {carried_out, watch_shown, replaced, damaged};
+static bool brings(struct partition *partition, struct id id, bool busy)
+{
+    return waits_foretell(partition->home, id, partition->number, busy);
+}
+
+const struct partition_listener node_listener = {carried_out, watch_shown, replaced, brings, damaged};
 
 void listener_shown(void *ctx, struct state *state, bool committed)
 {

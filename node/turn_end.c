@@ -23,6 +23,18 @@ static void publish_actors(struct node_worker *worker)
     atomic_store_explicit(&worker->overloaded, actors->overloaded, memory_order_relaxed);
 }
 
+/* Returns true if these commands have woken procedures (waits_foretell), and the turn has time for them. */
+static bool gather_commands(struct node_worker *worker)
+{
+    waits_turn_end(worker);
+    bool has_time = list_empty(&worker->woken);
+    while (!list_empty(&worker->resumed)) {
+        flow_run_queue(&worker->resumed);
+    }
+    coalescers_turn_end(worker->coalescers);
+    return has_time && !list_empty(&worker->woken);
+}
+
 static void turn_end(struct worker *base, struct turn_hook *hook)
 {
     struct node_worker *worker = node_worker_of(base);
@@ -34,11 +46,9 @@ static void turn_end(struct worker *base, struct turn_hook *hook)
     }
     forward_turn_begin(worker);
     watches_turn_end(worker);
-    waits_turn_end(worker);
-    while (!list_empty(&worker->resumed)) {
-        flow_run_queue(&worker->resumed);
+    if (gather_commands(worker)) {
+        (void)gather_commands(worker); /* what they ask for follows in the same batch */
     }
-    coalescers_turn_end(worker->coalescers);
     struct list batches;
     list_init(&batches);
     list_each(link, &worker->partitions)

@@ -397,6 +397,7 @@ static enum err receive_begin(struct procedure *p)
     st->shard = st->first = client_some_shard(p);
     if (in->wait_ms > 0) {
         procedure_watch(p, topic_watch_id(in->topic));
+        procedure_stand_in_line(p, in->group);
     }
     return OK;
 }
@@ -546,7 +547,13 @@ static enum err receive_waited(struct procedure *p)
 {
     struct client *st = p->state;
     st->woken = true;
-    procedure_goto(p, p->woken && !p->draining ? RECEIVE_CHECK : RECEIVE_ANSWER);
+    procedure_goto(p, (p->woken || p->foretold != 0) && !p->draining ? RECEIVE_CHECK : RECEIVE_ANSWER);
+    for (unsigned shard = 0; shard < st->shards && p->foretold != 0 && !p->draining; shard++) {
+        if (client_partition(p, shard) == p->foretold) { /* no replica shows the message yet */
+            st->shard = st->first = shard;
+            procedure_goto(p, RECEIVE_ASK);
+        }
+    }
     return OK;
 }
 

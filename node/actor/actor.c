@@ -103,6 +103,11 @@ void actor_requeue(struct actor *actor, struct list *run_queue)
     }
 }
 
+size_t actor_unanswered(const struct actor *actor)
+{
+    return (size_t)actor->waiting + actor->under_way;
+}
+
 bool actor_has_mail(const struct actor *actor)
 {
     return !list_empty(&actor->mailbox);

@@ -11,7 +11,7 @@
 #define LIMIT_BODY_BYTES_MAX (3 * 1024 * 1024) /* a body, whatever the operation: 413 */
 #define LIMIT_BODY_BYTES_MIN 4096              /* bodies up to this are read without asking for the operation's limit */
 #define LIMIT_JSON_DEPTH 32                    /* a JSON body: 400 */
-#define LIMIT_CONNECTIONS 50000                /* of one worker; it accepts further ones and closes them */
+#define LIMIT_CONNECTIONS 120000               /* of one worker; it accepts further ones and closes them */
 #define LIMIT_FILES_KEPT 256                   /* file descriptors of the process that are not for connections */
 #define LIMIT_HEAD_MS 10000                    /* from the first byte of a head to its end: 408 */
 #define LIMIT_BODY_MS 30000                    /* from the head to the end of the body: 408 */
@@ -35,12 +35,14 @@
 #define LIMIT_WATCHES 1000           /* ids that one procedure watches; also tubes that a beanstalkd client watches */
 #define LIMIT_WOKEN_MS 2             /* and for how long the worker lets them go on; at least one does */
 #define LIMIT_WATCH_BACKOFF_MS 2     /* after a search in vain the worker looks this much later (node/exec/watch.h) */
-#define LIMIT_WOKEN 256              /* procedures that go on in one turn of a worker after a wait */
-#define LIMIT_LONG_QUERIES 256       /* queries that wait for a reader thread of the node: 503 overloaded; */
-#define LIMIT_LONG_QUERIES_EACH 32   /* and those of one account: 503 overloaded */
-#define LIMIT_MAILBOX 256            /* commands that wait in one actor: 503 overloaded */
-#define LIMIT_PHC_BYTES 128          /* a hashed password as text */
-#define LIMIT_COMPUTE_QUEUE 256      /* hashes that wait on a node: 503 with Retry-After */
+#define LIMIT_LINES 16      /* of an id, whose first hear of a command early (node/exec/wait.h); others at its commit */
+#define LIMIT_PATIENCE_MS 3 /* a patient command waits for the next one (node/partition/propose.h) */
+#define LIMIT_WOKEN 256     /* procedures that go on in one turn of a worker after a wait */
+#define LIMIT_LONG_QUERIES 256      /* queries that wait for a reader thread of the node: 503 overloaded; */
+#define LIMIT_LONG_QUERIES_EACH 32  /* and those of one account: 503 overloaded */
+#define LIMIT_MAILBOX 256           /* commands that wait in one actor: 503 overloaded */
+#define LIMIT_PHC_BYTES 128         /* a hashed password as text */
+#define LIMIT_COMPUTE_QUEUE 256     /* hashes that wait on a node: 503 with Retry-After */
 #define LIMIT_HASH_STARVED_MS 100   /* a hash without CPU time for this long goes to a process with a better priority */
 #define LIMIT_INFLIGHT_ENTRIES 4096 /* proposed and not applied, a partition; then commands wait in mailboxes */
 #define LIMIT_RATE_ROWS \
@@ -167,7 +169,7 @@
 #endif
 #define LIMIT_SYNC_GAP_US 1000        /* between the log's syncs while writes share them (storage/log_writer.h) */
 #define LIMIT_DURABLE_MS 2000         /* between durable points */
-#define LIMIT_APPLY_BATCH 1024        /* entries applied in one transaction */
+#define LIMIT_APPLY_BATCH 1024        /* entries of one partition that are applied in one transaction */
 #define LIMIT_APPLY_MS 500            /* a transaction stays open for at most this long (storage/state_writer.h), */
 #define LIMIT_OVERLAY_BYTES (2 << 20) /* or until it has changed so much, */
 #define LIMIT_OVERLAY_ERASED 2048     /* or erased so many rows: a reader may have to pass over all of them */

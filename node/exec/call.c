@@ -366,6 +366,11 @@ static void service_watch(struct procedure *procedure, struct id id)
     wait_watch(&call_of(procedure)->wait, id, procedure->arena);
 }
 
+static void service_stand_in_line(struct procedure *procedure, struct bytes line)
+{
+    wait_stand_in_line(&call_of(procedure)->wait, line);
+}
+
 static void service_wait(struct procedure *procedure, int64_t wait_ms)
 {
     struct call *call = call_of(procedure);
@@ -378,7 +383,9 @@ static void note_wait(struct call *call)
 {
     call->procedure.woken = call->wait.touched;
     call->procedure.draining = call->worker->draining || call->left;
+    call->procedure.foretold = call->wait.foretold;
     call->wait.touched = false;
+    call->wait.foretold = 0;
 }
 
 static void wait_over(struct wait *wait)
@@ -529,6 +536,7 @@ static const struct procedure_services services = {.rows = service_rows,
                                                    .sign_facade = service_sign_facade,
                                                    .verify_facade = service_verify_facade,
                                                    .watch = service_watch,
+                                                   .stand_in_line = service_stand_in_line,
                                                    .wait = service_wait,
                                                    .applied = service_applied,
                                                    .coalesce = service_coalesce,

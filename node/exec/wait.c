@@ -1,5 +1,7 @@
 #include "node/exec/wait.h"
 
+#include <stdlib.h>
+
 #include "node/core/snapshot.h"
 #include "node/exec/watch.h"
 
@@ -7,6 +9,8 @@ struct watched {
     struct watch watch;
     struct wait *wait;
     struct watched *next;
+    struct id id;
+    struct bytes line; /* without bytes: it stands in none */
 };
 
 static void end(struct wait *wait)
@@ -40,11 +44,16 @@ void wait_watch(struct wait *wait, struct id id, struct arena *arena)
 {
     struct watched *added = arena_alloc(arena, sizeof *added);
     CHECK(wait->watched_len++ < LIMIT_WATCHES);
-    *added = (struct watched){{.woken = on_woken}, wait, wait->watched};
+    *added = (struct watched){{.woken = on_woken}, wait, wait->watched, id};
     wait->watched = added;
     watch_add(wait->worker, &added->watch, id);
     /* The step's snapshot does not show commits since then, and the watch has not heard of them. */
     wait->touched = wait->touched || !snapshot_is_newest(wait->worker);
+}
+
+void wait_stand_in_line(struct wait *wait, struct bytes line)
+{
+    wait->watched->line = line;
 }
 
 void wait_begin(struct wait *wait, int64_t ms)
@@ -89,6 +98,67 @@ void waits_turn_end(struct node_worker *worker)
     if (!list_empty(&worker->woken)) {
         worker_wake(&worker->worker); /* other work has its turn first */
     }
+}
+
+/* NULL: the watch is not of a procedure that waits in a line for this id. */
+static struct watched *in_line(struct watch *watch, struct id id)
+{
+    struct watched *watched = watch->woken == on_woken ? container_of(watch, struct watched, watch) : NULL;
+    bool waits = watched != NULL && watched->line.len > 0 && watched->wait->waits && watched->wait->foretold == 0;
+    return waits && id_eq(watched->id, id) ? watched : NULL;
+}
+
+/* Returns the number of lines. *out_spare: that of the lines in which more wait. */
+static size_t call_first(struct node_worker *worker, struct id id, unsigned partition, size_t *out_spare)
+{
+    struct bytes lines[LIMIT_LINES];
+    bool spare[LIMIT_LINES] = {false};
+    size_t len = 0;
+    *out_spare = 0;
+    struct list *watches = watches_of(worker, id);
+    list_each(link, watches)
+    {
+        struct watched *watched = in_line(container_of(link, struct watch, link), id);
+        size_t at = 0;
+        while (watched != NULL && at < len && !bytes_eq(lines[at], watched->line)) {
+            at++;
+        }
+        if (watched != NULL && at < len) {
+            *out_spare += !spare[at];
+            spare[at] = true;
+        } else if (watched != NULL && len < LIMIT_LINES) {
+            lines[len++] = watched->line;
+            watched->wait->foretold = partition;
+            wait_cut_short(watched->wait);
+        }
+    }
+    return len;
+}
+
+struct foretold {
+    struct worker_message message;
+    struct id id;
+    unsigned partition;
+};
+
+static void run_foretold(struct worker *base, struct worker_message *message)
+{
+    struct foretold *foretold = container_of(message, struct foretold, message);
+    size_t spare;
+    (void)call_first(node_worker_of(base), foretold->id, foretold->partition, &spare);
+    free(foretold);
+}
+
+bool waits_foretell(struct node_worker *worker, struct id id, unsigned partition, bool busy)
+{
+    size_t spare, lines = call_first(worker, id, partition, &spare);
+    struct node_worker *other = lines > 0 ? NULL : watch_other_worker(worker, id);
+    if (other != NULL) {
+        struct foretold *foretold = mem_alloc(sizeof *foretold);
+        *foretold = (struct foretold){{.run = run_foretold}, id, partition};
+        worker_post(&other->worker, &foretold->message);
+    }
+    return lines > 0 && (spare == lines || busy) && !watch_asked_in_vain(worker, id);
 }
 
 void waits_cut_short(struct node_worker *worker)

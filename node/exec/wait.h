@@ -13,6 +13,7 @@ struct wait {
     void (*over)(struct wait *wait); /* called when the wait is over, at the end of a turn or at its time */
     /* An id was touched, or something was applied while the watch began. The owner resets this. */
     bool touched;
+    unsigned foretold; /* the partition that is about to touch the id of its line. The owner resets this, too. */
     /* For wait.c only. */
     bool waits, backed_off; /* backed_off: an id was touched, and the procedure looks a little later */
     int64_t ms;
@@ -24,6 +25,8 @@ struct wait {
 
 /* Watches one more id, until wait_close. At most LIMIT_WATCHES. */
 void wait_watch(struct wait *wait, struct id id, struct arena *arena);
+/* For the id that was watched last (procedure_stand_in_line). */
+void wait_stand_in_line(struct wait *wait, struct bytes line);
 void wait_begin(struct wait *wait, int64_t ms);
 /* Ends the wait at the end of the turn. */
 void wait_cut_short(struct wait *wait);
@@ -33,6 +36,11 @@ void wait_close(struct wait *wait);
 /* ---- for a worker ---- */
 /* Continues the procedures whose ids were touched. Call this at the end of a turn. */
 void waits_turn_end(struct node_worker *worker);
+/* That partition is about to touch the id: the first wait of each line ends at the end of the turn, for LIMIT_LINES
+ * lines at most. If this worker has none, another one is told. Returns true if procedures are to spare here: who
+ * asked last has got something, and more wait in each of these lines, or somebody else is still `busy` with the thing
+ * before. */
+bool waits_foretell(struct node_worker *worker, struct id id, unsigned partition, bool busy);
 /* Ends all waits at the end of the turn. */
 void waits_cut_short(struct node_worker *worker);
 

@@ -12,7 +12,7 @@ struct watches {
     unsigned len;
     atomic_uint here[HASHES]; /* number of watches; the worker writes it, the state writer reads it */
     atomic_uint_fast64_t count;
-    bool backoff[HASHES];
+    bool backoff[HASHES], in_vain[HASHES];
     int64_t got_ms[HASHES];
     /* The state writer writes these, and the worker takes them. */
     atomic_uint_fast64_t touched[WORDS];
@@ -160,6 +160,7 @@ void watch_report_wake(struct node_worker *worker, struct id id, bool got)
     struct watches *watches = worker->watches;
     unsigned hash = hash_of(id_bytes(&id));
     int64_t now_ms = clock_boot_ms(worker->node->clock);
+    watches->in_vain[hash] = !got;
     if (got) {
         watches->backoff[hash] = false;
         watches->got_ms[hash] = now_ms;
@@ -171,6 +172,29 @@ void watch_report_wake(struct node_worker *worker, struct id id, bool got)
 bool watch_backs_off(const struct node_worker *worker, const struct watch *watch)
 {
     return worker->watches->backoff[watch->hash];
+}
+
+bool watch_asked_in_vain(const struct node_worker *worker, struct id id)
+{
+    return worker->watches->in_vain[hash_of(id_bytes(&id))];
+}
+
+struct list *watches_of(struct node_worker *worker, struct id id)
+{
+    return &worker->watches->hashes[hash_of(id_bytes(&id))];
+}
+
+struct node_worker *watch_other_worker(struct node_worker *worker, struct id id)
+{
+    struct node *node = worker->node;
+    unsigned hash = hash_of(id_bytes(&id)), first = (unsigned)(random_u64(&worker->worker.random) % node->workers_len);
+    for (unsigned n = 0; n < node->workers_len; n++) {
+        struct node_worker *other = &node->workers[(first + n) % node->workers_len];
+        if (other != worker && atomic_load_explicit(&other->watches->here[hash], memory_order_relaxed) > 0) {
+            return other;
+        }
+    }
+    return NULL;
 }
 
 void watches_turn_end(struct node_worker *worker)

@@ -31,6 +31,13 @@ void watch_remove(struct node_worker *worker, struct watch *watch);
  * gets it, the worker no longer backs off. */
 void watch_report_wake(struct node_worker *worker, struct id id, bool got);
 bool watch_backs_off(const struct node_worker *worker, const struct watch *watch);
+/* Whether this worker's last procedure that was woken for the id got nothing. */
+bool watch_asked_in_vain(const struct node_worker *worker, struct id id);
+
+/* The worker's watches of this id and of those with the same hash, the oldest first. */
+struct list *watches_of(struct node_worker *worker, struct id id);
+/* Another worker that has such watches; NULL: none. */
+struct node_worker *watch_other_worker(struct node_worker *worker, struct id id);
 
 /* ---- for a worker ---- */
 struct watches *watches_new(void);

@@ -25,6 +25,9 @@ struct partition_listener {
     void (*shown)(struct node *node);
     /* On the home worker: the partition's rows were replaced by those of another replica. */
     void (*replaced)(struct partition *partition);
+    /* On the home worker: a command that brings this id is about to be proposed. busy: its actor has others that
+     * are not answered yet. Returns true if more than enough procedures wait for such commands. */
+    bool (*brings)(struct partition *partition, struct id id, bool busy);
     /* Any thread: a part of the partition is damaged. */
     void (*damaged)(struct node *node);
 };
@@ -41,6 +44,8 @@ struct partition {
     struct alarms *alarms;         /* NULL: nobody has looked for alarms yet */
     struct errands *errands;       /* the same of errands */
     struct list run_queue;         /* actors with mail */
+    bool hurries;                  /* some of the mail is not patient (node/partition/propose.h) */
+    struct timer patience;         /* while it is set, patient mail waits */
     struct submission **proposals; /* by index; they wait for their outcome */
     struct apply_batch *building;  /* entries committed in this turn, for the state writer */
     size_t building_cap;
@@ -150,7 +155,8 @@ bool partition_is_led_here(struct partition *partition);
 /* Whether this node has applied everything that the system partition had committed a second ago. */
 bool partition_is_in_contact(const struct node *node);
 /* How long ago this node had last applied everything that was committed then; -1: never since the start.
- * partitions_behind_ms gives the longest such time of all partitions. */
+ * partitions_behind_ms gives the longest such time of all partitions; -1 also while a sole replica applies its log
+ * again. */
 int64_t partition_behind_ms(const struct partition *partition);
 int64_t partitions_behind_ms(const struct node *node);
 /* The last entry whose outcome is known here, even if readers cannot see it yet. */

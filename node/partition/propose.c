@@ -31,6 +31,29 @@ static enum err refusal(struct node_worker *worker, struct partition *partition,
     return raft_group_is_leader(partition->group) && !upgrade_is_outdated(node) ? OK : ERR_NOT_LEADER;
 }
 
+/* The turn in which it fires proposes what has waited. */
+static void end_patience(struct timer *timer)
+{
+    (void)timer;
+}
+
+static void note_mail(struct partition *partition, const struct submission *submission)
+{
+    const struct op *op = command_op(submission->payload);
+    struct worker *home = &partition->home->worker;
+    partition->hurries = partition->hurries || (op->flags & OP_PATIENT) == 0;
+    if (op->brings == NULL) {
+        return;
+    }
+    struct id id = op->brings(bytes_of(submission->key, submission->key_len));
+    if (partition->node->listener->brings(partition, id, actor_unanswered(submission->actor) > 1)) {
+        partition->patience.fire = end_patience;
+        worker_timer(home, &partition->patience, LIMIT_PATIENCE_MS);
+    } else {
+        timers_clear(&home->timers, &partition->patience);
+    }
+}
+
 static void receive(struct worker *base, struct worker_message *message)
 {
     struct submission *submission = container_of(message, struct submission, message);
@@ -45,7 +68,9 @@ static void receive(struct worker *base, struct worker_message *message)
                                    bytes_of(submission->key, submission->key_len), base->now_ms);
     if (!actor_push(&worker->actors, submission->actor, &submission->mail, &partition->run_queue)) {
         submission_answer(submission, ERR_OVERLOADED, NULL);
+        return;
     }
+    note_mail(partition, submission);
 }
 
 void partition_submit(struct submission *submission)
@@ -146,10 +171,12 @@ static void propose(struct partition *partition)
 
 void partition_turn_end(struct partition *partition, struct list *batches)
 {
+    bool waits = partition->patience.slot != 0 && !partition->hurries && !partition->home->draining;
     /* A leader that does not know the time yet lets commands wait for a moment. */
-    if (!list_empty(&partition->run_queue) &&
+    if (!list_empty(&partition->run_queue) && !waits &&
         (!raft_group_is_leader(partition->group) || clocks_are_agreed(partition->node))) {
         propose(partition);
+        partition->hurries = !list_empty(&partition->run_queue);
         partition_publish(partition);
     }
     if (partition->building != NULL) {

@@ -1,5 +1,10 @@
 /* The way of a command into the log. It goes into its actor's mailbox. At the end of the loop's turn, all commands of
- * the partition are stamped and proposed to the group as one batch. */
+ * the partition are stamped and proposed to the group as one batch.
+ *
+ * A message of the queue takes three commands: publish, receive and acknowledge. Where consumers wait for messages, one
+ * sync does for all three. A command that brings what procedures wait for wakes them before it is proposed, so their
+ * commands are in its batch. And if more of them wait than were needed, nobody misses the consumer that acknowledges:
+ * for LIMIT_PATIENCE_MS, patient commands (OP_PATIENT) then stay in the mailboxes until another command comes. */
 #ifndef BELFRY_PROPOSE_H
 #define BELFRY_PROPOSE_H
 

@@ -1,6 +1,10 @@
 """The queue on three nodes that are killed, paused, cut off, drained and restarted while publishers and consumers go on:
 total_queue.py says what must be true of it in the end. SECONDS (50) of trouble, SEED."""
+import concurrent.futures
+import contextlib
+import itertools
 import os
+import queue
 import random
 import re
 import subprocess
@@ -229,6 +233,65 @@ class Delays(ClusterTest):
 
     def due_s(self, judge, delivery):
         return judge.due_s(judge.by_body[delivery.body], delivery)
+
+
+class Waiting(ClusterTest):
+    """Consumers wait at all nodes, and messages come one by one."""
+
+    def consume(self, client, group, got, stop):
+        path = "/v1/topics/work/groups/" + group
+        while not stop.is_set():
+            for message in self.expect(client.post(path + "/receive", {"wait_ms": 1000}), 200).json["messages"]:
+                self.expect(client.post(path + "/ack", {"receipts": [message["receipt"]]}), 200)
+                got.put((group, message["body"], time.time()))
+
+    @contextlib.contextmanager
+    def consumers(self, cluster, groups, **settings):
+        """Gives a function that publishes a message, and returns when each group has acknowledged it."""
+        user, got, stop, numbers = cluster.signup(0, "ada"), queue.Queue(), threading.Event(), itertools.count()
+        self.expect(user.put("/v1/topics/work", settings), 201)
+        for group in groups:
+            self.expect(user.post("/v1/topics/work/groups/%s/receive" % group, {}), 200)
+        publishers = [cluster.at(i, user) for i in range(3)]
+
+        def send(**more):
+            n = next(numbers)
+            self.expect(publishers[n % 3].post("/v1/topics/work/messages", {"messages": [{"body": str(n), **more}]}), 201)
+            had = [got.get(timeout=20 * SLOW) for _ in groups]
+            self.assertEqual(sorted((group, body) for group, body, _ in had), [(group, str(n)) for group in groups])
+            return min(at for _, _, at in had)
+        with concurrent.futures.ThreadPoolExecutor(9 * len(groups)) as threads:
+            running = [threads.submit(self.consume, cluster.at(i % 3, user), group, got, stop) for group in groups for i in range(9)]
+            try:
+                yield send
+            finally:
+                stop.set()
+                for consumer in running:
+                    consumer.result()
+
+    def count(self, cluster, name):
+        return float(re.search(r"^%s (\S+)$" % re.escape(name), cluster.get(0, "/metrics")[1], re.M)[1])
+
+    def test_one_consumer_is_asked_and_shares_the_sync_of_the_message(self):
+        cluster = self.cluster(3, "--workers", "1")
+        cluster.wait_spread()
+        names = 'belfry_commands_total{kind="queue",op="do_receive",result="ok"}', "belfry_log_sync_seconds_count{}"
+        with self.consumers(cluster, ["a"]) as send:
+            send()
+            before = [self.count(cluster, name) for name in names]
+            for _ in range(100):
+                send()
+            receives, syncs = ((self.count(cluster, name) - then) / 100 for name, then in zip(names, before))
+        print("a message took %.2f receives and %.2f syncs" % (receives, syncs))
+        self.assertLess(receives, 1.5)
+        self.assertLess(syncs, 2.5)  # the message with its receive, and the acknowledgement
+
+    def test_a_consumer_that_was_woken_in_vain_waits_on(self):
+        with self.consumers(self.cluster(), ["a", "b"], partitions=3) as send:
+            for _ in range(6):
+                began = time.time()
+                self.assertGreater(send(delay_ms=400) - began, 0.1)
+                send()
 
 
 class Many(unittest.TestCase):
