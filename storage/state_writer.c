@@ -21,9 +21,9 @@ struct state_writer {
     enum err pin_err;
     /* The transaction under way; the thread's alone. */
     bool is_open;
-    struct list open; /* batches in it */
-    size_t open_entries;
-    int64_t open_ns; /* since when */
+    struct list open;    /* batches in it */
+    size_t open_entries; /* of the group that has most in it */
+    int64_t open_ns;     /* since when */
     pthread_t thread;
     struct state_writer_stats stats;
 };
@@ -220,7 +220,14 @@ static void end_open(struct state_writer *writer, enum err err)
     count(writer, start);
 }
 
-/* Adds them, one at least, to the transaction that is open. Then readers see them. */
+static void count_open(struct state_writer *writer, unsigned group)
+{
+    const struct state *state = writer->options.state;
+    size_t entries = state_applied_index(state, group) - state_partition(state, group)->applied_index;
+    writer->open_entries = entries > writer->open_entries ? entries : writer->open_entries;
+}
+
+/* Adds them, one at least, to the transaction that is open. Then readers see them, and their outcomes are told. */
 static void apply(struct state_writer *writer, struct list *batches)
 {
     enum err err;
@@ -228,22 +235,21 @@ static void apply(struct state_writer *writer, struct list *batches)
         finish(writer, batches, err);
         return;
     }
-    bool early = container_of(batches->next, struct apply_batch, link)->early; /* all of them, so far */
-    err = begin(writer, early);
+    struct list *first = batches->next;
+    err = begin(writer, true);
     for (struct list *link = list_pop(batches); link != NULL; link = list_pop(batches)) {
         struct apply_batch *batch = container_of(link, struct apply_batch, link);
         list_add_tail(&writer->open, link);
-        writer->open_entries += batch->len;
         err = err == OK ? apply_batch(writer, batch) : err;
-        if (err == OK && batch->early) {
-            give_outcomes(writer, batch);
-        }
-        early = early && batch->early;
+        count_open(writer, batch->group);
     }
     if (err != OK) {
         roll_back(writer);
         end_open(writer, err);
-    } else if (early && state_show(writer->options.state)) {
+    } else if (state_show(writer->options.state)) {
+        for (struct list *link = first; link != &writer->open; link = link->next) {
+            give_outcomes(writer, container_of(link, struct apply_batch, link));
+        }
         writer->options.shown(writer->options.ctx, writer->options.state, false);
     } else {
         end_open(writer, OK);

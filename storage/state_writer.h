@@ -4,10 +4,10 @@
  *
  * The outcome of an entry is known before its transaction ends, and stays true even if the transaction is lost: the
  * entry is in the log, and has the same outcome when it is applied again. So neither answers nor readers wait
- * for the end of the transaction: the thread shows them each change at once (state_show). It commits after
- * LIMIT_APPLY_MS, LIMIT_APPLY_BATCH entries or a full overlay, for a job or a pin, and at once for a batch that is not
- * `early`. Commits must be few, because each writes a new copy of every page that it changes, and the next durable
- * point takes all these copies to the disk.
+ * for the end of the transaction: the thread shows them each change at once (state_show), and then tells the outcomes.
+ * So what was answered can be read, whatever happens to the disk afterwards. It commits after LIMIT_APPLY_MS,
+ * LIMIT_APPLY_BATCH entries of one group or a full overlay, and for a job or a pin. Commits must be few, because each
+ * writes a new copy of every page that it changes, and the next durable point takes all these copies to the disk.
  *
  * If the disk is full, the thread waits and tries again. Damage or a failed write stops it for good: later batches
  * complete with the error, and nothing is applied any more. */
@@ -32,7 +32,6 @@ struct apply_batch {
     uint16_t group;
     struct apply_entry *entries;
     size_t len;
-    bool early;   /* outcomes are told before the commit; else right after it, which comes at once */
     bool told;    /* the writer's */
     enum err err; /* set before done: OK, or why nothing of it was applied */
     /* On the writer's thread. First told: the outcomes, which are the submitter's then; not when it failed

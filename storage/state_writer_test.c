@@ -26,7 +26,6 @@ struct thing {
     struct state_job job;
     struct apply_entry entries[ENTRIES];
     struct world *world;
-    bool early;
     enum err fails[4]; /* what the job's runs return, before OK */
     unsigned runs;
     uint64_t found; /* applied index when it ran last */
@@ -79,6 +78,12 @@ static void batch_told(struct apply_batch *batch)
 {
     struct thing *thing = container_of(batch, struct thing, batch);
     thing->commits_when_told = commits_of(thing->world);
+    struct state_reader *reader;
+    struct bytes value, key = bytes_of(&thing->entries[ENTRIES - 1].index, sizeof(uint64_t));
+    assert_int_equal(state_reader_new(thing->world->state, &reader), OK);
+    assert_int_equal(state_reader_renew(reader), OK);
+    assert_int_equal(rows_get(state_reader_rows(reader, 1), 1, key, &value), OK);
+    state_reader_free(reader);
 }
 
 static void batch_done(struct apply_batch *batch)
@@ -148,7 +153,6 @@ static void submit_batch(struct world *world, struct thing *thing, uint64_t *las
                                         .entries = thing->entries,
                                         .len = ENTRIES,
                                         .err = ERR_IO,
-                                        .early = thing->early,
                                         .outcomes = batch_told,
                                         .done = batch_done};
     struct list batches;
@@ -279,31 +283,26 @@ static void test_a_job_given_up_by_a_stop_ends_what_follows(void **unused)
     assert_true(job.order == 1 && batch.order == 2 && after.order == 3);
 }
 
-static void test_outcomes_are_told_early_or_after_the_commit(void **unused)
+static void test_outcomes_are_told_when_readers_see_them_and_before_the_commit(void **unused)
 {
     (void)unused;
     struct world world;
-    struct thing early = {.early = true}, late = {0};
+    struct thing batch = {0};
     uint64_t last = 0;
     open_world(&world);
-    submit_batch(&world, &early, &last);
+    submit_batch(&world, &batch, &last);
     wait_for(&world, 1); /* nobody hurries it: it ends by itself */
+    assert_true(batch.batch.told);
     assert_int_equal(world.commits_when_shown, 0);
-    submit_batch(&world, &late, &last);
-    wait_for(&world, 2);
-    assert_true(early.batch.told && late.batch.told);
-    assert_int_equal(world.commits_when_shown, 2);
-    assert_int_equal(early.commits_when_told, 0);
-    assert_int_equal(early.commits_when_done, 1);
-    assert_int_equal(late.commits_when_told, 2);
-    assert_int_equal(late.commits_when_done, 2);
+    assert_int_equal(batch.commits_when_told, 0);
+    assert_int_equal(batch.commits_when_done, 1);
     close_world(&world);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_outcomes_are_told_early_or_after_the_commit),
+        cmocka_unit_test(test_outcomes_are_told_when_readers_see_them_and_before_the_commit),
         cmocka_unit_test(test_jobs_and_batches_are_done_in_their_order),
         cmocka_unit_test(test_a_job_that_refuses_leaves_nothing_and_harms_nobody),
         cmocka_unit_test(test_a_job_waits_for_room_as_batches_do),

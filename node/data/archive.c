@@ -19,6 +19,7 @@
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
 #include "node/data/backup_files.h"
+#include "node/data/data_lock.h"
 #include "node/data/log_tail.h"
 #include "node/http/s3.h"
 #include "storage/backup.h"
@@ -72,12 +73,15 @@ static void print_manifest(const struct backup_manifest *manifest)
 
 /* ---- backup ---- */
 
-/* After a crash of the operating system, the state is usable only when a node has set it back to its durable point. */
-static bool is_usable(const char *data, unsigned partitions)
+/* After a crash of the operating system, the state is usable only when a node has set it back to its durable point.
+ * *out_killed: it may lack the last writes that were acknowledged, and no node applies them again from its log. */
+static bool is_usable(const char *data, unsigned partitions, bool *out_killed)
 {
     struct durable_status status;
+    bool runs = data_is_written(data); /* first: a node that stops in order is not taken for one that was killed */
     enum err err = durable_status(disk_posix(), data, partitions, &status);
     free(status.applied);
+    *out_killed = status.start == DURABLE_KILLED && !runs;
     return err == OK && status.start != DURABLE_CRASHED;
 }
 
@@ -178,7 +182,7 @@ static int64_t catch_up(const char *data, archive_behind *ask_behind, struct sta
         if (clock_boot_ms(clock_system()) > until_ms) {
             (void)fputs(
                 "belfry: this backup may lack the last writes: the node does not get them into its state's file. If "
-                "another node is ready, make one there\n",
+                "another node is ready, make one there; else restore this one with --with-log\n",
                 stderr);
             behind_ms = -1;
             break;
@@ -198,7 +202,8 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
     if (err != OK) {
         return fail("the data directory has no identity that can be read", err);
     }
-    if (!is_usable(data, identity.partitions + 1)) {
+    bool killed;
+    if (!is_usable(data, identity.partitions + 1, &killed)) {
         return fail("the system went down, or the durable point is damaged: start the node first", ERR_CONFLICT);
     }
     disk_path(data, "state", state_dir);
@@ -246,6 +251,11 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
             (unsigned long long)manifest.files_lacking);
     }
     free(manifest.books);
+    if (err == OK && killed) {
+        return fail("this backup may lack the last writes: the node did not stop in order, and has them in its log. "
+                    "Start it and make another backup, or restore this one with --with-log",
+                    ERR_CONFLICT);
+    }
     return err == OK ? 0 : fail(why, err);
 }
 

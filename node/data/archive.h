@@ -13,7 +13,8 @@ typedef int64_t archive_behind(const char *data, unsigned partitions, uint64_t *
 
 /* Backs up a data directory, with or without a node that uses it. The reader is a process of its own and makes nobody
  * wait. The backup includes the node's secrets, because a restored node needs them. To a storage it is sent while it is
- * made. Prints what it made. Returns the exit status: 0 done, 1 not done. */
+ * made. Prints what it made. Returns the exit status: 0 done; 1 not done, or made of a node that was killed, so that it
+ * may lack the last writes. */
 int archive_backup(const char *data, archive_behind *ask_behind, const struct backup_where *where,
                    const char *key_file);
 /* Reads a whole backup and prints what it holds. Returns 0 if it is whole, and 1 if it is damaged or the key is

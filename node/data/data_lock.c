@@ -33,3 +33,15 @@ int data_lock(const char *data, int how)
     }
     return fd;
 }
+
+bool data_is_written(const char *data)
+{
+    char path[PATH_MAX];
+    disk_path(data, "lock", path);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    bool written = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return written;
+}

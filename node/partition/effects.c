@@ -149,6 +149,7 @@ static void apply_done(struct apply_batch *batch)
 static void on_apply(void *ctx, struct raft_group *group, const struct raft_group_entry *entry)
 {
     struct partition *partition = ctx;
+    (void)group;
     if (partition->stopped) {
         return; /* a sole voter commits at once whatever its log holds at the start */
     }
@@ -158,7 +159,6 @@ static void on_apply(void *ctx, struct raft_group *group, const struct raft_grou
         apply->deliver_outcomes.run = deliver_outcomes;
         apply->done.run = entries_applied;
         apply->batch.group = (uint16_t)partition->number;
-        apply->batch.early = !raft_group_is_sole_voter(group); /* a sole replica reads only what it has applied */
         apply->batch.outcomes = on_outcomes;
         apply->batch.done = apply_done;
         partition->building = &apply->batch;

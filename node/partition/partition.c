@@ -350,7 +350,10 @@ int64_t partitions_behind_ms(const struct node *node)
 {
     int64_t longest_ms = 0;
     for (unsigned p = 0; p < node->partitions_len && longest_ms >= 0; p++) {
-        int64_t ms = partition_behind_ms(&node->partitions[p]);
+        const struct partition *partition = &node->partitions[p];
+        bool sole = atomic_load(&partition->contact_ns) == INT64_MAX;
+        int64_t ms =
+            sole && partition_carried_out(partition) < partition->at_start ? -1 : partition_behind_ms(partition);
         longest_ms = ms < 0 || ms > longest_ms ? ms : longest_ms;
     }
     return longest_ms;

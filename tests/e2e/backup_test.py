@@ -121,6 +121,26 @@ class Backup(NodeTest):
             node.start()
             node.stop()
 
+    def test_the_backup_of_a_killed_node_says_what_it_may_lack(self):
+        node, file = Node().start(), self.node.dir + "/killed"
+        self.addCleanup(node.close)
+        user = node.signup("ada")
+        path = "/v1/reminders/" + self.expect(user.post("/v1/reminders", {"title": "last"}), 201).json["id"]
+        node.kill()
+        done = run("backup", file, "--data", node.data, "--key-file", self.key)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("Start it and make another backup, or restore this one with --with-log", done.stderr)
+
+        def check_restored(*words):
+            restored = Node()
+            self.addCleanup(restored.close)
+            self.good(run("restore", *words, "--data", restored.data, "--key-file", self.key))
+            self.expect(restored.start().client(user.token).get(path), 200)
+        check_restored(file, "--with-log", node.data)
+        node.start()
+        self.good(run("backup", file + "2", "--data", node.data, "--key-file", self.key))
+        check_restored(file + "2")
+
     def test_who_was_further_than_the_backup_loads_anew(self):
         """Else he would hear nothing until the new cluster is as old as the lost one was."""
         client, file = self.user, self.node.dir + "/early"
