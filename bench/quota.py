@@ -18,22 +18,19 @@ PERIOD_US = int(os.environ.get("PERIOD_MS", "100")) * 1000
 HEARTBEATS = ["--election-timeout-ms", "2000", "--heartbeat-ms", "200"]  # a node may stand still for most of a period
 
 
-class Quota:
-    """A cgroup with a part of a core."""
+class Cgroup:
+    """A cgroup of one controller. v1 and v2: the controller's name in each, and the files that are written."""
 
-    def __init__(self, name, share):
-        quota = max(int(share * PERIOD_US), 1000)
-        if os.path.exists("/sys/fs/cgroup/cpu/cpu.cfs_quota_us") or os.path.exists("/sys/fs/cgroup/cpu/cpu.shares"):
-            self.dir = "/sys/fs/cgroup/cpu/" + name
-            files = {"cpu.cfs_period_us": PERIOD_US, "cpu.cfs_quota_us": quota}
-        elif "cpu" in open("/sys/fs/cgroup/cgroup.controllers").read().split():
+    def __init__(self, name, v1, v2):
+        if os.path.exists("/sys/fs/cgroup/%s/cgroup.procs" % v1[0]):
+            self.dir, files = "/sys/fs/cgroup/%s/%s" % (v1[0], name), v1[1]
+        elif v2[0] in open("/sys/fs/cgroup/cgroup.controllers").read().split():
             with open("/sys/fs/cgroup/cgroup.subtree_control", "w") as f:
-                f.write("+cpu")
-            self.dir = "/sys/fs/cgroup/" + name
-            files = {"cpu.max": "%d %d" % (quota, PERIOD_US)}
+                f.write("+" + v2[0])
+            self.dir, files = "/sys/fs/cgroup/" + name, v2[1]
         else:
-            sys.exit("there is no cpu controller")
-        os.mkdir(self.dir)
+            sys.exit("there is no %s controller" % v2[0])
+        os.makedirs(self.dir, exist_ok=True)  # in v2 the controllers share it
         for file, value in files.items():
             with open(os.path.join(self.dir, file), "w") as f:
                 f.write(str(value))
@@ -42,16 +39,36 @@ class Quota:
         with open(os.path.join(self.dir, "cgroup.procs"), "w") as f:
             f.write("0")
 
+    def close(self):
+        for _ in range(100):
+            try:
+                return os.rmdir(self.dir) if os.path.exists(self.dir) else None
+            except OSError:
+                time.sleep(0.05)
+
+
+class Quota(Cgroup):
+    """A part of a core."""
+
+    def __init__(self, name, share):
+        quota = max(int(share * PERIOD_US), 1000)
+        super().__init__(name, ("cpu", {"cpu.cfs_period_us": PERIOD_US, "cpu.cfs_quota_us": quota}), ("cpu", {"cpu.max": "%d %d" % (quota, PERIOD_US)}))
+
     def cpu_seconds(self):
         """Of the node and its hashing processes."""
         return sum(cpu_seconds(int(pid)) for pid in open(os.path.join(self.dir, "cgroup.procs")).read().split())
 
-    def close(self):
-        for _ in range(100):
-            try:
-                return os.rmdir(self.dir)
-            except OSError:
-                time.sleep(0.05)
+
+class DiskLimit(Cgroup):
+    """So many writes and MB a second, on the disk that has the folder. In v1 what the kernel writes back by itself does not count."""
+
+    def __init__(self, name, folder, writes, mb):
+        device = os.stat(folder).st_dev
+        path = os.path.realpath("/sys/dev/block/%d:%d" % (os.major(device), os.minor(device)))
+        with open(path + ("/../dev" if os.path.exists(path + "/partition") else "/dev")) as f:
+            disk = f.read().strip()
+        super().__init__(name, ("blkio", {"blkio.throttle.write_iops_device": "%s %d" % (disk, writes), "blkio.throttle.write_bps_device": "%s %d" % (disk, mb * 10**6)}),
+                         ("io", {"io.max": "%s wiops=%d wbps=%d" % (disk, writes, mb * 10**6)}))
 
 
 class Cluster:

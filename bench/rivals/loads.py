@@ -1,12 +1,15 @@
 """What is sent to the servers, and what they use for it. Every load ends by itself, and fails if a request does."""
 import collections
+import contextlib
 import http.client
 import itertools
 import json
 import os
 import re
+import signal
 import socket
 import subprocess
+import tempfile
 import threading
 import time
 
@@ -53,6 +56,18 @@ class Meter:
     def __exit__(self, *_):
         self.cpu, self.written, stolen, ticks = (now - then for now, then in zip(self.read(), self.before))
         self.steal = stolen / max(ticks, 1)
+
+
+@contextlib.contextmanager
+def neighbour():
+    """Another tenant of the machine: it keeps a core busy, and writes and syncs 32 MiB every second."""
+    with tempfile.TemporaryDirectory() as folder:
+        script = "while :; do :; done & while sleep 1; do dd if=/dev/zero of=%s/file bs=1M count=32 conv=fsync status=none; done" % folder
+        with subprocess.Popen(["sh", "-c", script], start_new_session=True) as process:
+            try:
+                yield
+            finally:
+                os.killpg(process.pid, signal.SIGKILL)
 
 
 # ---- HTTP ----
@@ -182,5 +197,5 @@ def redis_sets(servers, connections):
 def raw_hashes(servers):
     """Argon2id a second on all cores, within the first server's share of the machine."""
     done = subprocess.run([BUILD + "/bench_argon2", str(os.cpu_count()), str(SECONDS)], capture_output=True, text=True, check=True,
-                          preexec_fn=servers.quotas[0].enter if servers.quotas else None)
+                          preexec_fn=lambda: servers.enter(0))
     return float(done.stdout.split()[0])

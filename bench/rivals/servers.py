@@ -1,5 +1,6 @@
 """belfry and its rivals, as Debian ships them: each kind starts its processes in a folder of their own, on loopback, and says
-what they use. With SHARE each process is held to so much of a core (bench/quota.py; needs root)."""
+what they use. With SHARE each process is held to so much of a core, with DISK to so many writes and MB a second
+(bench/quota.py; needs root)."""
 import base64
 import collections
 import contextlib
@@ -15,9 +16,10 @@ import time
 import urllib.request
 
 from local import anonymous_kib, cpu_seconds, free_ports, post
-from quota import BINARY, Quota
+from quota import BINARY, DiskLimit, Quota
 
 SHARE = float(os.environ.get("SHARE", "0"))
+DISK = [int(word) for word in os.environ.get("DISK", "").split(",") if word]
 RABBITMQ = "/usr/lib/rabbitmq/bin/rabbitmq-server"  # the one in the path changes its user
 VALUE = "x" * 200
 ACCOUNTS = 32
@@ -34,10 +36,12 @@ class Servers:
     def __init__(self, count=None):
         self.count = count or self.count
         self.dir = tempfile.mkdtemp(prefix="belfry-bench-")
-        self.processes, self.quotas = {}, []
+        self.processes, self.cgroups = {}, [[] for _ in range(self.count)]
         try:
-            for i in range(self.count if SHARE else 0):
-                self.quotas.append(Quota("belfry-bench-%d-%d" % (os.getpid(), i), SHARE))
+            for i, cgroups in enumerate(self.cgroups):
+                name = "belfry-bench-%d-%d" % (os.getpid(), i)
+                cgroups += [Quota(name, SHARE)] if SHARE else []
+                cgroups += [DiskLimit(name, self.dir, *DISK)] if DISK else []
             self.prepare()
             for i in range(self.count):
                 self.start(i)
@@ -69,8 +73,12 @@ class Servers:
 
     def launch(self, i, command, env=None):
         with open("%s/%d.out" % (self.dir, i), "ab") as out:
-            self.processes[i] = subprocess.Popen(command, stdout=out, stderr=out, env=env, start_new_session=True,
-                                                 preexec_fn=self.quotas[i].enter if SHARE else None)
+            self.processes[i] = subprocess.Popen(command, stdout=out, stderr=out, env=env, start_new_session=True, preexec_fn=lambda: self.enter(i))
+
+    def enter(self, i):
+        """The calling process gets that server's limits."""
+        for cgroup in self.cgroups[i]:
+            cgroup.enter()
 
     def kill(self, i):
         with contextlib.suppress(ProcessLookupError):
@@ -146,8 +154,8 @@ class Servers:
         until = time.monotonic() + 10
         while any(os.path.exists("/proc/%d" % pid) for pid in pids) and time.monotonic() < until:
             time.sleep(0.05)
-        for quota in self.quotas:
-            quota.close()
+        for cgroup in sum(self.cgroups, []):
+            cgroup.close()
         shutil.rmtree(self.dir, ignore_errors=True)
 
 
