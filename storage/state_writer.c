@@ -1,5 +1,6 @@
 #include "storage/state_writer.h"
 
+#include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <time.h>
@@ -163,7 +164,8 @@ static enum err settle(struct state_writer *writer, enum err err, struct state_j
         /* A full disk shows as a short write too; nothing was committed, so once more is safe. */
         err = try_again(writer, job, out_refused);
     }
-    while (err == ERR_DISK_FULL && !is_stopping(writer)) {
+    for (int ms = 0; err == ERR_DISK_FULL && !is_stopping(writer); ms += ms < INT_MAX - RETRY_MS ? RETRY_MS : 0) {
+        atomic_store(&writer->stats.waited_ms, ms);
         atomic_store(&writer->stats.err, (int)err);
         err = try_again(writer, job, out_refused);
     }

@@ -393,7 +393,7 @@ static enum err begin_group(const struct restore *restore, struct segments *log,
     uint64_t last_term = restore->with_log == NULL ? term : restore->tail.recovery.highest_term[group];
     last_term = last_term > term ? last_term : term;
     TRY(segments_begin_group(log, group, last_term + 1, index, term));
-    TRY(restore->with_log == NULL ? OK : log_tail_add(&restore->tail, log, group, &index, &term));
+    TRY(restore->with_log == NULL ? OK : log_tail_add(&restore->tail, log, group, alone, &index, &term));
     if (index > metadata->applied_index) {
         (void)printf("partition %u: %llu more from the log\n", group,
                      (unsigned long long)(index - metadata->applied_index));

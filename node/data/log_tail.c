@@ -56,8 +56,8 @@ void log_tail_close(struct log_tail *tail)
     }
 }
 
-enum err log_tail_add(const struct log_tail *tail, struct segments *log, uint16_t group, uint64_t *index,
-                      uint64_t *term)
+enum err log_tail_add(const struct log_tail *tail, struct segments *log, uint16_t group, struct bytes members,
+                      uint64_t *index, uint64_t *term)
 {
     const struct raft_group_start *start = &tail->recovery.starts[group];
     for (size_t i = 0; i < start->entries_len; i++) {
@@ -66,12 +66,19 @@ enum err log_tail_add(const struct log_tail *tail, struct segments *log, uint16_
         if (entry->index != *index + 1) {
             continue; /* the backup has it */
         }
-        TRY(segments_add(log, &(struct segment_record){.type = RECORD_ENTRY,
-                                                       .kind = changes ? ENTRY_BARRIER : entry->kind,
-                                                       .group = group,
-                                                       .index = entry->index,
-                                                       .term = entry->term,
-                                                       .payload = changes ? BYTES_NONE : entry->payload}));
+        struct segment_record record = {.type = RECORD_ENTRY,
+                                        .kind = entry->kind,
+                                        .group = group,
+                                        .index = entry->index,
+                                        .term = entry->term,
+                                        .payload = entry->payload};
+        if (changes && entry->index == 1) { /* the backup has nothing of the group, and a log begins with its members */
+            record.payload = members;
+        } else if (changes) {
+            record.kind = ENTRY_BARRIER;
+            record.payload = BYTES_NONE;
+        }
+        TRY(segments_add(log, &record));
         *index = entry->index;
         *term = entry->term;
     }

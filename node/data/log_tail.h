@@ -19,8 +19,8 @@ enum err log_tail_open(struct log_tail *tail, const char *data, const struct bac
                        size_t cap) MUST_USE;
 void log_tail_close(struct log_tail *tail);
 /* Adds the entries of a group behind entry *index to a new log. *index and *term become those of the last one. Entries
- * that change the old cluster's membership count for nothing in the new one. */
-enum err log_tail_add(const struct log_tail *tail, struct segments *log, uint16_t group, uint64_t *index,
-                      uint64_t *term) MUST_USE;
+ * that change the old cluster's membership count for nothing in the new one, which has these `members`. */
+enum err log_tail_add(const struct log_tail *tail, struct segments *log, uint16_t group, struct bytes members,
+                      uint64_t *index, uint64_t *term) MUST_USE;
 
 #endif

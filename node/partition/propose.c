@@ -7,6 +7,9 @@
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
 
+/* If the state meets a full disk, it goes on within this time with the room of the spare file (storage/space.h). */
+enum { SPARE_COMES_MS = 1000 };
+
 /* The reason why this node may propose nothing now, or OK. */
 static enum err refusal(struct node_worker *worker, struct partition *partition, const struct submission *submission)
 {
@@ -20,8 +23,10 @@ static enum err refusal(struct node_worker *worker, struct partition *partition,
     if (atomic_load_explicit(&node->gave_way, memory_order_relaxed)) {
         return ERR_OTHER_CLUSTER;
     }
-    int state = atomic_load_explicit(&state_writer_stats(node->state_writer)->err, memory_order_relaxed);
-    if (state != OK) {
+    const struct state_writer_stats *stats = state_writer_stats(node->state_writer);
+    int state = atomic_load(&stats->err);
+    bool hopes = state == ERR_DISK_FULL && submission->when_full && atomic_load(&stats->waited_ms) < SPARE_COMES_MS;
+    if (state != OK && !hopes) {
         return state == ERR_DISK_FULL ? ERR_DISK_FULL : ERR_READ_ONLY;
     }
     bool full = atomic_load_explicit(&node->state_full, memory_order_relaxed) || node_disk_is_low(node);

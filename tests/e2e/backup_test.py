@@ -122,6 +122,7 @@ class Backup(NodeTest):
             node.stop()
 
     def test_the_backup_of_a_killed_node_says_what_it_may_lack(self):
+        """So soon after its first start, the state's file mostly has nothing at all."""
         node, file = Node().start(), self.node.dir + "/killed"
         self.addCleanup(node.close)
         user = node.signup("ada")
