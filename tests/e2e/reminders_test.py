@@ -456,13 +456,13 @@ class Storm(unittest.TestCase):
                 users[i] = cluster.nodes[i % 3].signup("user%d" % i)
             first = int(time.time() * 1000) + int(2000 * SLOW)
             for n in range(600):
-                user = users[n % 6]
-                body = {"title": "storm", "due_at": iso(first + n * 10)}
+                user, at = users[n % 6], max(first + n * 10, int(time.time() * 1000))  # what is made a minute late does not ring
+                body = {"title": "storm", "due_at": iso(at)}
                 if n % 5 == 0:
                     body["assignee"] = "user%d" % ((n + 1) % 6)
                 made = user.post("/v1/reminders", body)
                 self.assertEqual(made.status, 201, made.text)
-                due[made.json["id"]] = (first + n * 10, n)
+                due[made.json["id"]] = (at, n)
             for victim in (0, 1, 2):
                 time.sleep(1.2 * SLOW)
                 cluster.kill(victim)
@@ -478,7 +478,9 @@ class Storm(unittest.TestCase):
                     seen.setdefault(event["id"], []).append(i)
             for id_, (_, n) in due.items():
                 want = [n % 6] + ([(n + 1) % 6] if n % 5 == 0 else [])
-                self.assertEqual(sorted(seen[id_]), sorted(want))
+                if sorted(seen.get(id_, [])) != sorted(want):
+                    self.fail("reminder %d rang for %s instead of %s; %d of %d rang. It is %s now:\n%s" % (
+                        n, seen.get(id_), want, len(seen), len(due), iso(int(time.time() * 1000)), cluster.at(0, users[n % 6]).get("/v1/reminders/" + id_).text))
 
 
 if __name__ == "__main__":
