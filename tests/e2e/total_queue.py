@@ -483,6 +483,10 @@ class Judge:
             return millis(p.message["deliver_at"]) / 1000
         return (millis(delivery.published_at) + p.message.get("delay_ms", 0)) / 1000
 
+    def given_back(self, delivery):
+        """When its client closed the stream that it came by: that ends the lease, and a last attempt with it."""
+        return self.load.left.get(delivery.place[0], math.inf)
+
     def check_reason(self, topic, key, before, after, settles):
         """Why it came again: a nack, the lease's end, or the end of the stream that it came by."""
         mine = [s for s in settles if s.attempt == before.attempt]
@@ -492,7 +496,7 @@ class Judge:
         if any(s.began < after.ended for s in nacks):
             self.counts["again after a nack"] += 1
             return
-        if self.load.left.get(before.place[0], math.inf) <= after.ended:
+        if self.given_back(before) <= after.ended:
             self.counts["again after its stream"] += 1
             return
         extended = [s.began + s.lasts for s in mine if s.verb == "extend" and s.result == "ok"]
@@ -518,7 +522,7 @@ class Judge:
             seen = [d for d in deliveries if d.attempt == last]
             if not seen:
                 return None
-            ends = [s.began for s in mine if s.verb == "nack"] + [seen[0].began + topic.visibility - CLOCKS_S]
+            ends = [s.began for s in mine if s.verb == "nack"] + [seen[0].began + topic.visibility - CLOCKS_S, self.given_back(seen[0])]
         return min(ends) if ends else None
 
     def check_keys(self, topic, key, ids, deliveries, settles, dead):
@@ -538,7 +542,8 @@ class Judge:
                 if first is None or end is None:
                     continue
                 if first < end:
-                    self.say("a key's next before the end", key, name, before, after, end - first, deliveries[before], deliveries[after])
+                    self.say("a key's next before the end", key, name, before, after, "by %.3f s" % (end - first), "dead" if before in dead else "acknowledged",
+                             settles[before], deliveries[before], deliveries[after])
                 if any(d.began > first for d in deliveries[before]):
                     self.say("a key's message after its next", key, name, before, after)
 
@@ -568,7 +573,8 @@ class Judge:
         self.counts["receives of unknown outcome, messages at most"] += self.load.lost[key]
 
     def report(self):
-        return ", ".join("%s %d" % item for item in sorted(self.counts.items()) if item[1])
+        """With the beginning of each fault: an assertion would shorten them to nothing."""
+        return "\n".join([", ".join("%s %d" % item for item in sorted(self.counts.items()) if item[1])] + [line[:600] for line in self.wrong])
 
 
 def millis(text):
