@@ -69,6 +69,12 @@ def cpu_seconds(pid, ended=False):
     return sum(map(int, fields[11:15 if ended else 13])) / os.sysconf("SC_CLK_TCK")
 
 
+def major_faults(pid):
+    """How often that process has waited for a page from the disk."""
+    with open("/proc/%d/stat" % pid) as f:
+        return int(f.read().rsplit(")", 1)[1].split()[9])
+
+
 def machine_ticks():
     """Of all processors: those that the machine's host took, and all."""
     with open("/proc/stat") as f:

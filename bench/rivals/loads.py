@@ -194,8 +194,8 @@ def redis_sets(servers, connections):
     return Result(count, count / float(row[1]), float(row[4]), float(row[6]))
 
 
-def raw_hashes(servers):
+def raw_hashes(servers, seconds):
     """Argon2id a second on all cores, within the first server's share of the machine."""
-    done = subprocess.run([BUILD + "/bench_argon2", str(os.cpu_count()), str(SECONDS)], capture_output=True, text=True, check=True,
+    done = subprocess.run([BUILD + "/bench_argon2", str(os.cpu_count()), str(seconds)], capture_output=True, text=True, check=True,
                           preexec_fn=lambda: servers.enter(0))
     return float(done.stdout.split()[0])

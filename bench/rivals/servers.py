@@ -203,6 +203,9 @@ class Belfry(Servers):
         subprocess.run([BINARY, "drain", "127.0.0.1:%d" % self.peer_ports[i], "--data", "%s/%d" % (self.dir, i)], check=True, stdout=subprocess.DEVNULL)
         self.wait_until(lambda: self.metric(i, "belfry_partition_leader") == 0)
 
+    def sign_ups(self):
+        return [("POST", "/v1/auth/signup", JSON, json.dumps({"username": "uNUMBER", "email": "uNUMBER@example.org", "password": "correct horse"}))]
+
     def writes(self):
         return [("POST", "/v1/reminders", {**JSON, **bearer}, json.dumps({"title": VALUE})) for bearer in self.bearers()]
 

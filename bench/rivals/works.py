@@ -7,6 +7,7 @@ import resource
 import time
 import urllib.request
 
+from local import major_faults
 from queues import number
 from rivals import loads
 from rivals.loads import SECONDS, Meter, wrk
@@ -91,6 +92,16 @@ def way(servers):
         yield "a message's way, syncs a node", (servers.syncs() - syncs) / result["issued"] / servers.count
 
 
+def filled(servers):
+    """Fills a queue. Gives the load that receives from it."""
+    flags = declared(servers, "receive", 100)
+    servers.filling(True)
+    count = loads.queue(servers, "publish", *flags, "--count=%d" % FILL, "--warm-up=0", "--seconds=%d" % (3 * SECONDS))["confirmed"]
+    servers.filling(False)
+    time.sleep(1)
+    return lambda: loads.queue(servers, "receive", *flags, "--count=%d" % count, "--warm-up=0.2", "--seconds=%d" % SECONDS)
+
+
 def queue(kind):
     with kind() as servers:
         yield from way(servers)
@@ -100,20 +111,18 @@ def queue(kind):
                 result = loads.queue(servers, "publish", *flags, "--publishers=%d" % publishers, "--seconds=%d" % SECONDS)
             yield from rates("publish by %d" % batch, result)
             yield "publish by %d, bytes to disk a byte" % batch, used.written / (result["confirmed"] * len(VALUE))
-        flags = declared(servers, "receive", 100)
-        servers.filling(True)
-        filled = loads.queue(servers, "publish", *flags, "--count=%d" % FILL, "--warm-up=0", "--seconds=%d" % (3 * SECONDS))["confirmed"]
-        servers.filling(False)
-        time.sleep(1)
-        yield from rates("receive by 100", loads.queue(servers, "receive", *flags, "--count=%d" % filled, "--warm-up=0.2", "--seconds=%d" % SECONDS))
+        receive = filled(servers)
+        yield from rates("receive by 100", receive())
         yield "memory of a server after messages, MiB", servers.anonymous_kib() / 1024 / servers.count
 
 
 def sign_ups(kind):
-    body = json.dumps({"username": "uNUMBER", "email": "uNUMBER@example.org", "password": "correct horse"})
+    """Longer than the other loads: there are few in a second, and wrk does not count those that are under way at its end. The
+    machine's own rate is taken before and after, as it drifts."""
     with kind(1) as servers:
-        yield "raw Argon2id, a second", loads.raw_hashes(servers)
-        result = wrk(servers, [("POST", "/v1/auth/signup", JSON, body)], 4 * os.cpu_count())
+        before = loads.raw_hashes(servers, 2 * SECONDS)
+        result = wrk(servers, servers.sign_ups(), 4 * os.cpu_count(), seconds=4 * SECONDS)
+        yield "raw Argon2id, a second", (before + loads.raw_hashes(servers, 2 * SECONDS)) / 2
         yield "sign-up, a second", result.count / result.seconds
 
 
@@ -137,7 +146,8 @@ def sockets(kind):
 
 
 def records(kind):
-    """One node is filled with reminders. At each power of ten: GETs of reminders of all ages, and writes."""
+    """One node is filled with reminders. At each power of ten: GETs of reminders of all ages, and writes. The GETs come twice,
+    since a machine may have dropped from its memory the pages that nobody has read for a while."""
     with kind(1) as servers:
         reads, count, size, logged_in = [], 0, 10_000, time.monotonic()
         while size <= RECORDS:
@@ -150,7 +160,10 @@ def records(kind):
                 count += made + len(servers.tokens)
             bearers = servers.bearers()
             gets_of_all = [("GET", path, bearers[n], "") for path, n in random.sample(reads, len(reads))]
-            yield "GET p99 ms, by records @ %d" % size, wrk(servers, gets_of_all, CONNECTIONS).p99_ms
+            for what in "GET", "GET again,":
+                faults = servers.sum_over_processes(major_faults)
+                yield "%s p99 ms, by records @ %d" % (what, size), wrk(servers, gets_of_all, CONNECTIONS).p99_ms
+                yield "%s pages from the disk, by records @ %d" % (what, size), servers.sum_over_processes(major_faults) - faults
             written = wrk(servers, servers.writes(), CONNECTIONS, seconds=1 if size < 1_000_000 else SECONDS)
             yield "writes a second, by records @ %d" % size, written.count / written.seconds
             count, size = count + written.count, size * 10
