@@ -11,6 +11,19 @@
 #include "node/data/archive.h"
 #include "node/membership/cluster_join.h"
 
+/* Who asks whether a node runs holds the lock for a moment (data_is_written). */
+static bool take_lock(int fd)
+{
+    enum { TRIES = 100, PAUSE_US = 10000 };
+    for (int i = 0; i < TRIES; i++) {
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0) {
+            return true;
+        }
+        (void)usleep(PAUSE_US);
+    }
+    return false;
+}
+
 enum err directory_lock(struct node *node, char *why, size_t why_cap)
 {
     char path[PATH_MAX];
@@ -24,7 +37,7 @@ enum err directory_lock(struct node *node, char *why, size_t why_cap)
     if (node->lock_fd < 0) {
         return ERR_IO;
     }
-    if (flock(node->lock_fd, LOCK_EX | LOCK_NB) != 0) {
+    if (!take_lock(node->lock_fd)) {
         (void)snprintf(why, why_cap, "another belfry uses the data directory %s", node->config.data);
         return ERR_CONFLICT;
     }

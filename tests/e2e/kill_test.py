@@ -1,6 +1,7 @@
 """kill -9 in the middle of concurrent writes, again and again: after each restart every acknowledged
 write is there, once, and nothing half-made is. ROUNDS=50 is what the release is checked with."""
 import collections
+import fcntl
 import os
 import random
 import threading
@@ -117,6 +118,17 @@ class Locks(NodeTest):
             other.start()
         self.expect(self.node.client().get("/readyz"), 200)
         other.log.close()
+
+    def test_a_node_starts_while_a_backup_asks_whether_it_runs(self):
+        node = Node().start()
+        self.addCleanup(node.close)
+        node.stop()
+        with open(node.data + "/lock") as lock:
+            fcntl.flock(lock, fcntl.LOCK_SH)
+            asked = threading.Timer(0.1, fcntl.flock, (lock, fcntl.LOCK_UN))
+            asked.start()
+            node.start()
+            asked.join()
 
     def test_stop_is_in_order_and_loses_nothing(self):
         user = self.node.signup("stopper")
