@@ -129,7 +129,7 @@ void actor_answered(struct actors *actors, struct actor *actor, int64_t now_ms)
 {
     CHECK(actor->under_way > 0);
     actor->under_way--;
-    if (actor->under_way == 0 && actor->waiting == 0) {
+    if (actor_unanswered(actor) == 0) {
         actor->used_ms = now_ms;
         list_remove(&actor->idle);
         list_add_tail(&actors->idle, &actor->idle);

@@ -108,13 +108,13 @@ static struct watched *in_line(struct watch *watch, struct id id)
     return waits && id_eq(watched->id, id) ? watched : NULL;
 }
 
-/* Returns the number of lines. *out_spare: that of the lines in which more wait. */
-static size_t call_first(struct node_worker *worker, struct id id, unsigned partition, size_t *out_spare)
+enum called { CALLED_NOBODY, CALLED_A_LAST_ONE, CALLED_AND_MORE_WAIT /* in each line */ };
+
+static enum called call_first(struct node_worker *worker, struct id id, unsigned partition)
 {
     struct bytes lines[LIMIT_LINES];
     bool spare[LIMIT_LINES] = {false};
-    size_t len = 0;
-    *out_spare = 0;
+    size_t len = 0, spares = 0;
     struct list *watches = watches_of(worker, id);
     list_each(link, watches)
     {
@@ -124,7 +124,7 @@ static size_t call_first(struct node_worker *worker, struct id id, unsigned part
             at++;
         }
         if (watched != NULL && at < len) {
-            *out_spare += !spare[at];
+            spares += !spare[at];
             spare[at] = true;
         } else if (watched != NULL && len < LIMIT_LINES) {
             lines[len++] = watched->line;
@@ -132,7 +132,7 @@ static size_t call_first(struct node_worker *worker, struct id id, unsigned part
             wait_cut_short(watched->wait);
         }
     }
-    return len;
+    return len == 0 ? CALLED_NOBODY : spares < len ? CALLED_A_LAST_ONE : CALLED_AND_MORE_WAIT;
 }
 
 struct foretold {
@@ -144,21 +144,21 @@ struct foretold {
 static void run_foretold(struct worker *base, struct worker_message *message)
 {
     struct foretold *foretold = container_of(message, struct foretold, message);
-    size_t spare;
-    (void)call_first(node_worker_of(base), foretold->id, foretold->partition, &spare);
+    (void)call_first(node_worker_of(base), foretold->id, foretold->partition);
     free(foretold);
 }
 
 bool waits_foretell(struct node_worker *worker, struct id id, unsigned partition, bool busy)
 {
-    size_t spare, lines = call_first(worker, id, partition, &spare);
-    struct node_worker *other = lines > 0 ? NULL : watch_other_worker(worker, id);
+    enum called called = call_first(worker, id, partition);
+    struct node_worker *other = called == CALLED_NOBODY ? watch_other_worker(worker, id) : NULL;
     if (other != NULL) {
         struct foretold *foretold = mem_alloc(sizeof *foretold);
         *foretold = (struct foretold){{.run = run_foretold}, id, partition};
         worker_post(&other->worker, &foretold->message);
     }
-    return lines > 0 && (spare == lines || busy) && !watch_asked_in_vain(worker, id);
+    return (called == CALLED_AND_MORE_WAIT || (called == CALLED_A_LAST_ONE && busy)) &&
+           !watch_asked_in_vain(worker, id);
 }
 
 void waits_cut_short(struct node_worker *worker)

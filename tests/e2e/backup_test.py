@@ -1,6 +1,7 @@
 """Backups: made under load, read back, restored into a new cluster; refused when a bit is flipped or the key is
 another one, before anything is written."""
 import base64
+import contextlib
 import ctypes
 import glob
 import json
@@ -15,6 +16,8 @@ import unittest
 
 from belfry import BINARY, Node, NodeTest, SLOW, main
 from events import Stream
+
+MESSAGES = 50000
 
 
 def run(*args):
@@ -141,6 +144,28 @@ class Backup(NodeTest):
         node.start()
         self.good(run("backup", file + "2", "--data", node.data, "--key-file", self.key))
         check_restored(file + "2")
+
+    def test_a_backup_while_the_log_is_applied_again_does_not_claim_to_be_whole(self):
+        node, file = Node("--durable-interval-ms", "3600000").start(), self.node.dir + "/replayed"
+        self.addCleanup(node.close)
+        user = node.signup("ada")
+        self.expect(user.put("/v1/topics/t", {}), 201)
+        for _ in range(MESSAGES // 500):
+            self.expect(user.post("/v1/topics/t/messages", {"messages": [{"body": "x"}] * 500}), 201)
+        node.kill()
+        with open(node.data + "/running", "w") as f:
+            f.write("another boot\n")  # the state goes back to its durable point
+        at, until, ready = node.launch(), time.monotonic() + 60 * SLOW, False
+        while not ready and time.monotonic() < until:
+            ready = '"msg":"ready"' in node.log_text()[at:]
+            done = run("backup", file, "--data", node.data, "--key-file", self.key)
+            whole = "everything acknowledged by" in done.stdout
+            self.assertTrue(whole or not ready, done.stdout + done.stderr)
+            if whole:
+                self.assertGreater(sum(int(rows) for _, rows, _ in hashes(done.stdout).values()), MESSAGES)
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(file)
+        self.assertTrue(ready)
 
     def test_who_was_further_than_the_backup_loads_anew(self):
         """Else he would hear nothing until the new cluster is as old as the lost one was."""
