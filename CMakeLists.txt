@@ -103,6 +103,7 @@ add_library(belfry_core STATIC ${BELFRY_SOURCES} ${CMAKE_BINARY_DIR}/console_fil
 target_compile_options(belfry_core PRIVATE ${BELFRY_WARNINGS})
 target_link_libraries(belfry_core PUBLIC llhttp ${LIB_UV} ${LIB_LMDB} ${LIB_SODIUM} ${LIB_JANSSON}
                       ${LIB_UTF8PROC} ${LIB_RAFT} ${LIB_MD} ${LIB_OATH} ${LIB_LUA} ${LIB_SECCOMP} ${LIB_ZSTD} ${LIB_WSLAY} ${LIB_CURL} ${LIB_LDAP} ${LIB_LBER} ${LIB_SSL} ${LIB_CRYPTO} ${LIB_CRYPT} pthread m dl)
+target_link_options(belfry_core PUBLIC LINKER:--wrap=mmap,--wrap=munmap,--undefined=__wrap_mmap) # node/crypto/hash_memory.h
 
 add_executable(belfry node/main.c)
 target_compile_options(belfry PRIVATE ${BELFRY_WARNINGS})

@@ -1,4 +1,5 @@
-/* The machine's raw Argon2id rate: THREADS threads (default 2) for SECONDS (5) at 7 MiB, t=5, p=1, the default. */
+/* The machine's raw Argon2id rate, by libsodium as it comes: THREADS threads (default 2) for SECONDS (5) at 7 MiB, t=5,
+ * p=1, the default. */
 #include <pthread.h>
 #include <sodium.h>
 #include <stdio.h>

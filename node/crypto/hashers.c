@@ -15,8 +15,9 @@
 #include <unistd.h>
 
 #include "node/base/limits.h"
+#include "node/crypto/hash_memory.h"
 
-enum { HELPER_FD = 3, INSISTING_NICE = 5, INSIST = 16 };
+enum { HELPER_FD = 3, INSISTING_NICE = 5, INSIST = 16, KEEP_MEMORY_MS = 1000 };
 _Static_assert(sizeof((struct hash_job){0}.password) == LIMIT_PASSWORD_BYTES, "the longest password fits");
 
 extern char **environ;
@@ -284,6 +285,15 @@ static void yield_to_all(void)
     (void)sched_setscheduler(0, SCHED_IDLE, &param);
 }
 
+static bool next_job(struct hash_job *job)
+{
+    struct pollfd node = {.fd = HELPER_FD, .events = POLLIN};
+    if (hash_memory_is_kept() && poll(&node, 1, KEEP_MEMORY_MS) <= 0) {
+        hash_memory_release();
+    }
+    return receive(HELPER_FD, job);
+}
+
 int hasher_main(int argc, char **argv)
 {
     struct hash_job job;
@@ -297,7 +307,8 @@ int hasher_main(int argc, char **argv)
     } else {
         yield_to_all();
     }
-    while (receive(HELPER_FD, &job)) {
+    hash_memory_keep();
+    while (next_job(&job)) {
         job.phc[LIMIT_PHC_BYTES - 1] = 0;
         struct bytes password =
             bytes_of(job.password, job.password_len < sizeof job.password ? job.password_len : sizeof job.password);
