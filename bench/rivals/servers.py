@@ -177,6 +177,7 @@ class Belfry(Servers):
 
     def furnish(self, path="/v1/auth/signup", who=lambda name: {"username": name, "email": name + "@example.org"}):
         self.tokens = [post(self.ports[0], path, {**who("user%d" % n), "password": "correct horse"})["access_token"] for n in range(ACCOUNTS)]
+        time.sleep(2)  # then the processes that hash passwords have given their memory back
 
     def log_in_again(self):
         """A token lives for a quarter of an hour."""

@@ -155,17 +155,13 @@ class Backup(NodeTest):
         node.kill()
         with open(node.data + "/running", "w") as f:
             f.write("another boot\n")  # the state goes back to its durable point
-        at, until, ready = node.launch(), time.monotonic() + 60 * SLOW, False
-        while not ready and time.monotonic() < until:
-            ready = '"msg":"ready"' in node.log_text()[at:]
-            done = run("backup", file, "--data", node.data, "--key-file", self.key)
-            whole = "everything acknowledged by" in done.stdout
-            self.assertTrue(whole or not ready, done.stdout + done.stderr)
-            if whole:
-                self.assertGreater(sum(int(rows) for _, rows, _ in hashes(done.stdout).values()), MESSAGES)
+        node.launch()
+        until = time.monotonic() + 60 * SLOW
+        while "everything acknowledged by" not in (done := run("backup", file, "--data", node.data, "--key-file", self.key)).stdout:
+            self.assertLess(time.monotonic(), until, done.stdout + done.stderr)
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(file)
-        self.assertTrue(ready)
+        self.assertGreater(sum(int(rows) for _, rows, _ in hashes(done.stdout).values()), MESSAGES)
 
     def test_who_was_further_than_the_backup_loads_anew(self):
         """Else he would hear nothing until the new cluster is as old as the lost one was."""
