@@ -328,10 +328,10 @@ class Failures(WebhookTest):
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(certificate, key)
         receiver.server.socket = context.wrap_socket(receiver.server.socket, server_side=True)
-        self.expect(self.owner.put(self.hook, {"url": receiver.url.replace("http:", "https:")}), 201)
+        self.expect(self.owner.put(self.hook, {"url": receiver.url.replace("http:", "https:"), "retry_ms": 100}), 201)
         self.publish("m")
-        wait_until("it fails", lambda: "failure" in self.owner.get(self.hook).json, 40)
-        self.assertEqual(self.owner.get(self.hook).json["failure"], "the server's certificate or TLS was not accepted")
+        refused = "the server's certificate or TLS was not accepted"  # under TSan on a busy machine an attempt may time out before
+        wait_until(refused, lambda: self.owner.get(self.hook).json.get("failure") == refused, 40)
         self.assertEqual(receiver.requests, [])
 
     def test_an_endless_answer_is_cut_off(self):
