@@ -62,17 +62,20 @@ def ask_all(requests, at_once=96):
     return answers
 
 
+def stat_fields(pid):
+    """Those of /proc/PID/stat behind the process's name: the state is the first (proc(5))."""
+    with open("/proc/%s/stat" % pid) as f:
+        return f.read().rsplit(")", 1)[1].split()
+
+
 def cpu_seconds(pid, ended=False):
     """User and system time of that process; ended: and of its children that have ended."""
-    with open("/proc/%d/stat" % pid) as f:
-        fields = f.read().rsplit(")", 1)[1].split()
-    return sum(map(int, fields[11:15 if ended else 13])) / os.sysconf("SC_CLK_TCK")
+    return sum(map(int, stat_fields(pid)[11:15 if ended else 13])) / os.sysconf("SC_CLK_TCK")
 
 
 def major_faults(pid):
     """How often that process has waited for a page from the disk."""
-    with open("/proc/%d/stat" % pid) as f:
-        return int(f.read().rsplit(")", 1)[1].split()[9])
+    return int(stat_fields(pid)[9])
 
 
 def machine_ticks():

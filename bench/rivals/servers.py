@@ -15,7 +15,7 @@ import tempfile
 import time
 import urllib.request
 
-from local import anonymous_kib, cpu_seconds, free_ports, post
+from local import anonymous_kib, cpu_seconds, free_ports, post, stat_fields
 from quota import BINARY, DiskLimit, Quota
 
 SHARE = float(os.environ.get("SHARE", "0"))
@@ -120,8 +120,8 @@ class Servers:
         """Of the servers, and of what they started."""
         children = collections.defaultdict(list)
         for pid in filter(str.isdigit, os.listdir("/proc")):
-            with contextlib.suppress(OSError), open("/proc/%s/stat" % pid) as f:  # or it has just ended
-                children[int(f.read().rsplit(")", 1)[1].split()[1])].append(int(pid))
+            with contextlib.suppress(OSError):  # or it has just ended
+                children[int(stat_fields(pid)[1])].append(int(pid))
         found = [p.pid for p in self.processes.values()]
         for pid in found:
             found.extend(children[pid])
