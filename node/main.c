@@ -72,25 +72,58 @@ static bool can_restart(struct start *start)
     return good;
 }
 
-/* Handles signals until one ends the node. */
-static void serve_signals(struct start *start, struct node *node)
+/* Returns false if the signal ends the node. */
+static bool handle_signal(struct start *start, struct node *node, int number)
 {
-    for (;;) {
-        int number;
-        CHECK(sigwait(&start->signals, &number) == 0);
-        switch (number) {
-        case SIGCHLD: hashers_reap(node->hashers); break;
-        case SIGHUP: reload(node, &start->config, start->argc, start->argv); break;
-        case SIGUSR1: reload_log(start->log, &start->config); break;
-        case SIGUSR2:
-            if (!can_restart(start)) {
-                break;
-            }
-            atomic_store(&node->restarting, true);
-            return;
-        default: log_text(start->log, LOG_INFO, "stopping", "signal %d", number); return;
+    switch (number) {
+    case SIGCHLD: hashers_reap(node->hashers); return true;
+    case SIGHUP: reload(node, &start->config, start->argc, start->argv); return true;
+    case SIGUSR1: reload_log(start->log, &start->config); return true;
+    case SIGUSR2:
+        if (!can_restart(start)) {
+            return true;
+        }
+        atomic_store(&node->restarting, true);
+        return false;
+    default: log_text(start->log, LOG_INFO, "stopping", "signal %d", number); return false;
+    }
+}
+
+/* There is no time limit: a node that gave up on a long log would begin at the same place the next time. Returns false
+ * if a signal ends the node first. */
+static bool wait_until_up(struct start *start, struct node *node)
+{
+    enum { SLOW_MS = 10000, LOOK_NS = 1000000, SLOW_LOOK_NS = 100000000 };
+    int64_t slow_at_ms = clock_boot_ms(node->clock) + SLOW_MS;
+    bool slow = false;
+    while (!node_is_up(node)) {
+        if (!slow && clock_boot_ms(node->clock) > slow_at_ms) {
+            log_text(node->log, LOG_WARN, "the start takes long", "the node goes on; /readyz says what it waits for");
+            slow = true;
+        }
+        int number = sigtimedwait(&start->signals, NULL, &(struct timespec){.tv_nsec = slow ? SLOW_LOOK_NS : LOOK_NS});
+        if (number > 0 && !handle_signal(start, node, number)) {
+            return false;
         }
     }
+    return true;
+}
+
+/* Returns when a signal ends the node. */
+static void serve_until_signal(struct start *start, struct node *node)
+{
+    int number;
+    if (!wait_until_up(start, node)) {
+        return;
+    }
+    log_text(node->log, LOG_INFO, "ready", "HTTP on port %u, %u workers, %u partitions, %lld ms after the start",
+             node->http_port, node->workers_len, node->data_partitions,
+             (long long)(clock_boot_ms(node->clock) - node->boot_ms));
+    log_flush(node->log);
+    supervisor_say("STATUS=ready");
+    do {
+        CHECK(sigwait(&start->signals, &number) == 0);
+    } while (handle_signal(start, node, number));
 }
 
 static int run(struct start *start)
@@ -124,13 +157,8 @@ static int run(struct start *start)
         /* The process ends without cleaning up: its threads hold nothing that a crash would not leave behind too. */
         _Exit(1);
     }
-    log_text(log, LOG_INFO, "ready", "HTTP on port %u, %u workers, %u partitions, %lld ms after the start",
-             node->http_port, node->workers_len, node->data_partitions,
-             (long long)(clock_boot_ms(node->clock) - node->boot_ms));
-    log_flush(log);
-    supervisor_say("STATUS=ready");
     supervisor_watch(node);
-    serve_signals(start, node);
+    serve_until_signal(start, node);
     supervisor_watch(NULL);
     bool again = atomic_load(&node->restarting);
     supervisor_say(again ? "STATUS=begins anew" : "STOPPING=1");

@@ -65,7 +65,7 @@
 #include "node/time/clocks.h"
 #include "node/turn_end.h"
 
-enum { HAND_OVER_MS = 3000, IDLE_MS = 200, DRAIN_MS = 10000, READY_MS = 20000 };
+enum { HAND_OVER_MS = 3000, IDLE_MS = 200, DRAIN_MS = 10000 };
 
 /* ---- recovery ---- */
 
@@ -349,20 +349,6 @@ static enum err start_hashers(struct node *node)
     return job.err;
 }
 
-static bool wait_until_ready(struct node *node)
-{
-    int64_t until = clock_boot_ms(node->clock) + READY_MS;
-    while (clock_boot_ms(node->clock) < until) {
-        if (!atomic_load(&node->looks_around) && readiness_is_led(node) && readiness_has_applied(node) &&
-            keyring_can_sign(node->keyring) && !upgrade_is_unknown(node) && clocks_have_date(node) &&
-            members_is_in(node->members, node->replica)) {
-            return true; /* reads can be served even if, for example, the disk is full */
-        }
-        (void)usleep(1000);
-    }
-    return false;
-}
-
 static enum err start_writing(struct node *node, struct recovery *recovery)
 {
     start_storage(node);
@@ -463,8 +449,7 @@ static enum err start(struct node *node, char *why, size_t why_cap)
         ticks_start(&node->workers[w]);
         worker_start(&node->workers[w].worker);
     }
-    (void)snprintf(why, why_cap, "the node did not become ready");
-    return damaged || !node->alone || upgrade_is_outdated(node) || wait_until_ready(node) ? OK : ERR_TIMEOUT;
+    return OK;
 }
 
 enum err node_start(const struct config *config, struct log *log, struct node **out, char *out_why, size_t why_cap)
@@ -501,6 +486,17 @@ enum err node_start(const struct config *config, struct log *log, struct node **
         *out = node;
     }
     return err; /* after an error the process ends, so nothing is freed here */
+}
+
+bool node_is_up(struct node *node)
+{
+    if (!node->alone || damage_any(node->damage) || upgrade_is_outdated(node)) {
+        return true;
+    }
+    /* Not all checks of /readyz: reads can be served even if, for example, the disk is full. */
+    return !atomic_load(&node->looks_around) && readiness_is_led(node) && readiness_has_applied(node) &&
+           keyring_can_sign(node->keyring) && !upgrade_is_unknown(node) && clocks_have_date(node) &&
+           members_is_in(node->members, node->replica);
 }
 
 /* ---- the stop ---- */

@@ -158,6 +158,7 @@ class Backup(NodeTest):
         node.launch()
         until = time.monotonic() + 60 * SLOW
         while "everything acknowledged by" not in (done := run("backup", file, "--data", node.data, "--key-file", self.key)).stdout:
+            self.assertIsNone(node.process.poll(), node.log_text()[-500:])
             self.assertLess(time.monotonic(), until, done.stdout + done.stderr)
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(file)

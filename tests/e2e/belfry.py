@@ -51,7 +51,10 @@ class Node:
         return at
 
     def start(self, *flags, timeout=30):
-        at = self.launch(*flags)
+        return self.wait_until_ready(self.launch(*flags), timeout)
+
+    def wait_until_ready(self, at, timeout):
+        """at: what launch() gave."""
         until = time.monotonic() + timeout * SLOW
         while time.monotonic() < until:
             text = self.log_text()[at:]

@@ -4,10 +4,12 @@ import collections
 import fcntl
 import os
 import random
+import subprocess
 import threading
 import time
+import unittest
 
-from belfry import Node, NodeTest, SLOW, main
+from belfry import Node, NodeTest, SLOW, main, wait_until
 
 ROUNDS = int(os.environ.get("ROUNDS", "50"))
 WRITERS = 6
@@ -108,6 +110,46 @@ class Kill(NodeTest):
                 if profile.status == 404:  # both names can be had again
                     again = client.post("/v1/auth/signup", {"username": name, "email": name + "@x.org", "password": "password1"})
                     self.assertEqual(again.status, 201, again.text)
+
+
+class LongLog(unittest.TestCase):
+    """A node that has much to apply again. That it stands still for a while makes any machine slow enough."""
+    MESSAGES = 20000
+
+    def setUp(self):
+        self.node = Node("--durable-interval-ms", "3600000").start()
+        self.addCleanup(self.node.close)
+        self.user = self.node.signup("ada")
+        self.assertEqual(self.user.put("/v1/topics/t", {}).status, 201)
+        for _ in range(self.MESSAGES // 500):
+            self.assertEqual(self.user.post("/v1/topics/t/messages", {"messages": [{"body": "x"}] * 500}).status, 201)
+        self.path = "/v1/reminders/" + self.user.post("/v1/reminders", {"title": "last"}).json["id"]
+
+    def is_halted_in_its_start(self):
+        """One attempt; the node may be quicker."""
+        node = self.node
+        node.kill()
+        with open(node.data + "/running", "w") as f:
+            f.write("another boot\n")  # the state goes back to its durable point
+        self.at = node.launch()
+        ask = ["curl", "-s", "--unix-socket", node.data + "/belfry.sock", "http://node/livez"]
+        wait_until("it answers", lambda: subprocess.run(ask, capture_output=True).returncode == 0)
+        node.halt()
+        return '"msg":"ready"' not in node.log_text()[self.at:]
+
+    def test_it_does_not_give_up(self):
+        wait_until("it is halted in its start", self.is_halted_in_its_start)
+        time.sleep(21)
+        self.node.go_on()
+        self.node.wait_until_ready(self.at, 60)
+        self.assertEqual(self.node.client(self.user.token).get(self.path).status, 200)
+
+    def test_it_can_be_stopped_meanwhile(self):
+        wait_until("it is halted in its start", self.is_halted_in_its_start)
+        self.node.process.terminate()
+        self.node.go_on()
+        self.assertEqual(self.node.process.wait(60 * SLOW), 0)
+        self.assertEqual(self.node.start().client(self.user.token).get(self.path).status, 200)
 
 
 class Locks(NodeTest):

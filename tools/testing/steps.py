@@ -60,7 +60,7 @@ def check():
     """Daily: the rules, all unit tests, and a short round of the suites that find most."""
     return [*rules(), build("asan", 100), units(),
             *[e2e("asan", suite, 0.4, 10) for suite in ("api", "actors", "storage", "feed", "remindme", "caching", "queue")],
-            e2e("asan", "tasks", 0.4, 15), e2e("asan", "reminders", 0.3, 40), e2e("asan", "kill", 0.4, 15, ROUNDS=3),
+            e2e("asan", "tasks", 0.4, 15), e2e("asan", "reminders", 0.3, 40), e2e("asan", "kill", 0.2, 40, ROUNDS=3),
             e2e("asan", "http", 0.2, 40), e2e("asan", "cluster", 0.7, 30, "Together", PAIRS=300)]
 
 
@@ -78,7 +78,7 @@ def test():
         e2e("asan", "beep", 0.3, 30), e2e("asan", "http", 0.08, 70), e2e("asan", "tasks", 0.1, 30), e2e("asan", "queue", 0.1, 30),
         e2e("asan", "scripts", 0.3, 10), e2e("asan", "chat", 0.3, 8), e2e("asan", "import", 0.5, 12),
         e2e("asan", "actors", 0.3, 15), e2e("asan", "backup", 0.4, 25), e2e("asan", "waits", 0.15, 50),
-        e2e("asan", "reminders", 0.1, 70), e2e("asan", "events", 0.2, 60, CUTS=15), e2e("asan", "kill", 0.15, 15, ROUNDS=4),
+        e2e("asan", "reminders", 0.1, 70), e2e("asan", "events", 0.2, 60, CUTS=15), e2e("asan", "kill", 0.15, 45, ROUNDS=4),
         e2e("asan", "ws", 0.1, 30), e2e("asan", "cluster", 0.3, 70, ROUNDS=1, PAIRS=300), e2e("asan", "upgrade", 0.2, 25),
         e2e("asan", "tls", 0.3, 8), e2e("asan", "names", 0.3, 6), e2e("asan", "mail", 0.1, 30), e2e("asan", "command", 0.5, 10),
         e2e("asan", "second_factor", 0.3, 15), e2e("asan", "identity", 0.4, 10), e2e("release", "second_factor", 0.2, 2, "Clocks"),
@@ -111,10 +111,10 @@ def threads():
         build("tsan", 70, "belfry", "belfry_waits"),
         e2e("tsan", "limits", 0.3, 15, "Rates Guessing"),
         *[e2e("tsan", suite, 0.2, 40) for suite in ("queue", "tasks")], e2e("tsan", "api", 0.25, 20), e2e("tsan", "remindme", 0.3, 10),
-        e2e("tsan", "actors", 0.4, 20), e2e("tsan", "backup", 0.4, 35), e2e("tsan", "http", 0.12, 85),
+        e2e("tsan", "actors", 0.4, 20), e2e("tsan", "backup", 0.8, 55), e2e("tsan", "http", 0.12, 85),
         e2e("tsan", "waits", 0.2, 60), e2e("tsan", "reminders", 0.4, 90), e2e("tsan", "events", 0.4, 90),
         e2e("tsan", "ws", 0.1, 30, "Sockets Stops"), e2e("tsan", "webhooks", 0.15, 25, "Delivery Events Failures"),
-        e2e("tsan", "kill", 0.25, 15, ROUNDS=4), e2e("tsan", "beanstalkd", 0.3, 30,
+        e2e("tsan", "kill", 0.3, 60, ROUNDS=4), e2e("tsan", "beanstalkd", 0.3, 30,
             "SameWords.test_one_node_says_the_same Failover", ROUNDS=1),
         e2e("tsan", "beanstalkd", ALONE, 40, "ThreeNodes")]
 
@@ -125,7 +125,7 @@ def soak(minutes):
         return max(1, round(a_minute * minutes))
     models = "for i in $(seq %d); do SEED=$((%d + i)) build-fuzz/actors_queue_queue_test || exit 1; done" % (times(0.4), SEED)
     return [build("release", 35, *RELEASE, "benches"), build("fuzz", 90, "all", "fuzz"),
-            e2e("release", "power", 1.2, times(7), IMAGES=times(50)), e2e("release", "kill", 0.3, times(4), ROUNDS=times(2.5)),
+            e2e("release", "power", 1.2, times(7), IMAGES=times(50)), e2e("release", "kill", 0.3, 25 + times(4), ROUNDS=times(2.5)),
             e2e("release", "events", 0.4, times(4), CUTS=times(10)),
             e2e("release", "cluster", 0.8, times(6), ROUNDS=times(0.5), PAIRS=times(1500)),
             e2e("release", "minitwit", 1, times(3), "Load", USERS=200, ACTIONS=25000),
