@@ -2,6 +2,8 @@
 
 #include <curl/curl.h>
 
+enum { AUTHORITIES_KEPT_S = 60 };
+
 void transfer_prepare(void *handle, const char *protocols, const char *url, int64_t connect_ms, int64_t whole_ms)
 {
     (void)curl_easy_setopt(handle, CURLOPT_URL, url);
@@ -10,6 +12,9 @@ void transfer_prepare(void *handle, const char *protocols, const char *url, int6
     /* A search for a name may hang for half a minute. When the time is over, its thread ends by itself, and nobody
      * waits for it. */
     CHECK(curl_easy_setopt(handle, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK);
+    /* libcurl keeps the authorities that it has read from Debian's file only if no directory is named beside it. */
+    (void)curl_easy_setopt(handle, CURLOPT_CAPATH, (const char *)NULL);
+    CHECK(curl_easy_setopt(handle, CURLOPT_CA_CACHE_TIMEOUT, (long)AUTHORITIES_KEPT_S) == CURLE_OK);
     (void)curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, (long)connect_ms);
     (void)curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, (long)whole_ms);
 }

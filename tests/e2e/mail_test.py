@@ -246,8 +246,7 @@ class Encrypted(NodeTest):
         os.chmod(self.certificates.path("password"), 0o600)
         node = Node(*server.flags, "--smtp-user", "bell", "--smtp-password-file", self.certificates.path("password"))
         self.addCleanup(node.close)
-        # This node alone trusts the test's authority: libcurl reads Debian's file.
-        node.prefix = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/ssl/certs/ca-certificates.crt && exec "$@"', self.certificates.path("ca.pem")]
+        node.prefix = self.certificates.trusting()
         node.start()
         admin = administrator(node)
         failures = lambda: [mail.get("failure") for mail in self.expect(admin.get("/v1/mails"), 200).json["items"]]

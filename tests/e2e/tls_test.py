@@ -16,6 +16,8 @@ from ports import free_ports
 GET = b"GET %s HTTP/1.1\r\nHost: localhost\r\n\r\n"
 LAST = GET[:-2] + b"Connection: close\r\n\r\n"  # raw() waits for its answer, and no longer
 
+AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
+
 
 class Certificates:
     """Makes keys and certificates in a directory; `ca` signs all but itself."""
@@ -40,6 +42,12 @@ class Certificates:
             f.write("subjectAltName=DNS:%s\n" % names)
         self.openssl("x509", "-req", "-in", self.path(name + ".csr"), "-CA", self.path("ca.pem"), "-CAkey", self.path("ca.key"),
                      "-days", "90", "-extfile", self.path("names"), "-out", self.path(name + ".pem"))
+
+    def trusting(self):
+        """A Node.prefix: this node alone finds `ca` among Debian's authorities."""
+        with open(AUTHORITIES) as debian, open(self.path("ca.pem")) as own, open(self.path("authorities"), "w") as both:
+            both.write(debian.read() + own.read())
+        return ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" %s && exec "$@"' % AUTHORITIES, self.path("authorities")]
 
     def client(self, certificate=None, **settings):
         context = ssl.create_default_context(cafile=self.path("ca.pem"))

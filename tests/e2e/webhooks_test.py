@@ -4,22 +4,23 @@ import hashlib
 import hmac
 import http.server
 import json
+import os
 import ssl
-import subprocess
-import tempfile
 import threading
 import time
 
 from belfry import Node, NodeTest, main, wait_until
 from cluster import ClusterTest
+from tls_test import AUTHORITIES, Certificates
 
 LOOPBACK = ("--webhook-allow", "127.0.0.0/8")
 
 
 class Receiver:
-    """A server. `answer(message)` says what it does with each: a status, (status, headers), or None: it closes the connection."""
+    """A server. `answer(message)` says what it does with each: a status, (status, headers), or None: it closes the connection.
+    With `certificates` it speaks TLS, and their `ca` has signed for it."""
 
-    def __init__(self, answer=lambda message: 204):
+    def __init__(self, answer=lambda message: 204, certificates=None):
         self.requests, self.answer = [], answer
         self.lock = threading.Lock()
         receiver = self
@@ -49,7 +50,12 @@ class Receiver:
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.server.daemon_threads = True
         self.port = self.server.server_address[1]
-        self.url = "http://127.0.0.1:%d/hook" % self.port
+        self.url = "%s://127.0.0.1:%d/hook" % ("https" if certificates else "http", self.port)
+        if certificates:
+            certificates.signed("receiver")
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(certificates.path("receiver.pem"), certificates.path("receiver.key"))
+            self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
         threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
 
     def close(self):
@@ -257,6 +263,37 @@ class Events(WebhookTest):
         wait_until("all events", lambda: self.titles(receiver) == ["a", "a", "b"], 60)
 
 
+class Tls(WebhookTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.certificates = Certificates()
+        cls.addClassCleanup(cls.certificates.dir.cleanup)
+        cls.node = Node(*cls.flags)
+        cls.node.prefix = cls.certificates.trusting()
+        cls.node.start()
+
+    def test_the_certificate_of_nobody_is_refused(self):
+        others = Certificates()
+        self.addCleanup(others.dir.cleanup)
+        receiver = self.receiver(lambda message: 204, others)
+        self.expect(self.owner.put(self.hook, {"url": receiver.url}), 201)
+        self.publish("m")
+        wait_until("it fails", lambda: "failure" in self.owner.get(self.hook).json, 40)
+        self.assertEqual(self.owner.get(self.hook).json["failure"], "the server's certificate or TLS was not accepted")
+        self.assertEqual(receiver.requests, [])
+
+    def test_the_authorities_are_not_read_for_each_connection(self):
+        """One thread sends the webhooks of all users."""
+        def bytes_read():
+            with open("/proc/%d/io" % self.node.process.pid) as f:
+                return int(f.readline().removeprefix("rchar: "))
+        receiver, before = self.receiver(lambda message: (204, {"Connection": "close"}), self.certificates), bytes_read()
+        self.expect(self.owner.put(self.hook, {"url": receiver.url}), 201)
+        self.publish(*["m%d" % i for i in range(40)])
+        self.wait_settled(40)
+        self.assertLess(bytes_read() - before, 10 * os.path.getsize(AUTHORITIES))
+
+
 class Failures(WebhookTest):
     def test_a_server_that_fails_gets_the_message_again_and_the_others_meanwhile(self):
         seen = []
@@ -318,21 +355,6 @@ class Failures(WebhookTest):
         wait_until("the quick server has all", lambda: len(quick.requests) == 50, 10)
         self.assertLessEqual(len(slow.requests), 10)
         self.assertEqual(self.group()["acked"], 0)
-
-    def test_a_certificate_of_nobody_is_refused(self):
-        receiver = self.receiver()
-        with tempfile.TemporaryDirectory() as folder:
-            key, certificate = folder + "/key", folder + "/certificate"
-            subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=localhost",
-                            "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate], check=True, capture_output=True)
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            context.load_cert_chain(certificate, key)
-        receiver.server.socket = context.wrap_socket(receiver.server.socket, server_side=True)
-        self.expect(self.owner.put(self.hook, {"url": receiver.url.replace("http:", "https:"), "retry_ms": 100}), 201)
-        self.publish("m")
-        refused = "the server's certificate or TLS was not accepted"  # under TSan on a busy machine an attempt may time out before
-        wait_until(refused, lambda: self.owner.get(self.hook).json.get("failure") == refused, 40)
-        self.assertEqual(receiver.requests, [])
 
     def test_an_endless_answer_is_cut_off(self):
         receiver = self.receiver(lambda message: (200, {"Content-Length": str(1 << 40), "X-Long": "x" * 1000}))

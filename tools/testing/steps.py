@@ -113,7 +113,7 @@ def threads():
         *[e2e("tsan", suite, 0.2, 40) for suite in ("queue", "tasks")], e2e("tsan", "api", 0.25, 20), e2e("tsan", "remindme", 0.3, 10),
         e2e("tsan", "actors", 0.4, 20), e2e("tsan", "backup", 0.8, 55), e2e("tsan", "http", 0.12, 85),
         e2e("tsan", "waits", 0.2, 60), e2e("tsan", "reminders", 0.4, 90), e2e("tsan", "events", 0.4, 90),
-        e2e("tsan", "ws", 0.1, 30, "Sockets Stops"), e2e("tsan", "webhooks", 0.15, 25, "Delivery Events Failures"),
+        e2e("tsan", "ws", 0.1, 30, "Sockets Stops"), e2e("tsan", "webhooks", 0.2, 45, "Delivery Events Tls Failures"),
         e2e("tsan", "kill", 0.3, 60, ROUNDS=4), e2e("tsan", "beanstalkd", 0.3, 30,
             "SameWords.test_one_node_says_the_same Failover", ROUNDS=1),
         e2e("tsan", "beanstalkd", ALONE, 40, "ThreeNodes")]
