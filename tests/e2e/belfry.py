@@ -265,8 +265,15 @@ class NodeTest(unittest.TestCase):
 
 
 class Timed(unittest.TextTestResult):
-    """Says at the end which tests took longest."""
-    seconds = {}
+    """Reports a failure at once, as the suite may be killed before its end; and at the end which tests took longest."""
+    seconds, reported = {}, {"ERROR": 0, "FAIL": 0}
+
+    def report(self):
+        for word, found in (("ERROR", self.errors), ("FAIL", self.failures)):
+            if found[self.reported[word]:]:
+                self.stream.writeln()
+                self.printErrorList(word, found[self.reported[word]:])
+                self.reported[word] = len(found)
 
     def startTest(self, test):
         self.began = time.monotonic()
@@ -275,9 +282,11 @@ class Timed(unittest.TextTestResult):
     def stopTest(self, test):
         super().stopTest(test)
         self.seconds[test.id().removeprefix("__main__.")] = time.monotonic() - self.began
+        self.report()
 
     def printErrors(self):
-        super().printErrors()
+        self.report()
+        self.stream.writeln()
         for name in sorted(self.seconds, key=self.seconds.get, reverse=True)[:5]:
             if self.seconds[name] >= 2:
                 self.stream.writeln("%5.1f s  %s" % (self.seconds[name], name))
