@@ -89,15 +89,30 @@ static bool handle_signal(struct start *start, struct node *node, int number)
     }
 }
 
-/* There is no time limit: a node that gave up on a long log would begin at the same place the next time. Returns false
- * if a signal ends the node first. */
+static _Noreturn void fail_to_start(const struct start *start, const char *why, enum err err)
+{
+    log_text(start->log, LOG_ERROR, "the node cannot start", "%s (%s)", why, err_code(err));
+    log_flush(start->log);
+    if (start->config.log_file[0] != 0) {
+        (void)fprintf(stderr, "belfry: %s (%s)\n", why, err_code(err));
+    }
+    /* The process ends without cleaning up: its threads hold nothing that a crash would not leave behind too. */
+    _Exit(1);
+}
+
+/* Time alone is no reason to give up: with a long log, the next start would begin at the same place. A node whose disk
+ * fails gets a while, as it may still come to serve reads. Returns false if a signal ends the node first. */
 static bool wait_until_up(struct start *start, struct node *node)
 {
     enum { SLOW_MS = 10000, LOOK_NS = 1000000, SLOW_LOOK_NS = 100000000 };
     int64_t slow_at_ms = clock_boot_ms(node->clock) + SLOW_MS;
     bool slow = false;
     while (!node_is_up(node)) {
-        if (!slow && clock_boot_ms(node->clock) > slow_at_ms) {
+        bool late = clock_boot_ms(node->clock) > slow_at_ms;
+        if (late && node_has_failed(node)) {
+            fail_to_start(start, "its log or its state cannot be written: check the disk", ERR_IO);
+        }
+        if (late && !slow) {
             log_text(node->log, LOG_WARN, "the start takes long", "the node goes on; /readyz says what it waits for");
             slow = true;
         }
@@ -149,13 +164,7 @@ static int run(struct start *start)
         _Exit(0);
     }
     if (err != OK) {
-        log_text(log, LOG_ERROR, "the node cannot start", "%s (%s)", why, err_code(err));
-        log_flush(log);
-        if (start->config.log_file[0] != 0) {
-            (void)fprintf(stderr, "belfry: %s (%s)\n", why, err_code(err));
-        }
-        /* The process ends without cleaning up: its threads hold nothing that a crash would not leave behind too. */
-        _Exit(1);
+        fail_to_start(start, why, err);
     }
     supervisor_watch(node);
     serve_until_signal(start, node);

@@ -499,6 +499,12 @@ bool node_is_up(struct node *node)
            members_is_in(node->members, node->replica);
 }
 
+bool node_has_failed(const struct node *node)
+{
+    enum err state = (enum err)atomic_load(&state_writer_stats(node->state_writer)->err);
+    return atomic_load(&node->log_failed) || (state != OK && state != ERR_DISK_FULL);
+}
+
 /* ---- the stop ---- */
 
 static void drain_worker(struct worker *base, struct worker_message *message)

@@ -273,6 +273,7 @@ class Timed(unittest.TextTestResult):
             if found[self.reported[word]:]:
                 self.stream.writeln()
                 self.printErrorList(word, found[self.reported[word]:])
+                self.stream.writeln("(end of the report)")  # for tools/testing/runner.py
                 self.reported[word] = len(found)
 
     def startTest(self, test):

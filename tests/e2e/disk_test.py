@@ -193,12 +193,7 @@ class Failing(NodeTest):
         self.node = Node("--durable-interval-ms", "100")
         os.makedirs(self.node.data)
         self.fault = self.node.dir + "/fault"
-        os.environ.update(LD_PRELOAD=SHIM, POWER_DIR=self.node.data, POWER_JOURNAL=self.node.dir + "/journal", POWER_FAULT=self.fault)
-        try:
-            self.node.start()
-        finally:
-            for name in ("LD_PRELOAD", "POWER_DIR", "POWER_JOURNAL", "POWER_FAULT"):
-                del os.environ[name]
+        self.start_with_shim()
         self.addCleanup(self.node.close)
         self.user = self.node.signup("unlucky")
         self.made = [self.user.post("/v1/reminders", {"title": "t%d" % i}).json["id"] for i in range(20)]
@@ -210,6 +205,14 @@ class Failing(NodeTest):
     @classmethod
     def tearDownClass(cls):
         pass
+
+    def start_with_shim(self):
+        os.environ.update(LD_PRELOAD=SHIM, POWER_DIR=self.node.data, POWER_JOURNAL=self.node.dir + "/journal", POWER_FAULT=self.fault)
+        try:
+            self.node.start()
+        finally:
+            for name in ("LD_PRELOAD", "POWER_DIR", "POWER_JOURNAL", "POWER_FAULT"):
+                del os.environ[name]
 
     def fail(self, line):
         with open(self.fault + ".tmp", "w") as f:
@@ -248,6 +251,28 @@ class Failing(NodeTest):
     def test_a_failed_write_of_the_state(self):
         self.fail("write /state/ 5")
         self.expect_read_only("state")
+
+    def test_a_node_that_cannot_apply_its_log_ends(self):
+        """So that whoever supervises it starts it again. The log is too long to be served without a commit."""
+        node = self.node = Node("--durable-interval-ms", "3600000", "--partitions", "1", "--workers", "1").start()
+        self.addCleanup(node.close)
+        user = node.signup("ada")
+        self.expect(user.put("/v1/topics/t", {}), 201)
+        for _ in range(40):
+            self.expect(user.post("/v1/topics/t/messages", {"messages": [{"body": "x" * 1000}] * 500}), 201)
+        node.kill()
+        with open(node.data + "/running", "w") as f:
+            f.write("another boot\n")
+        os.remove(node.data + "/run")
+        os.mkdir(node.data + "/run")
+        with self.assertRaisesRegex(AssertionError, "/run cannot be read"):  # this start only takes the state back to its durable point
+            node.start()
+        os.rmdir(node.data + "/run")
+        self.fail("write /state/ 5")
+        with self.assertRaisesRegex(AssertionError, "its log or its state cannot be written"):
+            self.start_with_shim()
+        self.assertEqual(node.process.returncode, 1)
+        self.expect(node.start().client(user.token).get("/v1/topics/t"), 200)
 
     def test_a_failed_sync_of_the_state(self):
         """No further durable points: the log is kept, so writes are safe and go on; the node asks for a restart."""

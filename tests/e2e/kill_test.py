@@ -117,7 +117,7 @@ class LongLog(unittest.TestCase):
     MESSAGES = 20000
 
     def setUp(self):
-        self.node = Node("--durable-interval-ms", "3600000").start()
+        self.node = Node("--durable-interval-ms", "3600000", "--partitions", "1", "--workers", "1").start()
         self.addCleanup(self.node.close)
         self.user = self.node.signup("ada")
         self.assertEqual(self.user.put("/v1/topics/t", {}).status, 201)
@@ -144,7 +144,7 @@ class LongLog(unittest.TestCase):
         self.node.wait_until_ready(self.at, 60)
         self.assertEqual(self.node.client(self.user.token).get(self.path).status, 200)
 
-    def test_it_can_be_stopped_meanwhile(self):
+    def test_a_stop_before_it_is_ready_loses_nothing(self):
         wait_until("it is halted in its start", self.is_halted_in_its_start)
         self.node.process.terminate()
         self.node.go_on()

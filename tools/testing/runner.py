@@ -32,13 +32,13 @@ def in_brief(failure):
 
 def failures_in(text):
     """A few lines that say what failed, from all that a step printed."""
-    failures = re.split(r"^={70}\n(?=FAIL: |ERROR: )", text, flags=re.M)[1:]
+    failures = [part.partition("(end of the report)")[0] for part in re.split(r"^={70}\n(?=FAIL: |ERROR: )", text, flags=re.M)[1:]]
     if not failures:  # no suite of Python's, or one that did not come to its end
         lines = re.findall(r"^.*(?:\[  FAILED  \]|\[  ERROR   \]|\[   LINE   \]|ERROR: |FAIL: |FAILED: |SUMMARY: |runtime error: |^killed: ).*", text, re.M)
         lines = lines[:MOST_LINES] + (in_brief(text[text.index("Traceback ("):]) if "Traceback (" in text else [])
     else:
         lines = [line for failure in failures[:MOST_FAILURES] for line in in_brief(failure)]
-        lines += [failure.partition("\n")[0] for failure in failures[MOST_FAILURES:]]
+        lines += [failure.partition("\n")[0] for failure in failures[MOST_FAILURES:]] + re.findall(r"^killed: .*", text, re.M)
     return "".join("    %s\n" % line[:WIDTH] for line in lines)
 
 

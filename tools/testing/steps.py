@@ -86,7 +86,7 @@ def test():
         e2e("asan", "limits", 0.2, 15), e2e("asan", "bounds", 0.3, 15), e2e("asan", "webhooks", 0.15, 40),
 
         e2e("release", "s3", 0.4, 15), e2e("release", "metrics", 0.2, 1), e2e("release", "slow", 0.05, 30),
-        e2e("release", "beanstalkd", 0.25, 130), e2e("release", "damage", 0.3, 60, ROUNDS=4), e2e("release", "disk", 0.2, 60),
+        e2e("release", "beanstalkd", 0.25, 130), e2e("release", "damage", 0.3, 60, ROUNDS=4), e2e("release", "disk", 0.2, 75),
         e2e("release", "clocks", 0.3, 55, SECONDS=5), e2e("release", "heal", 0.2, 90), e2e("release", "power", 0.5, 25, IMAGES=60),
         e2e("release", "queue_cluster", 0.45, 100, SECONDS=3), e2e("release", "browser", 0.3, 30), e2e("release", "console", 0.3, 40),
         e2e("release", "console_operator", 0.3, 15), e2e("release", "views", 0.4, 30),
