@@ -214,7 +214,7 @@ class Failing(NodeTest):
             for name in ("LD_PRELOAD", "POWER_DIR", "POWER_JOURNAL", "POWER_FAULT"):
                 del os.environ[name]
 
-    def fail(self, line):
+    def inject(self, line):
         with open(self.fault + ".tmp", "w") as f:
             f.write(line)
         os.rename(self.fault + ".tmp", self.fault)
@@ -241,15 +241,15 @@ class Failing(NodeTest):
         self.expect(self.node.client(self.user.token).post("/v1/reminders", {"title": "well"}), 201)
 
     def test_a_failed_sync_of_the_log(self):
-        self.fail("sync /log/ 5")
+        self.inject("sync /log/ 5")
         self.expect_read_only("log")
 
     def test_a_failed_write_of_the_log(self):
-        self.fail("write /log/ 5")
+        self.inject("write /log/ 5")
         self.expect_read_only("log")
 
     def test_a_failed_write_of_the_state(self):
-        self.fail("write /state/ 5")
+        self.inject("write /state/ 5")
         self.expect_read_only("state")
 
     def test_a_node_that_cannot_apply_its_log_ends(self):
@@ -268,7 +268,7 @@ class Failing(NodeTest):
         with self.assertRaisesRegex(AssertionError, "/run cannot be read"):  # this start only takes the state back to its durable point
             node.start()
         os.rmdir(node.data + "/run")
-        self.fail("write /state/ 5")
+        self.inject("write /state/ 5")
         with self.assertRaisesRegex(AssertionError, "its log or its state cannot be written"):
             self.start_with_shim()
         self.assertEqual(node.process.returncode, 1)
@@ -276,7 +276,7 @@ class Failing(NodeTest):
 
     def test_a_failed_sync_of_the_state(self):
         """No further durable points: the log is kept, so writes are safe and go on; the node asks for a restart."""
-        self.fail("sync /state/ 5")
+        self.inject("sync /state/ 5")
         self.expect(self.user.post("/v1/reminders", {"title": "x"}), 201)
         wait_until("it is not ready", lambda: self.node.client().get("/readyz").status == 503)
         self.assertIn("[-] durable points", self.node.client().get("/readyz").text)
@@ -292,7 +292,7 @@ class Failing(NodeTest):
 
     def test_a_full_disk_at_every_write(self):
         for part in ("/log/", "/state/", "durable"):
-            self.fail("write %s 28" % part)
+            self.inject("write %s 28" % part)
             time.sleep(0.3 * SLOW)
             client = self.node.client(self.user.token)
             answer = client.post("/v1/reminders", {"title": "z"})
