@@ -501,8 +501,7 @@ bool node_is_up(struct node *node)
 
 bool node_has_failed(const struct node *node)
 {
-    enum err state = (enum err)atomic_load(&state_writer_stats(node->state_writer)->err);
-    return atomic_load(&node->log_failed) || (state != OK && state != ERR_DISK_FULL);
+    return atomic_load(&node->log_failed) || state_writer_has_failed(node->state_writer);
 }
 
 /* ---- the stop ---- */

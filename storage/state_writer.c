@@ -418,6 +418,12 @@ enum err state_writer_pin(struct state_writer *writer, struct state_pin **out)
     return err;
 }
 
+bool state_writer_has_failed(const struct state_writer *writer)
+{
+    enum err err;
+    return has_failed(writer, &err);
+}
+
 const struct state_writer_stats *state_writer_stats(const struct state_writer *writer)
 {
     return &writer->stats;

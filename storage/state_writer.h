@@ -85,5 +85,7 @@ void state_writer_run(struct state_writer *writer, struct state_job *job);
  * transactions. Errors: ERR_IO, ERR_SHUTTING_DOWN. */
 enum err state_writer_pin(struct state_writer *writer, struct state_pin **out) MUST_USE;
 const struct state_writer_stats *state_writer_stats(const struct state_writer *writer);
+/* Whether it applies nothing any more. A full disk is no failure: it goes on when there is room. Any thread. */
+bool state_writer_has_failed(const struct state_writer *writer);
 
 #endif

@@ -14,7 +14,7 @@ import threading
 import time
 import unittest
 
-from belfry import BINARY, Node, NodeTest, SLOW, main
+from belfry import BINARY, Node, NodeTest, SLOW, fill_log, main
 from events import Stream
 
 MESSAGES = 50000
@@ -148,13 +148,8 @@ class Backup(NodeTest):
     def test_a_backup_while_the_log_is_applied_again_does_not_claim_to_be_whole(self):
         node, file = Node("--durable-interval-ms", "3600000").start(), self.node.dir + "/replayed"
         self.addCleanup(node.close)
-        user = node.signup("ada")
-        self.expect(user.put("/v1/topics/t", {}), 201)
-        for _ in range(MESSAGES // 500):
-            self.expect(user.post("/v1/topics/t/messages", {"messages": [{"body": "x"}] * 500}), 201)
-        node.kill()
-        with open(node.data + "/running", "w") as f:
-            f.write("another boot\n")  # the state goes back to its durable point
+        fill_log(node.signup("ada"), MESSAGES)
+        node.crash()
         node.launch()
         until = time.monotonic() + 60 * SLOW
         while "everything acknowledged by" not in (done := run("backup", file, "--data", node.data, "--key-file", self.key)).stdout:
@@ -283,9 +278,7 @@ class Backup(NodeTest):
         self.assertGreater(step, 10)
         self.assertEqual(hashes(self.good(run("verify", "--data", node.data))), printed)
         node.start()
-        node.kill()
-        with open(node.data + "/running", "r+b") as f:  # the system goes down
-            f.write(b"00000000")
+        node.crash()
         node.start()
         self.assertEqual(len(self.expect(node.client(user.token).get("/v1/reminders"), 200).json["items"]), 30)
 

@@ -92,6 +92,12 @@ class Node:
         self.process.send_signal(signal.SIGKILL)
         self.process.wait()
 
+    def crash(self):
+        """As if the operating system went down: the next start takes the state back to its durable point."""
+        self.kill()
+        with open(self.data + "/running", "r+b") as f:
+            f.write(b"00000000")  # another boot
+
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
         code = self.process.wait(timeout=60 * SLOW)
@@ -116,6 +122,15 @@ class Node:
         client.refresh_token = answer.json["refresh_token"]
         client.user = answer.json["user"]
         return client
+
+
+def fill_log(client, messages, body="x"):
+    """Makes the topic t, and publishes so many messages there, 500 at a time."""
+    answers = [client.put("/v1/topics/t", {})]
+    answers += [client.post("/v1/topics/t/messages", {"messages": [{"body": body}] * 500}) for _ in range(messages // 500)]
+    for answer in answers:
+        if answer.status != 201:
+            raise AssertionError("fill_log: %d %s" % (answer.status, answer.text))
 
 
 class Answer:

@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from belfry import BINARY, Node, NodeTest, SLOW, main, wait_until
+from belfry import BINARY, Node, NodeTest, SLOW, fill_log, main, wait_until
 
 SHIM = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "power_shim.so")
 SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]
@@ -207,12 +207,12 @@ class Failing(NodeTest):
         pass
 
     def start_with_shim(self):
-        os.environ.update(LD_PRELOAD=SHIM, POWER_DIR=self.node.data, POWER_JOURNAL=self.node.dir + "/journal", POWER_FAULT=self.fault)
+        node = self.node
+        node.prefix = ["env", "LD_PRELOAD=" + SHIM, "POWER_DIR=" + node.data, "POWER_JOURNAL=" + node.dir + "/journal", "POWER_FAULT=" + self.fault]
         try:
-            self.node.start()
+            node.start()
         finally:
-            for name in ("LD_PRELOAD", "POWER_DIR", "POWER_JOURNAL", "POWER_FAULT"):
-                del os.environ[name]
+            node.prefix = []
 
     def inject(self, line):
         with open(self.fault + ".tmp", "w") as f:
@@ -257,12 +257,8 @@ class Failing(NodeTest):
         node = self.node = Node("--durable-interval-ms", "3600000", "--partitions", "1", "--workers", "1").start()
         self.addCleanup(node.close)
         user = node.signup("ada")
-        self.expect(user.put("/v1/topics/t", {}), 201)
-        for _ in range(40):
-            self.expect(user.post("/v1/topics/t/messages", {"messages": [{"body": "x" * 1000}] * 500}), 201)
-        node.kill()
-        with open(node.data + "/running", "w") as f:
-            f.write("another boot\n")
+        fill_log(user, 20000, "x" * 1000)
+        node.crash()
         os.remove(node.data + "/run")
         os.mkdir(node.data + "/run")
         with self.assertRaisesRegex(AssertionError, "/run cannot be read"):  # this start only takes the state back to its durable point

@@ -9,7 +9,7 @@ import threading
 import time
 import unittest
 
-from belfry import Node, NodeTest, SLOW, main, wait_until
+from belfry import Node, NodeTest, SLOW, fill_log, main, wait_until
 
 ROUNDS = int(os.environ.get("ROUNDS", "50"))
 WRITERS = 6
@@ -120,17 +120,13 @@ class LongLog(unittest.TestCase):
         self.node = Node("--durable-interval-ms", "3600000", "--partitions", "1", "--workers", "1").start()
         self.addCleanup(self.node.close)
         self.user = self.node.signup("ada")
-        self.assertEqual(self.user.put("/v1/topics/t", {}).status, 201)
-        for _ in range(self.MESSAGES // 500):
-            self.assertEqual(self.user.post("/v1/topics/t/messages", {"messages": [{"body": "x"}] * 500}).status, 201)
+        fill_log(self.user, self.MESSAGES)
         self.path = "/v1/reminders/" + self.user.post("/v1/reminders", {"title": "last"}).json["id"]
 
     def is_halted_in_its_start(self):
         """One attempt; the node may be quicker."""
         node = self.node
-        node.kill()
-        with open(node.data + "/running", "w") as f:
-            f.write("another boot\n")  # the state goes back to its durable point
+        node.crash()
         self.at = node.launch()
         ask = ["curl", "-s", "--unix-socket", node.data + "/belfry.sock", "http://node/livez"]
         wait_until("it answers", lambda: subprocess.run(ask, capture_output=True).returncode == 0)
