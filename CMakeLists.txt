@@ -1,5 +1,6 @@
 cmake_minimum_required(VERSION 3.22)
-project(belfry VERSION 0.1.0 LANGUAGES C)
+project(belfry VERSION 0.2.0 LANGUAGES C)
+set(BELFRY_PRERELEASE "-dev") # tools/release empties it
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -12,7 +13,9 @@ set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
 
 # -DBELFRY_SANITIZE=address, fuzz or thread: see CMakePresets.json.
 set(BELFRY_SANITIZE "" CACHE STRING "address (clang: with undefined), fuzz (the same with all checks and coverage), thread, or empty")
-add_compile_definitions(_GNU_SOURCE BELFRY_VERSION="${PROJECT_VERSION}")
+add_compile_definitions(_GNU_SOURCE)
+set_property(SOURCE actors/versions.c node/net/transfer.c APPEND PROPERTY COMPILE_DEFINITIONS
+             BELFRY_VERSION="${PROJECT_VERSION}${BELFRY_PRERELEASE}")
 # Paths in the binary begin at the repository's root: each checkout builds the same one, so that a compiler cache serves them all.
 add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}=.)
 include_directories(${CMAKE_SOURCE_DIR})
@@ -49,6 +52,7 @@ function(find_archive var name)
 endfunction()
 find_archive(LIB_UV libuv_a.a)
 find_archive(LIB_LMDB liblmdb.a)
+find_archive(LIB_MSGPACK libmsgpackc.a)
 find_archive(LIB_SODIUM libsodium.a)
 find_archive(LIB_JANSSON libjansson.a)
 find_archive(LIB_UTF8PROC libutf8proc.a)
@@ -95,13 +99,18 @@ add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/console_files.c
                    COMMAND ${CMAKE_SOURCE_DIR}/node/console/embed ${CMAKE_BINARY_DIR}/console_files.c ${HTM_PREACT} ${BELFRY_CONSOLE}
                    DEPENDS node/console/embed ${HTM_PREACT} ${BELFRY_CONSOLE} VERBATIM)
 
+# The commit that `belfry version` prints. The file is rewritten only when the commit changes.
+add_custom_target(belfry_commit COMMAND ${CMAKE_SOURCE_DIR}/tools/commit-id ${CMAKE_BINARY_DIR}/commit.c
+                  BYPRODUCTS ${CMAKE_BINARY_DIR}/commit.c VERBATIM)
+
 set(BELFRY_WARNINGS -Wall -Wextra -Wconversion -Wshadow -Werror -Wno-missing-field-initializers)
 file(GLOB BELFRY_SOURCES CONFIGURE_DEPENDS node/*.c node/*/*.c actors/*.c actors/*/*.c storage/*.c cluster/*.c)
 list(FILTER BELFRY_SOURCES EXCLUDE REGEX "_test\\.c$")
 list(REMOVE_ITEM BELFRY_SOURCES ${CMAKE_SOURCE_DIR}/node/main.c)
-add_library(belfry_core STATIC ${BELFRY_SOURCES} ${CMAKE_BINARY_DIR}/console_files.c)
+add_library(belfry_core STATIC ${BELFRY_SOURCES} ${CMAKE_BINARY_DIR}/console_files.c ${CMAKE_BINARY_DIR}/commit.c)
+add_dependencies(belfry_core belfry_commit)
 target_compile_options(belfry_core PRIVATE ${BELFRY_WARNINGS})
-target_link_libraries(belfry_core PUBLIC llhttp ${LIB_UV} ${LIB_LMDB} ${LIB_SODIUM} ${LIB_JANSSON}
+target_link_libraries(belfry_core PUBLIC llhttp ${LIB_UV} ${LIB_LMDB} ${LIB_MSGPACK} ${LIB_SODIUM} ${LIB_JANSSON}
                       ${LIB_UTF8PROC} ${LIB_RAFT} ${LIB_MD} ${LIB_OATH} ${LIB_LUA} ${LIB_SECCOMP} ${LIB_ZSTD} ${LIB_WSLAY} ${LIB_CURL} ${LIB_LDAP} ${LIB_LBER} ${LIB_SSL} ${LIB_CRYPTO} ${LIB_CRYPT} pthread m dl)
 target_link_options(belfry_core PUBLIC LINKER:--wrap=mmap,--wrap=munmap,--undefined=__wrap_mmap) # node/crypto/hash_memory.h
 
@@ -118,8 +127,10 @@ target_link_libraries(belfry_waits PRIVATE belfry_core)
 # The next release, as far as upgrades are concerned: one command version ahead, with a kind that only it has.
 add_executable(belfry_next node/main.c actors/kinds.c actors/versions.c tests/next/next.c)
 target_compile_options(belfry_next PRIVATE ${BELFRY_WARNINGS})
-target_compile_definitions(belfry_next PRIVATE TEST_KIND=next_kind TEST_RELEASE="0.2.0")
+target_compile_definitions(belfry_next PRIVATE TEST_KIND=next_kind TEST_RELEASE="9.0.0")
 target_link_libraries(belfry_next PRIVATE belfry_core)
+
+include(tests/hooks/hooks.cmake OPTIONAL)
 
 # Tests and benchmarks are built by the target `all`, not by `belfry`.
 enable_testing()

@@ -17,6 +17,8 @@
 unsigned version_own(void);
 /* This binary's release, "0.1.0". */
 const char *version_release(void);
+/* The commit that this binary was built from, or "unknown". tools/commit-id generates the definition. */
+extern const char belfry_commit[];
 /* The first release that knows this version; NULL: it is newer than this binary. */
 const char *version_first_release(unsigned version);
 /* What a node must know to carry this out: the highest `since` of the operation, and of the fields that its input has.

@@ -11,6 +11,7 @@
 #include "actors/versions.h"
 #include "node/admin/operator.h"
 #include "node/core/config.h"
+#include "node/core/format.h"
 #include "node/crypto/hashers.h"
 #include "node/data/rejoin.h"
 #include "node/echo.h"
@@ -183,7 +184,7 @@ static int version(int argc, char **argv)
 {
     (void)argc;
     (void)argv;
-    (void)printf("belfry %s\n", version_release());
+    (void)printf("belfry %s (commit %s, format %d)\n", version_release(), belfry_commit, FORMAT);
     return 0;
 }
 
@@ -257,7 +258,7 @@ static int serve(int argc, char **argv)
 
 static const struct command commands[] = {
     {"serve", "[--SETTING VALUE]...", "run a node; belfry serve --help lists the settings", .main = serve},
-    {"version", "", "say which release this is", .main = version},
+    {"version", "", "print the release, the commit and the data format version", .main = version},
     {"echo", "", "run a server that only sends back what it gets, for measurements", .main = echo_main},
     {"--version", "", NULL, .main = version},
     {"hash", "", NULL, .main = hasher_main},    /* the node starts this command, not people; */

@@ -107,7 +107,7 @@ class Upgrade(ClusterTest):
     def outdated(self, node):
         """What an old binary says of what a new one wrote."""
         until, text = time.monotonic() + 20 * SLOW, ""
-        while "0.2.0" not in text and time.monotonic() < until:
+        while "9.0.0" not in text and time.monotonic() < until:
             time.sleep(0.05)
             text = self.status(node)
         self.assertRegex(text, r"^\[-\] version: (entry \d+ of partition \d|the cluster) needs belfry 0\.2\.0, this is \S+: "
@@ -130,7 +130,7 @@ class Upgrade(ClusterTest):
         self.change(cluster, 1, NEW)
         # One that is lost counts with what it was.
         cluster.kill(2)
-        cluster.wait("the lost one is named", lambda: self.node_id(nodes[2]) + " (0.1.0, lost: belfry remove, if for good)" in
+        cluster.wait("the lost one is named", lambda: self.node_id(nodes[2]) + " (0.2.0-dev, lost: belfry remove, if for good)" in
                      self.upgrading(cluster, 0, client))
         self.assertEqual(cluster.at(0, client).get("/v1/next").code, "upgrading")
         self.operator(nodes[0], "upgrade", "hold")
@@ -175,7 +175,7 @@ class Upgrade(ClusterTest):
         self.addCleanup(newcomer.close)
         launch(newcomer, OLD)
         self.assertEqual(newcomer.process.wait(timeout=60 * SLOW), 1)
-        self.assertIn("needs belfry 0.2.0", newcomer.log_text())
+        self.assertIn("needs belfry 9.0.0", newcomer.log_text())
         self.change(cluster, 1, NEW)
 
     def check(self, cluster, client, load):
@@ -209,9 +209,9 @@ class Upgrade(ClusterTest):
         pid = node.process.pid
         shutil.copy(NEW, new)
         os.rename(new, binary)  # as packages do it
-        self.assertIn(" 0.1.0\n", self.operator(node, "nodes"))
+        self.assertIn(" 0.2.0-dev\n", self.operator(node, "nodes"))
         self.assertIn("is restarted", self.operator(node, "restart", "127.0.0.1"))
-        self.assertIn(" 0.2.0\n", self.operator(node, "nodes"))
+        self.assertIn(" 9.0.0\n", self.operator(node, "nodes"))
         self.assertEqual((node.process.poll(), node.process.pid), (None, pid))
 
     def test_one_node(self):
