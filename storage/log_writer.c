@@ -39,6 +39,9 @@ static void count(struct log_writer *writer, uint64_t records, uint64_t bytes, u
     atomic_fetch_add_explicit(&stats->records, records, memory_order_relaxed);
     atomic_fetch_add_explicit(&stats->bytes, bytes, memory_order_relaxed);
     histogram_add(&stats->syncs, (int64_t)ns);
+    if (ns > atomic_load_explicit(&stats->sync_ns_max, memory_order_relaxed)) { /* only this thread writes it */
+        atomic_store_explicit(&stats->sync_ns_max, ns, memory_order_relaxed);
+    }
 }
 
 static bool is_stopping(struct log_writer *writer)

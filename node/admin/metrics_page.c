@@ -83,6 +83,11 @@ static void write_storage(struct node *node, struct buf *out)
     const struct state_writer_stats *states = state_writer_stats(node->state_writer);
     metrics_head(out, "belfry_log_sync_seconds", "histogram", "Time of each write and sync of the log.");
     metrics_histogram(out, "belfry_log_sync_seconds", "", &log->syncs);
+    metrics_single(out, "belfry_log_syncs_total", "counter", "Syncs of the log.", (double)histogram_count(&log->syncs));
+    metrics_single(out, "belfry_log_sync_seconds_total", "counter", "Time spent writing and syncing the log.",
+                   (double)load(&log->syncs.sum_ns) / 1e9);
+    metrics_single(out, "belfry_log_sync_seconds_max", "gauge",
+                   "The longest write and sync of the log since the start.", (double)load(&log->sync_ns_max) / 1e9);
     metrics_single(out, "belfry_state_commit_seconds_max", "gauge",
                    "The longest transaction of the state since the start.", (double)load(&states->ns_max) / 1e9);
     metrics_single(out, "belfry_log_records_total", "counter",
