@@ -7,8 +7,9 @@ import subprocess
 import sys
 import urllib.request
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tests/e2e"))
-from ports import free_ports  # noqa: E402,F401
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tools"))
+from harness import free_ports  # noqa: E402,F401
+from harness.processes import cpu_seconds, stat_fields  # noqa: E402,F401
 
 os.environ.setdefault("BELFRY_LIMITS", "off")  # no client may send as much as is sent here
 
@@ -60,17 +61,6 @@ def ask_all(requests, at_once=96):
         await asyncio.gather(*(work() for _ in range(at_once)))
     asyncio.run(everybody())
     return answers
-
-
-def stat_fields(pid):
-    """Those of /proc/PID/stat behind the process's name: the state is the first (proc(5))."""
-    with open("/proc/%s/stat" % pid) as f:
-        return f.read().rsplit(")", 1)[1].split()
-
-
-def cpu_seconds(pid, ended=False):
-    """User and system time of that process; ended: and of its children that have ended."""
-    return sum(map(int, stat_fields(pid)[11:15 if ended else 13])) / os.sysconf("SC_CLK_TCK")
 
 
 def major_faults(pid):

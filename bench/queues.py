@@ -1,30 +1,30 @@
 """What the measuring scripts of the queue share: a client that counts on answers, threads, memory of nodes, latencies."""
-import http.client
 import json
 import os
 import threading
 import time
 
 from local import anonymous_kib
+import harness  # local puts it on the path
 
 
-class Client:
-    """One kept-alive connection to one node."""
+class Client(harness.Client):
+    """Takes only good answers."""
 
     def __init__(self, port, token):
-        self.port, self.token, self.connection, self.used = port, token, None, 0.0
+        super().__init__(port, token)
+        self.used = 0.0
 
     def ask(self, method, path, body=None, timeout=120):
         """The bytes of a good answer; anything else ends the measuring."""
-        if self.connection is None or time.monotonic() - self.used > 60:  # a node closes those that are idle for 75 s
-            self.connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
-        raw = body if isinstance(body, (bytes, type(None))) else json.dumps(body).encode()
-        self.connection.request(method, path, raw, {"Authorization": "Bearer " + self.token, "Content-Type": "application/json"})
-        answer = self.connection.getresponse()
-        text, self.used = answer.read(), time.monotonic()
+        if time.monotonic() - self.used > 60:  # a node closes those that are idle for 75 s
+            self.close()
+        raw, self.timeout = body if isinstance(body, (bytes, type(None))) else json.dumps(body).encode(), timeout
+        answer = self.exchange(method, path, raw, {"Authorization": "Bearer " + self.token, "Content-Type": "application/json"})
+        self.used = time.monotonic()
         if answer.status >= 300:
-            raise RuntimeError("%s %s: %d %s" % (method, path, answer.status, text[:500]))
-        return text
+            raise RuntimeError("%s %s: %d %s" % (method, path, answer.status, answer.body[:500]))
+        return answer.body
 
     def json(self, method, path, body=None):
         return json.loads(self.ask(method, path, body))

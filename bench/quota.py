@@ -3,17 +3,14 @@
 import json
 import os
 import re
-import shutil
-import signal
 import subprocess
 import sys
-import tempfile
 import time
-import urllib.request
 
 from local import cpu_seconds, free_ports
+import harness  # local puts it on the path
+from harness.settings import BINARY
 
-BINARY = os.environ.get("BELFRY", "build/belfry")
 PERIOD_US = int(os.environ.get("PERIOD_MS", "100")) * 1000
 HEARTBEATS = ["--election-timeout-ms", "2000", "--heartbeat-ms", "200"]  # a node may stand still for most of a period
 
@@ -71,60 +68,43 @@ class DiskLimit(Cgroup):
                          ("io", {"io.max": "%s wiops=%d wbps=%d" % (disk, writes, mb * 10**6)}))
 
 
-class Cluster:
+class Cluster(harness.Cluster):
     """Nodes, each with a part of a core (None: with the whole machine, and no need for root); facade: what they listen
     for beside, at the ports in self.facade."""
 
     def __init__(self, shares, policy, facade=None):
         size = len(shares)
-        ports = free_ports(3 * size)
-        self.http, self.facade, peers = ports[:size], ports[size:2 * size], ["127.0.0.1:%d" % p for p in ports[2 * size:]]
-        self.dir = tempfile.mkdtemp(prefix="belfry-balance-")
+        super().__init__(size, start=False)
+        self.http, self.facade, self.dir = [node.port for node in self.nodes], free_ports(size), self.nodes[0].dir
         self.quotas = [s and Quota("belfry-balance-%d-%d" % (os.getpid(), i), s) for i, s in enumerate(shares)]
-        self.processes = []
-        for i in range(size):
-            flags = ["--join", ",".join(peers)] if size > 1 else []
-            flags += ["--listen", "127.0.0.1:%d,facade=%s" % (self.facade[i], facade)] if facade else []
-            self.processes.append(subprocess.Popen(
-                [BINARY, "serve", "--data", "%s/%d" % (self.dir, i), "--listen", "127.0.0.1:%d" % self.http[i],
-                 "--peer-listen", peers[i], "--balance", policy, "--log-file", "%s/%d.log" % (self.dir, i), *HEARTBEATS,
-                 *flags], preexec_fn=self.quotas[i] and self.quotas[i].enter))
-        until = time.monotonic() + 60
-        while not all(self.is_ready(i) for i in range(size)):
-            if time.monotonic() > until:
-                raise SystemExit("the nodes do not become ready: " + self.dir)
-            time.sleep(0.1)
+        for node, quota, port in zip(self.nodes, self.quotas, self.facade):
+            node.hashing_flags, node.before_exec = [], quota and quota.enter
+            node.flags = [*(node.flags if size > 1 else []), "--balance", policy, *HEARTBEATS]
+            node.flags += ["--listen", "127.0.0.1:%d,facade=%s" % (port, facade)] if facade else []
+            node.launch()
+        self.wait_ready(timeout=60)
+        self.wait("each node knows the others", lambda: all(self.known(i) == size for i in range(size)), 60)
         time.sleep(1)
 
-    def get(self, i, path):
-        return urllib.request.urlopen("http://127.0.0.1:%d%s" % (self.http[i], path), timeout=10).read().decode()
-
-    def is_ready(self, i):
-        try:
-            return self.known(i) == len(self.http) and self.get(i, "/readyz") is not None
-        except OSError:
-            return False
+    def page(self, i, path):
+        return self.get(i, path, 10)[1]
 
     def known(self, i):
         """Nodes that it spreads hashes over."""
-        return len(re.findall(r"^belfry_balance_sent_total\{", self.get(i, "/metrics"), re.M))
+        return len(re.findall(r"^belfry_balance_sent_total\{", self.page(i, "/metrics"), re.M))
 
     def id_of(self, i):
-        page = subprocess.run([BINARY, "nodes", "--data", "%s/%d" % (self.dir, i), "-o", "json"], capture_output=True, text=True, check=True)
+        page = subprocess.run([BINARY, "nodes", "--data", self.nodes[i].data, "-o", "json"], capture_output=True, text=True, check=True)
         return json.loads(page.stdout)["node"]
 
     def cpu_seconds(self):
         return sum(q.cpu_seconds() for q in self.quotas)
 
     def wait_until_idle(self):
-        while any("belfry_compute_jobs 0\n" not in self.get(i, "/metrics") for i in range(len(self.http))):
+        while any("belfry_compute_jobs 0\n" not in self.page(i, "/metrics") for i in range(len(self.http))):
             time.sleep(0.1)
 
     def close(self):
-        for p in self.processes:
-            p.send_signal(signal.SIGKILL)
-        for p in self.processes:
-            p.wait()
+        super().close()
         for q in filter(None, self.quotas):
             q.close()
-        shutil.rmtree(self.dir)

@@ -12,24 +12,19 @@ import threading
 import time
 import unittest
 
+import cluster
 from belfry import CHEAP, SLOW, Node, halt, main, wait_until
-from ports import free_ports
 
 SECONDS = float(os.environ.get("SECONDS_EACH", "4"))
 # Long enough to outweigh what surrounds a hash; still a fraction of the default.
 COST = ["--argon2-memory-kib", "4096", "--argon2-passes", "1"]
 
 
-class Cluster:
-    """Three nodes that found a cluster together."""
+class Cluster(cluster.Cluster):
+    """Three nodes that know each other's load."""
 
-    def __init__(self, *flags, size=3):
-        addresses = ["127.0.0.1:%d" % p for p in free_ports(size)]
-        self.nodes = [Node("--join", ",".join(addresses), *COST, *flags) for _ in addresses]
-        for node, address in zip(self.nodes, addresses):
-            node.peer_listen = address
-        with concurrent.futures.ThreadPoolExecutor(size) as pool:
-            list(pool.map(lambda n: n.start(timeout=60), self.nodes))
+    def __init__(self, *flags):
+        super().__init__(3, *COST, *flags)
         self.wait_until_whole()
 
     def wait_until_whole(self):

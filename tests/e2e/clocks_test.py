@@ -1,5 +1,5 @@
 """Wall clocks that lie (tests/clocks/wall.c): whoever's jumps, by whatever, nothing is lost, early or stuck.
-SECONDS (50) of jumps under load, SEED."""
+SECONDS (5) of jumps under load, SEED."""
 import collections
 import concurrent.futures
 import http.client

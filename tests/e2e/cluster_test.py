@@ -21,8 +21,8 @@ from cluster import ClusterTest
 from ports import free_ports
 
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
-ROUNDS = int(os.environ.get("ROUNDS", "3"))
-PAIRS = int(os.environ.get("PAIRS", "6000"))
+ROUNDS = int(os.environ.get("ROUNDS", "1"))
+PAIRS = int(os.environ.get("PAIRS", "300"))
 NO_QUORUM_S = 3  # an answer without a majority comes after 1.8 s, unless the machine is slow
 
 

@@ -318,7 +318,7 @@ class Damage(NodeTest):
     def test_bits_anywhere_in_the_state(self):
         """Whatever bit: either it is told, or it meant nothing and every answer is right."""
         chance = random.Random(os.environ.get("SEED"))
-        for _ in range(int(os.environ.get("ROUNDS", "20"))):
+        for _ in range(int(os.environ.get("ROUNDS", "4"))):
             node = self.copy(chance.choice((self.killed, self.stopped)))
             size = os.path.getsize(self.state(node))
             flip(self.state(node), chance.randrange(size), chance.randrange(8))

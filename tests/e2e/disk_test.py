@@ -37,8 +37,7 @@ class Full(NodeTest):
             self.node.kill()
         gone = lambda: subprocess.run([*SUDO, "umount", self.node.data], capture_output=True).returncode == 0
         wait_until("it can be unmounted", gone)  # the processes that hash end when they notice
-        self.node.log.close()
-        shutil.rmtree(self.node.dir)
+        self.node.close()
 
     @classmethod
     def setUpClass(cls):

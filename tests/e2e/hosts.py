@@ -14,10 +14,10 @@ import re
 import shutil
 import signal
 import subprocess
-import time
+import tempfile
 
 import openapi
-from belfry import BINARY, SLOW, Node
+from belfry import BINARY, SLOW, Node, wait_until
 
 CLONE_NEWNET = 0x40000000
 
@@ -116,9 +116,6 @@ class Host(Node):
     def cluster(self):
         return self.identity("cluster")
 
-    def is_running(self):
-        return self.process is not None and self.process.poll() is None
-
     def remove(self):
         if self.is_running():
             self.kill()
@@ -140,7 +137,7 @@ class Hosts(list):
             ip("-n", self.network, "link", "set", "bridge", "up")
             ip("-n", self.network, "addr", "add", "10.77.0.254/24", "dev", "bridge")
             enter("/run/netns/" + self.network)
-            self.secret = "/tmp/%s.secret" % self.network
+            self.secret = os.path.join(tempfile.gettempdir(), self.network + ".secret")
             subprocess.run([BINARY, "secret", self.secret], check=True, stdout=subprocess.DEVNULL)
             for number in range(1, count + 1):
                 self.append(Host(self, number))
@@ -163,16 +160,8 @@ class Hosts(list):
                 f.write(text)
 
     def wait(self, what, condition, timeout=20):
-        until = time.monotonic() + timeout * SLOW
-        while True:
-            result = condition()
-            if result:
-                return result
-            if time.monotonic() > until:
-                raise AssertionError("waited in vain: %s\n%s" % (what, "\n".join(
-                    "%s: %s\n%s" % (h.name, h.ask("GET", "/readyz"), "\n".join(
-                        l for l in h.log_text().splitlines() if '"msg":"request"' not in l)[-2500:]) for h in self if h.is_running())))
-            time.sleep(0.05)
+        return wait_until(what, condition, timeout, 0.05, lambda: "\n".join(
+            "%s: %s\n%s" % (h.name, h.ask("GET", "/readyz"), h.log_tail()) for h in self if h.is_running()))
 
     def close(self):
         for host in self:

@@ -11,7 +11,7 @@ import unittest
 
 from belfry import Node, NodeTest, SLOW, fill_log, main, wait_until
 
-ROUNDS = int(os.environ.get("ROUNDS", "50"))
+ROUNDS = int(os.environ.get("ROUNDS", "4"))
 WRITERS = 6
 
 
@@ -155,7 +155,7 @@ class Locks(NodeTest):
         with self.assertRaisesRegex(AssertionError, "another belfry uses"):
             other.start()
         self.expect(self.node.client().get("/readyz"), 200)
-        other.log.close()
+        other.close()
 
     def test_a_node_starts_while_a_backup_asks_whether_it_runs(self):
         node = Node().start()

@@ -130,11 +130,7 @@ class Mishaps(unittest.TestCase):
         host.flags = ["--secret-file", host.secret, "--workers", str(workers), "--partitions", "4", "--join", ",".join("%s:9080" % n for n in join)]
 
     def launch(self, host, *flags):
-        belfry.BINARY = host.binary
-        try:
-            host.launch(*flags)
-        finally:
-            belfry.BINARY = OLD
+        host.launch(*flags)
 
     def end(self, host, how=None):
         if host.is_running():

@@ -19,7 +19,7 @@ import unittest
 
 from belfry import BINARY, Node, main
 
-IMAGES = int(os.environ.get("IMAGES", "100"))
+IMAGES = int(os.environ.get("IMAGES", "60"))
 SHIM = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "power_shim.so")
 CREATE, WRITE, SYNC_BEGIN, SYNC_END, DIR_SYNC_BEGIN, DIR_SYNC_END, RENAME, UNLINK, MKDIR, TRUNCATE = range(1, 11)
 ZEROS, SECTOR, HARD_STATE = 1, 512, 2

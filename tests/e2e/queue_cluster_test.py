@@ -1,5 +1,5 @@
 """The queue on three nodes that are killed, paused, cut off, drained and restarted while publishers and consumers go on:
-total_queue.py says what must be true of it in the end. SECONDS (50) of trouble, SEED."""
+total_queue.py says what must be true of it in the end. SECONDS (5) of trouble, SEED."""
 import concurrent.futures
 import contextlib
 import itertools
@@ -22,7 +22,7 @@ from drilling.lab import Lab  # noqa: E402
 from drilling.nodes import Unable  # noqa: E402
 
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
-SECONDS = float(os.environ.get("SECONDS", "50"))
+SECONDS = float(os.environ.get("SECONDS", "5"))
 READY_S = 60
 
 

@@ -19,11 +19,11 @@ PAUSES = ("no_quorum", "overloaded", "shutting_down")  # how long leaders are mi
 
 
 def launch(node, binary):
-    belfry.BINARY = binary
+    belfry.settings.BINARY = binary
     try:
         node.launch()
     finally:
-        belfry.BINARY = OLD
+        belfry.settings.BINARY = OLD
 
 
 class Load(threading.Thread):
@@ -201,11 +201,11 @@ class Upgrade(ClusterTest):
         self.addCleanup(node.close)
         binary, new = node.dir + "/belfry", node.dir + "/new"
         shutil.copy(OLD, binary)
-        belfry.BINARY = binary
+        belfry.settings.BINARY = binary
         try:
             node.start()
         finally:
-            belfry.BINARY = OLD
+            belfry.settings.BINARY = OLD
         pid = node.process.pid
         shutil.copy(NEW, new)
         os.rename(new, binary)  # as packages do it
@@ -218,11 +218,11 @@ class Upgrade(ClusterTest):
         """Started with the release before, on what the next one wrote."""
         node = Node("--partitions", "4")
         self.addCleanup(node.close)
-        belfry.BINARY = NEW
+        belfry.settings.BINARY = NEW
         try:
             node.start()
         finally:
-            belfry.BINARY = OLD
+            belfry.settings.BINARY = OLD
         client = node.signup("ada")
         self.assertEqual(client.post("/v1/next").status, 200)
         client.close()
@@ -243,11 +243,11 @@ class Upgrade(ClusterTest):
         self.assertEqual(said.returncode, 1)
         self.assertIn("a later release", said.stderr)
         self.newer_format(node)
-        belfry.BINARY = NEW
+        belfry.settings.BINARY = NEW
         try:
             node.start()
         finally:
-            belfry.BINARY = OLD
+            belfry.settings.BINARY = OLD
         answer = node.client(client.token).post("/v1/next")
         self.assertEqual((answer.status, answer.json["count"]), (200, 2), answer.text)
 
@@ -268,4 +268,4 @@ class Upgrade(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    belfry.main()

@@ -13,13 +13,19 @@ import uuid
 
 import belfry
 from belfry import Node, SANITIZER, SLOW
-
-belfry.BINARY = os.environ.get("BELFRY_WAITS", belfry.BINARY + "_waits")
-from cluster import Cluster  # noqa: E402  takes BINARY through belfry.Node
+from cluster import Cluster
 
 with contextlib.suppress(ValueError, OSError):
     resource.setrlimit(resource.RLIMIT_NOFILE, (10000, 10000))
 WAITERS = int(os.environ.get("WAITERS", "300"))
+
+
+def setUpModule():
+    belfry.settings.BINARY = os.environ.get("BELFRY_WAITS", belfry.BINARY + "_waits")
+
+
+def tearDownModule():
+    belfry.settings.BINARY = belfry.BINARY
 
 
 def tally_id(partition=1):
@@ -204,4 +210,4 @@ class Waits(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    belfry.main()

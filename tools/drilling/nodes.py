@@ -1,6 +1,5 @@
 """The nodes of a drill: what they say of themselves, and how to act on them: by signals when their data directories
 are here, else by commands that the operator gave."""
-import http.client
 import os
 import re
 import signal
@@ -8,6 +7,8 @@ import struct
 import subprocess
 import time
 import urllib.parse
+
+import harness
 
 NEEDS = {"kill": ("kill", "start"), "stop": ("pause", "resume"), "isolate": ("isolate", "heal"), "term": ("term", "start"),
          "clock": ("jump", "set"), "link": ("cut", "join"), "none": ()}
@@ -64,7 +65,7 @@ class Process:
         return self.argv[self.argv.index(name) + 1] if name in self.argv[:-1] else None
 
 
-class Node:
+class Node(harness.Endpoint):
     def __init__(self, number, url=None, data=None, commands=None):
         self.number, self.data, self.commands = number, data, commands or {}
         self.prefix = ()  # before a command that starts it
@@ -83,32 +84,9 @@ class Node:
         parts = urllib.parse.urlsplit(url if "://" in url else "http://" + url)
         if parts.scheme != "http" or not parts.hostname:
             raise Unable("not an address of a node: %s" % url)
-        self.host, self.port = parts.hostname, parts.port or 80
-        if self.host == "localhost":
-            self.host = "127.0.0.1"
+        super().__init__("127.0.0.1" if parts.hostname == "localhost" else parts.hostname, parts.port or 80, timeout=2)
         self.url = "http://%s:%d" % (parts.hostname, self.port)
         self.name = "n%d" % number
-
-    # ---- what it says ----
-
-    def get(self, path, timeout=2):
-        """(status, text); status 0 when it does not answer."""
-        connection = http.client.HTTPConnection(self.host, self.port, timeout=timeout)
-        try:
-            connection.request("GET", path)
-            answer = connection.getresponse()
-            return answer.status, answer.read().decode("utf-8", "replace")
-        except (OSError, http.client.HTTPException):
-            return 0, ""
-        finally:
-            connection.close()
-
-    def is_ready(self):
-        return self.get("/readyz")[0] == 200
-
-    def leads(self):
-        """The partitions it says it leads."""
-        return set(re.findall(r'^belfry_partition_leader\{partition="(\d+)"\} 1$', self.get("/metrics")[1], re.M))
 
     # ---- what is done to it ----
 
@@ -206,8 +184,8 @@ class Node:
 def wait(what, condition, seconds, step=0.02):
     """Seconds until the condition holds. Raises Unable when it does not come."""
     began = time.monotonic()
-    while not condition():
-        if time.monotonic() - began > seconds:
-            raise Unable("waited %d s in vain: %s" % (seconds, what))
-        time.sleep(step)
+    try:
+        harness.wait(what, condition, seconds, step)
+    except harness.WaitTimeout as e:
+        raise Unable(str(e))
     return time.monotonic() - began

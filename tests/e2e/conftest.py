@@ -1,0 +1,143 @@
+"""How pytest runs the end-to-end suites: markers, each test's environment, skips, and the logs of failed tests."""
+import contextlib
+import os
+import random
+import re
+import shutil
+import tempfile
+import unittest
+from pathlib import Path
+
+import pytest
+
+SEED = os.environ.setdefault("SEED", "1")  # before any suite reads it
+
+import belfry  # noqa: E402
+import harness.node  # noqa: E402
+from markers import MARKERS, SLOWEST  # noqa: E402
+
+BUILD = belfry.SANITIZER or "release"
+FAILURE_LOGS = Path(os.environ.get("BELFRY_FAILURE_LOGS") or Path(belfry.BINARY).resolve().parent / "failed-tests")
+DISK_TMP = tempfile.gettempdir()
+MEMORY_TMP = os.environ.get("BELFRY_MEMORY_TMP", DISK_TMP)  # tools/testing/isolate mounts it
+FUNCTIONAL_ELECTION_TIMEOUT_MS = 2000
+
+
+# ---- markers ----
+
+def suite_of(item):
+    return item.path.name.removesuffix("_test.py")
+
+
+def is_selected(item, selector):
+    suite, cls, test = (selector.split(".") + [None, None])[:3]
+    return (suite == suite_of(item) and cls in (None, getattr(item.cls, "__name__", None))
+            and item.name.startswith(test or ""))
+
+
+def apply_markers(items, all_collected):
+    by_suite = {}
+    for item in items:
+        by_suite.setdefault(suite_of(item), []).append(item)
+    for marker, selectors in MARKERS.items():
+        for selector in selectors.split():
+            selected = [item for item in by_suite.get(selector.split(".")[0], []) if is_selected(item, selector)]
+            if all_collected and not selected:
+                raise pytest.UsageError(f"markers.py: {selector} selects no test")
+            for item in selected:
+                item.add_marker(marker)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config, items):
+    apply_markers(items, all(os.path.isdir(arg) for arg in config.args))
+    for item in items:
+        if not item.get_closest_marker("release"):
+            item.add_marker("asan")
+        if config.pluginmanager.hasplugin("xdist"):  # a group runs on one worker, in order
+            item.add_marker(pytest.mark.xdist_group("heavy" if item.get_closest_marker("heavy") else suite_of(item)))
+    rank = {suite: place for place, suite in enumerate(SLOWEST)}
+    items.sort(key=lambda item: -1 if item.get_closest_marker("heavy") else rank.get(suite_of(item), len(rank)))
+
+
+def pytest_report_header():
+    return f"binary {belfry.BINARY}, SEED={SEED}"
+
+
+# ---- each test's environment ----
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    """Runs before the fixtures of the test's class and module, so their nodes get these settings too."""
+    random.seed(f"{SEED} {suite_of(item)} {item.name}")
+    tempfile.tempdir = os.environ["TMPDIR"] = DISK_TMP if item.get_closest_marker("disk") else MEMORY_TMP
+    if item.get_closest_marker("failover"):
+        os.environ.pop("BELFRY_ELECTION_TIMEOUT_MS", None)
+    else:
+        os.environ["BELFRY_ELECTION_TIMEOUT_MS"] = str(FUNCTIONAL_ELECTION_TIMEOUT_MS)
+
+
+@pytest.fixture(scope="class", autouse=True)
+def class_cleanups(request):
+    """pytest 7 does not run what addClassCleanup registers."""
+    yield
+    if request.cls and issubclass(request.cls, unittest.TestCase):
+        request.cls.doClassCleanups()
+        for _, error, _ in request.cls.tearDown_exceptions:
+            raise error
+
+
+@pytest.fixture(scope="module", autouse=True)
+def module_cleanups():
+    yield
+    unittest.case.doModuleCleanups()
+
+
+@pytest.fixture
+def node():
+    """A running single node."""
+    with contextlib.closing(harness.Node()) as started:
+        yield started.start()
+
+
+@pytest.fixture
+def cluster():
+    """A running cluster of three nodes."""
+    with harness.Cluster(3) as started:
+        yield started
+
+
+# ---- skips and failures ----
+
+closed_logs = {}  # of the nodes that the current test has closed: path -> the file, still open
+
+
+def hold_log(path):
+    with contextlib.suppress(FileNotFoundError):  # the test has removed the directory
+        closed_logs[path] = open(path, "rb")
+
+
+harness.node.before_log_deleted.append(hold_log)
+
+
+def keep_logs(item):
+    """Copies the logs of the test's nodes, running or closed, and returns where they are."""
+    folder = FAILURE_LOGS / re.sub(r"[^\w.-]+", "-", item.nodeid.partition("@")[0])[:200]
+    folder.mkdir(parents=True, exist_ok=True)
+    for path in harness.node.open_logs | set(closed_logs):
+        with contextlib.suppress(FileNotFoundError), closed_logs.pop(path, None) or open(path, "rb") as log:
+            with open(folder / (Path(path).parent.name + ".log"), "wb") as copy:
+                shutil.copyfileobj(log, copy)
+    return folder
+
+
+@pytest.hookimpl(hookwrapper=True, tryfirst=True)
+def pytest_runtest_makereport(item, call):
+    report = (yield).get_result()
+    if report.skipped and item.get_closest_marker(BUILD):  # a test may skip only on a build that is not its own
+        report.outcome, report.longrepr = "failed", f"unexpected skip: {report.longrepr[-1]}"
+    if report.failed:
+        report.sections.append(("logs of the nodes", str(keep_logs(item))))
+    if call.when == "teardown":
+        while closed_logs:
+            closed_logs.popitem()[1].close()

@@ -1,0 +1,37 @@
+"""The markers of the unittest-style suites (pytest.ini explains each). New suites use pytest.mark instead.
+
+A selector is SUITE, SUITE.Class or SUITE.Class.test_prefix. A class that shares one cluster is selected as a whole.
+"""
+MARKERS: dict[str, str] = {
+    # These kill, fill disks, cut the power, preload a shim or run other programs.
+    "release": """
+        balance beanstalkd browser clocks console console_calls console_operator damage disk drill flood forming guide
+        halt heal install metrics mishaps openapi package power queue_cluster s3 slow views
+        backup.Backup.test_a_restore_cut second_factor.Clocks waits.Waits.test_cluster""",
+    "asan": "waits",
+    "tsan": """
+        actors api backup events http kill queue reminders remindme tasks.Users tasks.Tokens tasks.Deletions
+        tasks.Tasks tasks.Edges tasks.Clusters waits limits.Rates limits.Guessing ws.Sockets ws.Stops
+        webhooks.Delivery webhooks.Events webhooks.Tls webhooks.Failures
+        beanstalkd.SameWords.test_one_node_says_the_same beanstalkd.Failover""",
+    "failover": """
+        clocks.UnderLoad drill forming halt heal mishaps upgrade install
+        balance.Kills balance.WeightedResponseTime beanstalkd.Failover beep.Nodes
+        cluster.Starts cluster.Majority cluster.Copies cluster.Sessions.test_who_refreshes
+        command.Restart console.Console events.Three files.ThreeNodes guide.Talk mail.Failures metrics.Together
+        minitwit.Load presence.Killed queue_cluster.Total queue_cluster.Delays reminders.Storm remindme.Clusters
+        s3.Nodes tasks.Clusters waits.Waits.test_cluster webhooks.Failover""",
+    "disk": "actors backup damage disk kill power storage",
+    "heavy": "browser console console_calls console_operator flood openapi power views",
+    "speed": """
+        balance.LeastConnections balance.WeightedResponseTime.test_a_slow_node
+        balance.RoundRobin.test_sign_ups_at_one_node""",
+    "soak": """
+        flood.Flood.test_silent flood.Flood.test_slow flood.Flood.test_ranges flood.Flood.test_churn
+        flood.Flood.test_pipelining_one flood.Flood.test_calls_that_wait""",
+}
+
+# The slowest suites, which start first so that no worker is left running alone at the end.
+SLOWEST = """
+    beanstalkd queue_cluster heal damage disk cluster http reminders events forming presence clocks mishaps waits kill
+    webhooks install""".split()

@@ -1,0 +1,119 @@
+"""HTTP clients of a node: Client for the API, Endpoint for health and metrics."""
+import functools
+import http.client
+import json
+import re
+from collections.abc import Callable, Mapping
+from email.message import Message
+from typing import Any
+
+from harness import settings
+
+# Each observer sees every exchange: method, path, request headers, request body, status, response headers and response
+# body. The end-to-end tests register one that checks it against the OpenAPI description.
+Observer = Callable[[str, str, Mapping[str, str], bytes | None, int, Message, bytes], None]
+observers: list[Observer] = []
+
+
+class Response:
+    def __init__(self, status: int, headers: Message, body: bytes) -> None:
+        self.status, self.headers, self.body = status, headers, body
+
+    @functools.cached_property
+    def text(self) -> str:
+        return self.body.decode("utf-8", "replace")
+
+    @property
+    def json(self) -> Any:
+        return json.loads(self.text)
+
+    @property
+    def code(self) -> str:
+        """The error code of a problem response."""
+        return str(self.json["code"])
+
+
+class Client:
+    """One keep-alive connection, reopened after the node closes it. It never retries a request."""
+    refresh_token: str  # Node.signup sets these two
+    user: dict[str, Any]
+
+    def __init__(self, port: int, token: str | None = None, host: str = "127.0.0.1", timeout: float = 30) -> None:
+        self.host, self.port, self.token, self.timeout = host, port, token, timeout
+        self.connection: http.client.HTTPConnection | None = None
+
+    def request(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None,
+                raw: bool = False) -> Response:
+        """Sends the body as JSON, or unchanged if `raw`."""
+        headers = dict(headers or {})
+        if self.token:
+            headers.setdefault("Authorization", "Bearer " + self.token)
+        if body is not None and not raw:
+            body = json.dumps(body)
+            headers.setdefault("Content-Type", "application/json")
+        response = self.exchange(method, path, body, headers)
+        sent = body.encode() if isinstance(body, str) else body
+        for observer in observers:
+            observer(method, path, headers, sent, response.status, response.headers, response.body)
+        return response
+
+    def exchange(self, method: str, path: str, body: Any, headers: Mapping[str, str]) -> Response:
+        """Sends exactly this, unseen by observers."""
+        if self.connection is None:
+            self.connection = http.client.HTTPConnection(self.host, self.port, timeout=self.timeout * settings.SLOW)
+        try:
+            self.connection.request(method, path, body, headers)
+            received = self.connection.getresponse()
+            response = Response(received.status, received.headers, received.read())
+        except Exception:
+            self.close()
+            raise
+        if received.will_close:
+            self.close()
+        return response
+
+    def get(self, path: str, **options: Any) -> Response:
+        return self.request("GET", path, **options)
+
+    def post(self, path: str, body: Any = None, **options: Any) -> Response:
+        return self.request("POST", path, body, **options)
+
+    def put(self, path: str, body: Any = None, **options: Any) -> Response:
+        return self.request("PUT", path, body, **options)
+
+    def patch(self, path: str, body: Any = None, **options: Any) -> Response:
+        return self.request("PATCH", path, body, **options)
+
+    def delete(self, path: str, **options: Any) -> Response:
+        return self.request("DELETE", path, **options)
+
+    def close(self) -> None:
+        if self.connection:
+            self.connection.close()
+            self.connection = None
+
+
+class Endpoint:
+    """The HTTP address of a node, whoever started it, and whether it runs or not."""
+
+    def __init__(self, host: str, port: int, timeout: float = 5) -> None:
+        self.host, self.port, self.probe_timeout = host, port, timeout
+
+    def probe(self, path: str, timeout: float | None = None) -> tuple[int, str]:
+        """Returns status and text of a GET on a new connection, or (0, "") if the node does not respond."""
+        client = Client(self.port, host=self.host, timeout=timeout or self.probe_timeout)
+        try:
+            response = client.get(path)
+            return response.status, response.text
+        except (OSError, http.client.HTTPException):
+            return 0, ""
+        finally:
+            client.close()
+
+    def is_ready(self) -> bool:
+        return self.probe("/readyz")[0] == 200
+
+    def leads(self) -> set[int]:
+        """The partitions that the node reports to lead."""
+        pattern = r'^belfry_partition_leader\{partition="(\d+)"\} 1$'
+        return {int(partition) for partition in re.findall(pattern, self.probe("/metrics")[1], re.M)}

@@ -1,0 +1,132 @@
+"""A belfry process with a temporary data directory."""
+import os
+import re
+import shutil
+import signal
+import subprocess
+import tempfile
+from collections.abc import Callable
+
+from harness import processes, settings
+from harness.client import Client, Endpoint
+from harness.waiting import wait
+
+# The log files of all nodes that are not closed, and functions that get a log file just before it is deleted.
+open_logs: set[str] = set()
+before_log_deleted: list[Callable[[str], None]] = []
+
+
+class Node(Endpoint):
+    """Start, kill and stop it at will: its data stays until close()."""
+
+    def __init__(self, *flags: str, binary: str | None = None) -> None:
+        super().__init__("127.0.0.1", 0)
+        self.dir = tempfile.mkdtemp(prefix="belfry-")
+        self.data = os.path.join(self.dir, "data")
+        self.log_path = os.path.join(self.dir, "log")
+        self.binary = binary  # None: settings.BINARY at each launch
+        self.flags = list(flags)
+        self.hashing_flags = settings.CHEAP_HASHING
+        self.listen = self.peer_listen = "127.0.0.1:0"
+        self.prefix: list[str] = []  # a command that runs the binary
+        self.before_exec: Callable[[], None] | None = None  # runs in the child process
+        self.process: subprocess.Popen[bytes] | None = None
+
+    # ---- starting and stopping ----
+
+    def launch(self, *flags: str) -> int:
+        """Starts the process without waiting. Returns the offset in the log at which this run begins."""
+        command = [*self.prefix, self.binary or settings.BINARY, "serve", "--data", self.data, "--listen", self.listen,
+                   "--peer-listen", self.peer_listen, *self.hashing_flags, *self.flags, *flags]
+        open_logs.add(self.log_path)
+        with open(self.log_path, "ab") as log:
+            offset = log.tell()
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, preexec_fn=self.before_exec)
+        return offset
+
+    def start(self, *flags: str, timeout: float = 30) -> "Node":
+        return self.wait_until_ready(self.launch(*flags), timeout)
+
+    def wait_until_ready(self, offset: int, timeout: float) -> "Node":
+        """Waits for the "ready" line of the run that launch() began at `offset`, and takes the port from it."""
+        def ready_line() -> re.Match[str] | None:
+            exited = not self.is_running()
+            text = self.log_text(offset)
+            line = re.search(r'"msg":"ready","detail":"HTTP on port (\d+)', text)
+            if exited and not line:
+                raise AssertionError("the node did not start:\n" + text[-3000:])
+            return line
+        self.port = int(wait("the node is ready", ready_line, timeout, 0.005, lambda: self.log_text(offset)[-3000:])[1])
+        return self
+
+    def is_running(self) -> bool:
+        return self.process is not None and self.process.poll() is None
+
+    def _launched(self) -> subprocess.Popen[bytes]:
+        assert self.process is not None, "the node was never launched"
+        return self.process
+
+    def send_signal(self, number: int) -> None:
+        self._launched().send_signal(number)
+
+    def halt(self) -> None:
+        """Pauses the process until go_on()."""
+        processes.halt(self._launched().pid)
+
+    def go_on(self) -> None:
+        self.send_signal(signal.SIGCONT)
+
+    def kill(self) -> None:
+        self.send_signal(signal.SIGKILL)
+        self._launched().wait()
+
+    def crash(self) -> None:
+        """Simulates a crash of the operating system: the next start rolls the state back to its checkpoint."""
+        self.kill()
+        with open(self.data + "/running", "r+b") as boot_id:
+            boot_id.write(b"00000000")
+
+    def stop(self) -> None:
+        """Stops the node gracefully, and fails unless it exits with status 0."""
+        self.send_signal(signal.SIGTERM)
+        status = self._launched().wait(timeout=60 * settings.SLOW)
+        if status != 0:
+            raise AssertionError(f"exit status {status}\n{self.log_text()[-3000:]}")
+
+    def close(self) -> None:
+        """Stops the node and deletes its directory."""
+        if self.is_running():
+            self.stop()
+        if self.log_path in open_logs:
+            open_logs.discard(self.log_path)
+            for function in before_log_deleted:
+                function(self.log_path)
+        shutil.rmtree(self.dir, ignore_errors=True)
+
+    # ---- looking at it ----
+
+    def log_text(self, offset: int = 0) -> str:
+        with open(self.log_path, "rb") as log:
+            log.seek(offset)
+            return log.read().decode("utf-8", "replace")
+
+    def log_tail(self) -> str:
+        """The end of the log, without request lines."""
+        return "\n".join(line for line in self.log_text().splitlines() if '"msg":"request"' not in line)[-3000:]
+
+    def runners(self) -> list[int]:
+        """The pids of its `belfry scripts` processes."""
+        return processes.children(self._launched().pid, "belfry\0scripts\0")
+
+    def client(self, token: str | None = None) -> Client:
+        return Client(self.port, token)
+
+    def signup(self, name: str, password: str = "correct horse") -> Client:
+        """Creates an account, and returns a client that is signed in to it."""
+        email = "".join(c if c.isalnum() or c in ".-" else f"={ord(c):x}" for c in name) + "@example.org"
+        response = self.client().post("/v1/auth/signup", {"username": name, "email": email, "password": password})
+        if response.status != 201:
+            raise AssertionError(f"signup: {response.status} {response.text}")
+        client = self.client(response.json["access_token"])
+        client.refresh_token, client.user = response.json["refresh_token"], response.json["user"]
+        return client

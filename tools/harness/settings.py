@@ -1,0 +1,8 @@
+"""Defaults for nodes and clients. Read them as `settings.NAME` at the time of use, since tests replace them."""
+import os
+
+BINARY: str = os.environ.get("BELFRY", "build/belfry")
+# Multiplies every timeout, for sanitizer builds and busy machines.
+SLOW: float = float(os.environ.get("BELFRY_SLOW", "1"))
+# Password hashing that costs next to nothing.
+CHEAP_HASHING: list[str] = ["--argon2-memory-kib", "8", "--argon2-passes", "1"]
