@@ -134,12 +134,16 @@ include(tests/hooks/hooks.cmake OPTIONAL)
 
 # Tests and benchmarks are built by the target `all`, not by `belfry`.
 enable_testing()
-find_library(LIB_CMOCKA cmocka)
-find_library(LIB_ICAL_SHARED ical) # the reader of iCalendar that *_ical_test.c compare ours with
+option(BUILD_TESTING "Build the unit tests, which need cmocka and libical" ON)
 file(GLOB BELFRY_TESTS CONFIGURE_DEPENDS node/*_test.c node/*/*_test.c actors/*_test.c actors/*/*_test.c storage/*_test.c
      cluster/*_test.c tests/*/*_test.c)
 file(GLOB BELFRY_TEST_SUPPORT CONFIGURE_DEPENDS tests/support/*.c)
-if(LIB_CMOCKA AND LIB_ICAL_SHARED)
+if(BUILD_TESTING)
+  find_library(LIB_CMOCKA cmocka)
+  find_library(LIB_ICAL_SHARED ical) # the reader of iCalendar that *_ical_test.c compare ours with
+  if(NOT LIB_CMOCKA OR NOT LIB_ICAL_SHARED)
+    message(FATAL_ERROR "The unit tests need libcmocka-dev and libical-dev: run tools/deps, or set -DBUILD_TESTING=OFF")
+  endif()
   add_library(belfry_support STATIC ${BELFRY_TEST_SUPPORT})
   target_compile_options(belfry_support PRIVATE ${BELFRY_WARNINGS})
   target_link_libraries(belfry_support PUBLIC belfry_core)
@@ -209,7 +213,7 @@ set_target_properties(wall_shim PROPERTIES PREFIX "" OUTPUT_NAME wall_shim)
 target_link_libraries(wall_shim PRIVATE dl)
 
 # Fuzz harnesses (tests/fuzz/README.md), by the target `fuzz`. Without coverage they only replay what was found.
-if(BELFRY_SANITIZE MATCHES "address|fuzz")
+if(BUILD_TESTING AND BELFRY_SANITIZE MATCHES "address|fuzz")
   file(GLOB BELFRY_FUZZ CONFIGURE_DEPENDS tests/fuzz/*_fuzz.c)
   file(GLOB BELFRY_FUZZ_SUPPORT CONFIGURE_DEPENDS tests/fuzz/*.c)
   list(FILTER BELFRY_FUZZ_SUPPORT EXCLUDE REGEX "_fuzz\\.c$")

@@ -1,5 +1,5 @@
 """docs/tutorial-cluster.md on three machines: trees that debootstrap made, each on a host of its own (hosts.py), and a small
-script in place of systemctl. Needs root and a mirror of Debian."""
+script in place of systemctl. Needs root, and the tree of tools/testing/debian-tree."""
 import glob
 import json
 import os
@@ -63,13 +63,11 @@ class Machines:
         self.make_base()
 
     def make_base(self):
-        targets = run("apt-get", "indextargets", "--format", "$(REPO_URI) $(CODENAME) $(COMPONENT) $(CREATED_BY)")
-        mirror = re.search(r"^(\S+) bookworm main Packages$", targets, re.M)[1]
-        run("debootstrap", "--variant=minbase", "bookworm", self.base, mirror)
-        for path in glob.glob("/etc/apt/apt.conf.d/*") + ["/etc/resolv.conf"]:
-            shutil.copy(path, self.base + path)
-        needed = run("dpkg-deb", "-f", self.package, "Depends")  # there is no mirror on the network of the hosts
-        run("chroot", self.base, "apt-get", "install", "-y", "--no-install-recommends", "curl", *re.findall(r"(?:^|, )([a-z0-9.+-]+)", needed))
+        tree = run(HERE + "/tools/testing/debian-tree").splitlines()[-1]
+        run("cp", "-a", tree, self.base)
+        needed = re.findall(r"(?:^|, )([a-z0-9.+-]+)", run("dpkg-deb", "-f", self.package, "Depends"))
+        with open(tree + "/installed") as f:  # or the tree would hide a dependency that the package does not declare
+            assert set(f.read().split()) <= set(needed), needed
         with open(self.base + "/usr/bin/systemctl", "w") as f:
             f.write(SYSTEMCTL)
         with open(self.base + "/usr/bin/scp", "w") as f:

@@ -20,7 +20,7 @@ MARKERS: dict[str, str] = {
         cluster.Starts cluster.Majority cluster.Copies cluster.Sessions.test_who_refreshes
         command.Restart console.Console events.Three files.ThreeNodes guide.Talk mail.Failures metrics.Together
         minitwit.Load presence.Killed queue_cluster.Total queue_cluster.Delays reminders.Storm remindme.Clusters
-        s3.Nodes tasks.Clusters waits.Waits.test_cluster webhooks.Failover""",
+        s3.Nodes scripts.Nodes tasks.Clusters waits.Waits.test_cluster webhooks.Failover""",
     "disk": "actors backup damage disk kill power storage",
     "heavy": "browser console console_calls console_operator flood openapi power views",
     "speed": """
