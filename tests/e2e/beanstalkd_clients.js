@@ -5,7 +5,7 @@
 const assert = require('assert');
 const path = require('path');
 const [library, host, port, tube] = [process.argv[2], process.argv[3], Number(process.argv[4]), process.argv[5]];
-const load = (name) => require(path.join(process.env.BEANSTALKD_CLIENTS, 'node_modules', name));
+const load = (name) => require(path.join(process.env.BEANSTALKD_CLIENTS, name));
 
 // The reply as the error says it -> null or false; other errors go on.
 const or = (value, ...words) => (error) => {

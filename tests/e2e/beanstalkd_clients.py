@@ -5,61 +5,34 @@ Run: python3 beanstalkd_clients.py                against the real beanstalkd, w
      python3 beanstalkd_clients.py HOST:PORT      against a server that runs; it may hold other jobs (tubes have names of their own)
      options: --only PART (of a library's name), --slack N (longer time-outs for slow builds)
 Needs: node 20 and npm; of Debian: php-cli php-pda-pheanstalk ruby ruby-beaneater, and beanstalkd for a run without HOST:PORT.
-The npm packages are installed (with exact versions) into the directory BEANSTALKD_CLIENTS, where they stay for the next run, or into a
-temporary one. The flows are in beanstalkd_clients.js, .php and .rb beside this file.
+tools/deps --test installs them, and the npm packages in exact versions. The flows are in beanstalkd_clients.js, .php and .rb beside this file.
 """
 import argparse
 import concurrent.futures
-import contextlib
-import json
 import os
 import re
 import subprocess
 import sys
-import tempfile
 import time
 
 from beanstalkd_dialogues import Beanstalkd
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-NPM = {"fivebeans": "1.5.0", "jackd": "2.2.2", "node-beanstalk": "1.6.7", "beanstalkd": "2.2.5"}
+NPM = ("fivebeans", "jackd", "node-beanstalk", "beanstalkd")
 LIBRARIES = {name: ["node", "--no-deprecation", "beanstalkd_clients.js", name] for name in NPM}
 LIBRARIES["pheanstalk"] = ["php", "-d", "error_reporting=8191", "beanstalkd_clients.php"]  # E_ALL but deprecated
 LIBRARIES["beaneater"] = ["ruby", "beanstalkd_clients.rb"]
 SKIPPED = "the library cannot do this"
+UNSUPPORTED = {("fivebeans", "reserve-job"), ("beanstalkd", "reserve-job"), ("jackd", "pause")}  # any other skip is a failure
 FLOWS = {"fivebeans": 13, "jackd": 13, "node-beanstalk": 13, "beanstalkd": 13, "pheanstalk": 11, "beaneater": 12}
 
 
-def installed(directory):
-    """The npm packages that are there in their right version."""
-    for name, version in NPM.items():
-        try:
-            with open(os.path.join(directory, "node_modules", name, "package.json")) as f:
-                if json.load(f)["version"] == version:
-                    yield name
-        except FileNotFoundError:
-            pass
-
-
-def install(directory, names):
-    """Those that are wanted and not there yet."""
-    if set(names) & set(NPM) <= set(installed(directory)):
-        return
-    os.makedirs(directory, exist_ok=True)
-    with open(os.path.join(directory, "package.json"), "w") as f:
-        json.dump({"private": True, "dependencies": NPM}, f)
-    done = subprocess.run(["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=directory, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, timeout=600)
-    if done.returncode != 0:
-        raise AssertionError("npm install:\n" + done.stdout[-3000:])
-
-
-def play(library, address, directory, slack=1.0):
+def play(library, address, modules, slack=1.0):
     """The flows of one library: a list of (flow, what failed or None or SKIPPED)."""
     tube = "c%x.%x.%s" % (os.getpid(), int(time.time() * 1000), library)
     command = LIBRARIES[library] + [address[0], str(address[1]), tube]
     try:
-        done = subprocess.run(command, cwd=HERE, env=dict(os.environ, BEANSTALKD_CLIENTS=directory), stdin=subprocess.DEVNULL,
+        done = subprocess.run(command, cwd=HERE, env=dict(os.environ, BEANSTALKD_CLIENTS=modules), stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=120 * slack)
         output, errors = done.stdout, done.stderr
     except subprocess.TimeoutExpired as e:
@@ -76,7 +49,7 @@ def told(library, output, errors):
         if not known:
             errors += "\n" + line
         elif known[1] == "skip":
-            flows.append((known[2], SKIPPED))
+            flows.append((known[2], SKIPPED if (library, known[2]) in UNSUPPORTED else "unexpected skip: %s" % known[3]))
         else:
             flows.append((known[2], known[3] or "?" if known[1] == "FAIL" else None))
     if len(flows) != FLOWS[library]:
@@ -87,13 +60,11 @@ def told(library, output, errors):
 def results(address, only=None, slack=1.0, workers=3):
     """Yields (library, flow, what failed or None or SKIPPED)."""
     names = [n for n in LIBRARIES if only is None or only in n]
-    with contextlib.ExitStack() as stack:
-        directory = os.environ.get("BEANSTALKD_CLIENTS") or stack.enter_context(tempfile.TemporaryDirectory(prefix="beanstalkd-clients-"))
-        install(directory, names)
-        with concurrent.futures.ThreadPoolExecutor(workers) as pool:
-            for name, flows in zip(names, pool.map(lambda n: play(n, address, directory, slack), names)):
-                for flow, error in flows:
-                    yield name, flow, error
+    modules = subprocess.run([HERE + "/../../tools/deps", "--npm"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+    with concurrent.futures.ThreadPoolExecutor(workers) as pool:
+        for name, flows in zip(names, pool.map(lambda n: play(n, address, modules, slack), names)):
+            for flow, error in flows:
+                yield name, flow, error
 
 
 def run(address, only=None, slack=1.0):
