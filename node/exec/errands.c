@@ -229,6 +229,40 @@ void errands_tick(struct node_worker *worker)
     }
 }
 
+void errands_wake(struct partition *partition)
+{
+    struct errands *errands = partition->errands;
+    if (errands != NULL) {
+        errands->kind = kinds;
+        errands->at = errands->from.len = 0;
+        errands->look_ms = 0;
+        list_each(link, &errands->runs)
+        {
+            struct errand_run *run = container_of(link, struct errand_run, link);
+            if (!run->call.under_way) {
+                worker_timer(&partition->home->worker, &run->timer, 0);
+            }
+        }
+    }
+    tick(partition);
+}
+
+const char *errands_busy(const struct partition *partition)
+{
+    struct errands *errands = partition->errands;
+    if (errands == NULL || errands->look_ms == 0) {
+        return "search for new rows";
+    }
+    list_each(link, &errands->runs)
+    {
+        const struct errand_run *run = container_of(link, struct errand_run, link);
+        if (run->call.under_way ? !run->call.wait.waits : run->timer.due_ms <= clock_boot_ms(partition->node->clock)) {
+            return run->errand->name;
+        }
+    }
+    return NULL;
+}
+
 void errands_stop(struct node_worker *worker)
 {
     list_each(link, &worker->partitions)

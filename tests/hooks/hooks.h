@@ -1,0 +1,33 @@
+/* The hooks that test builds serve on the operator socket. tools/harness/hooks.py is their client.
+ *
+ *   POST /test/advance              applies the clock offset in the file DATA.advanced
+ *   POST /test/settle?timeout_ms=N  responds when the node is quiescent, or with 504 and what is still busy
+ *
+ * The linker puts them between the product's modules (--wrap, in hooks.cmake), so the shipped binary has neither their
+ * code nor a branch for them. */
+#ifndef BELFRY_TESTS_HOOKS_H
+#define BELFRY_TESTS_HOOKS_H
+
+#include "node/core/node.h"
+
+/* Declares hooked_NAME, which other modules call in place of NAME, and real_NAME, the product's function. */
+#define HOOK(name)                                         \
+    __typeof__(name) real_##name __asm__("__real_" #name); \
+    __typeof__(name) hooked_##name __asm__("__wrap_" #name)
+
+/* Reads the clock offset of a data directory. Without a file it is 0. On failure `why` names the cause. */
+bool advance_load(const char *data, char *why, size_t why_cap) MUST_USE;
+
+/* Responds on `conn` when the node is quiescent or the time is up. On the first worker. */
+void settle_begin(struct node *node, struct http_conn *conn, int64_t timeout_ms);
+/* The connection has closed, and must get no response. On the first worker. */
+void settle_forget(const struct http_conn *conn);
+/* Ends all waits, and returns when they no longer need the workers. */
+void settle_stop(void);
+
+static inline void hook_respond(struct http_conn *conn, int status, struct bytes text)
+{
+    http_reply(conn, &(struct http_reply){.status = status, .type = BYTES_LIT("text/plain"), .body = text});
+}
+
+#endif

@@ -1,0 +1,142 @@
+"""The client of the test hooks (tests/hooks/): advances the cluster's time, and waits until nodes are quiescent.
+
+A target is a node or a cluster. Its binary must be a test build: build/belfry_hooks, or belfry of a sanitizer build.
+"""
+import contextlib
+import http.client
+import os
+import socket
+import subprocess
+import time
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Protocol
+
+_SLOW = float(os.environ.get("BELFRY_SLOW", "1"))
+_RESPONSE_S = 30 * _SLOW  # beyond the time for which a hook is told to wait
+_ROUND_PAUSE_S = 0.01
+
+
+class HookedNode(Protocol):
+    @property
+    def data(self) -> str: ...
+
+    @property
+    def process(self) -> subprocess.Popen[bytes] | None: ...
+
+
+class HookedCluster(Protocol):
+    @property
+    def nodes(self) -> Sequence[HookedNode]: ...
+
+
+Target = HookedNode | HookedCluster
+
+
+class HookError(AssertionError):
+    """A hook is missing, refused the request, or timed out."""
+
+
+def advance(target: Target, *, seconds: float = 0, minutes: float = 0, hours: float = 0, days: float = 0) -> None:
+    """Moves the cluster's time and date forward for good. Call settle() to wait for what becomes due.
+
+    Delays, leases, retention, tokens (15 minutes), sessions, reminders and retries follow. Timeouts of elections,
+    connections and requests stay in real time. A command in flight during a jump of over two minutes is refused as
+    stale. Stopped nodes get the new time when they start; before a new node joins, advance(cluster) gives it the time.
+    """
+    by_ms = round((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000)
+    if by_ms < 0:
+        raise ValueError(f"time cannot go back ({by_ms} ms)")
+    offset_ms = _offset_ms(target) + by_ms
+    for node in _nodes(target):
+        _offset_file(node).write_text(str(offset_ms))
+    for node in _running(target):
+        _post(node, "/test/advance", 0)
+
+
+def now_ms(target: Target) -> int:
+    """The target's date in milliseconds since 1970: this machine's, plus all advances."""
+    return time.time_ns() // 1_000_000 + _offset_ms(target)
+
+
+def settle(target: Target, timeout: float = 20) -> None:
+    """Returns when commits are applied, outboxes are empty, due alarms and background jobs (webhooks, mail, scripts)
+    have run, and the text log is flushed. For a cluster, all running nodes have then applied the same entries.
+
+    Raises HookError with what is still busy after `timeout` seconds, stretched by BELFRY_SLOW.
+    """
+    deadline = time.monotonic() + timeout * _SLOW
+    nodes = _running(target)
+    if not nodes:
+        raise HookError("settle: no node is running")
+    if not hasattr(target, "nodes"):
+        _settle_node(nodes[0], deadline)
+        return
+    previous = None
+    while True:  # one node's work may give another new work, so two rounds in a row must find the same
+        current = [_settle_node(node, deadline) for node in nodes]
+        busy = _disagreements(current)
+        if not busy and current == previous:
+            return
+        if time.monotonic() > deadline and (busy or previous is not None):
+            raise HookError("settle timed out:\n" + "\n".join(busy or ["new commands keep coming"]))
+        if busy:
+            time.sleep(_ROUND_PAUSE_S)
+        previous = current
+
+
+def _settle_node(node: HookedNode, deadline: float) -> list[tuple[int, bool]]:
+    """For each partition: the node's last entry, and whether it is the leader."""
+    left = max(0.0, deadline - time.monotonic())
+    lines = _post(node, f"/test/settle?timeout_ms={round(left * 1000)}", left).splitlines()
+    return [(int(index), role == "leader") for index, role in map(str.split, lines)]
+
+
+def _disagreements(reports: list[list[tuple[int, bool]]]) -> list[str]:
+    found = []
+    for partition, replicas in enumerate(zip(*reports)):
+        indexes = [index for index, _ in replicas]
+        leaders = sum(leads for _, leads in replicas)
+        if leaders != 1:
+            found.append(f"partition {partition}: {leaders} leaders")
+        if len(set(indexes)) > 1:
+            found.append(f"partition {partition}: the replicas are at entries {indexes}")
+    return found
+
+
+def _nodes(target: Target) -> Sequence[HookedNode]:
+    nodes: Sequence[HookedNode] = getattr(target, "nodes", [target])  # type: ignore[list-item]
+    return nodes
+
+
+def _running(target: Target) -> list[HookedNode]:
+    return [node for node in _nodes(target) if node.process is not None and node.process.poll() is None]
+
+
+def _offset_file(node: HookedNode) -> Path:
+    return Path(f"{node.data}.advanced")
+
+
+def _offset_ms(target: Target) -> int:
+    return max((int(path.read_text()) for path in map(_offset_file, _nodes(target)) if path.exists()), default=0)
+
+
+def _post(node: HookedNode, path: str, wait_s: float) -> str:
+    hook = path.removeprefix("/test/").partition("?")[0]
+    with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
+        connection.sock = socket.socket(socket.AF_UNIX)
+        connection.sock.settimeout(wait_s + _RESPONSE_S)
+        try:
+            connection.sock.connect(f"{node.data}/belfry.sock")
+            connection.request("POST", path)
+            response = connection.getresponse()
+            text = response.read().decode()
+        except (OSError, http.client.HTTPException) as error:
+            raise HookError(f"{hook}: no response from the node of {node.data}: {error!r}") from error
+    if response.status == http.HTTPStatus.NOT_FOUND:
+        raise HookError(f"{hook}: the node of {node.data} has no test hooks; set BELFRY to build/belfry_hooks")
+    if response.status == http.HTTPStatus.GATEWAY_TIMEOUT:
+        raise HookError(f"{hook} timed out on the node of {node.data}:\n{text}")
+    if response.status != http.HTTPStatus.OK:
+        raise HookError(f"{hook}: the node of {node.data} responded {response.status}: {text}")
+    return text
