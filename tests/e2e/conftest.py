@@ -54,7 +54,7 @@ def pytest_collection_modifyitems(config, items):
     for item in items:
         if not item.get_closest_marker("release"):
             item.add_marker("asan")
-        if config.pluginmanager.hasplugin("xdist"):  # a group runs on one worker, in order
+        if hasattr(config, "workerinput"):  # under xdist: a group runs on one worker, in order
             item.add_marker(pytest.mark.xdist_group("heavy" if item.get_closest_marker("heavy") else suite_of(item)))
     rank = {suite: place for place, suite in enumerate(SLOWEST)}
     items.sort(key=lambda item: -1 if item.get_closest_marker("heavy") else rank.get(suite_of(item), len(rank)))
