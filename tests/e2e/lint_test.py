@@ -74,7 +74,7 @@ NULL_DEREFERENCE = "int first(void)\n{\n    int *numbers = 0;\n    return *numbe
 FAULTS = {
     "node/new.c": (NULL_DEREFERENCE, "clang-tidy", "core.NullDereference"),
     "node/new_test.c": (NULL_DEREFERENCE, "clang-tidy", "core.NullDereference"),
-    "node/new.h": ("#define TWICE(x) x * 2\n", "clang-tidy", "bugprone-macro-parentheses"),
+    "node/new.h": ("static inline " + NULL_DEREFERENCE, "clang-tidy", "core.NullDereference"),
     "node/unformatted.c": ("int  number;\n", "clang-format", "clang-format-violations"),
     "tests/e2e/new_test.py": ("import os\n", "flake8", "F401"),
     "tools/wrong_type.py": ('count: int = "one"\n', "mypy", "[assignment]"),
