@@ -789,10 +789,10 @@ static void test_length_out_of_bounds_ends_the_link(void **state)
     }
 }
 
+#ifdef BELFRY_ASAN
 static void test_length_announced_takes_no_memory(void **state)
 {
     (void)state;
-#ifdef BELFRY_ASAN
     struct side d = {0}, a = {0};
     uint32_t length = LINK_FRAME_BYTES;
     uint8_t some[1000] = {0};
@@ -802,8 +802,8 @@ static void test_length_announced_takes_no_memory(void **state)
     assert_int_equal(link_input(a.link, bytes_of(some, sizeof some)), OK);
     assert_true(__sanitizer_get_current_allocated_bytes() - before <= 2 * sizeof some + 256);
     close_pair(&d, &a);
-#endif
 }
+#endif
 
 /* ---- everything tampered with ---- */
 
@@ -893,7 +893,9 @@ int main(void)
         cmocka_unit_test(test_frames_out_of_place_end_the_link),
         cmocka_unit_test(test_frame_of_the_largest_size_comes_whole),
         cmocka_unit_test(test_length_out_of_bounds_ends_the_link),
+#ifdef BELFRY_ASAN
         cmocka_unit_test(test_length_announced_takes_no_memory),
+#endif
         cmocka_unit_test(test_exchange_tampered_with_anywhere_gives_no_false_frame),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,7 @@
 write is there, once, and nothing half-made is. ROUNDS=50 is what the release is checked with."""
 import collections
 import fcntl
+import http.client
 import os
 import random
 import subprocess
@@ -56,7 +57,7 @@ class Kill(NodeTest):
                             with lock:
                                 acknowledged[title] = answer.json["id"]
                             mine.append(title)
-                except Exception:
+                except (OSError, http.client.HTTPException):
                     return  # the node is gone
 
         for round_ in range(ROUNDS):

@@ -238,6 +238,7 @@ class Mishaps(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stdout)
             for partition, applied, rows, digest in re.findall(r"partition (\d+): applied (\d+), rows (\d+), hash ([0-9a-f]{16})", done.stdout):
                 hashes.setdefault((partition, applied), set()).add((rows, digest))
+        self.assertTrue(hashes, "nothing to compare")
         self.assertEqual({at: found for at, found in hashes.items() if len(found) > 1}, {}, self.step)
 
     # ---- mishaps ----

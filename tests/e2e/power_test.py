@@ -4,6 +4,7 @@ leave it: what was synced is there, of everything else each 512-byte sector is t
 synced may be lost. Each image must start; nothing acknowledged is missing, nothing is half-made, and no group's
 term or vote goes back. IMAGES=1000 is what the release is checked with."""
 import fcntl
+import http.client
 import json
 import os
 import random
@@ -224,7 +225,7 @@ class Recording:
                         mine.append(title)
                         if self.chance.random() < 0.3:
                             time.sleep(0.01)
-            except Exception:
+            except (OSError, http.client.HTTPException):
                 return  # the node is gone
 
     def run(self, rounds):
@@ -362,6 +363,7 @@ class Power(unittest.TestCase):
         recording = Recording(seed)
         self.addCleanup(recording.close)
         recording.run(7)
+        self.assertTrue(recording.made, "no write was acknowledged")
         moments = self.moments(recording, random.Random(seed))
         print("seed", seed, "images", IMAGES, "journal", recording.end >> 20, "MiB, acknowledged", len(recording.made), "deleted", len(recording.deleted))
         children = []

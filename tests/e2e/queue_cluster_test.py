@@ -169,7 +169,7 @@ class Total(ClusterTest):
             self.assertEqual(done.returncode, 0, done.stdout)
             for partition, applied, what in re.findall(r"partition (\d+): applied (\d+), (rows \d+, hash [0-9a-f]{16})", done.stdout):
                 self.assertEqual(hashes.setdefault((partition, applied), what), what, "partition %s of node %d" % (partition, i))
-        self.assertLess(len(hashes), 3 * 17, "nothing to compare")
+        self.assertTrue(0 < len(hashes) < 3 * 17, "nothing to compare")
 
     def test_a_node_that_is_cut_off_acknowledges_nothing_that_is_lost(self):
         print("seed", SEED, flush=True)
