@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/admin/advice.h"
+#include "node/base/when.h"
 #include "node/codec/field.h"
 #include "node/core/identity.h"
 #include "node/core/public_url.h"
@@ -119,14 +120,14 @@ static const struct field node_out_fields[] = {FIELD_STRING(1, node_out, id, 0, 
 struct partition_out {
     struct fieldset set;
     int64_t partition, term, commit, applied;
-    struct bytes leader; /* missing: none is known */
+    struct bytes leader; /* null: none is known */
 };
 static const struct field partition_out_fields[] = {
     FIELD_INT(1, partition_out, partition, 0, INT64_MAX, FIELD_REQUIRED),
     FIELD_INT(2, partition_out, term, 0, INT64_MAX, FIELD_REQUIRED),
     FIELD_INT(3, partition_out, commit, 0, INT64_MAX, FIELD_REQUIRED),
     FIELD_INT(4, partition_out, applied, 0, INT64_MAX, FIELD_REQUIRED),
-    FIELD_STRING(5, partition_out, leader, 0, 0, 0),
+    FIELD_STRING(5, partition_out, leader, 0, 0, FIELD_REQUIRED | FIELD_NULLABLE),
     FIELDS_NAMED("Partition")};
 
 struct cluster_out {
@@ -266,12 +267,62 @@ static void write_json(struct node *node, struct bytes nodes, struct bytes advic
     buf_free(&partitions);
 }
 
+struct cluster_in {
+    struct fieldset set;
+    struct bytes format;
+};
+const struct field cluster_in_fields[] = {FIELD_STRING(1, cluster_in, format, 0, 0, FIELD_QUERY), FIELDS_END};
+
+/* Other parameters and other formats are ignored, as in every release. */
+static bool wants_table(struct bytes query)
+{
+    while (query.len > 0) {
+        if (bytes_is(bytes_cut(&query, '&'), "format=table")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void write_table_row(struct node *node, const struct raft_group_member *member, struct buf *out)
+{
+    struct node_view view;
+    view_node(node, member, &view);
+    struct status status = {.address = "-", .software = "-"};
+    char since[WHEN_TEXT_BYTES + 1] = "-", lag[24] = "?";
+    if (view.heard) {
+        status = view.status;
+        when_format(status.started_ms, since);
+    }
+    if (view.lag_known) {
+        (void)snprintf(lag, sizeof lag, "%llu", (unsigned long long)view.status.lag);
+    }
+    buf_printf(out, "%c %-36s %-21s %-7s %5u %8s %-8s %5.1f%% %7.1f %-24.24s %s\n",
+               member->replica == node->replica ? '*' : ' ', view.id, status.address, roles[view.role], view.leads, lag,
+               states[state_of(&view)], status.cpu_percent, (double)status.memory_bytes / (1 << 20), since,
+               status.software);
+}
+
+/* Scripts cut this table by column, so its layout is fixed. */
+static void write_table(struct node *node, const struct raft_group_members *members, struct page_out *out)
+{
+    out->type = "text/plain; charset=utf-8";
+    buf_printf(&out->body, "  %-36s %-21s %-7s %5s %8s %-8s %6s %7s %-24s %s\n", "node", "address", "role", "leads",
+               "lag", "state", "cpu", "MiB", "since", "version");
+    for (unsigned i = 0; i < members->len; i++) {
+        write_table_row(node, &members->list[i], &out->body);
+    }
+}
+
 int cluster_page(struct node *node, const struct http_request *request, struct page_out *out)
 {
     struct raft_group_members members;
     struct buf nodes = {0}, advice = {0};
-    (void)request;
     members_seen(node->members, &members);
+    if (wants_table(request->query)) {
+        write_table(node, &members, out);
+        return 200;
+    }
     for (unsigned i = 0; i < members.len; i++) {
         struct node_view view;
         view_node(node, &members.list[i], &view);

@@ -4,7 +4,7 @@
 
 #include "node/api/page.h"
 
-extern const struct field cluster_out_fields[], drained_fields[], restarted_fields[];
+extern const struct field cluster_in_fields[], cluster_out_fields[], drained_fields[], restarted_fields[];
 /* GET /v1/cluster. */
 int cluster_page(struct node *node, const struct http_request *request, struct page_out *out);
 /* POST and DELETE /v1/cluster/nodes/{id}/drain. A node that drains leads nothing and takes no hashes, until this is

@@ -1,5 +1,6 @@
 /* The operator's commands. A row with a method and a path is one request of the API. */
 #include "node/admin/operator.h"
+#include "node/admin/operator_queue_compat.h"
 #include "node/admin/operator_table.h"
 
 #define NODE (WITH(DATA) | WITH(URL) | WITH(TOKEN_FILE) | WITH(CA_FILE))
@@ -172,6 +173,12 @@ static const struct command commands[] = {
     {"topics delete", "TOPIC", "delete a topic with all that is in it", "topics delete orders", NULL, ASKED,
      operator_call, .method = "DELETE", .path = "/v1/topics/{}", .question = "{} and all that is in it is erased.",
      .done = "{} is deleted", .missing = no_topic},
+    {"groups", "TOPIC", "as topics groups, with columns of fixed width", "groups orders", NULL, SHOWN,
+     operator_compat_groups},
+    {"peek", "TOPIC", "as topics peek, with columns of fixed width", "peek orders --limit 3", NULL, LISTED | WITH(FROM),
+     operator_compat_peek},
+    {"redrive", "TOPIC GROUP", "as topics redrive, with the response as JSON", "redrive orders billing --max 100", NULL,
+     NODE | WITH(MAX), operator_compat_redrive},
 
     {"spaces", "", "list all communities, the newest first", "spaces", NULL, LISTED, operator_call,
      .path = "/v1/cluster/spaces", .columns = spaces, .heading = "Communities"},

@@ -9,8 +9,7 @@
 
 enum { GAP = 2, NARROWEST = 8, NARROWEST_LAST = 20 };
 
-/* Appends text that users may have written: what a terminal would obey becomes a blank. */
-static void add_text(struct buf *out, const char *text)
+void listing_add_text(struct buf *out, const char *text)
 {
     for (const unsigned char *c = (const unsigned char *)text; *c != 0; c++) {
         bool second = c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0; /* U+0080 to U+009F */
@@ -22,7 +21,7 @@ static void add_text(struct buf *out, const char *text)
 static void add_value(struct buf *out, const json_t *value)
 {
     if (json_is_string(value)) {
-        add_text(out, json_string_value(value));
+        listing_add_text(out, json_string_value(value));
     } else if (json_is_integer(value)) {
         buf_add_i64(out, json_integer_value(value));
     } else if (json_is_boolean(value)) {
@@ -31,7 +30,7 @@ static void add_value(struct buf *out, const json_t *value)
         buf_add_char(out, '-');
     } else {
         char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
-        add_text(out, text == NULL ? "-" : text);
+        listing_add_text(out, text == NULL ? "-" : text);
         free(text);
     }
 }

@@ -22,6 +22,8 @@ struct listing {
 
 /* Prints the items, with the titles before the first ones. The columns never get narrower. */
 void listing_print(struct listing *listing, const json_t *items);
+/* Appends text that users may have written, with blanks in place of terminal control characters. */
+void listing_add_text(struct buf *out, const char *text);
 /* Prints "name  value" for each member. */
 void listing_print_object(const json_t *object);
 

@@ -1,9 +1,12 @@
 #include "node/api/page.h"
 
+#include "node/codec/field_nulls.h"
+
 void page_answer_packed(struct page_out *out, const struct field *fields, struct buf *packed)
 {
     out->type = "application/json";
     CHECK(field_json_from_pack(&out->body, fields, buf_bytes(packed)) == OK);
+    field_nulls_add(&out->body, fields);
     buf_free(packed);
 }
 

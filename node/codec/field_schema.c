@@ -3,6 +3,7 @@
 #include "node/base/json_out.h"
 #include "node/base/limits.h"
 #include "node/codec/field_map.h"
+#include "node/codec/field_nulls.h"
 
 const char *field_schema_name(const struct field *fields)
 {
@@ -20,7 +21,7 @@ bool field_schema_shows(const struct field *field, enum schema_side side)
 
 static bool may_be_null(const struct field *field, enum schema_side side)
 {
-    return side == SCHEMA_REQUEST && (field->flags & FIELD_NULLABLE) != 0;
+    return side == SCHEMA_REQUEST ? (field->flags & FIELD_NULLABLE) != 0 : field_is_null_when_unset(field);
 }
 
 /* The caller adds the closing bracket. */
@@ -121,6 +122,19 @@ static void add_map(struct buf *out, const struct field *field, enum schema_side
     buf_add_lit(out, "}}");
 }
 
+static void add_object(struct buf *out, const struct field *field, enum schema_side side, bool null)
+{
+    if (!null) {
+        field_schema(out, field->sub, side);
+        return;
+    }
+    json_out_open(out, NULL, '{');
+    json_out_open(out, "anyOf", '[');
+    field_schema(out, field->sub, side);
+    json_out_raw(out, NULL, BYTES_LIT("{\"type\":\"null\"}"));
+    buf_add_lit(out, "]}");
+}
+
 void field_schema_value(struct buf *out, const struct field *field, enum schema_side side)
 {
     bool null = may_be_null(field, side);
@@ -140,8 +154,8 @@ void field_schema_value(struct buf *out, const struct field *field, enum schema_
     case TYPE_ID: add_text(out, "uuid", null); return;
     case TYPE_ENUM: add_choices(out, field, side); return;
     case TYPE_OBJECT:
-        CHECK(!null);
-        field_schema(out, field->sub, side);
+        CHECK(!null || side == SCHEMA_ANSWER);
+        add_object(out, field, side, null);
         return;
     case TYPE_STRINGS:
         open_type(out, "array", null);

@@ -23,42 +23,30 @@ static const struct {
                        "Time from when a message may be received until a consumer gets it for the first time."},
     [TIME_WEBHOOK] = {"belfry_webhook_seconds", "Time until a webhook's server has answered, or has failed to."}};
 
-/* Routes whose paths begin alike. There are too many routes for a histogram of each in every scrape. */
-struct route_group {
-    char name[GROUP_BYTES];
-    struct histogram duration[CLASSES];
+/* The latencies of one route and method, by status class. */
+struct latencies {
+    struct histogram by_class[CLASSES];
 };
 
 struct metrics {
     atomic_uint_fast64_t (*commands[KINDS])[ERR_COUNT]; /* by kind; each has a row for every operation's tag */
     const void *router;
     const char *(*path)(const void *router, unsigned route);
-    unsigned routes, groups_len;
+    unsigned routes;
     struct {
         atomic_uint_fast64_t requests[METHODS][STATUSES];
-        struct route_group *group;
+        _Atomic(struct latencies *) latencies[METHODS]; /* NULL until the first request: most pairs never get one */
     } * route;
-    struct route_group *groups;
     struct histogram times[METRICS_TIMES];
 };
 
 /* "/v1/reminders/{id}" is of the group "reminders", a facade's "tasks:/tasks" of "tasks", "/readyz" of "pages". */
-static struct route_group *group_of(struct metrics *metrics, const char *path)
+static void group_of(const char *path, char out[GROUP_BYTES])
 {
     static const char own[] = "/v1/";
     bool api = strncmp(path, own, sizeof own - 1) == 0;
     const char *from = api ? path + sizeof own - 1 : path[0] == '/' ? "pages" : path;
-    struct route_group found = {0};
-    (void)snprintf(found.name, sizeof found.name, "%.*s", (int)strcspn(from, ":/"), from);
-    unsigned i = 0;
-    while (i < metrics->groups_len && strcmp(metrics->groups[i].name, found.name) != 0) {
-        i++;
-    }
-    if (i == metrics->groups_len) {
-        memcpy(metrics->groups[i].name, found.name, sizeof found.name);
-        metrics->groups_len++;
-    }
-    return &metrics->groups[i];
+    (void)snprintf(out, GROUP_BYTES, "%.*s", (int)strcspn(from, ":/"), from);
 }
 
 struct metrics *metrics_new(const void *router, unsigned routes,
@@ -69,10 +57,6 @@ struct metrics *metrics_new(const void *router, unsigned routes,
     metrics->path = path;
     metrics->routes = routes;
     metrics->route = mem_zalloc(routes * sizeof *metrics->route);
-    metrics->groups = mem_zalloc(routes * sizeof *metrics->groups);
-    for (unsigned r = 0; r < routes; r++) {
-        metrics->route[r].group = group_of(metrics, path(router, r));
-    }
     for (size_t k = 0; kinds[k] != NULL; k++) {
         metrics->commands[kinds[k]->id] = mem_zalloc(OPS * sizeof *metrics->commands[0]);
     }
@@ -85,8 +69,12 @@ void metrics_free(struct metrics *metrics)
         for (size_t k = 0; kinds[k] != NULL; k++) {
             free(metrics->commands[kinds[k]->id]);
         }
+        for (unsigned r = 0; r < metrics->routes; r++) {
+            for (unsigned m = 0; m < METHODS; m++) {
+                free(atomic_load(&metrics->route[r].latencies[m]));
+            }
+        }
         free(metrics->route);
-        free(metrics->groups);
         free(metrics);
     }
 }
@@ -116,12 +104,29 @@ static unsigned status_index(int status)
     return i;
 }
 
+/* Returns the histograms in this slot, and allocates them on first use. Of two threads that race, one frees its own. */
+static struct latencies *latencies_in(_Atomic(struct latencies *) *slot)
+{
+    struct latencies *found = atomic_load_explicit(slot, memory_order_acquire);
+    if (found != NULL) {
+        return found;
+    }
+    struct latencies *fresh = mem_zalloc(sizeof *fresh);
+    if (atomic_compare_exchange_strong(slot, &found, fresh)) {
+        return fresh;
+    }
+    free(fresh);
+    return found;
+}
+
 void metrics_request(struct metrics *metrics, unsigned route, enum method method, int status, int64_t ns)
 {
     CHECK(route < metrics->routes);
     add(&metrics->route[route].requests[method][status_index(status)], 1);
     if (ns >= 0) {
-        histogram_add(&metrics->route[route].group->duration[status / 100 % CLASSES], ns);
+        /* Methods that the route does not have share one histogram, so a scanner cannot add one for each. */
+        enum method label = status == 405 ? METHOD_OTHER : method;
+        histogram_add(&latencies_in(&metrics->route[route].latencies[label])->by_class[status / 100 % CLASSES], ns);
     }
 }
 
@@ -130,17 +135,23 @@ void metrics_took(struct metrics *metrics, enum metrics_time what, int64_t ns)
     histogram_add(&metrics->times[what], ns < 0 ? 0 : ns);
 }
 
+static void add_latencies(const struct latencies *latencies, struct metrics_total *out)
+{
+    for (unsigned c = 0; c < CLASSES && latencies != NULL; c++) {
+        for (unsigned b = 0; b <= HISTOGRAM_BOUNDS; b++) {
+            uint64_t count = load(&latencies->by_class[c].buckets[b]);
+            out->buckets[b] += count;
+            out->failed += c == 5 ? count : 0;
+        }
+    }
+}
+
 void metrics_add_up(const struct metrics *metrics, struct metrics_total *out)
 {
     *out = (struct metrics_total){0};
-    for (unsigned g = 0; g < metrics->groups_len; g++) {
-        for (unsigned c = 0; c < CLASSES; c++) {
-            const struct histogram *duration = &metrics->groups[g].duration[c];
-            for (unsigned b = 0; b <= HISTOGRAM_BOUNDS; b++) {
-                uint64_t count = load(&duration->buckets[b]);
-                out->buckets[b] += count;
-                out->failed += c == 5 ? count : 0;
-            }
+    for (unsigned r = 0; r < metrics->routes; r++) {
+        for (unsigned m = 0; m < METHODS; m++) {
+            add_latencies(atomic_load(&metrics->route[r].latencies[m]), out);
         }
     }
 }
@@ -192,17 +203,36 @@ static void write_requests(const struct metrics *metrics, struct buf *out)
     }
 }
 
+static void write_latencies(const struct metrics *metrics, const char *name, unsigned route, enum method method,
+                            struct buf *out)
+{
+    const struct latencies *latencies = atomic_load(&metrics->route[route].latencies[method]);
+    if (latencies == NULL) {
+        return;
+    }
+    const char *path = metrics->path(metrics->router, route);
+    char group[GROUP_BYTES];
+    struct buf labels = {0};
+    group_of(path, group);
+    for (unsigned c = 0; c < CLASSES; c++) {
+        labels.len = 0;
+        buf_printf(&labels, "group=\"%s\",status=\"%uxx\",method=\"%s\",route=\"%s\"", group, c,
+                   http_method_name(method), path);
+        buf_add_char(&labels, 0);
+        metrics_histogram(out, name, (const char *)labels.ptr, &latencies->by_class[c]);
+    }
+    buf_free(&labels);
+}
+
 static void write_times(const struct metrics *metrics, struct buf *out)
 {
     static const char name[] = "belfry_http_request_duration_seconds";
     metrics_head(
         out, name, "histogram",
         "Time from the end of a request's head to its answer; not of those that waited for something to happen.");
-    for (unsigned g = 0; g < metrics->groups_len; g++) {
-        for (unsigned c = 0; c < CLASSES; c++) {
-            char labels[GROUP_BYTES + 32];
-            (void)snprintf(labels, sizeof labels, "group=\"%s\",status=\"%uxx\"", metrics->groups[g].name, c);
-            metrics_histogram(out, name, labels, &metrics->groups[g].duration[c]);
+    for (unsigned r = 0; r < metrics->routes; r++) {
+        for (unsigned m = 0; m < METHODS; m++) {
+            write_latencies(metrics, name, r, (enum method)m, out);
         }
     }
     for (unsigned t = 0; t < METRICS_TIMES; t++) {

@@ -376,7 +376,7 @@ struct backups_out {
     int64_t newest_at;
 };
 const struct field backups_fields[] = {FIELD_BOOL(1, backups_out, running, FIELD_REQUIRED),
-                                       FIELD_OBJECT(2, backups_out, last, last_fields, 0),
+                                       FIELD_OBJECT(2, backups_out, last, last_fields, FIELD_REQUIRED | FIELD_NULLABLE),
                                        FIELD_TIME(3, backups_out, newest_at, 0),
                                        FIELD_OBJECT(4, backups_out, drill, drill_fields, 0), FIELDS_NAMED("Backups")};
 

@@ -239,7 +239,7 @@ class Nodes(StorageTest):
     def ended(self, client, member="last"):
         """What the node says of its last backup or drill, when it is at an end."""
         found = []
-        wait_until(member, lambda: found.append(self.expect(client.get("/v1/cluster/backup"), 200).json) or (not found[-1]["running"] and member in found[-1]), 30)
+        wait_until(member, lambda: found.append(self.expect(client.get("/v1/cluster/backup"), 200).json) or (not found[-1]["running"] and found[-1].get(member)), 30)
         return found[-1]
 
     def test_killed_in_between_then_made_and_tried(self):

@@ -5,6 +5,7 @@ const resolve = (api, part) => part?.$ref ? part.$ref.slice(2).split("/").reduce
 
 /** A schema without references, down to the deepest one. Fields that a request may have, and that do nothing there, are left out. */
 function whole(api, schema) {
+  if (schema.anyOf?.[1].type === "null") return { ...whole(api, schema.anyOf[0]), type: ["object", "null"] }
   const found = { ...resolve(api, schema) }, fields = Object.entries(found.properties ?? {}).filter(([, one]) => !one.readOnly)
   if (found.items) found.items = whole(api, found.items)
   if (found.properties) found.properties = Object.fromEntries(fields.map(([name, one]) => [name, whole(api, one)]))
