@@ -1,5 +1,6 @@
 """The Debian package that tools/package makes: what is in it, and how the unit's command line speaks to systemd. And Kubernetes'
 manifests, as its types say they must be."""
+import fnmatch
 import glob
 import json
 import os
@@ -47,6 +48,19 @@ class Package(unittest.TestCase):
         for part in ("libraft-dev", "liblmdb-dev", "libuv1-dev", "libsodium-dev", "node-llhttp"):
             self.assertIn("==== %s " % part, copyright)
 
+    def test_a_development_version_sorts_between_releases(self):
+        version = run(BINARY, "version").split()[1]
+        release, _, prerelease = version.partition("-")
+        packaged = run("dpkg-deb", "-f", self.package, "Version").strip()
+        self.assertEqual(packaged, version.replace("-", "~") + "-1")
+        run("dpkg", "--compare-versions", packaged, "gt", "0.1.0-1")
+        run("dpkg", "--compare-versions", packaged, "lt" if prerelease else "eq", release + "-1")
+
+    def test_the_tutorial_installs_this_file(self):
+        with open(HERE + "/docs/tutorial-cluster.md") as f:
+            pattern = re.search(r"^apt-get install -y curl \./(\S+)$", f.read(), re.M)[1]
+        self.assertTrue(fnmatch.fnmatch(os.path.basename(self.package), pattern), pattern)
+
     def test_pages_and_completion(self):
         page = run("man", "-l", self.root + "/usr/share/man/man1/belfry-serve.1.gz", env={**os.environ, "MANWIDTH": "120"})
         self.assertIn("--tls-cert-file", page)
@@ -54,7 +68,7 @@ class Package(unittest.TestCase):
         self.assertIn("belfry topics redrive orders billing --max 100", page)
         script = ". '%s/usr/share/bash-completion/completions/belfry'; COMP_WORDS=(belfry %%s); COMP_CWORD=%%d; _belfry 2>/dev/null; echo ${COMPREPLY[@]}" % self.root
         path = {**os.environ, "PATH": self.root + "/usr/bin:" + os.environ["PATH"]}
-        self.assertEqual(run("bash", "-c", script % ("re", 1), env=path).split(), ["restart", "remove", "restore", "recover"])
+        self.assertEqual(run("bash", "-c", script % ("re", 1), env=path).split(), ["restart", "remove", "redrive", "restore", "recover"])
         self.assertEqual(run("bash", "-c", script % ("topics p", 2), env=path).split(), ["peek", "publish", "purge"])
         self.assertIn("--max", run("bash", "-c", script % ("topics redrive --m", 3), env=path).split())
         self.assertEqual(run("bash", "-c", script % ("serve --peer", 2), env=path).split(), ["--peer-listen"])
@@ -95,8 +109,32 @@ class Package(unittest.TestCase):
             self.assertEqual(node.wait(30 * SLOW), 0)
 
 
+# Stands in for a build of the clone, which takes minutes: the binary under test, with the version that the clone's CMakeLists.txt has.
+CMAKE = r"""#!/usr/bin/python3
+import os, re, subprocess, sys
+if sys.argv[1] == "--build":
+    tested, built = os.environ["TESTED"], sys.argv[2] + "/belfry"
+    old = subprocess.check_output([tested, "version"]).split()[1] + b"\0"
+    new = b"".join(re.search(rb'project\(belfry VERSION (\S+).*?PRERELEASE "(.*?)"', open("CMakeLists.txt", "rb").read(), re.S).groups())
+    with open(built, "wb") as f:
+        f.write(open(tested, "rb").read().replace(old, new.ljust(len(old), b"\0")))
+    os.chmod(built, 0o755)
+"""
+
+
 class Release(unittest.TestCase):
     """tools/release, in a clone."""
+
+    @classmethod
+    def setUpClass(cls):
+        folder = tempfile.TemporaryDirectory(prefix="belfry-")
+        cls.addClassCleanup(folder.cleanup)
+        cls.build = folder.name
+        os.symlink(os.path.dirname(os.path.abspath(BINARY)) + "/CMakeCache.txt", cls.build + "/CMakeCache.txt")
+        os.mkdir(cls.build + "/bin")
+        with open(cls.build + "/bin/cmake", "w") as f:
+            f.write(CMAKE)
+        os.chmod(f.name, 0o755)
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="belfry-")
@@ -106,7 +144,15 @@ class Release(unittest.TestCase):
         self.git("config", "user.name", "Ada")
         self.git("config", "user.email", "ada@example.org")
         self.version = re.search(r"^project\(belfry VERSION (\S+)", self.read("CMakeLists.txt"), re.M)[1]
+        self.interface = "%s/tests/fixtures/interface/%s.txt" % (self.clone, self.version)
+        if os.path.exists(self.interface):  # in a commit that is about to be released
+            os.remove(self.interface)
         self.begin("- Something new")
+
+    def record_interface(self):
+        run(self.clone + "/tools/record-interface", "--binary", BINARY, "--list", self.interface)
+        self.git("add", self.interface)
+        self.git("commit", "-q", "-m", "interface")
 
     def git(self, *words):
         return run("git", "-C", self.clone, *words)
@@ -122,20 +168,29 @@ class Release(unittest.TestCase):
         self.git("commit", "-q", "--allow-empty", "-a", "-m", "changes")
 
     def release(self, version=None):
-        environment = {**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "DPKG_DEB_COMPRESSOR_TYPE": "none"}
+        environment = {**os.environ, "BUILD": self.build, "PATH": self.build + "/bin:" + os.environ["PATH"], "TESTED": os.path.abspath(BINARY),
+                       "DPKG_DEB_COMPRESSOR_TYPE": "none"}
         return subprocess.run([self.clone + "/tools/release", version or self.version, self.out], env=environment, capture_output=True, text=True,
                               timeout=120 * SLOW)
 
     def refused(self, why, version=None):
-        before = self.git("rev-parse", "HEAD"), self.read("CHANGELOG.md")
+        before = self.git("rev-parse", "HEAD"), self.read("CHANGELOG.md"), self.git("status", "--porcelain"), self.git("tag")
         answer = self.release(version)
         self.assertEqual(answer.returncode, 1, answer)
         self.assertIn(why, answer.stderr)
-        self.assertEqual((self.git("rev-parse", "HEAD"), self.read("CHANGELOG.md")), before)
+        self.assertEqual((self.git("rev-parse", "HEAD"), self.read("CHANGELOG.md"), self.git("status", "--porcelain"), self.git("tag")), before)
 
     def test_one_is_made_once(self):
+        self.record_interface()
+        with open(self.interface, "a") as f:
+            f.write("command gone\n")
+        self.git("commit", "-q", "-a", "-m", "a stale list")
+        self.refused("is not the interface of this build")  # the last step: the commit is taken back
+        self.git("reset", "-q", "--hard", "HEAD^")
         answer = self.release()
         self.assertEqual(answer.returncode, 0, answer)
+        self.assertIn('set(BELFRY_PRERELEASE "")', self.git("show", "v%s:CMakeLists.txt" % self.version))
+        self.assertIn("stored-data fixtures", answer.stdout)
         self.assertRegex(self.read("CHANGELOG.md"), r"(?m)^## %s \(\d{4}-\d\d-\d\d\)$" % re.escape(self.version))
         self.assertEqual(self.git("rev-parse", "v%s^{commit}" % self.version), self.git("rev-parse", "HEAD"))
         self.assertEqual(self.git("tag", "-l", "--format=%(contents)").strip(), "belfry %s\n\n- Something new" % self.version)
@@ -147,6 +202,7 @@ class Release(unittest.TestCase):
     def test_it_refuses_what_is_not_ready(self):
         self.refused("another version", "77.0.0")
         self.refused("no version", "1.2")
+        self.refused("has no interface list: run 'tools/record-interface")
         with open(self.clone + "/new", "w") as f:
             f.write("forgotten")
         self.refused("uncommitted work")
