@@ -45,12 +45,6 @@ def admin(node):
     return node.client(login.json["access_token"])
 
 
-def wait_for(what, probe):
-    found = []
-    wait_until(what, lambda: found.append(probe()) or found[-1])
-    return found[-1]
-
-
 def publish(client, topic, messages, **settings):
     assert client.put(f"/v1/topics/{topic}", settings).status == 201
     assert client.post(f"/v1/topics/{topic}/messages", {"messages": messages}).status == 201
@@ -120,9 +114,9 @@ def test_log_sync_metrics_agree_with_the_histogram(admin):
         syncs, seconds = log["syncs_total"], log["sync_seconds_total"]
         agrees = syncs == log["sync_seconds_count"] and seconds == pytest.approx(log["sync_seconds_sum"])
         return agrees and seconds / syncs <= log["sync_seconds_max"] < seconds and (syncs, seconds)
-    syncs_before, seconds_before = wait_for("consistent sync metrics", consistent_scrape)
+    syncs_before, seconds_before = wait_until("consistent sync metrics", consistent_scrape)
     assert admin.post("/v1/reminders", {"title": "t"}).status == 201
-    syncs, seconds = wait_for("consistent sync metrics", consistent_scrape)
+    syncs, seconds = wait_until("consistent sync metrics", consistent_scrape)
     assert syncs > syncs_before and seconds > seconds_before
 
 
@@ -148,7 +142,7 @@ def test_latency_has_the_labels_of_both_releases(admin):
 
 
 def test_cluster_as_a_table(admin):
-    (me,) = wait_for("state up", lambda: [n for n in admin.get("/v1/cluster").json["nodes"] if n["state"] == "up"])
+    me = wait_until("state up", lambda: (first := admin.get("/v1/cluster").json["nodes"][0])["state"] == "up" and first)
     table = admin.get("/v1/cluster?format=table")
     assert table.headers["Content-Type"] == "text/plain; charset=utf-8"
     heading, row = table.text.splitlines()
@@ -163,11 +157,12 @@ def test_cluster_as_a_table(admin):
 def test_last_is_null_before_the_first_backup(admin):
     assert admin.get("/v1/cluster/backup").text == '{"running":false,"last":null}'
     assert admin.post("/v1/cluster/backup").status == 202
-    assert wait_for("the backup", lambda: admin.get("/v1/cluster/backup").json["last"])["ok"] is True
+    assert wait_until("the backup", lambda: admin.get("/v1/cluster/backup").json["last"])["ok"] is True
 
 
+@pytest.mark.failover
 def test_leader_is_null_and_a_node_is_lost_without_a_majority():
-    with Cluster(2, "--partitions", "1", "--election-timeout-ms", "200") as cluster:
+    with Cluster(2, "--partitions", "1") as cluster:
         cluster.kill(1)
         survivor = cluster.nodes[0]
         wait_until("no partition has a leader", lambda: [None, None] == [

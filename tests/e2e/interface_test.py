@@ -4,18 +4,17 @@ tests/fixtures/interface/ has the list of each release, written by tools/record-
 extraction runs on the binary under test. Add names freely; a name that disappears fails here.
 """
 import re
-import sys
 from pathlib import Path
 
 import pytest
 
 from belfry import BINARY
+from interface.extract import extract
+from interface.facts import Fact, breaks, dumps, loads
+
+pytestmark = pytest.mark.release
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools"))
-from interface.extract import extract  # noqa: E402
-from interface.facts import Fact, breaks, dumps, loads  # noqa: E402
-
 LISTS = ROOT / "tests/fixtures/interface"
 RELEASES = sorted({"173472af", "0.1.0"} | {path.stem for path in LISTS.glob("*.txt")})
 

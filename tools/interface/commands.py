@@ -11,18 +11,18 @@ USAGE = re.compile(r"^(?:usage:| {6}) belfry .*", re.M)
 OPTION = re.compile(r"^  (--?[a-z][a-z0-9-]*) (.*)", re.M)
 
 
-def help_text(binary: Path, words: list[str], directory: Path) -> str:
+def help_text(binary: Path, words: list[str]) -> str:
     """Commands of 173472af answer --help with their usage on stderr, so both streams count."""
-    return subprocess.run([binary, *words, "--help"], cwd=directory, env={}, stdin=subprocess.DEVNULL, text=True,
+    return subprocess.run([binary, *words, "--help"], stdin=subprocess.DEVNULL, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=TIMEOUT_S).stdout
 
 
-def command_facts(binary: Path, directory: Path) -> set[Fact]:
+def command_facts(binary: Path) -> set[Fact]:
     """Only usage lines and option lists count: a flag that an example or a sentence mentions may be gone."""
     facts = set()
-    for command in LISTED.findall(help_text(binary, [], directory)):
+    for command in LISTED.findall(help_text(binary, [])):
         subject = f"command {command}"
-        text = help_text(binary, command.split(), directory)
+        text = help_text(binary, command.split())
         facts.add(Fact(subject))
         for usage in USAGE.findall(text):
             facts |= {Fact(subject, f"flag {flag}") for flag in re.findall(r"[ \[](--?[a-z][a-z0-9-]*)", usage)}

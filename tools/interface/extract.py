@@ -1,5 +1,4 @@
 """Collects all facts of one binary."""
-import tempfile
 from pathlib import Path
 
 from interface.commands import command_facts
@@ -12,11 +11,9 @@ from interface.tables import table_facts
 
 def extract(binary: Path) -> set[Fact]:
     binary = binary.resolve()
-    with tempfile.TemporaryDirectory(prefix="belfry-") as name:
-        directory = Path(name)
-        facts = command_facts(binary, directory) | table_facts(binary)
-        serve_flags = {fact.detail.removeprefix("flag ") for fact in facts if fact.subject == "command serve"}
-        with running(binary, directory, serve_flags) as server:
-            facts |= Description(server.request("GET", "/openapi.json").json()).facts()
-            facts |= session_facts(server, binary, directory)
+    facts = command_facts(binary) | table_facts(binary)
+    serve_flags = {fact.detail.removeprefix("flag ") for fact in facts if fact.subject == "command serve"}
+    with running(binary, serve_flags) as node:
+        facts |= Description(node.client().get("/openapi.json").json).facts()
+        facts |= session_facts(node, binary)
     return facts | {Fact(fact.subject) for fact in facts}

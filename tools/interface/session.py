@@ -6,8 +6,9 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
+from harness import Node, Response, wait
 from interface.facts import Fact
-from interface.server import Response, Server, run, wait_for
+from interface.server import run
 
 USER = {"username": "ada", "email": "ada@example.org", "password": "correct horse"}
 LOGIN = {"login": USER["username"], "password": USER["password"]}
@@ -50,8 +51,9 @@ def metric_facts(text: str) -> set[Fact]:
 
 
 class Session:
-    def __init__(self, server: Server) -> None:
-        self.server = server
+    def __init__(self, node: Node) -> None:
+        self.node = node
+        self.client = node.client()
         self.facts: set[Fact] = set()
 
     def record(self, name: str, response: Response) -> None:
@@ -59,22 +61,22 @@ class Session:
         details = [f"status {response.status}", f"returns {media}"]
         details += [f"response header {header.lower()}" for header in response.headers]
         if media.endswith("json"):
-            details += shape("response", response.json())
+            details += shape("response", response.json)
         self.facts |= {Fact(f"sample {name}", detail) for detail in details}
 
     def sample(self, method: str, target: str, body: object = None, name: str = "") -> Response:
-        response = self.server.request(method, target, body)
+        response = self.client.request(method, target, body)
         if response.status >= 400:
             raise RuntimeError(f"{method} {target} failed: {response.status} {response.text}")
         self.record(name or f"{method} {target}", response)
         return response
 
-    def accounts(self, binary: Path, directory: Path) -> None:
+    def accounts(self, binary: Path) -> None:
         """Leaves the session signed in as an administrator."""
         self.sample("POST", "/v1/auth/signup", USER)
-        self.record("request without a token", self.server.request("GET", "/v1/reminders"))
-        run(directory, binary, "admin", USER["username"], "--data", "data")
-        self.server.token = self.sample("POST", "/v1/auth/login", LOGIN).json()["access_token"]
+        self.record("request without a token", self.client.request("GET", "/v1/reminders"))
+        run(binary, "admin", USER["username"], "--data", self.node.data)
+        self.client.token = self.sample("POST", "/v1/auth/login", LOGIN).json["access_token"]
         for target in ("/v1/users/me", "/v1/users", "/v1/auth/sessions", "/.well-known/jwks.json"):
             self.sample("GET", target)
 
@@ -82,7 +84,7 @@ class Session:
         self.sample("POST", "/v1/reminders", {"title": "t", "due_at": "2099-01-01T00:00:00Z"})
         self.sample("GET", "/v1/reminders")
         for name, body in INVALID_REMINDERS.items():
-            for error in self.server.request("POST", "/v1/reminders", body).json()["errors"]:
+            for error in self.client.request("POST", "/v1/reminders", body).json["errors"]:
                 self.facts.add(Fact("validation", f"{name}: {error['pointer']} {error['code']}"))
 
     def queue(self) -> None:
@@ -95,17 +97,17 @@ class Session:
             self.sample("GET", target)
 
     def cluster(self) -> None:
-        wait_for("the node's status", lambda: "since" in self.server.request("GET", "/v1/cluster").json()["nodes"][0])
-        node = self.sample("GET", "/v1/cluster").json()["node"]
+        wait("the node's status", lambda: "since" in self.client.request("GET", "/v1/cluster").json["nodes"][0])
+        node = self.sample("GET", "/v1/cluster").json["node"]
         table = self.sample("GET", "/v1/cluster?format=table")
         if table.headers.get_content_type() == "text/plain":
             self.facts.add(Fact("sample GET /v1/cluster?format=table", f"heading [{table.text.splitlines()[0]}]"))
         backup = "/v1/cluster/backup"
         self.sample("GET", backup, name=f"GET {backup} before the first backup")
-        self.server.request("POST", backup)
-        wait_for("the backup", lambda: not self.server.request("GET", backup).json()["running"])
+        self.client.request("POST", backup)
+        wait("the backup", lambda: not self.client.request("GET", backup).json["running"])
         self.sample("GET", backup)
-        checks = re.findall(r"^\[.\] ([a-z ]+)", self.server.request("GET", "/readyz?verbose").text, re.M)
+        checks = re.findall(r"^\[.\] ([a-z ]+)", self.client.request("GET", "/readyz?verbose").text, re.M)
         self.facts |= {Fact("readiness", f"check {check}") for check in checks}
         self.metrics()
         for method in ("POST", "DELETE"):
@@ -113,14 +115,14 @@ class Session:
 
     def metrics(self) -> None:
         def with_queue_metrics() -> str | None:  # a background query counts them
-            text = self.server.request("GET", "/metrics").text
+            text = self.client.request("GET", "/metrics").text
             return text if "belfry_queue_depth{" in text else None
-        self.facts |= metric_facts(wait_for("the metric belfry_queue_depth", with_queue_metrics))
+        self.facts |= metric_facts(wait("the metric belfry_queue_depth", with_queue_metrics))
 
 
-def session_facts(server: Server, binary: Path, directory: Path) -> set[Fact]:
-    session = Session(server)
-    session.accounts(binary, directory)
+def session_facts(node: Node, binary: Path) -> set[Fact]:
+    session = Session(node)
+    session.accounts(binary)
     session.reminders()
     session.queue()
     session.cluster()
