@@ -465,7 +465,7 @@ static void *read_log(void *arg)
 {
     struct race *race = arg;
     struct random random;
-    random_init(&random);
+    random_init_seed(&random, test_seed(__func__));
     while (!atomic_load(&race->over)) {
         uint16_t group = (uint16_t)below(&random, GROUPS);
         uint64_t first = segments_first(race->log, group) + below(&random, 50);

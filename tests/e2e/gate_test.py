@@ -75,7 +75,8 @@ def run(tmp_path_factory):
 
 
 def test_outcomes(run):
-    outcomes = {name: outcome for outcome, name in re.findall(r"^([A-Z]+) planted_test.py::\S*test_(\w+)", run[0], re.M)}
+    summary = re.findall(r"^([A-Z]+) planted_test.py::\S*test_(\w+)", run[0], re.M)
+    outcomes = {name: outcome for outcome, name in summary}
     assert outcomes == {"thread": "FAILED", "skip": "FAILED", "subtest": "FAILED", "closed_node": "FAILED",
                         "running_node": "FAILED", "functional": "PASSED", "failover": "PASSED"}, run[0]
     assert "unexpected skip" in run[0] and "a tool is missing" in run[0]

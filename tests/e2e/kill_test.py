@@ -65,6 +65,7 @@ class Kill(NodeTest):
             threads = [threading.Thread(target=write, args=(round_, n, stop)) for n in range(WRITERS)]
             for t in threads:
                 t.start()
+            wait_until("a write is acknowledged", lambda: acknowledged)
             time.sleep(chance.uniform(0.02, 0.25) * SLOW)
             self.node.kill()
             stop.set()

@@ -18,7 +18,8 @@ MARKERS: dict[str, str] = {
         clocks.UnderLoad drill forming halt heal mishaps upgrade install
         balance.Kills balance.WeightedResponseTime beanstalkd.Failover beep.Nodes
         cluster.Starts cluster.Majority cluster.Copies cluster.Sessions.test_who_refreshes
-        command.Restart console.Console events.Three files.ThreeNodes guide.Talk mail.Failures metrics.Together
+        command.Restart console.Console console_calls
+        events.Three files.ThreeNodes guide.Talk mail.Failures metrics.Together
         minitwit.Load presence.Killed queue_cluster.Total queue_cluster.Delays reminders.Storm remindme.Clusters
         s3.Nodes scripts.Nodes tasks.Clusters waits.Waits.test_cluster webhooks.Failover""",
     "disk": "actors backup damage disk kill power storage",
@@ -28,7 +29,9 @@ MARKERS: dict[str, str] = {
         balance.RoundRobin.test_sign_ups_at_one_node""",
     "soak": """
         flood.Flood.test_silent flood.Flood.test_slow flood.Flood.test_ranges flood.Flood.test_churn
-        flood.Flood.test_pipelining_one flood.Flood.test_calls_that_wait""",
+        flood.Flood.test_pipelining_one flood.Flood.test_calls_that_wait
+        console_calls.Calls.test_two_and console_calls.Calls.test_a_call_outlasts_its_token
+        console_calls.Calls.test_who_finds""",
 }
 
 # The slowest suites, which start first so that no worker is left running alone at the end.

@@ -5,6 +5,7 @@ CORES=$(nproc)
 LOGS=$(mktemp -d "${TMPDIR:-/tmp}/belfry-test-XXXXXX")
 touch "$LOGS/passed" "$LOGS/failed"
 export BELFRY_FAILURE_LOGS=$LOGS/nodes
+PYTEST=(/usr/bin/python3 -m pytest -p xdist.plugin -p pytest_timeout)
 export PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 # whatever else is installed must not change a run
 
 # Background steps ignore SIGINT, so pass it on.
@@ -43,6 +44,11 @@ build() {
     cmake --preset "$preset" >/dev/null && cmake --build "$folder" -j "$CORES" --target "$@"
 }
 
+# Finds errors in suites and markers, and compiles the suites once for all workers.
+collect() {
+    "${PYTEST[@]}" --collect-only -qq tests/e2e
+}
+
 # e2e BUILD WORKERS MARKERS [SUITE[::CLASS]...]: the end-to-end tests that the marker expression selects.
 e2e() {
     local build=$1 workers=$2 markers=$3 suite paths=()
@@ -53,7 +59,7 @@ e2e() {
     # Timeouts are stretched for the sanitizers, and because suites run side by side.
     local -A folders=([release]=build [asan]=build-asan [tsan]=build-tsan) slow=([release]=2 [asan]=4 [tsan]=5)
     BELFRY=$PWD/${folders[$build]}/belfry BELFRY_SLOW=${BELFRY_SLOW:-${slow[$build]}} \
-        /usr/bin/python3 -m pytest -p xdist.plugin -p pytest_timeout --durations=20 --dist loadgroup \
+        "${PYTEST[@]}" --durations=20 --dist loadgroup \
         --tx "$workers*popen//python=$PWD/tools/testing/isolate" -m "$markers" "${paths[@]:-tests/e2e}"
 }
 
