@@ -13,6 +13,7 @@ import unittest
 
 from belfry import BINARY, Node, NodeTest, main, raw, wait_until
 from facade import Product
+from harness.hooks import advance, now_ms, settle
 from ports import free_ports
 
 
@@ -276,9 +277,11 @@ class Invitations(NodeTest):
                 self.expect(self.admin.post("/v1/users", {"username": name, "email": name + "@example.org", "password": "correct horse"}), 201)  # its names are free
 
     def test_one_ends(self):
-        soon = (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=2)).strftime("%Y-%m-%dT%H:%M:%SZ")
+        soon = datetime.datetime.fromtimestamp(now_ms(self.node) / 1000 + 60, datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
         short, long = self.invite(expires_at=soon, max_uses=1000), self.invite(max_uses=5)
-        wait_until("its time is over", lambda: self.find(short) is None)
+        advance(self.node, seconds=61)
+        settle(self.node)
+        self.assertIsNone(self.find(short))
         self.expect(self.join("late", short["code"]), 403, "invalid_invitation")
         self.expect(self.join("early", long["code"]), 201)
         self.operator("end", long["id"])

@@ -9,6 +9,7 @@ import time
 import unittest
 
 from belfry import BINARY, NodeTest, SANITIZER, SLOW, main, raw
+from harness.hooks import settle
 
 
 class Accounts(NodeTest):
@@ -497,9 +498,7 @@ class Reminders(NodeTest):
         oscar = self.node.signup("oscar", "a very secret word")
         self.node.client().post("/v1/auth/login", {"login": "oscar", "password": "a wrong secret"})
         oscar.get("/v1/users/me", headers={"X-Request-Id": "find-me"})
-        until = time.monotonic() + 5
-        while "find-me" not in self.node.log_text() and time.monotonic() < until:
-            time.sleep(0.05)
+        settle(self.node)
         log = self.node.log_text()
         lines = [json.loads(line) for line in log.splitlines()]
         mine = [line for line in lines if line.get("request_id") == "find-me"]

@@ -14,6 +14,7 @@ import beanstalkd_clients
 import beanstalkd_dialogues
 from belfry import SANITIZER, SLOW, main
 from facade import FacadeTest, facade_cluster
+from harness.hooks import advance, settle
 
 ROUNDS = int(os.environ.get("ROUNDS", "3"))
 
@@ -119,12 +120,11 @@ class SameWords(FacadeTest):
     def test_a_job_that_comes_to_the_same_worker_again_is_its(self):
         with Beanstalk(self.facade_port) as b:
             b.say("use again"), b.say("watch again"), b.say("ignore default")
-            job = b.put(b"x", ttr=1)
+            job = b.put(b"x", ttr=30)
             other = b.put(b"y", priority=9999)
             self.assertEqual(b.say("reserve")[1], job[1])
-            until = time.monotonic() + 20 * SLOW
-            while b.stats("stats-job " + job[1])["state"] != "ready" and time.monotonic() < until:
-                time.sleep(0.05)
+            advance(self.node, seconds=31)
+            settle(self.node)
             self.assertEqual(b.say("reserve")[1], job[1])
             self.assertEqual(b.say("delete " + job[1]), ["DELETED"])
             self.assertEqual(b.say("peek " + job[1]), ["NOT_FOUND"])

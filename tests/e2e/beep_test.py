@@ -13,10 +13,11 @@ import urllib.parse
 import zlib
 
 from beep import ORIGIN, Beep
-from belfry import SLOW, main, wait_until
+from belfry import main, wait_until
 from calls import Caller, Port, stun
 from cluster import ClusterTest
 from facade import FacadeTest, ended, facade_cluster
+from harness.hooks import settle
 from mail_test import MailServer, token
 from second_factor_test import App
 from ws import Refused, Socket, frame
@@ -725,7 +726,8 @@ class WebRoot(FacadeTest):
             answer = client.get(path)
             self.assertNotIn("not for you", answer.text)
             self.assertGreaterEqual(answer.status, 400, path)
-        self.assertTrue(ended(lambda: "/assets/none.js" in self.node.log_text()))
+        settle(self.node)
+        self.assertIn("/assets/none.js", self.node.log_text())
         self.assertNotIn("verify/abc", self.node.log_text())  # the page's path has the token of a mail
 
 

@@ -4,6 +4,7 @@ import time
 
 from belfry import NodeTest, main
 from facade import FacadeTest
+from harness.hooks import settle
 
 SHARED = {"/openapi.json"}  # whoever asks gets the same
 
@@ -86,7 +87,7 @@ class Conditions(NodeTest):
         path = "/v1/users/me"
         self.changes(path, self.user.get(path).headers["ETag"], ("PATCH", path, {"first_name": "A"}), ("PATCH", path, {"first_name": None}))
         self.expect(self.user.delete(path, headers={"If-Match": '"1"'}), 412)
-        time.sleep(1.1)  # a revocation would be seen everywhere by now
+        settle(self.node)  # a revocation would be seen everywhere by now
         tag = self.expect(self.user.get(path), 200).headers["ETag"]
         self.expect(self.user.delete(path, headers={"If-Match": tag}), 204)
         self.expect(self.user.get(path), 401)

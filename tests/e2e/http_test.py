@@ -8,6 +8,7 @@ import threading
 import time
 
 from belfry import BINARY, NodeTest, SLOW, main, raw, wait_until
+from harness.hooks import settle
 
 OK = b"GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"
 
@@ -98,6 +99,7 @@ class Http(NodeTest):
     def test_what_clients_do_wrong_is_no_error_of_the_node(self):
         for line in (b"BREW / HTTP/1.1", b"GET / HTTP/3.0", b"GET / HTTP/1.1\r\nTransfer-Encoding: gzip"):
             self.assertIn(self.status(line + b"\r\nHost: a\r\n\r\n"), (501, 505))
+        settle(self.node)
         lines = [json.loads(line) for line in self.node.log_text().splitlines()]
         refused = [line["level"] for line in lines if line.get("status") in (501, 505)]
         self.assertGreaterEqual(len(refused), 3)

@@ -17,6 +17,7 @@ from aiosmtpd.smtp import AuthResult
 from accounts_test import administrator
 from belfry import Node, NodeTest, SLOW, main, wait_until
 from cluster import ClusterTest
+from harness.hooks import advance, now_ms, settle
 from ports import free_ports
 from tls_test import Certificates
 
@@ -162,7 +163,7 @@ class Mails(NodeTest):
         for address in ("bob@example.org", "nobody@example.org"):  # there, too, both are answered alike
             again = [self.node.client().post("/v1/auth/forgot", {"email": address}).status for _ in range(3)]
             self.assertEqual(again, [204, 204, 429])
-        self.server.wait("unsure@example.org")  # that of his sign-up: mails of two accounts come in any order
+        settle(self.node)  # the one mail is that of his sign-up
         self.assertEqual((len(self.server.to("unsure@example.org")), self.server.to("nobody@example.org")), (1, []))
 
     def test_who_verifies_an_address_has_it(self):
@@ -182,12 +183,15 @@ class Mails(NodeTest):
     def test_reminders_that_ring_if_he_wishes_so(self):
         ina = self.verified("ina")
         remind = lambda title, **more: self.expect(ina.post("/v1/reminders", {
-            "title": title, "due_at": datetime.datetime.fromtimestamp(time.time() + 1, datetime.timezone.utc).isoformat(), **more}), 201).json["id"]
-        rang = lambda one: wait_until("it rings", lambda: "fired_at" in ina.get("/v1/reminders/" + one).json, 60)
-        rang(remind("not wished"))
+            "title": title, "due_at": datetime.datetime.fromtimestamp(now_ms(self.node) / 1000 + 30, datetime.timezone.utc).isoformat(), **more}), 201).json["id"]
+        unwished = remind("not wished")
+        advance(self.node, seconds=31)
+        settle(self.node)
+        self.assertIn("fired_at", ina.get("/v1/reminders/" + unwished).json)
         self.expect(ina.patch("/v1/users/me/email", {"reminders": True}), 204)
         self.assertIs(ina.get("/v1/users/me/email").json["reminders"], True)
         made = remind("Milch f\u00fcr \u00c5sa", time_zone="Asia/Tokyo")
+        advance(self.node, seconds=31)
         mail = self.server.wait("ina@example.org", 2)
         self.assertEqual(mail["Subject"], "Milch f\u00fcr \u00c5sa")
         due = datetime.datetime.fromisoformat(ina.get("/v1/reminders/" + made).json["due_at"].replace("Z", "+00:00")) + datetime.timedelta(hours=9)

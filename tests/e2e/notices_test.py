@@ -3,7 +3,8 @@ import datetime
 import re
 import time
 
-from belfry import SLOW, NodeTest, in_time, main, wait_until
+from belfry import NodeTest, main, wait_until
+from harness.hooks import advance, now_ms, settle
 
 MANAGE_WEBHOOKS, MENTION_ALL = 0x20, 0x2000
 
@@ -100,6 +101,7 @@ class Webhooks(Community):
         self.assertEqual(self.listed(self.amy, self.path + "/messages"), [])
 
     def count(self):
+        settle(self.node)
         return re.search(r'belfry_records\{kind="channel_webhooks"\} (\d+)', self.amy.get("/metrics").text).group(1)
 
     def test_it_ends_with_its_channel(self):
@@ -202,13 +204,11 @@ class Notifications(Community):
         self.assertEqual(self.bob.get(self.path + "/notifications").json, {"level": "nothing"})  # the channel's own counts
         self.expect(self.bob.delete(self.path + "/notifications"), 204)
         self.assertEqual(self.bob.get(self.path + "/notifications").json, {"level": "mentions"})
-
-        def for_a_while():
-            soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=1 + SLOW / 4)
-            chosen = self.bob.put(self.path + "/notifications", {"level": "nothing", "until": soon.strftime("%Y-%m-%dT%H:%M:%S.%f")[:23] + "Z"})
-            return chosen.status, self.inbox(self.bob)
-        self.assertEqual(in_time(1, for_a_while), (200, []))
-        wait_until("the time to be over", lambda: self.inbox(self.bob) == [made["id"]])
+        soon = datetime.datetime.fromtimestamp(now_ms(self.node) / 1000 + 60, datetime.timezone.utc)
+        chosen = self.bob.put(self.path + "/notifications", {"level": "nothing", "until": soon.strftime("%Y-%m-%dT%H:%M:%S.%f")[:23] + "Z"})
+        self.assertEqual((chosen.status, self.inbox(self.bob)), (200, []))
+        advance(self.node, seconds=61)
+        self.assertEqual(self.inbox(self.bob), [made["id"]])
         self.assertEqual(self.inbox(self.amy), [])
         self.choose(self.bob, self.path, "nothing", 422, until="2020-01-01T00:00:00Z")
         self.choose(self.bob, self.path, "loud", 422)

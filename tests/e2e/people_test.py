@@ -1,11 +1,11 @@
 """People: who follows whom, and the timeline that comes of it."""
 import concurrent.futures
 import random
-import time
 import urllib.parse
 
 from belfry import NodeTest, main, wait_until
 from events import Stream
+from harness.hooks import advance
 
 
 def at(name, what="follow"):
@@ -58,7 +58,7 @@ class People(NodeTest):
         for n in range(5):
             for client, who in ((eve, "eve"), (fay, "fay"), (gus, "gus")):
                 self.expect(client.post("/v1/users/me/posts", {"text": "%s %d" % (who, n)}), 201)
-                time.sleep(0.003)  # what different walls get in the same millisecond has no order
+                advance(self.node, seconds=0.003)  # what different walls get in the same millisecond has no order
         expected = [text % n for n in (4, 3, 2, 1, 0) for text in ("fay %d", "eve %d")]
         self.assertEqual(self.texts(eve), expected)
         self.assertEqual(self.texts(gus), ["gus %d" % n for n in (4, 3, 2, 1, 0)])
@@ -98,7 +98,7 @@ class People(NodeTest):
         for n in range(40):
             jon.post("/v1/users/me/posts", {"text": "not for hal"})
             crowd[7 * n].post("/v1/users/me/posts", {"text": "crowd %d" % n})
-            time.sleep(0.003)
+            advance(self.node, seconds=0.003)
             expected.insert(0, "crowd %d" % n)
         self.assertEqual(self.texts(hal, "/v1/timeline?limit=10"), expected[:10])
         texts, path = [], "/v1/timeline?limit=15"

@@ -15,6 +15,7 @@ import unittest
 
 from belfry import BINARY, CHEAP, SLOW, main
 from cluster import Cluster, ClusterTest
+from harness.hooks import settle
 from total_queue import Entry, Judge, Load, Topic, number_of
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
@@ -157,7 +158,7 @@ class Total(ClusterTest):
         token = cluster.signup(0, "ada").token
         self.trouble(Trouble(cluster, random.Random(SEED)), [("127.0.0.1", n.port) for n in cluster.nodes], token,
                      ["kill", "pause", "drain", "restart", "kill_all"])
-        time.sleep(0.5)
+        settle(cluster)
         cluster.stop_all()
         self.check_replicas(cluster)
 

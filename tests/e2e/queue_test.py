@@ -8,7 +8,8 @@ import subprocess
 import threading
 import time
 
-from belfry import BINARY, SLOW, NodeTest, in_time, main, wait_until
+from belfry import BINARY, SLOW, NodeTest, main
+from harness.hooks import advance, settle
 
 
 class Queue:
@@ -171,17 +172,14 @@ class Waiting(QueueTest):
         self.assertEqual(queue.group()["redelivered"], 1)
 
     def test_a_longer_lease(self):
-        queue, groups = self.queue(visibility_ms=400), itertools.count()
-
-        def extend():
-            group = "g%d" % next(groups)
-            taken = queue.take(group)
-            return group, taken, queue.settle("extend", taken, group, visibility_ms=60000)
+        queue = self.queue(visibility_ms=60000)
         queue.publish("m")
-        group, first, results = in_time(0.39, extend)
-        self.assertEqual(results, ["ok"])
-        self.assertEqual(queue.take(group, wait_ms=900), [])
-        self.assertEqual(queue.settle("ack", first, group), ["ok"])
+        first = queue.take()
+        self.assertEqual(queue.settle("extend", first, visibility_ms=600000), ["ok"])
+        advance(self.node, seconds=90)
+        settle(self.node)
+        self.assertEqual(queue.take(), [])
+        self.assertEqual(queue.settle("ack", first), ["ok"])
 
 
 class Subscribing(QueueTest):
@@ -209,7 +207,7 @@ class Subscribing(QueueTest):
         queue.publish("b", "c", "d")
         second = self.events(stream, 1)
         self.assertEqual(bodies(first + second), ["a", "b"])
-        time.sleep(0.2)
+        settle(self.node)
         self.assertEqual(queue.group()["in_flight"], 2)
         self.assertEqual(queue.settle("ack", first), ["ok"])
         third = self.events(stream, 1)
@@ -280,14 +278,12 @@ class Order(QueueTest):
         self.assertEqual(bodies(queue.take(max=10)), ["second of k"])
 
     def test_deduplication(self):
-        def twice():
-            queue, a, b = self.queue(dedup_window_ms=600), {"body": "a", "dedup_id": "x"}, {"body": "b", "dedup_id": "y"}
-            return queue, queue.publish(a).json["ids"], queue.publish(a, b).json["ids"]
-        queue, first, second = in_time(0.59, twice)
+        queue, a, b = self.queue(dedup_window_ms=60000), {"body": "a", "dedup_id": "x"}, {"body": "b", "dedup_id": "y"}
+        first, second = queue.publish(a).json["ids"], queue.publish(a, b).json["ids"]
         self.assertEqual(second[0], first[0])
         self.assertEqual(bodies(queue.take(max=10)), ["a", "b"])
         self.assertEqual(self.owner.get(queue.path).json["duplicates"], 1)
-        time.sleep(0.8)
+        advance(self.node, seconds=60.2)
         self.assertNotEqual(queue.publish({"body": "a", "dedup_id": "x"}).json["ids"], first)
 
     def test_deduplication_over_several_partitions(self):
@@ -302,8 +298,10 @@ class Order(QueueTest):
     def test_time_to_live(self):
         queue = self.queue(max_messages=2)
         self.assertEqual(queue.take(), [])
-        queue.publish({"body": "short", "ttl_ms": 200}, {"body": "long", "ttl_ms": 60000})
-        wait_until("it expires, though nobody asks for it", lambda: queue.group()["expired"] == 1)
+        queue.publish({"body": "short", "ttl_ms": 20000}, {"body": "long", "ttl_ms": 600000})
+        advance(self.node, seconds=21)
+        settle(self.node)
+        self.assertEqual(queue.group()["expired"], 1)  # though nobody asked for it
         self.assertEqual(queue.group()["depth"], 1)
         self.assertEqual(queue.publish("new").status, 201)  # and its place is free
         self.assertEqual(bodies(queue.take(max=10)), ["long", "new"])
@@ -321,7 +319,9 @@ class Order(QueueTest):
     def test_retention(self):
         queue = self.queue(retention_ms=1000)
         queue.publish("old")
-        wait_until("it goes, though nobody asks for it", lambda: self.owner.get(queue.path).json["messages"] == 0)
+        advance(self.node, seconds=20)
+        settle(self.node)
+        self.assertEqual(self.owner.get(queue.path).json["messages"], 0)  # though nobody asked for it
         self.assertEqual(queue.take(), [])
 
 
@@ -337,9 +337,10 @@ class DeadLetters(QueueTest):
 
     def test_what_is_redriven_late_is_delivered(self):
         queue = self.queue(max_attempts=1)
-        queue.publish({"body": "precious", "ttl_ms": int(2000 * SLOW)})
+        queue.publish({"body": "precious", "ttl_ms": 60000})
         queue.settle("nack", queue.take())
-        time.sleep(2.1 * SLOW)
+        advance(self.node, seconds=61)
+        settle(self.node)
         self.assertEqual(self.owner.post(queue.path + "/groups/g/dead-letters/redrive", {"max": 10}).json["count"], 1)
         self.assertEqual(bodies(queue.take()), ["precious"])
 
@@ -396,7 +397,7 @@ class Looking(QueueTest):
     def test_seeking(self):
         queue = self.queue()
         queue.publish("a", "b")
-        time.sleep(0.05)
+        advance(self.node, seconds=0.05)
         middle = queue.publish("c").json["ids"]
         published = self.owner.get(queue.path + "/messages/" + middle[0]).json["published_at"]
         self.assertEqual(len(queue.take(max=10)), 3)
@@ -439,7 +440,7 @@ class Slips(QueueTest):
         (three,) = third.take(wait_ms=20000)
         self.assertEqual((three["body"], three["published_at"]), ("middle", one["published_at"]))
         self.assertEqual(third.settle("ack", [three]), ["ok"])
-        time.sleep(0.3)
+        settle(self.node)
         self.assertEqual([len(q.take()) for q in (first, second, third)], [0, 0, 0])
         self.assertEqual([self.owner.get(q.path).json["messages"] for q in (first, second, third)], [2, 1, 1])
 
@@ -455,7 +456,7 @@ class Slips(QueueTest):
             more = second.take(max=1000, wait_ms=20000)
             self.assertTrue(more)
             got += len(more)
-        time.sleep(0.3)
+        settle(self.node)
         self.assertEqual((got, second.take()), (500, []))
 
     def test_what_cannot_go_on_comes_back_as_a_dead_letter(self):
@@ -463,19 +464,13 @@ class Slips(QueueTest):
         closed = Queue(self.node.signup("other%d" % self.number), "closed%d" % self.number)
         first.publish({"body": "nowhere", "destinations": ["later%d" % self.number]}, {"body": "forbidden", "destinations": [closed.topic]})
         self.assertEqual(first.settle("ack", first.take(max=10)), ["ok", "ok"])
-        for _ in range(200):
-            dead = self.owner.get(first.path + "/groups/g/dead-letters").json["items"]
-            if len(dead) == 2:
-                break
-            time.sleep(0.05)
+        settle(self.node)
+        dead = self.owner.get(first.path + "/groups/g/dead-letters").json["items"]
         self.assertEqual({(d["body"], d["reason"]) for d in dead}, {("nowhere", "undeliverable"), ("forbidden", "undeliverable")})
         later, = self.topics("later")
         self.assertEqual(self.owner.post(first.path + "/groups/g/dead-letters/redrive", {}).json["count"], 2)
         self.assertEqual(bodies(later.take(wait_ms=20000)), ["nowhere"])
-        for _ in range(200):
-            if self.owner.get(first.path + "/groups/g").json["dead_letters"] == 1:
-                break
-            time.sleep(0.05)
+        settle(self.node)
         self.assertEqual(bodies(self.owner.get(first.path + "/groups/g/dead-letters").json["items"]), ["forbidden"])
 
     def test_bad_destinations(self):
@@ -595,6 +590,8 @@ class Operator(QueueTest):
         messages = queue.take(max=2)
         queue.settle("ack", messages[:1])
         queue.settle("nack", messages[1:])
+        advance(self.node, seconds=1)
+        settle(self.node)
         text = self.node.client().get("/metrics").text
         def value(name, group=',group="g"'):
             found = re.search(r'^%s\{topic="%s",partition="\d+"%s\} (\S+)$' % (name, queue.topic, group), text, re.M)

@@ -8,6 +8,9 @@ import unittest
 from belfry import NodeTest, SLOW, main
 from cluster import Cluster
 from events import Stream
+from harness.hooks import advance, now_ms, settle
+
+LEAD_MS = 20000  # all tests of a class together must advance by less than a token's 15 minutes
 
 
 def iso(ms):
@@ -18,11 +21,6 @@ def iso(ms):
 def millis(text):
     when = datetime.datetime.strptime(text, "%Y-%m-%dT%H:%M:%S.%fZ").replace(tzinfo=datetime.timezone.utc)
     return round(when.timestamp() * 1000)
-
-
-def soon(ms=0):
-    """A due time a little ahead."""
-    return int(time.time() * 1000) + int(300 * SLOW) + ms
 
 
 def fired_events(port, token, count, ids=None):
@@ -57,7 +55,19 @@ class Rings(NodeTest):
         super().expect(answer, status, code)
         return answer.json if answer.text else None
 
+    def soon(self, ms=0):
+        """A due time that does not come before the test advances to it."""
+        return now_ms(self.node) + LEAD_MS + ms
+
+    def advance_to(self, ms):
+        advance(self.node, seconds=max(0, ms - now_ms(self.node)) / 1000)
+        settle(self.node)
+
     def wait_fired(self, reminder, since=None):
+        """The last moments pass in real time, so that a reminder that fires early shows it."""
+        now = self.get(reminder)
+        if now.get("fired_at") in (None, since):
+            self.advance_to(millis(now.get("snoozed_until", now["due_at"])) - 100)
         until = time.time() + 10 * SLOW
         while time.time() < until:
             now = self.get(reminder)
@@ -75,7 +85,7 @@ class Rings(NodeTest):
         self.assertIn(pointer, [e["pointer"] for e in answer.json["errors"]])
 
     def test_once_and_not_early(self):
-        due = soon()
+        due = self.soon()
         made = self.make(due_at=iso(due))
         self.assertNotIn("fired_at", made)
         self.assertNotIn("armed_at", made)
@@ -83,49 +93,49 @@ class Rings(NodeTest):
         self.assertGreaterEqual(millis(rung["fired_at"]), due)
         self.assertEqual(rung["due_at"], iso(due))
         self.assertEqual(rung["updated_at"], made["updated_at"])  # nobody changed it
-        time.sleep(0.3)
+        settle(self.node)
         self.assertEqual(self.get(made), rung)
         mine = fired_events(self.node.port, self.amy.token, 1, [made["id"]])
         self.assertEqual([e["fired_at"] for e in mine], [rung["fired_at"]])
 
     def test_what_is_due_now_rings_at_once_and_what_is_old_does_not(self):
-        old = [self.make(due_at=due) for due in ("1969-12-31T23:59:59.000Z", iso(soon(-3600000)), "2020-01-31")]
-        self.wait_fired(self.make(due_at=iso(soon(-10000))))
-        overdue = [r["id"] for r in self.amy.get("/v1/reminders?limit=200&due_before=" + iso(soon(-3000000))).json["items"]]
+        old = [self.make(due_at=due) for due in ("1969-12-31T23:59:59.000Z", iso(self.soon(-3600000)), "2020-01-31")]
+        self.wait_fired(self.make(due_at=iso(self.soon(-LEAD_MS - 10000))))
+        overdue = [r["id"] for r in self.amy.get("/v1/reminders?limit=200&due_before=" + iso(self.soon(-3000000))).json["items"]]
         for r in old:
             self.assertNotIn("fired_at", self.get(r))
             self.assertIn(r["id"], overdue)
 
     def test_done_is_silent(self):
-        made = self.make(due_at=iso(soon(300)))
+        made = self.make(due_at=iso(self.soon(300)))
         self.expect(self.amy.patch("/v1/reminders/" + made["id"], {"completed": True}), 200)
-        never = self.make(due_at=iso(soon(300)), status="done")
-        moved = self.make(due_at=iso(soon(300)))
-        self.expect(self.amy.patch("/v1/reminders/" + moved["id"], {"due_at": iso(soon(3600000))}), 200)
-        gone = self.make(due_at=iso(soon(300)))
+        never = self.make(due_at=iso(self.soon(300)), status="done")
+        moved = self.make(due_at=iso(self.soon(300)))
+        self.expect(self.amy.patch("/v1/reminders/" + moved["id"], {"due_at": iso(self.soon(3600000))}), 200)
+        gone = self.make(due_at=iso(self.soon(300)))
         self.expect(self.amy.patch("/v1/reminders/" + gone["id"], {"due_at": None}), 200)
-        deleted = self.make(due_at=iso(soon(300)))
+        deleted = self.make(due_at=iso(self.soon(300)))
         self.expect(self.amy.delete("/v1/reminders/" + deleted["id"]), 204)
-        last = self.make(due_at=iso(soon(500)))
+        last = self.make(due_at=iso(self.soon(500)))
         self.wait_fired(last)
         for r in (made, never, moved, gone):
             self.assertNotIn("fired_at", self.get(r))
         self.expect(self.amy.patch("/v1/reminders/" + made["id"], {"status": "doing"}), 200)
-        time.sleep(0.3)
+        settle(self.node)
         self.assertNotIn("fired_at", self.get(made))  # its time passed while it was done
 
     def test_moved_it_rings_again(self):
-        made = self.make(due_at=iso(soon()))
+        made = self.make(due_at=iso(self.soon()))
         first = self.wait_fired(made)
         self.expect(self.amy.patch("/v1/reminders/" + made["id"], {"title": "other"}), 200)
-        time.sleep(0.3)
+        settle(self.node)
         self.assertEqual(self.get(made)["fired_at"], first["fired_at"])
-        due = soon()
+        due = self.soon()
         self.expect(self.amy.patch("/v1/reminders/" + made["id"], {"due_at": iso(due)}), 200)
         self.assertGreaterEqual(millis(self.wait_fired(made, first["fired_at"])["fired_at"]), due)
 
     def test_rung_it_does_not_ring_again_for_its_zone_or_rule(self):
-        due = soon()
+        due = self.soon()
         made = self.make(due_at=iso(due))
         first = self.wait_fired(made)
         path = "/v1/reminders/" + made["id"]
@@ -133,7 +143,7 @@ class Rings(NodeTest):
         daily = self.expect(self.amy.patch(path, {"recurrence": "FREQ=DAILY"}), 200)
         self.assertEqual(daily["due_at"], iso(due))
         self.expect(self.amy.patch(path, {"recurrence": None}), 200)
-        time.sleep(0.3)
+        settle(self.node)
         self.assertEqual(self.get(made)["fired_at"], first["fired_at"])
 
     def test_who_is_unassigned_is_not_shown_what_it_is_now(self):
@@ -148,7 +158,7 @@ class Rings(NodeTest):
         self.assertEqual((event.data["title"], event.data["content"]), ("before", ""))
 
     def test_snooze(self):
-        made = self.make(due_at=iso(soon()))
+        made = self.make(due_at=iso(self.soon()))
         path = "/v1/reminders/%s/snooze" % made["id"]
         first = self.wait_fired(made)
         snoozed = self.expect(self.amy.post(path, {"for_ms": 400}), 200)
@@ -156,7 +166,7 @@ class Rings(NodeTest):
         again = self.wait_fired(made, first["fired_at"])
         self.assertGreaterEqual(millis(again["fired_at"]), millis(snoozed["snoozed_until"]))
         self.assertNotIn("snoozed_until", again)
-        until = iso(soon(3600000))
+        until = iso(self.soon(3600000))
         snoozed = self.expect(self.amy.post(path, {"until": until}), 200)
         self.assertEqual(snoozed["snoozed_until"], until)
         done = self.expect(self.amy.patch("/v1/reminders/" + made["id"], {"completed": True}), 200)
@@ -166,37 +176,39 @@ class Rings(NodeTest):
         self.invalid("/until", self.amy.post(path, {}))
         self.invalid("/until", self.amy.post(path, {"until": until, "for_ms": 5}))
         self.invalid("/for_ms", self.amy.post(path, {"for_ms": 0}))
-        open_ = self.make(due_at=iso(soon(3600000)))
+        open_ = self.make(due_at=iso(self.soon(3600000)))
         path = "/v1/reminders/%s/snooze" % open_["id"]
-        self.invalid("/until", self.amy.post(path, {"until": iso(soon(-10000))}))
+        self.invalid("/until", self.amy.post(path, {"until": iso(self.soon(-LEAD_MS - 10000))}))
         self.invalid("/until", self.amy.post(path, {"until": "2999-01-01T00:00:00Z"}))
         self.expect(self.amy.post("/v1/reminders/%s/snooze" % self.make()["id"], {"for_ms": 5}), 409, "conflict")
         self.expect(self.amy.post(path, {"for_ms": 5}, headers={"If-Match": '"1"'}), 412, "precondition_failed")
 
     def test_an_assignee_puts_off_and_is_told_the_occurrence_s_own_time(self):
-        due = soon()
+        due = self.soon()
         made = self.make(due_at=iso(due), recurrence="FREQ=DAILY", assignee="bob")
         first = self.wait_fired(made)
         self.expect(self.bob.post("/v1/reminders/%s/snooze" % made["id"], {"for_ms": 300}), 200)
         self.wait_fired(made, first["fired_at"])
         for client in (self.amy, self.bob):
             self.assertEqual([e["due_at"] for e in fired_events(self.node.port, client.token, 2, [made["id"]])], [iso(due)] * 2)
-        public = self.make(due_at=iso(soon(3600000)), public=True)
+        public = self.make(due_at=iso(self.soon(3600000)), public=True)
         self.expect(self.bob.post("/v1/reminders/%s/snooze" % public["id"], {"for_ms": 300}), 403, "forbidden")
 
     def test_put_off_before_it_rang(self):
-        due = soon(200)
+        due = self.soon(200)
         made = self.make(due_at=iso(due))
-        snoozed = self.expect(self.amy.post("/v1/reminders/%s/snooze" % made["id"], {"for_ms": int(1200 * SLOW)}), 200)
+        snoozed = self.expect(self.amy.post("/v1/reminders/%s/snooze" % made["id"], {"for_ms": 2 * LEAD_MS}), 200)
+        self.advance_to(due + 1000)
+        self.assertNotIn("fired_at", self.get(made))
         self.assertGreaterEqual(millis(self.wait_fired(made)["fired_at"]), millis(snoozed["snoozed_until"]))
 
     def test_a_series(self):
-        start = soon()
+        start = self.soon()
         made = self.make(due_at=iso(start), recurrence="FREQ=HOURLY;COUNT=5", time_zone="Etc/UTC")
         path = "/v1/reminders/" + made["id"]
         rung = self.wait_fired(made)
         self.assertEqual(rung["due_at"], iso(start))  # open until it is done, or the next one rings
-        self.assertIn(made["id"], [r["id"] for r in self.amy.get("/v1/reminders?limit=200&completed=false&due_before=" + iso(soon())).json["items"]])
+        self.assertIn(made["id"], [r["id"] for r in self.amy.get("/v1/reminders?limit=200&completed=false&due_before=" + iso(self.soon())).json["items"]])
         same = self.expect(self.amy.put(path, {k: rung[k] for k in ("title", "due_at", "recurrence", "time_zone")}), 200)
         self.assertEqual(same["due_at"], iso(start))
         for n in range(1, 5):
@@ -218,20 +230,20 @@ class Rings(NodeTest):
             self.assertEqual(made["due_at"], due)
 
     def test_a_series_of_long_ago(self):
-        start = soon(-3000 * 86400000 - 1800000)
+        start = self.soon(-3000 * 86400000 - 1800000)
         over = self.make(due_at=iso(start), recurrence="FREQ=DAILY;COUNT=9")
         made = self.make(due_at=iso(start), recurrence="FREQ=HOURLY")
         self.assertEqual((over["due_at"], made["due_at"]), (iso(start), iso(start)))  # overdue
         self.assertTrue(self.expect(self.amy.patch("/v1/reminders/" + over["id"], {"completed": True}), 200)["completed"])
-        self.wait_fired(self.make(due_at=iso(soon())))
+        self.wait_fired(self.make(due_at=iso(self.soon())))
         for r in (over, made):
             self.assertNotIn("fired_at", self.get(r))
         done = self.expect(self.amy.patch("/v1/reminders/" + made["id"], {"completed": True}), 200)
-        self.assertTrue(0 < millis(done["due_at"]) - soon(-3600000) < 7200000, done)
+        self.assertTrue(0 < millis(done["due_at"]) - self.soon(-3600000) < 7200000, done)
         self.assertEqual((millis(done["due_at"]) - start) % 3600000, 0)
 
     def test_done_of_one_occurrence_or_of_all(self):
-        due = soon(3600000)
+        due = self.soon(3600000)
         made = self.make(due_at=iso(due), recurrence="FREQ=DAILY", assignee="bob")
         path = "/v1/reminders/" + made["id"]
         for n, client in ((1, self.amy), (2, self.bob)):
@@ -249,7 +261,7 @@ class Rings(NodeTest):
 
     def test_done_that_is_sent_again_finishes_nothing_more(self):
         """Who had no answer sends it once more, and two people may say it of the same occurrence."""
-        due, day = soon(3600000), 86400000
+        due, day = self.soon(3600000), 86400000
         path = "/v1/reminders/" + self.make(due_at=iso(due), recurrence="FREQ=DAILY", assignee="bob")["id"]
         for client, body in ((self.amy, {"completed": True}), (self.amy, {"completed": True}), (self.bob, {"status": "done"}), (self.amy, {"completed": True, "title": "new"})):
             seen = self.expect(client.patch(path, body), 200)
@@ -266,7 +278,7 @@ class Rings(NodeTest):
         self.assertEqual(self.amy.get(path).json["due_at"], iso(due + 4 * day))
 
     def test_moving_one_occurrence_leaves_the_others(self):
-        due, hour, day = soon(3600000), 3600000, 86400000
+        due, hour, day = self.soon(3600000), 3600000, 86400000
         made = self.make(due_at=iso(due), recurrence="FREQ=DAILY;COUNT=3")
         path = "/v1/reminders/" + made["id"]
         seen = [self.expect(self.amy.patch(path, body), 200)["due_at"] for body in
@@ -278,7 +290,7 @@ class Rings(NodeTest):
         self.assertEqual(self.expect(self.amy.patch(path, {"completed": True}), 200)["due_at"], iso(due + hour + day))
 
     def test_a_new_rule_begins_at_the_time_that_is_shown(self):
-        start = soon(-3 * 86400000)
+        start = self.soon(-3 * 86400000)
         made = self.make(due_at=iso(start), recurrence="FREQ=DAILY")
         path = "/v1/reminders/" + made["id"]
         body = {"title": "x", "due_at": made["due_at"], "recurrence": "FREQ=WEEKLY"}
@@ -312,7 +324,7 @@ class Rings(NodeTest):
 
     def test_a_copy_of_before_does_not_ring_again(self):
         """An open page knows it as it was, and sends the whole of it; or without the milliseconds."""
-        due = soon() // 1000 * 1000 + 1001
+        due = self.soon() // 1000 * 1000 + 1001
         made = [self.make(due_at=iso(due), **more) for more in ({}, {"recurrence": "FREQ=DAILY"}, {"recurrence": "FREQ=DAILY"})]
         first = [self.wait_fired(r) for r in made]
         self.expect(self.amy.patch("/v1/reminders/" + made[2]["id"], {"completed": True}), 200)
@@ -320,15 +332,15 @@ class Rings(NodeTest):
             for text in (r["due_at"], r["due_at"][:19] + "Z"):
                 body = {"title": "better", "due_at": text, **{k: r[k] for k in ("recurrence",) if k in r}}
                 self.assertEqual(self.expect(self.amy.put("/v1/reminders/" + r["id"], body), 200)["due_at"], iso(shown))
-        time.sleep(0.3)
+        settle(self.node)
         for r, now in zip(made, first):
             self.assertEqual(self.get(r)["fired_at"], now["fired_at"])
 
     def test_what_get_gave_changes_nothing(self):
-        due = soon()
+        due = self.soon()
         rung, put_off = [self.make(due_at=iso(due), recurrence="FREQ=DAILY;COUNT=3") for _ in range(2)]
-        moved = self.make(due_at=iso(soon(3600000)), recurrence="FREQ=DAILY", time_zone="Asia/Tokyo", assignee="bob")
-        self.expect(self.amy.patch("/v1/reminders/" + moved["id"], {"due_at": iso(soon(7200000)), "status": "doing"}), 200)
+        moved = self.make(due_at=iso(self.soon(3600000)), recurrence="FREQ=DAILY", time_zone="Asia/Tokyo", assignee="bob")
+        self.expect(self.amy.patch("/v1/reminders/" + moved["id"], {"due_at": iso(self.soon(7200000)), "status": "doing"}), 200)
         over = self.make(due_at="2031-01-31", recurrence="FREQ=DAILY", status="done")
         day = self.make(due_at="2020-01-31", time_zone="Asia/Tokyo")
         for r in (rung, put_off):
@@ -358,7 +370,7 @@ class Rings(NodeTest):
             self.invalid("/due_at", self.amy.post("/v1/reminders", {"title": "no", "due_at": day}))
 
     def test_what_cannot_be(self):
-        due = iso(soon(3600000))
+        due = iso(self.soon(3600000))
         for recurrence in ("", "DAILY", "FREQ=SECONDLY", "FREQ=DAILY;COUNT=2;UNTIL=20300101", "FREQ=DAILY;NAME=1", "FREQ=DAILY;BYHOUR=24", "x" * 600, "FREQ=DAILY\nRDATE:20260101"):
             self.invalid("/recurrence", self.amy.post("/v1/reminders", {"title": "no", "due_at": due, "recurrence": recurrence}))
         self.invalid("/recurrence", self.amy.post("/v1/reminders", {"title": "no", "due_at": due, "recurrence": "FREQ=DAILY;COUNT=1\nEXDATE;VALUE=DATE:" + due[:10].replace("-", "")}))
@@ -371,7 +383,7 @@ class Rings(NodeTest):
         self.invalid("/fired_at", self.amy.patch("/v1/reminders/" + made["id"], {"fired_at": due}))
 
     def test_an_assignee_is_told(self):
-        made = self.make(due_at=iso(soon(300)), assignee="bob")
+        made = self.make(due_at=iso(self.soon(300)), assignee="bob")
         rung = self.wait_fired(made)
         self.expect(self.bob.patch("/v1/reminders/" + made["id"], {"status": "doing"}), 200)
         self.expect(self.amy.patch("/v1/reminders/" + made["id"], {"assignee": None}), 200)
@@ -412,7 +424,7 @@ class Rings(NodeTest):
 
     def test_changed_while_it_rings(self):
         """A series that rings all the time, and is patched at the same moments: every patch is carried out."""
-        made = self.make(due_at=iso(soon()), recurrence="FREQ=HOURLY")
+        made = self.make(due_at=iso(self.soon()), recurrence="FREQ=HOURLY")
         for n in range(30):
             self.expect(self.amy.post("/v1/reminders/%s/snooze" % made["id"], {"for_ms": 1 + n % 7}), 200)
             self.expect(self.amy.patch("/v1/reminders/" + made["id"], {"recurrence": "FREQ=HOURLY;COUNT=%d" % (100000 + n)}), 200)
@@ -434,10 +446,10 @@ class Rings(NodeTest):
         self.assertEqual(answers, [200] * 240)
 
     def test_zz_missed_while_down(self):
-        due = soon(200)
+        due = self.soon(200)
         made = [self.make(due_at=iso(due + n)) for n in range(50)]
         self.node.kill()
-        time.sleep(0.8 * SLOW)
+        advance(self.node, seconds=LEAD_MS / 1000 + 1)
         self.node.start()
         type(self).amy, type(self).bob = self.node.client(self.amy.token), self.node.client(self.bob.token)
         for r in made:
@@ -469,7 +481,8 @@ class Storm(unittest.TestCase):
                 time.sleep(0.5 * SLOW)
                 cluster.launch(victim)
                 cluster.wait_ready(victim)
-            time.sleep(max(0, first / 1000 + 7 - time.time()))
+            advance(cluster, seconds=max(0, first / 1000 + 7 - time.time()))
+            settle(cluster)
             seen = {}
             for i, user in users.items():
                 assigned = sum(1 for _, n in due.values() if n % 5 == 0 and (n + 1) % 6 == i)

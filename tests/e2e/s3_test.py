@@ -311,7 +311,7 @@ class Nodes(StorageTest):
         last = cluster.wait("a backup", lambda: not (said := ask("GET"))["running"] and said.get("last"))
         self.assertGreater(last["behind_ms"], 5000)
         self.assertRegex(last["detail"], r"this backup is \d+ s old already")
-        self.assertIn("it lacks the newest", cluster.nodes[i].log_text())
+        cluster.wait("the log says so", lambda: "it lacks the newest" in cluster.nodes[i].log_text())
         self.assertGreater(float(re.search(r"\nbelfry_backup_behind_seconds (\S+)", cluster.get(i, "/metrics")[1]).group(1)), 5)
 
 

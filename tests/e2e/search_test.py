@@ -1,9 +1,9 @@
 """Search in messages: what is found by which words, and by whom."""
 import re
-import time
 import urllib.parse
 
 from belfry import NodeTest, main, wait_until
+from harness.hooks import advance
 
 VIEW = 0x40
 
@@ -88,7 +88,7 @@ class Rights(SearchTest):
         self.assertEqual(self.everywhere(self.ben, "secret"), ["no secret"])
         self.expect(self.ben.get("/v1/channels/%s/search?q=secret" % closed), 404)
         self.expect(self.ada.put(override, {"deny": 0}), 200)
-        time.sleep(0.02)  # what is written in the same millisecond stays hidden
+        advance(self.node, seconds=0.02)  # what is written in the same millisecond stays hidden
         self.write(self.ada, "no secret any more", closed)
         self.assertEqual(self.everywhere(self.ben, "secret"), ["no secret any more", "no secret"])  # from then on
         self.assertEqual(self.search(self.ben, "secret", "/v1/channels/" + closed), ["no secret any more"])

@@ -1,10 +1,10 @@
 """Communities: who may see, do and change what, in spaces and their channels."""
 import datetime
 import threading
-import time
 import urllib.parse
 
-from belfry import SLOW, NodeTest, main, wait_until
+from belfry import NodeTest, main, wait_until
+from harness.hooks import advance, now_ms, settle
 
 ADMINISTRATOR, MANAGE_SPACE, MANAGE_ROLES, INVITE, MANAGE_CHANNELS = 1, 2, 4, 8, 0x10
 VIEW, SEND, CHANGE_NICKNAME, MANAGE_MEMBERS = 0x40, 0x80, 0x200, 0x1000
@@ -78,7 +78,7 @@ class Communities(SpacesTest):
             self.assertEqual([s["name"] for s in client.get("/v1/spaces").json["items"]], ["Garden"])
 
     def test_a_deleted_community_leaves_no_rows(self):
-        self.expect(self.cat.get(self.path), 200)  # a read waits until the last join is in the state; /metrics does not
+        settle(self.node)  # /metrics does not wait until the last join is in the state
         before = self.rows()
         path = "/v1/spaces/" + self.make(self.ada, "/v1/spaces", name="short", public=True)["id"]
         folder = self.make(self.ada, path + "/channels", name="f", type="folder")
@@ -86,6 +86,7 @@ class Communities(SpacesTest):
             self.make(self.ada, path + "/channels", name="c%d" % i, parent=folder["id"])
         self.make(self.ada, path + "/roles", name="r")
         self.expect(self.ben.post(path + "/join"), 200)
+        settle(self.node)
         self.assertNotEqual(self.rows(), before)
         self.expect(self.ada.delete(path), 204)
         wait_until("its rows to go", lambda: self.rows() == before)
@@ -171,7 +172,7 @@ class Channels(SpacesTest):
         says("to gardeners")
         self.expect(self.cat.get(path + "/messages"), 404)
         self.expect(self.ada.delete(path + "/overrides/" + self.space["id"]), 204)
-        time.sleep(0.01)  # what is written in the millisecond in which it is opened stays hidden
+        advance(self.node, seconds=0.01)  # what is written in the millisecond in which it is opened stays hidden
         says("to all again")
         self.assertEqual(reads(self.ben), ["to all", "to gardeners", "to all again"])
         self.assertEqual(reads(self.cat), ["to all again"])
@@ -422,11 +423,12 @@ class Invitations(SpacesTest):
         self.expect(self.ben.post(code), 200)
         self.expect(self.ben.post(code), 404)
         self.expect(self.cat.post(code), 404)
-        soon = time.time() + 1 + SLOW / 4
+        soon = now_ms(self.node) / 1000 + 60
         until = datetime.datetime.fromtimestamp(soon, datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
         code = self.invite(expires_at=until[:23] + "Z")
         self.expect(self.cat.get(code), 200)
-        wait_until("the invitation to end", lambda: self.cat.post(code).status == 404 if time.time() > soon else False)
+        advance(self.node, seconds=61)
+        self.expect(self.cat.post(code), 404)
         self.assertEqual(self.ada.get(self.attic_path + "/invitations").json["items"], [])
         self.invalid(self.ada.post(self.attic_path + "/invitations", {"expires_at": "2020-01-01T00:00:00Z"}), "/expires_at")
 

@@ -9,6 +9,7 @@ import unittest
 
 from belfry import BINARY, SANITIZER, SLOW, main
 from facade import FacadeTest, Product, claims, ended, facade_cluster, until_no_majority
+from harness.hooks import settle
 from ports import free_ports
 
 NOT_FOUND = {"erro": "error 404", "message": "not found"}
@@ -401,7 +402,7 @@ class Tasks(TasksTest):
     def test_a_clients_mistake_is_no_error_of_ours(self):
         sue = self.signup("sue")
         self.expect(sue.get("/tasks/xyz", headers={"X-Request-Id": "mistaken"}), 500)
-        self.assertTrue(ended(lambda: "mistaken" in self.node.log_text(), 5))
+        settle(self.node)
         line, = [line for line in map(json.loads, self.node.log_text().splitlines()) if line.get("request_id") == "mistaken"]
         self.assertEqual((line["level"], line["status"]), ("info", 500))
 

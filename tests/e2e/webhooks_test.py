@@ -11,6 +11,7 @@ import time
 
 from belfry import Node, NodeTest, main, wait_until
 from cluster import ClusterTest
+from harness.hooks import advance, now_ms, settle
 from tls_test import AUTHORITIES, Certificates
 
 LOOPBACK = ("--webhook-allow", "127.0.0.0/8")
@@ -156,7 +157,7 @@ class Delivery(WebhookTest):
         self.expect(self.owner.delete(self.hook), 204)
         self.expect(self.owner.delete(self.hook), 404)
         self.publish("after")
-        time.sleep(1)
+        settle(self.node)
         self.assertEqual(receiver.bodies(), ["before"])
         self.assertEqual(self.group()["depth"], 1)
         self.expect(self.owner.put(self.hook, {"url": receiver.url}), 201)  # and it goes on where it was
@@ -175,7 +176,7 @@ class Delivery(WebhookTest):
         other = self.node.signup("publisher%d" % WebhookTest.number)
         self.expect(self.owner.delete("/v1/users/me"), 204)
         self.expect(other.post(self.topic + "/messages", {"messages": [{"body": "not for him"}]}), 201)
-        time.sleep(1)
+        settle(self.node)
         self.assertEqual(receiver.requests, [])
 
     def test_a_wide_topic(self):
@@ -222,7 +223,7 @@ class Events(WebhookTest):
         for title in wish:
             self.remind(title)
         wait_until("all events", lambda: len(receiver.requests) >= 20, 60)
-        time.sleep(1)
+        settle(self.node)
         self.assertEqual(self.titles(receiver), wish)
         for _, headers, body in receiver.requests:
             self.assertEqual(headers["webhook-signature"], signature(made["secret"], headers, body))
@@ -235,7 +236,7 @@ class Events(WebhookTest):
         self.expect(self.owner.delete(self.path), 204)
         self.expect(self.owner.get(self.path), 404)
         self.remind("after")
-        time.sleep(1)
+        settle(self.node)
         self.assertEqual(self.titles(receiver), wish)
 
     def test_an_event_that_fails_comes_again_before_the_next(self):
@@ -257,7 +258,7 @@ class Events(WebhookTest):
         wait_until("it is disabled", lambda: "disabled_at" in self.owner.get(self.path).json)
         self.remind("b")
         receiver.answer = lambda message: 200
-        time.sleep(1)
+        settle(self.node)
         self.assertEqual(self.titles(receiver), ["a"])
         self.expect(self.owner.put(self.path, {"url": receiver.url}), 200)
         wait_until("all events", lambda: self.titles(receiver) == ["a", "a", "b"], 60)
@@ -325,12 +326,15 @@ class Failures(WebhookTest):
         times = []
 
         def answer(message):
-            times.append(time.monotonic())
-            return 204 if len(times) > 1 else (429, {"Retry-After": "2"})
+            times.append(now_ms(self.node) / 1000)
+            return 204 if len(times) > 1 else (429, {"Retry-After": "20"})
         self.expect(self.owner.put(self.hook, {"url": self.receiver(answer).url, "retry_ms": 100}), 201)
         self.publish("m")
+        for seconds in (0, 19, 1):
+            advance(self.node, seconds=seconds)
+            settle(self.node)
         self.wait_settled(1)
-        self.assertGreaterEqual(times[1] - times[0], 1.9)
+        self.assertGreaterEqual(times[1] - times[0], 19.9)
 
     def test_gone_disables_it(self):
         receiver = self.receiver(lambda message: 410)
@@ -338,7 +342,7 @@ class Failures(WebhookTest):
         self.publish("m")
         wait_until("it is disabled", lambda: "disabled_at" in self.owner.get(self.hook).json)
         self.publish("n")
-        time.sleep(1)
+        settle(self.node)
         self.assertEqual(receiver.bodies(), ["m"])
         receiver.answer = lambda message: 200
         self.assertNotIn("disabled_at", self.expect(self.owner.put(self.hook, {"url": receiver.url}), 200).json)
