@@ -115,12 +115,13 @@ def test_advance_holds_over_a_restart_and_counts_once(node, end):
 
 
 def test_bad_offsets_are_refused(node):
-    ada = node.signup("ada")
-    with pytest.raises(ValueError, match="cannot go back"):
-        advance(node, seconds=-1)
-    with pytest.raises(HookError, match="up to 100 years"):
-        advance(node, days=200 * 365)
-    assert ada.get("/v1/users/me").status == 200
+    for days in (-1, 200 * 365):
+        with pytest.raises(ValueError, match="only forward, by up to 100 years"):
+            advance(node, days=days)
+    node.stop()
+    pathlib.Path(node.data + ".advanced").write_text("soon")
+    with pytest.raises(AssertionError, match="data.advanced must hold milliseconds"):
+        node.start()
 
 
 def test_settle_flushes_the_log(node):

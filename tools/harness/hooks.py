@@ -4,7 +4,6 @@ A target is a node or a cluster. Its binary must be a test build: build/belfry_h
 """
 import contextlib
 import http.client
-import os
 import socket
 import subprocess
 import time
@@ -12,8 +11,10 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Protocol
 
-_SLOW = float(os.environ.get("BELFRY_SLOW", "1"))
-_RESPONSE_S = 30 * _SLOW  # beyond the time for which a hook is told to wait
+from harness.settings import SLOW
+
+_OFFSET_MAX_MS = 100 * 365 * 24 * 3600 * 1000  # as in tests/hooks/advance.c
+_RESPONSE_S = 30 * SLOW  # beyond the time for which a hook is told to wait
 _ROUND_PAUSE_S = 0.01
 
 
@@ -45,9 +46,9 @@ def advance(target: Target, *, seconds: float = 0, minutes: float = 0, hours: fl
     stale. Stopped nodes get the new time when they start; before a new node joins, advance(cluster) gives it the time.
     """
     by_ms = round((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000)
-    if by_ms < 0:
-        raise ValueError(f"time cannot go back ({by_ms} ms)")
     offset_ms = _offset_ms(target) + by_ms
+    if by_ms < 0 or offset_ms > _OFFSET_MAX_MS:
+        raise ValueError(f"cannot advance by {by_ms} ms: time goes only forward, by up to 100 years in all")
     for node in _nodes(target):
         _offset_file(node).write_text(str(offset_ms))
     for node in _running(target):
@@ -65,7 +66,7 @@ def settle(target: Target, timeout: float = 20) -> None:
 
     Raises HookError with what is still busy after `timeout` seconds, stretched by BELFRY_SLOW.
     """
-    deadline = time.monotonic() + timeout * _SLOW
+    deadline = time.monotonic() + timeout * SLOW
     nodes = _running(target)
     if not nodes:
         raise HookError("settle: no node is running")
@@ -105,7 +106,7 @@ def _disagreements(reports: list[list[tuple[int, bool]]]) -> list[str]:
 
 
 def _nodes(target: Target) -> Sequence[HookedNode]:
-    nodes: Sequence[HookedNode] = getattr(target, "nodes", [target])  # type: ignore[list-item]
+    nodes: Sequence[HookedNode] = getattr(target, "nodes", [target])
     return nodes
 
 
