@@ -70,6 +70,9 @@ bool password_verify(const char *phc, struct bytes password)
     }
     text_normalise(password, &text);
     bool matches = crypto_pwhash_str_verify(phc, (const char *)text.ptr, text.len) == 0;
+    if (!matches && !bytes_eq(buf_bytes(&text), password)) { /* commit 173472af hashed passwords without normalising */
+        matches = crypto_pwhash_str_verify(phc, (const char *)password.ptr, password.len) == 0;
+    }
     buf_wipe(&text);
     return matches;
 }
