@@ -15,6 +15,7 @@
 #include "node/core/sealed.h"
 #include "node/membership/precedence.h"
 #include "node/membership/waiting_room.h"
+#include "node/membership/welcome.h"
 #include "node/peers/own_address.h"
 #include "node/peers/peers.h"
 
@@ -187,6 +188,7 @@ static void on_message(void *ctx, const struct link_hello *from, uint8_t type, s
 static enum err met(void *ctx, const struct link_hello *peer, bool dialed, char *why)
 {
     struct cluster_join *join = ctx;
+    TRY(welcome_check_release(peer, why));
     if (!dialed || id_is_none(peer->cluster) || peer->has_leader || peer->gave_way ||
         id_eq(peer->cluster, join->promise.cluster)) {
         return OK;

@@ -8,9 +8,21 @@
 #include "node/partition/partition.h"
 #include "node/peers/runs.h"
 
+enum err welcome_check_release(const struct link_hello *peer, char *why)
+{
+    if (peer->version != 0) {
+        return OK;
+    }
+    (void)snprintf(why, LINK_REASON_BYTES,
+                   "commit 173472af cannot share a cluster with later releases: stop all its "
+                   "nodes and run `belfry migrate` on each");
+    return ERR_FORBIDDEN;
+}
+
 static enum err met(struct node_worker *worker, const struct link_hello *peer, bool dialed, char *why)
 {
     struct node *node = worker->node;
+    TRY(welcome_check_release(peer, why));
     if (id_eq(peer->node, node->id)) {
         (void)snprintf(why, LINK_REASON_BYTES, "%s",
                        peer->run == worker->peers->hello.run
