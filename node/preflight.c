@@ -11,6 +11,7 @@
 #include "actors/facades/facade.h"
 #include "node/base/host_port.h"
 #include "node/base/limits.h"
+#include "node/core/format.h"
 #include "node/core/identity.h"
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
@@ -68,6 +69,15 @@ static void check_path(struct flight *flight, const char *name, const char *path
     } else if (access(path, directory ? R_OK | W_OK | X_OK : W_OK) != 0) {
         config_refuse(flight->config, flight->refused, name, "'%s' is user %u's; user %u may not write there", path,
                       (unsigned)st.st_uid, (unsigned)geteuid());
+    }
+}
+
+/* Data of another release that this one cannot open as it is. */
+static void check_format(struct flight *flight)
+{
+    char why[512];
+    if (format_check(flight->config->data, why, sizeof why) == ERR_CONFLICT) {
+        config_refuse(flight->config, flight->refused, "data", "%s", why);
     }
 }
 
@@ -238,6 +248,7 @@ enum err preflight(const struct config *config, struct buf *refused)
     struct flight flight = {.config = config, .refused = refused};
     size_t before = refused->len;
     check_path(&flight, "data", config->data, true);
+    check_format(&flight);
     check_address_space(&flight);
     check_path(&flight, "log-file", config->log_file, false);
     check_backups(&flight);

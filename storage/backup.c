@@ -29,6 +29,7 @@ enum {
     VALUE_MAX = 64 << 20
 };
 static const char magic[] = "BLFRYBK3";
+static const char first_layout_magic[] = "BLFRYBK2"; /* commit 173472af: a shorter manifest, and no files */
 _Static_assert(BACKUP_KEY_BYTES == crypto_secretstream_xchacha20poly1305_KEYBYTES, "the key is secretstream's");
 
 /* ---- what a backup must hold ---- */
@@ -289,9 +290,10 @@ enum err backup_write(const char *path, const uint8_t *key, struct state *state,
 struct reader {
     FILE *file;
     crypto_secretstream_xchacha20poly1305_state stream;
-    struct buf plain; /* opened, not yet taken */
-    size_t taken;     /* of it */
-    bool last;        /* the chunk tagged FINAL was opened */
+    struct buf plain;  /* opened, not yet taken */
+    size_t taken;      /* of it */
+    bool last;         /* the chunk tagged FINAL was opened */
+    const char *magic; /* as in the file; every chunk authenticates it */
     const char *why;
 };
 
@@ -320,7 +322,7 @@ static enum err open_chunk(struct reader *reader)
     }
     uint8_t *to = buf_room(&reader->plain, CHUNK);
     if (crypto_secretstream_xchacha20poly1305_pull(&reader->stream, to, &len, &tag, sealed, length,
-                                                   (const uint8_t *)magic, MAGIC) != 0) {
+                                                   (const uint8_t *)reader->magic, MAGIC) != 0) {
         return damaged(reader, "it is damaged, or the key is the wrong one");
     }
     reader->plain.len += (size_t)len;
@@ -347,6 +349,18 @@ static enum err take_into(struct reader *reader, void *to, size_t len)
     return OK;
 }
 
+static enum err read_first_layout_metadata(struct reader *reader, struct backup_manifest *out)
+{
+    out->is_first_layout = true;
+    out->books = mem_zalloc(out->partitions * sizeof *out->books);
+    for (unsigned p = 0; p < out->partitions; p++) {
+        const uint8_t *metadata;
+        TRY(take(reader, FIRST_LAYOUT_METADATA_BYTES, &metadata));
+        TRY(partition_metadata_unpack_first_layout(bytes_of(metadata, FIRST_LAYOUT_METADATA_BYTES), &out->books[p]));
+    }
+    return OK;
+}
+
 static enum err read_manifest(struct reader *reader, struct backup_manifest *out)
 {
     uint32_t partitions;
@@ -358,6 +372,9 @@ static enum err read_manifest(struct reader *reader, struct backup_manifest *out
     TRY(take_into(reader, &out->cluster, sizeof out->cluster));
     TRY(take_into(reader, &out->node, sizeof out->node));
     TRY(take_into(reader, &out->created_ms, sizeof out->created_ms));
+    if (reader->magic == first_layout_magic) {
+        return read_first_layout_metadata(reader, out);
+    }
     TRY(take_into(reader, &out->complete_ms, sizeof out->complete_ms));
     TRY(take_into(reader, &out->secrets, sizeof out->secrets));
     if (out->secrets.len > SECRETS_MAX) {
@@ -451,7 +468,9 @@ static enum err read_header(struct reader *reader, const uint8_t *key)
 {
     char start[MAGIC];
     uint8_t header[HEADER];
-    if (fread(start, 1, sizeof start, reader->file) != sizeof start || memcmp(start, magic, MAGIC) != 0) {
+    bool has_start = fread(start, 1, sizeof start, reader->file) == sizeof start;
+    reader->magic = has_start && memcmp(start, first_layout_magic, MAGIC) == 0 ? first_layout_magic : magic;
+    if (!has_start || memcmp(start, reader->magic, MAGIC) != 0) {
         return damaged(reader, "it is no backup of belfry's");
     }
     if (fread(header, 1, sizeof header, reader->file) != sizeof header ||

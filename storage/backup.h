@@ -28,6 +28,7 @@ struct backup_manifest {
     enum err (*count_lacking)(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,
                               uint64_t *out);
     uint64_t files_lacking; /* known when all is written, or read */
+    bool is_first_layout;   /* read: commit 173472af made it, so its rows need converting (node/migrate/) */
 };
 
 /* Writes what the state holds now to a new file, reads it back, and only then gives it its name. On an

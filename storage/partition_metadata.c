@@ -37,6 +37,29 @@ enum err partition_metadata_unpack(struct bytes packed, struct state_partition *
     return OK;
 }
 
+enum err partition_metadata_unpack_first_layout(struct bytes packed, struct state_partition *out)
+{
+    struct {
+        uint64_t applied_index, applied_term;
+        int64_t stamped_ms;
+        uint64_t stamped_index, set_hash, counts[FIRST_LAYOUT_TABLES], installed_index;
+    } old;
+    _Static_assert(sizeof old == FIRST_LAYOUT_METADATA_BYTES, "no padding");
+    if (packed.len != sizeof old) {
+        return ERR_CORRUPT;
+    }
+    memcpy(&old, packed.ptr, sizeof old);
+    *out = (struct state_partition){.applied_index = old.applied_index,
+                                    .applied_term = old.applied_term,
+                                    .now_ms = old.stamped_ms,
+                                    .order_ms = old.stamped_ms,
+                                    .order_index = old.stamped_index,
+                                    .set_hash = old.set_hash,
+                                    .installed_index = old.installed_index};
+    memcpy(out->counts, old.counts, sizeof old.counts);
+    return OK;
+}
+
 uint64_t partition_metadata_rows(const struct state_partition *metadata)
 {
     uint64_t rows = 0;

@@ -20,6 +20,12 @@ enum {
 void partition_metadata_pack(struct buf *out, const struct state_partition *metadata);
 /* Errors: ERR_CORRUPT. */
 enum err partition_metadata_unpack(struct bytes packed, struct state_partition *out) MUST_USE;
+
+/* The first layout (commit 173472af) stored a struct: applied index and term, the stamp and its index, the set hash,
+ * the counts of 64 tables, the installed index. */
+enum { FIRST_LAYOUT_TABLES = 64, FIRST_LAYOUT_METADATA_BYTES = 8 * (5 + FIRST_LAYOUT_TABLES + 1) };
+enum err partition_metadata_unpack_first_layout(struct bytes packed, struct state_partition *out) MUST_USE;
+
 uint64_t partition_metadata_rows(const struct state_partition *metadata);
 
 #endif

@@ -39,9 +39,15 @@ static void on_tree_fault(void *ctx, const char *text)
     fault(ctx, -1, "%s", text);
 }
 
+static enum err unpack_metadata(const struct run *run, struct bytes value, struct state_partition *out)
+{
+    return run->check->is_first_layout ? partition_metadata_unpack_first_layout(value, out)
+                                       : partition_metadata_unpack(value, out);
+}
+
 static void on_metadata(struct run *run, unsigned slot, unsigned partition, struct bytes value)
 {
-    if (partition_metadata_unpack(value, &run->books[slot][partition]) != OK) {
+    if (unpack_metadata(run, value, &run->books[slot][partition]) != OK) {
         fault(run, (int)partition, "partition %u: its bookkeeping row is damaged", partition);
     }
 }
@@ -150,7 +156,7 @@ static void on_row_of_slots(void *ctx, unsigned thread, struct bytes key, struct
     if (row_prefix(key) == ROW_SLOTS && value.len == row_slots_bytes(run->check->partitions)) {
         memcpy(run->slots, value.ptr, value.len);
         run->has_slots = true;
-    } else if (partition < run->check->partitions && partition_metadata_unpack(value, &metadata) == OK) {
+    } else if (partition < run->check->partitions && unpack_metadata(run, value, &metadata) == OK) {
         run->books[row_prefix(key) >= ROW_SLOT][partition] = metadata;
     }
 }

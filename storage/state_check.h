@@ -11,7 +11,8 @@
 struct state_check {
     const char *dir; /* of data.mdb */
     unsigned partitions;
-    struct bytes meta; /* empty, or the meta page of a durable point: the state as of then */
+    struct bytes meta;    /* empty, or the meta page of a durable point: the state as of then */
+    bool is_first_layout; /* written by commit 173472af */
     /* Every fault; partition -1: of the file as a whole, LMDB must not open it. */
     void (*fault)(void *ctx, int partition, const char *text);
     /* NULL, or every row of a live slot that is good, bookkeeping excluded. */

@@ -8,6 +8,7 @@
 #include "node/admin/operator_table.h"
 #include "node/crypto/key_file.h"
 #include "node/data/archive.h"
+#include "node/data/migrate.h"
 #include "node/data/repair.h"
 
 /* ---- answers ---- */
@@ -302,4 +303,9 @@ int operator_recover(struct line *line)
         return END_USAGE;
     }
     return repair_recover(data_of(line));
+}
+
+int operator_migrate(struct line *line)
+{
+    return migrate_directory(data_of(line));
 }

@@ -94,6 +94,7 @@ int operator_backups(struct line *line);
 int operator_restore(struct line *line);
 int operator_verify(struct line *line);
 int operator_recover(struct line *line);
+int operator_migrate(struct line *line);
 int operator_secret(struct line *line);
 
 #endif

@@ -2,11 +2,25 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "actors/versions.h"
+#include "node/core/identity.h"
 #include "storage/disk.h"
 
 enum { FILE_MAX = 64 };
+
+enum format_age format_age(const char *dir)
+{
+    char staged[PATH_MAX];
+    struct identity identity;
+    enum err err = identity_read_first_layout(disk_posix(), dir, &identity);
+    if (err == OK) {
+        return FORMAT_FIRST_LAYOUT;
+    }
+    disk_path(dir, FORMAT_STAGING "/identity", staged);
+    return err == ERR_NOT_FOUND && access(staged, F_OK) == 0 ? FORMAT_HALF_MIGRATED : FORMAT_NUMBERED;
+}
 
 enum err format_check(const char *dir, char *why, size_t why_cap)
 {
@@ -14,6 +28,13 @@ enum err format_check(const char *dir, char *why, size_t why_cap)
     struct buf text = {0};
     unsigned format = 0;
     int end = 0;
+    enum format_age age = format_age(dir);
+    if (age != FORMAT_NUMBERED) {
+        (void)snprintf(why, why_cap,
+                       "this data was written by " FORMAT_FIRST_RELEASE "%s: run `belfry migrate --data %.300s`",
+                       age == FORMAT_HALF_MIGRATED ? ", and its migration is unfinished" : "", dir);
+        return ERR_CONFLICT;
+    }
     disk_path(dir, "format", path);
     (void)snprintf(why, why_cap, "the file %.300s/format is damaged or missing", dir);
     enum err err = disk_load(disk_posix(), path, FILE_MAX, &text);

@@ -13,8 +13,20 @@
 
 enum { FORMAT = 1 };
 
-/* Errors: ERR_NOT_FOUND: the directory has no number, so it is new; ERR_CONFLICT: a newer layout; ERR_CORRUPT, ERR_IO.
- * `why` says more. */
+/* The first layout has no number; its file `identity` tells it apart. `belfry migrate` converts it. */
+#define FORMAT_FIRST_RELEASE "belfry at commit 173472af (the first layout, which also called itself 0.1.0)"
+/* The folder in DIR where `belfry migrate` builds the new files (node/data/migrate_swap.h). */
+#define FORMAT_STAGING "migration"
+
+enum format_age {
+    FORMAT_FIRST_LAYOUT,
+    FORMAT_HALF_MIGRATED, /* the converted files are verified, but not all of them are in place */
+    FORMAT_NUMBERED       /* anything else, also an empty directory; format_check says more */
+};
+enum format_age format_age(const char *dir);
+
+/* Errors: ERR_NOT_FOUND: the directory has no number, so it is new; ERR_CONFLICT: a newer layout, or one that needs
+ * `belfry migrate`; ERR_CORRUPT, ERR_IO. `why` says more. */
 enum err format_check(const char *dir, char *why, size_t why_cap) MUST_USE;
 /* Writes the number into a new directory. Call it before anything else is written there. */
 enum err format_write(const char *dir) MUST_USE;

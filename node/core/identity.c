@@ -78,16 +78,20 @@ static bool parse_founders(const char **text, unsigned count, struct raft_group_
     return true;
 }
 
-static enum err parse(const char *text, struct identity *out)
+static enum err parse(const char *text, bool first_layout, struct identity *out)
 {
-    char cluster[ID_TEXT_BYTES + 1], node[ID_TEXT_BYTES + 1], continues[ID_TEXT_BYTES + 1];
-    long long continued_at_ms;
+    char cluster[ID_TEXT_BYTES + 1], node[ID_TEXT_BYTES + 1], continues[ID_TEXT_BYTES + 1] = "none";
+    long long continued_at_ms = 0;
     unsigned crc, count = 0;
     int head = 0, end = 0;
     *out = (struct identity){0};
-    if (sscanf(text, "belfry 1\ncluster %36s\nnode %36s\ncontinues %36s %19lld\npartitions %u\nfounders %u\n%n",
-               cluster, node, continues, &continued_at_ms, &out->partitions, &count, &head) != 6 ||
-        head == 0 || count > RAFT_GROUP_MEMBERS_MAX) {
+    bool has_head =
+        first_layout
+            ? sscanf(text, "belfry 1\ncluster %36s\nnode %36s\npartitions %u\nfounders %u\n%n", cluster, node,
+                     &out->partitions, &count, &head) == 4
+            : sscanf(text, "belfry 1\ncluster %36s\nnode %36s\ncontinues %36s %19lld\npartitions %u\nfounders %u\n%n",
+                     cluster, node, continues, &continued_at_ms, &out->partitions, &count, &head) == 6;
+    if (!has_head || head == 0 || count > RAFT_GROUP_MEMBERS_MAX) {
         return ERR_CORRUPT;
     }
     const char *at = text + head;
@@ -103,7 +107,7 @@ static enum err parse(const char *text, struct identity *out)
     return named && whole ? OK : ERR_CORRUPT;
 }
 
-enum err identity_read(struct disk *disk, const char *dir, const char *name, struct identity *out)
+static enum err load(struct disk *disk, const char *dir, const char *name, bool first_layout, struct identity *out)
 {
     char path[PATH_MAX];
     struct buf text = {0};
@@ -111,8 +115,18 @@ enum err identity_read(struct disk *disk, const char *dir, const char *name, str
     enum err err = disk_load(disk, path, FILE_MAX, &text);
     if (err == OK) {
         buf_add_char(&text, 0);
-        err = parse((const char *)text.ptr, out);
+        err = parse((const char *)text.ptr, first_layout, out);
     }
     buf_free(&text);
     return err == ERR_TOO_LARGE ? ERR_CORRUPT : err;
+}
+
+enum err identity_read(struct disk *disk, const char *dir, const char *name, struct identity *out)
+{
+    return load(disk, dir, name, false, out);
+}
+
+enum err identity_read_first_layout(struct disk *disk, const char *dir, struct identity *out)
+{
+    return load(disk, dir, "identity", true, out);
 }

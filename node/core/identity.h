@@ -30,6 +30,8 @@ uint64_t replica_of(struct id node);
 /* Errors: ERR_NOT_FOUND (the directory is new), ERR_CORRUPT, ERR_IO. The file is `identity`; while a cluster is being
  * founded it is `promise` (node/membership/cluster_join.h). */
 enum err identity_read(struct disk *disk, const char *dir, const char *name, struct identity *out) MUST_USE;
+/* Reads the file `identity` as commit 173472af wrote it, without the line `continues`. Errors: as above. */
+enum err identity_read_first_layout(struct disk *disk, const char *dir, struct identity *out) MUST_USE;
 enum err identity_write(struct disk *disk, const char *dir, const char *name, const struct identity *identity) MUST_USE;
 
 #endif

@@ -83,18 +83,38 @@ static void add_place(struct buf *out, const uint8_t *head, const struct seal_pl
     buf_add_bytes(out, place->key);
 }
 
-void seals_seal(const struct seals *seals, const struct seal_place *place, struct bytes secret, struct buf *out)
+static void seal(const struct seals *seals, const struct seal_place *place, struct bytes secret, bool deterministic,
+                 struct buf *out)
 {
     struct buf more = {0};
     uint8_t *to = buf_room(out, secret.len + SEAL_BYTES), *nonce = to + HEAD_BYTES;
     to[0] = VERSION;
     memcpy(to + 1, seals->list[0].id.b, SEAL_ID_BYTES);
-    randombytes_buf(nonce, NONCE_BYTES);
     add_place(&more, to, place);
+    if (deterministic) { /* a synthetic nonce: a keyed hash of the place and the secret */
+        crypto_generichash_state hash;
+        CHECK(crypto_generichash_init(&hash, seals->list[0].key, KEY_BYTES, NONCE_BYTES) == 0);
+        CHECK(crypto_generichash_update(&hash, more.ptr, more.len) == 0);
+        CHECK(crypto_generichash_update(&hash, secret.ptr, secret.len) == 0);
+        CHECK(crypto_generichash_final(&hash, nonce, NONCE_BYTES) == 0);
+    } else {
+        randombytes_buf(nonce, NONCE_BYTES);
+    }
     CHECK(crypto_aead_xchacha20poly1305_ietf_encrypt(nonce + NONCE_BYTES, NULL, secret.ptr, secret.len, more.ptr,
                                                      more.len, NULL, nonce, seals->list[0].key) == 0);
     out->len += secret.len + SEAL_BYTES;
     buf_free(&more);
+}
+
+void seals_seal(const struct seals *seals, const struct seal_place *place, struct bytes secret, struct buf *out)
+{
+    seal(seals, place, secret, false, out);
+}
+
+void seals_seal_deterministic(const struct seals *seals, const struct seal_place *place, struct bytes secret,
+                              struct buf *out)
+{
+    seal(seals, place, secret, true, out);
 }
 
 struct seal_id seals_id(struct bytes sealed)

@@ -37,6 +37,9 @@ void seals_free(struct seals *seals);
 
 /* Appends the sealed value. */
 void seals_seal(const struct seals *seals, const struct seal_place *place, struct bytes secret, struct buf *out);
+/* The same, but equal inputs give equal bytes: for replicas that each seal a value by themselves. */
+void seals_seal_deterministic(const struct seals *seals, const struct seal_place *place, struct bytes secret,
+                              struct buf *out);
 /* Appends the secret. Errors: ERR_FORBIDDEN (sealed with a secret that this node does not have), ERR_CORRUPT (changed,
  * or sealed for another place). */
 enum err seals_open(const struct seals *seals, const struct seal_place *place, struct bytes sealed,

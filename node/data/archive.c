@@ -22,6 +22,7 @@
 #include "node/data/data_lock.h"
 #include "node/data/log_tail.h"
 #include "node/http/s3.h"
+#include "node/migrate/first_layout.h"
 #include "storage/backup.h"
 #include "storage/durable.h"
 #include "storage/file_bytes.h"
@@ -55,7 +56,9 @@ static void print_manifest(const struct backup_manifest *manifest)
     when_format(manifest->created_ms, created);
     (void)printf("cluster %.36s, created %.*s\n", cluster, WHEN_TEXT_BYTES, created);
     when_format(manifest->complete_ms, created);
-    if (manifest->complete_ms > 0) {
+    if (manifest->is_first_layout) {
+        (void)puts("written by " FORMAT_FIRST_RELEASE "; `belfry restore` converts it");
+    } else if (manifest->complete_ms > 0) {
         (void)printf("everything acknowledged by %.*s is in it\n", WHEN_TEXT_BYTES, created);
     } else {
         (void)puts("how much it lacks is not known: its node did not run, or had not heard of the others");
@@ -198,6 +201,9 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
     struct identity identity;
     struct state *state;
     char state_dir[PATH_MAX], files[PATH_MAX], why[BACKUP_WHY_BYTES] = "";
+    if (format_check(data, why, sizeof why) == ERR_CONFLICT) {
+        return fail(why, ERR_CONFLICT);
+    }
     enum err err = identity_read(disk_posix(), data, "identity", &identity);
     if (err != OK) {
         return fail("the data directory has no identity that can be read", err);
@@ -317,11 +323,15 @@ struct restore {
     struct state *state;
     const struct backup_manifest *manifest;
     uint64_t batch;
+    struct first_layout conversion; /* of a backup of the first layout */
 };
 
 static enum err restore_row(void *ctx, unsigned partition, uint8_t table, struct bytes key, struct bytes value)
 {
     struct restore *restore = ctx;
+    if (restore->manifest->is_first_layout) {
+        return first_layout_add_row(&restore->conversion, partition, table, key, value);
+    }
     TRY(rows_put(state_rows(restore->state, partition), table, key, value));
     if (++restore->batch % RESTORE_BATCH == 0) {
         TRY(state_commit(restore->state));
@@ -361,11 +371,13 @@ static enum err copy_newer_files(const struct restore *restore)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-/* Writes the metadata, after a check that the hash of the written rows is right. Then it syncs everything, and takes a
- * durable point. */
-static enum err finish_state(struct restore *restore)
+/* Writes the metadata, after a check that the hash of the written rows is right. */
+static enum err commit_state(struct restore *restore)
 {
-    struct disk *disk = disk_posix();
+    const struct backup_manifest *manifest = restore->manifest;
+    if (manifest->is_first_layout) {
+        return first_layout_finish(&restore->conversion, manifest->books, manifest->partitions, manifest->created_ms);
+    }
     for (unsigned p = 0; p < restore->manifest->partitions; p++) {
         const struct state_partition *from = &restore->manifest->books[p];
         struct state_partition *metadata = state_partition_edit(restore->state, p);
@@ -379,7 +391,14 @@ static enum err finish_state(struct restore *restore)
         metadata->order_index = from->order_index;
         metadata->version = from->version;
     }
-    TRY(state_commit(restore->state));
+    return state_commit(restore->state);
+}
+
+/* Commits and syncs the state, and takes a durable point. */
+static enum err finish_state(struct restore *restore)
+{
+    struct disk *disk = disk_posix();
+    TRY(commit_state(restore));
     TRY(durable_save_state(disk, restore->data, "state", "durable", restore->manifest->partitions, restore->state));
     return durable_mark_restored(disk, restore->data);
 }
@@ -505,6 +524,7 @@ static enum err restore_begin(void *ctx, const struct backup_manifest *manifest)
     (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be written", restore->data);
     TRY(state_open(&options, &restore->state));
     TRY(state_begin(restore->state));
+    restore->conversion.state = restore->state;
     restore->why[0] = 0;
     return OK;
 }
@@ -527,7 +547,7 @@ static enum err finish_directory(struct restore *restore)
     TRY(begin_log(restore, &identity));
     TRY(disk_replace(disk, restore->data, "lock", BYTES_NONE));
     TRY(format_write(restore->data));
-    TRY(write_secrets(restore->data, &manifest->secrets));
+    TRY(write_secrets(restore->data, manifest->is_first_layout ? &restore->conversion.secrets : &manifest->secrets));
     TRY(identity_write(disk, restore->data, "identity", &identity));
     TRY(disk->remove(disk, mark));
     return disk->sync_dir(disk, restore->data);
@@ -574,6 +594,10 @@ static int restore(const struct backup_where *where, const uint8_t *key, const c
     }
     free(manifest.books);
     log_tail_close(&restore.tail);
+    sodium_memzero(&restore.conversion.secrets, sizeof restore.conversion.secrets);
+    if (restore.conversion.why[0] != 0) {
+        return fail(restore.conversion.why, err);
+    }
     if (err == ERR_DISK_FULL) {
         (void)snprintf(why, sizeof why, "there is no room for it in %.200s", data);
     }

@@ -14,13 +14,17 @@
 int data_lock(const char *data, int how)
 {
     char path[PATH_MAX], why[512];
+    enum err err = format_check(data, why, sizeof why);
+    if (err == ERR_CONFLICT) {
+        (void)fprintf(stderr, "belfry: %s\n", why);
+        return -1;
+    }
     disk_path(data, "lock", path);
     int fd = open(path, O_RDWR | O_CLOEXEC);
     if (fd < 0) {
         (void)fprintf(stderr, "belfry: %s is not a data directory: %s\n", data, strerror(errno));
         return -1;
     }
-    enum err err = format_check(data, why, sizeof why);
     if (err != OK && err != ERR_NOT_FOUND) { /* none: a restore was interrupted */
         (void)fprintf(stderr, "belfry: %s\n", why);
         (void)close(fd);

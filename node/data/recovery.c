@@ -78,6 +78,7 @@ static enum err check_state(struct recovery *recovery)
                                 .partitions = recovery->partitions,
                                 .meta =
                                     is_point_believed(recovery) ? bytes_of(seen->meta, sizeof seen->meta) : BYTES_NONE,
+                                .is_first_layout = recovery->is_first_layout,
                                 .fault = on_fault,
                                 .row = recovery->row == NULL ? NULL : on_row,
                                 .ctx = recovery,

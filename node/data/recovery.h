@@ -25,6 +25,7 @@ struct recovery {
     unsigned partitions;
     struct damage *damage; /* gets the findings */
     enum recovery_belief belief;
+    bool is_first_layout; /* written by commit 173472af */
     /* Called for every good row of the state; may be NULL. */
     void (*row)(void *ctx, unsigned partition, uint8_t table, struct bytes key, struct bytes value);
     void *ctx;
