@@ -224,6 +224,10 @@ static const struct command commands[] = {
     {"recover", "", "give up what is damaged in --data DIR, so that its node starts",
      "recover --data /var/lib/belfry --accept-loss", "Restoring a backup may keep more.",
      WITH(DATA) | WITH(ACCEPT_LOSS), operator_recover},
+    {"migrate", "", "convert a stopped --data DIR that commit 173472af wrote", "migrate --data /var/lib/belfry",
+     "The original files are kept in DIR/first-layout. After an interruption, run it again. In a cluster, stop all\n"
+     "  members first and migrate each of them.",
+     WITH(DATA), operator_migrate},
     {"secret", "FILE", "make a random key: a cluster's secret, or the key of backups", "secret backup.key",
      "Keep it where the backups are not.", 0, operator_secret},
     {0}};
