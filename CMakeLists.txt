@@ -130,6 +130,12 @@ target_compile_options(belfry_next PRIVATE ${BELFRY_WARNINGS})
 target_compile_definitions(belfry_next PRIVATE TEST_KIND=next_kind TEST_RELEASE="9.0.0")
 target_link_libraries(belfry_next PRIVATE belfry_core)
 
+# Replays a stored log with today's reducers, for tests/e2e/stored_bytes_test.py.
+add_executable(belfry_replay tests/stored/replay.c tests/stored/layout.c)
+target_compile_options(belfry_replay PRIVATE ${BELFRY_WARNINGS})
+target_link_options(belfry_replay PRIVATE LINKER:--wrap=field_pack,--wrap=field_unpack)
+target_link_libraries(belfry_replay PRIVATE belfry_core)
+
 include(tests/hooks/hooks.cmake OPTIONAL)
 
 # Tests and benchmarks are built by the target `all`, not by `belfry`.

@@ -1,0 +1,176 @@
+"""The data directory and the backup of each release open whole in this build (tests/fixtures/README.md)."""
+import contextlib
+import hashlib
+import os
+import re
+import struct
+import subprocess
+import time
+from datetime import datetime, timedelta
+from pathlib import Path
+
+import pytest
+
+import format1
+from belfry import BINARY, SLOW, Node
+from releases import all_fixtures
+from scenario import operate, totp
+
+YEAR_S = 365 * 24 * 3600
+# The queue stores these in the cluster's time, which stands still while no node runs, and shows them as dates. So they
+# move by the downtime, and an age grows. Every other recorded member must come back as it was.
+QUEUE_TIMES = re.compile(r"/v1/topics/\w+/(groups.*\.(created_at|active_at|oldest_at|died_at|paused_until)"
+                         r"|messages .*\.expires_at)")
+QUEUE_AGE = ".oldest_age_ms"
+
+each_release = pytest.mark.parametrize("fixture", all_fixtures(), ids=lambda fixture: fixture.release)
+
+
+@pytest.fixture
+def unpacked(fixture):
+    """A node that is not started, on the release's crashed data directory."""
+    with contextlib.closing(Node()) as node:
+        fixture.unpack(Path(node.dir))
+        node.flags = ["--secret-file", node.dir + "/cluster.key"]
+        yield node
+
+
+def differences(recorded, found, where):
+    """Yields place, recorded value and found value. Later releases may add members to objects."""
+    if isinstance(recorded, dict) and isinstance(found, dict):
+        for name in recorded:
+            yield from differences(recorded[name], found.get(name, "(missing)"), f"{where}.{name}")
+    elif isinstance(recorded, list) and isinstance(found, list) and len(recorded) == len(found):
+        for i, pair in enumerate(zip(recorded, found)):
+            yield from differences(*pair, f"{where}[{i}]")
+    elif recorded != found:
+        yield where, recorded, found
+
+
+def ok(response, status=200):
+    assert response.status == status, response.text
+    return response.json if response.body else None
+
+
+def resume_sessions(node, recorded):
+    """Sessions last by the cluster's time, which stands still while no node runs. So they outlive any wait."""
+    return {user: node.client(ok(node.client().post("/v1/auth/refresh", {"refresh_token": token}))["access_token"])
+            for user, token in recorded["refresh_tokens"].items()}
+
+
+def check_reads(clients, recorded):
+    problems, shifts = [], []
+    for read in recorded["responses"]:
+        response, where = clients[read["user"]].get(read["path"]), f"{read['path']} as {read['user']} "
+        assert response.status == 200, where + response.text
+        if "sha256" in read:
+            assert hashlib.sha256(response.body).hexdigest() == read["sha256"], where
+            continue
+        for place, then, now in differences(read["json"], response.json, where):
+            if QUEUE_TIMES.fullmatch(place):
+                shifts.append(datetime.fromisoformat(now) - datetime.fromisoformat(then))
+            elif not (place.endswith(QUEUE_AGE) and now > then):
+                problems.append(f"{place}: recorded {then!r}, found {now!r}")
+    if problems:
+        pytest.fail("\n".join(problems), pytrace=False)
+    assert max(shifts) - min(shifts) < timedelta(seconds=1)
+
+
+def check_logins(node, recorded, years_later):
+    def login(**body):
+        return node.client().post("/v1/auth/login", {"password": recorded["password"], **body})
+
+    held = recorded["held"]
+    assert ok(login(login="bob@example.org"))["user"]["username"] == "bob"
+    ok(login(login="evelyn"))
+    ok(login(**held["imported_login"]))
+    ok(login(login="ada", password="wrong horse"), 401)
+    ok(login(login="finn"), 401)  # deleted
+    assert login(login="gus").code == "account_disabled"
+    ok(node.client().post("/v1/auth/refresh", {"refresh_token": held["ended_refresh_token"]}), 401)
+    ok(node.client().post("/v1/auth/signup", {"username": "ada", "password": recorded["password"]}), 409)
+
+    factor = held["second_factor"]
+    ok(login(login=factor["user"]), 401)
+    ok(login(login=factor["user"], code=factor["recovery_code"]))
+    if years_later:  # soon after the fixture was made, today's code may be the one that it has used up
+        ok(login(login=factor["user"], code=totp(factor["secret"], time.time() + years_later * YEAR_S)))
+
+
+def check_queue(ada, held):
+    group = held["group"]
+    settled = ok(ada.post(group + "/ack", {"receipts": [held["in_flight"], held["settled"]]}))
+    assert settled["results"] == ["ok", "gone"]
+    ok(ada.post("/v1/topics/orders/messages", {"messages": [{"body": "again", "dedup_id": "d"}, {"body": "new"}]}), 201)
+    messages = ok(ada.post(group + "/receive", {"max": 100}))["messages"]
+    assert [message["body"] for message in messages] == [
+        "urgent", "redriven", "parked", "ready again", "once", "AP8gcmF3", "new"]
+    ok(ada.post(group + "/ack", {"receipts": [message["receipt"] for message in messages]}))
+    assert ok(ada.post(group + "/receive", {"max": 100}))["messages"] == []
+
+
+def check_writes(node, clients, held):
+    ada, request = clients["ada"], held["idempotent"]
+    assert ok(ada.post("/v1/reminders", request["body"], headers=request["headers"]), 201)["id"] == request["id"]
+    ok(ada.patch("/v1/reminders/" + request["id"], {"title": "Changed today"}))
+    assert "SUMMARY:Call the plumber" in node.client().get(held["feed"]).text
+
+    newcomer = node.signup("newcomer")
+    space = ok(newcomer.post("/v1/invitations/" + held["space_invitation"]))["id"]
+    channel, = (item["id"] for item in ok(newcomer.get(f"/v1/spaces/{space}/channels"))["items"]
+                if item["name"] == "harvest")
+    file = ok(newcomer.post(f"/v1/files?name=new.txt&channel={channel}", b"new", raw=True), 201)["id"]
+    ok(newcomer.post(f"/v1/channels/{channel}/messages", {"text": "Hello", "files": [file]}), 201)
+    ok(node.client().post(held["channel_webhook"], {"text": "Sun at six"}), 201)
+    texts = [item["text"] for item in ok(ada.get(f"/v1/channels/{channel}/messages"))["items"]]
+    assert texts[:3] == ["Sun at six", "Hello", "Rain at five"]
+    assert ada.get("/v1/files/" + file).body == b"new"
+    ok(clients["dan"].post(f"/v1/spaces/{space}/join"), 403)  # banned
+
+
+def check_node(node, fixture, years_later=0):
+    recorded = fixture.recorded()
+    assert operate(node, "verify").startswith("whole\n")
+    node.start()
+    operate(node, "clock", "set")  # or the date would jump to the present at some moment of the test
+    clients = resume_sessions(node, recorded)
+    check_reads(clients, recorded)
+    check_logins(node, recorded, years_later)
+    check_queue(clients["ada"], recorded["held"]["queue"])
+    check_writes(node, clients, recorded["held"])
+    if years_later:
+        due = ok(clients["dan"].post("/v1/topics/dated/groups/g/receive", {"wait_ms": 20_000}))["messages"]
+        assert [message["body"] for message in due] == ["dated"]
+    node.stop()
+    assert operate(node, "verify").startswith("whole\n")
+    assert not re.findall(r'.*(?:"level":"error"|damage).*', node.log_text())
+
+
+@each_release
+def test_the_data_directory_opens(fixture, unpacked):
+    directory = format1.read_directory(Path(unpacked.data))
+    assert any(last > applied for last, applied in zip(directory.last_entries[1:], directory.checkpoint[1:]))
+    assert "last run: the system went down" in operate(unpacked, "verify")  # so that tail must be replayed
+    check_node(unpacked, fixture)
+
+
+@each_release
+def test_the_backup_opens(fixture, unpacked):
+    node = unpacked
+    backup = [node.dir + "/backup", "--key-file", node.dir + "/backup.key"]
+    verified = subprocess.run([BINARY, "verify", *backup], capture_output=True, text=True, timeout=60 * SLOW)
+    assert verified.returncode == 0 and "whole" in verified.stdout, verified.stdout + verified.stderr
+    node.data = node.dir + "/restored"
+    operate(node, "restore", *backup)
+    check_node(node, fixture)
+
+
+@pytest.mark.release
+@each_release
+def test_it_opens_thirty_years_later(fixture, unpacked):
+    """Shows today that these tests do not depend on the date."""
+    wall = Path(unpacked.dir, "wall")
+    wall.write_bytes(struct.pack("<q", 30 * YEAR_S * 1000))
+    shim = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "wall_shim.so")
+    unpacked.prefix = ["env", "LD_PRELOAD=" + shim, f"WALL_FILE={wall}"]
+    check_node(unpacked, fixture, years_later=30)
