@@ -50,7 +50,9 @@ def advance(target: Target, *, seconds: float = 0, minutes: float = 0, hours: fl
     if by_ms < 0 or offset_ms > _OFFSET_MAX_MS:
         raise ValueError(f"cannot advance by {by_ms} ms: time goes only forward, by up to 100 years in all")
     for node in _nodes(target):
-        _offset_file(node).write_text(str(offset_ms))
+        staged = _offset_file(node).with_suffix(".staged")
+        staged.write_text(str(offset_ms))
+        staged.replace(_offset_file(node))  # atomic: another thread may be reading it
     for node in _running(target):
         _post(node, "/test/advance", 0)
 
