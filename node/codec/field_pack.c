@@ -1,5 +1,4 @@
 /* Packs structs as msgpack. field_unpack.c reads them. */
-#include "node/base/endian.h"
 #include "node/base/when.h"
 #include "node/codec/field.h"
 #include "node/codec/pack.h"
@@ -27,15 +26,21 @@ static void pack_value(struct buf *out, const struct field *field, const void *v
     switch ((enum field_type)field->type) {
     case TYPE_STRING: pack_str(out, *(const struct bytes *)value); return;
     case TYPE_STRINGS: {
-        static const uint8_t nothing = 0x90; /* an array without items */
         const struct bytes *packed = value;
-        buf_add_bytes(out, packed->len > 0 ? *packed : bytes_of(&nothing, 1));
+        if (packed->len > 0) {
+            buf_add_bytes(out, *packed);
+        } else {
+            pack_array(out, 0);
+        }
         return;
     }
     case TYPE_MAP: {
-        static const uint8_t none = 0x80; /* a map without entries */
         const struct bytes *packed = value;
-        buf_add_bytes(out, packed->len > 0 ? *packed : bytes_of(&none, 1));
+        if (packed->len > 0) {
+            buf_add_bytes(out, *packed);
+        } else {
+            pack_map(out, 0);
+        }
         return;
     }
     case TYPE_OBJECTS:
@@ -71,13 +76,10 @@ void field_pack(struct buf *out, const struct field *fields, const void *in)
 
 void field_strings_begin(struct buf *strings, uint32_t count)
 {
-    buf_add_char(strings, (char)0xdd); /* array 32 */
-    buf_add_be(strings, 4, count);
+    pack_array32(strings, count);
 }
 
 void field_strings_add(struct buf *strings, struct bytes text)
 {
-    buf_add_char(strings, (char)0xdb); /* str 32 */
-    buf_add_be(strings, 4, text.len);
-    buf_add_bytes(strings, text);
+    pack_str32(strings, text);
 }

@@ -1,135 +1,16 @@
-/* Reads msgpack into structs, or writes it directly as JSON. Every read uses this code, so it walks through the
- * bytes once and allocates nothing. A general reader would first build a tree of objects. That makes a GET of one
- * reminder cost 6 % less CPU (bench/README.md). The code believes no count or length in the input before it has seen
- * the bytes. */
-#include "node/base/endian.h"
+/* Reads msgpack into structs, or writes it directly as JSON. msgpack-c parses the bytes (unpack.h); this file matches
+ * the values with a field table. It walks through the bytes once, and recurses only as deep as the tables nest. */
 #include "node/base/json_out.h"
 #include "node/base/json_text.h"
 #include "node/base/when.h"
 #include "node/codec/field.h"
 #include "node/codec/field_map.h"
+#include "node/codec/unpack.h"
 
-enum value_type { VALUE_NIL, VALUE_BOOL, VALUE_INT, VALUE_STR, VALUE_BIN, VALUE_ARRAY, VALUE_MAP, VALUE_OTHER };
-
-struct value {
-    enum value_type type;
-    int64_t number;     /* of an int; 0 or 1 of a bool */
-    struct bytes bytes; /* of a str or bin */
-    uint64_t items;     /* objects inside an array or map; a pair is two */
-    const uint8_t *at;  /* the start of a field's msgpack */
-};
-
-/* `bad` stays set: after the first error nothing is read any more. */
-struct reader {
-    struct bytes left;
-    bool bad;
-};
-
-static struct bytes take(struct reader *reader, uint64_t len)
+/* One copy of the parser for all but next_pair, which reads nearly all values and has its own. */
+static struct value next(struct reader *reader)
 {
-    if (reader->bad || len > reader->left.len) {
-        reader->bad = true;
-        return BYTES_NONE;
-    }
-    struct bytes taken = bytes_of(reader->left.ptr, (size_t)len);
-    reader->left = bytes_of(reader->left.ptr + len, reader->left.len - (size_t)len);
-    return taken;
-}
-
-static uint64_t take_be(struct reader *reader, size_t size)
-{
-    struct bytes raw = take(reader, size);
-    switch (raw.len) { /* by cases, as each of them is one instruction */
-    case 1: return raw.ptr[0];
-    case 2: return get_be(raw.ptr, 2);
-    case 4: return get_be(raw.ptr, 4);
-    case 8: return get_be(raw.ptr, 8);
-    default: return 0;
-    }
-}
-
-static int64_t sign_extend(uint64_t value, size_t size)
-{
-    unsigned shift = 64 - 8 * (unsigned)size;
-    return (int64_t)(value << shift) >> shift;
-}
-
-static struct value container(struct reader *reader, enum value_type type, uint64_t items)
-{
-    if (items > reader->left.len) { /* each object takes a byte at least */
-        reader->bad = true;
-    }
-    return (struct value){.type = type, .items = items};
-}
-
-static struct value text(struct reader *reader, enum value_type type, uint64_t len)
-{
-    return (struct value){.type = type, .bytes = take(reader, len)};
-}
-
-static struct value number(struct reader *reader, size_t size, bool is_signed)
-{
-    uint64_t raw = take_be(reader, size);
-    bool fits = is_signed || raw <= INT64_MAX;
-    return (struct value){.type = fits ? VALUE_INT : VALUE_OTHER,
-                          .number = is_signed ? sign_extend(raw, size) : (int64_t)raw};
-}
-
-/* The formats from 0xc0 on (the table in msgpack's specification): their type, and the size of the length or number
- * that follows. */
-static struct value next_long(struct reader *reader, uint8_t c)
-{
-    static const uint8_t skips[] = {4, 8}, fixext[] = {2, 3, 5, 9, 17};
-    if (c == 0xc0) {
-        return (struct value){.type = VALUE_NIL};
-    }
-    if (c == 0xc2 || c == 0xc3) {
-        return (struct value){.type = VALUE_BOOL, .number = c == 0xc3};
-    }
-    if (c >= 0xc4 && c <= 0xc6) {
-        return text(reader, VALUE_BIN, take_be(reader, (size_t)1 << (c - 0xc4)));
-    }
-    if (c >= 0xc7 && c <= 0xc9) {
-        return text(reader, VALUE_OTHER, take_be(reader, (size_t)1 << (c - 0xc7)) + 1);
-    }
-    if (c == 0xca || c == 0xcb) {
-        return text(reader, VALUE_OTHER, skips[c - 0xca]);
-    }
-    if (c >= 0xcc && c <= 0xd3) {
-        return number(reader, (size_t)1 << ((c - 0xcc) & 3), c >= 0xd0);
-    }
-    if (c >= 0xd4 && c <= 0xd8) {
-        return text(reader, VALUE_OTHER, fixext[c - 0xd4]);
-    }
-    if (c >= 0xd9 && c <= 0xdb) {
-        return text(reader, VALUE_STR, take_be(reader, (size_t)1 << (c - 0xd9)));
-    }
-    if (c >= 0xdc) {
-        uint64_t count = take_be(reader, (c & 1) == 0 ? 2 : 4);
-        return c <= 0xdd ? container(reader, VALUE_ARRAY, count) : container(reader, VALUE_MAP, 2 * count);
-    }
-    reader->bad = true;
-    return (struct value){.type = VALUE_OTHER};
-}
-
-/* Inline, like next_pair, so that a value is built where it is used, and only those parts of it that are used. */
-static inline struct value next(struct reader *reader)
-{
-    struct bytes first = take(reader, 1);
-    uint8_t c = first.len == 1 ? first.ptr[0] : 0xc1;
-    if (c < 0x80) {
-        return (struct value){.type = VALUE_INT, .number = c};
-    }
-    if (c >= 0xe0) {
-        return (struct value){.type = VALUE_INT, .number = (int8_t)c};
-    }
-    if (c >= 0xa0 && c < 0xc0) {
-        return text(reader, VALUE_STR, c & 31U);
-    }
-    if (c >= 0x90 && c < 0xa0) {
-        return container(reader, VALUE_ARRAY, c & 15U);
-    }
-    return c < 0x90 ? container(reader, VALUE_MAP, 2ULL * (c & 15U)) : next_long(reader, c);
+    return unpack_next(reader);
 }
 
 /* Skips everything inside a container, however deep it is. */
@@ -158,13 +39,13 @@ static const struct field *field_of(const struct field *fields, const struct fie
 }
 
 /* The next pair of a map: its field (name NULL: unknown) and its value. */
-static inline const struct field *next_pair(struct reader *reader, const struct field *fields,
+UNPACK_INLINE const struct field *next_pair(struct reader *reader, const struct field *fields,
                                             const struct field *guess, struct value *out)
 {
-    struct value tag = next(reader);
+    struct value tag = unpack_next(reader);
     reader->bad = reader->bad || tag.type != VALUE_INT;
     const uint8_t *at = reader->left.ptr;
-    *out = next(reader);
+    *out = unpack_next(reader);
     out->at = at;
     return field_of(fields, guess, tag.number);
 }

@@ -1,62 +1,74 @@
+/* Runs msgpack-c's inline packer over a struct buf. */
 #include "node/codec/pack.h"
+
+#include <msgpack.h>
 
 #include "node/base/endian.h"
 
-/* A type with a number has four codes in a row, for numbers of 1, 2, 4 and 8 bytes. */
-static void add_sized(struct buf *out, uint8_t code, uint64_t range, uint64_t number)
+static inline int append(void *out, const char *bytes, size_t len)
 {
-    unsigned power = range <= UINT8_MAX ? 0 : range <= UINT16_MAX ? 1 : range <= UINT32_MAX ? 2 : 3;
-    buf_add_char(out, (char)(code + power));
-    buf_add_be(out, (size_t)1 << power, number);
+    buf_add(out, bytes, len);
+    return 0;
 }
+
+/* The callback is a constant, so the compiler inlines it. It cannot fail, and so no msgpack_pack_* can. */
+#define PACKER(out) (&(msgpack_packer){.data = (out), .callback = append})
 
 void pack_nil(struct buf *out)
 {
-    buf_add_char(out, (char)0xc0);
+    (void)msgpack_pack_nil(PACKER(out));
 }
 
 void pack_bool(struct buf *out, bool value)
 {
-    buf_add_char(out, (char)(value ? 0xc3 : 0xc2));
+    (void)(value ? msgpack_pack_true(PACKER(out)) : msgpack_pack_false(PACKER(out)));
 }
 
 void pack_int(struct buf *out, int64_t value)
 {
-    uint64_t bits = (uint64_t)value;
-    if (value >= -32 && value < 128) {
-        buf_add_char(out, (char)value);
-    } else if (value >= 0) {
-        add_sized(out, 0xcc, bits, bits);
-    } else {
-        add_sized(out, 0xd0, ~bits << 1, bits); /* one bit is the sign */
-    }
+    (void)msgpack_pack_int64(PACKER(out), value);
 }
 
 void pack_str(struct buf *out, struct bytes text)
 {
     CHECK(text.len <= UINT32_MAX);
-    if (text.len < 32) {
-        buf_add_char(out, (char)(0xa0 | text.len));
-    } else {
-        add_sized(out, 0xd9, text.len, text.len);
-    }
-    buf_add_bytes(out, text);
+    (void)msgpack_pack_str_with_body(PACKER(out), text.ptr, text.len);
 }
 
 void pack_bin(struct buf *out, struct bytes raw)
 {
     CHECK(raw.len <= UINT32_MAX);
-    add_sized(out, 0xc4, raw.len, raw.len);
-    buf_add_bytes(out, raw);
+    (void)msgpack_pack_bin_with_body(PACKER(out), raw.ptr, raw.len);
 }
 
 void pack_map(struct buf *out, size_t entries)
 {
     CHECK(entries <= UINT16_MAX);
-    if (entries < 16) {
-        buf_add_char(out, (char)(0x80 | entries));
-    } else {
-        buf_add_char(out, (char)0xde);
-        buf_add_be(out, 2, entries);
-    }
+    (void)msgpack_pack_map(PACKER(out), entries);
+}
+
+void pack_array(struct buf *out, uint32_t items)
+{
+    (void)msgpack_pack_array(PACKER(out), items);
+}
+
+/* msgpack-c chooses a head's width by its length. So a 32-bit head is packed with the greatest length, and this puts
+ * the true one in its place. */
+static void set_length32(struct buf *out, uint32_t len)
+{
+    put_be(out->ptr + out->len - sizeof len, sizeof len, len);
+}
+
+void pack_array32(struct buf *out, uint32_t items)
+{
+    (void)msgpack_pack_array(PACKER(out), UINT32_MAX);
+    set_length32(out, items);
+}
+
+void pack_str32(struct buf *out, struct bytes text)
+{
+    CHECK(text.len <= UINT32_MAX);
+    (void)msgpack_pack_str(PACKER(out), UINT32_MAX);
+    set_length32(out, (uint32_t)text.len);
+    (void)msgpack_pack_str_body(PACKER(out), text.ptr, text.len);
 }
