@@ -12,6 +12,7 @@
 #include "node/base/endian.h"
 #include "node/base/text.h"
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 
 enum {
     HEAD_BYTES = LINK_PEEK_BYTES,
@@ -196,7 +197,7 @@ struct hello_body {
     bool gave_way;
     int64_t run_number;
     struct bytes runs_before; /* 8 bytes each */
-    int64_t version, needs, begins_at;
+    int64_t version, needs, begins_at, protocol;
 };
 
 static const struct field hello_fields[] = {FIELD_ID(1, hello_body, node, FIELD_REQUIRED),
@@ -218,7 +219,9 @@ static const struct field hello_fields[] = {FIELD_ID(1, hello_body, node, FIELD_
                                             FIELD_INT(17, hello_body, version, 0, UINT8_MAX, 0),
                                             FIELD_INT(18, hello_body, needs, 0, UINT8_MAX, 0),
                                             FIELD_INT(19, hello_body, begins_at, 0, INT64_MAX, 0),
+                                            FIELD_INT(20, hello_body, protocol, 0, UINT16_MAX, 0),
                                             FIELDS_END};
+FIELDS_FOR_PEERS(hello, hello_fields);
 enum { HELLO_FIELDS = ARRAY_LEN(hello_fields) - 1, HELLO_MANDATORY = 7 /* the first ones */ };
 
 void link_hello_pack(struct buf *out, const struct link_hello *hello)
@@ -242,7 +245,8 @@ void link_hello_pack(struct buf *out, const struct link_hello *hello)
                               bytes_of(hello->runs_before, hello->runs_before_len * sizeof *hello->runs_before),
                               hello->version,
                               hello->needs,
-                              (int64_t)hello->begins_at};
+                              (int64_t)hello->begins_at,
+                              hello->protocol};
     field_pack(out, hello_fields, &body);
 }
 
@@ -268,14 +272,15 @@ static bool take_text(struct bytes text, char *to, size_t size)
 
 bool link_hello_unpack(struct bytes packed, struct link_hello *out)
 {
-    struct hello_body body = {0};
+    struct hello_body body = {.protocol = 1}; /* release 0.1.0 does not send it */
     if (field_unpack(hello_fields, packed, &body) != OK ||
         (body.set.has & (field_bit(HELLO_MANDATORY) - 1)) != field_bit(HELLO_MANDATORY) - 1 || body.partitions < 0 ||
         body.partitions > UINT16_MAX || body.workers < 1 || body.workers > UINT16_MAX || body.worker < 0 ||
         body.worker >= body.workers || id_is_none(body.node) || body.continues_ms < 0 || body.led_ms < 0 ||
         body.members < 0 || body.members > UINT16_MAX || body.run_number < 0 ||
         body.runs_before.len > sizeof out->runs_before || body.version < 0 || body.version > UINT8_MAX ||
-        body.needs < 0 || body.needs > UINT8_MAX || body.begins_at < 0) {
+        body.needs < 0 || body.needs > UINT8_MAX || body.begins_at < 0 || body.protocol < 0 ||
+        body.protocol > UINT16_MAX) {
         return false;
     }
     *out = (struct link_hello){.node = body.node,
@@ -291,7 +296,8 @@ bool link_hello_unpack(struct bytes packed, struct link_hello *out)
                                .members = (uint32_t)body.members,
                                .gave_way = body.gave_way,
                                .version = (uint32_t)body.version,
-                               .needs = (uint32_t)body.needs};
+                               .needs = (uint32_t)body.needs,
+                               .protocol = (uint32_t)body.protocol};
     out->run_number = (uint64_t)body.run_number;
     out->begins_at = (uint64_t)body.begins_at;
     out->runs_before_len = (unsigned)(body.runs_before.len / sizeof *out->runs_before);

@@ -64,8 +64,9 @@ struct link_hello {
     int64_t led_ms;                   /* for so long its cluster has had a leader, as far as it knows */
     uint32_t members;                 /* of its cluster; 0: it does not know yet */
     bool gave_way; /* it takes nothing any more: its cluster gave way, or removed it (node/membership/precedence.h) */
-    uint32_t version; /* the newest command version it knows (actors/versions.h) */
-    uint32_t needs;   /* the command version of its cluster: who knows less is of no use there */
+    uint32_t version;  /* the newest command version it knows (actors/versions.h) */
+    uint32_t needs;    /* the command version of its cluster: who knows less is of no use there */
+    uint32_t protocol; /* the newest peer protocol version it speaks (node/peers/messages.h); 1 if it names none */
 };
 
 /* For who passes on what another node said (node/peers/detour.h). False: it is not well-formed. */

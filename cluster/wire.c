@@ -7,6 +7,7 @@
 
 #include "node/base/endian.h"
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 
 enum { MESSAGE_HEAD = 5, ENTRY_HEAD = 13 };
 
@@ -89,6 +90,12 @@ static const struct field *const tables[] = {
     [RAFT_GROUP_APPEND] = append_fields,   [RAFT_GROUP_APPEND_RESULT] = append_result_fields,
     [RAFT_GROUP_VOTE] = vote_fields,       [RAFT_GROUP_VOTE_RESULT] = vote_result_fields,
     [RAFT_GROUP_INSTALL] = install_fields, [RAFT_GROUP_TIMEOUT_NOW] = timeout_now_fields};
+FIELDS_FOR_PEERS(raft_append, append_fields);
+FIELDS_FOR_PEERS(raft_append_result, append_result_fields);
+FIELDS_FOR_PEERS(raft_vote, vote_fields);
+FIELDS_FOR_PEERS(raft_vote_result, vote_result_fields);
+FIELDS_FOR_PEERS(raft_install, install_fields);
+FIELDS_FOR_PEERS(raft_timeout_now, timeout_now_fields);
 
 /* None of a table may be missing. */
 static uint64_t all_of(const struct field *fields)

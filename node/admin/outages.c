@@ -1,4 +1,5 @@
 #include "node/admin/outages.h"
+#include "node/codec/field_peers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -194,6 +195,7 @@ static const struct field packed_fields[] = {
     FIELD_INT(5, packed_outages, forgotten_ms, 0, INT64_MAX, 0),
     FIELD_OBJECTS(6, packed_outages, list, outage_out_fields, struct outage_out, 0, OUTAGES, 0),
     FIELDS_END};
+FIELDS_FOR_PEERS(availability, packed_fields);
 
 void outages_pack(const struct outages *outages, struct buf *out)
 {

@@ -6,6 +6,7 @@
 #include "node/core/identity.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
+#include "node/peers/bodies.h"
 #include "node/peers/peers.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
@@ -70,23 +71,53 @@ static struct known_node *place_of(struct traffic *traffic, struct id id, int64_
 
 /* ---- messages ---- */
 
+/* PEER_TRAFFIC; it is sent as a struct traffic_body. */
 struct word {
-    struct fieldset set;
     struct id node;       /* of whom this is told */
     struct bytes samples; /* struct sample, one behind another */
     bool asks;            /* for all that the other one remembers */
     bool live;            /* the sample has just ended */
 };
-static const struct field word_fields[] = {FIELD_ID(1, word, node, 0), FIELD_BLOB(2, word, samples, 0),
-                                           FIELD_BOOL(3, word, asks, 0), FIELD_BOOL(4, word, live, 0), FIELDS_END};
 
 static void tell(struct node_worker *worker, uint64_t to, struct word word)
 {
-    struct buf body = {0};
-    word.set.has = field_bit(4) - 1;
-    field_pack(&body, word_fields, &word);
+    struct buf items = {0}, body = {0};
+    struct sample sample;
+    for (size_t at = 0; at < word.samples.len; at += sizeof sample) {
+        memcpy(&sample, word.samples.ptr + at, sizeof sample);
+        struct traffic_item item = {.set = body_all(traffic_item_fields),
+                                    .number = sample.number,
+                                    .requests = sample.requests,
+                                    .failed = sample.failed,
+                                    .p50_us = sample.half_us,
+                                    .p99_us = sample.most_us};
+        field_objects_add(&items, traffic_item_fields, &item);
+    }
+    struct traffic_body message = {
+        .node = word.node, .samples = buf_bytes(&items), .asks = word.asks, .live = word.live};
+    body_pack(&body, traffic_body_fields, &message);
     (void)peers_send(worker, to, PEER_TRAFFIC, buf_bytes(&body));
     buf_free(&body);
+    buf_free(&items);
+}
+
+/* out->samples points into `room`. */
+static enum err unpack_word(struct bytes body, struct sample room[SAMPLES], struct word *out)
+{
+    struct traffic_body message = {0};
+    size_t len = 0;
+    TRY(body_unpack(traffic_body_fields, body, &message));
+    for (struct bytes packed; len < SAMPLES && field_objects_next(&message.samples, &packed);) {
+        struct traffic_item item = {0};
+        TRY(body_unpack(traffic_item_fields, packed, &item));
+        room[len++] = (struct sample){.number = (uint32_t)item.number,
+                                      .requests = (uint32_t)item.requests,
+                                      .failed = (uint32_t)item.failed,
+                                      .half_us = (uint32_t)item.p50_us,
+                                      .most_us = (uint32_t)item.p99_us};
+    }
+    *out = (struct word){message.node, bytes_of(room, len * sizeof *room), message.asks, message.live};
+    return OK;
 }
 
 static void tell_all(struct node_worker *worker, const struct sample *sample)
@@ -145,8 +176,8 @@ void traffic_on_word(struct node_worker *worker, const struct link_hello *from, 
 {
     struct traffic *traffic = worker->node->traffic;
     struct word word = {0};
-    struct sample sample;
-    if (field_unpack(word_fields, body, &word) != OK || id_is_none(word.node)) {
+    struct sample sample, room[SAMPLES];
+    if (unpack_word(body, room, &word) != OK || id_is_none(word.node)) {
         return;
     }
     if (word.asks) {

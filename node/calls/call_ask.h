@@ -28,7 +28,6 @@ struct call_devices {
 
 /* CALL_WATCH and CALL_SPEAK say how the client wants to be there from now on, whether it is there or not. */
 enum call_wish { CALL_WATCH, CALL_SPEAK, CALL_LEAVE, CALL_ANSWER };
-/* It goes between nodes as it is. */
 struct call_ask {
     struct call_place place;
     enum call_wish wish;
@@ -39,7 +38,7 @@ struct call_ask {
     int64_t link;                   /* CALL_ANSWER: as the offer has said; not for Beep's client */
 };
 
-/* What comes with a text of the home for a client. It goes between nodes as it is. */
+/* What comes with a text of the home for a client. */
 struct call_tell {
     struct call_place place;
     bool ended; /* the text says that he is an onlooker now, though he has asked to speak */

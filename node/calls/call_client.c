@@ -7,6 +7,7 @@
 #include "actors/auth/auth.h"
 #include "actors/spaces/spaces.h"
 #include "node/base/map.h"
+#include "node/calls/call_wire.h"
 #include "node/calls/room.h"
 #include "node/core/snapshot.h"
 #include "node/peers/peers.h"
@@ -115,20 +116,20 @@ static void set_address(const struct node *node, struct net_address here, struct
     }
 }
 
-static bool send_two(struct node_worker *worker, uint64_t replica, uint8_t type, struct bytes head, struct bytes rest)
+/* Frees the body. */
+static bool send_body(struct node_worker *worker, uint64_t replica, uint8_t type, struct buf *body)
 {
-    struct buf body = {0};
-    buf_add_bytes(&body, head);
-    buf_add_bytes(&body, rest);
-    bool sent = peers_send(worker, replica, type, buf_bytes(&body));
-    buf_free(&body);
+    bool sent = peers_send(worker, replica, type, buf_bytes(body));
+    buf_free(body);
     return sent;
 }
 
 static bool ask_home(struct node_worker *worker, uint64_t home, const struct call_ask *ask, struct bytes sdp)
 {
     if (home != worker->node->replica) {
-        return send_two(worker, home, PEER_CALL_ASK, bytes_of(ask, sizeof *ask), sdp);
+        struct buf body = {0};
+        call_ask_pack(&body, ask, sdp);
+        return send_body(worker, home, PEER_CALL_ASK, &body);
     }
     calls_ask(worker, ask, sdp);
     return true;
@@ -137,16 +138,15 @@ static bool ask_home(struct node_worker *worker, uint64_t home, const struct cal
 void call_client_on_ask(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct call_ask ask;
+    struct bytes sdp;
     (void)from;
-    if (body.len < sizeof ask) {
+    if (call_ask_unpack(body, &ask, &sdp) != OK) {
         return;
     }
-    memcpy(&ask, body.ptr, sizeof ask);
-    ask.place.join_ref[CALL_TEXT - 1] = ask.username[CALL_NAME - 1] = 0;
     if (ask.wish == CALL_SPEAK) {
         set_address(worker->node, peer_net_here(worker->peers), &ask);
     }
-    calls_ask(worker, &ask, bytes_of(body.ptr + sizeof ask, body.len - sizeof ask));
+    calls_ask(worker, &ask, sdp);
 }
 
 static void say_leave(struct call_client *client, const struct stay *stay)
@@ -221,7 +221,9 @@ static void post_text(struct node *node, uint64_t home, const struct call_tell *
 bool call_client_tell(struct node_worker *worker, const struct call_tell *tell, struct bytes text)
 {
     if (tell->place.replica != worker->node->replica) {
-        return send_two(worker, tell->place.replica, PEER_CALL_TELL, bytes_of(tell, sizeof *tell), text);
+        struct buf body = {0};
+        call_tell_pack(&body, tell, text);
+        return send_body(worker, tell->place.replica, PEER_CALL_TELL, &body);
     }
     post_text(worker->node, tell->place.replica, tell, text);
     return true;
@@ -230,11 +232,9 @@ bool call_client_tell(struct node_worker *worker, const struct call_tell *tell, 
 void call_client_on_tell(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct call_tell tell;
-    if (body.len > sizeof tell) {
-        memcpy(&tell, body.ptr, sizeof tell);
-        tell.place.join_ref[CALL_TEXT - 1] = 0;
-        post_text(worker->node, replica_of(from->node), &tell,
-                  bytes_of(body.ptr + sizeof tell, body.len - sizeof tell));
+    struct bytes text;
+    if (call_tell_unpack(body, &tell, &text) == OK) {
+        post_text(worker->node, replica_of(from->node), &tell, text);
     }
 }
 

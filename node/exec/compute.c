@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/metrics.h"
 #include "node/exec/balance.h"
@@ -26,6 +27,7 @@ static const struct field hash_message_fields[] = {FIELD_INT(1, hash_message, ti
                                                    FIELD_BLOB(4, hash_message, phc, 0),
                                                    FIELD_INT(5, hash_message, left_ms, 0, INT32_MAX, 0),
                                                    FIELDS_END};
+FIELDS_FOR_PEERS(hash, hash_message_fields);
 
 /* The body of PEER_HASHED. */
 struct hashed_message {
@@ -40,6 +42,7 @@ static const struct field hashed_message_fields[] = {FIELD_INT(1, hashed_message
                                                      FIELD_BOOL(4, hashed_message, matches, 0),
                                                      FIELD_BOOL(5, hashed_message, rehash, 0),
                                                      FIELDS_END};
+FIELDS_FOR_PEERS(hashed, hashed_message_fields);
 
 /* The body of PEER_LOAD. */
 struct load_message {
@@ -53,6 +56,7 @@ static const struct field load_message_fields[] = {FIELD_INT(1, load_message, ha
                                                    FIELD_INT(4, load_message, service_us, 0, INT32_MAX, 0),
                                                    FIELD_BOOL(5, load_message, stopping, 0),
                                                    FIELDS_END};
+FIELDS_FOR_PEERS(load, load_message_fields);
 enum { MESSAGE_ROOM = 128 }; /* more than the message adds to password and phc */
 
 struct compute {

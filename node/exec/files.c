@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 #include "node/exec/file_jobs.h"
 #include "node/membership/members.h"
 #include "node/peers/peers.h"
@@ -27,6 +28,7 @@ static const struct field part_fields[] = {FIELD_INT(1, part_message, ticket, 0,
                                            FIELD_BLOB(5, part_message, bytes, LIMIT_FILE_PART_BYTES),
                                            FIELD_BOOL(6, part_message, failed, 0),
                                            FIELDS_END};
+FIELDS_FOR_PEERS(file_part, part_fields);
 
 static void pack(struct buf *out, struct part_message message)
 {

@@ -3,6 +3,7 @@
 #include "node/base/map.h"
 #include "node/base/net_address.h"
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 #include "node/peers/peers.h"
 
 enum { NS = 1000000000 };
@@ -19,6 +20,7 @@ struct guessed_message {
 static const struct field guessed_fields[] = {FIELD_BLOB(1, guessed_message, whose, DIGEST_BYTES),
                                               FIELD_BLOB(2, guessed_message, from, DIGEST_BYTES),
                                               FIELD_BOOL(3, guessed_message, known, 0), FIELDS_END};
+FIELDS_FOR_PEERS(guessed, guessed_fields);
 
 struct guess guess_of(struct bytes whose, struct bytes from, struct bytes remote, bool known)
 {

@@ -2,21 +2,28 @@
 
 #include <stdlib.h>
 
+#include "node/peers/bodies.h"
 #include "node/peers/messages.h"
 #include "node/peers/peers.h"
 
+_Static_assert(HEARING_FACADE_BYTES == BODY_FACADE_MAX + 1 && HEARING_WHAT_BYTES == (int)BODY_TOPIC_MAX &&
+                   HEARING_DATA_BYTES == (int)BODY_EVENT_MAX,
+               "these limits are a part of the peer protocol");
+
 bool hearing_read(struct bytes message, struct hearing *out, struct bytes *out_what, struct bytes *out_data)
 {
-    if (message.len < sizeof *out) {
+    struct hear_body body = {0};
+    if (body_unpack(hear_body_fields, message, &body) != OK) {
         return false;
     }
-    memcpy(out, message.ptr, sizeof *out);
-    if (out->what_len > HEARING_WHAT_BYTES || out->data_len > HEARING_DATA_BYTES ||
-        message.len != sizeof *out + out->what_len + out->data_len || out->facade[HEARING_FACADE_BYTES - 1] != 0) {
-        return false;
-    }
-    *out_what = bytes_of(message.ptr + sizeof *out, out->what_len);
-    *out_data = bytes_of(out_what->ptr + out->what_len, out->data_len);
+    *out = (struct hearing){.stream = body.stream,
+                            .account = body.account,
+                            .session = body.session,
+                            .jti = body.jti,
+                            .lifetime_s = body.lifetime_s};
+    memcpy(out->facade, body.facade.ptr, body.facade.len);
+    *out_what = body.topic;
+    *out_data = body.event;
     return true;
 }
 
@@ -55,17 +62,20 @@ static void tell_workers(struct node_worker *worker, struct bytes body)
 
 void hearing_send(struct node_worker *worker, const struct hearing *hearing, struct bytes what, struct bytes data)
 {
-    struct hearing head = *hearing;
+    struct hear_body message = {.facade = bytes_str(hearing->facade),
+                                .stream = hearing->stream,
+                                .account = hearing->account,
+                                .session = hearing->session,
+                                .jti = hearing->jti,
+                                .lifetime_s = hearing->lifetime_s,
+                                .topic = what,
+                                .event = data};
     struct buf body = {0};
     uint64_t up[LIMIT_PEERS];
     if (what.len > HEARING_WHAT_BYTES || data.len > HEARING_DATA_BYTES) {
         return;
     }
-    head.what_len = (uint32_t)what.len;
-    head.data_len = (uint32_t)data.len;
-    buf_add(&body, &head, sizeof head);
-    buf_add_bytes(&body, what);
-    buf_add_bytes(&body, data);
+    body_pack(&body, hear_body_fields, &message);
     tell_workers(worker, buf_bytes(&body));
     for (size_t len = peers_list_up(worker, up), i = 0; i < len; i++) {
         (void)peers_send(worker, up[i], PEER_HEAR, buf_bytes(&body));

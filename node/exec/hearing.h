@@ -11,13 +11,12 @@
 
 enum { HEARING_FACADE_BYTES = 16, HEARING_WHAT_BYTES = 200, HEARING_DATA_BYTES = 4096 };
 
-/* The head of a message, between workers and nodes; `what` and the data of an event stand behind it. */
+/* Workers and nodes send it to each other as a struct hear_body (node/peers/bodies.h), with `what` and the data. */
 struct hearing {
     char facade[HEARING_FACADE_BYTES];
     struct id stream;                /* none: it is an event for all streams */
     struct id account, session, jti; /* who wants to hear it: from the claims of his token */
     int64_t lifetime_s;
-    uint32_t what_len, data_len;
 };
 /* Takes a message apart; false: it is none. */
 bool hearing_read(struct bytes message, struct hearing *out, struct bytes *out_what, struct bytes *out_data) MUST_USE;

@@ -7,6 +7,7 @@
 
 #include "node/base/json_out.h"
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 #include "node/core/io_thread.h"
 #include "node/crypto/seal.h"
 #include "node/logs/history.h"
@@ -27,6 +28,7 @@ static const struct field ask_fields[] = {
     FIELD_INT(3, ask_message, until, 0, INT64_MAX, 0),        FIELD_INT(4, ask_message, from, 0, INT64_MAX, 0),
     FIELD_INT(5, ask_message, below, 0, INT64_MAX, 0),        FIELD_INT(6, ask_message, most, 0, INT64_MAX, 0),
     FIELD_BLOB(7, ask_message, query, LIMIT_LOG_QUERY_BYTES), FIELDS_END};
+FIELDS_FOR_PEERS(log_ask, ask_fields);
 
 struct found_message {
     struct fieldset set;
@@ -37,6 +39,7 @@ static const struct field found_fields[] = {
     FIELD_INT(1, found_message, ticket, 0, INT64_MAX, 0),      FIELD_INT(2, found_message, reached, 0, INT64_MAX, 0),
     FIELD_INT(3, found_message, end, 0, INT64_MAX, 0),         FIELD_BLOB(4, found_message, lines, INT32_MAX),
     FIELD_BLOB(5, found_message, reached_at, WHEN_TEXT_BYTES), FIELDS_END};
+FIELDS_FOR_PEERS(log_found, found_fields);
 
 /* ---- the search in this node's log ---- */
 

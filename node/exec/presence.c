@@ -6,6 +6,7 @@
 #include "node/core/identity.h"
 #include "node/exec/roll.h"
 #include "node/exec/watch.h"
+#include "node/peers/bodies.h"
 #include "node/peers/peers.h"
 
 struct presence {
@@ -87,16 +88,10 @@ void presence_move(struct node *node, struct id account, enum presence_state fro
     end(node->presence);
 }
 
-/* The body of PEER_TYPING. */
-struct typing_message {
-    struct id channel, account;
-    uint8_t types;
-};
-
-static bool take_sign(struct node *node, const struct typing_message *sign)
+static bool take_sign(struct node *node, const struct typing_body *sign)
 {
     int64_t now_ms = begin(node->presence);
-    struct roll_typed typed = roll_type(node->presence->roll, sign->channel, sign->account, sign->types != 0, now_ms);
+    struct roll_typed typed = roll_type(node->presence->roll, sign->channel, sign->account, sign->typing, now_ms);
     end(node->presence);
     if (typed.changed) {
         watch_touch(node, presence_typing_id(sign->channel));
@@ -106,9 +101,12 @@ static bool take_sign(struct node *node, const struct typing_message *sign)
 
 void presence_typing(struct node_worker *worker, struct id channel, struct id account, bool types)
 {
-    struct typing_message sign = {channel, account, types};
+    struct typing_body sign = {.channel = channel, .account = account, .typing = types};
     if (take_sign(worker->node, &sign)) {
-        tell_others(worker, PEER_TYPING, bytes_of(&sign, sizeof sign));
+        struct buf body = {0};
+        body_pack(&body, typing_body_fields, &sign);
+        tell_others(worker, PEER_TYPING, buf_bytes(&body));
+        buf_free(&body);
     }
 }
 
@@ -143,10 +141,9 @@ void presence_on_present(struct node_worker *worker, const struct link_hello *fr
 
 void presence_on_typing(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
-    struct typing_message sign;
+    struct typing_body sign = {0};
     (void)from;
-    if (body.len == sizeof sign) {
-        memcpy(&sign, body.ptr, sizeof sign);
+    if (body_unpack(typing_body_fields, body, &sign) == OK) {
         (void)take_sign(worker->node, &sign);
     }
 }

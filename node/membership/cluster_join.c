@@ -11,6 +11,7 @@
 #include "node/base/crc32c.h"
 #include "node/base/limits.h"
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/sealed.h"
 #include "node/membership/precedence.h"
@@ -38,6 +39,7 @@ struct promise_message {
 static const struct field promise_fields[] = {FIELD_ID(1, promise_message, cluster, 0),
                                               FIELD_INT(2, promise_message, partitions, 1, ID_PARTITION_MAX, 0),
                                               FIELD_BLOB(3, promise_message, founders, 0), FIELDS_END};
+FIELDS_FOR_PEERS(promise, promise_fields);
 
 struct cluster_join {
     const struct config *config;

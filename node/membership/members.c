@@ -5,6 +5,7 @@
 
 #include "actors/system/system.h"
 #include "cluster/placement.h"
+#include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/snapshot.h"
 #include "node/membership/member_versions.h"
@@ -63,6 +64,7 @@ struct join_message {
 };
 static const struct field join_fields[] = {FIELD_ID(1, join_message, node, 0), FIELD_BLOB(2, join_message, address, 0),
                                            FIELDS_END};
+FIELDS_FOR_PEERS(join, join_fields);
 
 struct members *members_new(unsigned partitions)
 {

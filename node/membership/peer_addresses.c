@@ -1,6 +1,7 @@
 #include "node/membership/peer_addresses.h"
 
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
@@ -15,6 +16,7 @@ struct about_message {
 static const struct field about_fields[] = {FIELD_INT(1, about_message, about, ABOUT_JOINS, ABOUT_GAVE_WAY_FOR_GOOD, 0),
                                             FIELD_INT(2, about_message, replica, INT64_MIN, INT64_MAX, 0),
                                             FIELD_BLOB(3, about_message, address, 0), FIELDS_END};
+FIELDS_FOR_PEERS(about, about_fields);
 
 static void tell(struct node_worker *worker, uint64_t to, enum about about, uint64_t replica, struct bytes address)
 {

@@ -8,6 +8,7 @@
 
 #include "actors/versions.h"
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/upgrade.h"
 #include "node/partition/partition.h"
@@ -45,6 +46,7 @@ static const struct field status_fields[] = {FIELD_INT(1, status_message, starte
                                              FIELD_BOOL(6, status_message, ready, 0),
                                              FIELD_INT(7, status_message, free_bytes, 0, INT64_MAX, 0),
                                              FIELDS_END};
+FIELDS_FOR_PEERS(status, status_fields);
 
 /* The body of PEER_ORDER. */
 struct order_message {
@@ -54,6 +56,7 @@ struct order_message {
 };
 static const struct field order_fields[] = {FIELD_ID(1, order_message, node, 0),
                                             FIELD_INT(2, order_message, order, 0, ORDER_RESTART, 0), FIELDS_END};
+FIELDS_FOR_PEERS(order, order_fields);
 
 struct statuses *statuses_new(unsigned partitions)
 {

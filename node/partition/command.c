@@ -3,6 +3,7 @@
 #include "actors/coalesced.h"
 #include "actors/versions.h"
 #include "node/base/limits.h"
+#include "node/codec/field_peers.h"
 #include "storage/record.h"
 
 _Static_assert(LIMIT_COMMAND_BYTES + sizeof(struct record_header) * (2 + 2 * (ID_PARTITION_MAX + 1)) <=
@@ -22,6 +23,7 @@ static const struct field command_fields[] = {FIELD_BLOB(1, command, key, 0),
                                               FIELD_BLOB(9, command, if_none_match, 0),
                                               FIELD_BOOL(10, command, check, 0),
                                               FIELDS_END};
+FIELDS_FOR_PEERS(log_entry, command_fields);
 
 struct bytes command_encode(const struct command *command)
 {

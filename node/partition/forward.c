@@ -6,6 +6,7 @@
 #include "actors/versions.h"
 #include "node/base/endian.h"
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/upgrade.h"
 #include "node/partition/command.h"
@@ -35,6 +36,7 @@ static const struct field command_message_fields[] = {FIELD_INT(1, command_messa
                                                       FIELD_BLOB(6, command_message, payload, 0),
                                                       FIELD_BLOB(7, command_message, trace, TRACE_BYTES),
                                                       FIELDS_END};
+FIELDS_FOR_PEERS(command, command_message_fields);
 
 /* The body of PEER_ANSWER. */
 struct answer_message {
@@ -60,6 +62,7 @@ static const struct field answer_message_fields[] = {FIELD_INT(1, answer_message
                                                      FIELD_BLOB(12, answer_message, detail, 0),
                                                      FIELD_INT(13, answer_message, index, 0, INT64_MAX, 0),
                                                      FIELDS_END};
+FIELDS_FOR_PEERS(answer, answer_message_fields);
 
 /* The bodies are rows of numbers, little endian. PEER_ASK: partition (2), number (8). PEER_INDEX: partition (2), number
  * (8), the leader's term (8), and its commit index (8). The number's low byte is the worker that asks. If nodes have
@@ -334,8 +337,9 @@ void forward_on_command(struct node_worker *worker, const struct link_hello *fro
 {
     struct command_message message = {0};
     struct node *node = worker->node;
-    if (field_unpack(command_message_fields, body, &message) != OK || message.partition >= node->partitions_len ||
-        message.key.len > LIMIT_ACTOR_KEY_BYTES || message.payload.len > LIMIT_COMMAND_BYTES) {
+    if (field_unpack(command_message_fields, body, &message) != OK || message.partition < 0 ||
+        message.partition >= node->partitions_len || message.key.len > LIMIT_ACTOR_KEY_BYTES ||
+        message.payload.len > LIMIT_COMMAND_BYTES) {
         return;
     }
     if (command_version(message.payload) > version_own()) {
@@ -379,6 +383,12 @@ bool forward_answered(const struct node_worker *worker, unsigned partition, uint
     return ask->answered >= number;
 }
 
+void forward_add_ask(struct buf *out, unsigned partition, uint64_t number, unsigned worker)
+{
+    buf_add_le(out, 2, partition);
+    buf_add_le(out, 8, number << WORKER_BITS | worker);
+}
+
 /* All questions to one leader go in one message. */
 static void send_asks(struct node_worker *worker, uint64_t leader, const bool *due, int64_t now_ms)
 {
@@ -386,8 +396,7 @@ static void send_asks(struct node_worker *worker, uint64_t leader, const bool *d
     for (unsigned p = 0; p < worker->node->partitions_len; p++) {
         struct ask *ask = &worker->forwards->asks[p];
         if (due[p] && ask->target == leader) {
-            buf_add_le(&body, 2, p);
-            buf_add_le(&body, 8, ask->sent << WORKER_BITS | worker->worker.index);
+            forward_add_ask(&body, p, ask->sent, worker->worker.index);
             ask->sent_ms = now_ms;
         }
     }

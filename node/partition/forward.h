@@ -32,6 +32,8 @@ uint64_t forward_ask(struct node_worker *worker, unsigned partition);
 /* Whether the question is answered, and the index. */
 bool forward_answered(const struct node_worker *worker, unsigned partition, uint64_t number, uint64_t *out_index);
 
+/* Appends a worker's question with this number to a PEER_ASK message. */
+void forward_add_ask(struct buf *out, unsigned partition, uint64_t number, unsigned worker);
 /* Appends the commit index to a PEER_INDEX message that nobody asked for. On the worker of a partition that this node
  * leads. */
 void forward_add_index(struct buf *out, const struct partition *partition, uint64_t commit);

@@ -1,5 +1,6 @@
 #include "node/partition/install_wire.h"
 
+#include "node/codec/field_peers.h"
 #include "storage/partition_metadata.h"
 
 static const struct field chunk_fields[] = {FIELD_INT(1, install_chunk, partition, 0, UINT16_MAX, 0),
@@ -9,6 +10,7 @@ static const struct field chunk_fields[] = {FIELD_INT(1, install_chunk, partitio
                                             FIELD_BLOB(5, install_chunk, rows, 0),
                                             FIELD_BLOB(6, install_chunk, head, 0),
                                             FIELDS_END};
+FIELDS_FOR_PEERS(install_chunk, chunk_fields);
 
 struct head_message {
     struct fieldset set;
@@ -19,6 +21,7 @@ static const struct field head_fields[] = {FIELD_INT(1, head_message, term, 1, I
                                            FIELD_INT(2, head_message, configuration_index, 1, INT64_MAX, 0),
                                            FIELD_BLOB(3, head_message, metadata, PARTITION_METADATA_BYTES_MAX),
                                            FIELD_BLOB(4, head_message, configuration, 0), FIELDS_END};
+FIELDS_FOR_PEERS(install_head, head_fields);
 
 /* ---- packing ---- */
 

@@ -84,6 +84,7 @@ void peers_learn(struct peers *peers, const struct link_hello *hello)
     if (entry != NULL) {
         entry->node = hello->node;
         entry->version = hello->version;
+        entry->protocol = hello->protocol;
         (void)snprintf(entry->release, sizeof entry->release, "%s", hello->software);
         entry->noted_ms = clock_boot_ms(peers->node->clock);
         if (is_address(hello->address)) {
@@ -189,6 +190,19 @@ unsigned peers_version(struct peers *peers, uint64_t replica, struct id *out_nod
     }
     unlock(peers);
     return version;
+}
+
+unsigned peers_protocol(struct peers *peers, uint64_t replica)
+{
+    unsigned protocol = 0;
+    lock(peers);
+    for (unsigned i = 0; i < peers->len; i++) {
+        if (peers->list[i].replica == replica) {
+            protocol = peers->list[i].protocol;
+        }
+    }
+    unlock(peers);
+    return protocol;
 }
 
 static bool is_up(struct peer_net *net, uint64_t replica)

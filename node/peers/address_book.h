@@ -13,8 +13,9 @@ struct peer_entry {
     struct id node; /* none: never met */
     char address[LINK_ADDRESS_BYTES];
     int64_t noted_ms;
-    bool up;          /* the first worker has a link to it */
-    unsigned version; /* its command version; 0: never met */
+    bool up;           /* the first worker has a link to it */
+    unsigned version;  /* its command version; 0: never met */
+    unsigned protocol; /* its peer protocol version; 0: never met */
     char release[PEER_RELEASE_BYTES];
 };
 
@@ -36,6 +37,8 @@ void peers_moved(struct peers *peers, uint64_t replica, const char *address);
 /* The command version that the node itself named, with its id and release. 0: it was never met. */
 unsigned peers_version(struct peers *peers, uint64_t replica, struct id *out_node,
                        char out_release[PEER_RELEASE_BYTES]);
+/* The peer protocol version in the node's latest hello, direct or by a detour. 0: it was never met. */
+unsigned peers_protocol(struct peers *peers, uint64_t replica);
 /* A node of this cluster says who and where it is. */
 void peers_learn(struct peers *peers, const struct link_hello *hello);
 /* The same for a node whose messages come by way of a third one. Returns false if it does not belong to this

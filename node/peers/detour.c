@@ -4,15 +4,18 @@
 #include <stdlib.h>
 
 #include "node/codec/field.h"
+#include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/peers/address_book.h"
+#include "node/peers/bodies.h"
 #include "node/peers/messages.h"
 #include "node/peers/peer_net.h"
+#include "node/peers/protocol_v1.h"
 #include "node/peers/runs.h"
 
 enum { SAY_MS = 1000, BELIEVE_MS = 3000, BACK_MS = 300 };
 
-/* The body of PEER_REACHED is a list of these. */
+/* A node in the list of PEER_REACHED. */
 struct reached {
     uint64_t replica, run;
 };
@@ -52,6 +55,7 @@ static const struct field detour_fields[] = {FIELD_INT(1, detour_message, to, IN
                                              FIELD_BLOB(5, detour_message, body, 0),
                                              FIELD_BOOL(6, detour_message, follows, 0),
                                              FIELDS_END};
+FIELDS_FOR_PEERS(detour, detour_fields);
 
 struct detours *detours_new(void)
 {
@@ -111,14 +115,39 @@ static void pass_on(struct node_worker *worker, unsigned workers, const struct t
 void detour_on_reached(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct third said = {.replica = replica_of(from->node), .heard_ms = clock_boot_ms(worker->node->clock)};
-    size_t len = body.len / sizeof *said.list;
-    said.len = len < LIMIT_PEERS ? len : LIMIT_PEERS;
-    memcpy(said.list, body.ptr, said.len * sizeof *said.list);
+    struct reached_body message = {0};
+    if (body_unpack(reached_body_fields, body, &message) != OK) {
+        return;
+    }
+    for (struct bytes item; said.len < LIMIT_PEERS && field_objects_next(&message.nodes, &item);) {
+        struct reached_item one = {0};
+        if (body_unpack(reached_item_fields, item, &one) != OK) {
+            return;
+        }
+        said.list[said.len++] = (struct reached){(uint64_t)one.replica, (uint64_t)one.run};
+    }
     for (size_t i = 0; i < said.len; i++) {
         runs_hear(worker->node->runs, said.list[i].replica, said.list[i].run, said.heard_ms);
     }
     note(worker, &said);
     pass_on(worker, from->workers, &said);
+}
+
+static void send_reached(struct node_worker *worker, const struct reached *list, size_t len)
+{
+    struct buf nodes = {0}, body = {0};
+    for (size_t i = 0; i < len; i++) {
+        struct reached_item one = {
+            .set = body_all(reached_item_fields), .replica = (int64_t)list[i].replica, .run = (int64_t)list[i].run};
+        field_objects_add(&nodes, reached_item_fields, &one);
+    }
+    body_pack(&body, reached_body_fields, &(struct reached_body){.nodes = buf_bytes(&nodes)});
+    for (size_t i = 0; i < len; i++) {
+        (void)peer_net_send(worker->peers, peer_net_find(worker->peers, list[i].replica), PEER_REACHED,
+                            buf_bytes(&body));
+    }
+    buf_free(&body);
+    buf_free(&nodes);
 }
 
 void detour_tend(struct node_worker *worker)
@@ -145,9 +174,7 @@ void detour_tend(struct node_worker *worker)
     detours->said_ms = now_ms;
     detours->said_len = len;
     memcpy(detours->said, now, list.len);
-    for (size_t i = 0; i < len; i++) {
-        (void)peer_net_send(worker->peers, peer_net_find(worker->peers, now[i].replica), PEER_REACHED, list);
-    }
+    send_reached(worker, now, len);
 }
 
 /* Finds a link to a node that can pass on messages; NULL: there is none. *run is the receiver's run that this node has
@@ -210,10 +237,11 @@ bool detour_send(struct node_worker *worker, uint64_t replica, uint8_t type, str
     uint64_t run;
     struct peer_dial *dial = find(worker, replica, &run);
     const struct peer_dial *straight = peer_net_find(worker->peers, replica);
-    struct buf hello = {0}, packed = {0};
+    struct buf hello = {0}, packed = {0}, old_form = {0};
     if (dial == NULL) {
         return false;
     }
+    protocol_v1_downgrade(peers_protocol(worker->node->peers, replica), &type, &body, &old_form);
     link_hello_pack(&hello, &worker->peers->hello);
     struct detour_message message = {.set.has = field_bit(6) - 1,
                                      .to = (int64_t)replica,
@@ -228,13 +256,30 @@ bool detour_send(struct node_worker *worker, uint64_t replica, uint8_t type, str
     sodium_memzero(packed.ptr, packed.len);
     buf_free(&packed);
     buf_free(&hello);
+    buf_free(&old_form);
     return sent;
+}
+
+static void deliver(struct node_worker *worker, const struct detour_message *message)
+{
+    struct link_hello hello;
+    struct buf new_form = {0};
+    struct bytes body = message->body;
+    uint8_t type = (uint8_t)message->type;
+    if (protocol_v1_upgrade(&type, &body, &new_form) == OK && type != PEER_DETOUR && type != PEER_REACHED &&
+        link_hello_unpack(message->hello, &hello) && peers_meet_round(worker->node->peers, &hello)) {
+        /* Two nodes that followed each other would never go back to the direct link. */
+        if (!message->follows) {
+            note_back(worker, replica_of(hello.node));
+        }
+        messages_take(worker, &hello, type, body);
+    }
+    buf_free(&new_form);
 }
 
 void detour_on_message(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
     struct detour_message message = {0};
-    struct link_hello hello;
     (void)from;
     uint64_t needed = field_bit(5) - 1; /* earlier releases do not send `follows` */
     if (field_unpack(detour_fields, body, &message) != OK || (message.set.has & needed) != needed) {
@@ -243,13 +288,7 @@ void detour_on_message(struct node_worker *worker, const struct link_hello *from
     if ((uint64_t)message.to != worker->node->replica) {
         /* Only one node passes a message on. If this one does not reach the receiver either, the message is lost. */
         (void)peer_net_send(worker->peers, peer_net_find(worker->peers, (uint64_t)message.to), PEER_DETOUR, body);
-    } else if ((uint64_t)message.run == worker->peers->hello.run && message.type != PEER_DETOUR &&
-               message.type != PEER_REACHED && link_hello_unpack(message.hello, &hello) &&
-               peers_meet_round(worker->node->peers, &hello)) {
-        /* Two nodes that followed each other would never go back to the direct link. */
-        if (!message.follows) {
-            note_back(worker, replica_of(hello.node));
-        }
-        messages_take(worker, &hello, (uint8_t)message.type, message.body);
+    } else if ((uint64_t)message.run == worker->peers->hello.run) {
+        deliver(worker, &message);
     }
 }

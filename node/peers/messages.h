@@ -5,7 +5,11 @@
 #include "cluster/link.h"
 #include "node/core/node.h"
 
-/* Types of messages; the numbers are never reused. */
+/* The peer protocol version, which a node names in its hello. It rises with every change of a message's bytes or
+ * meaning (README.md, "Changing a message"). 1: release 0.1.0. 2: no message is a raw struct. */
+enum { PEER_PROTOCOL = 2 };
+
+/* Types of messages; the numbers are never reused. Only protocol_v1.c uses those that end in _V1. */
 enum peer_message {
     PEER_GROUP = 1,   /* of a Raft group (cluster/wire.h) */
     PEER_COMMAND = 2, /* carry this out if you lead (node/partition/forward.h) */
@@ -17,31 +21,38 @@ enum peer_message {
     PEER_JOIN = 8,    /* take me into the cluster (node/membership/cluster_join.h) */
     PEER_PROMISE = 9, /* founding: promise to belong to this cluster */
     PEER_PROMISED = 10,
-    PEER_STATUS = 11,       /* of a node (node/membership/statuses.h) */
-    PEER_ORDER = 12,        /* an operator says: drain, or restart */
-    PEER_ROWS = 13,         /* of a partition's state (node/partition/install.h) */
-    PEER_STAGED = 14,       /* rows are staged up to here */
-    PEER_LOAD = 15,         /* how busy I am (node/exec/balance.h) */
-    PEER_WATCH = 16,        /* tell me of commits at once (node/partition/commit_notices.h) */
-    PEER_CLOCK = 17,        /* what my clocks say (node/time/clocks.h) */
-    PEER_ABOUT = 20,        /* about a third node (node/membership/peer_addresses.h) */
-    PEER_REMOVED = 21,      /* you are no member any more */
-    PEER_REACHED = 22,      /* the nodes that I reach (node/peers/detour.h) */
-    PEER_DETOUR = 23,       /* pass this on */
-    PEER_GUESSED = 24,      /* a password was wrong (node/exec/guesses.h) */
-    PEER_FILE_KEEP = 25,    /* write this part of a file (node/exec/files.h) */
-    PEER_FILE_KEPT = 26,    /* it is written */
-    PEER_FILE_ASK = 27,     /* send me this part of a file */
-    PEER_FILE_PART = 28,    /* here it is */
-    PEER_PRESENT = 30,      /* who is online here (node/exec/presence.h) */
-    PEER_TYPING = 31,       /* who types */
-    PEER_HEAR = 34,         /* what somebody wants to hear on a stream (node/exec/hearing.h) */
+    PEER_STATUS = 11,  /* of a node (node/membership/statuses.h) */
+    PEER_ORDER = 12,   /* an operator says: drain, or restart */
+    PEER_ROWS = 13,    /* of a partition's state (node/partition/install.h) */
+    PEER_STAGED = 14,  /* rows are staged up to here */
+    PEER_LOAD = 15,    /* how busy I am (node/exec/balance.h) */
+    PEER_WATCH = 16,   /* tell me of commits at once (node/partition/commit_notices.h) */
+    PEER_CLOCK = 17,   /* what my clocks say (node/time/clocks.h) */
+    PEER_ABOUT = 20,   /* about a third node (node/membership/peer_addresses.h) */
+    PEER_REMOVED = 21, /* you are no member any more */
+    PEER_REACHED_V1 = 22,
+    PEER_DETOUR = 23,    /* pass this on */
+    PEER_GUESSED = 24,   /* a password was wrong (node/exec/guesses.h) */
+    PEER_FILE_KEEP = 25, /* write this part of a file (node/exec/files.h) */
+    PEER_FILE_KEPT = 26, /* it is written */
+    PEER_FILE_ASK = 27,  /* send me this part of a file */
+    PEER_FILE_PART = 28, /* here it is */
+    PEER_PRESENT = 30,   /* who is online here (node/exec/presence.h) */
+    PEER_TYPING_V1 = 31,
+    PEER_HEAR_V1 = 34,
     PEER_AVAILABILITY = 36, /* when I took writes, and when not (node/admin/availability.h) */
     PEER_LOG_ASK = 40,      /* search in your log (node/exec/log_searches.h) */
     PEER_LOG_FOUND = 41,    /* these lines fit */
-    PEER_TRAFFIC = 42,      /* how many requests I answered (node/admin/traffic.h) */
-    PEER_CALL_ASK = 50,     /* what a client wants in a call (node/calls/call_client.h) */
-    PEER_CALL_TELL = 51,    /* a text for that client */
+    PEER_TRAFFIC_V1 = 42,
+    PEER_CALL_ASK_V1 = 50,
+    PEER_CALL_TELL_V1 = 51,
+    /* Since protocol 2; bodies.h describes them. */
+    PEER_REACHED = 52,   /* the nodes that I reach (node/peers/detour.h) */
+    PEER_TYPING = 53,    /* who types (node/exec/presence.h) */
+    PEER_HEAR = 54,      /* what somebody wants to hear on a stream (node/exec/hearing.h) */
+    PEER_TRAFFIC = 55,   /* how many requests I answered (node/admin/traffic.h) */
+    PEER_CALL_ASK = 56,  /* what a client wants in a call (node/calls/call_client.h) */
+    PEER_CALL_TELL = 57, /* a text for that client */
     PEER_MESSAGES
 };
 

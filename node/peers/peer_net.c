@@ -11,6 +11,8 @@
 #include "node/base/limits.h"
 #include "node/net/listen.h"
 #include "node/net/tcp_write.h"
+#include "node/peers/messages.h"
+#include "node/peers/protocol_v1.h"
 
 enum { TICK_MS = 10, BACKLOG = 128, REPLICA_ANY = 0, MESSAGE_HEAD_MAX = 16 };
 
@@ -347,8 +349,11 @@ bool peer_net_send(struct peer_net *net, struct peer_dial *dial, uint8_t type, s
         uv_stream_get_write_queue_size((uv_stream_t *)&dial->tcp) > LIMIT_PEER_QUEUE_BYTES) {
         return false;
     }
+    struct buf old_form = {0};
+    protocol_v1_downgrade(peer_dial_peer(dial)->protocol, &type, &body, &old_form);
     frame_room(dial, body.len + MESSAGE_HEAD_MAX);
     wire_add(&dial->frame, type, body);
+    buf_free(&old_form);
     if (dial->frame.len >= LIMIT_PEER_FRAME_BYTES) {
         dial_flush(dial);
     }
@@ -429,7 +434,11 @@ static enum err incoming_frame(void *ctx, struct bytes frame)
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
-        net->handler.message(net->handler.ctx, link_peer(incoming->wire), type, body);
+        struct buf new_form = {0};
+        if (protocol_v1_upgrade(&type, &body, &new_form) == OK) {
+            net->handler.message(net->handler.ctx, link_peer(incoming->wire), type, body);
+        }
+        buf_free(&new_form);
     }
 }
 
@@ -646,6 +655,7 @@ void peer_net_init(struct peer_net *net, struct worker *worker, const struct lin
     *net = (struct peer_net){.worker = worker, .hello = *hello, .secrets = secrets, .handler = *handler};
     worker->loop.data = worker;
     net->hello.worker = worker->index;
+    net->hello.protocol = PEER_PROTOCOL;
     list_init(&net->dials);
     list_init(&net->incoming);
     list_init(&net->listeners);

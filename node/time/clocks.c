@@ -8,6 +8,7 @@
 
 #include "actors/system/system.h"
 #include "node/base/when.h"
+#include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/time/stamp.h"
 
@@ -53,6 +54,7 @@ static const struct field clock_fields[] = {FIELD_INT(1, clock_message, now_ms, 
                                             FIELD_BOOL(7, clock_message, agreed, 0),
                                             FIELD_BOOL(8, clock_message, logged, 0),
                                             FIELDS_END};
+FIELDS_FOR_PEERS(clock, clock_fields);
 
 struct clocks *clocks_new(void)
 {
