@@ -128,7 +128,7 @@ static enum err refuse_unapplied_commands(struct migration *migration)
     }
     return refuse(migration,
                   "the log in %.300s holds writes that are not applied yet (%zu), and only commit 173472af can apply "
-                  "them. Start that release on this directory once (in a cluster: on a majority of the members), wait "
+                  "them. Start that release on this directory once (in a cluster: with a majority running), wait "
                   "for /readyz, stop it with SIGTERM, and run `belfry migrate` again",
                   migration->data, commands);
 }

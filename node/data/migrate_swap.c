@@ -85,6 +85,7 @@ enum err migrate_swap(const char *data)
     disk_path(data, FORMAT_STAGING, staging);
     disk_path(data, MIGRATE_ORIGINAL, original);
     TRY(disk->make_dir(disk, original));
+    TRY(disk_replace(disk, original, "lock", BYTES_NONE)); /* the old release's commands expect one */
     TRY(disk->sync_dir(disk, data));
     TRY(move(data, original, "identity"));
     for (size_t i = 0; i < ARRAY_LEN(swapped); i++) {

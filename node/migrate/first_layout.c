@@ -156,6 +156,15 @@ static enum err check_partition(struct first_layout *conversion, unsigned partit
     return OK;
 }
 
+/* In the first layout the date and the cluster's time were one clock. The tick has no number, so the node is not ready
+ * until a real one has added the downtime to the offset. */
+static enum err put_date_offset(struct rows *system_rows)
+{
+    struct tick tick = {0};
+    FIELD_SET(tick_fields, &tick, struct tick, offset_ms, 0);
+    return put_packed(system_rows, TABLE_DATES, system_address.key, tick_fields, &tick);
+}
+
 enum err first_layout_finish(struct first_layout *conversion, const struct state_partition *old, unsigned partitions,
                              int64_t stopped_ms)
 {
@@ -172,6 +181,9 @@ enum err first_layout_finish(struct first_layout *conversion, const struct state
             newest_ms = old[p].now_ms;
         }
         TRY(check_partition(conversion, p));
+    }
+    if (conversion->secrets.len > 0) { /* a replica without a signing key has applied no command, and stays empty */
+        TRY(put_date_offset(state_rows(conversion->state, 0)));
     }
     /* A node resumes the cluster's time from the system partition, which today gets a tick every ten seconds. The first
      * layout had no ticks, so the stamp there can be months older than the data. */

@@ -299,7 +299,7 @@ def test_directory_migrates(stopped_node, fixture):
     data = unpack(fixture, stopped_node.data)
     before = digests(data)
     succeeds("migrate", "--data", data)
-    assert digests(data / "first-layout") == {name: digest for name, digest in before.items() if name != "lock"}
+    assert digests(data / "first-layout") == before
     migrated = digests(data)
     assert "nothing to do" in succeeds("migrate", "--data", data)
     assert digests(data) == migrated
