@@ -125,7 +125,8 @@ def read_with(reader, *arguments):
     try:
         return reader(*arguments)
     except AssertionError as error:
-        return require_none([f"{reader.__module__}.py refuses what this build wrote: {error}"], FIXTURES[-1])
+        problem = f"{reader.__module__}.py refuses what this build wrote: {error}"
+    return require_none([problem], FIXTURES[-1])
 
 
 @each_release
