@@ -24,17 +24,23 @@ ROOT = Path(__file__).resolve().parents[2]
 UNAVAILABLE = ("no_quorum", "overloaded", "shutting_down")
 
 
+class Abandoned(Exception):
+    """The test has failed, and the writer's node may never come back."""
+
+
 class Writer(threading.Thread):
     """A client of one node. It repeats each write until it is acknowledged, in a way that stores it once."""
 
     def __init__(self, node, token, channel):
         super().__init__(daemon=True)
         self.client, self.channel = node.client(token), channel
-        self.stopping = threading.Event()
+        self.stopping, self.abandoned = threading.Event(), False
         self.files = {}  # of each finished round: its name -> the id of its file
 
     def write(self, path, body, key=None, **options):
         def acknowledged():
+            if self.abandoned:
+                raise Abandoned
             try:
                 response = self.client.post(path, body, headers={"Idempotency-Key": key} if key else None, **options)
             except (OSError, http.client.HTTPException):  # the node is being restarted
@@ -46,6 +52,10 @@ class Writer(threading.Thread):
         return wait_until("POST " + path + " is acknowledged", acknowledged, timeout=60, interval=0.05).json
 
     def run(self):
+        with contextlib.suppress(Abandoned):
+            self.write_rounds()
+
+    def write_rounds(self):
         for count in itertools.count():
             name = f"{self.client.port}-{count}"
             self.write("/v1/reminders", {"title": name}, name)
@@ -88,12 +98,13 @@ class RollingUpgrade(unittest.TestCase):
         self.channel = self.new_channel("load")
         self.assertEqual(owner.put("/v1/topics/load", {"partitions": 3, "dedup_window_ms": 3_600_000}).status, 201)
         self.writers = [Writer(node, owner.token, self.channel) for node in self.nodes]
-        self.addCleanup(self.stop_writers)
+        self.addCleanup(self.stop_writers, abandon=True)
         for writer in self.writers:
             writer.start()
 
-    def stop_writers(self):
+    def stop_writers(self, abandon=False):
         for writer in self.writers:
+            writer.abandoned = abandon
             writer.stopping.set()
         for writer in self.writers:
             writer.join()

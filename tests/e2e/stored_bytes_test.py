@@ -152,7 +152,6 @@ def test_files_are_written_in_the_released_format(newest):
         operate(node, "backup", str(work / "backup"), "--key-file", str(key))
 
         directory = read_with(reader.read_directory, data)
-        assert directory.checkpoint == directory.last_entries and len(directory.checkpoint) == 3
         assert {reader.HARD_STATE, reader.ENTRY, reader.CLEAN} <= directory.record_types
         assert (data / "files" / file).read_bytes() == b"some bytes"
 
@@ -163,3 +162,5 @@ def test_files_are_written_in_the_released_format(newest):
         assert backup.files == {file: b"some bytes"}
         stored = Replay(data, numbers(newest)[1]).rows("stored")
         assert backup.rows == {bytes.fromhex(key): bytes.fromhex(value)[8:] for key, value in stored.items()}
+        metadata = [backup.rows[bytes([0, partition, 0]) + b"partition"] for partition in range(3)]
+        assert directory.checkpoint == [int.from_bytes(row[1:9], "little") for row in metadata]  # the applied indexes
