@@ -110,7 +110,7 @@ class Upgrade(ClusterTest):
         while "9.0.0" not in text and time.monotonic() < until:
             time.sleep(0.05)
             text = self.status(node)
-        self.assertRegex(text, r"^\[-\] version: (entry \d+ of partition \d|the cluster) needs belfry 0\.2\.0, this is \S+: "
+        self.assertRegex(text, r"^\[-\] version: (entry \d+ of partition \d|the cluster) needs belfry 9\.0\.0, this is \S+: "
                                r"start the newer one; the data is whole\nadvice: An older release runs here .*\n$")
 
     def test_cluster(self):
@@ -123,7 +123,7 @@ class Upgrade(ClusterTest):
         # The first one, back, and again: until the last one is new, nothing is there that the old ones do not know.
         self.change(cluster, 0, NEW)
         text = self.upgrading(cluster, 0, client)
-        self.assertRegex(text, r"^add_next needs belfry 0\.2\.0 on all nodes; older: ")
+        self.assertRegex(text, r"^add_next needs belfry 9\.0\.0 on all nodes; older: ")
         self.assertIn(self.node_id(nodes[1]), text)
         self.change(cluster, 0, OLD)
         self.change(cluster, 0, NEW)
