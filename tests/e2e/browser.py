@@ -297,6 +297,7 @@ class BrowserTest(NodeTest):
         if BrowserTest.browser is None:
             BrowserTest.browser = Browser()
             unittest.addModuleCleanup(BrowserTest.browser.close)
+            unittest.addModuleCleanup(setattr, BrowserTest, "browser", None)
 
     @classmethod
     def tearDownClass(cls):

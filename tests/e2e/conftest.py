@@ -88,6 +88,15 @@ def class_cleanups(request):
 
 
 @pytest.fixture(scope="module", autouse=True)
+def binary_with_hooks(request):
+    """A suite that imports a hook gets the release build with hooks. Sanitizer builds always have them."""
+    with pytest.MonkeyPatch.context() as patch:
+        if BUILD == "release" and {"advance", "settle"} & set(vars(request.module)):
+            patch.setattr(harness.settings, "BINARY", belfry.BINARY + "_hooks")
+        yield
+
+
+@pytest.fixture(scope="module", autouse=True)
 def module_cleanups():
     yield
     unittest.case.doModuleCleanups()

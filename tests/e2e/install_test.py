@@ -58,7 +58,7 @@ class Machines:
     def __init__(self):
         self.dir, self.mounts = tempfile.mkdtemp(prefix="belfry-install-"), []
         self.base = self.dir + "/base"
-        run(HERE + "/tools/package", self.dir, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY))})
+        run(HERE + "/tools/package", self.dir, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "DPKG_DEB_COMPRESSOR_TYPE": "none"})
         (self.package,) = glob.glob(self.dir + "/belfry_*.deb")
         self.make_base()
 
@@ -153,7 +153,7 @@ class Trees(unittest.TestCase):
             control = f.read()
         with open(machines.dir + "/next/DEBIAN/control", "w") as f:
             f.write(re.sub("^Version: (.*)-1$", r"Version: \1-2", control, flags=re.M))
-        run("dpkg-deb", "-b", machines.dir + "/next", machines.dir + "/new.deb")
+        run("dpkg-deb", "-Znone", "-b", machines.dir + "/next", machines.dir + "/new.deb")
 
     def test_as_it_stands_there(self):
         machines = self.machines

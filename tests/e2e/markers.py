@@ -21,8 +21,8 @@ MARKERS: dict[str, str] = {
         command.Restart console.Console console_calls
         events.Three files.ThreeNodes guide.Talk mail.Failures metrics.Together
         minitwit.Load presence.Killed queue_cluster.Total queue_cluster.Delays reminders.Storm remindme.Clusters
-        s3.Nodes scripts.Nodes tasks.Clusters waits.Waits.test_cluster webhooks.Failover""",
-    "disk": "actors backup damage disk kill power storage",
+        s3.Nodes scripts.Nodes tasks.Clusters webhooks.Failover""",
+    "disk": "actors kill power storage",
     "heavy": "browser console console_calls console_operator flood openapi power views",
     "speed": """
         balance.LeastConnections balance.WeightedResponseTime.test_a_slow_node

@@ -28,7 +28,7 @@ class Package(unittest.TestCase):
     def setUpClass(cls):
         cls.dir = tempfile.TemporaryDirectory(prefix="belfry-")
         cls.root = cls.dir.name + "/root"
-        run(HERE + "/tools/package", cls.dir.name, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY))})
+        run(HERE + "/tools/package", cls.dir.name, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "DPKG_DEB_COMPRESSOR_LEVEL": "0"})
         (cls.package,) = glob.glob(cls.dir.name + "/belfry_*.deb")
         run("dpkg-deb", "-x", cls.package, cls.root)
 

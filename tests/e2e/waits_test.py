@@ -122,6 +122,7 @@ class Waits(unittest.TestCase):
             for c in clients:
                 self.assertEqual(self.good(self.add(c, one, size=size))["bytes"], size)
         cluster.kill(2)
+        cluster.wait_led(5)
         for one in big:
             for _ in range(3):
                 self.assertEqual(self.good(self.add(clients[0], one, size=3 * 2**20 - 1))["bytes"], 3 * 2**20 - 1)

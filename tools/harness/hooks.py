@@ -108,8 +108,7 @@ def _disagreements(reports: list[list[tuple[int, bool]]]) -> list[str]:
 
 
 def _nodes(target: Target) -> Sequence[HookedNode]:
-    nodes: Sequence[HookedNode] = getattr(target, "nodes", [target])
-    return nodes
+    return target.nodes if isinstance(target, Cluster) else [target]
 
 
 def _running(target: Target) -> list[HookedNode]:
