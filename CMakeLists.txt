@@ -109,6 +109,11 @@ list(FILTER BELFRY_SOURCES EXCLUDE REGEX "_test\\.c$")
 list(REMOVE_ITEM BELFRY_SOURCES ${CMAKE_SOURCE_DIR}/node/main.c)
 add_library(belfry_core STATIC ${BELFRY_SOURCES} ${CMAKE_BINARY_DIR}/console_files.c ${CMAKE_BINARY_DIR}/commit.c)
 add_dependencies(belfry_core belfry_commit)
+if(BELFRY_SANITIZE STREQUAL "address") # Optimising takes three fifths of the build. It pays only for the code that tests run most.
+  set(BELFRY_COLD_SOURCES ${BELFRY_SOURCES})
+  list(FILTER BELFRY_COLD_SOURCES EXCLUDE REGEX "/(node/(base|codec)|storage|cluster|actors/reminders)/[^/]*$")
+  set_source_files_properties(${BELFRY_COLD_SOURCES} PROPERTIES COMPILE_OPTIONS -O0)
+endif()
 target_compile_options(belfry_core PRIVATE ${BELFRY_WARNINGS})
 target_link_libraries(belfry_core PUBLIC llhttp ${LIB_UV} ${LIB_LMDB} ${LIB_MSGPACK} ${LIB_SODIUM} ${LIB_JANSSON}
                       ${LIB_UTF8PROC} ${LIB_RAFT} ${LIB_MD} ${LIB_OATH} ${LIB_LUA} ${LIB_SECCOMP} ${LIB_ZSTD} ${LIB_WSLAY} ${LIB_CURL} ${LIB_LDAP} ${LIB_LBER} ${LIB_SSL} ${LIB_CRYPTO} ${LIB_CRYPT} pthread m dl)
@@ -136,7 +141,7 @@ target_compile_options(belfry_replay PRIVATE ${BELFRY_WARNINGS})
 target_link_options(belfry_replay PRIVATE LINKER:--wrap=field_pack,--wrap=field_unpack)
 target_link_libraries(belfry_replay PRIVATE belfry_core)
 
-include(tests/hooks/hooks.cmake OPTIONAL)
+include(tests/hooks/hooks.cmake)
 
 # Tests and benchmarks are built by the target `all`, not by `belfry`.
 enable_testing()

@@ -5,33 +5,19 @@ A target is a node or a cluster. Its binary must be a test build: build/belfry_h
 import contextlib
 import http.client
 import socket
-import subprocess
 import time
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Protocol
 
+from harness.cluster import Cluster
+from harness.node import Node
 from harness.settings import SLOW
 
 _OFFSET_MAX_MS = 100 * 365 * 24 * 3600 * 1000  # as in tests/hooks/advance.c
 _RESPONSE_S = 30 * SLOW  # beyond the time for which a hook is told to wait
 _ROUND_PAUSE_S = 0.01
 
-
-class HookedNode(Protocol):
-    @property
-    def data(self) -> str: ...
-
-    @property
-    def process(self) -> subprocess.Popen[bytes] | None: ...
-
-
-class HookedCluster(Protocol):
-    @property
-    def nodes(self) -> Sequence[HookedNode]: ...
-
-
-Target = HookedNode | HookedCluster
+Target = Node | Cluster
 
 
 class HookError(AssertionError):
@@ -72,7 +58,7 @@ def settle(target: Target, timeout: float = 20) -> None:
     nodes = _running(target)
     if not nodes:
         raise HookError("settle: no node is running")
-    if not hasattr(target, "nodes"):
+    if isinstance(target, Node):
         _settle_node(nodes[0], deadline)
         return
     previous = None
@@ -88,7 +74,7 @@ def settle(target: Target, timeout: float = 20) -> None:
         previous = current
 
 
-def _settle_node(node: HookedNode, deadline: float) -> list[tuple[int, bool]]:
+def _settle_node(node: Node, deadline: float) -> list[tuple[int, bool]]:
     """For each partition: the node's last entry, and whether it is the leader."""
     left = max(0.0, deadline - time.monotonic())
     lines = _post(node, f"/test/settle?timeout_ms={round(left * 1000)}", left).splitlines()
@@ -107,15 +93,15 @@ def _disagreements(reports: list[list[tuple[int, bool]]]) -> list[str]:
     return found
 
 
-def _nodes(target: Target) -> Sequence[HookedNode]:
+def _nodes(target: Target) -> Sequence[Node]:
     return target.nodes if isinstance(target, Cluster) else [target]
 
 
-def _running(target: Target) -> list[HookedNode]:
-    return [node for node in _nodes(target) if node.process is not None and node.process.poll() is None]
+def _running(target: Target) -> list[Node]:
+    return [node for node in _nodes(target) if node.is_running()]
 
 
-def _offset_file(node: HookedNode) -> Path:
+def _offset_file(node: Node) -> Path:
     return Path(f"{node.data}.advanced")
 
 
@@ -123,7 +109,7 @@ def _offset_ms(target: Target) -> int:
     return max((int(path.read_text()) for path in map(_offset_file, _nodes(target)) if path.exists()), default=0)
 
 
-def _post(node: HookedNode, path: str, wait_s: float) -> str:
+def _post(node: Node, path: str, wait_s: float) -> str:
     hook = path.removeprefix("/test/").partition("?")[0]
     with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
         connection.sock = socket.socket(socket.AF_UNIX)
