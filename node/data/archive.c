@@ -85,7 +85,7 @@ static bool is_usable(const char *data, unsigned partitions, bool *out_killed)
     enum err err = durable_status(disk_posix(), data, partitions, &status);
     free(status.applied);
     *out_killed = status.start == DURABLE_KILLED && !runs;
-    return err == OK && status.start != DURABLE_CRASHED;
+    return err == OK && (status.start != DURABLE_CRASHED || status.restored);
 }
 
 /* Reads the secrets of the node's --secret-file, and then the one that the node made for itself. Either may be

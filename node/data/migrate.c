@@ -392,6 +392,10 @@ int migrate_directory(const char *data)
     /* Every release locks this file. A copy of an old directory may lack it. */
     int create = format_age(data) == FORMAT_NUMBERED ? 0 : O_CREAT;
     int lock = open(path, O_RDWR | O_CLOEXEC | create, 0640);
+    if (lock < 0 && errno == ENOENT) {
+        (void)fprintf(stderr, "belfry: %s is not a data directory: no node has stored anything there\n", data);
+        return 1;
+    }
     if (lock < 0) {
         (void)fprintf(stderr, "belfry: cannot use %s as a data directory: %s\n", data, strerror(errno));
         return 1;

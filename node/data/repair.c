@@ -103,7 +103,8 @@ static int verify_here(const char *data)
     damage_write(recovery.damage, "", &text);
     (void)printf("%.*s", (int)text.len, text.len > 0 ? (const char *)text.ptr : "");
     buf_free(&text);
-    (void)printf("last run: %s\nstate: %llu pages\nlog: %llu records\n", start_names[recovery.status.start],
+    (void)printf("last run: %s\nstate: %llu pages\nlog: %llu records\n",
+                 recovery.status.restored ? "none since the restore or migration" : start_names[recovery.status.start],
                  (unsigned long long)recovery.tree.pages, (unsigned long long)recovery.records);
     print_partitions(&recovery);
     close_directory(&recovery);

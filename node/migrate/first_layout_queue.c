@@ -6,6 +6,7 @@
 #include "actors/events/events.h"
 #include "actors/queue/delivery.h"
 #include "actors/queue/group.h"
+#include "actors/queue/limits.h"
 #include "actors/quota.h"
 
 /* Offsets in keys: tid (8), then a row type in TABLE_QUEUE, or gid (4) and a row type in TABLE_QUEUE_GROUP; time (8),
@@ -219,6 +220,8 @@ enum err first_layout_topic_row(struct rows *rows, struct bytes key, struct byte
     struct topic topic = {0};
     struct buf row = {0};
     TRY(field_unpack(topic_fields, value, &topic));
+    /* The first layout never dropped a group's messages because it was idle; the default would after a day. */
+    FIELD_SET(topic_fields, &topic, struct topic, idle_group_ms, LIMIT_RETENTION_MS);
     topic_complete(&topic, NULL);
     field_pack(&row, topic_fields, &topic);
     TRY(put_buf(rows, TABLE_TOPIC, key, &row));

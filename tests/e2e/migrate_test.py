@@ -203,6 +203,8 @@ def check_slips_arrive(ada):
 def check_queue(node, facts):
     ada = signed_in(node, facts, "ada")
     duplicate = {"messages": [{"body": "again", "dedup_id": "d"}, {"body": "new"}]}
+    # The first layout never dropped messages because a group was idle.
+    assert ok(ada.get("/v1/topics/work"))["idle_group_ms"] == 3660 * 24 * 3600 * 1000
     assert ok(ada.post("/v1/topics/work/messages", duplicate))["ids"][:1] == facts["dedup_ids"]
     messages = receive(signed_in(node, facts, "bob"), "work")
     assert [(message["body"], message["attempt"]) for message in messages] == [
@@ -378,6 +380,18 @@ def check_migration_refused(data, reason, **env):
     done = belfry("migrate", "--data", data, **env)
     assert done.returncode == 1 and re.search(reason, done.stderr), done.stdout + done.stderr
     assert digests(data) == before
+
+
+def test_migrated_directory_can_be_backed_up_before_its_first_start(tmp_path, key):
+    data = unpack("stopped", tmp_path / "data")
+    succeeds("migrate", "--data", data)
+    assert "last run: none since the restore or migration" in succeeds("verify", "--data", data)
+    succeeds("backup", tmp_path / "new.backup", "--data", data, "--key-file", key)
+    succeeds("verify", tmp_path / "new.backup", "--key-file", key)
+
+
+def test_empty_directory_is_refused(tmp_path):
+    check_migration_refused(tmp_path, "is not a data directory")
 
 
 def test_unapplied_writes_are_refused(tmp_path):
