@@ -11,17 +11,10 @@ import harness  # local puts it on the path
 class Client(harness.Client):
     """Takes only good answers."""
 
-    def __init__(self, port, token):
-        super().__init__(port, token)
-        self.used = 0.0
-
     def ask(self, method, path, body=None, timeout=120):
         """The bytes of a good answer; anything else ends the measuring."""
-        if time.monotonic() - self.used > 60:  # a node closes those that are idle for 75 s
-            self.close()
         raw, self.timeout = body if isinstance(body, (bytes, type(None))) else json.dumps(body).encode(), timeout
         answer = self.exchange(method, path, raw, {"Authorization": "Bearer " + self.token, "Content-Type": "application/json"})
-        self.used = time.monotonic()
         if answer.status >= 300:
             raise RuntimeError("%s %s: %d %s" % (method, path, answer.status, answer.body[:500]))
         return answer.body

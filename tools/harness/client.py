@@ -3,6 +3,7 @@ import functools
 import http.client
 import json
 import re
+import time
 from collections.abc import Callable, Mapping
 from email.message import Message
 from typing import Any
@@ -13,6 +14,8 @@ from harness import settings
 # body. The end-to-end tests register one that checks it against the OpenAPI description.
 Observer = Callable[[str, str, Mapping[str, str], bytes | None, int, Message, bytes], None]
 observers: list[Observer] = []
+
+IDLE_S = 60  # a node closes a keep-alive connection after 75 s without a request
 
 
 class Response:
@@ -34,13 +37,14 @@ class Response:
 
 
 class Client:
-    """One keep-alive connection, reopened after the node closes it. It never retries a request."""
+    """One keep-alive connection, reopened after the node closes it or before it would. It never retries."""
     refresh_token: str  # Node.signup sets these two
     user: dict[str, Any]
 
     def __init__(self, port: int, token: str | None = None, host: str = "127.0.0.1", timeout: float = 30) -> None:
         self.host, self.port, self.token, self.timeout = host, port, token, timeout
         self.connection: http.client.HTTPConnection | None = None
+        self.used_at = time.monotonic()
 
     def request(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None,
                 raw: bool = False) -> Response:
@@ -59,6 +63,8 @@ class Client:
 
     def exchange(self, method: str, path: str, body: Any, headers: Mapping[str, str]) -> Response:
         """Sends exactly this, unseen by observers."""
+        if time.monotonic() - self.used_at > IDLE_S:
+            self.close()
         if self.connection is None:
             self.connection = http.client.HTTPConnection(self.host, self.port, timeout=self.timeout * settings.SLOW)
         try:
@@ -68,6 +74,7 @@ class Client:
         except Exception:
             self.close()
             raise
+        self.used_at = time.monotonic()
         if received.will_close:
             self.close()
         return response
