@@ -32,6 +32,7 @@ static const struct {
     [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the key of the backup, made by belfry secret"},
     [OPTION_WITH_LOG] = {"--with-log", "DIR", NULL,
                          "the data directory of the node that made the backup: its log may have later writes"},
+    [OPTION_CLUSTER] = {"--cluster", "ID", NULL, "only backups of this cluster; belfry backups list shows the ids"},
     [OPTION_ACCEPT_LOSS] = {"--accept-loss", NULL, NULL, "what is damaged is given up, what is whole is kept"},
     [OPTION_S3_ENDPOINT] = {"--s3-endpoint", "URL", NULL,
                             "the storage of s3://; also AWS_ENDPOINT_URL; else that of AWS"},
