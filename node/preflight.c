@@ -16,6 +16,7 @@
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
 #include "node/data/backup_place.h"
+#include "node/data/volume.h"
 #include "node/net/listen.h"
 #include "node/peers/peers.h"
 
@@ -72,6 +73,26 @@ static void check_path(struct flight *flight, const char *name, const char *path
     }
 }
 
+/* The directory, and the permissions of the files in it. */
+static void check_data(struct flight *flight)
+{
+    const char *data = flight->config->data;
+    struct secrets own;
+    char why[640];
+    size_t before = flight->refused->len;
+    check_path(flight, "data", data, true);
+    if (flight->refused->len > before) {
+        return;
+    }
+    if (volume_check_access(data, why, sizeof why) != OK) {
+        config_refuse(flight->config, flight->refused, "data", "%s", why);
+    } else if (sealed_read_own(data, &own) == ERR_FORBIDDEN) {
+        sealed_explain_own(data, ERR_FORBIDDEN, why, sizeof why);
+        config_refuse(flight->config, flight->refused, "data", "%s", why);
+    }
+    sodium_memzero(&own, sizeof own);
+}
+
 /* Data of another release that this one cannot open as it is. */
 static void check_format(struct flight *flight)
 {
@@ -111,8 +132,8 @@ static void check_key(struct flight *flight, const char *name, const char *path)
 static void check_backups(struct flight *flight)
 {
     const struct config *config = flight->config;
-    const struct backup_where where = {config->backup_dir,
-                                       {config->s3_endpoint, config->s3_region, config->s3_credentials_file}};
+    const struct backup_where where = {.path = config->backup_dir,
+                                       .s3 = {config->s3_endpoint, config->s3_region, config->s3_credentials_file}};
     struct backup_place *place;
     char why[BACKUP_WHY_BYTES] = "";
     if (!backup_is_remote(config->backup_dir)) {
@@ -247,7 +268,7 @@ enum err preflight(const struct config *config, struct buf *refused)
 {
     struct flight flight = {.config = config, .refused = refused};
     size_t before = refused->len;
-    check_path(&flight, "data", config->data, true);
+    check_data(&flight);
     check_format(&flight);
     check_address_space(&flight);
     check_path(&flight, "log-file", config->log_file, false);

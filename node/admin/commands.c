@@ -16,7 +16,7 @@ static const char no_space[] = "there is no such community; belfry spaces lists 
 static const char no_backups[] = "the node makes no backups: it has no --backup-dir";
 static const char places[] =
     "FILE may be s3://BUCKET/PREFIX/NAME.backup. Of a directory, or s3://BUCKET/PREFIX, it is the "
-    "newest backup.";
+    "newest backup;\n  if several clusters have backups there, --cluster chooses. - is standard input.";
 #define NODE_NAMES "NODE is its address, with or without the port, or the first eight or more characters of its id."
 
 static const struct column accounts[] = {{"USERNAME", "username"}, {"EMAIL", "email"},        {"ROLE", "role"},
@@ -211,16 +211,20 @@ static const struct command commands[] = {
     {"backups make", "", "have the node make a backup in its --backup-dir now", "backups make", NULL, SHOWN,
      operator_call, .method = "POST", .path = "/v1/cluster/backup", .conflict = no_backups},
     {"backups list", "DIR", "list the backups in a directory, or in s3://BUCKET/PREFIX",
-     "backups list s3://backups/belfry", NULL, STORED, operator_backups},
+     "backups list s3://backups/belfry",
+     "Prints name, bytes and cluster. The cluster of a backup by release 0.1.0 is known only with --key-file.",
+     WITH(KEY_FILE) | WITH(CLUSTER) | STORED, operator_backups},
 
     {"backup", "FILE", "back up the data in --data DIR; its node may run meanwhile",
-     "backup today.backup --key-file key", "The backup is encrypted with the key. FILE may be s3://BUCKET/PREFIX.",
+     "backup today.backup --key-file key",
+     "The backup is encrypted with the key. FILE may be a directory, s3://BUCKET/PREFIX, or - for standard output.",
      WITH(DATA) | WITH(KEY_FILE) | STORED, operator_backup},
     {"restore", "FILE", "make a new data directory out of a backup",
      "restore today.backup --key-file key --data /var/lib/belfry", places,
-     WITH(DATA) | WITH(KEY_FILE) | WITH(WITH_LOG) | STORED, operator_restore},
+     WITH(DATA) | WITH(KEY_FILE) | WITH(WITH_LOG) | WITH(CLUSTER) | STORED, operator_restore},
     {"verify", "[FILE]", "look for damage in a backup, or in the data of a stopped node",
-     "verify today.backup --key-file key", places, WITH(DATA) | WITH(KEY_FILE) | STORED, operator_verify},
+     "verify today.backup --key-file key", places, WITH(DATA) | WITH(KEY_FILE) | WITH(CLUSTER) | STORED,
+     operator_verify},
     {"recover", "", "give up what is damaged in --data DIR, so that its node starts",
      "recover --data /var/lib/belfry --accept-loss", "Restoring a backup may keep more.",
      WITH(DATA) | WITH(ACCEPT_LOSS), operator_recover},

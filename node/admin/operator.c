@@ -248,41 +248,48 @@ static bool has_key(const struct line *line)
     return line->options[OPTION_KEY_FILE] != NULL;
 }
 
-/* The backup or the place that the first word names. */
-static struct backup_where where_of(const struct line *line)
+/* The backup or the place that the first word names. Returns false, and says why, if --cluster is not an id. */
+static bool where_of(const struct line *line, struct backup_where *out)
 {
-    return (struct backup_where){
-        line->words[0],
-        {line->options[OPTION_S3_ENDPOINT], line->options[OPTION_S3_REGION], line->options[OPTION_S3_CREDENTIALS]}};
+    const char *cluster = line->options[OPTION_CLUSTER];
+    *out = (struct backup_where){.path = line->words[0],
+                                 .s3 = {line->options[OPTION_S3_ENDPOINT], line->options[OPTION_S3_REGION],
+                                        line->options[OPTION_S3_CREDENTIALS]}};
+    if (cluster != NULL && !id_parse(bytes_str(cluster), &out->cluster)) {
+        (void)fprintf(stderr, "belfry: --cluster needs a cluster's whole id, not '%s'\n", cluster);
+        return false;
+    }
+    return true;
 }
 
 int operator_backups(struct line *line)
 {
-    const struct backup_where where = where_of(line);
-    return archive_list(&where);
+    struct backup_where where;
+    return where_of(line, &where) ? archive_list(&where, line->options[OPTION_KEY_FILE]) : END_USAGE;
 }
 
 int operator_verify(struct line *line)
 {
+    struct backup_where where;
     if (line->words_len == 0) {
         return repair_verify(data_of(line));
     }
-    const struct backup_where where = where_of(line);
-    return has_key(line) ? archive_verify(&where, line->options[OPTION_KEY_FILE]) : END_USAGE;
+    return where_of(line, &where) && has_key(line) ? archive_verify(&where, line->options[OPTION_KEY_FILE]) : END_USAGE;
 }
 
 int operator_backup(struct line *line)
 {
     const char *key = line->options[OPTION_KEY_FILE];
-    const struct backup_where where = where_of(line);
-    return has_key(line) ? archive_backup(data_of(line), operator_behind_ms, &where, key) : END_USAGE;
+    struct backup_where where;
+    return where_of(line, &where) && has_key(line) ? archive_backup(data_of(line), operator_behind_ms, &where, key)
+                                                   : END_USAGE;
 }
 
 int operator_restore(struct line *line)
 {
     const char *key = line->options[OPTION_KEY_FILE], *with_log = line->options[OPTION_WITH_LOG];
-    const struct backup_where where = where_of(line);
-    return has_key(line) ? archive_restore(&where, key, data_of(line), with_log) : END_USAGE;
+    struct backup_where where;
+    return where_of(line, &where) && has_key(line) ? archive_restore(&where, key, data_of(line), with_log) : END_USAGE;
 }
 
 int operator_secret(struct line *line)

@@ -55,6 +55,23 @@ enum err sealed_read_given(const struct config *config, struct secrets *out, cha
     return is_loopback(config->peer_listen) ? OK : ERR_FORBIDDEN;
 }
 
+enum err sealed_read_own(const char *data, struct secrets *out)
+{
+    char path[PATH_MAX];
+    disk_path(data, SEALED_OWN_SECRET, path);
+    return key_file_read_shared_secrets(path, data, out);
+}
+
+void sealed_explain_own(const char *data, enum err err, char *why, size_t why_cap)
+{
+    char path[PATH_MAX], reason[128] = "it is damaged";
+    disk_path(data, SEALED_OWN_SECRET, path);
+    if (err != ERR_CORRUPT) { /* a new secret, as key_file_explain suggests, would open nothing */
+        key_file_explain(path, err, reason, sizeof reason);
+    }
+    (void)snprintf(why, why_cap, "the secret %.300s cannot be made or read: %s", path, reason);
+}
+
 static bool is_alone(const struct node *node)
 {
     struct identity identity;
@@ -102,12 +119,13 @@ enum err sealed_open(struct node *node, char *why, size_t why_cap)
     (void)snprintf(why, why_cap, "the secret %.300s cannot be made or read", path);
     TRY(link_given(&node->config));
     bool go_by_own = node->secrets.len == 0 && is_alone(node);
-    enum err err = key_file_read_secrets(path, &own);
+    enum err err = sealed_read_own(data, &own);
     if (err == ERR_NOT_FOUND && go_by_own) {
         TRY(make_own(data, path));
-        err = key_file_read_secrets(path, &own);
+        err = sealed_read_own(data, &own);
     }
     if (err != OK && err != ERR_NOT_FOUND) {
+        sealed_explain_own(data, err, why, why_cap);
         return err;
     }
     if (go_by_own) {

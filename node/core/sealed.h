@@ -20,6 +20,10 @@
  * ERR_FORBIDDEN (others may read the file; or an address is not on loopback, and there is no secret). *why says
  * more. */
 enum err sealed_read_given(const struct config *config, struct secrets *out, char *why, size_t why_cap) MUST_USE;
+/* Reads DIR/secret. Errors: as key_file_read. */
+enum err sealed_read_own(const char *data, struct secrets *out) MUST_USE;
+/* Writes a sentence for such an error. */
+void sealed_explain_own(const char *data, enum err err, char *why, size_t why_cap);
 /* Sets node->secrets and node->seals. The node must know its identity before. Errors: those of sealed_read_given,
  * ERR_IO. */
 enum err sealed_open(struct node *node, char *why, size_t why_cap) MUST_USE;

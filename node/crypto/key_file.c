@@ -78,7 +78,15 @@ static bool parse(const char *text, size_t len, struct secrets *out)
     return at >= len && out->len > 0;
 }
 
-static enum err read_private(const char *path, char *out, size_t out_cap, size_t *out_len)
+static bool is_shared_like(const struct stat *st, const char *dir)
+{
+    struct stat of_dir;
+    return dir != NULL && stat(dir, &of_dir) == 0 && (of_dir.st_mode & S_IWGRP) != 0 && of_dir.st_gid == st->st_gid &&
+           (st->st_mode & S_IRWXO) == 0;
+}
+
+/* dir: NULL, or as for key_file_read_shared_secrets. */
+static enum err read_private(const char *path, const char *dir, char *out, size_t out_cap, size_t *out_len)
 {
     struct stat st;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -88,14 +96,19 @@ static enum err read_private(const char *path, char *out, size_t out_cap, size_t
     ssize_t n = fstat(fd, &st) == 0 ? read(fd, out, out_cap) : -1;
     (void)close(fd);
     *out_len = n < 0 ? 0 : (size_t)n;
-    return n < 0 ? ERR_IO : key_file_is_private(&st) ? OK : ERR_FORBIDDEN;
+    return n < 0 ? ERR_IO : key_file_is_private(&st) || is_shared_like(&st, dir) ? OK : ERR_FORBIDDEN;
 }
 
 enum err key_file_read_secrets(const char *path, struct secrets *out)
 {
+    return key_file_read_shared_secrets(path, NULL, out);
+}
+
+enum err key_file_read_shared_secrets(const char *path, const char *dir, struct secrets *out)
+{
     char text[SECRETS_MAX * (DIGITS + 1) + 1];
     size_t len;
-    enum err err = read_private(path, text, sizeof text, &len);
+    enum err err = read_private(path, dir, text, sizeof text, &len);
     bool good = err == OK && parse(text, len, out);
     sodium_memzero(text, sizeof text);
     return err != OK ? err : good ? OK : ERR_CORRUPT;
@@ -104,7 +117,7 @@ enum err key_file_read_secrets(const char *path, struct secrets *out)
 enum err key_file_read_password(const char *path, char *out, size_t out_cap)
 {
     size_t len;
-    enum err err = read_private(path, out, out_cap, &len);
+    enum err err = read_private(path, NULL, out, out_cap, &len);
     size_t line = 0;
     while (err == OK && line < len && out[line] != '\n' && out[line] != '\r' && out[line] != 0) {
         line++;

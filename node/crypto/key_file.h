@@ -31,5 +31,8 @@ bool key_file_is_private(const struct stat *st);
 void key_file_explain(const char *path, enum err err, char *out, size_t out_cap);
 /* Reads 1 to SECRETS_MAX secrets, one on each line. Errors: as key_file_read. */
 enum err key_file_read_secrets(const char *path, struct secrets *out);
+/* The same for a file in a directory that may be shared with a group, as Kubernetes does with a volume (fsGroup). If
+ * the file's group may write the directory, it is trusted with the file too. */
+enum err key_file_read_shared_secrets(const char *path, const char *dir, struct secrets *out);
 
 #endif

@@ -1,6 +1,5 @@
 #include "node/data/archive.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>
@@ -18,9 +17,12 @@
 #include "node/core/identity.h"
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
+#include "node/data/backup_catalog.h"
 #include "node/data/backup_files.h"
+#include "node/data/backup_output.h"
 #include "node/data/data_lock.h"
 #include "node/data/log_tail.h"
+#include "node/data/volume.h"
 #include "node/http/s3.h"
 #include "node/migrate/first_layout.h"
 #include "storage/backup.h"
@@ -29,7 +31,7 @@
 #include "storage/partition_metadata.h"
 #include "storage/segments.h"
 
-enum { RESTORE_BATCH = 5000, LATE_MS = 5000, TRIES = 6, COMMIT_WAIT_MS = 10000, LOOK_MS = 20 };
+enum { RESTORE_BATCH = 5000, LATE_MS = 5000, COMMIT_WAIT_MS = 10000, LOOK_MS = 20 };
 _Static_assert((int)KEY_FILE_BYTES == (int)BACKUP_KEY_BYTES, "a key file holds a backup's key");
 
 static int fail(const char *why, enum err err)
@@ -101,7 +103,8 @@ static enum err gather_secrets(const char *data, struct secrets *out)
         if (lstat(path, &st) != 0) {
             continue;
         }
-        TRY(key_file_read_secrets(path, &some));
+        TRY(strcmp(names[n], SEALED_OWN_SECRET) == 0 ? sealed_read_own(data, &some)
+                                                     : key_file_read_secrets(path, &some));
         for (unsigned i = 0; i < some.len && out->len < SECRETS_MAX; i++) {
             memcpy(out->list[out->len++], some.list[i], SECRET_BYTES);
         }
@@ -133,6 +136,36 @@ static uint64_t expected_bytes(const struct state *state, const char *files)
     return all;
 }
 
+/* A backup that gets its name here is an operator's: a node chooses the names of its own. */
+static struct backup_label manual_label(const struct backup_manifest *manifest)
+{
+    return (struct backup_label){.made_ms = manifest->created_ms, .cluster = manifest->cluster, .is_manual = true};
+}
+
+/* Writes the backup to the output, which is open already if it is a stream. In a directory it gets a name. */
+static enum err write_backup(const char *path, struct backup_output *output, const uint8_t *key, struct state *state,
+                             struct backup_manifest *manifest, char *why)
+{
+    char name[BACKUP_NAME_BYTES], named[PATH_MAX];
+    if (backup_is_place(path)) {
+        const struct backup_label label = manual_label(manifest);
+        backup_name_format(&label, name);
+        disk_path(path, name, named);
+        path = named;
+    }
+    TRY(output->is_stream ? OK : backup_output_open(output, path, why, BACKUP_WHY_BYTES));
+    enum err err = backup_send(output->file, key, state, manifest);
+    if (err == ERR_CORRUPT) {
+        (void)snprintf(why, BACKUP_WHY_BYTES, "the state is damaged: no backup is made of it");
+    } else if (err != OK) {
+        (void)snprintf(why, BACKUP_WHY_BYTES, "the backup %.200s cannot be written: %s", path,
+                       err == ERR_DISK_FULL        ? strerror(ENOSPC)
+                       : ferror(output->file) != 0 ? "its file system or its reader takes no more"
+                                                   : "the data directory cannot be read");
+    }
+    return err == OK ? backup_output_commit(output, key, why, BACKUP_WHY_BYTES) : err;
+}
+
 /* Sends the backup to a storage while it is made: nothing of it is on this disk. If a signal ends the process, nothing
  * of it stays in the storage. */
 static enum err send_backup(const struct backup_where *where, const uint8_t *key, struct state *state,
@@ -143,7 +176,11 @@ static enum err send_backup(const struct backup_where *where, const uint8_t *key
     const struct sigaction action = {.sa_handler = interrupt};
     (void)sigaction(SIGTERM, &action, NULL);
     (void)sigaction(SIGINT, &action, NULL);
-    TRY(backup_target_open(where, manifest->created_ms, &interrupted, &target, why));
+    if (signal(SIGHUP, SIG_IGN) != SIG_IGN) { /* nohup stays in effect */
+        (void)sigaction(SIGHUP, &action, NULL);
+    }
+    const struct backup_label label = manual_label(manifest);
+    TRY(backup_target_open(where, &label, &interrupted, &target, why));
     enum err err = s3_upload_new(target.s3, target.key, expected_bytes(state, manifest->files), &upload);
     if (err == OK) {
         err = backup_send(s3_upload_file(upload), key, state, manifest);
@@ -196,7 +233,8 @@ static int64_t catch_up(const char *data, archive_behind *ask_behind, struct sta
     return behind_ms;
 }
 
-static int backup(const char *data, archive_behind *ask_behind, const struct backup_where *where, const uint8_t *key)
+static int backup(const char *data, archive_behind *ask_behind, const struct backup_where *where,
+                  struct backup_output *output, const uint8_t *key)
 {
     struct identity identity;
     struct state *state;
@@ -206,7 +244,8 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
     }
     enum err err = identity_read(disk_posix(), data, "identity", &identity);
     if (err != OK) {
-        return fail("the data directory has no identity that can be read", err);
+        bool is_denied = volume_check_access(data, why, sizeof why) != OK;
+        return fail(is_denied ? why : "the data directory has no identity that can be read", err);
     }
     bool killed;
     if (!is_usable(data, identity.partitions + 1, &killed)) {
@@ -235,7 +274,7 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
     err = gather_secrets(data, &manifest.secrets);
     if (err == OK) {
         err = backup_is_remote(where->path) ? send_backup(where, key, state, &manifest, why)
-                                            : backup_write(where->path, key, state, &manifest, why, sizeof why);
+                                            : write_backup(where->path, output, key, state, &manifest, why);
     }
     state_close(state);
     sodium_memzero(&manifest.secrets, sizeof manifest.secrets);
@@ -268,7 +307,16 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
 int archive_backup(const char *data, archive_behind *ask_behind, const struct backup_where *where, const char *key_file)
 {
     uint8_t key[KEY_FILE_BYTES];
-    int code = read_key(key_file, key) ? backup(data, ask_behind, where, key) : 1;
+    char why[BACKUP_WHY_BYTES] = "";
+    struct backup_output output = {0};
+    /* A stream is opened first: nothing may be printed into it, and its reader must see its end after any error. */
+    enum err err =
+        backup_output_is_stream(where->path) ? backup_output_open(&output, where->path, why, sizeof why) : OK;
+    if (err != OK) {
+        return fail(why, err);
+    }
+    int code = read_key(key_file, key) ? backup(data, ask_behind, where, &output, key) : 1;
+    backup_output_close(&output);
     sodium_memzero(key, sizeof key);
     return code;
 }
@@ -280,7 +328,9 @@ static enum err receive(const struct backup_where *where, const uint8_t *key, co
                         struct backup_manifest *out_manifest, char *why)
 {
     struct backup_source source;
-    TRY(backup_source_open(where, &source, why));
+    char path[PATH_MAX];
+    TRY(backup_catalog_choose(where, key, path, why));
+    TRY(backup_source_open(&(struct backup_where){.path = path, .s3 = where->s3}, &source, why));
     enum err err = backup_receive(source.file, source.name, key, sink, out_manifest, why, BACKUP_WHY_BYTES);
     if (err != OK) {
         backup_source_explain(&source, why);
@@ -289,12 +339,31 @@ static enum err receive(const struct backup_where *where, const uint8_t *key, co
     return err;
 }
 
+/* wanted: the value of --cluster, or none. */
+static enum err check_cluster(struct id wanted, const struct backup_manifest *manifest, char *why)
+{
+    char cluster[BACKUP_CLUSTER_TEXT_BYTES];
+    if (id_is_none(wanted) || id_eq(wanted, manifest->cluster)) {
+        return OK;
+    }
+    backup_cluster_text(manifest->cluster, cluster);
+    (void)snprintf(why, BACKUP_WHY_BYTES, "the backup is of cluster %s, not of the one that --cluster names", cluster);
+    return ERR_CONFLICT;
+}
+
 static int verify(const struct backup_where *where, const uint8_t *key)
 {
     struct backup_manifest manifest;
     struct backup_sink nothing = {0};
     char why[BACKUP_WHY_BYTES] = "";
     enum err err = receive(where, key, &nothing, &manifest, why);
+    if (err == OK && check_cluster(where->cluster, &manifest, why) != OK) {
+        free(manifest.books);
+        err = ERR_CONFLICT;
+    }
+    if (err == ERR_CONFLICT) {
+        return fail(why, err);
+    }
     if (err != OK) {
         (void)printf("%s\n%s\n", err == ERR_CORRUPT ? "damaged" : "unreadable", why);
         return 1;
@@ -317,6 +386,7 @@ int archive_verify(const struct backup_where *where, const char *key_file)
 
 struct restore {
     const char *data, *with_log;
+    struct id cluster;          /* that the backup must be of, or none */
     char why[BACKUP_WHY_BYTES]; /* of an error here, not of the backup */
     char files[PATH_MAX];       /* the folder of people's files */
     struct log_tail tail;       /* of with_log, if that is not NULL */
@@ -448,19 +518,6 @@ static enum err begin_log(const struct restore *restore, const struct identity *
     return err;
 }
 
-static bool is_empty(const char *path)
-{
-    DIR *dir = disk_open_dir(path);
-    bool empty = dir != NULL || errno == ENOENT;
-    for (struct dirent *entry = dir == NULL ? NULL : readdir(dir); entry != NULL && empty; entry = readdir(dir)) {
-        empty = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
-    }
-    if (dir != NULL) {
-        (void)closedir(dir);
-    }
-    return empty;
-}
-
 /* Deletes what an unfinished restore has left, except its mark. */
 static void wipe(const char *data)
 {
@@ -513,6 +570,7 @@ static enum err restore_begin(void *ctx, const struct backup_manifest *manifest)
 {
     struct restore *restore = ctx;
     char path[PATH_MAX];
+    TRY(check_cluster(restore->cluster, manifest, restore->why));
     restore->manifest = manifest;
     TRY(check_versions(restore, manifest));
     if (restore->with_log != NULL) {
@@ -549,6 +607,7 @@ static enum err finish_directory(struct restore *restore)
     TRY(format_write(restore->data));
     TRY(write_secrets(restore->data, manifest->is_first_layout ? &restore->conversion.secrets : &manifest->secrets));
     TRY(identity_write(disk, restore->data, "identity", &identity));
+    TRY(volume_hand_over(restore->data, restore->why, sizeof restore->why));
     TRY(disk->remove(disk, mark));
     return disk->sync_dir(disk, restore->data);
 }
@@ -568,20 +627,24 @@ void archive_erase(const char *data)
     (void)rmdir(data);
 }
 
-static int restore(const struct backup_where *where, const uint8_t *key, const char *data, const char *with_log)
+static int restore(const struct backup_where *where, const char *key_file, const uint8_t *key, const char *data,
+                   const char *with_log)
 {
     struct backup_manifest manifest = {0};
-    struct restore restore = {.data = data, .with_log = with_log, .tail.lock = -1};
+    struct restore restore = {.data = data, .with_log = with_log, .cluster = where->cluster, .tail.lock = -1};
     struct backup_sink sink = {restore_begin, restore_row, restore_file, &restore};
     char why[BACKUP_WHY_BYTES], mark[PATH_MAX], begun[PATH_MAX];
     disk_path(data, RESTORE_MARK, mark);
     disk_path(data, RESTORE_MARK ".tmp", begun);
     bool again = access(mark, F_OK) == 0 || access(begun, F_OK) == 0;
-    if (!again && !is_empty(data)) {
-        return fail("the data directory is not empty: nothing was restored", ERR_CONFLICT);
+    const char *const inputs[] = {where->path, key_file, NULL};
+    enum err err =
+        again ? volume_check_access(data, why, sizeof why) : volume_check_unused(data, inputs, why, sizeof why);
+    if (err != OK) {
+        return fail(why, err);
     }
     bool was_there = access(data, F_OK) == 0;
-    enum err err = receive(where, key, &sink, &manifest, why);
+    err = receive(where, key, &sink, &manifest, why);
     err = err == OK ? finish_directory(&restore) : err;
     state_close(restore.state);
     if (err == OK) {
@@ -604,27 +667,22 @@ static int restore(const struct backup_where *where, const uint8_t *key, const c
     return err == OK ? 0 : fail(restore.why[0] != 0 ? restore.why : why, err);
 }
 
-int archive_list(const struct backup_where *where)
+int archive_list(const struct backup_where *where, const char *key_file)
 {
     char why[BACKUP_WHY_BYTES] = "";
-    struct backup_place *place;
-    struct buf list = {0};
-    enum err err = backup_place_new(where, TRIES, NULL, &place, why);
-    err = err == OK ? backup_place_list(place, &list, why) : err;
-    for (size_t at = 0; at < list.len && err == OK; at += sizeof(struct backup_entry)) {
-        struct backup_entry entry;
-        memcpy(&entry, list.ptr + at, sizeof entry);
-        (void)printf("%s %llu\n", entry.name, (unsigned long long)entry.bytes);
+    uint8_t key[KEY_FILE_BYTES];
+    if (key_file != NULL && !read_key(key_file, key)) {
+        return 1;
     }
-    buf_free(&list);
-    backup_place_free(place);
+    enum err err = backup_catalog_print(where, key_file != NULL ? key : NULL, why);
+    sodium_memzero(key, sizeof key);
     return err == OK ? 0 : fail(why, err);
 }
 
 int archive_restore(const struct backup_where *where, const char *key_file, const char *data, const char *with_log)
 {
     uint8_t key[KEY_FILE_BYTES];
-    int code = read_key(key_file, key) ? restore(where, key, data, with_log) : 1;
+    int code = read_key(key_file, key) ? restore(where, key_file, key, data, with_log) : 1;
     sodium_memzero(key, sizeof key);
     return code;
 }

@@ -2,49 +2,24 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/base/when.h"
+#include "node/data/backup_output.h"
 #include "node/http/s3.h"
 #include "storage/disk.h"
 
-static const char scheme[] = "s3://", prefix[] = "belfry-", suffix[] = ".backup";
-enum { TRIES = 6 };
+static const char scheme[] = "s3://", prefix[] = BACKUP_NAME_PREFIX, suffix[] = BACKUP_NAME_SUFFIX;
+enum { TRIES = 6, ABANDONED_MS = 24 * 3600 * 1000 };
 
 /* ---- names ---- */
 
 bool backup_is_remote(const char *path)
 {
     return strncmp(path, scheme, sizeof scheme - 1) == 0;
-}
-
-void backup_name(int64_t made_ms, char out[BACKUP_NAME_BYTES])
-{
-    char when[WHEN_TEXT_BYTES], digits[WHEN_TEXT_BYTES + 1];
-    size_t len = 0;
-    when_format(made_ms, when);
-    for (size_t i = 0; i < sizeof when; i++) {
-        if (when[i] != '-' && when[i] != ':' && when[i] != '.') {
-            digits[len++] = when[i];
-        }
-    }
-    digits[len] = 0;
-    (void)snprintf(out, BACKUP_NAME_BYTES, "%s%s%s", prefix, digits, suffix);
-}
-
-int64_t backup_name_ms(const char *name)
-{
-    const char *at = name + sizeof prefix - 1;
-    char when[WHEN_TEXT_BYTES + 1];
-    int64_t ms;
-    if (strlen(name) != sizeof prefix - 1 + sizeof "20261121T111145123Z" - 1 + sizeof suffix - 1) {
-        return 0;
-    }
-    (void)snprintf(when, sizeof when, "%.4s-%.2s-%.5s:%.2s:%.2s.%.4s", at, at + 4, at + 6, at + 11, at + 13, at + 15);
-    return when_parse(bytes_str(when), &ms) ? ms : 0;
 }
 
 static bool ends_as_backup(const char *name)
@@ -136,7 +111,8 @@ struct finding {
 static void add(struct buf *out, const char *name, uint64_t bytes)
 {
     struct backup_entry entry = {.bytes = bytes};
-    if (is_ours(name)) {
+    if (is_ours(name) && strchr(name, '/') == NULL) {
+        entry.label = backup_name_parse(name);
         (void)snprintf(entry.name, sizeof entry.name, "%s", name);
         buf_add(out, &entry, sizeof entry);
     }
@@ -145,7 +121,10 @@ static void add(struct buf *out, const char *name, uint64_t bytes)
 static void on_object(void *ctx, const char *key, uint64_t bytes)
 {
     const struct finding *finding = ctx;
-    add(finding->out, key + strlen(finding->place->dir), bytes);
+    size_t len = strlen(finding->place->dir);
+    if (strncmp(key, finding->place->dir, len) == 0) {
+        add(finding->out, key + len, bytes);
+    }
 }
 
 static void on_file(void *ctx, const char *name)
@@ -154,120 +133,129 @@ static void on_file(void *ctx, const char *name)
     char path[PATH_MAX];
     struct stat st;
     disk_path(finding->place->dir, name, path);
-    add(finding->out, name, stat(path, &st) == 0 ? (uint64_t)st.st_size : 0);
-}
-
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(((const struct backup_entry *)a)->name, ((const struct backup_entry *)b)->name);
+    if (is_ours(name) && stat(path, &st) == 0 && S_ISREG(st.st_mode)) {
+        add(finding->out, name, (uint64_t)st.st_size);
+    }
 }
 
 enum err backup_place_list(struct backup_place *place, struct buf *out, char *out_why)
 {
     struct finding finding = {place, out};
     char begin[S3_KEY_BYTES + BACKUP_NAME_BYTES];
-    size_t before = out->len;
     if (place->s3 != NULL) {
         (void)snprintf(begin, sizeof begin, "%.1024s%s", place->dir, prefix);
         return explain(place, s3_list(place->s3, begin, on_object, &finding), out_why);
     }
-    enum err err = disk_posix()->list(disk_posix(), place->dir, on_file, &finding);
-    if (out->len > before) {
-        qsort(out->ptr + before, (out->len - before) / sizeof(struct backup_entry), sizeof(struct backup_entry),
-              by_name);
+    return explain(place, disk_posix()->list(disk_posix(), place->dir, on_file, &finding), out_why);
+}
+
+/* The path of a file, or the key of an object. */
+static void path_of(const struct backup_place *place, const char *name, char out[PATH_MAX])
+{
+    if (place->s3 != NULL) {
+        (void)snprintf(out, PATH_MAX, "%.1024s%s", place->dir, name);
+    } else {
+        disk_path(place->dir, name, out);
     }
-    return explain(place, err, out_why);
+}
+
+FILE *backup_place_open(struct backup_place *place, const char *name)
+{
+    char path[PATH_MAX];
+    FILE *file;
+    path_of(place, name, path);
+    if (place->s3 == NULL) {
+        return fopen(path, "re");
+    }
+    return s3_download(place->s3, path, &file) == OK ? file : NULL;
 }
 
 /* ---- tidying up ---- */
 
-static enum err remove_one(struct backup_place *place, const char *name)
+enum err backup_place_remove(struct backup_place *place, const char *name, char *out_why)
 {
     char path[PATH_MAX];
+    path_of(place, name, path);
     if (place->s3 != NULL) {
-        (void)snprintf(path, sizeof path, "%.1024s%.64s", place->dir, name);
-        return s3_remove(place->s3, path);
+        return explain(place, s3_remove(place->s3, path), out_why);
     }
-    disk_path(place->dir, name, path);
-    return unlink(path) == 0 || errno == ENOENT ? OK : ERR_IO;
+    return explain(place, unlink(path) == 0 || errno == ENOENT ? OK : ERR_IO, out_why);
 }
 
-enum err backup_place_drop(struct backup_place *place, size_t keep, const char *made, char *out_why)
+/* A backup that this process makes, or has tried to. */
+struct attempt {
+    const char *key;
+    size_t name_at; /* in the key */
+    struct backup_label label;
+};
+
+/* Nothing shows whether somebody still works on an upload. A node's earlier uploads are superseded by its cluster's
+ * next one; an operator's, and those of release 0.1.0, which name no cluster, get a day. */
+static bool is_abandoned(void *ctx, const char *key)
 {
-    struct buf list = {0};
-    enum err err = backup_place_list(place, &list, out_why);
-    size_t len = list.len / sizeof(struct backup_entry);
-    for (size_t i = 0; i + keep < len && err == OK; i++) {
-        const struct backup_entry *entry = (const struct backup_entry *)(const void *)list.ptr + i;
-        if (strcmp(entry->name, made) != 0) { /* whatever the clock says */
-            err = explain(place, remove_one(place, entry->name), out_why);
-        }
+    const struct attempt *attempt = ctx;
+    if (strcmp(key, attempt->key) == 0) {
+        return true;
     }
-    buf_free(&list);
-    return err;
+    if (strncmp(key, attempt->key, attempt->name_at) != 0) {
+        return false;
+    }
+    struct backup_label other = backup_name_parse(key + attempt->name_at);
+    bool has_cluster = !id_is_none(other.cluster);
+    if (other.made_ms == 0 || (has_cluster && !id_eq(other.cluster, attempt->label.cluster))) {
+        return false;
+    }
+    bool is_superseded = has_cluster && !other.is_manual && !attempt->label.is_manual;
+    return other.made_ms + (is_superseded ? 0 : ABANDONED_MS) < attempt->label.made_ms;
 }
 
-/* An unfinished backup in a directory still has this name. */
-static void drop_half(void *ctx, const char *name)
+static enum err abort_abandoned(struct s3 *s3, const char *key, const struct backup_label *label)
 {
-    if (strncmp(name, prefix, sizeof prefix - 1) == 0 && strstr(name, ".backup.tmp") != NULL) {
-        (void)remove_one(ctx, name);
-    }
+    char begin[S3_KEY_BYTES + BACKUP_NAME_BYTES];
+    const char *slash = strrchr(key, '/');
+    struct attempt attempt = {key, slash == NULL ? 0 : (size_t)(slash + 1 - key), *label};
+    (void)snprintf(begin, sizeof begin, "%.*s%s", (int)attempt.name_at, key, prefix);
+    TRY(s3_upload_clean(s3, begin, is_abandoned, &attempt));
+    return s3_upload_clean(s3, key, is_abandoned, &attempt);
 }
 
 enum err backup_place_tidy(struct backup_place *place, const char *last, char *out_why)
 {
-    char begin[S3_KEY_BYTES + BACKUP_NAME_BYTES], whole[S3_KEY_BYTES + BACKUP_NAME_BYTES];
+    char key[PATH_MAX];
     if (place->s3 == NULL) {
-        return explain(place, disk_posix()->list(disk_posix(), place->dir, drop_half, place), out_why);
+        backup_output_clean(place->dir);
+        return OK;
     }
-    (void)snprintf(begin, sizeof begin, "%.1024s%s", place->dir, prefix);
-    (void)snprintf(whole, sizeof whole, "%.1024s%.63s", place->dir, last);
-    enum err err = s3_upload_clean(place->s3, begin, whole);
-    err = err == OK ? s3_upload_clean(place->s3, whole, whole) : err;
-    return explain(place, err, out_why);
+    const struct backup_label label = backup_name_parse(last);
+    path_of(place, last, key);
+    return explain(place, abort_abandoned(place->s3, key, &label), out_why);
 }
 
 /* ---- one backup ---- */
 
-/* The newest backup of a directory or PREFIX. */
-static enum err find_newest(const struct backup_where *where, char name[BACKUP_NAME_BYTES], char *out_why)
-{
-    struct backup_place *place;
-    struct buf list = {0};
-    TRY(backup_place_new(where, TRIES, NULL, &place, out_why));
-    enum err err = backup_place_list(place, &list, out_why);
-    if (err == OK && list.len == 0) {
-        (void)snprintf(out_why, BACKUP_WHY_BYTES, "there is no backup in %.200s", where->path);
-        err = ERR_NOT_FOUND;
-    }
-    if (err == OK) {
-        memcpy(name, list.ptr + list.len - sizeof(struct backup_entry), BACKUP_NAME_BYTES);
-    }
-    buf_free(&list);
-    backup_place_free(place);
-    return err;
-}
-
-static bool is_place(const char *path)
+bool backup_is_place(const char *path)
 {
     struct stat st;
-    return backup_is_remote(path) ? !ends_as_backup(path) : stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+    if (backup_is_remote(path)) {
+        return !ends_as_backup(path);
+    }
+    return strcmp(path, "-") != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
-enum err backup_target_open(const struct backup_where *where, int64_t made_ms, const atomic_bool *stop,
+enum err backup_target_open(const struct backup_where *where, const struct backup_label *label, const atomic_bool *stop,
                             struct backup_target *out, char *out_why)
 {
     char key[S3_KEY_BYTES], name[BACKUP_NAME_BYTES];
     uint64_t size;
     TRY(open_bucket(where, TRIES, stop, &out->s3, key, out_why));
-    backup_name(made_ms, name);
+    backup_name_format(label, name);
     (void)snprintf(out->key, sizeof out->key, "%s%s%s", key, key[0] == 0 || ends_as_backup(key) ? "" : "/",
                    ends_as_backup(key) ? "" : name);
     enum err err = s3_size(out->s3, out->key, &size);
     bool no_bucket = err == ERR_NOT_FOUND && strstr(s3_why(out->s3), "NoSuchBucket") != NULL;
     if ((err == ERR_NOT_FOUND && !no_bucket) ||
-        err == ERR_FORBIDDEN) { /* forbidden: it may be a key for writing alone */
+        err == ERR_FORBIDDEN) {                          /* forbidden: it may be a key for writing alone */
+        (void)abort_abandoned(out->s3, out->key, label); /* the key may lack the permission to list */
         return OK;
     }
     (void)snprintf(out_why, BACKUP_WHY_BYTES, "the backup %.200s cannot be written: %s", where->path,
@@ -278,22 +266,20 @@ enum err backup_target_open(const struct backup_where *where, int64_t made_ms, c
 
 enum err backup_source_open(const struct backup_where *where, struct backup_source *out, char *out_why)
 {
-    char name[BACKUP_NAME_BYTES], key[S3_KEY_BYTES];
-    struct backup_where one = *where;
+    char key[S3_KEY_BYTES];
     *out = (struct backup_source){0};
     (void)snprintf(out->name, sizeof out->name, "%s", where->path);
-    if (is_place(where->path)) {
-        TRY(find_newest(where, name, out_why));
-        size_t len = strlen(out->name);
-        (void)snprintf(out->name + len, sizeof out->name - len, "%s%s", out->name[len - 1] == '/' ? "" : "/", name);
+    bool is_stdin = strcmp(where->path, "-") == 0;
+    if (is_stdin && isatty(STDIN_FILENO) != 0) {
+        (void)snprintf(out_why, BACKUP_WHY_BYTES, "standard input is a terminal: redirect a backup to it");
+        return ERR_BAD_REQUEST;
     }
-    one.path = out->name;
     if (!backup_is_remote(out->name)) {
-        out->file = fopen(out->name, "re");
+        out->file = is_stdin ? fdopen(fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0), "r") : fopen(out->name, "re");
         (void)snprintf(out_why, BACKUP_WHY_BYTES, "the backup %.200s: %s", out->name, strerror(errno));
         return out->file != NULL ? OK : errno == ENOENT ? ERR_NOT_FOUND : ERR_IO;
     }
-    TRY(open_bucket(&one, TRIES, NULL, &out->s3, key, out_why));
+    TRY(open_bucket(where, TRIES, NULL, &out->s3, key, out_why));
     enum err err = s3_download(out->s3, key, &out->file);
     if (err != OK) {
         (void)snprintf(out_why, BACKUP_WHY_BYTES, "the backup %.200s: %s", out->name, s3_why(out->s3));

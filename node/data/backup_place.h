@@ -7,21 +7,20 @@
 
 #include "node/base/bytes.h"
 #include "node/base/err.h"
+#include "node/data/backup_name.h"
 #include "node/data/s3_account.h"
 
-enum { BACKUP_NAME_BYTES = 64, BACKUP_WHY_BYTES = 512 };
+enum { BACKUP_WHY_BYTES = 512 };
 
 struct backup_where {
     const char *path; /* DIR, s3://BUCKET/PREFIX, or either with the name of a backup behind it */
     struct s3_settings s3;
+    struct id cluster; /* whose backups a command means; none: not said */
 };
 
 bool backup_is_remote(const char *path) MUST_USE;
-
-/* belfry-20261121T111145123Z.backup: sorted by name, backups are in the order in which they were made. */
-void backup_name(int64_t made_ms, char out[BACKUP_NAME_BYTES]);
-/* The time in such a name; 0: it has none. */
-int64_t backup_name_ms(const char *name);
+/* Whether the path is a directory or a PREFIX, and not one backup. */
+bool backup_is_place(const char *path) MUST_USE;
 
 struct backup_place;
 
@@ -33,12 +32,16 @@ void backup_place_free(struct backup_place *place);
 struct backup_entry {
     char name[BACKUP_NAME_BYTES];
     uint64_t bytes;
+    struct backup_label label;
+    bool is_inspected; /* backup_catalog.h has tried the key on its manifest */
 };
-/* Adds the entries of all backups there to a buffer, the oldest first. */
+/* Adds the entries of all backups there to a buffer, in no order. Their labels are those of their names. */
 enum err backup_place_list(struct backup_place *place, struct buf *out, char *out_why) MUST_USE;
-/* Deletes all but the newest `keep` backups. `made` stays in any case. */
-enum err backup_place_drop(struct backup_place *place, size_t keep, const char *made, char *out_why) MUST_USE;
-/* Deletes what is left of backups that were never finished, up to the one named `last`. */
+/* Opens a backup for reading, or returns NULL. Close the file before the place is freed. */
+FILE *backup_place_open(struct backup_place *place, const char *name);
+enum err backup_place_remove(struct backup_place *place, const char *name, char *out_why) MUST_USE;
+/* Deletes what is left of unfinished backups after the attempt named `last`. It spares those that may still be running,
+ * and the uploads of other clusters. */
 enum err backup_place_tidy(struct backup_place *place, const char *last, char *out_why) MUST_USE;
 
 /* ---- one backup, for the commands ---- */
@@ -46,13 +49,14 @@ enum err backup_place_tidy(struct backup_place *place, const char *last, char *o
 /* Where a new backup goes in a storage. */
 struct backup_target {
     struct s3 *s3;
-    char key[1100];
+    char key[1200];
 };
-/* To a PREFIX it adds a name. Errors: ERR_CONFLICT (there is such a backup) and others. Free the s3 in the end. */
-enum err backup_target_open(const struct backup_where *where, int64_t made_ms, const atomic_bool *stop,
+/* To a PREFIX it adds the label's name. It aborts what interrupted uploads have left. Errors: ERR_CONFLICT (there is
+ * such a backup) and others. Free the s3 in the end. */
+enum err backup_target_open(const struct backup_where *where, const struct backup_label *label, const atomic_bool *stop,
                             struct backup_target *out, char *out_why) MUST_USE;
 
-/* A backup that is read: of a directory or a PREFIX it is the newest one. */
+/* A backup that is read. The path "-" is standard input. */
 struct backup_source {
     FILE *file;
     struct s3 *s3; /* NULL: it is a file */

@@ -1,6 +1,7 @@
 #include "node/data/backups.h"
 
 #include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -9,8 +10,9 @@
 #include "node/base/cond.h"
 #include "node/base/log.h"
 #include "node/base/when.h"
+#include "node/crypto/key_file.h"
+#include "node/data/backup_catalog.h"
 #include "node/data/backup_drill.h"
-#include "node/data/backup_place.h"
 #include "node/partition/partition.h"
 
 enum {
@@ -35,9 +37,11 @@ struct backups {
     const struct node *node;
     pthread_t thread;
     struct backup_process process;
-    atomic_bool cut;       /* ends what the thread asks a storage */
-    unsigned undrilled;    /* backups made since the last drill; the thread's alone */
-    pthread_mutex_t mutex; /* protects the members below */
+    atomic_bool cut;               /* ends what the thread asks a storage */
+    unsigned undrilled;            /* backups made since the last drill; the thread's alone */
+    struct backup_catalog catalog; /* as of the last look; the thread's alone */
+    struct buf reported;           /* the ids of the foreign clusters that the log has named; the thread's alone */
+    pthread_mutex_t mutex;         /* protects the members below */
     pthread_cond_t wake;
     int64_t every_s, keep, drill_every;
     int64_t planned_s; /* the every_s by which the thread waits */
@@ -48,38 +52,85 @@ struct backups {
     int64_t behind_ms;  /* so much the last backup made here lacks; -1: not known */
     int64_t drilled_ms; /* the end of the last good drill */
     uint64_t bytes;     /* of the last backup */
+    size_t foreign;     /* backups in the catalog that are not known to be this cluster's */
 };
 
 static struct backup_where where(const struct backups *backups)
 {
-    return (struct backup_where){backups->dir, {backups->endpoint, backups->region, backups->credentials}};
+    return (struct backup_where){.path = backups->dir,
+                                 .s3 = {backups->endpoint, backups->region, backups->credentials}};
 }
 
 /* ---- what is there ---- */
 
-/* Adds the entries of all backups. A storage that does not answer is asked again at the next look. */
-static enum err list(struct backups *backups, struct buf *out, char *out_why)
+/* Warns once of each foreign cluster. */
+static void report_foreign(struct backups *backups, const struct backup_entry *entry)
+{
+    const struct id *cluster = &entry->label.cluster;
+    char theirs[BACKUP_CLUSTER_TEXT_BYTES], ours[BACKUP_CLUSTER_TEXT_BYTES];
+    for (size_t at = 0; at < backups->reported.len; at += sizeof *cluster) {
+        if (memcmp(backups->reported.ptr + at, cluster, sizeof *cluster) == 0) {
+            return;
+        }
+    }
+    buf_add(&backups->reported, cluster, sizeof *cluster);
+    backup_cluster_text(*cluster, theirs);
+    backup_cluster_text(backups->node->cluster_id, ours);
+    if (id_is_none(*cluster)) {
+        log_text(backups->node->log, LOG_WARN, "found backups of an unknown cluster",
+                 "--backup-key-file does not open %s in %s; such backups are neither counted nor deleted", entry->name,
+                 backups->dir);
+    } else {
+        log_text(backups->node->log, LOG_WARN, "found backups of another cluster",
+                 "%s has backups of cluster %s, and this is cluster %s; they are neither counted nor deleted. If this "
+                 "node has lost its data, stop it and restore one of them",
+                 backups->dir, theirs, ours);
+    }
+}
+
+static enum err read_catalog(struct backups *backups, struct backup_place *place, char *out_why)
+{
+    uint8_t key[KEY_FILE_BYTES];
+    size_t foreign = 0;
+    bool has_key = key_file_read(backups->key_file, key) == OK;
+    enum err err = backup_catalog_read(&backups->catalog, place, has_key ? key : NULL, out_why);
+    sodium_memzero(key, sizeof key);
+    TRY(err);
+    for (size_t i = 0; i < backups->catalog.len; i++) {
+        if (!id_eq(backups->catalog.entries[i].label.cluster, backups->node->cluster_id)) {
+            report_foreign(backups, &backups->catalog.entries[i]);
+            foreign++;
+        }
+    }
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    backups->foreign = foreign;
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    return OK;
+}
+
+/* Reads the catalog. A storage that does not answer is asked again at the next look. */
+static enum err list(struct backups *backups, char *out_why)
 {
     const struct backup_where place_where = where(backups);
     struct backup_place *place;
     TRY(backup_place_new(&place_where, 1, &backups->cut, &place, out_why));
-    enum err err = backup_place_list(place, out, out_why);
+    enum err err = read_catalog(backups, place, out_why);
     backup_place_free(place);
     return err;
 }
 
-/* Looks for the newest backup, which another node may have made. Returns the time in its name, 0: none. */
+/* Looks for this cluster's newest backup, which another node may have made. Returns the time in its name, 0: none. */
 static int64_t look(struct backups *backups)
 {
-    struct buf entries = {0};
     char why[BACKUP_WHY_BYTES] = "";
     int64_t now_ms = clock_wall_ms(clock_system()), newest_ms = 0;
-    enum err err = list(backups, &entries, why);
-    for (size_t at = 0; at < entries.len; at += sizeof(struct backup_entry)) {
-        int64_t ms = backup_name_ms((const char *)entries.ptr + at);
-        newest_ms = ms > newest_ms ? ms : newest_ms;
+    enum err err = list(backups, why);
+    for (size_t i = 0; i < backups->catalog.len && err == OK; i++) {
+        const struct backup_entry *entry = &backups->catalog.entries[i];
+        if (backup_is_managed_by(entry, backups->node->cluster_id) && entry->label.made_ms > newest_ms) {
+            newest_ms = entry->label.made_ms;
+        }
     }
-    buf_free(&entries);
     if (err != OK && err != ERR_NOT_FOUND && !atomic_load(&backups->cut)) {
         log_text(backups->node->log, LOG_WARN, "the place of the backups cannot be read", "%s: %s", backups->dir, why);
     }
@@ -97,22 +148,23 @@ static uint64_t tidy(struct backups *backups, const char *made, bool good, size_
 {
     const struct backup_where place_where = where(backups);
     struct backup_place *place;
-    struct buf entries = {0};
     char why[BACKUP_WHY_BYTES] = "";
     uint64_t bytes = 0;
     enum err err = backup_place_new(&place_where, 2, &backups->cut, &place, why);
     if (err == OK) {
-        err = good ? backup_place_list(place, &entries, why) : OK;
-        err = err == OK ? backup_place_tidy(place, made, why) : err;
-        err = err == OK && good ? backup_place_drop(place, keep, made, why) : err;
+        err = good ? read_catalog(backups, place, why) : OK;
+        if (err == OK && good) {
+            err = backup_catalog_prune(&backups->catalog, place, backups->node->cluster_id, keep, made, why);
+        }
+        enum err tidied = backup_place_tidy(place, made, why); /* also without the permission to delete objects */
+        err = err == OK ? tidied : err;
         backup_place_free(place);
     }
-    for (size_t at = 0; at < entries.len; at += sizeof(struct backup_entry)) {
-        struct backup_entry entry;
-        memcpy(&entry, entries.ptr + at, sizeof entry);
-        bytes = strcmp(entry.name, made) == 0 ? entry.bytes : bytes;
+    for (size_t i = 0; i < backups->catalog.len; i++) {
+        if (strcmp(backups->catalog.entries[i].name, made) == 0) {
+            bytes = backups->catalog.entries[i].bytes;
+        }
     }
-    buf_free(&entries);
     if (err != OK && !atomic_load(&backups->cut)) {
         log_text(backups->node->log, LOG_WARN, "old or unfinished backups cannot be deleted", "%s: %s", backups->dir,
                  why);
@@ -179,7 +231,9 @@ static void make_one(struct backups *backups)
         (void)mkdir(backups->dir, 0750);
     }
     int64_t newest_ms = look(backups); /* may be ahead of the clock; the new name must still sort last */
-    backup_name(now_ms > newest_ms ? now_ms : newest_ms + 1, name);
+    const struct backup_label label = {.made_ms = now_ms > newest_ms ? now_ms : newest_ms + 1,
+                                       .cluster = backups->node->cluster_id};
+    backup_name_format(&label, name);
     disk_path(backups->dir, name, file);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     backups->running = true;
@@ -212,7 +266,7 @@ static void make_one(struct backups *backups)
     backups->behind_ms = behind_ms;
     if (good) {
         backups->good_ms = now_ms;
-        backups->named_ms = backup_name_ms(name);
+        backups->named_ms = label.made_ms;
         backups->newest_ms = behind_ms >= 0 ? now_ms - behind_ms : backups->newest_ms;
     }
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
@@ -326,6 +380,8 @@ void backups_free(struct backups *backups)
     (void)pthread_cond_destroy(&backups->wake);
     (void)pthread_mutex_destroy(&backups->mutex);
     backup_process_close(&backups->process);
+    backup_catalog_close(&backups->catalog);
+    buf_free(&backups->reported);
     free(backups);
 }
 
@@ -373,12 +429,14 @@ struct backups_out {
     struct fieldset set;
     bool running;
     struct run_out last, drill;
-    int64_t newest_at;
+    int64_t newest_at, foreign_backups;
 };
 const struct field backups_fields[] = {FIELD_BOOL(1, backups_out, running, FIELD_REQUIRED),
                                        FIELD_OBJECT(2, backups_out, last, last_fields, FIELD_REQUIRED | FIELD_NULLABLE),
                                        FIELD_TIME(3, backups_out, newest_at, 0),
-                                       FIELD_OBJECT(4, backups_out, drill, drill_fields, 0), FIELDS_NAMED("Backups")};
+                                       FIELD_OBJECT(4, backups_out, drill, drill_fields, 0),
+                                       FIELD_INT(5, backups_out, foreign_backups, 0, INT64_MAX, 0),
+                                       FIELDS_NAMED("Backups")};
 
 /* `required`: how many fields of its table are always there. */
 static struct run_out say(const struct run *run, unsigned required)
@@ -413,6 +471,10 @@ void backups_pack(struct backups *backups, struct buf *out)
         answer.drill.set.has |= drill->said[0] != 0 ? field_bit(4) : 0;
         answer.set.has |= field_bit(3);
     }
+    if (backups->foreign > 0) {
+        answer.foreign_backups = (int64_t)backups->foreign;
+        answer.set.has |= field_bit(4);
+    }
     field_pack(out, backups_fields, &answer);
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
 }
@@ -424,6 +486,7 @@ void backups_figures(struct backups *backups, struct backups_figures *out)
                                     .behind_ms = backups->last.any ? backups->behind_ms : 0,
                                     .drilled_ms = backups->drilled_ms,
                                     .every_ms = backups->every_s * 1000,
+                                    .foreign = backups->foreign,
                                     .failed = backups->last.any && !backups->last.good,
                                     .drill_failed = backups->drill.any && !backups->drill.good};
     out->drill_ms = backups->drill.any ? backups->drill.finished_ms - backups->drill.started_ms : 0;
@@ -443,4 +506,7 @@ void backups_describe(struct backups *backups, struct buf *out)
     }
     buf_printf(out, "%s%s", figures.failed ? "; the last one failed" : "",
                figures.drill_failed ? "; the last one that was restored as a drill is not good" : "");
+    if (figures.foreign > 0) {
+        buf_printf(out, "; backups of another cluster in the same place: %zu", figures.foreign);
+    }
 }

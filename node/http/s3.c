@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-enum { PARTS_MAX = 10000, QUERY_BYTES = 4096 };
+enum { PARTS_MAX = 10000, QUERY_BYTES = 4096, FIRST_PIECE_BYTES = 128 << 10, PAGES_MAX = 10000 };
 
 bool s3_is_key(const char *key)
 {
@@ -32,18 +32,27 @@ static bool copy_text(struct bytes text, char *out, size_t cap)
     return fits;
 }
 
+static bool has_text(struct bytes response, const char *text)
+{
+    return response.len > 0 && memmem(response.ptr, response.len, text, strlen(text)) != NULL;
+}
+
 /* ---- lists ---- */
 
 struct listing {
     void (*each)(void *ctx, const char *key, uint64_t bytes);
     void *ctx;
     char last[S3_KEY_BYTES];
+    char token[QUERY_BYTES]; /* leads to the next page; empty: `last` does */
+    bool has_more;
 };
 
-/* Names with characters that belfry does not use are somebody else's; they count for the next page alone. */
+/* Names with characters that belfry does not use are somebody else's; they count for the next page alone. Returns false
+ * if the page is not a whole list, or does not say how to go on. */
 static bool read_page(struct listing *listing, struct bytes page)
 {
-    struct bytes rest = page, item, key, size, more;
+    struct bytes rest = page, item, key, size, more, token = BYTES_NONE;
+    bool has_keys = false;
     while (s3_next_text(&rest, "Contents", &item)) {
         struct bytes in_item = item;
         char digits[24];
@@ -51,34 +60,52 @@ static bool read_page(struct listing *listing, struct bytes page)
             !s3_next_text(&in_item, "Size", &size) || !copy_text(size, digits, sizeof digits)) {
             return false;
         }
+        has_keys = true;
         if (s3_is_key(listing->last)) {
             listing->each(listing->ctx, listing->last, strtoull(digits, NULL, 10));
         }
     }
-    return s3_next_text(&page, "IsTruncated", &more) && bytes_is(more, "true") && listing->last[0] != 0;
+    rest = page;
+    listing->has_more = s3_next_text(&rest, "IsTruncated", &more) && bytes_is(more, "true");
+    rest = page;
+    bool has_token = s3_next_text(&rest, "NextContinuationToken", &token) && token.len > 0;
+    bool advances = has_token ? !bytes_is(token, listing->token) : has_keys;
+    (void)copy_text(has_token ? token : BYTES_LIT(""), listing->token, sizeof listing->token);
+    return has_text(page, "</ListBucketResult>") && (advances || !listing->has_more);
+}
+
+static enum err list_page(struct s3 *s3, const char *prefix, struct listing *listing)
+{
+    struct buf query = {0};
+    if (listing->token[0] != 0) {
+        buf_add_lit(&query, "continuation-token=");
+        add_value(&query, bytes_str(listing->token));
+        buf_add_char(&query, '&');
+    }
+    buf_add_lit(&query, "list-type=2&prefix=");
+    add_value(&query, bytes_str(prefix));
+    if (listing->token[0] == 0 && listing->last[0] != 0) {
+        buf_add_lit(&query, "&start-after=");
+        add_value(&query, bytes_str(listing->last));
+    }
+    buf_add_char(&query, 0);
+    struct s3_request request = {.method = "GET", .key = "", .query = (const char *)query.ptr};
+    enum err err = s3_send(s3, &request);
+    if (err == OK && !read_page(listing, buf_bytes(&request.answer))) {
+        err = s3_refuse(s3, "the storage sent an incomplete list of objects");
+    }
+    buf_free(&request.answer);
+    buf_free(&query);
+    return err;
 }
 
 enum err s3_list(struct s3 *s3, const char *prefix, void (*each)(void *ctx, const char *key, uint64_t bytes), void *ctx)
 {
-    struct listing listing = {.each = each, .ctx = ctx};
-    bool more = true;
-    enum err err = OK;
-    while (more && err == OK) {
-        struct buf query = {0};
-        buf_add_lit(&query, "list-type=2&prefix=");
-        add_value(&query, bytes_str(prefix));
-        if (listing.last[0] != 0) {
-            buf_add_lit(&query, "&start-after=");
-            add_value(&query, bytes_str(listing.last));
-        }
-        buf_add_char(&query, 0);
-        struct s3_request request = {.method = "GET", .key = "", .query = (const char *)query.ptr};
-        err = s3_send(s3, &request);
-        more = err == OK && read_page(&listing, buf_bytes(&request.answer));
-        buf_free(&request.answer);
-        buf_free(&query);
+    struct listing listing = {.each = each, .ctx = ctx, .has_more = true};
+    for (unsigned pages = 0; pages < PAGES_MAX && listing.has_more; pages++) {
+        TRY(list_page(s3, prefix, &listing));
     }
-    return err;
+    return listing.has_more ? s3_refuse(s3, "the storage's list of objects does not end") : OK;
 }
 
 enum err s3_remove(struct s3 *s3, const char *key)
@@ -100,6 +127,9 @@ enum err s3_size(struct s3 *s3, const char *key, uint64_t *out_bytes)
 
 /* ---- sending ---- */
 
+/* Without a type libcurl sends that of a form, whose body AWS takes for parameters. */
+static const char octet_stream[] = "Content-Type: application/octet-stream", xml[] = "Content-Type: application/xml";
+
 struct s3_upload {
     struct s3 *s3;
     char key[S3_KEY_BYTES];
@@ -120,8 +150,15 @@ static enum err send_part(struct s3_upload *upload)
     if (upload->count > PARTS_MAX || len >= (int)sizeof query) {
         return s3_refuse(upload->s3, "the state grew too fast for the parts of this upload: try again");
     }
-    struct s3_request request = {.method = "PUT", .key = upload->key, .query = query, .body = buf_bytes(&upload->part)};
+    struct s3_request request = {.method = "PUT",
+                                 .key = upload->key,
+                                 .query = query,
+                                 .headers = {octet_stream},
+                                 .body = buf_bytes(&upload->part)};
     enum err err = s3_send(upload->s3, &request);
+    if (err == OK && request.etag[0] == 0) {
+        err = s3_refuse(upload->s3, "the storage did not confirm a part: its response has no ETag");
+    }
     buf_printf(&upload->parts, "<Part><PartNumber>%u</PartNumber><ETag>%s</ETag></Part>", upload->count, request.etag);
     buf_free(&request.answer);
     upload->sent += upload->part.len;
@@ -147,7 +184,7 @@ static ssize_t take_written(void *cookie, const char *from, size_t len)
 
 enum err s3_upload_new(struct s3 *s3, const char *key, uint64_t expected, struct s3_upload **out)
 {
-    struct s3_request request = {.method = "POST", .key = key, .query = "uploads="};
+    struct s3_request request = {.method = "POST", .key = key, .query = "uploads=", .headers = {octet_stream}};
     enum err err = s3_send(s3, &request);
     struct bytes answer = buf_bytes(&request.answer), id = BYTES_NONE;
     if (err == OK && !s3_next_text(&answer, "UploadId", &id)) {
@@ -184,19 +221,29 @@ static enum err give_up(struct s3 *s3, const char *key, const char *id, bool is_
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static bool is_stored(const struct s3_upload *upload)
+{
+    uint64_t size = 0;
+    return s3_size(upload->s3, upload->key, &size) == OK && size == upload->sent;
+}
+
+/* The storage sends status 200 before it begins to assemble the parts, so only the body confirms the object. Without
+ * that, the object itself must: an earlier try may have made it, or the response may have been cut short. */
 static enum err put_together(struct s3_upload *upload)
 {
     char query[QUERY_BYTES];
     struct buf body = {0};
-    uint64_t size = 0;
     buf_add_lit(&body, "<CompleteMultipartUpload xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">");
     buf_add_bytes(&body, buf_bytes(&upload->parts));
     buf_add_lit(&body, "</CompleteMultipartUpload>");
     (void)snprintf(query, sizeof query, "uploadId=%s", (const char *)upload->id.ptr);
-    struct s3_request request = {.method = "POST", .key = upload->key, .query = query, .body = buf_bytes(&body)};
+    struct s3_request request = {
+        .method = "POST", .key = upload->key, .query = query, .headers = {xml}, .body = buf_bytes(&body)};
     enum err err = s3_send(upload->s3, &request);
-    if (err == ERR_NOT_FOUND && s3_size(upload->s3, upload->key, &size) == OK && size == upload->sent) {
-        err = OK; /* an earlier try had done it, and its answer was lost */
+    if (err == OK && !has_text(buf_bytes(&request.answer), "</CompleteMultipartUploadResult>")) {
+        err = is_stored(upload) ? OK : s3_refuse(upload->s3, "the storage did not confirm the object");
+    } else if (err == ERR_NOT_FOUND && is_stored(upload)) {
+        err = OK;
     }
     buf_free(&request.answer);
     buf_free(&body);
@@ -223,8 +270,9 @@ enum err s3_upload_end(struct s3_upload *upload, bool good)
     return err;
 }
 
-/* Gives up the uploads of a page of the list, but for those of objects behind `last`. */
-static enum err clean_page(struct s3 *s3, struct bytes page, const char *last)
+/* Gives up the abandoned uploads of a page of the list. */
+static enum err clean_page(struct s3 *s3, struct bytes page, bool (*is_abandoned)(void *ctx, const char *key),
+                           void *ctx)
 {
     struct bytes upload, key, id;
     enum err err = OK;
@@ -232,7 +280,7 @@ static enum err clean_page(struct s3 *s3, struct bytes page, const char *last)
         struct bytes in_upload = upload;
         char name[S3_KEY_BYTES];
         if (s3_next_text(&upload, "Key", &key) && s3_next_text(&in_upload, "UploadId", &id) &&
-            copy_text(key, name, sizeof name) && s3_is_key(name) && strcmp(name, last) <= 0) {
+            copy_text(key, name, sizeof name) && s3_is_key(name) && is_abandoned(ctx, name)) {
             struct buf value = {0};
             add_value(&value, id);
             buf_add_char(&value, 0);
@@ -243,7 +291,7 @@ static enum err clean_page(struct s3 *s3, struct bytes page, const char *last)
     return err;
 }
 
-enum err s3_upload_clean(struct s3 *s3, const char *prefix, const char *last)
+enum err s3_upload_clean(struct s3 *s3, const char *prefix, bool (*is_abandoned)(void *ctx, const char *key), void *ctx)
 {
     struct buf query = {0};
     buf_add_lit(&query, "prefix=");
@@ -252,7 +300,7 @@ enum err s3_upload_clean(struct s3 *s3, const char *prefix, const char *last)
     buf_add_char(&query, 0);
     struct s3_request request = {.method = "GET", .key = "", .query = (const char *)query.ptr};
     enum err err = s3_send(s3, &request); /* the first thousand: the next backup finds the rest */
-    err = err == OK ? clean_page(s3, buf_bytes(&request.answer), last) : err;
+    err = err == OK ? clean_page(s3, buf_bytes(&request.answer), is_abandoned, ctx) : err;
     buf_free(&request.answer);
     buf_free(&query);
     return err;
@@ -271,8 +319,9 @@ struct download {
 static enum err next_piece(struct download *download)
 {
     char range[64];
+    unsigned bytes = download->next == 0 ? FIRST_PIECE_BYTES : S3_PART_BYTES; /* some read only the beginning */
     (void)snprintf(range, sizeof range, "Range: bytes=%llu-%llu", (unsigned long long)download->next,
-                   (unsigned long long)download->next + S3_PART_BYTES - 1);
+                   (unsigned long long)download->next + bytes - 1);
     struct s3_request request = {.method = "GET",
                                  .key = download->key,
                                  .headers = {range, download->same[0] == 0 ? NULL : download->same},

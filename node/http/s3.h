@@ -33,11 +33,13 @@ struct s3_upload;
 enum err s3_upload_new(struct s3 *s3, const char *key, uint64_t expected, struct s3_upload **out) MUST_USE;
 /* What the caller writes here is sent. Only s3_upload_end closes the file. */
 FILE *s3_upload_file(struct s3_upload *upload);
-/* Frees the upload. If `good` is true and nothing has failed, the object gets its name. Else nothing of it is left. */
+/* Frees the upload. If `good` is true and nothing has failed, the object gets its name. Else nothing of it is left.
+ * OK means that the storage has confirmed the object. */
 enum err s3_upload_end(struct s3_upload *upload, bool good) MUST_USE;
-/* Gives up the uploads that others have left unfinished: of all objects whose names begin with the prefix and do not
- * come after `last`. Some storages (MinIO) list uploads only if the prefix is the whole name. */
-enum err s3_upload_clean(struct s3 *s3, const char *prefix, const char *last) MUST_USE;
+/* Gives up the uploads that others have left unfinished: of all objects whose names begin with the prefix and that
+ * is_abandoned selects. Some storages (MinIO) list uploads only if the prefix is the whole name. */
+enum err s3_upload_clean(struct s3 *s3, const char *prefix, bool (*is_abandoned)(void *ctx, const char *key),
+                         void *ctx) MUST_USE;
 
 /* Opens an object for reading. The caller closes the file, and does so before s3_free. If the object is replaced
  * meanwhile, reading fails. */

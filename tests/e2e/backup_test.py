@@ -284,15 +284,16 @@ class Backup(NodeTest):
 
     def test_on_a_schedule_and_asked_for(self):
         where, conf = self.node.dir + "/scheduled", self.node.dir + "/c.conf"
-        ahead = where + "/belfry-20990101T000000000Z.backup"  # by a clock that was wrong for a while
         os.mkdir(where)
-        open(ahead, "w").close()
         def every(seconds):
             with open(conf, "w") as f:
                 f.write("backup-every-s = %d\n" % seconds)
         every(3600)
         node = Node("--backup-dir", where, "--backup-key-file", self.key, "--config", conf, "--backup-keep", "2").start()
         self.addCleanup(node.close)
+        cluster = re.search("cluster (.*)", open(node.data + "/identity").read()).group(1)
+        ahead = where + "/belfry-20990101T000000000Z-%s.backup" % cluster  # by a clock that was wrong for a while
+        open(ahead, "w").close()
         every(1)
         node.process.send_signal(signal.SIGHUP)
         admin = node.signup("boss")

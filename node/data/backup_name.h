@@ -1,0 +1,29 @@
+/* The names that belfry gives to backups. Sorted by name, they are in the order in which they were made.
+ *
+ *     belfry-20261121T111145123Z-CLUSTER.backup          a node made it, and nodes of that cluster may delete it
+ *     belfry-20261121T111145123Z-CLUSTER-manual.backup   an operator ran `belfry backup`; no node deletes it
+ *     belfry-20261121T111145123Z.backup                  release 0.1.0 made it; only its manifest names the cluster
+ *
+ * Release 0.1.0 ignores names of 64 characters or more, so its nodes never delete the first two kinds. */
+#ifndef BELFRY_BACKUP_NAME_H
+#define BELFRY_BACKUP_NAME_H
+
+#include "node/base/id.h"
+
+#define BACKUP_NAME_PREFIX "belfry-"
+#define BACKUP_NAME_SUFFIX ".backup"
+
+enum { BACKUP_NAME_BYTES = 96 };
+
+struct backup_label {
+    int64_t made_ms;   /* 0: unknown */
+    struct id cluster; /* none: unknown */
+    bool is_manual;
+};
+
+/* The label must have a cluster. */
+void backup_name_format(const struct backup_label *label, char out[BACKUP_NAME_BYTES]);
+/* A name of any other form than those above was chosen by an operator: it is manual, without time and cluster. */
+struct backup_label backup_name_parse(const char *name);
+
+#endif
