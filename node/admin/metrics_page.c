@@ -254,6 +254,9 @@ static void write_backups(const struct node *node, struct buf *out)
                    "How much the last backup of this node lacks of what others had acknowledged; -1: not known.",
                    figures.behind_ms < 0 ? -1 : (double)figures.behind_ms / 1000);
     metrics_single(out, "belfry_backup_failed", "gauge", "1 when the last backup of this node failed.", figures.failed);
+    metrics_single(out, "belfry_backup_foreign", "gauge",
+                   "Backups in --backup-dir that are of another cluster, or of an unknown one.",
+                   (double)figures.foreign);
     metrics_single(
         out, "belfry_backup_drill_last_success_seconds", "gauge",
         "When a backup was last restored as a drill and found good, seconds since 1970; 0: not since the start.",
