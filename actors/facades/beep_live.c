@@ -188,6 +188,7 @@ static enum err hear(struct query_context *ctx, const void *raw, uint64_t *curso
     memcpy(channel + ID_TEXT_BYTES + 1, subscription.position.ptr, POSITION_CHARS);
     struct live_in live = {.channels = bytes_of(channel, ID_TEXT_BYTES + 1 + POSITION_CHARS)};
     enum err err = message_live_stream(ctx, &live, cursor, room, &events);
+    ctx->stream->more = ctx->stream->more || events.len >= room; /* `out` may get less, and look like the end */
     struct bytes rest = buf_bytes(&events);
     while (err == OK && event_list_next(&rest, &event)) {
         err = tell_message(ctx, &subscription, &event, out);

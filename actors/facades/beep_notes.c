@@ -170,6 +170,7 @@ static enum err tell_requests(struct query_context *ctx, struct place *place, si
     struct buf events = {0};
     struct listed_event event;
     enum err err = events_write(ctx->rows(ctx, id_partition(me)), me, &place->events, room, &events);
+    ctx->stream->more = events.len >= room; /* `out` may get less, and look like the end */
     struct bytes rest = buf_bytes(&events);
     while (err == OK && event_list_next(&rest, &event)) {
         if (!bytes_is(event.type, "friend.asked")) {

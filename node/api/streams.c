@@ -146,6 +146,7 @@ enum err stream_open(struct stream *stream)
     list_init(&stream->ready);
     list_init(&stream->sources);
     list_init(&stream->news);
+    set_ready(stream); /* sends what the owner writes first, even if no source has events */
     set_count(streams, 1);
     if (streams->check.slot == 0) {
         worker_timer(&worker->worker, &streams->check, CHECK_MS);
@@ -490,6 +491,11 @@ static void run_steps(struct stream_source *source)
 /* Handles one source that may have new events. The stream may be freed afterwards. */
 static void run(struct stream *stream)
 {
+    /* Output of the owner, such as the head of a response, may still be buffered. It counts against the client's room,
+     * and the client cannot take what was never sent. */
+    if (conn_pending(stream->conn) > 0 && !conn_flush(stream->conn)) {
+        return;
+    }
     if (!may_read(stream) || !may_go_on(stream)) {
         return; /* the next check tries again, or the client takes its events first */
     }

@@ -35,6 +35,7 @@ static struct {
     int64_t now_ns;
     unsigned reads;
     unsigned port;
+    struct client *newest;
 } fixture;
 
 /* ---- the node: one worker in this thread, and a clock that moves when a channel is read ---- */
@@ -147,6 +148,7 @@ static void *open_stream(struct conn *conn, const struct service *service)
     struct client *client = mem_zalloc(sizeof *client);
     struct stream *stream = &client->stream;
     (void)service;
+    fixture.newest = client;
     *stream =
         (struct stream){.worker = &fixture.worker, .conn = conn, .local = true, .write = write_events, .ended = ended};
     stream->claims.account = fixture.channels[0].id;
@@ -382,12 +384,50 @@ static void test_casual_sources_give_way(void **state)
     assert_int_equal(close(other), 0);
 }
 
+/* As a request does that had to wait for another node: it writes outside the connection's own input handling. */
+static void check_late_output_is_sent(size_t len, const char *channels)
+{
+    enum { TURNS_MAX = 10000 }; /* far less virtual time than any timer needs */
+    static char got[2 * LIMIT_STREAM_BYTES];
+    int fd = client("1");
+    struct client *owner = fixture.newest;
+    size_t received = 0;
+    stream_close(&owner->stream);
+    assert_int_equal(stream_open(&owner->stream), OK);
+    if (channels[0] != 0) {
+        struct channel_in in = {.set.has = 1, .channel = channels[0] - '0'};
+        owner->sources[0] = stream_add(&owner->stream, NULL, &channel_op, &in, 0, &owner->sources[0]);
+    }
+    buf_add(conn_out(owner->stream.conn), got, len);
+    for (int i = 0; i < TURNS_MAX && received < len; i++) {
+        turn();
+        ssize_t n = recv(fd, got, sizeof got, MSG_DONTWAIT);
+        received += n > 0 ? (size_t)n : 0;
+    }
+    assert_int_equal(received, len);
+    assert_int_equal(close(fd), 0);
+}
+
+static void test_first_output_is_sent_although_it_leaves_no_room(void **state)
+{
+    (void)state;
+    check_late_output_is_sent(LIMIT_STREAM_BYTES, "2");
+}
+
+static void test_first_output_is_sent_without_a_source(void **state)
+{
+    (void)state;
+    check_late_output_is_sent(100, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_one_stream_listens_to_many_channels, begin, end),
         cmocka_unit_test_setup_teardown(test_a_source_may_watch_many_ids, begin, end),
         cmocka_unit_test_setup_teardown(test_a_source_is_removed, begin, end),
+        cmocka_unit_test_setup_teardown(test_first_output_is_sent_although_it_leaves_no_room, begin, end),
+        cmocka_unit_test_setup_teardown(test_first_output_is_sent_without_a_source, begin, end),
         cmocka_unit_test_setup_teardown(test_streams_have_a_bounded_part_of_a_turn, begin, end),
         cmocka_unit_test_setup_teardown(test_casual_sources_give_way, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
