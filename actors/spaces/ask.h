@@ -28,8 +28,9 @@ struct channel_in {
     int64_t position;
     bool history;
     int64_t space_quota;
+    struct bytes overrides; /* to create: TYPE_OBJECTS of struct override_in */
 };
-extern const struct field channel_create_fields[], channel_patch_fields[];
+extern const struct field channel_create_fields[], channel_create_command_fields[], channel_patch_fields[];
 
 struct member_in {
     struct fieldset set;
@@ -66,7 +67,7 @@ struct override_in {
     int64_t allow, deny;
     bool history;
 };
-extern const struct field override_put_fields[], override_ask_fields[];
+extern const struct field override_put_fields[], override_ask_fields[], override_item_fields[];
 
 struct list_members_in {
     struct fieldset set;

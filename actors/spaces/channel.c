@@ -1,6 +1,7 @@
 /* Channels of a community, and the folders that group them. */
 #include <stdlib.h>
 
+#include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -11,9 +12,17 @@ static const char *const made_types[] = {"text", "voice", "folder", NULL};
         FIELD_STRING(4, channel_in, topic, 0, LIMIT_SPACE_TEXT_BYTES, FIELD_NULLABLE | FIELD_IN_BYTES | FIELD_TEXT), \
         FIELD_ID(5, channel_in, parent, FIELD_NULLABLE),                                                             \
         FIELD_INT(6, channel_in, position, 0, LIMIT_SPACE_POSITION, 0)
-const struct field channel_create_fields[] = {
-    FIELD_ID(1, channel_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELD_ENUM(2, channel_in, type, made_types, 0),
-    CHANNEL_BODY(FIELD_REQUIRED), SPACE_QUOTA_FIELD(8, channel_in), FIELDS_NAMED("NewChannel")};
+#define NEW_CHANNEL(overrides_since)                                                                             \
+    FIELD_ID(1, channel_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELD_ENUM(2, channel_in, type, made_types, 0),   \
+        CHANNEL_BODY(FIELD_REQUIRED), SPACE_QUOTA_FIELD(8, channel_in),                                          \
+    {                                                                                                            \
+        FIELD_AT(TYPE_OBJECTS, 9, channel_in, overrides, 0),                                                     \
+            .sub = override_item_fields, .sub_size = sizeof(struct override_in), .max = LIMIT_CHANNEL_OVERRIDES, \
+            .since = (overrides_since)                                                                           \
+    }
+/* Only the command needs version 2 for `overrides`: a request with an empty list works during an upgrade, too. */
+const struct field channel_create_fields[] = {NEW_CHANNEL(1), FIELDS_NAMED("NewChannel")};
+const struct field channel_create_command_fields[] = {NEW_CHANNEL(2), FIELDS_END};
 const struct field channel_patch_fields[] = {FIELD_ID(1, channel_in, id, FIELD_QUERY | FIELD_REQUIRED), CHANNEL_BODY(0),
                                              FIELD_BOOL(7, channel_in, history, 0), FIELDS_NAMED("ChannelPatch")};
 
@@ -174,6 +183,7 @@ enum err channel_create(struct command_context *ctx, const void *raw, struct rep
     CHANNEL_SET(&channel, position, in->position);
     CHANNEL_SET(&channel, overrides, BYTES_NONE);
     CHANNEL_SET(&channel, created_at, ctx->wall_ms);
+    TRY(overrides_init(ctx, &who, in->overrides, &channel, reply));
     struct id_pair key = id_pair(who.space, channel.id);
     TRY(rows_put(ctx->rows, TABLE_SPACE_CHANNEL, id_pair_bytes(&key), BYTES_NONE));
     STATE_SET(&who.state, channels, who.state.channels + 1);
@@ -241,6 +251,7 @@ enum err channel_delete(struct command_context *ctx, const void *raw, struct rep
     unsigned rights;
     (void)reply;
     TRY(channel_manage(ctx, in->id, &who, &channel, &rights));
+    TRY(guard_command(ctx, guard_folder, in));
     TRY(channel_erase(ctx->rows, &channel));
     if (channel.type == CHANNEL_FOLDER) {
         TRY(spaces_erase_later(ctx->rows, who.space, in->id, ERASE_FOLDER));
@@ -264,6 +275,9 @@ static enum err send_create(struct procedure *p)
     TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
     *in = *(const struct channel_in *)p->in;
     SPACE_QUOTA_SEND(channel_create_fields, in, struct channel_in, p, QUOTA_SPACE_CHANNELS);
+    if (in->overrides.len == 0) {
+        FIELD_CLEAR(channel_create_fields, in, struct channel_in, overrides);
+    }
     procedure_command(p, KIND_SPACES, SPACES_DO + CHANNEL_CREATE, address, in, true);
     return OK;
 }
@@ -286,9 +300,11 @@ static enum err send_patch(struct procedure *p)
 
 static enum err send_delete(struct procedure *p)
 {
+    TRY(guard_request(p, guard_folder));
     return spaces_send(p, CHANNEL_DELETE);
 }
 
 const struct step channel_create_steps[] = {{"command", send_create, false}, {"answer", created, false}, {0}};
 const struct step channel_patch_steps[] = {{"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
-const struct step channel_delete_steps[] = {{"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
+const struct step channel_delete_steps[] = {
+    {"read", guard_read, false}, {"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};

@@ -119,6 +119,10 @@ extern const struct step override_put_steps[], override_delete_steps[];
  * Errors: ERR_FORBIDDEN, if that gave anybody a right that the caller lacks. */
 enum err override_move(struct command_context *ctx, struct channel *channel, unsigned rights, const struct channel *old,
                        const struct channel *folder, bool history) MUST_USE;
+/* Gives a new channel, which is not stored yet, the overrides of its request. Each is checked as override_put would.
+ * Errors: ERR_FORBIDDEN, ERR_INVALID_FIELDS. */
+enum err overrides_init(struct command_context *ctx, const struct standing *who, struct bytes items,
+                        struct channel *channel, struct reply *reply) MUST_USE;
 
 /* member.c */
 /* The account becomes a member; who has the space and its counts, which are not written yet. Errors:

@@ -1,5 +1,6 @@
 /* What a channel gives a role beyond its rights in the space, and what it takes; and from when on those read who may
  * view a channel that they could not view before. */
+#include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
 
 const struct field override_put_fields[] = {FIELD_ID(1, override_in, id, FIELD_QUERY | FIELD_REQUIRED),
@@ -10,6 +11,9 @@ const struct field override_put_fields[] = {FIELD_ID(1, override_in, id, FIELD_Q
                                             FIELDS_NAMED("OverridePut")};
 const struct field override_ask_fields[] = {FIELD_ID(1, override_in, id, FIELD_QUERY | FIELD_REQUIRED),
                                             FIELD_ID(2, override_in, role, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
+const struct field override_item_fields[] = {
+    FIELD_ID(2, override_in, role, FIELD_REQUIRED), FIELD_INT(3, override_in, allow, 0, RIGHTS_ALL, 0),
+    FIELD_INT(4, override_in, deny, 0, RIGHTS_ALL, 0), FIELDS_NAMED("NewChannelOverride")};
 
 /* Who views it now reads what is written from now on: another message of this millisecond may come before the command.
  */
@@ -224,15 +228,75 @@ enum err override_put(struct command_context *ctx, const void *raw, struct reply
     TRY(record_load(ctx->rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role));
     TRY(role.position < who.position ? OK : ERR_FORBIDDEN);
     TRY(check_words(in, reply));
+    TRY(guard_command(ctx, guard_folder, in));
     enum err err = say(ctx, in, &role, rights, &before, &channel);
     buf_free(&before.others);
     return err == OK ? channel_store(ctx, &channel, &who, AUDIT_CHANNEL_CHANGED, reply) : err;
 }
 
+/* ---- the overrides of a new channel ---- */
+
+static bool names_role(struct bytes items, struct id role)
+{
+    struct bytes item;
+    while (field_objects_next(&items, &item)) {
+        struct override_in other = {0};
+        if (field_unpack(override_item_fields, item, &other) == OK && id_eq(other.role, role)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum err add_initial(struct command_context *ctx, const struct standing *who, unsigned rights,
+                            const struct override_in *in, struct channel *channel, struct reply *reply)
+{
+    struct space_role role = {0};
+    struct before before = {.others_len = 0};
+    struct id_pair key = id_pair(who->space, in->role);
+    enum err err = record_load(ctx->rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role);
+    if (err == ERR_NOT_FOUND) {
+        return reply_invalid(reply, "/overrides", "not_a_role",
+                             "An override names a role that this space does not have");
+    }
+    TRY(err);
+    TRY((rights & RIGHT_MANAGE_CHANNELS) != 0 && role.position < who->position ? OK : ERR_FORBIDDEN);
+    if (check_words(in, reply) != OK) {
+        return reply_invalid(reply, "/overrides", reply->code, reply->detail);
+    }
+    err = say(ctx, in, &role, rights, &before, channel);
+    buf_free(&before.others);
+    return err;
+}
+
+/* The caller's rights are those in the channel without overrides, so the order of the list does not matter. */
+enum err overrides_init(struct command_context *ctx, const struct standing *who, struct bytes items,
+                        struct channel *channel, struct reply *reply)
+{
+    struct bytes item;
+    unsigned rights;
+    int64_t from_ms;
+    TRY(standing_in(ctx->rows, who, channel, &rights, &from_ms));
+    while (field_objects_next(&items, &item)) {
+        struct override_in in = {.history = true}; /* there are no messages to hide yet */
+        TRY(field_unpack(override_item_fields, item, &in));
+        if (names_role(items, in.role)) {
+            return reply_invalid(reply, "/overrides", "repeated", "A role may have only one override");
+        }
+        TRY(add_initial(ctx, who, rights, &in, channel, reply));
+    }
+    return OK;
+}
+
+/* ---- procedures ---- */
+
 static enum err send_put(struct procedure *p)
 {
+    TRY(guard_request(p, guard_folder));
     return spaces_send(p, OVERRIDE_PUT);
 }
 
-const struct step override_put_steps[] = {{"command", send_put, false}, {"answer", procedure_answer, false}, {0}};
-const struct step override_delete_steps[] = {{"command", send_put, false}, {"done", procedure_done, false}, {0}};
+const struct step override_put_steps[] = {
+    {"read", guard_read, false}, {"command", send_put, false}, {"answer", procedure_answer, false}, {0}};
+const struct step override_delete_steps[] = {
+    {"read", guard_read, false}, {"command", send_put, false}, {"done", procedure_done, false}, {0}};

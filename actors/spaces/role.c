@@ -2,6 +2,7 @@
  * or above his own position. */
 #include <stdlib.h>
 
+#include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -211,6 +212,7 @@ enum err role_delete(struct command_context *ctx, const void *raw, struct reply 
     (void)reply;
     TRY(find_below(ctx, in, &who, &role));
     TRY(id_eq(in->role, in->id) ? ERR_CONFLICT : OK); /* everybody has to have some role */
+    TRY(guard_command(ctx, guard_role_delete, in));
     TRY(rows_del(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key)));
     TRY(spaces_erase_later(ctx->rows, in->id, in->role, ERASE_ROLE));
     STATE_SET(&who.state, roles, who.state.roles - 1);
@@ -273,6 +275,7 @@ enum err role_give(struct command_context *ctx, const void *raw, struct reply *r
     } else {
         TRY(member_find_below(ctx, &who, in->member, &target));
     }
+    TRY(guard_command(ctx, guard_role_give, in));
     TRY(set_hold(ctx->rows, ctx->arena, &target, in->role, HOLD_ROLE));
     TRY(space_audit(ctx, in->id, AUDIT_ROLE_GIVEN, in->member, role.name));
     return standing_save(ctx, &who, true);
@@ -341,11 +344,13 @@ static enum err send_patch(struct procedure *p)
 
 static enum err send_delete(struct procedure *p)
 {
+    TRY(guard_request(p, guard_role_delete));
     return spaces_send(p, ROLE_DELETE);
 }
 
 static enum err send_give(struct procedure *p)
 {
+    TRY(guard_request(p, guard_role_give));
     return spaces_send(p, ROLE_GIVE);
 }
 
@@ -356,6 +361,8 @@ static enum err send_take(struct procedure *p)
 
 const struct step role_create_steps[] = {{"command", send_create, false}, {"answer", procedure_answer, false}, {0}};
 const struct step role_patch_steps[] = {{"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
-const struct step role_delete_steps[] = {{"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
-const struct step role_give_steps[] = {{"command", send_give, false}, {"answer", procedure_answer, false}, {0}};
+const struct step role_delete_steps[] = {
+    {"read", guard_read, false}, {"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
+const struct step role_give_steps[] = {
+    {"read", guard_read, false}, {"command", send_give, false}, {"answer", procedure_answer, false}, {0}};
 const struct step role_take_steps[] = {{"command", send_take, false}, {"answer", procedure_answer, false}, {0}};

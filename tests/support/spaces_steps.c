@@ -113,6 +113,42 @@ static bool m_holds(const struct m_space *space, int parent, int who)
            m_may_in(space, folder, who, RIGHT_MANAGE_CHANNELS);
 }
 
+/* Whether the user manages every channel whose parent is `folder`. */
+static bool m_manages_children(const struct m_space *space, const struct m_channel *folder, int who)
+{
+    for (int i = 0; i < CHANNELS; i++) {
+        const struct m_channel *child = &space->channels[i];
+        bool inside = child->live && child->parent != NONE && &space->channels[child->parent] == folder;
+        if (inside && (m_rights(space, child, who) & RIGHT_MANAGE_CHANNELS) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Adds random overrides to the request and to `made`. Returns whether the user may set them. */
+static bool add_overrides(struct model *m, const struct m_space *space, int who, struct m_channel *made,
+                          struct buf *items)
+{
+    unsigned rights = m_rights(space, made, who);
+    bool allowed = true, named[ROLES] = {false};
+    for (int left = chance(m, 3) ? 1 + pick(m, 2) : 0; left > 0; left--) {
+        struct override_in item = {0};
+        int role = pick_role(m, space);
+        unsigned allow = some_rights(m) & CHANNEL_RIGHTS, deny = some_rights(m) & CHANNEL_RIGHTS & ~allow;
+        PUT(override_item_fields, &item, override_in, role, space->roles[role].id);
+        PUT(override_item_fields, &item, override_in, allow, allow);
+        PUT(override_item_fields, &item, override_in, deny, deny);
+        field_objects_add(items, override_item_fields, &item);
+        allowed = allowed && !named[role] && (rights & RIGHT_MANAGE_CHANNELS) != 0 && space->roles[role].live &&
+                  space->roles[role].position < m_position(space, who) && (allow & ~rights) == 0;
+        named[role] = true;
+        made->allow[role] = allow;
+        made->deny[role] = deny;
+    }
+    return allowed;
+}
+
 static void create_channel(struct model *m, struct m_space *space, int who)
 {
     struct channel_in in = {0};
@@ -132,7 +168,12 @@ static void create_channel(struct model *m, struct m_space *space, int who)
         PUT(channel_create_fields, &in, channel_in, parent, space->channels[made.parent].id);
         allowed = allowed && !made.folder && m_holds(space, made.parent, who);
     }
-    if (run(m, CHANNEL_CREATE, who, &in, allowed, !m_knows(space, who), &made.id)) {
+    struct buf items = {0};
+    allowed = allowed && add_overrides(m, space, who, &made, &items);
+    PUT(channel_create_fields, &in, channel_in, overrides, buf_bytes(&items));
+    bool done = run(m, CHANNEL_CREATE, who, &in, allowed, !m_knows(space, who), &made.id);
+    buf_free(&items);
+    if (done) {
         *channel = made;
         for (int i = 0; i < PEOPLE; i++) { /* nothing was written yet */
             channel->sees[i] = true;
@@ -185,8 +226,8 @@ static void delete_channel(struct model *m, struct m_space *space, int who)
     struct m_channel *channel = &space->channels[pick(m, CHANNELS)];
     PUT(space_ask_fields, &in, space_ask, id, channel->id);
     unsigned rights = m_rights(space, channel, who);
-    if (id_is_none(channel->id) || !chance(m, 4) ||
-        !run(m, CHANNEL_DELETE, who, &in, (rights & RIGHT_MANAGE_CHANNELS) != 0, rights == 0, NULL)) {
+    bool allowed = (rights & RIGHT_MANAGE_CHANNELS) != 0 && m_manages_children(space, channel, who);
+    if (id_is_none(channel->id) || !chance(m, 4) || !run(m, CHANNEL_DELETE, who, &in, allowed, rights == 0, NULL)) {
         return;
     }
     channel->live = false;
@@ -217,6 +258,7 @@ static void say(struct model *m, struct m_space *space, int who, bool *out_share
     bool allowed = (rights & RIGHT_MANAGE_CHANNELS) != 0 && space->roles[role].live &&
                    space->roles[role].position < m_position(space, who) && (gained & ~rights) == 0 &&
                    (allow & deny) == 0 && ((allow | deny) & ~(unsigned)CHANNEL_RIGHTS) == 0;
+    allowed = allowed && m_manages_children(space, channel, who);
     if (run(m, OVERRIDE_PUT, who, &in, allowed, rights == 0, NULL)) {
         if (role > 0 && (channel->deny[role] & ~deny & RIGHT_VIEW) != 0) {
             channel->hides[role] = !in.history;
@@ -428,14 +470,29 @@ static void patch_role(struct model *m, struct m_space *space, int who, bool *ou
     }
 }
 
+/* Whether a channel that is hidden from the user has an override for the role; with `opens`, one that allows to view.
+ */
+static bool m_reaches_hidden(const struct m_space *space, int role, int who, bool opens)
+{
+    for (int i = 0; i < CHANNELS; i++) {
+        const struct m_channel *channel = &space->channels[i];
+        bool any = channel->allow[role] != 0 || channel->deny[role] != 0 || channel->hides[role];
+        if (channel->live && (opens ? (channel->allow[role] & RIGHT_VIEW) != 0 : any) &&
+            m_rights(space, channel, who) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void delete_role(struct model *m, struct m_space *space, int who)
 {
     struct space_role_in in = {0};
     int slot = pick_role(m, space);
     PUT(role_ask_fields, &in, space_role_in, id, space->id);
     PUT(role_ask_fields, &in, space_role_in, role, space->roles[slot].id);
-    if (!chance(m, 6) ||
-        !run(m, ROLE_DELETE, who, &in, slot > 0 && m_manages(space, slot, who), !m_knows(space, who), NULL)) {
+    bool allowed = slot > 0 && m_manages(space, slot, who) && !m_reaches_hidden(space, slot, who, false);
+    if (!chance(m, 6) || !run(m, ROLE_DELETE, who, &in, allowed, !m_knows(space, who), NULL)) {
         return;
     }
     space->roles[slot].live = false;
@@ -466,6 +523,7 @@ static void give_or_take(struct model *m, struct m_space *space, int who)
     bool gives_up = own && (!stays || (has && m_allows(space, slot)));
     bool allowed = give ? manages && slot > 0 && (role->rights & ~m_rights(space, NULL, who)) == 0
                         : (has || space->restricted[target][slot]) && there && role->live && (gives_up || manages);
+    allowed = allowed && !(give && m_reaches_hidden(space, slot, who, true));
     if (run(m, give ? ROLE_GIVE : ROLE_TAKE, who, &in, allowed, !m_knows(space, who), NULL)) {
         space->has[target][slot] = give;
         space->restricted[target][slot] = stays;

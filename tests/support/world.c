@@ -2,6 +2,7 @@
 
 #include "actors/auth/inner.h"
 #include "actors/events/relay.h"
+#include "actors/versions.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
 
@@ -25,6 +26,7 @@ static enum err apply(struct replica *replica, const struct kind *kind, uint8_t 
                                   .order_ms = world->now,
                                   .sequence = world->sequence,
                                   .version = ++replica->index,
+                                  .known = version_own(),
                                   .seed = seed};
     enum err err = op->reduce(&ctx, in, reply);
     buf_add_bytes(touched, buf_bytes(&ctx.touched));
