@@ -313,7 +313,7 @@ static const struct facade_route routes[] = {
               .prepare = beep_prepare_discover, .answer = beep_answer_servers),
     OWN(METHOD_POST, "/servers", "create_server", beep_create_server_steps),
     BEEP_CALL(METHOD_PATCH, SERVER, "change_server", &spaces_kind, SPACE_PATCH, {"id"}, .members = "name,description",
-              .answer = beep_answer_server),
+              .prepare = beep_prepare_server_change, .answer = beep_answer_server),
     BEEP_CALL(METHOD_DELETE, SERVER, "delete_server", &spaces_kind, SPACE_DELETE, {"id"},
               .said = "Server deleted successfully"),
     PICTURE(SERVER "/picture", "icon", PICTURE_ICON),

@@ -131,6 +131,7 @@ enum err beep_answer_joined(struct procedure *p);
 enum err beep_answer_invitation(struct procedure *p);
 enum err beep_answer_channels(struct procedure *p);
 enum err beep_answer_channel(struct procedure *p);
+void beep_prepare_server_change(struct procedure *p, struct ask *ask);
 void beep_prepare_discover(struct procedure *p, struct ask *ask);
 void beep_prepare_invitation(struct procedure *p, struct ask *ask);
 void beep_prepare_channel(struct procedure *p, struct ask *ask);

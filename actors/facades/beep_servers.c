@@ -69,6 +69,15 @@ enum err beep_answer_server(struct procedure *p)
     return OK;
 }
 
+/* "public" is ignored: a client that sends back a stale copy must not reopen the server. */
+void beep_prepare_server_change(struct procedure *p, struct ask *ask)
+{
+    const struct facade_in *in = p->in;
+    if (bytes_is(form_text(&in->form, "visibility"), "private")) {
+        json_out_bool(&ask->body, "public", false);
+    }
+}
+
 /* The product counts pages, and we do not: the pages before are read once more. */
 void beep_prepare_discover(struct procedure *p, struct ask *ask)
 {

@@ -1,5 +1,6 @@
 #include "node/api/decode.h"
 
+#include "node/api/skipped_members.h"
 #include "node/base/text.h"
 #include "node/codec/field_map.h"
 
@@ -114,7 +115,8 @@ static enum err decode_body(const struct http_request *http, const struct op *op
         !((op->flags & OP_MERGE_PATCH) != 0 && decode_is_media_type(type, "application/merge-patch+json"))) {
         return ERR_UNSUPPORTED_MEDIA_TYPE;
     }
-    return field_decode_json(op->in != NULL ? op->in : none, op_passes_over(op), http->body, arena, in, errors);
+    TRY(field_decode_json(op->in != NULL ? op->in : none, op_passes_over(op), http->body, arena, in, errors));
+    return skipped_members_check(op, http->body, arena, errors);
 }
 
 static enum err decode_path(const struct route_match *match, struct arena *arena, void *in, struct field_errors *errors)
