@@ -45,17 +45,22 @@ static bool is_voter(const struct raft_group_members *members, uint64_t replica)
 }
 
 /* Who becomes a voter must know that it is a member, or it would refuse its vote when it is needed.
- * Before a voter goes, every one that stays must know of the membership it goes from. */
+ * Before a voter goes, every one that stays must know of the membership it goes from. For a demotion a majority of
+ * them is enough, or of two dead voters neither could be replaced. */
 static bool voters_know(const struct raft_group *group, const struct raft_group_members *from,
                         const struct raft_group_members *to)
 {
     bool shrinks = voters_of(to) < voters_of(from);
+    unsigned excused = shrinks && to->len == from->len ? (voters_of(to) - 1) / 2 : 0;
     for (unsigned i = 0; i < to->len; i++) {
         uint64_t replica = to->list[i].replica;
         bool must_know = is_voter(to, replica) && (shrinks || !is_voter(from, replica));
         if (must_know && replica != group->options.replica &&
             raft_group_match_index(group, replica) < group->raft.configuration_committed_index) {
-            return false;
+            if (excused == 0) {
+                return false;
+            }
+            excused--;
         }
     }
     return true;

@@ -547,6 +547,30 @@ static void test_blank_learner_is_not_promoted(void **state)
     free(hand);
 }
 
+/* ---- a dead voter does not block the demotion of another one, but a majority of those that stay must be there ---- */
+
+static void test_two_dead_voters_are_demoted(void **state)
+{
+    (void)state;
+    struct hand *hand = mem_alloc(sizeof *hand);
+    hand_open(hand, 1);
+    uint64_t a = hand_found(hand, 5), b = next_id(a, 5), c = next_id(b, 5), d = next_id(c, 5);
+    hand_crash(hand, b);
+    hand_crash(hand, c);
+    add_learner(hand, a, 6); /* a membership that the dead do not know */
+    hand_run(hand, 300);
+    assert_int_equal(hand_change(hand, a, d, RAFT_GROUP_LEARNER), ERR_CONFLICT);
+    assert_int_equal(hand_change(hand, a, b, RAFT_GROUP_LEARNER), OK);
+    hand_run(hand, 300);
+    assert_int_equal(hand_change(hand, a, c, RAFT_GROUP_LEARNER), OK);
+    hand_run(hand, 300);
+    hand_crash(hand, a);
+    hand_run(hand, 3000);
+    assert_true(hand_leader(hand) != 0);
+    hand_close(hand);
+    free(hand);
+}
+
 /* ---- G17: A tells B to take over, B hears of it when A has long gone on; A holds a lease again ---- */
 
 static bool is_timeout_now(const struct raft_group_message *message)
@@ -620,6 +644,7 @@ int main(void)
         cmocka_unit_test(test_g17_overtaken_transfer_is_dropped),
         cmocka_unit_test(test_no_lease_while_the_heir_is_silent),
         cmocka_unit_test(test_blank_learner_is_not_promoted),
+        cmocka_unit_test(test_two_dead_voters_are_demoted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
