@@ -76,48 +76,86 @@ static bool add_one(const struct placement *placement, struct raft_group_members
     return false;
 }
 
-/* By number: one more, or one less. */
-static bool change_role(const struct placement *placement, struct raft_group_members *out)
+/* How little a voter would be missed: 0 if it is healthy. */
+static unsigned dispensability(const struct placement *placement, uint64_t replica)
 {
-    unsigned voters = count_voters(placement->current), target = placement_voters(placement->current->len);
-    *out = *placement->current;
+    if (!placement->follows_roles && placement->is_lost(placement->ctx, replica)) {
+        return 2;
+    }
+    return placement->is_ready(placement->ctx, replica) ? 0 : 1;
+}
+
+static bool is_wanted_as(const struct placement *placement, uint64_t replica, uint8_t role)
+{
+    const struct raft_group_member *wanted = raft_group_members_find(placement->wanted, replica);
+    return wanted != NULL && wanted->role == role;
+}
+
+/* Takes the vote of the voter that would be missed least, never the leader's. */
+static bool demote_one(const struct placement *placement, struct raft_group_members *out)
+{
+    struct raft_group_member *chosen = NULL;
     for (unsigned i = 0; i < out->len; i++) {
         struct raft_group_member *member = &out->list[i];
-        bool ready = placement->is_ready(placement->ctx, member->replica);
-        if (voters < target && member->role == RAFT_GROUP_LEARNER && ready) {
-            member->role = RAFT_GROUP_VOTER;
-            return true;
+        if (member->role == RAFT_GROUP_VOTER && member->replica != placement->self &&
+            (!placement->follows_roles || is_wanted_as(placement, member->replica, RAFT_GROUP_LEARNER)) &&
+            (chosen == NULL ||
+             dispensability(placement, member->replica) > dispensability(placement, chosen->replica))) {
+            chosen = member;
         }
-        if (voters > target && member->role == RAFT_GROUP_VOTER && member->replica != placement->self) {
-            member->role = RAFT_GROUP_LEARNER;
+    }
+    if (chosen != NULL) {
+        chosen->role = RAFT_GROUP_LEARNER;
+    }
+    return chosen != NULL;
+}
+
+static bool promote_one(const struct placement *placement, struct raft_group_members *out)
+{
+    for (unsigned i = 0; i < out->len; i++) {
+        struct raft_group_member *member = &out->list[i];
+        if (member->role == RAFT_GROUP_LEARNER && placement->is_ready(placement->ctx, member->replica) &&
+            (placement->follows_roles ? is_wanted_as(placement, member->replica, RAFT_GROUP_VOTER)
+                                      : placement->holds_all(placement->ctx, member->replica))) {
+            member->role = RAFT_GROUP_VOTER;
             return true;
         }
     }
     return false;
 }
 
+static bool has_lost_voter(const struct placement *placement)
+{
+    for (unsigned i = 0; i < placement->current->len; i++) {
+        const struct raft_group_member *member = &placement->current->list[i];
+        if (member->role == RAFT_GROUP_VOTER && member->replica != placement->self &&
+            placement->is_lost(placement->ctx, member->replica)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* By number: one more, or one less. A lost voter is replaced in two steps, and the promotion comes first, so that the
+ * group never survives fewer failures than before. */
+static bool change_role(const struct placement *placement, struct raft_group_members *out)
+{
+    unsigned voters = count_voters(placement->current), target = placement_voters(placement->current->len);
+    *out = *placement->current;
+    if (voters > target) {
+        return demote_one(placement, out);
+    }
+    return (voters < target || has_lost_voter(placement)) && promote_one(placement, out);
+}
+
 /* As in wanted: all groups have the same voters in the end, so that any node may lead any of them. */
 static enum placement_step follow_role(const struct placement *placement, struct raft_group_members *out)
 {
-    bool self_goes = false;
     *out = *placement->current;
-    for (unsigned role = RAFT_GROUP_VOTER + 1; role-- > RAFT_GROUP_LEARNER;) { /* promotions first */
-        for (unsigned i = 0; i < out->len; i++) {
-            struct raft_group_member *member = &out->list[i];
-            const struct raft_group_member *wanted = raft_group_members_find(placement->wanted, member->replica);
-            if (wanted == NULL || wanted->role != role || member->role == role) {
-                continue;
-            }
-            if (role == RAFT_GROUP_LEARNER && member->replica == placement->self) {
-                self_goes = true;
-            } else if (role == RAFT_GROUP_LEARNER ? count_voters(out) > placement_voters(out->len)
-                                                  : placement->is_ready(placement->ctx, member->replica)) {
-                member->role = (uint8_t)role;
-                return PLACEMENT_CHANGE;
-            }
-        }
+    if (promote_one(placement, out) || (count_voters(out) > placement_voters(out->len) && demote_one(placement, out))) {
+        return PLACEMENT_CHANGE;
     }
-    return self_goes ? PLACEMENT_HAND_OVER : PLACEMENT_NOTHING;
+    return is_wanted_as(placement, placement->self, RAFT_GROUP_LEARNER) ? PLACEMENT_HAND_OVER : PLACEMENT_NOTHING;
 }
 
 enum placement_step placement_next(const struct placement *placement, struct raft_group_members *out)

@@ -19,6 +19,10 @@ struct placement {
     bool follows_roles; /* not the system group */
     /* A learner that has nearly all of the log and is reached; a voter that is reached. */
     bool (*is_ready)(void *ctx, uint64_t replica);
+    /* Only for the system group. holds_all: a learner that has all data, also what is not in the log. is_lost: a voter
+     * that has been silent for so long that a learner shall take its vote. */
+    bool (*holds_all)(void *ctx, uint64_t replica);
+    bool (*is_lost)(void *ctx, uint64_t replica);
     void *ctx;
 };
 /* PLACEMENT_CHANGE: *out is the next membership, one change away. PLACEMENT_HAND_OVER: another must lead

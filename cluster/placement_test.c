@@ -148,6 +148,96 @@ static void test_founders_with_the_lowest_replicas_vote(void **state)
     }
 }
 
+/* ---- roles ---- */
+
+/* Bits by replica. */
+struct health {
+    unsigned down, lost, lacks_files;
+};
+
+static bool is_up(void *ctx, uint64_t replica)
+{
+    return (((struct health *)ctx)->down >> replica & 1) == 0;
+}
+
+static bool holds_all(void *ctx, uint64_t replica)
+{
+    return (((struct health *)ctx)->lacks_files >> replica & 1) == 0;
+}
+
+static bool is_lost(void *ctx, uint64_t replica)
+{
+    return (((struct health *)ctx)->lost >> replica & 1) != 0;
+}
+
+static unsigned voter_bits(const struct raft_group_members *members)
+{
+    unsigned bits = 0;
+    for (unsigned i = 0; i < members->len; i++) {
+        bits |= (unsigned)(members->list[i].role == RAFT_GROUP_VOTER) << members->list[i].replica;
+    }
+    return bits;
+}
+
+/* Replica 1 leads, and makes all changes that are due. `system` is NULL for the system group itself. Returns the number
+ * of changes, none of which may take the vote of a node that is up. */
+static unsigned converge(struct raft_group_members *members, const struct raft_group_members *system,
+                         struct health health)
+{
+    struct placement placement = {.current = members,
+                                  .wanted = system != NULL ? system : members,
+                                  .self = 1,
+                                  .follows_roles = system != NULL,
+                                  .is_ready = is_up,
+                                  .holds_all = holds_all,
+                                  .is_lost = is_lost,
+                                  .ctx = &health};
+    struct raft_group_members next;
+    unsigned changes = 0;
+    while (placement_next(&placement, &next) == PLACEMENT_CHANGE) {
+        assert_int_equal(voter_bits(members) & ~voter_bits(&next) & ~health.down, 0);
+        assert_true(++changes < 10);
+        *members = next;
+    }
+    return changes;
+}
+
+static void test_a_learner_that_lacks_files_gets_no_vote(void **state)
+{
+    (void)state;
+    struct raft_group_members members;
+    found(&members, 2, 1);
+    assert_int_equal(converge(&members, NULL, (struct health){.lacks_files = 1U << 3}), 0);
+    assert_int_equal(converge(&members, NULL, (struct health){0}), 1);
+    assert_int_equal(voter_bits(&members), 1U << 1 | 1U << 2 | 1U << 3);
+}
+
+static void test_only_a_lost_voter_is_replaced_and_only_by_a_healthy_learner(void **state)
+{
+    (void)state;
+    struct raft_group_members members;
+    found(&members, 3, 1);
+    assert_int_equal(converge(&members, NULL, (struct health){.down = 1U << 3}), 0); /* it restarts */
+    assert_int_equal(converge(&members, NULL, (struct health){1U << 3, 1U << 3, .lacks_files = 1U << 4}), 0);
+    assert_int_equal(converge(&members, NULL, (struct health){.down = 1U << 3 | 1U << 4, .lost = 1U << 3}), 0);
+    assert_int_equal(converge(&members, NULL, (struct health){.down = 1U << 3, .lost = 1U << 3}), 2);
+    assert_int_equal(voter_bits(&members), 1U << 1 | 1U << 2 | 1U << 4);
+    assert_int_equal(converge(&members, NULL, (struct health){0}), 0); /* it is back, and stays a learner */
+}
+
+static void test_all_groups_replace_two_voters_that_are_lost_together(void **state)
+{
+    (void)state;
+    struct raft_group_members system, data;
+    struct health health = {.down = 1U << 3 | 1U << 5, .lost = 1U << 3 | 1U << 5, .lacks_files = 1U << 6};
+    found(&system, 5, 4);
+    data = system;
+    assert_int_equal(converge(&system, NULL, health), 4);
+    assert_int_equal(voter_bits(&system), 1U << 1 | 1U << 2 | 1U << 4 | 1U << 7 | 1U << 8);
+    assert_int_equal(converge(&data, &system, health), 4);
+    assert_int_equal(voter_bits(&data), voter_bits(&system));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -156,6 +246,9 @@ int main(void)
         cmocka_unit_test(test_nobody_is_given_what_it_cannot_lead),
         cmocka_unit_test(test_leaders_are_spread_until_none_leads_two_more_than_another),
         cmocka_unit_test(test_founders_with_the_lowest_replicas_vote),
+        cmocka_unit_test(test_a_learner_that_lacks_files_gets_no_vote),
+        cmocka_unit_test(test_only_a_lost_voter_is_replaced_and_only_by_a_healthy_learner),
+        cmocka_unit_test(test_all_groups_replace_two_voters_that_are_lost_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 
 #include "node/admin/readiness.h"
 #include "node/membership/members.h"
+#include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
@@ -34,6 +35,7 @@ static const struct cure states[] = {
     {"keys", "The cluster is still starting: wait a moment."},
     {"applied", "This node catches up with the others: wait, and look at its disk if that takes long."},
     {"leaders", "The cluster elects a leader: wait a moment; if this lasts, look at the log of each node."},
+    {"files", "This node copies files from the others: wait until it is ready before you take another node away."},
     {0}};
 
 static bool fails(const struct readiness *found, const char *check)
@@ -49,21 +51,15 @@ static bool fails(const struct readiness *found, const char *check)
 /* Nodes out of reach: how many more may be lost? */
 static bool say_missing(struct node *node, bool led, struct buf *out)
 {
-    struct raft_group_members members;
     struct buf missing = {0};
-    unsigned lost = members_missing(node, false, &missing), voters = 0;
-    members_seen(node->members, &members);
-    for (unsigned i = 0; i < members.len; i++) {
-        voters += members_votes_everywhere(node, members.list[i].replica);
-    }
-    unsigned spare = voters == 0 ? 0 : (voters - 1) / 2;
+    unsigned lost = members_missing(node, false, &missing);
     if (lost > 0) {
         buf_printf(out, "Out of reach: %.*s. ", (int)missing.len, (const char *)missing.ptr);
         if (!led) {
             buf_add_lit(
                 out, "Without a majority nothing is written: start these nodes, or repair the network to them. If "
                      "they are gone for good, `belfry backup` and `belfry restore` make a new cluster of this node.");
-        } else if (lost < spare) {
+        } else if (members_failures_tolerated(node) > 0) {
             buf_add_lit(out, "Start what is lost, or `belfry remove` it if it is gone for good.");
         } else {
             buf_add_lit(out,
@@ -85,6 +81,31 @@ static bool say_unlinked(struct node *node, struct buf *out)
                    (int)names.len, (const char *)names.ptr);
     }
     buf_free(&names);
+    return any;
+}
+
+static bool say_files(struct node *node, struct buf *out)
+{
+    struct raft_group_members members;
+    struct status status;
+    members_seen(node->members, &members);
+    for (unsigned i = 0; i < members.len; i++) {
+        if (statuses_find(node, members.list[i].replica, &status) && status.files.missing > 0) {
+            buf_printf(out, "%s lacks files: take no node away until it has copied them.", status.address);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Last of all, because it may stay for good and must hide no other advice. */
+static bool say_lost_files(struct node *node, struct buf *out)
+{
+    bool any = statuses_own_files(node->statuses).lost > 0;
+    if (any) {
+        buf_add_lit(out, "Files are lost: copy them from a restored backup into the folder `files` of any node, or "
+                         "delete the messages that show them.");
+    }
     return any;
 }
 
@@ -117,5 +138,6 @@ bool advice_write(struct node *node, struct buf *out)
     struct readiness found;
     readiness_now(node, &found);
     return say_first(faults, &found, out) || say_missing(node, !fails(&found, "leaders"), out) ||
-           say_first(states, &found, out) || say_unlinked(node, out) || say_soon(node, out);
+           say_first(states, &found, out) || say_files(node, out) || say_unlinked(node, out) || say_soon(node, out) ||
+           say_lost_files(node, out);
 }

@@ -100,6 +100,7 @@ struct node_out {
     struct bytes address, version;
     int64_t since, cpu_percent, memory_bytes, disk_free_bytes;
     bool draining;
+    int64_t files_missing, files_lost; /* missing: its release does not say */
 };
 static const struct field node_out_fields[] = {FIELD_STRING(1, node_out, id, 0, 0, FIELD_REQUIRED),
                                                FIELD_BOOL(2, node_out, self, FIELD_REQUIRED),
@@ -115,6 +116,8 @@ static const struct field node_out_fields[] = {FIELD_STRING(1, node_out, id, 0, 
                                                FIELD_INT(12, node_out, cpu_percent, 0, INT64_MAX, 0),
                                                FIELD_INT(13, node_out, memory_bytes, 0, INT64_MAX, 0),
                                                FIELD_INT(14, node_out, disk_free_bytes, 0, INT64_MAX, 0),
+                                               FIELD_INT(15, node_out, files_missing, 0, INT64_MAX, 0),
+                                               FIELD_INT(16, node_out, files_lost, 0, INT64_MAX, 0),
                                                FIELDS_NAMED("Node")};
 
 struct partition_out {
@@ -138,6 +141,7 @@ struct cluster_out {
     struct bytes advice;     /* missing: all is well */
     bool makes_backups;      /* the asked node has a place for them */
     struct bytes public_url; /* missing: the asked node has none */
+    int64_t failures_tolerated;
 };
 const struct field cluster_out_fields[] = {
     FIELD_ID(1, cluster_out, cluster, FIELD_REQUIRED),
@@ -149,6 +153,7 @@ const struct field cluster_out_fields[] = {
     FIELD_STRING(6, cluster_out, advice, 0, 0, 0),
     FIELD_BOOL(7, cluster_out, makes_backups, FIELD_REQUIRED),
     FIELD_STRING(8, cluster_out, public_url, 0, 0, 0),
+    FIELD_INT(9, cluster_out, failures_tolerated, 0, INT64_MAX, FIELD_REQUIRED),
     FIELDS_NAMED("Cluster")};
 
 struct node_view {
@@ -210,7 +215,11 @@ static void node_add(struct node *node, const struct raft_group_member *member, 
         out.cpu_percent = (int64_t)(status->cpu_percent + 0.5);
         out.memory_bytes = (int64_t)status->memory_bytes;
         out.disk_free_bytes = (int64_t)status->free_bytes;
-        out.set.has = field_bit(ARRAY_LEN(node_out_fields) - 1) - 1;
+        out.set.has = field_bit(field_index(node_out_fields, offsetof(struct node_out, files_missing))) - 1;
+    }
+    if (status != NULL && status->reports_files) {
+        FIELD_SET(node_out_fields, &out, struct node_out, files_missing, (int64_t)status->files.missing);
+        FIELD_SET(node_out_fields, &out, struct node_out, files_lost, (int64_t)status->files.lost);
     }
     char address[LINK_ADDRESS_BYTES];
     if (status == NULL && peers_address(node->peers, member->replica, address)) {
@@ -252,6 +261,7 @@ static void write_json(struct node *node, struct bytes nodes, struct bytes advic
                                  .partitions = buf_bytes(&partitions),
                                  .behind_ms = behind_ms,
                                  .advice = advice,
+                                 .failures_tolerated = members_failures_tolerated(node),
                                  .makes_backups = node->backups != NULL,
                                  .public_url = public_url_origin(node->config.public_url)};
     if (answer.behind_ms < 0) {

@@ -6,6 +6,7 @@
 #include "node/admin/readiness.h"
 #include "node/core/metrics.h"
 #include "node/membership/members.h"
+#include "node/membership/statuses.h"
 #include "node/partition/partition.h"
 #include "node/peers/address_book.h"
 #include "storage/disk.h"
@@ -30,11 +31,21 @@ static void write_members(struct node *node, struct buf *out)
     buf_free(&names);
     metrics_single(out, "belfry_members", "gauge", "Nodes of the cluster, as this one knows it.", members.len);
     metrics_single(out, "belfry_members_missing", "gauge", "Nodes that this one does not reach.", missing);
+    metrics_single(out, "belfry_failures_tolerated", "gauge", "Nodes that may fail at once without stopping writes.",
+                   members_failures_tolerated(node));
     metrics_head(out, "belfry_partition_term", "gauge", "The partition's Raft term: each election raises it.");
     for (unsigned p = 0; p < node->partitions_len; p++) {
         buf_printf(out, "belfry_partition_term{partition=\"%u\"} %llu\n", p,
                    (unsigned long long)atomic_load(&node->partitions[p].term));
     }
+}
+
+static void write_files(struct node *node, struct buf *out)
+{
+    struct file_status files = statuses_own_files(node->statuses);
+    metrics_single(out, "belfry_files_missing", "gauge", "Files that this node has yet to copy from another one.",
+                   (double)files.missing);
+    metrics_single(out, "belfry_files_lost", "gauge", "Files of which no node has a copy.", (double)files.lost);
 }
 
 static void write_machine(struct node *node, struct buf *out)
@@ -61,5 +72,6 @@ void health_metrics(struct node *node, struct buf *out)
     buf_printf(out, "belfry_build_info{version=\"%s\"} 1\n", version_release());
     write_checks(node, out);
     write_members(node, out);
+    write_files(node, out);
     write_machine(node, out);
 }

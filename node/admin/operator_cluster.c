@@ -67,6 +67,32 @@ static int show(struct line *line, const char *method, const char *path, void (*
     return END_GOOD;
 }
 
+/* These lines follow the table, whose columns scripts rely on. */
+static void print_redundancy(const json_t *cluster)
+{
+    const json_t *nodes = json_object_get(cluster, "nodes");
+    const json_t *tolerated = json_object_get(cluster, "failures_tolerated");
+    json_int_t lost = 0;
+    if (tolerated != NULL) {
+        (void)printf("Node failures that the cluster survives right now: %lld\n", json_integer_value(tolerated));
+    }
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+        json_int_t missing = json_integer_value(json_object_get(node, "files_missing"));
+        json_int_t lost_there = json_integer_value(json_object_get(node, "files_lost"));
+        if (!json_is_true(json_object_get(node, "reached"))) {
+            continue;
+        }
+        if (missing > 0) {
+            (void)printf("Files missing on %s: %lld\n", json_string_value(json_object_get(node, "address")), missing);
+        }
+        lost = lost_there > lost ? lost_there : lost;
+    }
+    if (lost > 0) {
+        (void)printf("Files that no node has: %lld\n", lost);
+    }
+}
+
 static void print_nodes(const json_t *cluster)
 {
     static const struct column columns[] = {{"NODE", "id"},
@@ -91,6 +117,7 @@ static void print_nodes(const json_t *cluster)
         }
     }
     listing_print(&listing, nodes);
+    print_redundancy(cluster);
     const char *advice = json_string_value(json_object_get(cluster, "advice"));
     if (advice != NULL) {
         (void)printf("%s\n", advice);

@@ -8,6 +8,7 @@
 #include "node/data/backups.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
+#include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
@@ -79,6 +80,20 @@ static void check_leaders(struct node *node, struct readiness *out)
     check(out, led && partition_is_in_contact(node), "leaders", out->leaders);
 }
 
+static void check_files(struct node *node, struct readiness *out)
+{
+    struct file_status files = statuses_own_files(node->statuses);
+    if (files.missing > 0) {
+        (void)snprintf(out->files, sizeof out->files, "%llu still to be copied from other nodes",
+                       (unsigned long long)files.missing);
+    } else if (!files.is_pending) {
+        (void)snprintf(out->files, sizeof out->files, "it holds all of them, and waits to become a voter");
+    } else {
+        (void)snprintf(out->files, sizeof out->files, "it has yet to catch up, and to check that it holds all files");
+    }
+    check(out, files.is_ready, "files", out->files);
+}
+
 /* Checks the threads of log and state. */
 static void check_storage(struct node *node, struct readiness *out)
 {
@@ -116,6 +131,7 @@ void readiness_now(struct node *node, struct readiness *out)
     if (node->durable != NULL) {
         check_leaders(node, out);
         check(out, readiness_has_applied(node), "applied", "the state is behind the log");
+        check_files(node, out);
         check_storage(node, out);
         check(out, keyring_can_sign(node->keyring), "keys", "there is no signing key yet");
     }

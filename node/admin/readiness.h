@@ -17,6 +17,7 @@ struct readiness {
     } checks[READINESS_CHECKS];
     unsigned len, failing;
     char leaders[1024]; /* the text of `leaders`: which nodes are missing */
+    char files[128];
     char outdated[256]; /* the text of that check */
 };
 void readiness_now(struct node *node, struct readiness *out);

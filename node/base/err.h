@@ -69,7 +69,9 @@
     X(ERR_INVITATION_REQUIRED, 403, "invitation_required", "Who signs up here needs an invitation", false)             \
     X(ERR_INVALID_INVITATION, 403, "invalid_invitation", "The invitation was used, is too old, or is not right",       \
       false)                                                                                                           \
-    X(ERR_SPACE_FULL, 409, "space_full", "The community has as much of this as its quota allows", false)
+    X(ERR_SPACE_FULL, 409, "space_full", "The community has as much of this as its quota allows", false)               \
+    X(ERR_FILE_UNAVAILABLE, 503, "file_unavailable", "No node that could be asked has a copy of the file", true)       \
+    X(ERR_FILE_LOST, 410, "file_lost", "No node has a copy of the file any more", false)
 
 #define ERR_ENUM(name, status, code, title, retryable) name,
 enum err { OK = 0, ERR_LIST(ERR_ENUM) ERR_COUNT };

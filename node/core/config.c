@@ -140,6 +140,8 @@ static const struct flag flags[] = {
     NUMBER("election-timeout-ms", election_timeout_ms, 50, 60000, 200,
            "who hears no leader for so long asks for an election"),
     NUMBER("heartbeat-ms", heartbeat_ms, 10, 10000, 50, "a leader gives a sign of life so often"),
+    NUMBER("replace-after-s", replace_after_s, 1, 31536000, 10,
+           "a healthy learner takes the vote of a voter that is silent for this long"),
     CHECKED("balance", balance, "weighted_response_time",
             "who hashes a password: round_robin, least_connections or weighted_response_time", setting_balance),
     NUMBER("argon2-memory-kib", argon2_memory_kib, 8, 4194304, 7168, "memory that hashing a password takes"),

@@ -41,7 +41,7 @@ struct config {
     char limits[CONFIG_TEXT], quotas[CONFIG_TEXT], trusted_proxies[CONFIG_JOIN], webhook_allow[CONFIG_JOIN];
     char otlp_url[CONFIG_TEXT];
     int64_t hsts_max_age_s, trace_one_in;
-    int64_t workers, partitions, election_timeout_ms, heartbeat_ms;
+    int64_t workers, partitions, election_timeout_ms, heartbeat_ms, replace_after_s;
     int64_t argon2_memory_kib, argon2_passes;
     int64_t mailbox_limit, max_connections, durable_interval_ms, sync_gap_us, state_quota_mib, backup_every_s,
         backup_keep, verify_backups, disk_reserve_mib, log_segment_mib, log_keep_mib, log_history_mib, log_history_days,

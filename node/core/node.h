@@ -18,6 +18,7 @@
 #include "storage/state_writer.h"
 
 struct file_jobs;
+struct file_losses;
 struct file_rounds;
 struct io_thread;
 struct backups;
@@ -179,6 +180,7 @@ struct node {
     struct io_thread *io_thread;       /* for jobs that wait for disks */
     struct file_jobs *file_jobs;       /* what is done with the disk for people's files; a thread of its own */
     struct file_rounds *file_rounds;   /* belongs to the first worker */
+    struct file_losses *file_losses;   /* its own lock */
     struct long_queries *long_queries; /* NULL: there is no state to read; its own threads and lock */
     struct log_reader *log_reader;     /* keeps and searches the log; a thread of its own */
     struct backups *backups;           /* NULL without --backup-dir; its own thread and lock */

@@ -1,13 +1,18 @@
 #include "node/exec/file_jobs.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <unistd.h>
 
+#include "node/base/map.h"
 #include "storage/file_bytes.h"
+
+enum { THREADS = 4 }; /* they mostly wait for syncs, which a file system can combine */
 
 struct file_jobs {
     char dir[PATH_MAX];
-    struct io_thread *thread;
+    struct io_thread *threads[THREADS];
     atomic_int waiting;
     bool ended; /* the workers have stopped, and nobody waits for a job any more */
 };
@@ -29,6 +34,35 @@ static enum err read_part(struct file_job *job, const char *dir)
     return OK;
 }
 
+/* Parts arrive in any order, so a file of the right size may still have a hole. */
+static bool has_bytes(const char *dir, const struct file_probe *probe)
+{
+    char name[ID_TEXT_BYTES + 1] = "", path[PATH_MAX];
+    id_format(probe->file, name);
+    disk_path(dir, name, path);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    off_t end = lseek(fd, 0, SEEK_HOLE);
+    (void)close(fd);
+    return end >= 0 && (uint64_t)end >= probe->len;
+}
+
+static void probe_files(struct file_job *job, const char *dir)
+{
+    struct buf missing = {0};
+    struct file_probe probe;
+    for (size_t at = 0; at + sizeof probe <= job->bytes.len; at += sizeof probe) {
+        memcpy(&probe, job->bytes.ptr + at, sizeof probe);
+        if (!has_bytes(dir, &probe)) {
+            buf_add_bytes(&missing, id_bytes(&probe.file));
+        }
+    }
+    buf_free(&job->bytes);
+    job->bytes = missing;
+}
+
 static void work(struct io_job *io)
 {
     struct file_job *job = container_of(io, struct file_job, io);
@@ -38,6 +72,7 @@ static void work(struct io_job *io)
     case FILE_READ: job->err = read_part(job, dir); return;
     case FILE_ERASE: job->err = file_bytes_erase(disk_posix(), dir, job->file); return;
     case FILE_LIST: job->err = file_bytes_list(disk_posix(), dir, &job->bytes); return;
+    case FILE_PROBE: probe_files(job, dir); return;
     }
 }
 
@@ -56,7 +91,7 @@ static void done(struct io_job *io)
 struct file_job *file_jobs_start(const struct file_job *what)
 {
     struct file_jobs *jobs = what->worker->node->file_jobs;
-    if (atomic_fetch_add(&jobs->waiting, 1) >= LIMIT_FILE_JOBS) {
+    if (atomic_fetch_add(&jobs->waiting, 1) >= LIMIT_FILE_JOBS && what->work != FILE_PROBE) {
         struct buf bytes = what->bytes;
         atomic_fetch_sub(&jobs->waiting, 1);
         buf_free(&bytes);
@@ -65,7 +100,7 @@ struct file_job *file_jobs_start(const struct file_job *what)
     struct file_job *job = mem_alloc(sizeof *job);
     *job = *what;
     job->io = (struct io_job){.worker = &what->worker->worker, .work = work, .done = done};
-    io_thread_run(jobs->thread, &job->io);
+    io_thread_run(jobs->threads[map_hash(id_bytes(&job->file)) % THREADS], &job->io);
     return job;
 }
 
@@ -74,14 +109,18 @@ enum err file_jobs_open(struct node *node)
     struct file_jobs *jobs = mem_zalloc(sizeof *jobs);
     disk_path(node->config.data, "files", jobs->dir);
     node->file_jobs = jobs;
-    jobs->thread = io_thread_new();
+    for (int i = 0; i < THREADS; i++) {
+        jobs->threads[i] = io_thread_new();
+    }
     return disk_posix()->make_dir(disk_posix(), jobs->dir);
 }
 
 void file_jobs_stop(struct node *node)
 {
     node->file_jobs->ended = true;
-    io_thread_free(node->file_jobs->thread);
+    for (int i = 0; i < THREADS; i++) {
+        io_thread_free(node->file_jobs->threads[i]);
+    }
 }
 
 void file_jobs_free(struct node *node)

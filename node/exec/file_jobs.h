@@ -1,5 +1,5 @@
-/* What the node does with the disk for people's files (storage/file_bytes.h). One thread does one job after the other;
- * each job ends on the worker that it came from. */
+/* What the node does with the disk for people's files (storage/file_bytes.h). A few threads share the jobs; those for
+ * one file run in order. Each job ends on the worker that it came from. */
 #ifndef BELFRY_EXEC_FILE_JOBS_H
 #define BELFRY_EXEC_FILE_JOBS_H
 
@@ -10,7 +10,13 @@ enum file_work {
     FILE_WRITE, /* a part, synced */
     FILE_READ,  /* len bytes */
     FILE_ERASE,
-    FILE_LIST /* the ids of all files */
+    FILE_LIST, /* the ids of all files */
+    FILE_PROBE /* takes an array of struct file_probe, and returns the ids of the files that lack bytes */
+};
+
+struct file_probe {
+    struct id file;
+    uint64_t len;
 };
 
 struct file_job {
@@ -30,12 +36,12 @@ struct file_job {
     void *data;
 };
 
-/* Takes over what->bytes. Returns NULL if too many jobs wait. */
+/* Takes over what->bytes. Returns NULL if too many jobs wait; never for FILE_PROBE, of which there is one at a time. */
 struct file_job *file_jobs_start(const struct file_job *what) MUST_USE;
 
-/* Makes the folder, and begins the thread. Errors: ERR_IO, ERR_DISK_FULL. */
+/* Makes the folder, and begins the threads. Errors: ERR_IO, ERR_DISK_FULL. */
 enum err file_jobs_open(struct node *node) MUST_USE;
-/* Ends the thread. What its jobs have left for the workers is still to be run. */
+/* Ends the threads. What their jobs have left for the workers is still to be run. */
 void file_jobs_stop(struct node *node);
 void file_jobs_free(struct node *node);
 

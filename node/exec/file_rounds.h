@@ -4,7 +4,8 @@
  * the start, after a partition got its state from another node, and then now and again. They find what the log does not
  * tell any more: this node was away for long, or a command did not name bytes that lay there already.
  *
- * This belongs to the first worker. It looks at one file at a time. */
+ * This belongs to the first worker. It hands what it finds to node/exec/file_backlog.h, and says whether the node holds
+ * all files (struct file_status): readiness and the promotion to voter wait for that. */
 #ifndef BELFRY_EXEC_FILE_ROUNDS_H
 #define BELFRY_EXEC_FILE_ROUNDS_H
 

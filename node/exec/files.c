@@ -5,7 +5,9 @@
 #include "node/codec/field.h"
 #include "node/codec/field_peers.h"
 #include "node/exec/file_jobs.h"
+#include "node/exec/file_losses.h"
 #include "node/membership/members.h"
+#include "node/partition/partition.h"
 #include "node/peers/peers.h"
 #include "node/peers/tickets.h"
 
@@ -20,6 +22,8 @@ struct part_message {
     int64_t at, len;
     struct bytes bytes;
     bool failed;
+    bool unsure; /* the read failed for another reason than missing bytes; 0.1.0 never says so */
+    bool lost;   /* the sender has found earlier that no member has this file */
 };
 static const struct field part_fields[] = {FIELD_INT(1, part_message, ticket, 0, INT64_MAX, 0),
                                            FIELD_ID(2, part_message, file, 0),
@@ -27,6 +31,8 @@ static const struct field part_fields[] = {FIELD_INT(1, part_message, ticket, 0,
                                            FIELD_INT(4, part_message, len, 0, LIMIT_FILE_PART_BYTES, 0),
                                            FIELD_BLOB(5, part_message, bytes, LIMIT_FILE_PART_BYTES),
                                            FIELD_BOOL(6, part_message, failed, 0),
+                                           FIELD_BOOL(7, part_message, unsure, 0),
+                                           FIELD_BOOL(8, part_message, lost, 0),
                                            FIELDS_END};
 FIELDS_FOR_PEERS(file_part, part_fields);
 
@@ -138,7 +144,7 @@ static void keep_choose(struct file_keep *keep)
 {
     struct raft_group_members members;
     unsigned voters = 0;
-    members_list(keep->worker->node->members, &members);
+    members_seen(keep->worker->node->members, &members); /* members_list may still be empty when the node is ready */
     for (unsigned i = 0; i < members.len && i < LIMIT_PEERS; i++) {
         bool votes = members.list[i].role == RAFT_GROUP_VOTER;
         keep->members[keep->len].replica = members.list[i].replica;
@@ -205,7 +211,11 @@ struct file_read {
     struct file_job *job; /* NULL: another node is asked */
     uint64_t ticket, asked;
     uint64_t tried[LIMIT_PEERS];
+    bool lacks[LIMIT_PEERS]; /* that node of `tried` has answered that it has no good copy */
     unsigned tried_len;
+    bool must_store; /* files_fetch */
+    bool unsure;     /* this node's disk failed, so it may have the part */
+    bool said_lost;  /* by another node */
     struct timer timer;
 };
 
@@ -242,7 +252,38 @@ static bool was_tried(const struct file_read *read, uint64_t replica)
     return false;
 }
 
-/* Asks the next node that can be reached. */
+static bool has_said_no(const struct file_read *read, uint64_t replica)
+{
+    for (unsigned i = 0; i < read->tried_len; i++) {
+        if (read->tried[i] == replica) {
+            return read->lacks[i];
+        }
+    }
+    return replica == read->worker->node->replica;
+}
+
+/* Silence proves nothing: every member must have said that it lacks the part, now or to an earlier inquiry. */
+static bool is_lost(const struct file_read *read)
+{
+    struct node *node = read->worker->node;
+    struct raft_group_members members;
+    members_seen(node->members, &members);
+    bool all = raft_group_members_find(&members, node->replica) != NULL && partition_is_in_contact(node);
+    for (unsigned i = 0; i < members.len && all; i++) {
+        all = has_said_no(read, members.list[i].replica);
+    }
+    return !read->unsure && (all || read->said_lost || file_losses_has(node->file_losses, read->file));
+}
+
+static void read_fail(struct file_read *read)
+{
+    if (!read->must_store) {
+        file_losses_report(read->worker->node->file_losses, read->file);
+    }
+    read_end(read, is_lost(read) ? ERR_FILE_LOST : ERR_FILE_UNAVAILABLE, BYTES_NONE);
+}
+
+/* Asks the next node that can be reached. Files begin at different nodes, which spreads the load. */
 static void read_ask(struct file_read *read)
 {
     uint64_t up[LIMIT_PEERS];
@@ -253,14 +294,15 @@ static void read_ask(struct file_read *read)
              .ticket = (int64_t)read->ticket, .file = read->file, .at = (int64_t)read->at, .len = read->part.len});
     read->asked = 0;
     for (size_t i = 0; i < len && read->asked == 0 && read->tried_len < LIMIT_PEERS; i++) {
-        if (!was_tried(read, up[i])) {
-            read->tried[read->tried_len++] = up[i];
-            read->asked = peers_send(read->worker, up[i], PEER_FILE_ASK, buf_bytes(&body)) ? up[i] : 0;
+        uint64_t peer = up[(i + read->file.b[sizeof read->file.b - 1]) % len];
+        if (!was_tried(read, peer)) {
+            read->tried[read->tried_len++] = peer;
+            read->asked = peers_send(read->worker, peer, PEER_FILE_ASK, buf_bytes(&body)) ? peer : 0;
         }
     }
     buf_free(&body);
     if (read->asked == 0) {
-        read_end(read, ERR_NO_QUORUM, BYTES_NONE);
+        read_fail(read);
     } else {
         worker_timer(&read->worker->worker, &read->timer, LIMIT_FILE_ASK_MS);
     }
@@ -278,10 +320,15 @@ static void read_done(struct file_job *job)
     read->job = NULL;
     bool good = job->bytes.len == read->part.len && memcmp(&job->digest, &read->part.digest, sizeof job->digest) == 0;
     if (good && (job->err == OK || job->work == FILE_WRITE) && job->err != ERR_CORRUPT) {
-        read_end(read, OK, buf_bytes(&job->bytes));
-    } else {
-        read_ask(read);
+        read_end(read, read->must_store ? job->err : OK, buf_bytes(&job->bytes));
+        return;
     }
+    if (job->work == FILE_WRITE) { /* the other node's copy is corrupt */
+        read->lacks[read->tried_len - 1] = true;
+    } else {
+        read->unsure = job->err != OK && job->err != ERR_NOT_FOUND;
+    }
+    read_ask(read);
 }
 
 struct file_read *files_read(struct node_worker *worker, const struct stored_file *file, size_t part,
@@ -312,6 +359,16 @@ struct file_read *files_read(struct node_worker *worker, const struct stored_fil
     return read;
 }
 
+struct file_read *files_fetch(struct node_worker *worker, const struct stored_file *file, size_t part,
+                              void (*done)(void *data, enum err err, struct bytes bytes), void *data)
+{
+    struct file_read *read = files_read(worker, file, part, done, data);
+    if (read != NULL) {
+        read->must_store = true;
+    }
+    return read;
+}
+
 /* Writes the part here too, so that nobody need be asked the next time. */
 static void take_part(struct node_worker *worker, uint64_t by, struct bytes body)
 {
@@ -333,10 +390,14 @@ static void take_part(struct node_worker *worker, uint64_t by, struct bytes body
     if (!message.failed && message.bytes.len == read->part.len) {
         buf_add_bytes(&job.bytes, message.bytes);
         read->job = file_jobs_start(&job);
+        if (read->job == NULL) {
+            read_end(read, ERR_OVERLOADED, BYTES_NONE);
+        }
+        return;
     }
-    if (read->job == NULL) {
-        read_ask(read);
-    }
+    read->lacks[read->tried_len - 1] = message.failed && !message.unsure;
+    read->said_lost = read->said_lost || message.lost;
+    read_ask(read);
 }
 
 void files_on_part(struct node_worker *worker, const struct link_hello *from, struct bytes body)
@@ -355,6 +416,8 @@ static void answer(struct file_job *job)
     struct buf body = {0};
     pack(&body, (struct part_message){.ticket = (int64_t)job->ticket,
                                       .failed = job->err != OK,
+                                      .unsure = job->err != OK && job->err != ERR_NOT_FOUND,
+                                      .lost = reads && file_losses_has(job->worker->node->file_losses, job->file),
                                       .bytes = reads && job->err == OK ? buf_bytes(&job->bytes) : BYTES_NONE});
     (void)peers_send(job->worker, job->origin, reads ? PEER_FILE_PART : PEER_FILE_KEPT, buf_bytes(&body));
     buf_free(&body); /* if it was not sent, the other node asks again */

@@ -3,7 +3,7 @@
  * command names it. A node that lacks a part gets it from another node, and each part is compared with its digest when
  * it is read.
  *
- * A thread of its own reads and writes the disk (node/core/io_thread.h). All functions run on a worker. */
+ * Other threads read and write the disk (node/exec/file_jobs.h). All functions run on a worker. */
 #ifndef BELFRY_EXEC_FILES_H
 #define BELFRY_EXEC_FILES_H
 
@@ -22,9 +22,13 @@ struct file_keep *files_keep(struct node_worker *worker, struct file_part *part,
 void files_keep_abandon(struct file_keep *keep);
 
 /* Reads one part of a file, from this node's disk or from another node. `done` is called once, on this worker; the
- * bytes are borrowed. Errors: ERR_NO_QUORUM: no node that can be reached has it. NULL: this node has too much to do. */
+ * bytes are borrowed. Errors: ERR_FILE_LOST: every member has said that it lacks the part; ERR_FILE_UNAVAILABLE: no
+ * node that answered has it. NULL: this node has too much to do. */
 struct file_read *files_read(struct node_worker *worker, const struct stored_file *file, size_t part,
                              void (*done)(void *data, enum err err, struct bytes bytes), void *data);
+/* Like files_read, but succeeds only when the part is on this node's disk. Also ERR_DISK_FULL, ERR_IO. */
+struct file_read *files_fetch(struct node_worker *worker, const struct stored_file *file, size_t part,
+                              void (*done)(void *data, enum err err, struct bytes bytes), void *data);
 void files_read_abandon(struct file_read *read);
 
 /* ---- a worker's part ---- */

@@ -28,6 +28,7 @@ enum {
     UNEVEN_MS = 1000,   /* uneven for so long, leaders are spread: a node that leads nothing may be about to stop */
     REFUSED_MS = 1000,  /* a node that did not take over is asked again only then */
     UNLEASED_MS = 3000, /* a leader without a lease hands over after this time */
+    LISTEN_MS = 1000,   /* after a pause of its own, a node has heard all others within this time */
     NEARLY = 64         /* entries that a learner may lack when it becomes a voter */
 };
 
@@ -52,6 +53,7 @@ struct members {
     struct joining joining[JOINING_MAX];
     unsigned joining_len;
     int64_t asked_ms, retired_ms, told_ms;
+    int64_t first_tend_ms; /* the start of this run, without the time that reading the data took */
     struct member_versions versions;
     atomic_int_fast64_t handed_over_ms;
 };
@@ -408,6 +410,28 @@ static bool is_ready(void *ctx, uint64_t replica)
            match + NEARLY >= raft_group_last_index(at->partition->group);
 }
 
+/* A node of release 0.1.0 says nothing of its files, and is taken to have them. */
+static bool holds_all(void *ctx, uint64_t replica)
+{
+    const struct look_at *at = ctx;
+    struct node *node = at->worker->node;
+    struct status status;
+    return statuses_hears(node, replica) && statuses_find(node, replica, &status) && !status.files.is_pending &&
+           !status.draining;
+}
+
+/* Silence counts only while this node runs and listens. */
+static bool is_lost(void *ctx, uint64_t replica)
+{
+    const struct look_at *at = ctx;
+    struct node *node = at->worker->node;
+    struct status status;
+    int64_t now_ms = clock_boot_ms(node->clock);
+    int64_t heard_ms = statuses_find(node, replica, &status) ? status.heard_ms : node->members->first_tend_ms;
+    return now_ms - heard_ms >= node->config.replace_after_s * 1000 && !statuses_hears(node, replica) &&
+           now_ms - atomic_load(&node->went_on_ms) >= LISTEN_MS;
+}
+
 /* Whether the node can take over. A node that has just started cannot (cluster/README.md), and no write would succeed
  * meanwhile. A node that stops cannot either (partition_tick). */
 static bool is_there(void *ctx, uint64_t replica)
@@ -517,6 +541,20 @@ static void note_addresses(struct node *node, struct raft_group_members *members
     }
 }
 
+static void log_role_change(const struct partition *partition, const struct raft_group_members *current,
+                            const struct raft_group_members *next)
+{
+    for (unsigned i = 0; i < next->len && partition->number == 0; i++) {
+        const struct raft_group_member *member = &next->list[i];
+        const struct raft_group_member *before = raft_group_members_find(current, member->replica);
+        if (before != NULL && before->role != member->role) {
+            log_text(partition->node->log, LOG_INFO,
+                     member->role == RAFT_GROUP_VOTER ? "promoting a learner to voter" : "demoting a voter to learner",
+                     "%s", member->address);
+        }
+    }
+}
+
 static void tend_group(struct look_at *at, struct rows *rows)
 {
     struct partition *partition = at->partition;
@@ -536,7 +574,14 @@ static void tend_group(struct look_at *at, struct rows *rows)
     } else {
         known = wanted_elsewhere(node->members, rows, &wanted);
     }
-    struct placement placement = {&current, &wanted, node->replica, partition->number != 0, is_ready, at};
+    struct placement placement = {.current = &current,
+                                  .wanted = &wanted,
+                                  .self = node->replica,
+                                  .follows_roles = partition->number != 0,
+                                  .is_ready = is_ready,
+                                  .holds_all = holds_all,
+                                  .is_lost = is_lost,
+                                  .ctx = at};
     enum placement_step step =
         known && !raft_group_is_changing(partition->group) ? placement_next(&placement, &next) : PLACEMENT_NOTHING;
     if (step == PLACEMENT_CHANGE) {
@@ -544,6 +589,7 @@ static void tend_group(struct look_at *at, struct rows *rows)
         if (raft_group_change(partition->group, &next, clock_boot_ns(node->clock)) == OK) {
             log_text(node->log, LOG_INFO, "a membership changes", "partition %u: %u members", partition->number,
                      next.len);
+            log_role_change(partition, &current, &next);
         }
         partition_publish(partition);
     } else if (step == PLACEMENT_HAND_OVER || is_lease_lost(partition, clock_boot_ms(node->clock))) {
@@ -616,6 +662,9 @@ void members_tend(struct node_worker *worker)
         forget_dropped(partition);
         install_tend(partition);
         if (partition->number == 0) {
+            if (node->members->first_tend_ms == 0) {
+                node->members->first_tend_ms = now_ms;
+            }
             publish_system(node, partition, rows);
             tell_removed(worker, rows);
             bool member = is_member(partition, node->replica);
@@ -648,6 +697,48 @@ bool members_votes_everywhere(struct node *node, uint64_t replica)
     }
     unlock(members);
     return votes == node->partitions_len;
+}
+
+bool members_awaits_vote(struct node *node)
+{
+    struct raft_group_members system;
+    unsigned other_voters = 0;
+    bool votes = false;
+    members_seen(node->members, &system);
+    for (unsigned i = 0; i < system.len; i++) {
+        bool is_self = system.list[i].replica == node->replica, is_voter = system.list[i].role == RAFT_GROUP_VOTER;
+        other_voters += is_voter && !is_self;
+        votes = votes || (is_voter && is_self);
+    }
+    return (votes || other_voters < placement_voters(system.len)) && !members_votes_everywhere(node, node->replica);
+}
+
+unsigned members_failures_tolerated(struct node *node)
+{
+    struct members *members = node->members;
+    struct raft_group_members live;
+    unsigned len = 0;
+    members_seen(members, &live);
+    for (unsigned i = 0; i < live.len; i++) {
+        if (live.list[i].replica == node->replica || statuses_hears(node, live.list[i].replica)) {
+            live.list[len++] = live.list[i];
+        }
+    }
+    live.len = len;
+    unsigned least = len;
+    lock(members);
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        unsigned voters = 0, up = 0;
+        for (unsigned i = 0; i < members->groups[p].len; i++) {
+            bool votes = members->groups[p].roles[i] == RAFT_GROUP_VOTER;
+            voters += votes;
+            up += votes && raft_group_members_find(&live, members->groups[p].replicas[i]) != NULL;
+        }
+        unsigned quorum = voters / 2 + 1, spare = up > quorum ? up - quorum : 0;
+        least = spare < least ? spare : least;
+    }
+    unlock(members);
+    return least;
 }
 
 bool members_is_retired(struct members *members)

@@ -3,6 +3,9 @@
  * reaches. If a member at the same address cannot be reached, the new node takes its place. A node that was removed is
  * never taken in again.
  *
+ * A learner becomes a voter only when it holds all data, files included. It takes the vote of a voter that has been
+ * silent for --replace-after-s; that node stays a member, as a learner.
+ *
  * The leaderships are spread evenly over the voters. A node that drains leads nothing. */
 #ifndef BELFRY_MEMBERS_H
 #define BELFRY_MEMBERS_H
@@ -31,6 +34,12 @@ void members_seen(struct members *members, struct raft_group_members *out);
 unsigned members_missing(struct node *node, bool heard, struct buf *out);
 /* Whether the replica is a voter of every partition, as far as this node knows. Any thread. */
 bool members_votes_everywhere(struct node *node, uint64_t replica);
+/* Whether this node is a learner although the cluster is short of voters, or is a voter of only some partitions so far.
+ * Any thread. */
+bool members_awaits_vote(struct node *node);
+/* How many more nodes may fail at the same moment while every partition keeps a majority of its voters, by what this
+ * node hears of the others. Any thread. */
+unsigned members_failures_tolerated(struct node *node);
 /* Whether that node was removed, as far as this node has heard. A removed node is never taken in again. */
 bool members_was_removed(struct node_worker *worker, uint64_t replica);
 /* The number of nodes in the cluster, as far as this node knows; 0: not known yet. A node that is not a member may get

@@ -28,6 +28,7 @@ struct statuses {
     unsigned calls;
     int64_t cpu_ns, cpu_at_ns; /* of this process, at the last look */
     double cpu_percent;
+    struct file_status files; /* this node's */
 };
 
 /* The body of PEER_STATUS. `applied` has 8 bytes for each partition. */
@@ -37,6 +38,8 @@ struct status_message {
     bool draining, ready;
     struct bytes applied;
     int64_t free_bytes;
+    int64_t files_missing, files_lost;
+    bool files_pending;
 };
 static const struct field status_fields[] = {FIELD_INT(1, status_message, started_ms, 0, INT64_MAX, 0),
                                              FIELD_INT(2, status_message, cpu_permille, 0, INT32_MAX, 0),
@@ -45,6 +48,9 @@ static const struct field status_fields[] = {FIELD_INT(1, status_message, starte
                                              FIELD_BLOB(5, status_message, applied, 0),
                                              FIELD_BOOL(6, status_message, ready, 0),
                                              FIELD_INT(7, status_message, free_bytes, 0, INT64_MAX, 0),
+                                             FIELD_INT(8, status_message, files_missing, 0, INT64_MAX, 0),
+                                             FIELD_INT(9, status_message, files_lost, 0, INT64_MAX, 0),
+                                             FIELD_BOOL(10, status_message, files_pending, 0),
                                              FIELDS_END};
 FIELDS_FOR_PEERS(status, status_fields);
 
@@ -139,6 +145,8 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     self->free_bytes = node->space.free_bytes;
     self->draining = atomic_load(&node->draining);
     self->ready = atomic_load(&node->ready);
+    self->reports_files = true;
+    self->files = node->statuses->files;
     for (unsigned p = 0; p < node->partitions_len; p++) {
         self->applied[p] = atomic_load(&node->partitions[p].applied);
     }
@@ -151,14 +159,17 @@ static void pack_self(struct node *node, struct buf *out)
     CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
     struct status *self = status_of(statuses, node->replica);
     note_self(node, self, memory_bytes, clock_boot_ns(node->clock));
-    struct status_message message = {.set.has = field_bit(7) - 1,
+    struct status_message message = {.set.has = field_bit(ARRAY_LEN(status_fields) - 1) - 1,
                                      .started_ms = self->started_ms,
                                      .cpu_permille = (int64_t)(self->cpu_percent * 10),
                                      .memory_bytes = (int64_t)self->memory_bytes,
                                      .draining = self->draining,
                                      .ready = self->ready,
                                      .applied = bytes_of(self->applied, statuses->partitions * sizeof *self->applied),
-                                     .free_bytes = (int64_t)self->free_bytes};
+                                     .free_bytes = (int64_t)self->free_bytes,
+                                     .files_missing = (int64_t)self->files.missing,
+                                     .files_lost = (int64_t)self->files.lost,
+                                     .files_pending = self->files.is_pending};
     field_pack(out, status_fields, &message);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
 }
@@ -168,7 +179,10 @@ void statuses_tend(struct node_worker *worker)
     struct buf body = {0};
     uint64_t up[LIMIT_PEERS];
     struct node *node = worker->node;
-    bool told = statuses_is_draining(node->statuses, node->replica) == atomic_load(&node->draining);
+    struct status last;
+    (void)statuses_find(node, node->replica, &last);
+    bool told = last.draining == atomic_load(&node->draining) && last.ready == atomic_load(&node->ready) &&
+                last.files.is_pending == statuses_own_files(node->statuses).is_pending;
     if (node->statuses->calls++ % TELL_EVERY != 0 && told) {
         return;
     }
@@ -200,8 +214,27 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     status->free_bytes = (uint64_t)message.free_bytes;
     status->draining = message.draining;
     status->ready = message.ready;
+    status->reports_files = FIELD_HAS(status_fields, &message, struct status_message, files_pending);
+    status->files = (struct file_status){.missing = (uint64_t)message.files_missing,
+                                         .lost = (uint64_t)message.files_lost,
+                                         .is_pending = message.files_pending};
     memcpy(status->applied, message.applied.ptr, message.applied.len);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
+}
+
+void statuses_set_files(struct statuses *statuses, struct file_status files)
+{
+    CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
+    statuses->files = files;
+    CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
+}
+
+struct file_status statuses_own_files(struct statuses *statuses)
+{
+    CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
+    struct file_status files = statuses->files;
+    CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
+    return files;
 }
 
 /* ---- what operators say ---- */

@@ -6,6 +6,14 @@
 #include "cluster/link.h"
 #include "node/core/node.h"
 
+/* How a node's disk compares with the files that the rows name (node/exec/file_rounds.h). */
+struct file_status {
+    uint64_t missing; /* it lacks them, and another node may have them */
+    uint64_t lost;    /* no member has them */
+    bool is_pending;  /* it lacks files, or does not know yet; so it must not become a voter */
+    bool is_ready;    /* files do not keep it from serving; not sent to others */
+};
+
 struct status {
     uint64_t replica;
     struct id node;
@@ -14,6 +22,8 @@ struct status {
     double cpu_percent;
     uint64_t memory_bytes, free_bytes; /* free: on the disk of its data */
     bool draining, ready;
+    bool reports_files; /* false for release 0.1.0; then `files` is all zero */
+    struct file_status files;
     uint64_t *applied; /* by partition; only for the owner */
     uint64_t lag;      /* committed entries that the node has not applied, for the partition with most of them */
 };
@@ -27,6 +37,9 @@ void statuses_tend(struct node_worker *worker);
 /* The last status of that node, which may be this one. Returns false if nothing was heard of it; then only `lag` is
  * set. */
 bool statuses_find(struct node *node, uint64_t replica, struct status *out);
+/* This node's own files. */
+void statuses_set_files(struct statuses *statuses, struct file_status files);
+struct file_status statuses_own_files(struct statuses *statuses);
 /* Whether that node has said something lately, be it by way of other nodes. Any thread. */
 bool statuses_hears(struct node *node, uint64_t replica);
 /* Whether that node drains; and whether any other node does not. */

@@ -30,6 +30,27 @@ groups:
         annotations:
           summary: "A node is out of reach of another one."
           description: "belfry nodes shows which. With one more lost, a cluster of three stops."
+      - alert: BelfryNoFailureTolerated
+        expr: "belfry_failures_tolerated == 0 and belfry_members >= 3"
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: "As {{ $labels.instance }} sees it, one more failed node stops the cluster."
+          description: "belfry nodes shows who is missing. Start that node, or add one."
+      - alert: BelfryFileCopiesMissing
+        expr: "belfry_files_missing > 0"
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: "{{ $labels.instance }} lacks {{ $value }} files."
+          description: "Take no node away. If the number does not fall, start the nodes that are down, and check this node's disk."
+      - alert: BelfryFilesLost
+        expr: "max(belfry_files_lost) > 0"
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "No node has a copy of {{ $value }} files."
+          description: "docs/replacing-nodes.md, Missing and lost files."
       - alert: BelfryDamaged
         expr: "belfry_damaged == 1"
         for: 0s

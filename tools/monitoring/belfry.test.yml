@@ -21,7 +21,16 @@ tests:
       - {series: 'belfry_commit_seconds_bucket{instance="a", le="0.1"}', values: '0+1000x100'}
       - {series: 'belfry_commit_seconds_bucket{instance="a", le="1"}', values: '0+1001x100'}
       - {series: 'belfry_commit_seconds_bucket{instance="a", le="+Inf"}', values: '0+1001x100'}
+      - {series: 'belfry_members{instance="a"}', values: '3x100'}
+      - {series: 'belfry_failures_tolerated{instance="a"}', values: '1x80 0x20'}
+      - {series: 'belfry_members{instance="single"}', values: '1x100'}
+      - {series: 'belfry_failures_tolerated{instance="single"}', values: '0x100'}
+      - {series: 'belfry_files_missing{instance="a"}', values: '0x80 800-10x20'}
+      - {series: 'belfry_files_lost{instance="a"}', values: '0x100'}
     alert_rule_test:
+      - {eval_time: 15m, alertname: BelfryNoFailureTolerated}
+      - {eval_time: 15m, alertname: BelfryFileCopiesMissing}
+      - {eval_time: 15m, alertname: BelfryFilesLost}
       - {eval_time: 15m, alertname: BelfrySlowCommits}
       - {eval_time: 15m, alertname: BelfryDown}
       - {eval_time: 15m, alertname: BelfryNotReady}
@@ -41,6 +50,17 @@ tests:
       - {series: 'belfry_partition_behind_seconds{instance="b", partition="1"}', values: '0+10x100'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 3}]}
+  - name: copies of files stay missing, files are lost, no failure is tolerated
+    interval: 10s
+    input_series:
+      - {series: 'belfry_members{instance="a"}', values: '3x100'}
+      - {series: 'belfry_failures_tolerated{instance="a"}', values: '0x100'}
+      - {series: 'belfry_files_missing{instance="a"}', values: '7x100'}
+      - {series: 'belfry_files_lost{instance="a"}', values: '2x100'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [
+          {labels: '{alertname="BelfryNoFailureTolerated"}', value: 1}, {labels: '{alertname="BelfryFileCopiesMissing"}', value: 1},
+          {labels: '{alertname="BelfryFilesLost"}', value: 1}]}
   - name: commits, reads and hashes are slow; signing in may be
     interval: 10s
     input_series:

@@ -1,0 +1,32 @@
+/* The files whose bytes on this node's disk must be fetched, verified or erased. It works on many at a time, retries
+ * what fails, and decides when a file is lost. It belongs to the first worker. */
+#ifndef BELFRY_EXEC_FILE_BACKLOG_H
+#define BELFRY_EXEC_FILE_BACKLOG_H
+
+#include "node/core/node.h"
+
+struct file_backlog;
+struct file_backlog *file_backlog_new(struct node_worker *worker);
+/* Abandons the reads under way, and starts no more. */
+void file_backlog_stop(struct file_backlog *backlog);
+void file_backlog_free(struct file_backlog *backlog);
+
+/* The disk lacks some of this file's bytes. */
+void file_backlog_add_missing(struct file_backlog *backlog, struct id file);
+/* Verifies the file's digests, or erases its bytes if it has no row. */
+void file_backlog_add_changed(struct file_backlog *backlog, struct id file);
+/* Starts what is due, and logs new losses. Call it after adding, and every 100 ms. It renews the worker's snapshot. */
+void file_backlog_run(struct file_backlog *backlog);
+/* Files that were found missing up to that time count as overdue until they are stored, deleted or lost. */
+void file_backlog_mark_overdue(struct file_backlog *backlog, int64_t until_ms);
+
+struct file_backlog_counts {
+    size_t queued;      /* waiting for their first attempt, or for a free slot */
+    size_t missing;     /* not on this disk, and not known to be lost */
+    size_t overdue;     /* of the missing ones */
+    size_t unreachable; /* of the overdue ones: no node that answered has them */
+    size_t lost;        /* no member has them */
+};
+struct file_backlog_counts file_backlog_counts(const struct file_backlog *backlog);
+
+#endif
