@@ -22,6 +22,7 @@
 #include "node/calls/calls.h"
 #include "node/calls/media_server.h"
 #include "node/core/damage.h"
+#include "node/core/disk_reserve.h"
 #include "node/core/identity.h"
 #include "node/core/io_thread.h"
 #include "node/core/revocations.h"
@@ -440,7 +441,7 @@ static enum err start(struct node *node, char *why, size_t why_cap)
         (void)stop_writing(node); /* an orderly stop, because nothing has run that could have written more */
     }
     TRY(err);
-    atomic_store(&node->disk_low, !damaged && space_is_low(&node->space));
+    atomic_store(&node->disk_low, !damaged && disk_reserve_is_breached(node));
     TRY(gate_load(node->config.minitwit_key_file, node->gate_key));
     TRY(media_server_open(node));
     TRY(outside_open(node));

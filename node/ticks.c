@@ -4,6 +4,7 @@
 #include "node/admin/first_admin.h"
 #include "node/admin/readiness.h"
 #include "node/admin/traffic.h"
+#include "node/core/disk_reserve.h"
 #include "node/core/tracer.h"
 #include "node/exec/alarms.h"
 #include "node/exec/compute.h"
@@ -50,7 +51,7 @@ static void tick(struct timer *timer)
 
 static void look_at_disk(struct node *node)
 {
-    bool was = atomic_load(&node->disk_low), low = space_is_low(&node->space);
+    bool was = atomic_load(&node->disk_low), low = disk_reserve_is_breached(node);
     atomic_store(&node->disk_low, low);
     if (low != was) {
         log_text(node->log, low ? LOG_WARN : LOG_INFO,

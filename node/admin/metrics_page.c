@@ -18,6 +18,7 @@
 #include "node/exec/balance.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
+#include "storage/state_space.h"
 
 static uint64_t load(const atomic_uint_fast64_t *counter)
 {
@@ -104,6 +105,10 @@ static void write_storage(struct node *node, struct buf *out)
                    (double)load(&states->ns) / 1e9);
     metrics_single(out, "belfry_state_bytes", "gauge", "Size of the state file in use.",
                    (double)state_file_bytes(node->state));
+    metrics_single(out, "belfry_state_used_bytes", "gauge", "Pages of the state file that hold rows.",
+                   (double)state_used_bytes(node->state));
+    metrics_single(out, "belfry_state_reusable_bytes", "gauge", "Free pages of the state file that writes can reuse.",
+                   (double)state_reusable_bytes(node->state, UINT64_MAX));
     metrics_single(out, "belfry_durable_points_total", "counter", "Durable points taken.",
                    (double)durable_points(node->durable));
 }

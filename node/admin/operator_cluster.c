@@ -42,6 +42,9 @@ int operator_status(struct line *line)
 {
     struct buf body = {0};
     int status = operator_ask(line, "GET", "/readyz?verbose", BYTES_NONE, &body);
+    if (status == 200 && body.len > 0 && memmem(body.ptr, body.len, "\n[-] ", strlen("\n[-] ")) != NULL) {
+        status = 503; /* a full node that stays in rotation is not ready (node/admin/disk_full.h) */
+    }
     if (status != 0 && line->json) {
         print_checks(status == 200, buf_bytes(&body));
     } else if (status != 0) {

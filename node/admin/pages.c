@@ -4,6 +4,7 @@
 #include "node/admin/availability.h"
 #include "node/admin/clock_page.h"
 #include "node/admin/cluster_page.h"
+#include "node/admin/disk_full.h"
 #include "node/admin/first_admin.h"
 #include "node/admin/front_page.h"
 #include "node/admin/kind_metrics.h"
@@ -38,7 +39,7 @@ static int readyz(struct node *node, const struct http_request *request, struct 
         buf_printf(&out->body, "advice: %.*s\n", (int)advice.len, (const char *)advice.ptr);
     }
     buf_free(&advice);
-    return failing == 0 ? 200 : 503;
+    return failing == 0 || disk_full_stays_in_rotation(node, request->query) ? 200 : 503;
 }
 
 static int metrics_page(struct node *node, const struct http_request *request, struct page_out *out)
@@ -92,9 +93,10 @@ static int openapi(struct node *node, const struct http_request *request, struct
 struct page_in {
     struct fieldset set;
     struct id id;
-    struct bytes verbose;
+    struct bytes verbose, exclude;
 };
-static const struct field readyz_in[] = {FIELD_STRING(1, page_in, verbose, 0, 0, FIELD_QUERY), FIELDS_END};
+static const struct field readyz_in[] = {FIELD_STRING(1, page_in, verbose, 0, 0, FIELD_QUERY),
+                                         FIELD_STRING(2, page_in, exclude, 0, 0, FIELD_QUERY), FIELDS_END};
 static const struct field node_in[] = {FIELD_ID(1, page_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
 
 #define TEXT "text/plain"

@@ -2,6 +2,7 @@
 
 #include "actors/versions.h"
 #include "node/core/damage.h"
+#include "node/core/disk_reserve.h"
 #include "node/core/public_url.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
@@ -496,7 +497,7 @@ static void service_keep(struct procedure *procedure, struct file_part *part)
     if (!is_met(call)) {
         return;
     }
-    bool full = node_disk_is_low(call->worker->node);
+    bool full = !disk_reserve_admits_upload(call->worker->node);
     call->keep = full ? NULL : files_keep(call->worker, part, keep_done, call);
     call->refused = full ? ERR_DISK_FULL : call->keep == NULL ? ERR_OVERLOADED : OK;
 }

@@ -1,0 +1,41 @@
+/* Applies --disk-reserve-mib to the free space of the file system and the reusable pages of the state file. */
+#include "node/core/disk_reserve.h"
+
+#include "storage/disk.h"
+#include "storage/state_space.h"
+
+/* The log replaces a dropped segment only if more than the size of the spare file is free (storage/segments.c). */
+enum { FLOOR_BYTES_MIN = LIMIT_DISK_SPARE_BYTES + (1 << 20), FLOOR_SHARE = 4 };
+
+static uint64_t reserve_bytes(const struct node *node)
+{
+    return (uint64_t)node->config.disk_reserve_mib << 20;
+}
+
+/* The part of the reserve that must be free in the file system itself. */
+static uint64_t floor_bytes(uint64_t reserve)
+{
+    if (reserve <= FLOOR_BYTES_MIN) {
+        return reserve;
+    }
+    return reserve / FLOOR_SHARE > FLOOR_BYTES_MIN ? reserve / FLOOR_SHARE : FLOOR_BYTES_MIN;
+}
+
+bool disk_reserve_is_breached(struct node *node)
+{
+    uint64_t reserve = reserve_bytes(node);
+    bool is_near = node->space.free_bytes < 2 * (reserve + LIMIT_DISK_SPARE_BYTES); /* at the last measurement */
+    node->space.low_bytes = reserve - (is_near ? state_reusable_bytes(node->state, reserve - floor_bytes(reserve)) : 0);
+    return space_is_low(&node->space);
+}
+
+/* Uploads stop halfway to the floor, so that they never keep rows from using the free pages. */
+bool disk_reserve_admits_upload(const struct node *node)
+{
+    uint64_t reserve = reserve_bytes(node), free_bytes;
+    if (node_disk_is_low(node)) {
+        return false;
+    }
+    return disk_posix()->space(disk_posix(), node->config.data, &free_bytes) != OK || /* the write will say why */
+           free_bytes >= (reserve + floor_bytes(reserve)) / 2;
+}

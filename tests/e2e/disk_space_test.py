@@ -1,0 +1,159 @@
+"""A full disk heals when data is deleted, and stays usable for that. It mounts a small tmpfs for each node."""
+import contextlib
+import os
+import re
+import subprocess
+
+import pytest
+
+from belfry import BINARY
+from harness import Cluster, Node, wait
+
+pytestmark = pytest.mark.release
+
+MIB = 1 << 20
+SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]
+FLAGS = ("--partitions", "2", "--log-segment-mib", "4", "--log-keep-mib", "0", "--disk-reserve-mib", "32",
+         "--durable-interval-ms", "50")
+LOGIN = {"login": "ada", "password": "correct horse"}
+
+
+@contextlib.contextmanager
+def small_disk(node):
+    os.makedirs(node.data)
+    subprocess.run([*SUDO, "mount", "-t", "tmpfs", "-o", "size=160m,mode=0777", "tmpfs", node.data], check=True)
+    try:
+        yield
+    finally:
+        if node.is_running():
+            node.kill()
+        subprocess.run([*SUDO, "umount", "--lazy", node.data], check=True)
+
+
+@pytest.fixture
+def node():
+    with contextlib.closing(Node(*FLAGS)) as node, small_disk(node):
+        yield node.start()
+
+
+@pytest.fixture
+def cluster():
+    with Cluster(3, *FLAGS, start=False) as cluster, contextlib.ExitStack() as disks:
+        for node in cluster.nodes:
+            disks.enter_context(small_disk(node))
+        cluster.start()
+        yield cluster
+
+
+def belfry(node, *words):
+    return subprocess.run([BINARY, *words, "--data", node.data], capture_output=True, text=True, timeout=300)
+
+
+def metric(node, name):
+    return float(re.search(rf"^{name} (\S+)$", node.probe("/metrics")[1], re.M)[1])
+
+
+def leave_free(node, mib):
+    """Another program takes all space but this much."""
+    disk = os.statvfs(node.data)
+    with open(node.data + "/filler", "ab") as filler:
+        os.posix_fallocate(filler.fileno(), filler.tell(), disk.f_bavail * disk.f_frsize - mib * MIB)
+    wait("the node sees that the disk is full", lambda: "[-] disk" in node.probe("/readyz")[1])
+
+
+def log_in(node):
+    response = node.client().post("/v1/auth/login", LOGIN)
+    assert response.status == 200, response.text
+    return response.json
+
+
+def remind(user):
+    return user.post("/v1/reminders", {"title": "x"}).status
+
+
+def publish(user, mib):
+    """While the log waits for a checkpoint to drop a segment, a write may be refused."""
+    batch = {"messages": [{"body": "x" * 16000}] * 64}
+    assert user.put("/v1/topics/t", {}).status == 201
+    for _ in range(mib):
+        wait("a batch is accepted", lambda: user.post("/v1/topics/t/messages", batch).status == 201)
+
+
+def wait_committing(node, what, condition):
+    """Segments and pages are released by later checkpoints, which need commits: sign-ins make them."""
+    wait(what, lambda: log_in(node) and condition(), 30, 0.05)
+
+
+def fill(node, user, free_mib=18):
+    publish(user, 24)
+    wait("the messages are committed", lambda: metric(node, "belfry_state_used_bytes") > 24 * MIB)
+    wait_committing(node, "the log is trimmed", lambda: len(os.listdir(node.data + "/log")) == 2
+                    and metric(node, "belfry_log_segments") == 1 and "next.tmp" not in os.listdir(node.data + "/log"))
+    leave_free(node, free_mib)
+
+
+def test_a_deletion_heals_a_full_disk(node):
+    user = node.signup("ada")
+    fill(node, user)
+    assert remind(user) == 507
+    assert user.delete("/v1/topics/t").status == 204
+    wait_committing(node, "writes are accepted", lambda: remind(user) == 201)
+    wait_committing(node, "the pages are free", lambda: metric(node, "belfry_state_reusable_bytes") > 20 * MIB)
+    assert metric(node, "belfry_state_used_bytes") < 2 * MIB
+
+    node.kill()
+    user = node.start().client(user.token)
+    wait("writes are accepted after a restart", lambda: remind(user) == 201)
+    wait("the node is ready", node.is_ready)
+    file_bytes = metric(node, "belfry_state_bytes")
+    publish(user, 6)
+    wait("the messages are committed", lambda: metric(node, "belfry_state_used_bytes") > 6 * MIB)
+    assert metric(node, "belfry_state_bytes") < file_bytes + 3 * MIB
+
+
+def test_free_pages_are_no_room_for_files_or_the_log(node):
+    user = node.signup("ada")
+    fill(node, user)
+    assert user.delete("/v1/topics/t").status == 204
+    wait_committing(node, "writes are accepted", lambda: remind(user) == 201)
+    upload = user.post("/v1/files?name=a.txt", b"text", headers={"Content-Type": "text/plain"}, raw=True)
+    assert upload.status == 507, upload.text
+    wait_committing(node, "the pages are free", lambda: metric(node, "belfry_state_reusable_bytes") > 20 * MIB)
+    leave_free(node, 6)
+    wait("writes are refused", lambda: remind(user) == 507)
+
+
+def test_an_administrator_signs_in_and_deletes_on_a_full_disk(node):
+    node.signup("ada")
+    node.signup("bob")
+    assert belfry(node, "admin", "ada").returncode == 0
+    leave_free(node, 18)
+    refreshed = node.client().post("/v1/auth/refresh", {"refresh_token": log_in(node)["refresh_token"]})
+    assert refreshed.status == 200, refreshed.text
+    admin = node.client(refreshed.json["access_token"])
+    assert remind(admin) == 507
+    assert admin.delete("/v1/users/bob").status == 204
+    assert node.probe("/readyz")[0] == 503
+    assert node.probe("/readyz?exclude=disk")[0] == node.probe("/readyz?verbose&exclude=disk")[0] == 200
+    assert node.probe("/readyz?exclude=disks")[0] == 503
+
+
+def test_a_cluster_of_full_disks_stays_in_rotation(cluster):
+    first, *others = cluster.nodes
+    user = first.signup("ada")
+    publish(user, 1)
+    leave_free(first, 18)
+    wait("a full node gives way to those with room", lambda: first.probe("/readyz")[0] == 503)
+    for node in others:
+        leave_free(node, 18)
+    for node in cluster.nodes:
+        cluster.wait("each full node is in rotation", node.is_ready)
+        assert "[-] disk: disk_full" in node.probe("/readyz")[1]
+    assert metric(first, "belfry_ready") == 0
+    assert belfry(first, "status").returncode == 1
+    assert remind(user) == 507
+    assert user.delete("/v1/topics/t").status == 204
+
+    for node in others:
+        node.kill()
+    wait("a node without a quorum is out of rotation", lambda: first.probe("/readyz?exclude=disk")[0] == 503)
