@@ -31,6 +31,7 @@
 #include "node/core/upgrade.h"
 #include "node/crypto/hashers.h"
 #include "node/data/backups.h"
+#include "node/data/compact.h"
 #include "node/data/directory.h"
 #include "node/data/recovery.h"
 #include "node/data/rejoin.h"
@@ -65,6 +66,7 @@
 #include "node/ticks.h"
 #include "node/time/clocks.h"
 #include "node/turn_end.h"
+#include "storage/compaction.h"
 
 enum { HAND_OVER_MS = 3000, IDLE_MS = 200, DRAIN_MS = 10000 };
 
@@ -207,6 +209,7 @@ static enum err open_whole(struct node *node, struct recovery *recovery, char *w
     }
     TRY(durable_mark_running(disk, node->config.data));
     TRY(open_state(node, false));
+    TRY(compact_if_requested(node, open_state));
     TRY(load_configurations(node, recovery));
     TRY(recovery_restart_logs(recovery, node->state, node->segments));
     return found_groups(node, recovery);
@@ -429,6 +432,7 @@ static enum err start(struct node *node, char *why, size_t why_cap)
         partition_init(&node->partitions[p], node, p, &node->workers[p % node->workers_len]);
     }
     TRY(repair_finish(node->config.data));
+    TRY(compaction_recover(node->config.data));
     enum err err = recover(node, &recovery, why, why_cap);
     bool damaged = damage_any(node->damage);
     if (err == OK && !damaged) {

@@ -7,10 +7,12 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "node/base/cond.h"
 #include "node/base/crc32c.h"
 #include "node/base/limits.h"
+#include "storage/compaction.h"
 
 enum { FILE_MAX = 1 << 20, MAGIC_BYTES = 8 };
 static const char magic[] = "BLFRYDP1";
@@ -73,12 +75,25 @@ enum err durable_parse(struct bytes file, unsigned partitions, struct durable_st
     return OK;
 }
 
-static enum err load_point(struct disk *disk, const char *dir, unsigned partitions, struct durable_status *out)
+/* After the commit point of a compaction, its checkpoint is the one that fits the state file (compaction.h). */
+static enum err load_point_file(struct disk *disk, const char *dir, struct buf *out)
 {
     char path[PATH_MAX];
-    struct buf file = {0};
+    disk_path(dir, "state/" COMPACTION_COPY, path);
+    if (access(path, F_OK) != 0) {
+        disk_path(dir, "state/" COMPACTION_CHECKPOINT, path);
+        if (access(path, F_OK) == 0) {
+            return disk_load(disk, path, FILE_MAX, out);
+        }
+    }
     disk_path(dir, "durable", path);
-    enum err err = disk_load(disk, path, FILE_MAX, &file);
+    return disk_load(disk, path, FILE_MAX, out);
+}
+
+static enum err load_point(struct disk *disk, const char *dir, unsigned partitions, struct durable_status *out)
+{
+    struct buf file = {0};
+    enum err err = load_point_file(disk, dir, &file);
     if (err == OK) {
         err = durable_parse(buf_bytes(&file), partitions, out);
     }

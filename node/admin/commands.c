@@ -1,5 +1,6 @@
 /* The operator's commands. A row with a method and a path is one request of the API. */
 #include "node/admin/operator.h"
+#include "node/admin/operator_compact.h"
 #include "node/admin/operator_queue_compat.h"
 #include "node/admin/operator_table.h"
 
@@ -78,6 +79,11 @@ static const struct command commands[] = {
      "  " NODE_NAMES,
      SHOWN | WITH(ALL), operator_restart,
      .conflict = "nothing is restarted while another node is not ready; belfry nodes shows which"},
+    {"compact", "", "shrink a node's state file after deletions", "compact --data /var/lib/belfry",
+     "The node hands its work over, restarts, and rewrites the file before it serves again. Run it on one node after\n"
+     "  the other. A single node is unavailable meanwhile. It needs free space for a copy of the data that is left.",
+     SHOWN, operator_compact,
+     .conflict = "nothing is compacted while a node is down, stopping or not ready; belfry nodes shows which"},
     {"drain", "NODE", "have the other nodes lead in place of this one", "drain h2",
      "For example before its machine is repaired. The node goes on to answer requests.\n  " NODE_NAMES,
      SHOWN | WITH(OFF), operator_drain},

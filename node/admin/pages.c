@@ -4,6 +4,7 @@
 #include "node/admin/availability.h"
 #include "node/admin/clock_page.h"
 #include "node/admin/cluster_page.h"
+#include "node/admin/compaction_page.h"
 #include "node/admin/disk_full.h"
 #include "node/admin/first_admin.h"
 #include "node/admin/front_page.h"
@@ -124,6 +125,12 @@ const struct page_route page_routes[] = {
     {"/v1/cluster/availability", METHOD_GET, ROLE_ADMIN, availability_page,
      "Since when nodes and cluster take writes, and when they did not", NULL, "get_availability",
      .out = availability_out_fields},
+    {"/v1/cluster/compaction", METHOD_GET, ROLE_ADMIN, compaction_page,
+     "The size of this node's state file, and the result of its compaction", NULL, "get_compaction",
+     .out = compaction_fields},
+    {"/v1/cluster/compaction", METHOD_POST, ROLE_ADMIN, compaction_start_page,
+     "Restart this node and compact its state file; only while the other nodes are up", NULL, "compact_node",
+     .out = compaction_fields, .success = 202, .also = 409},
     {"/v1/cluster/traffic", METHOD_GET, ROLE_ADMIN, traffic_page,
      "How many requests each node answered in the last hour, how fast, and how many failed", NULL, "get_traffic",
      .in = traffic_in_fields, .out = traffic_out_fields},

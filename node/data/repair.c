@@ -20,6 +20,7 @@
 #include "node/data/recovery.h"
 #include "node/partition/apply.h"
 #include "node/partition/command.h"
+#include "storage/compaction.h"
 #include "storage/partition_metadata.h"
 
 enum { SALVAGE_BATCH = 5000 };
@@ -485,6 +486,7 @@ static int recover_locked(const char *data)
         return 1;
     }
     if (!fail("a recovery that was cut short cannot be finished", repair_finish(data)) ||
+        !fail("an interrupted compaction cannot be finished", compaction_recover(data)) ||
         !fail("the file identity is damaged or missing, restore a backup",
               identity_read(disk_posix(), data, "identity", &identity))) {
         return 1;

@@ -157,3 +157,27 @@ def test_a_cluster_of_full_disks_stays_in_rotation(cluster):
     for node in others:
         node.kill()
     wait("a node without a quorum is out of rotation", lambda: first.probe("/readyz?exclude=disk")[0] == 503)
+
+
+def test_compaction_is_refused_without_room_and_heals_after_a_deletion(node):
+    user = node.signup("ada")
+    fill(node, user, free_mib=10)
+    refused = belfry(node, "compact")
+    assert refused.returncode == 1
+    assert re.search(r"not enough free space to compact: the copy needs 2\d\.\d MiB, and 1\d\.\d MiB", refused.stderr)
+    assert '"msg":"restarting"' not in node.log_text()
+
+    assert user.delete("/v1/topics/t").status == 204
+    wait("the messages are erased", lambda: metric(node, "belfry_state_used_bytes") < 2 * MIB)
+    done = belfry(node, "compact")
+    assert done.returncode == 0, done.stderr
+    disk = os.statvfs(node.data)
+    assert disk.f_bavail * disk.f_frsize > 26 * MIB
+
+
+@pytest.mark.soak
+def test_a_cluster_of_full_disks_can_be_compacted(cluster):
+    for node in cluster.nodes:
+        leave_free(node, 18)
+    done = belfry(cluster.nodes[0], "compact")
+    assert done.returncode == 0, done.stderr

@@ -1,0 +1,80 @@
+/* Records a request for compaction, and carries it out during the next start. */
+#include "node/data/compact.h"
+
+#include <limits.h>
+#include <sys/stat.h>
+
+#include "storage/compaction.h"
+#include "storage/disk.h"
+
+#define REQUEST "state/compact.request"
+
+static struct compact_result result;
+
+const struct compact_result *compact_result(void)
+{
+    return &result;
+}
+
+uint64_t compact_available_bytes(const struct node *node)
+{
+    char path[PATH_MAX];
+    struct stat spare;
+    uint64_t bytes;
+    if (disk_posix()->space(disk_posix(), node->config.data, &bytes) != OK) {
+        return 0;
+    }
+    disk_path(node->config.data, "spare", path);
+    return bytes + (stat(path, &spare) == 0 ? (uint64_t)spare.st_size : 0);
+}
+
+static enum err check_room(const struct node *node)
+{
+    return compact_available_bytes(node) >= compaction_needed_bytes(node->state) ? OK : ERR_DISK_FULL;
+}
+
+enum err compact_request(const struct node *node)
+{
+    struct disk *disk = disk_posix();
+    struct disk_file *file;
+    char path[PATH_MAX];
+    TRY(check_room(node));
+    disk_path(node->config.data, REQUEST, path);
+    TRY(disk->open(disk, path, true, &file));
+    disk->close(file);
+    return OK;
+}
+
+/* The request is removed first, so a compaction that crashes is not repeated by every start. */
+static bool take_request(const struct node *node)
+{
+    char path[PATH_MAX];
+    disk_path(node->config.data, REQUEST, path);
+    return disk_posix()->remove(disk_posix(), path) == OK;
+}
+
+enum err compact_if_requested(struct node *node, enum err (*reopen)(struct node *node, bool salvage))
+{
+    if (!take_request(node)) {
+        return OK;
+    }
+    uint64_t before = state_file_bytes(node->state);
+    log_text(node->log, LOG_INFO, "compacting the state file", "%llu bytes", (unsigned long long)before);
+    log_flush(node->log);
+    result = (struct compact_result){true, check_room(node), before, before};
+    if (result.err == OK) {
+        result.err = compaction_prepare(node->config.data, node->state);
+    }
+    if (result.err != OK) {
+        log_text(node->log, LOG_ERROR, "compaction failed: the state file is unchanged", "%s", err_code(result.err));
+        return compaction_recover(node->config.data);
+    }
+    state_close(node->state);
+    node->state = NULL;
+    TRY(compaction_commit(node->config.data));
+    TRY(reopen(node, false));
+    result.after_bytes = state_file_bytes(node->state);
+    log_text(node->log, LOG_INFO, "compacted the state file", "from %llu to %llu bytes", (unsigned long long)before,
+             (unsigned long long)result.after_bytes);
+    return OK;
+}
