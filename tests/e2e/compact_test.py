@@ -129,7 +129,8 @@ def shim(node, **settings):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("fault", ["write /state/compact 28", "sync /state/compact.mdb 5"])
+@pytest.mark.parametrize("fault", ["write /state/compact 28",
+                                   pytest.param("sync /state/compact.mdb 5", marks=pytest.mark.soak)])
 def test_a_failed_copy_leaves_the_state_unchanged(node, fault):
     with open(node.dir + "/fault", "w") as file:
         file.write(fault)

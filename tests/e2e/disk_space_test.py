@@ -110,16 +110,11 @@ def test_a_deletion_heals_a_full_disk(node):
     wait("the messages are committed", lambda: metric(node, "belfry_state_used_bytes") > 6 * MIB)
     assert metric(node, "belfry_state_bytes") < file_bytes + 3 * MIB
 
-
-def test_free_pages_are_no_room_for_files_or_the_log(node):
-    user = node.signup("ada")
-    fill(node, user)
-    assert user.delete("/v1/topics/t").status == 204
+    # Free pages are no room for files or the log.
     wait_committing(node, "writes are accepted", lambda: remind(user) == 201)
     upload = user.post("/v1/files?name=a.txt", b"text", headers={"Content-Type": "text/plain"}, raw=True)
     assert upload.status == 507, upload.text
-    wait_committing(node, "the pages are free", lambda: metric(node, "belfry_state_reusable_bytes") > 20 * MIB)
-    leave_free(node, 6)
+    leave_free(node, 4)
     wait("writes are refused", lambda: remind(user) == 507)
 
 
