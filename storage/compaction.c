@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "storage/compaction_files.h"
 #include "storage/durable.h"
 #include "storage/state_check.h"
 #include "storage/state_inner.h"

@@ -12,10 +12,6 @@
 
 #include "storage/state.h"
 
-/* In the state's directory. */
-#define COMPACTION_COPY "compact.mdb"
-#define COMPACTION_CHECKPOINT "compact.durable"
-
 /* Returns an upper bound of the free space that compaction_prepare needs. */
 uint64_t compaction_needed_bytes(const struct state *state);
 /* Steps 1 and 2, for the open state of the data directory. Errors: ERR_DISK_FULL, ERR_IO, ERR_CORRUPT (the copy

@@ -12,7 +12,7 @@
 #include "node/base/cond.h"
 #include "node/base/crc32c.h"
 #include "node/base/limits.h"
-#include "storage/compaction.h"
+#include "storage/compaction_files.h"
 
 enum { FILE_MAX = 1 << 20, MAGIC_BYTES = 8 };
 static const char magic[] = "BLFRYDP1";

@@ -2,6 +2,7 @@
 #include "storage/state_inner.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -79,6 +80,13 @@ static struct state *new_state(const struct state_options *options)
     return state;
 }
 
+/* LMDB leaves the data file open across exec. A child process would then keep its space after a compaction. */
+static void close_on_exec(MDB_env *env)
+{
+    int fd;
+    CHECK(mdb_env_get_fd(env, &fd) == 0 && fcntl(fd, F_SETFD, FD_CLOEXEC) == 0);
+}
+
 enum err state_open(const struct state_options *options, struct state **out)
 {
     struct state *state = new_state(options);
@@ -97,6 +105,7 @@ enum err state_open(const struct state_options *options, struct state **out)
         err = state_err_of(mdb_env_open(state->env, options->dir, how | MDB_NOTLS | MDB_NORDAHEAD, 0640));
     }
     if (err == OK) {
+        close_on_exec(state->env);
         err = load(state);
     }
     if (err != OK) {
