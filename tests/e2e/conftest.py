@@ -40,12 +40,15 @@ def apply_markers(items, all_collected):
     for item in items:
         by_suite.setdefault(suite_of(item), []).append(item)
     for marker, selectors in MARKERS.items():
-        for selector in selectors.split():
-            selected = [item for item in by_suite.get(selector.split(".")[0], []) if is_selected(item, selector)]
+        marked = set()
+        for word in selectors.split():
+            selector = word.removeprefix("-")
+            selected = {item for item in by_suite.get(selector.split(".")[0], []) if is_selected(item, selector)}
             if all_collected and not selected:
                 raise pytest.UsageError(f"markers.py: {selector} selects no test")
-            for item in selected:
-                item.add_marker(marker)
+            marked = marked - selected if word.startswith("-") else marked | selected
+        for item in marked:
+            item.add_marker(marker)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -1,6 +1,7 @@
 """The markers of the unittest-style suites (pytest.ini explains each). New suites use pytest.mark instead.
 
 A selector is SUITE, SUITE.Class or SUITE.Class.test_prefix. A class that shares one cluster is selected as a whole.
+A leading "-" excludes tests from the marker.
 """
 MARKERS: dict[str, str] = {
     # These kill, fill disks, cut the power, preload a shim or run other programs.
@@ -13,7 +14,7 @@ MARKERS: dict[str, str] = {
         actors api backup events http kill queue reminders remindme tasks.Users tasks.Tokens tasks.Deletions
         tasks.Tasks tasks.Edges tasks.Clusters waits limits.Rates limits.Guessing ws.Sockets ws.Stops
         webhooks.Delivery webhooks.Events webhooks.Tls webhooks.Failures
-        beanstalkd.SameWords.test_one_node_says_the_same beanstalkd.Failover""",
+        beanstalkd.SameWords.test_one_node_says_the_same beanstalkd.Failover -backup.Backup.test_a_restore_cut""",
     "failover": """
         clocks.UnderLoad drill forming halt heal mishaps upgrade install
         balance.Kills balance.WeightedResponseTime beanstalkd.Failover beep.Nodes
