@@ -53,6 +53,13 @@ def newest_meta(path):
     return (txn[1] > txn[0]) * PAGE
 
 
+def drop_uncommitted_pages(path):
+    """A kill during a commit leaves pages after the last one. A page count that is too high would then only leak them, which is no fault."""
+    with open(path, "rb") as f:
+        last_page = struct.unpack_from("<Q", f.read(2 * PAGE), newest_meta(path) + 136)[0]
+    cut(path, min(os.path.getsize(path), (last_page + 1) * PAGE))
+
+
 def live_pages(path, flag):
     """Pages of a kind that the newest transaction reaches."""
     data = open(path, "rb").read()
@@ -230,6 +237,7 @@ class Damage(NodeTest):
         for at in (10, 16, 48, 96, 128, 136, 145):
             for of in (self.killed, self.stopped):
                 node = self.copy(of)
+                drop_uncommitted_pages(self.state(node))
                 flip(self.state(node), newest_meta(self.state(node)) + at, 2)
                 self.expect_read_only(node, "state")
         self.expect_recovery(node, most_lost=len(self.items))
