@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -69,6 +70,8 @@ static struct state *new_state(const struct state_options *options)
     size_t views = 2 * (size_t)options->partitions;
     CHECK(options->partitions < ROW_SLOT - 1); /* the last number's second slot would be ROW_SLOTS */
     state->options = *options;
+    (void)snprintf(state->dir, sizeof state->dir, "%s", options->dir);
+    state->options.dir = state->dir;
     state->books = mem_zalloc(views * sizeof *state->books);
     state->committed = mem_zalloc(views * sizeof *state->committed);
     state->edited = mem_zalloc(views * sizeof *state->edited);
@@ -310,8 +313,12 @@ enum err state_commit(struct state *state)
     }
     state_owner_end(&state->writer);
     state_announce_switch(state);
-    err = state_err_of(mdb_txn_commit(state->writer.txn));
-    if (err == ERR_IO && has_no_room(state)) {
+    errno = 0;
+    int rc = mdb_txn_commit(state->writer.txn);
+    /* No call has failed, so the write was short. The disk may have room again by now. */
+    bool short_write = rc == EIO && errno == 0;
+    err = state_err_of(rc);
+    if (err == ERR_IO && (short_write || has_no_room(state))) {
         err = ERR_DISK_FULL; /* the pages did not fit; what was committed before is untouched */
     }
     writer_end(state, err == OK);

@@ -4,6 +4,7 @@
 #ifndef BELFRY_STORAGE_STATE_INNER_H
 #define BELFRY_STORAGE_STATE_INNER_H
 
+#include <limits.h>
 #include <lmdb.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -36,6 +37,7 @@ struct view_owner {
 struct state {
     MDB_env *env;
     struct state_options options;
+    char dir[PATH_MAX]; /* options.dir points here: the caller's string may be on its stack */
     struct view_owner writer;
     /* As the writer's views: of the live slots, then of the stages. */
     struct state_partition *books, *committed;
