@@ -326,6 +326,34 @@ static void test_a_flipped_bit_in_a_meta_page_is_found_or_means_nothing(void **u
     remove_dir();
 }
 
+/* After the first commit the tree of free pages is empty. A wrong count in its record would outlive later commits. */
+static void test_wrong_counts_of_an_empty_tree_are_found(void **unused)
+{
+    (void)unused;
+    enum { FREE_TREE_COUNTS = 48, FREE_TREE_ROOT = 80 }; /* offsets in a meta page */
+    char path[128];
+    uint8_t *data;
+    uint64_t root;
+    fresh_dir();
+    (void)snprintf(path, sizeof path, "%s/data.mdb", dir);
+    struct state *state = open_state();
+    write_round(state, 1);
+    state_close(state);
+    assert_whole();
+    size_t len = read_file(path, &data);
+    uint8_t *meta = data + STATE_META_BYTES;
+    memcpy(&root, meta + FREE_TREE_ROOT, sizeof root);
+    assert_true(root == UINT64_MAX);
+    for (size_t at = FREE_TREE_COUNTS; at < FREE_TREE_ROOT; at++) {
+        meta[at] ^= 4;
+        write_file(path, data, len);
+        meta[at] ^= 4;
+        assert_int_equal(check_state().count, 1);
+    }
+    free(data);
+    remove_dir();
+}
+
 /* Bits are flipped and files cut all over: what LMDB then reads is what was written, or it is told. */
 static void test_a_flipped_bit_anywhere_is_found_or_means_nothing(void **unused)
 {
@@ -386,6 +414,7 @@ int main(void)
         cmocka_unit_test(test_a_long_value_made_shorter_in_its_transaction_is_whole),
         cmocka_unit_test(test_a_flipped_bit_in_a_value_is_never_read),
         cmocka_unit_test(test_a_flipped_bit_in_a_meta_page_is_found_or_means_nothing),
+        cmocka_unit_test(test_wrong_counts_of_an_empty_tree_are_found),
         cmocka_unit_test(test_a_flipped_bit_anywhere_is_found_or_means_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -325,6 +325,8 @@ static bool has_root(struct walk *walk, const struct db *db, const char *name)
     bool good = (db->root == no_page) == (db->depth == 0) && db->depth <= DEPTH_MAX;
     if (!good) {
         fault(walk, "meta page: the root of the %s tree is damaged", name);
+    } else if (db->depth == 0 && (db->branch | db->leaf | db->overflow | db->entries) != 0) {
+        fault(walk, "meta page: the %s tree is empty, but counts pages or entries", name);
     }
     return good && db->depth > 0;
 }
