@@ -15,6 +15,7 @@
 #include "node/partition/commit_notices.h"
 #include "node/partition/forward.h"
 #include "node/partition/install.h"
+#include "node/partition/pause.h"
 #include "node/partition/receive.h"
 #include "node/peers/detour.h"
 #include "node/time/clocks.h"
@@ -37,5 +38,5 @@ peer_handler *const peer_messages[PEER_MESSAGES] = {
     [PEER_FILE_PART] = files_on_part,       [PEER_AVAILABILITY] = availability_on_word,
     [PEER_LOG_ASK] = log_searches_on_ask,   [PEER_LOG_FOUND] = log_searches_on_found,
     [PEER_TRAFFIC] = traffic_on_word,       [PEER_CALL_ASK] = call_client_on_ask,
-    [PEER_CALL_TELL] = call_client_on_tell,
+    [PEER_CALL_TELL] = call_client_on_tell, [PEER_PAUSE] = pause_on_message,
 };

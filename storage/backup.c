@@ -182,7 +182,7 @@ static enum err write_rows(struct writer *writer, struct state *state, struct st
                            struct backup_manifest *manifest)
 {
     uint8_t header[HEADER];
-    TRY(state_reader_renew(reader));
+    TRY(reader == manifest->snapshot ? OK : state_reader_renew(reader));
     manifest->books = mem_zalloc(manifest->partitions * sizeof *manifest->books);
     for (unsigned p = 0; p < manifest->partitions; p++) {
         TRY(state_reader_partition(reader, p, &manifest->books[p]));
@@ -214,13 +214,13 @@ static enum err write_rows(struct writer *writer, struct state *state, struct st
 enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct backup_manifest *manifest)
 {
     struct writer writer = {.file = file, .seen = mem_zalloc(manifest->partitions * sizeof *writer.seen)};
-    struct state_reader *reader = NULL;
-    enum err err = state_reader_new(state, &reader);
+    struct state_reader *reader = manifest->snapshot;
+    enum err err = reader != NULL ? OK : state_reader_new(state, &reader);
     err = err == OK ? write_rows(&writer, state, reader, key, manifest) : err;
     if (err == OK && fflush(file) != 0) {
         err = err_of_errno();
     }
-    if (reader != NULL) {
+    if (reader != manifest->snapshot) {
         state_reader_free(reader);
     }
     buf_free(&writer.plain);

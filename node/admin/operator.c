@@ -281,8 +281,9 @@ int operator_backup(struct line *line)
 {
     const char *key = line->options[OPTION_KEY_FILE];
     struct backup_where where;
-    return where_of(line, &where) && has_key(line) ? archive_backup(data_of(line), operator_behind_ms, &where, key)
-                                                   : END_USAGE;
+    return where_of(line, &where) && has_key(line)
+               ? archive_backup(data_of(line), operator_behind_ms, operator_post, &where, key)
+               : END_USAGE;
 }
 
 int operator_restore(struct line *line)

@@ -39,6 +39,8 @@ int client_send(struct operator_client *client, const struct client_request *req
 const char *operator_url(const struct line *line);
 /* An archive_behind (node/data/archive.h). */
 int64_t operator_behind_ms(const char *data, unsigned partitions, uint64_t *out_applied);
+/* A cut_post (node/data/backup_cut.h). */
+int operator_post(const char *data, const char *path, struct buf *out);
 
 /* ---- the sign-in (operator_login.c) ---- */
 

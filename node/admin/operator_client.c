@@ -245,3 +245,12 @@ int64_t operator_behind_ms(const char *data, unsigned partitions, uint64_t *out_
     operator_close(&line);
     return behind_ms;
 }
+
+int operator_post(const char *data, const char *path, struct buf *out)
+{
+    struct line line = {.options[OPTION_DATA] = data};
+    CHECK(operator_open(&line) == END_GOOD);
+    int status = operator_try(&line, "POST", path, BYTES_NONE, out);
+    operator_close(&line);
+    return status;
+}

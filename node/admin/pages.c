@@ -5,6 +5,7 @@
 #include "node/admin/clock_page.h"
 #include "node/admin/cluster_page.h"
 #include "node/admin/compaction_page.h"
+#include "node/admin/cut_page.h"
 #include "node/admin/disk_full.h"
 #include "node/admin/first_admin.h"
 #include "node/admin/front_page.h"
@@ -119,6 +120,8 @@ const struct page_route page_routes[] = {
      .out = backups_fields, .success = 202},
     {"/v1/cluster/backup", METHOD_GET, ROLE_ADMIN, backup_last, "Is a backup being made, and the last one", NULL,
      "get_backup", .out = backups_fields},
+    {"/backup/barrier", METHOD_POST, ROLE_ADMIN, cut_barrier_page, "For `belfry backup`: catch up and commit", NULL},
+    {"/backup/pause", METHOD_POST, ROLE_ADMIN, cut_pause_page, "For `belfry backup`: pause writes", NULL},
     {"/v1/cluster", METHOD_GET, ROLE_ADMIN, cluster_page,
      "Nodes and partitions as this node sees them; ?format=table lists the nodes as text", TEXT, "get_cluster",
      .in = cluster_in_fields, .out = cluster_out_fields},

@@ -233,7 +233,7 @@ static int64_t catch_up(const char *data, archive_behind *ask_behind, struct sta
     return behind_ms;
 }
 
-static int backup(const char *data, archive_behind *ask_behind, const struct backup_where *where,
+static int backup(const char *data, archive_behind *ask_behind, cut_post *post, const struct backup_where *where,
                   struct backup_output *output, const uint8_t *key)
 {
     struct identity identity;
@@ -259,12 +259,15 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
     if (err != OK) {
         return fail("the state cannot be opened", err);
     }
-    int64_t now_ms = clock_wall_ms(clock_system()), behind_ms = catch_up(data, ask_behind, state, options.partitions);
+    int64_t now_ms = clock_wall_ms(clock_system());
+    struct backup_cut cut = backup_cut_find(data, post, state, options.partitions);
+    int64_t behind_ms = cut.snapshot != NULL ? 0 : catch_up(data, ask_behind, state, options.partitions);
     struct backup_manifest manifest = {.cluster = identity.cluster,
                                        .node = identity.node,
                                        .created_ms = now_ms,
                                        .complete_ms = behind_ms < 0 ? 0 : now_ms - behind_ms,
                                        .partitions = identity.partitions + 1,
+                                       .snapshot = cut.snapshot,
                                        .files = files,
                                        .count_lacking = backup_files_lacking};
     if (behind_ms >= 0) { /* else nobody brings the files */
@@ -276,6 +279,7 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
         err = backup_is_remote(where->path) ? send_backup(where, key, state, &manifest, why)
                                             : write_backup(where->path, output, key, state, &manifest, why);
     }
+    backup_cut_close(&cut, err == OK);
     state_close(state);
     sodium_memzero(&manifest.secrets, sizeof manifest.secrets);
     if (err == OK) {
@@ -304,7 +308,8 @@ static int backup(const char *data, archive_behind *ask_behind, const struct bac
     return err == OK ? 0 : fail(why, err);
 }
 
-int archive_backup(const char *data, archive_behind *ask_behind, const struct backup_where *where, const char *key_file)
+int archive_backup(const char *data, archive_behind *ask_behind, cut_post *post, const struct backup_where *where,
+                   const char *key_file)
 {
     uint8_t key[KEY_FILE_BYTES];
     char why[BACKUP_WHY_BYTES] = "";
@@ -315,7 +320,7 @@ int archive_backup(const char *data, archive_behind *ask_behind, const struct ba
     if (err != OK) {
         return fail(why, err);
     }
-    int code = read_key(key_file, key) ? backup(data, ask_behind, where, &output, key) : 1;
+    int code = read_key(key_file, key) ? backup(data, ask_behind, post, where, &output, key) : 1;
     backup_output_close(&output);
     sodium_memzero(key, sizeof key);
     return code;

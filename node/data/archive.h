@@ -2,6 +2,7 @@
 #ifndef BELFRY_ARCHIVE_H
 #define BELFRY_ARCHIVE_H
 
+#include "node/data/backup_cut.h"
 #include "node/data/backup_place.h"
 
 /* While a restore is not complete, its data directory has a file with this name. */
@@ -15,7 +16,7 @@ typedef int64_t archive_behind(const char *data, unsigned partitions, uint64_t *
  * wait. The backup includes the node's secrets, because a restored node needs them. To a storage it is sent while it is
  * made. Prints what it made. Returns the exit status: 0 done; 1 not done, or made of a node that was killed, so that it
  * may lack the last writes. */
-int archive_backup(const char *data, archive_behind *ask_behind, const struct backup_where *where,
+int archive_backup(const char *data, archive_behind *ask_behind, cut_post *post, const struct backup_where *where,
                    const char *key_file);
 /* Reads a whole backup and prints what it holds. Returns 0 if it is whole, and 1 if it is damaged or the key is
  * wrong. */

@@ -61,6 +61,8 @@ struct partition {
     uint64_t refused;
     int64_t unleased_ms; /* this node leads without a lease since then; 0: it has one */
 
+    atomic_int_fast64_t paused_until_ms; /* boot clock; any worker writes it (node/partition/pause.h) */
+
     /* Published for readers on any worker. The home worker writes commit and lease; the state writer writes `applied`
      * when readers can see that much. */
     atomic_uint_fast64_t term, commit, applied, last;

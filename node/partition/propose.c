@@ -3,6 +3,7 @@
 #include "node/core/damage.h"
 #include "node/core/upgrade.h"
 #include "node/partition/command.h"
+#include "node/partition/pause.h"
 #include "node/peers/peers.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
@@ -71,6 +72,7 @@ static void receive(struct worker *base, struct worker_message *message)
     }
     submission->actor = actors_get(&worker->actors, partition->number, submission->kind,
                                    bytes_of(submission->key, submission->key_len), base->now_ms);
+    worker->actors.mailbox_limit = pause_mailbox_limit(partition);
     if (!actor_push(&worker->actors, submission->actor, &submission->mail, &partition->run_queue)) {
         submission_answer(submission, ERR_OVERLOADED, NULL);
         return;
@@ -178,7 +180,7 @@ void partition_turn_end(struct partition *partition, struct list *batches)
 {
     bool waits = partition->patience.slot != 0 && !partition->hurries && !partition->home->draining;
     /* A leader that does not know the time yet lets commands wait for a moment. */
-    if (!list_empty(&partition->run_queue) && !waits &&
+    if (!list_empty(&partition->run_queue) && !waits && !pause_is_active(partition) &&
         (!raft_group_is_leader(partition->group) || clocks_are_agreed(partition->node))) {
         propose(partition);
         partition->hurries = !list_empty(&partition->run_queue);

@@ -53,6 +53,7 @@ enum peer_message {
     PEER_TRAFFIC = 55,   /* how many requests I answered (node/admin/traffic.h) */
     PEER_CALL_ASK = 56,  /* what a client wants in a call (node/calls/call_client.h) */
     PEER_CALL_TELL = 57, /* a text for that client */
+    PEER_PAUSE = 58,     /* propose nothing for a moment (node/partition/pause.h) */
     PEER_MESSAGES
 };
 

@@ -1,0 +1,125 @@
+/* Serves the read barrier and the pause that `belfry backup` asks its node for. */
+#include "node/admin/cut_page.h"
+
+#include <stdlib.h>
+
+#include "node/base/text.h"
+#include "node/core/damage.h"
+#include "node/exec/read.h"
+#include "node/partition/pause.h"
+
+enum { POLL_MS = 1 };
+static const char text_type[] = "text/plain; charset=utf-8";
+
+struct barrier {
+    struct read read;
+    struct timer timer;
+    struct node_worker *worker;
+    struct page_wait *wait;
+    int64_t deadline_ms;
+};
+
+static enum err change_nothing(void *ctx, struct state *state)
+{
+    (void)ctx;
+    (void)state;
+    return OK;
+}
+
+static void free_job(struct state_job *job)
+{
+    free(job);
+}
+
+/* Another process sees only commits. The state writer commits its open transaction before any job. */
+static void commit_state(struct node *node)
+{
+    struct state_job *job = mem_alloc(sizeof *job);
+    *job = (struct state_job){.run = change_nothing, .done = free_job};
+    state_writer_run(node->state_writer, job);
+}
+
+static void write_applied(struct node *node, struct buf *out)
+{
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        buf_add_u64(out, atomic_load(&node->partitions[p].applied));
+        buf_add_char(out, '\n');
+    }
+    commit_state(node);
+}
+
+static void poll_barrier(struct timer *timer)
+{
+    struct barrier *barrier = container_of(timer, struct barrier, timer);
+    struct node *node = barrier->worker->node;
+    struct buf body = {0};
+    bool stopping = atomic_load(&node->stopping);
+    if (!stopping && read_is_fresh(&barrier->read, barrier->worker)) {
+        write_applied(node, &body);
+    } else if (!stopping && clock_boot_ms(node->clock) < barrier->deadline_ms) {
+        worker_timer(&barrier->worker->worker, timer, POLL_MS);
+        return;
+    }
+    barrier->wait->done(barrier->wait, buf_bytes(&body));
+    buf_free(&body);
+}
+
+static void give_up(void *work)
+{
+    struct barrier *barrier = work;
+    timers_clear(&barrier->worker->worker.timers, &barrier->timer);
+}
+
+static enum err check_node(struct node *node)
+{
+    if (atomic_load(&node->stopping)) {
+        return ERR_SHUTTING_DOWN;
+    }
+    return damage_any(node->damage) ? ERR_READ_ONLY : OK;
+}
+
+int cut_barrier_page(struct node *node, const struct http_request *request, struct page_out *out)
+{
+    (void)request;
+    out->type = text_type;
+    out->err = check_node(node);
+    if (out->err != OK) {
+        return err_status(out->err);
+    }
+    struct barrier *barrier = arena_alloc(out->arena, sizeof *barrier);
+    *barrier = (struct barrier){.read.last = node->partitions_len - 1,
+                                .timer.fire = poll_barrier,
+                                .worker = out->worker,
+                                .wait = out->wait,
+                                .deadline_ms = clock_boot_ms(node->clock) + LIMIT_READ_MS};
+    if (read_begin(&barrier->read, out->worker, out->arena)) {
+        write_applied(node, &out->body);
+        return 200;
+    }
+    out->wait->give_up = give_up;
+    out->wait->work = barrier;
+    worker_timer(&out->worker->worker, &barrier->timer, POLL_MS);
+    return 0;
+}
+
+struct pause_in {
+    struct fieldset set;
+    int64_t ms;
+};
+static const struct field pause_in_fields[] = {
+    FIELD_INT(1, pause_in, ms, 0, PAUSE_MAX_MS, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
+
+int cut_pause_page(struct node *node, const struct http_request *request, struct page_out *out)
+{
+    struct pause_in in = {0};
+    out->type = text_type;
+    out->err = check_node(node);
+    if (out->err == OK) {
+        out->err = field_decode_query(pause_in_fields, request->query, out->arena, &in, out->errors);
+    }
+    if (out->err != OK) {
+        return err_status(out->err);
+    }
+    pause_cluster(out->worker, in.ms);
+    return 200;
+}

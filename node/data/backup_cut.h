@@ -1,0 +1,26 @@
+/* Finds a snapshot of a node's state that is a consistent cut across partitions: with each entry it holds every entry
+ * of any partition that had been applied anywhere before that one was proposed.
+ *
+ * The test: open a snapshot, then have the node do a linearizable read of all partitions. If that read finds nothing
+ * beyond the snapshot, the snapshot holds everything that any node had applied when it was opened, and so all that its
+ * own entries can depend on. Under load the test fails, so the leaders are asked to pause (node/partition/pause.h).
+ * Only success depends on the pause, never correctness. docs/backup-consistency.md has the whole argument. */
+#ifndef BELFRY_BACKUP_CUT_H
+#define BELFRY_BACKUP_CUT_H
+
+#include "storage/state.h"
+
+/* Sends a POST to the node of the directory, and appends the response's body. Returns the status; 0: no response. */
+typedef int cut_post(const char *data, const char *path, struct buf *out);
+
+struct backup_cut {
+    struct state_reader *snapshot; /* the cut; NULL: none was found */
+    const char *doubt;             /* why the newest commit may be no cut; NULL: there is no doubt */
+};
+
+/* Takes about 6 s if the node has no quorum, and 10 s if it cannot commit its state. */
+struct backup_cut backup_cut_find(const char *data, cut_post *post, struct state *state, unsigned partitions);
+/* Ends the snapshot. If a backup was made and there is doubt, warns on standard error. */
+void backup_cut_close(struct backup_cut *cut, bool was_backed_up);
+
+#endif
