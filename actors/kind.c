@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "actors/restored.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
 
@@ -131,7 +132,8 @@ struct id context_new_id(struct command_context *ctx)
      * 16 which id of the command, and 32 are random. */
     enum { SEQUENCE_MAX = (1 << 14) - 1, IDS_BITS = 16, IDS_MAX = (1 << IDS_BITS) - 1, RANDOM_BITS = 32 };
     uint64_t sequence = ctx->sequence < SEQUENCE_MAX ? ctx->sequence : SEQUENCE_MAX;
-    uint64_t number = ctx->ids <= IDS_MAX ? ctx->ids - 1 : IDS_MAX;
+    uint64_t count = restored_counter_start(ctx, RESTORED_ID_MARK) + ctx->ids - 1;
+    uint64_t number = count < IDS_MAX ? count : IDS_MAX;
     return id_make(ctx->order_ms, ctx->partition,
                    (sequence << IDS_BITS | number) << RANDOM_BITS | (z & ((1ULL << RANDOM_BITS) - 1)));
 }

@@ -60,7 +60,8 @@ enum err events_write(struct rows *rows, struct id account, uint64_t *cursor, si
     TRY(event_head_load(rows, account, &head));
     bool late = *cursor != 0 && *cursor < (uint64_t)head.dropped; /* some of what the client has not seen is gone */
     bool ahead = *cursor > (uint64_t)head.newest;                 /* and here what it has seen: a backup was restored */
-    if (late || ahead) {
+    bool between = *cursor > (uint64_t)head.dropped && *cursor < (uint64_t)head.newest;
+    if (late || ahead || (between && event_log_has_lost(rows, account, *cursor))) {
         *cursor = (uint64_t)(late ? head.dropped : head.newest);
         write_gap(*cursor, out);
     }

@@ -2,6 +2,7 @@
 
 #include "actors/auth/auth.h"
 #include "actors/events/limits.h"
+#include "actors/restored.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
@@ -74,6 +75,13 @@ enum err event_log_next(struct rows *rows, struct id account, uint64_t *at, stru
     return field_unpack(event_fields, value, out);
 }
 
+bool event_log_has_lost(struct rows *rows, struct id account, uint64_t cursor)
+{
+    struct event event;
+    uint64_t next = cursor - 1;
+    return event_log_next(rows, account, &next, &event) == OK && next != cursor && (next & RESTORED_CURSOR_MARK) != 0;
+}
+
 /* ---- dropping ---- */
 
 static enum err drop(struct rows *rows, struct id account, uint64_t cursor, size_t size, struct event_head *head)
@@ -126,7 +134,8 @@ static enum err expire(struct command_context *ctx)
 static enum err put(struct command_context *ctx, struct id account, const struct event *event, struct event_head *head)
 {
     struct buf packed = {0};
-    uint64_t now = (uint64_t)ctx->order_ms << EVENT_CURSOR_SHIFT, newest = (uint64_t)head->newest;
+    uint64_t now = (uint64_t)ctx->order_ms << EVENT_CURSOR_SHIFT | restored_counter_start(ctx, RESTORED_CURSOR_MARK);
+    uint64_t newest = (uint64_t)head->newest;
     uint64_t cursor = now > newest ? now : newest + 1;
     struct event_key key = event_key(account, cursor), age = age_key(account, cursor);
     field_pack(&packed, event_fields, event);

@@ -25,6 +25,9 @@ enum err event_head_load(struct rows *rows, struct id account, struct event_head
 enum err event_log_add(struct command_context *ctx, struct id account, int64_t type, struct bytes data) MUST_USE;
 /* The first event behind *at, which moves there. ERR_NOT_FOUND. */
 enum err event_log_next(struct rows *rows, struct id account, uint64_t *at, struct event *out) MUST_USE;
+/* Whether a restore has undone the event of this cursor: it is not there, and the next one is from after a restore
+ * (actors/restored.h). The cursor must be behind the dropped ones. */
+bool event_log_has_lost(struct rows *rows, struct id account, uint64_t cursor);
 
 /* See struct kind. */
 enum err event_log_forget(struct command_context *ctx, struct id account, unsigned limit,

@@ -3,6 +3,7 @@
 #include "actors/auth/auth.h"
 #include "actors/events/events.h"
 #include "actors/events/relay.h"
+#include "actors/system/past_dates.h"
 #include "node/base/event_list.h"
 #include "node/base/json_out.h"
 
@@ -131,7 +132,7 @@ static void write_post(struct procedure *p, const struct listed_event *event)
     id_format(run->account, account);
     json_out_open(&text, NULL, '{');
     json_out_word(&text, "type", event->type);
-    json_out_time(&text, "timestamp", procedure_date(p, events_cursor_ms(run->cursor)));
+    json_out_time(&text, "timestamp", past_date(p, events_cursor_ms(run->cursor)));
     json_out_raw(&text, "data", event->data);
     buf_add_char(&text, '}');
     buf_printf(&id, "evt_%.*s-%llu", ID_TEXT_BYTES, account, (unsigned long long)run->cursor);

@@ -6,6 +6,7 @@
 #include "actors/events/cursor.h"
 #include "actors/events/events.h"
 #include "actors/events/stream.h"
+#include "actors/messages/lost_position.h"
 #include "node/base/event_list.h"
 #include "node/base/memo.h"
 #include "node/base/text.h"
@@ -425,12 +426,13 @@ static struct channel_place *find_channel(struct place *place, struct id channel
 }
 
 /* Nothing of the log is newer than that. A client that was further heard what is gone: a backup was restored. */
-static bool set_back(struct place *place, struct id newest)
+static bool set_back(struct rows *rows, struct place *place, struct id newest)
 {
     bool any = false;
     for (size_t i = 0; i < place->channels_len; i++) {
         struct id *from = &place->channels[i].from;
-        if (id_partition(*from) == id_partition(newest) && memcmp(from->b, newest.b, POSITION_BYTES) > 0) {
+        if (id_partition(*from) == id_partition(newest) &&
+            (memcmp(from->b, newest.b, POSITION_BYTES) > 0 || position_is_lost(rows, *from))) {
             *from = newest;
             any = true;
         }
@@ -445,7 +447,7 @@ static enum err check_gap(struct query_context *ctx, struct rows *rows, struct p
     struct id dropped, newest;
     TRY(message_log_dropped(rows, &dropped));
     TRY(message_log_newest(rows, id_partition(*at), &newest));
-    if (!set_back(place, newest) && memcmp(at->b, dropped.b, sizeof dropped.b) >= 0) {
+    if (!set_back(rows, place, newest) && memcmp(at->b, dropped.b, sizeof dropped.b) >= 0) {
         return OK;
     }
     *at = newest;

@@ -3,6 +3,7 @@
 
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
+#include "actors/system/past_dates.h"
 #include "node/base/limits.h"
 
 /* ---- behind a barrier of all the topic's partitions, one after the other ---- */
@@ -322,13 +323,13 @@ static enum err add_group(struct procedure *p, uint64_t tid, uint32_t gid, const
     OUT(expired, out->expired + (int64_t)g.expired);
     OUT(dropped, out->dropped + (int64_t)g.dropped);
     OUT(died, out->died + (int64_t)g.died);
-    int64_t created = procedure_date(p, g.created_at), active = procedure_date(p, g.active_at);
+    int64_t created = past_date(p, g.created_at), active = past_date(p, g.active_at);
     OUT(created_at, out->created_at == 0 || created < out->created_at ? created : out->created_at);
     OUT(active_at, out->active_at > active ? out->active_at : active);
-    if (oldest.at > 0 && (out->oldest_at == 0 || procedure_date(p, oldest.at) < out->oldest_at)) {
+    if (oldest.at > 0 && (out->oldest_at == 0 || past_date(p, oldest.at) < out->oldest_at)) {
         struct buf id = {0};
         queue_message_id_add(&id, client_partition(p, st->client.shard), oldest.id);
-        OUT(oldest_at, procedure_date(p, oldest.at));
+        OUT(oldest_at, past_date(p, oldest.at));
         OUT(oldest_age_ms, p->now_ms > oldest.at ? p->now_ms - oldest.at : 0);
         OUT(oldest_id, arena_copy(p->arena, buf_bytes(&id)));
         buf_free(&id);

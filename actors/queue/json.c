@@ -1,5 +1,6 @@
 /* Messages as JSON, written straight from their rows. */
 #include "actors/queue/client.h"
+#include "actors/system/past_dates.h"
 #include "node/base/event_list.h"
 #include "node/base/json_out.h"
 #include "node/base/json_text.h"
@@ -91,7 +92,7 @@ void json_message(struct procedure *p, unsigned partition, const struct queue_me
     if (dead != NULL) {
         json_out_int(out, "attempts", dead->attempts);
         json_out_str(out, "reason", death_names[dead->reason]);
-        json_out_time(out, "died_at", procedure_date(p, dead->at));
+        json_out_time(out, "died_at", past_date(p, dead->at));
     }
     buf_add_char(out, '}');
 }

@@ -1,6 +1,7 @@
 /* What is done with topics and groups as a whole: settings, dead letters, beginning anew. */
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/renumber.h"
 #include "actors/queue/routing_slip.h"
 #include "actors/queue/webhook.h"
 #include "actors/quota.h"
@@ -86,7 +87,7 @@ static enum err erase_topic(struct command_context *ctx, struct queue *queue)
 
 static enum err create_topic(struct command_context *ctx, struct topic *topic, struct reply *reply)
 {
-    struct topic_state state = {.next = 1, .first = 1};
+    struct topic_state state = {.next = queue_first_number(ctx), .first = queue_first_number(ctx)};
     topic_complete(topic, NULL);
     TRY(ordinal_give(ctx->rows, ctx->version, &state.ordinal));
     if (!TOPIC_GIVEN(topic, created_at)) {

@@ -22,6 +22,7 @@
 #include "node/data/backup_output.h"
 #include "node/data/data_lock.h"
 #include "node/data/log_tail.h"
+#include "node/data/restore_epoch.h"
 #include "node/data/volume.h"
 #include "node/http/s3.h"
 #include "node/migrate/first_layout.h"
@@ -473,25 +474,24 @@ static enum err commit_state(struct restore *restore)
 static enum err finish_state(struct restore *restore)
 {
     struct disk *disk = disk_posix();
+    int64_t age_ms = clock_wall_ms(clock_system()) - restore->manifest->created_ms;
     TRY(commit_state(restore));
+    if (restore->with_log != NULL) {
+        TRY(log_tail_apply(&restore->tail, restore->state, restore->why, sizeof restore->why));
+    }
+    TRY(restore_epoch_begin(restore->state, restore->manifest->partitions, age_ms));
     TRY(durable_save_state(disk, restore->data, "state", "durable", restore->manifest->partitions, restore->state));
     return durable_mark_restored(disk, restore->data);
 }
 
-/* What follows the backup in a group's log: the last writes, if there are any. Then the membership of the new cluster,
- * `alone`: only this node. */
+/* What follows the state in a group's log: the membership of the new cluster, `alone`: only this node. */
 static enum err begin_group(const struct restore *restore, struct segments *log, uint16_t group, struct bytes alone)
 {
-    const struct state_partition *metadata = &restore->manifest->books[group];
+    const struct state_partition *metadata = state_partition(restore->state, group);
     uint64_t index = metadata->applied_index, term = metadata->applied_term;
     uint64_t last_term = restore->with_log == NULL ? term : restore->tail.recovery.highest_term[group];
     last_term = last_term > term ? last_term : term;
     TRY(segments_begin_group(log, group, last_term + 1, index, term));
-    TRY(restore->with_log == NULL ? OK : log_tail_add(&restore->tail, log, group, alone, &index, &term));
-    if (index > metadata->applied_index) {
-        (void)printf("partition %u: %llu more from the log\n", group,
-                     (unsigned long long)(index - metadata->applied_index));
-    }
     return segments_add(log, &(struct segment_record){.type = RECORD_ENTRY,
                                                       .kind = ENTRY_CHANGE,
                                                       .group = group,

@@ -4,8 +4,11 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "actors/versions.h"
 #include "node/core/identity.h"
 #include "node/data/data_lock.h"
+#include "node/partition/apply.h"
+#include "node/partition/command.h"
 
 static enum err read_log(struct recovery *recovery, const struct backup_manifest *manifest, char *why, size_t cap)
 {
@@ -56,31 +59,50 @@ void log_tail_close(struct log_tail *tail)
     }
 }
 
-enum err log_tail_add(const struct log_tail *tail, struct segments *log, uint16_t group, struct bytes members,
-                      uint64_t *index, uint64_t *term)
+static enum err apply_one(struct state *state, uint16_t group, unsigned data_partitions,
+                          const struct raft_group_entry *logged)
+{
+    struct apply_entry entry = {logged->kind, logged->index, logged->term, logged->payload, NULL};
+    TRY(apply_entry(&data_partitions, state, group, &entry));
+    outcome_free(entry.outcome);
+    struct state_partition *metadata = state_partition_edit(state, group);
+    metadata->applied_index = entry.index;
+    metadata->applied_term = entry.term;
+    return OK;
+}
+
+static enum err apply_group(const struct log_tail *tail, struct state *state, uint16_t group)
 {
     const struct raft_group_start *start = &tail->recovery.starts[group];
+    uint64_t count = 0;
+    TRY(state_begin(state));
     for (size_t i = 0; i < start->entries_len; i++) {
-        const struct raft_group_entry *entry = &start->entries[i];
-        bool changes = entry->kind == ENTRY_CHANGE;
-        if (entry->index != *index + 1) {
+        if (start->entries[i].index != state_applied_index(state, group) + 1) {
             continue; /* the backup has it */
         }
-        struct segment_record record = {.type = RECORD_ENTRY,
-                                        .kind = entry->kind,
-                                        .group = group,
-                                        .index = entry->index,
-                                        .term = entry->term,
-                                        .payload = entry->payload};
-        if (changes && entry->index == 1) { /* the backup has nothing of the group, and a log begins with its members */
-            record.payload = members;
-        } else if (changes) {
-            record.kind = ENTRY_BARRIER;
-            record.payload = BYTES_NONE;
+        TRY(apply_one(state, group, tail->recovery.partitions - 1, &start->entries[i]));
+        if (++count % LIMIT_APPLY_BATCH == 0) {
+            TRY(state_commit(state));
+            TRY(state_begin(state));
         }
-        TRY(segments_add(log, &record));
-        *index = entry->index;
-        *term = entry->term;
+    }
+    if (count > 0) {
+        (void)printf("partition %u: %llu more from the log\n", group, (unsigned long long)count);
+    }
+    return state_commit(state);
+}
+
+enum err log_tail_apply(const struct log_tail *tail, struct state *state, char *why, size_t cap)
+{
+    for (unsigned p = 0; p < tail->recovery.partitions; p++) {
+        const struct raft_group_start *start = &tail->recovery.starts[p];
+        uint64_t index;
+        if (command_beyond(start->entries, start->entries_len, &index) != 0) {
+            (void)snprintf(why, cap, "a later release than %s wrote the log in %.200s, restore with that one",
+                           version_release(), tail->recovery.data);
+            return ERR_CONFLICT;
+        }
+        TRY(apply_group(tail, state, (uint16_t)p));
     }
     return OK;
 }

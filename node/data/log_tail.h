@@ -18,9 +18,8 @@ struct log_tail {
 enum err log_tail_open(struct log_tail *tail, const char *data, const struct backup_manifest *manifest, char *why,
                        size_t cap) MUST_USE;
 void log_tail_close(struct log_tail *tail);
-/* Adds the entries of a group behind entry *index to a new log. *index and *term become those of the last one. Entries
- * that change the old cluster's membership count for nothing in the new one, which has these `members`. */
-enum err log_tail_add(const struct log_tail *tail, struct segments *log, uint16_t group, struct bytes members,
-                      uint64_t *index, uint64_t *term) MUST_USE;
+/* Applies the entries that the restored state lacks, commits them, and prints how many they were. Errors: ERR_CONFLICT
+ * (a later release wrote them; *why says so), and those of the state. */
+enum err log_tail_apply(const struct log_tail *tail, struct state *state, char *why, size_t cap) MUST_USE;
 
 #endif

@@ -29,6 +29,11 @@ def hashes(text):
     return {int(m[0]): m[1:] for m in re.findall(r"partition (\d+): applied (\d+), rows (\d+), hash ([0-9a-f]+)", text)}
 
 
+def data_hashes(found):
+    """What a restore keeps of data without topics. It moves log indexes on, and adds a row to the system partition."""
+    return {partition: numbers[1:] for partition, numbers in found.items() if partition > 0}
+
+
 def files_of(directory):
     """name -> bytes, of all files below it."""
     return {os.path.join(at, f): open(os.path.join(at, f), "rb").read()
@@ -103,7 +108,7 @@ class Backup(NodeTest):
             self.addCleanup(node.close)
             self.assertEqual(hashes(self.good(run("restore", file, "--data", node.data, "--key-file", self.key))), printed)
             verify = self.good(run("verify", "--data", node.data))  # the hashes, computed anew from what is there
-            self.assertEqual(hashes(verify), printed)
+            self.assertEqual(data_hashes(hashes(verify)), data_hashes(printed))
             node.start()
             time.sleep(1.1)  # by then it has looked at its wall clock
             self.assertNotRegex(node.log_text(), "did not stop in order|wall clock")
@@ -272,11 +277,12 @@ class Backup(NodeTest):
             elif os.path.exists(node.data + "/restoring.tmp"):
                 self.assertEqual(hashes(self.good(run(*args[1:]))), printed)
             elif os.path.exists(node.data):
-                self.assertEqual(os.listdir(node.data) == [] or hashes(run("verify", "--data", node.data).stdout) == printed, True)
+                found = hashes(run("verify", "--data", node.data).stdout)
+                self.assertTrue(os.listdir(node.data) == [] or data_hashes(found) == data_hashes(printed))
         else:
             self.fail("it never ended")
         self.assertGreater(step, 10)
-        self.assertEqual(hashes(self.good(run("verify", "--data", node.data))), printed)
+        self.assertEqual(data_hashes(hashes(self.good(run("verify", "--data", node.data)))), data_hashes(printed))
         node.start()
         node.crash()
         node.start()

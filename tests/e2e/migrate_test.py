@@ -85,7 +85,7 @@ def parse_time(text):
 
 def compare(old, new, where, shifts):
     """Today's responses may have more fields. Times that the queue keeps in cluster time are shown later by the
-    downtime; `shifts` collects those differences."""
+    downtime, but a restore keeps those of the past; `shifts` collects the differences of both kinds."""
     if isinstance(old, list):
         assert len(new) == len(old), where
         for place, item in enumerate(old):
@@ -94,7 +94,8 @@ def compare(old, new, where, shifts):
         for name, value in old.items():
             assert name in new, f"{where} lacks {name}"
             if name in ("died_at", "expires_at") or "group" in old and name.endswith("_at"):
-                shifts.append((parse_time(new[name]) - parse_time(value)).total_seconds())
+                kind = "future" if name == "expires_at" else "past"
+                shifts[kind].append((parse_time(new[name]) - parse_time(value)).total_seconds())
             elif name == "oldest_age_ms":
                 assert new[name] >= value, where
             elif name == "bytes":
@@ -106,7 +107,7 @@ def compare(old, new, where, shifts):
 
 
 def check_reads(node, facts):
-    shifts = []
+    shifts = {"past": [], "future": []}
     for read in facts["reads"]:
         client = Client(node.facades.get(read["api"], node.port))
         response = client.exchange("GET", read["path"], None, read["headers"])
@@ -117,7 +118,9 @@ def check_reads(node, facts):
             assert response.json["keys"][0] == read["body"]["keys"][0]
         else:
             compare(read["body"], response.json, read["path"], shifts)
-    assert max(shifts) - min(shifts) < 1
+    every = shifts["past"] + shifts["future"]
+    moved = every if any(shifts["past"]) else shifts["future"]
+    assert not moved or max(moved) - min(moved) < 1
 
 
 def read_events(node, token, count):

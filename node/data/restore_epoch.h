@@ -1,0 +1,12 @@
+/* Begins a new history in a restored state, so that nothing which clients got from the lost cluster after the backup
+ * is handed out again (actors/restored.h, docs/backup-consistency.md). What is in the backup stays as it is. */
+#ifndef BELFRY_RESTORE_EPOCH_H
+#define BELFRY_RESTORE_EPOCH_H
+
+#include "storage/state.h"
+
+/* Moves log indexes and message numbers beyond what a cluster can reach in the backup's age, and freezes past dates.
+ * Commits a transaction of its own; no log entry of the old cluster may be applied afterwards. */
+enum err restore_epoch_begin(struct state *state, unsigned partitions, int64_t age_ms) MUST_USE;
+
+#endif
