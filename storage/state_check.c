@@ -4,8 +4,8 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
+#include "node/base/cpu_limit.h"
 #include "storage/partition_metadata.h"
 #include "storage/row.h"
 
@@ -131,8 +131,8 @@ static void compare(struct run *run, unsigned partition)
 /* Rows are handed on in order, by one thread; to check them alone all cores help. */
 static unsigned threads_of(const struct state_check *check)
 {
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    return check->row != NULL || cores < 2 ? 1 : cores > TREE_THREADS_MAX ? TREE_THREADS_MAX : (unsigned)cores;
+    unsigned cores = cpu_limit();
+    return check->row != NULL || cores < 2 ? 1 : cores > TREE_THREADS_MAX ? TREE_THREADS_MAX : cores;
 }
 
 static void ignore_fault(void *ctx, const char *text)

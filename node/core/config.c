@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "actors/quota.h"
+#include "node/base/cpu_limit.h"
 #include "node/base/host_port.h"
 #include "node/base/limits.h"
 #include "node/base/log.h"
@@ -329,8 +330,8 @@ static void set(struct reading *in, const struct flag *flag, const char *value)
 
 unsigned config_cores(void)
 {
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    return cores < 1 ? 1 : cores > 64 ? 64 : (unsigned)cores;
+    unsigned cores = cpu_limit();
+    return cores > 64 ? 64 : cores;
 }
 
 static void set_defaults(struct config *config)

@@ -96,9 +96,9 @@ class AllCores(NodeTest):
         return {pid: int(open("/proc/%d/schedstat" % pid).read().split()[0]) for pid in yielding}
 
     def test_passwords_are_hashed_on_every_core_at_a_time(self):
-        wait_until("each core has its process", lambda: len(self.used()) == min(os.cpu_count(), 64))
+        wait_until("each core has its process", lambda: len(self.used()) == min(len(os.sched_getaffinity(0)), 64))
         before = self.used()
-        wanted, until = min(os.cpu_count(), 4), time.monotonic() + 20 * SLOW
+        wanted, until = min(len(os.sched_getaffinity(0)), 4), time.monotonic() + 20 * SLOW
         while sum(used > before[pid] for pid, used in self.used().items()) < wanted:
             self.assertLess(time.monotonic(), until, "fewer than %d processes ever had work" % wanted)
             self.sign_up_together()  # on a busy machine they may come one by one
