@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/admin/availability.h"
@@ -52,7 +53,9 @@
 #include "node/membership/precedence.h"
 #include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
+#include "node/membership/waiting_room.h"
 #include "node/membership/welcome.h"
+#include "node/net/handover.h"
 #include "node/net/listen.h"
 #include "node/partition/commit_notices.h"
 #include "node/partition/effects.h"
@@ -233,12 +236,36 @@ static void rejoin(struct node *node)
     }
 }
 
-static enum err recover(struct node *node, struct recovery *recovery, char *why, size_t why_cap)
+static uint64_t folder_bytes(const char *data, const char *name)
 {
+    char path[PATH_MAX];
+    uint64_t bytes = 0;
+    disk_path(data, name, path);
+    DIR *dir = disk_open_dir(path);
+    if (dir == NULL) {
+        return 0;
+    }
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        struct stat st;
+        if (fstatat(dirfd(dir), entry->d_name, &st, 0) == 0 && S_ISREG(st.st_mode)) {
+            bytes += (uint64_t)st.st_size;
+        }
+    }
+    (void)closedir(dir);
+    return bytes;
+}
+
+static enum err recover(struct node *node, struct waiting_room *room, struct recovery *recovery, char *why,
+                        size_t why_cap)
+{
+    uint64_t bytes = folder_bytes(node->config.data, "state") + folder_bytes(node->config.data, "log");
+    recovery->bytes_read = waiting_room_reading_step(room, "checking the state and the log", bytes);
     recovery->data = node->config.data;
     recovery->partitions = node->partitions_len;
     recovery->damage = node->damage;
     enum err err = recovery_run(recovery);
+    recovery->bytes_read = NULL;
+    waiting_room_step(room, "opening the state and the log");
     (void)snprintf(why, why_cap, "%s", recovery->why);
     TRY(err);
     if (damage_any(node->damage)) {
@@ -274,12 +301,23 @@ static void init_worker(struct node *node, unsigned index)
     turn_end_init(worker);
 }
 
-static enum err listen_all(struct node *node, char *why, size_t why_cap)
+static struct service service_of(struct node_worker *worker, unsigned index, const struct config_listen *listen)
 {
-    char path[PATH_MAX];
+    struct service service = listen->facade != NULL && listen->facade->plain
+                                 ? beanstalkd_service(worker->tubes)
+                                 : http_service(&worker->handler, &worker->listeners[index]);
+    service.tls = listen->tls;
+    return service;
+}
+
+/* The first worker takes the sockets of the waiting room over, which is gone after a success. */
+static enum err listen_all(struct node *node, struct waiting_room *room, char *why, size_t why_cap)
+{
+    struct node_worker *first = &node->workers[0];
+    struct service services[HTTP_LISTENERS];
     TRY(reload_first_tls(node, why, why_cap));
     for (unsigned i = 0; i < config_listens(&node->config); i++) {
-        unsigned port = 0;
+        unsigned port = waiting_room_port(room, i);
         struct config_listen listen;
         config_listen_get(&node->config, i, &listen);
         const struct facade *facade = listen.facade;
@@ -290,12 +328,10 @@ static enum err listen_all(struct node *node, char *why, size_t why_cap)
             return ERR_BAD_REQUEST;
         }
         bool opens = config_listen_first(&node->config, i) == i;
-        for (unsigned w = 0; w < node->workers_len && opens; w++) {
+        services[i] = service_of(first, i, &listen);
+        for (unsigned w = port == 0 ? 0 : 1; w < node->workers_len && opens; w++) {
             struct node_worker *worker = &node->workers[w];
-            struct service service = facade != NULL && facade->plain
-                                         ? beanstalkd_service(worker->tubes)
-                                         : http_service(&worker->handler, &worker->listeners[i]);
-            service.tls = listen.tls;
+            struct service service = service_of(worker, i, &listen);
             enum err err = server_listen(&worker->server, listen.address, &service, &port);
             if (err != OK) {
                 (void)snprintf(why, why_cap, "cannot listen on %.200s: %s", listen.address, listen_why(err));
@@ -304,11 +340,9 @@ static enum err listen_all(struct node *node, char *why, size_t why_cap)
         }
         node->http_port = i == 0 ? port : node->http_port;
     }
-    disk_path(node->config.data, "belfry.sock", path);
-    (void)snprintf(why, why_cap, "cannot listen on %.200s", path);
-    struct node_worker *first = &node->workers[0];
-    struct service service = http_service(&first->handler, &first->listeners[HTTP_LISTENERS - 1]);
-    return server_listen_local(&first->server, path, &service);
+    services[config_listens(&node->config)] = http_service(&first->handler, &first->listeners[HTTP_LISTENERS - 1]);
+    (void)snprintf(why, why_cap, "no file descriptor is left: raise ulimit -n (systemd: LimitNOFILE)");
+    return waiting_room_hand_over(room, &first->server, services);
 }
 
 static void start_storage(struct node *node)
@@ -394,25 +428,28 @@ static enum err stop_writing(struct node *node)
 }
 
 /* The steps that may fail for reasons outside the data directory. */
-static enum err open_up(struct node *node, char *why, size_t why_cap)
+static enum err open_up(struct node *node, struct waiting_room *room, char *why, size_t why_cap)
 {
+    waiting_room_step(room, "loading keys and files");
     TRY(start_readers(node));
     TRY(sealed_check(node, why, why_cap));
     (void)snprintf(why, why_cap, "the folder files cannot be made in %s", node->config.data);
     TRY(file_rounds_open(node));
+    waiting_room_step(room, "starting the hashing processes and the links to peers");
     (void)snprintf(why, why_cap, "the processes that hash passwords cannot be started, or have not enough memory");
     TRY(start_hashers(node));
-    TRY(listen_all(node, why, why_cap));
     node->precedence = precedence_new(node);
-    return peers_open(node, &welcome_policy, why, why_cap);
+    TRY(peers_open(node, &welcome_policy, why, why_cap));
+    return listen_all(node, room, why, why_cap); /* last: nobody answers from now until the workers run */
 }
 
-static enum err start(struct node *node, char *why, size_t why_cap)
+static enum err start(struct node *node, struct waiting_room **room, char *why, size_t why_cap)
 {
     struct recovery recovery = {0};
     TRY(directory_lock(node, why, why_cap));
     TRY(log_searches_open(node, why, why_cap));
-    TRY(directory_identify(node, why, why_cap));
+    TRY(directory_identify(node, room, why, why_cap));
+    waiting_room_step(*room, "opening the data directory");
     TRY(sealed_open(node, why, why_cap));
     log_searches_mask(node);
     space_init(&node->space, node->config.data, (uint64_t)node->config.disk_reserve_mib << 20);
@@ -433,14 +470,14 @@ static enum err start(struct node *node, char *why, size_t why_cap)
     }
     TRY(repair_finish(node->config.data));
     TRY(compaction_recover(node->config.data));
-    enum err err = recover(node, &recovery, why, why_cap);
+    enum err err = recover(node, *room, &recovery, why, why_cap);
     bool damaged = damage_any(node->damage);
     if (err == OK && !damaged) {
         err = start_writing(node, &recovery);
     }
     recovery_close(&recovery, damaged || err != OK);
     TRY(err);
-    err = open_up(node, why, why_cap);
+    err = open_up(node, *room, why, why_cap);
     if (err != OK && !damaged) {
         (void)stop_writing(node); /* an orderly stop, because nothing has run that could have written more */
     }
@@ -455,6 +492,13 @@ static enum err start(struct node *node, char *why, size_t why_cap)
         worker_start(&node->workers[w].worker);
     }
     return OK;
+}
+
+static void remove_local_socket(const struct node *node)
+{
+    char path[PATH_MAX];
+    disk_path(node->config.data, "belfry.sock", path);
+    (void)unlink(path);
 }
 
 enum err node_start(const struct config *config, struct log *log, struct node **out, char *out_why, size_t why_cap)
@@ -486,9 +530,12 @@ enum err node_start(const struct config *config, struct log *log, struct node **
     metrics_open(node);
     node->rates = buckets_new(LIMIT_RATE_ROWS);
     node->guesses = buckets_new(LIMIT_GUESS_ROWS);
-    enum err err = start(node, out_why, why_cap);
+    struct waiting_room *room = NULL;
+    enum err err = start(node, &room, out_why, why_cap);
     if (err == OK) {
         *out = node;
+    } else if (room != NULL) {
+        remove_local_socket(node);
     }
     return err; /* after an error the process ends, so nothing is freed here */
 }
@@ -513,6 +560,7 @@ bool node_has_failed(const struct node *node)
 
 static void drain_worker(struct worker *base, struct worker_message *message)
 {
+    server_resume_parked(&node_worker_of(base)->server);
     streams_drain(node_worker_of(base));
     calls_drain(node_worker_of(base));
     server_drain(&node_worker_of(base)->server);
@@ -588,7 +636,6 @@ static void drain_inboxes(struct node *node)
 
 static void free_node(struct node *node)
 {
-    char path[PATH_MAX];
     outside_close(node);
     drain_inboxes(node);
     segments_close(node->segments);
@@ -614,8 +661,7 @@ static void free_node(struct node *node)
         requests_close(worker);
         worker_close(&worker->worker);
     }
-    disk_path(node->config.data, "belfry.sock", path);
-    (void)unlink(path);
+    remove_local_socket(node);
     log_searches_close(node);
     (void)close(node->lock_fd);
     hashers_free(node->hashers);

@@ -18,6 +18,7 @@
 #include "node/membership/signing_keys.h"
 #include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
+#include "node/net/handover.h"
 #include "node/partition/forward.h"
 #include "node/partition/propose.h"
 #include "node/peers/peers.h"
@@ -60,12 +61,23 @@ static void look_at_disk(struct node *node)
     }
 }
 
+/* Requests that came during the start have waited already; a moment more spares them the errors of a node that is not
+ * ready yet. */
+static void resume_early_requests(struct node_worker *worker, bool ready)
+{
+    enum { PARKED_TICKS_MAX = 2 * SLOW_TICKS_A_SECOND };
+    if (worker->slow_ticks == PARKED_TICKS_MAX || (ready && worker->slow_ticks < PARKED_TICKS_MAX)) {
+        server_resume_parked(&worker->server);
+    }
+}
+
 /* One worker does this work for the whole node. */
 static void tend_node(struct node_worker *worker)
 {
     struct readiness readiness;
     readiness_now(worker->node, &readiness);
     atomic_store(&worker->node->ready, readiness.failing == 0);
+    resume_early_requests(worker, readiness.failing == 0);
     bool late, looked = peers_have_looked(worker->node, &late);
     precedence_tend(worker->node, looked, late);
     if (worker->node->durable != NULL) {

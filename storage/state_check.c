@@ -205,7 +205,7 @@ static void run_end(struct run *run)
 enum err state_check_run(struct state_check *check)
 {
     struct run run;
-    struct tree_visit visit = {check->meta, threads_of(check), on_row, on_tree_fault, &run};
+    struct tree_visit visit = {check->meta, threads_of(check), on_row, on_tree_fault, &run, check->bytes_read};
     char path[PATH_MAX];
     run_begin(&run, check, visit.threads);
     (void)snprintf(path, sizeof path, "%s/data.mdb", check->dir);

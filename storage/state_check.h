@@ -18,6 +18,7 @@ struct state_check {
     /* NULL, or every row of a live slot that is good, bookkeeping excluded. */
     void (*row)(void *ctx, unsigned partition, uint8_t table, struct bytes key, struct bytes value);
     void *ctx;
+    atomic_uint_fast64_t *bytes_read; /* NULL, or a counter of progress */
     /* Found: */
     struct state_partition *books; /* the bookkeeping rows; zero where there is none. The caller's memory */
     struct tree_stats stats;

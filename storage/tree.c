@@ -127,6 +127,9 @@ static bool read_pages(struct walk *walk, uint64_t page, uint64_t count, uint8_t
         }
         done += (size_t)n;
     }
+    if (walk->file->visit->bytes_read != NULL) {
+        atomic_fetch_add_explicit(walk->file->visit->bytes_read, len, memory_order_relaxed);
+    }
     return true;
 }
 

@@ -8,6 +8,8 @@
 #ifndef BELFRY_STORAGE_TREE_H
 #define BELFRY_STORAGE_TREE_H
 
+#include <stdatomic.h>
+
 #include "node/base/bytes.h"
 #include "node/base/err.h"
 
@@ -24,6 +26,7 @@ struct tree_visit {
     /* Every fault found, one at a time; the walk goes on beside it. */
     void (*fault)(void *ctx, const char *text);
     void *ctx;
+    atomic_uint_fast64_t *bytes_read; /* NULL, or a counter of progress */
 };
 
 struct tree_stats {

@@ -73,7 +73,7 @@ static enum err begin_continuing(struct node *node, struct identity *identity)
     return OK;
 }
 
-enum err directory_identify(struct node *node, char *why, size_t why_cap)
+enum err directory_identify(struct node *node, struct waiting_room **out_room, char *why, size_t why_cap)
 {
     struct identity identity;
     struct disk *disk = disk_posix();
@@ -95,8 +95,9 @@ enum err directory_identify(struct node *node, char *why, size_t why_cap)
         err = begin_identity(node, &identity);
     }
     TRY(err == OK ? format_check(node->config.data, why, why_cap) : OK);
+    TRY(err == OK ? waiting_room_open(&node->config, node->log, identity.node, out_room, why, why_cap) : OK);
     if (err == OK && id_is_none(identity.cluster)) {
-        TRY(cluster_join_run(&node->config, node->log, node->resolver, &identity, why, why_cap));
+        TRY(cluster_join_run(&node->config, node->log, node->resolver, *out_room, &identity, why, why_cap));
     }
     (void)snprintf(why, why_cap, "the file %s/identity is damaged or missing", node->config.data);
     TRY(err);

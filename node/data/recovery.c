@@ -82,6 +82,7 @@ static enum err check_state(struct recovery *recovery)
                                 .fault = on_fault,
                                 .row = recovery->row == NULL ? NULL : on_row,
                                 .ctx = recovery,
+                                .bytes_read = recovery->bytes_read,
                                 .books = recovery->books};
     (void)snprintf(recovery->why, sizeof recovery->why, "the state in %.300s cannot be read", path);
     enum err err = state_check_run(&check);
@@ -217,6 +218,9 @@ static void on_record(void *ctx, const struct segment_record *record)
     struct raft_group_start *start = &recovery->starts[record->group];
     note_term(recovery, record);
     recovery->records++;
+    if (recovery->bytes_read != NULL) {
+        atomic_fetch_add_explicit(recovery->bytes_read, record->payload.len, memory_order_relaxed);
+    }
     recovery->clean = record->type == RECORD_CLEAN;
     switch ((enum segment_record_type)record->type) {
     case RECORD_HARD_STATE:

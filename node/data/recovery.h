@@ -29,6 +29,7 @@ struct recovery {
     /* Called for every good row of the state; may be NULL. */
     void (*row)(void *ctx, unsigned partition, uint8_t table, struct bytes key, struct bytes value);
     void *ctx;
+    atomic_uint_fast64_t *bytes_read; /* NULL, or a counter of progress: pages of the state, payloads of the log */
 
     /* The results. */
     struct durable_status status;

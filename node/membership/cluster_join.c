@@ -49,7 +49,7 @@ struct cluster_join {
     struct peer_net net;
     struct peer_net *nets[1];
     struct timer check;
-    struct waiting_room room;
+    struct waiting_room *room;
     unsigned addresses;
     struct identity promise; /* cluster none: the node has promised nothing */
     bool asking;             /* this node is the founder, and has given its own promise */
@@ -70,7 +70,6 @@ static void end(struct cluster_join *join, enum err err)
     join->done = true;
     join->err = err;
     peer_net_close(&join->net);
-    waiting_room_close(&join->room);
     timers_clear(&join->worker->timers, &join->check);
     worker_stop(join->worker);
 }
@@ -427,6 +426,14 @@ static bool is_told_to_stop(void)
     return sigtimedwait(&signals, NULL, &now) > 0;
 }
 
+static void tell_waiting_room(struct cluster_join *join)
+{
+    struct buf text = {0};
+    say_why(join, &text);
+    waiting_room_await_cluster(join->room, buf_bytes(&text));
+    buf_free(&text);
+}
+
 static void on_check(struct timer *timer)
 {
     struct cluster_join *join = container_of(timer, struct cluster_join, check);
@@ -445,6 +452,7 @@ static void on_check(struct timer *timer)
         found(join, &founders, now_ms);
     }
     if (!join->done) {
+        tell_waiting_room(join);
         say_who_is_missing(join, now_ms);
         peer_net_flush(&join->net);
         worker_timer(join->worker, &join->check, CHECK_MS);
@@ -488,7 +496,7 @@ static enum err open_net(struct cluster_join *join, struct resolver *resolver, c
 }
 
 enum err cluster_join_run(const struct config *config, struct log *log, struct resolver *resolver,
-                          struct identity *identity, char *why, size_t why_cap)
+                          struct waiting_room *room, struct identity *identity, char *why, size_t why_cap)
 {
     struct cluster_join join = {.config = config, .log = log, .identity = identity, .why = why, .why_cap = why_cap};
     struct secrets secrets;
@@ -497,10 +505,7 @@ enum err cluster_join_run(const struct config *config, struct log *log, struct r
     join.worker = mem_zalloc(sizeof *join.worker);
     worker_init(join.worker, 0, clock_system(), log);
     join.check.fire = on_check;
-    join.room.node = identity->node;
-    join.room.say = say_why;
-    join.room.ctx = &join;
-    TRY(waiting_room_open(&join.room, join.worker, config, why, why_cap));
+    join.room = room;
     enum err err = open_net(&join, resolver, &secrets);
     if (err == OK) {
         join.looked_ms = clock_boot_ms(join.worker->clock);

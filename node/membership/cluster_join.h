@@ -15,11 +15,12 @@
 #include "node/base/log.h"
 #include "node/core/config.h"
 #include "node/core/identity.h"
+#include "node/membership/waiting_room.h"
 #include "node/peers/resolver.h"
 
 /* Returns when `identity` names a cluster and is written down. Errors: ERR_SHUTTING_DOWN (SIGTERM or SIGINT came; the
  * caller has blocked both), ERR_IO and others; *why has the text for the operator. */
 enum err cluster_join_run(const struct config *config, struct log *log, struct resolver *resolver,
-                          struct identity *identity, char *why, size_t why_cap) MUST_USE;
+                          struct waiting_room *room, struct identity *identity, char *why, size_t why_cap) MUST_USE;
 
 #endif

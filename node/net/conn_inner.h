@@ -1,4 +1,4 @@
-/* The inside of a connection, for conn.c, conn_ends.c and server.c only. */
+/* The inside of a connection, for conn.c, conn_ends.c, server.c and handover.c only. */
 #ifndef BELFRY_NET_CONN_INNER_H
 #define BELFRY_NET_CONN_INNER_H
 
@@ -13,6 +13,14 @@ union endpoint {
     uv_stream_t stream;
     uv_tcp_t tcp;
     uv_pipe_t pipe;
+};
+
+struct listener {
+    struct list link;
+    struct server *server;
+    bool local;
+    struct service service;
+    union endpoint uv;
 };
 
 enum conn_state {
@@ -35,6 +43,7 @@ struct conn {
     enum conn_end how;
     bool local, closing, peer_done, one_way, running, writing, reading;
     bool paused;  /* messages wait until the output is sent */
+    bool parked;  /* handed over with a message that waits for server_resume_parked (handover.h) */
     bool proxied; /* the address belongs to a trusted proxy */
     bool begins;  /* the first bytes may name the client of a trusted proxy (proxy_header.h) */
     struct net_address address;
@@ -54,6 +63,10 @@ struct conn {
     uv_shutdown_t shutdown;
 };
 
+/* Adds a connection that has no socket yet. */
+struct conn *server_add_conn(struct server *server, bool local);
+/* Accepts connections at a bound socket, which the server owns from now on. Errors: ERR_IO. */
+enum err server_add_listener(struct server *server, int fd, bool local, const struct service *service) MUST_USE;
 /* Sets the client's address. */
 void conn_set_address(struct conn *conn, const struct net_address *address);
 /* The connection begins to speak a protocol. */

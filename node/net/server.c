@@ -12,15 +12,7 @@
 #include "node/net/conn_inner.h"
 #include "node/net/listen.h"
 
-enum { BACKLOG = 4096, SAY_FULL_MS = 60000 };
-
-struct listener {
-    struct list link;
-    struct server *server;
-    bool local;
-    struct service service;
-    union endpoint uv;
-};
+enum { BACKLOG = 4096, LOCAL_BACKLOG = 64, SAY_FULL_MS = 60000 };
 
 static void name_peer(struct conn *conn)
 {
@@ -59,6 +51,21 @@ static void say_full(struct server *server, bool files)
     }
 }
 
+struct conn *server_add_conn(struct server *server, bool local)
+{
+    struct conn *conn = mem_zalloc(sizeof *conn);
+    conn->server = server;
+    conn->local = local;
+    list_init(&conn->waiting);
+    list_init(&conn->round);
+    list_add_tail(&server->conns, &conn->link);
+    atomic_fetch_add_explicit(&server->stats.open, 1, memory_order_relaxed);
+    CHECK((conn->local ? uv_pipe_init(&server->worker->loop, &conn->uv.pipe, 0)
+                       : uv_tcp_init(&server->worker->loop, &conn->uv.tcp)) == 0);
+    conn->uv.handle.data = conn;
+    return conn;
+}
+
 static void on_connection(uv_stream_t *stream, int status)
 {
     const struct listener *listener = stream->data;
@@ -70,16 +77,8 @@ static void on_connection(uv_stream_t *stream, int status)
     if (status != 0) {
         return;
     }
-    struct conn *conn = mem_zalloc(sizeof *conn);
-    conn->server = server;
-    conn->local = listener->local;
-    list_init(&conn->waiting);
-    list_init(&conn->round);
-    list_add_tail(&server->conns, &conn->link);
-    uint64_t open = atomic_fetch_add_explicit(&server->stats.open, 1, memory_order_relaxed) + 1;
-    CHECK((conn->local ? uv_pipe_init(&server->worker->loop, &conn->uv.pipe, 0)
-                       : uv_tcp_init(&server->worker->loop, &conn->uv.tcp)) == 0);
-    conn->uv.handle.data = conn;
+    struct conn *conn = server_add_conn(server, listener->local);
+    uint64_t open = atomic_load_explicit(&server->stats.open, memory_order_relaxed);
     bool accepted = uv_accept(stream, &conn->uv.stream) == 0;
     bool no_file = !accepted || no_file_to_spare(conn);
     bool full = !conn->local && (open > server->max_connections || no_file);
@@ -99,7 +98,7 @@ static void on_connection(uv_stream_t *stream, int status)
     conn_begin(conn);
 }
 
-static struct listener *listener_new(struct server *server, const struct service *service, bool local)
+enum err server_add_listener(struct server *server, int fd, bool local, const struct service *service)
 {
     struct listener *listener = mem_zalloc(sizeof *listener);
     listener->server = server;
@@ -109,7 +108,9 @@ static struct listener *listener_new(struct server *server, const struct service
                  : uv_tcp_init(&server->worker->loop, &listener->uv.tcp)) == 0);
     listener->uv.handle.data = listener;
     list_add_tail(&server->listeners, &listener->link);
-    return listener;
+    bool good = (local ? uv_pipe_open(&listener->uv.pipe, fd) : uv_tcp_open(&listener->uv.tcp, fd)) == 0 &&
+                uv_listen(&listener->uv.stream, local ? LOCAL_BACKLOG : BACKLOG, on_connection) == 0;
+    return good ? OK : ERR_IO;
 }
 
 enum err server_listen(struct server *server, const char *address, const struct service *service, unsigned *out_port)
@@ -119,10 +120,7 @@ enum err server_listen(struct server *server, const char *address, const struct 
     TRY(listen_sockets(address, LISTEN_SHARED, out_port, sockets, &len));
     enum err err = OK;
     for (unsigned i = 0; i < len; i++) {
-        struct listener *listener = listener_new(server, service, false);
-        bool good = uv_tcp_open(&listener->uv.tcp, sockets[i]) == 0 &&
-                    uv_listen(&listener->uv.stream, BACKLOG, on_connection) == 0;
-        err = good ? err : ERR_IO;
+        err = server_add_listener(server, sockets[i], false, service) == OK ? err : ERR_IO;
     }
     return err;
 }
@@ -132,10 +130,7 @@ enum err server_listen_local(struct server *server, const char *path, const stru
     int fd;
     (void)unlink(path);
     TRY(local_listen(path, &fd));
-    struct listener *listener = listener_new(server, service, true);
-    return uv_pipe_open(&listener->uv.pipe, fd) == 0 && uv_listen(&listener->uv.stream, 64, on_connection) == 0
-               ? OK
-               : ERR_IO;
+    return server_add_listener(server, fd, true, service);
 }
 
 static void listener_free(uv_handle_t *handle)

@@ -423,7 +423,7 @@ class Majority(ClusterTest):
         self.check_says_how_old_it_is(cluster, left)
         cluster.kill(left)
         cluster.launch(left)  # it has heard nothing of the others since, and knows where they were
-        cluster.wait("it answers", lambda: cluster.get(left, "/livez")[0] == 200)
+        cluster.wait("it answers", lambda: cluster.get(left, "/metrics")[0] == 200)
         cluster.wait("it names them all", lambda: all(n.peer_listen in self.operator(cluster.nodes[left], "nodes") for n in cluster.nodes))
         client = cluster.at(left, user)
 

@@ -166,7 +166,7 @@ class Leftover(HostsTest):
         self.assertEqual(h1.sign_up("ada"), 201)
         h1.stop()
         h2.launch(*old)
-        self.hosts.wait("h2 is back", lambda: h2.ask("GET", "/livez")[0] == 200)
+        self.hosts.wait("h2 is back", lambda: h2.ask("GET", "/metrics")[0] == 200)
         h1.launch("--join", "h1:9080,h2:9080,h3:9080")
         self.wait_ready(h1)
         shutil.rmtree(h3.data)

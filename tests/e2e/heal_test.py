@@ -300,7 +300,7 @@ class Heal(ClusterTest):
         cluster.launch(2)
 
         def has_all():
-            return cluster.get(2, "/livez")[0] == 200 and all(len(self.list_all_local(cluster.at(2, user))) == count for user, count in zip(users, counts))
+            return cluster.get(2, "/metrics")[0] == 200 and all(len(self.list_all_local(cluster.at(2, user))) == count for user, count in zip(users, counts))
         cluster.wait("the replica has everything", has_all, 60)
         cluster.wait_ready(2)  # other partitions may still be on their way
         self.assertIn("the state was taken over", cluster.nodes[2].log_text())

@@ -130,8 +130,8 @@ class LongLog(unittest.TestCase):
         node = self.node
         node.crash()
         self.at = node.launch()
-        ask = ["curl", "-s", "--unix-socket", node.data + "/belfry.sock", "http://node/livez"]
-        wait_until("it answers", lambda: subprocess.run(ask, capture_output=True).returncode == 0)
+        ask = ["curl", "-s", "--unix-socket", node.data + "/belfry.sock", "http://node/readyz"]
+        wait_until("its workers answer", lambda: subprocess.run(ask, capture_output=True).stdout[:10] not in (b"", b"[-] start:"))
         node.halt()
         return '"msg":"ready"' not in node.log_text()[self.at:]
 

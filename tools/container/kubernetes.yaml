@@ -75,6 +75,10 @@ spec:
           ports:
             - {name: http, containerPort: 8080}
             - {name: peers, containerPort: 9080}
+          startupProbe: # /livez answers during recovery too, however long that takes; /readyz shows its progress
+            httpGet: {path: /livez, port: http}
+            periodSeconds: 2
+            failureThreshold: 150
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10
@@ -88,6 +92,7 @@ spec:
             capabilities: {drop: [ALL]}
           resources:
             requests: {cpu: 500m, memory: 512Mi}
+            limits: {cpu: "2"} # sizes the threads and processes; without it, the host's CPUs do
           volumeMounts:
             - {name: data, mountPath: /var/lib/belfry}
             - {name: secret, mountPath: /etc/belfry-secret, readOnly: true}
