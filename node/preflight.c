@@ -116,6 +116,18 @@ static void check_address_space(struct flight *flight)
     }
 }
 
+/* The boot id tells a crash of the machine from a crash of the process (storage/durable.h). */
+static void check_boot_id(struct flight *flight)
+{
+    static const char path[] = "/proc/sys/kernel/random/boot_id";
+    if (access(path, R_OK) != 0) {
+        config_refuse(flight->config, flight->refused, "data",
+                      "crash recovery needs %s, which cannot be read (%s): mount /proc without subset=pid "
+                      "(systemd: ProcSubset=all)",
+                      path, strerror(errno));
+    }
+}
+
 static void check_key(struct flight *flight, const char *name, const char *path)
 {
     uint8_t key[KEY_FILE_BYTES];
@@ -271,6 +283,7 @@ enum err preflight(const struct config *config, struct buf *refused)
     check_data(&flight);
     check_format(&flight);
     check_address_space(&flight);
+    check_boot_id(&flight);
     check_path(&flight, "log-file", config->log_file, false);
     check_backups(&flight);
     check_secrets(&flight);
