@@ -46,6 +46,7 @@ struct config {
     int64_t mailbox_limit, max_connections, durable_interval_ms, sync_gap_us, state_quota_mib, backup_every_s,
         backup_keep, verify_backups, disk_reserve_mib, log_segment_mib, log_keep_mib, log_history_mib, log_history_days,
         actor_idle_ms, signing_key_every_s;
+    int64_t scrub_interval_s, scrub_rate_mib;
     bool print_config, example_config, check_config, found;
     unsigned said[CONFIG_SETTINGS]; /* the place where each was set last (config.c) */
 };

@@ -67,6 +67,7 @@ struct watches;
 struct request;
 struct runs;
 struct script_pool;
+struct scrub;
 
 enum { SPARE_REQUESTS = 64 };
 
@@ -184,6 +185,7 @@ struct node {
     struct long_queries *long_queries; /* NULL: there is no state to read; its own threads and lock */
     struct log_reader *log_reader;     /* keeps and searches the log; a thread of its own */
     struct backups *backups;           /* NULL without --backup-dir; its own thread and lock */
+    struct scrub *scrub;               /* verifies the state and the files; its own thread and lock */
     atomic_uint_fast64_t shown_seq;    /* rises whenever readers can see more of the state; never 0 */
 
     struct http_client *http_client; /* sends requests to other servers; its own thread and lock */
