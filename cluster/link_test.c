@@ -521,7 +521,7 @@ static void test_met_refuses_on_the_dialing_side_and_the_peer_learns_why(void **
     open_side(&a, false, &secret);
     shake_hands(&d, &a, 1000);
     expect_end(&d, ERR_FORBIDDEN, err_title(ERR_FORBIDDEN));
-    expect_end(&a, ERR_FORBIDDEN, "the peer refused: Not allowed");
+    expect_end(&a, ERR_FORBIDDEN, "the peer refused: Permission denied");
     assert_int_equal(a.frames, 0);
     close_pair(&d, &a);
 }
@@ -667,7 +667,7 @@ static void test_frame_refused_by_its_reader_tells_the_peer(void **state)
     assert_int_equal(carry(&d, &a, 1000), ERR_CORRUPT);
     expect_got(&a, "one|");
     assert_int_equal(carry(&a, &d, 1000), ERR_FORBIDDEN);
-    expect_end(&d, ERR_FORBIDDEN, "the peer refused: Stored data is damaged");
+    expect_end(&d, ERR_FORBIDDEN, "the peer refused: Stored data is corrupt");
     close_pair(&d, &a);
 }
 

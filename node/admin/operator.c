@@ -31,8 +31,9 @@ static void print_problem(const struct line *line, int status, const struct buf 
     if (title == NULL) {
         (void)fprintf(stderr, "belfry: the node answers %d: %.*s\n", status, (int)body->len, (const char *)body->ptr);
     } else {
-        bool more = detail != NULL && detail[0] != 0 && strcmp(detail, title) != 0;
-        (void)fprintf(stderr, "belfry: %s%s%s\n", title, more ? ": " : "", more ? detail : "");
+        bool has_title = detail != NULL && bytes_start_with(bytes_str(detail), bytes_str(title));
+        bool more = detail != NULL && detail[0] != 0 && !has_title;
+        (void)fprintf(stderr, "belfry: %s%s%s\n", has_title ? detail : title, more ? ": " : "", more ? detail : "");
     }
     for (size_t i = 0; i < json_array_size(errors); i++) {
         const json_t *error = json_array_get(errors, i);

@@ -33,7 +33,7 @@ static void add_retry_after(struct request *request)
 static void problem(struct request *request, enum err err)
 {
     const struct reply *reply = &request->call.reply;
-    const char *detail = err_title(err);
+    const char *detail = err_detail(err);
     if (err == ERR_INVALID_JSON && request->errors.json_detail != NULL) {
         detail = request->errors.json_detail;
     } else if (err == ERR_UPGRADING && request->call.needed > 1) { /* else another node refused the request */

@@ -221,7 +221,7 @@ void socket_text_error(struct buf *out, struct message_id id, enum err err, cons
     bool json = err == ERR_INVALID_JSON && errors->json_detail != NULL;
     begin(out, id, "error");
     json_out_key(out, "error");
-    problem_write(out, err, json ? errors->json_detail : err_title(err), request_id,
+    problem_write(out, err, json ? errors->json_detail : err_detail(err), request_id,
                   err == ERR_INVALID_FIELDS ? errors : NULL);
     buf_add_char(out, '}');
 }

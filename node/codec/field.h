@@ -50,7 +50,8 @@ struct field {
     const struct field *sub;    /* object, objects */
     uint32_t sub_size;          /* objects: the size of the struct that sub describes */
     const char *schema;         /* only in the row that ends a table: the table's name in OpenAPI, or NULL */
-    uint8_t since; /* command version (actors/versions.h); 0 means 1. To set it: {FIELD_AT(…), .since = 2} */
+    uint8_t since;   /* command version (actors/versions.h); 0 means 1. To set it: {FIELD_AT(…), .since = 2} */
+    bool deprecated; /* marked so in OpenAPI; it works as before. To set it: {FIELD_AT(…), .deprecated = true} */
 };
 
 struct fieldset {

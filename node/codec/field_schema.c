@@ -135,7 +135,7 @@ static void add_object(struct buf *out, const struct field *field, enum schema_s
     buf_add_lit(out, "]}");
 }
 
-void field_schema_value(struct buf *out, const struct field *field, enum schema_side side)
+static void add_value(struct buf *out, const struct field *field, enum schema_side side)
 {
     bool null = may_be_null(field, side);
     switch ((enum field_type)field->type) {
@@ -165,6 +165,16 @@ void field_schema_value(struct buf *out, const struct field *field, enum schema_
     case TYPE_OBJECTS: add_objects(out, field, side); return;
     case TYPE_MAP: add_map(out, field, side); return;
     case TYPE_BYTES: CHECK(false);
+    }
+}
+
+void field_schema_value(struct buf *out, const struct field *field, enum schema_side side)
+{
+    add_value(out, field, side);
+    if (field->deprecated) {
+        out->len--; /* reopen the schema object */
+        json_out_bool(out, "deprecated", true);
+        buf_add_char(out, '}');
     }
 }
 

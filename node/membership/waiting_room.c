@@ -182,7 +182,7 @@ static void on_bad(void *ctx, struct http_conn *conn, struct http_request *reque
     if (err == ERR_TOO_LARGE) { /* some operations take larger bodies, and only the router knows which */
         hold(ctx, conn);
     } else {
-        answer(ctx, conn, &(struct http_reply){.close = true}, err, err_title(err));
+        answer(ctx, conn, &(struct http_reply){.close = true}, err, err_detail(err));
     }
 }
 

@@ -220,7 +220,7 @@ class Restart(ClusterTest):
         lost = lambda: " lost " in self.operator(cluster.nodes[1], "nodes")
         cluster.wait("it is seen to be lost", lost)
         done = run("api", "POST", path, "--data", cluster.nodes[1].data)
-        return 409 if done.returncode == 1 and "conflicts with the present state" in done.stderr else done.stderr
+        return 409 if done.returncode == 1 and "conflicts with the current state" in done.stderr else done.stderr
 
 
 if __name__ == "__main__":
