@@ -1,5 +1,5 @@
 /* The status of /readyz on a full disk. A full node still serves reads, sign-ins, acknowledgements and deletions, so a
- * load balancer must not take the last nodes out of rotation (docs/disk-space.md). */
+ * load balancer must not take the last nodes out of rotation (docs/operations/disk-space.md). */
 #ifndef BELFRY_DISK_FULL_H
 #define BELFRY_DISK_FULL_H
 

@@ -1,5 +1,5 @@
 /* The secrets of a secret file (node/crypto/key_file.h). The node uses the first one and understands all of them, so an
- * operator can replace a secret while nodes run (docs/operations.md). */
+ * operator can replace a secret while nodes run (docs/operations/cluster-secret.md). */
 #ifndef BELFRY_BASE_SECRETS_H
 #define BELFRY_BASE_SECRETS_H
 

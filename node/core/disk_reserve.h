@@ -1,5 +1,5 @@
 /* Decides whether the disk is full. Reusable pages of the state file count towards --disk-reserve-mib, but only for a
- * part of it: the log, checkpoints and uploaded files cannot use them (docs/disk-space.md). */
+ * part of it: the log, checkpoints and uploaded files cannot use them (docs/operations/disk-space.md). */
 #ifndef BELFRY_DISK_RESERVE_H
 #define BELFRY_DISK_RESERVE_H
 

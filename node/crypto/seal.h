@@ -8,7 +8,7 @@
  * nothing.
  *
  * A sealed value names its secret. When that secret is no longer the first of its file, seals_is_current() is false;
- * then seal again whatever must stay readable (docs/operations.md, "Change the secret"). Any thread. */
+ * then seal again whatever must stay readable (docs/operations/cluster-secret.md). Any thread. */
 #ifndef BELFRY_CRYPTO_SEAL_H
 #define BELFRY_CRYPTO_SEAL_H
 

@@ -4,7 +4,8 @@
  * The test: open a snapshot, then have the node do a linearizable read of all partitions. If that read finds nothing
  * beyond the snapshot, the snapshot holds everything that any node had applied when it was opened, and so all that its
  * own entries can depend on. Under load the test fails, so the leaders are asked to pause (node/partition/pause.h).
- * Only success depends on the pause, never correctness. docs/backup-consistency.md has the whole argument. */
+ * Only success depends on the pause, never correctness. docs/operations/backup-consistency.md has the whole
+ * argument. */
 #ifndef BELFRY_BACKUP_CUT_H
 #define BELFRY_BACKUP_CUT_H
 

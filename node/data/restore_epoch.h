@@ -1,5 +1,5 @@
 /* Begins a new history in a restored state, so that nothing which clients got from the lost cluster after the backup
- * is handed out again (actors/restored.h, docs/backup-consistency.md). What is in the backup stays as it is. */
+ * is handed out again (actors/restored.h, docs/operations/restore.md). What is in the backup stays as it is. */
 #ifndef BELFRY_RESTORE_EPOCH_H
 #define BELFRY_RESTORE_EPOCH_H
 

@@ -295,7 +295,7 @@ class Sessions(ClusterTest):
 
 class Secret(ClusterTest):
     def test_it_is_changed_node_by_node_and_signed_in_people_notice_nothing(self):
-        """As docs/operations.md says: the new one behind the old, then before it, then alone. Only the second round is made node by
+        """As docs/operations/cluster-secret.md says: the new one behind the old, then before it, then alone. Only the second round is made node by
         node here: that nodes of two rounds speak to each other is cluster/link_test.c's."""
         cluster = self.cluster(start=False)
         old, new = "%064x\n" % random.getrandbits(256), "%064x\n" % random.getrandbits(256)
@@ -436,7 +436,7 @@ class Majority(ClusterTest):
         self.assertEqual(titles[-1], "kept")
 
     def test_the_way_back_when_two_of_three_are_lost_for_good(self):
-        """As docs/operations.md says it, step by step. The last write is one of which the node that is left has not heard that it
+        """As docs/operations/quorum-loss.md says it, step by step. The last write is one of which the node that is left has not heard that it
         is committed: one of the others halts, so it has the write, and the leader dies at once."""
         cluster = self.cluster()
         user = cluster.signup(0, "ada")

@@ -1,4 +1,4 @@
-"""docs/tutorial-cluster.md on three machines: trees that debootstrap made, each on a host of its own (hosts.py), and a small
+"""docs/operations/cluster.md on three machines: trees that debootstrap made, each on a host of its own (hosts.py), and a small
 script in place of systemctl. Needs root, and the tree of tools/testing/debian-tree."""
 import glob
 import json
@@ -48,7 +48,7 @@ def run(*command, **settings):
 
 def blocks():
     """(where, commands) of each shell block."""
-    with open(HERE + "/docs/tutorial-cluster.md") as f:
+    with open(HERE + "/docs/operations/cluster.md") as f:
         return re.findall(r"^```sh\n# on (.*?)\n(.*?)^```$", f.read(), re.M | re.S)
 
 

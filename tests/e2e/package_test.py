@@ -57,7 +57,7 @@ class Package(unittest.TestCase):
         run("dpkg", "--compare-versions", packaged, "lt" if prerelease else "eq", release + "-1")
 
     def test_the_tutorial_installs_this_file(self):
-        with open(HERE + "/docs/tutorial-cluster.md") as f:
+        with open(HERE + "/docs/operations/cluster.md") as f:
             pattern = re.search(r"^apt-get install -y curl \./(\S+)$", f.read(), re.M)[1]
         self.assertTrue(fnmatch.fnmatch(os.path.basename(self.package), pattern), pattern)
 

@@ -1,4 +1,4 @@
-"""Nothing that a client got after a backup means something else after its restore (docs/backup-consistency.md)."""
+"""Nothing that a client got after a backup means something else after its restore (docs/operations/restore.md)."""
 import contextlib
 import datetime
 import json

@@ -1,6 +1,6 @@
 """Releases that meet: build/belfry, and build/belfry_next, which is one command version ahead and has one of each of what
 a release may add (tests/next/next.c): a command, a joined one, alarms, tables. Nodes are upgraded one at a time
-under load, and set back again as far as docs/operations.md says."""
+under load, and set back again as far as docs/operations/upgrading.md says."""
 import os
 import shutil
 import subprocess

@@ -50,14 +50,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "No node has a copy of {{ $value }} files."
-          description: "docs/replacing-nodes.md, Missing and lost files."
+          description: "docs/operations/replacing-nodes.md, Missing and lost files."
       - alert: BelfryDamaged
         expr: "belfry_damaged == 1"
         for: 0s
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} found damaged data."
-          description: "docs/operations.md, Damage."
+          description: "docs/operations/corruption.md."
       - alert: BelfryBehind
         expr: "max by (instance) (belfry_partition_behind_seconds) > 30"
         for: 1m

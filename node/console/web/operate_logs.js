@@ -11,7 +11,7 @@ const PAGE = 100, FOLLOW_MS = 2000, LONG = 200
 const SINCE = ["15m", "1h", "1d", "7d", ""]
 const EXAMPLES = ["level>=warn", "status>=500", "duration_ms>=1000", "msg=audit"]
 
-// ---- searches (docs/operations.md, "Logs") ----
+// ---- searches (docs/operations/logs.md) ----
 
 /** A condition for lines that have the same there. */
 function same(name, value) {
