@@ -1,0 +1,1 @@
+"""The chaos drill: every kind of data under random faults."""
