@@ -2,6 +2,8 @@
 import contextlib
 import random
 import re
+import shutil
+import subprocess
 import time
 from pathlib import Path
 
@@ -9,7 +11,7 @@ import pytest
 from chaos.traffic import SERVER_FLAGS, Traffic
 from chaos.workloads.api import outcome_of
 from chaos.workloads.ledger import Ledger, Outcome
-from harness import Node, wait
+from harness import Node, settings, wait
 
 pytestmark = pytest.mark.release
 
@@ -90,6 +92,37 @@ def test_changes_behind_the_ledger_are_found_once(traffic):
     assert summary(traffic.verify()) == [
         ("duplicated", "queue"), ("inconsistent", "follows"), ("lost", "accounts"), ("lost", "communities"),
         ("lost", "files"), ("lost", "messages"), ("lost", "reminders")]
+    assert traffic.verify() == []
+
+
+def test_a_restore_under_load_has_no_findings(server, traffic, tmp_path):
+    def run(*words):
+        subprocess.run([settings.BINARY, *words], check=True, capture_output=True, timeout=60 * settings.SLOW)
+
+    def load_until(what, condition):
+        traffic.resume()
+        wait(what, lambda: traffic.errors or condition(), 60)
+        traffic.pause()
+
+    backup, key = tmp_path / "backup", tmp_path / "key"
+    events, messages = workload(traffic, "events"), workload(traffic, "messages")
+    run("secret", key)
+    traffic.resume()
+    with traffic.sprint():
+        began = time.monotonic()
+        run("backup", backup, "--data", server.data, "--key-file", key)
+        ended = time.monotonic()
+    load_until("clients hold cursors that the restore will undo", lambda: events.cursor_after(ended) and any(
+        at > ended for at, _ in list(messages.positions.values())))
+    server.kill()
+    shutil.rmtree(server.data)
+    run("restore", backup, "--data", server.data, "--key-file", key)
+    server.start()
+    assert traffic.verify(restored=(began, ended)) == []
+    assert events.undone_cursor and messages.undone
+    before = dict(traffic.acknowledged)
+    load_until("new ids are handed out", lambda: all(
+        traffic.acknowledged.get(kind, 0) > before.get(kind, 0) for kind in ("events", "messages", "webhooks")))
     assert traffic.verify() == []
 
 

@@ -12,6 +12,7 @@ EXISTS = "signed up"
 class Accounts(Collection):
     kind = "accounts"
     weight = 2
+    refusals_are_definite = False  # a request takes several commands, and an alarm may finish it first
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)

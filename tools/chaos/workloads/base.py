@@ -1,5 +1,6 @@
 """What workloads have in common. A new one subclasses Workload or Collection, and gets a place in WORKLOADS."""
 import abc
+import contextlib
 import itertools
 import random
 import threading
@@ -10,9 +11,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from chaos.workloads.api import PATIENCE_S, Api, Result, User
-from chaos.workloads.ledger import Finding, Ledger, Value, Window
+from chaos.workloads.ledger import Finding, Ledger, Outcome, Value, Window
 from chaos.workloads.receiver import Receiver
-from harness import settings
+from harness import WaitTimeout, settings, wait
 
 
 @dataclass
@@ -32,6 +33,7 @@ class Context:
 class Workload(abc.ABC):
     kind: str  # in findings and counts
     weight: float  # its share of the steps
+    refusals_are_definite = True
 
     def __init__(self, context: Context) -> None:
         self.api, self.ledger, self.receiver = context.api, context.ledger, context.receiver
@@ -52,7 +54,8 @@ class Workload(abc.ABC):
         """Sends a request that sets a register of this kind, and records it."""
         write = self.ledger.begin(self.kind, key, value, time.monotonic())
         result = self.api.send(user, method, path, body)
-        self.ledger.finish(write, result.outcome, result.end)
+        is_doubtful = result.status >= 400 and not self.refusals_are_definite
+        self.ledger.finish(write, Outcome.UNKNOWN if is_doubtful else result.outcome, result.end)
         return result
 
     def eventually(self, violations: Callable[[], Iterable[Finding]]) -> None:
@@ -67,6 +70,15 @@ class Workload(abc.ABC):
             interval = min(2 * interval, 1)
         for finding in found:
             self.ledger.report(finding, once=finding.detail)
+
+    def check_gap(self, user: User, path: str) -> None:
+        """A stream that resumes from a cursor which a restore has undone must begin with stream.gap."""
+        first = None
+        with contextlib.suppress(WaitTimeout):
+            first = wait("an event", lambda: self.api.first_event(user, path), PATIENCE_S, 0.05)
+        if first != "stream.gap":
+            detail = f"{path} resumes from the time that a restore has undone, and begins with {first or 'nothing'}"
+            self.ledger.report(Finding("inconsistent", self.kind, detail), once=path)
 
     def duplicates(self, what: str, keys: Iterable[str]) -> list[Finding]:
         return [Finding("duplicated", self.kind, f"{what} {key} exists more than once")

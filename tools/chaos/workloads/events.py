@@ -23,6 +23,8 @@ class Events(Workload):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.repeats: Counter[str] = Counter()  # how often a restore may have made an event happen again
+        self.sent_at: dict[str, float] = {}  # by key
+        self.undone_cursor: str | None = None  # of an event that the last restore has undone
 
     def setup(self) -> None:
         self.assignee = self.api.sign_up(self.unique())
@@ -30,6 +32,7 @@ class Events(Workload):
 
     def step(self, rng: random.Random) -> int:
         key, now = self.unique(), time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+        self.sent_at[key] = time.monotonic()
         self.write(key, "assigned", rng.choice(self.users), "POST", "/reminders",
                    {"title": key, "assignee": self.assignee.name, "due_at": now})
         return 1
@@ -40,12 +43,20 @@ class Events(Workload):
                                   for post in self.receiver.deliveries(PATH)
                                   if post.at < before and post.body["type"] in TYPES))
 
+    def cursor_after(self, moment: float) -> str | None:
+        """The cursor of an event whose reminder was created after the moment. An event's webhook-id ends in it."""
+        return next((post.webhook_id.rpartition("-")[2] for post in self.receiver.deliveries(PATH)
+                     if post.body["type"] in TYPES and self.sent_at[post.body["data"]["title"]] > moment), None)
+
     def verify(self, restored: Window | None) -> None:
         now, reminders = time.monotonic(), self.api.items(self.assignee, "/reminders?scope=assigned")
         if restored:
             backed_up = {event for _, event in self.posts(before=restored[0])}
             self.repeats.update({f"{name} of {key}" for key in self.ledger.keys(self.kind) for name in TYPES}
                                 - backed_up)
+            self.undone_cursor = self.cursor_after(restored[1])
+        if self.undone_cursor:
+            self.check_gap(self.assignee, f"/events?cursor={self.undone_cursor}")
         self.ledger.check_state(self.kind, [(reminder["title"], "assigned") for reminder in reminders], now, restored)
         # Whether a reminder fires depends on the cluster's date, so only fired_at promises that event.
         expected = ({f"reminder.assigned of {reminder['title']}" for reminder in reminders}

@@ -152,7 +152,7 @@ class Ledger:
                     detail = f"{key} is {show(value)}, expected {show(register.expected(window[0]))}"
                     self.report(Finding(undone if is_outdated else unexplained, kind, detail))
                 elif restored:
-                    evidence = f"{kind} {key} is {show(value)}"
+                    evidence = f"{kind}: {key} is {show(value)}"
                     self._cut_after.append((min(start for start, _ in lifetimes), evidence))
                     self._cut_before.append((max(end for _, end in lifetimes), evidence))
                 self._rebase(kind, key, value, restored)
@@ -171,8 +171,8 @@ class Ledger:
             if self._cut_after:
                 (after, present), (before, missing) = max(self._cut_after), min(self._cut_before)
                 if after > before:
-                    detail = (f"the backup is no consistent cut: {present}, but {missing}, which a write had changed "
-                              f"{(after - before) * 1000:.1f} ms before the former was sent")
+                    detail = (f"the backup is not a consistent cut: it has one write ({present}), but lacks another "
+                              f"that was acknowledged {(after - before) * 1000:.1f} ms before it began ({missing})")
                     self.report(Finding("inconsistent", "backup", detail))
             self._cut_after, self._cut_before = [], []
 

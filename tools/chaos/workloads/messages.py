@@ -6,7 +6,7 @@ import random
 
 from chaos.workloads.api import User
 from chaos.workloads.base import Collection, Context, Item, key_of
-from chaos.workloads.ledger import Finding, Window
+from chaos.workloads.ledger import Window
 
 WALLS = 3
 
@@ -20,6 +20,7 @@ class Messages(Collection):
         super().__init__(context)
         self.authors: dict[str, User] = {}  # by channel id
         self.positions: dict[str, tuple[float, str]] = {}  # by channel id: one after a post, and when that post began
+        self.undone: list[tuple[str, str]] = []  # channels and positions that the last restore has undone
 
     def setup(self) -> None:
         self.authors = {user.id: user for user in self.users[:WALLS]}
@@ -46,14 +47,9 @@ class Messages(Collection):
 
     def verify(self, restored: Window | None) -> None:
         super().verify(restored)
-        lost = [(channel, position) for channel, (at, position) in self.positions.items()
-                if restored and at > restored[1]]
+        if restored:
+            self.undone = [(channel, position) for channel, (at, position) in self.positions.items()
+                           if at > restored[1]]
         self.positions.clear()
-        if lost:
-            self.check_gap(*lost[0])
-
-    def check_gap(self, channel: str, position: str) -> None:
-        """A client that resumes from a position which the restore has undone must be told so."""
-        user, path = self.authors[channel], f"/events?channels={channel}.{position}"
-        finding = Finding("inconsistent", self.kind, f"position {position} of the lost time gets no stream.gap")
-        self.eventually(lambda: [] if self.api.first_event(user, path) == "stream.gap" else [finding])
+        for channel, position in self.undone:  # also later, when new messages have overtaken the position
+            self.check_gap(self.authors[channel], f"/events?channels={channel}.{position}")
