@@ -1,4 +1,4 @@
-"""Accounts and reminders over HTTP, as docs/http-api.md says."""
+"""Accounts and reminders over HTTP, as docs/reference/ says."""
 import base64
 import concurrent.futures
 import json

@@ -145,7 +145,7 @@ class Elsewhere:
         self.server.server_close()
 
 
-# As docs/http-api.md shows it: what the node says, and at last the code and reason with which it closes.
+# As docs/reference/events.md shows it: what the node says, and at last the code and reason with which it closes.
 LISTEN = """async (url, token) => {
     const socket = new WebSocket(url, ["belfry", "bearer." + token]), heard = window.heard = [];
     socket.onmessage = message => heard.push(JSON.parse(message.data));

@@ -1,4 +1,4 @@
-"""The examples of docs/messaging.md work as they stand there: in a shell, in Node and in a browser."""
+"""The WebSocket client of docs/guides/chat.md, in Node and in a browser. doc_commands_test.py runs the shell blocks."""
 import json
 import os
 import queue
@@ -8,7 +8,7 @@ import subprocess
 import threading
 import unittest
 
-from belfry import NodeTest, SLOW, main
+from belfry import SLOW, main
 from browser import Browser
 from cluster import Cluster
 
@@ -17,7 +17,7 @@ WAIT_S = 60 * SLOW
 
 
 def example(language):
-    with open(ROOT + "/docs/messaging.md") as page:
+    with open(ROOT + "/docs/guides/chat.md") as page:
         blocks = re.findall(r"^```%s\n(.*?)^```$" % language, page.read(), re.M | re.S)
     assert len(blocks) == 1, blocks
     return blocks[0]
@@ -90,20 +90,6 @@ class InBrowser:
     def event(self):
         self.page.wait("heard.length > 0")
         return self.page.js("heard.shift()")
-
-
-class InShell(NodeTest):
-    def test_two_people(self):
-        shell = Program("bash", "-c", example("sh").replace("localhost:8080", "127.0.0.1:%d" % self.node.port))
-        self.addCleanup(shell.close)
-        self.assertEqual(shell.line(), "")  # of the follow
-        post, timeline, garden, welcome = (json.loads(shell.line()) for _ in range(4))
-        self.assertEqual((post["text"], timeline["items"]), ("The tomatoes are ripe", [post]))
-        self.assertEqual((garden["name"], garden["members"]), ("Garden", 2))
-        self.assertEqual([person["username"] for person in welcome["mentions"]], ["ada"])
-        while (line := shell.line()) != "event: message.created":
-            self.assertRegex(line, "^($|retry: |id: )")
-        self.assertEqual(json.loads(shell.line().removeprefix("data: ")), welcome)
 
 
 class Talk(unittest.TestCase):

@@ -12,7 +12,7 @@ from calls import Caller, channel_at
 from cluster import Cluster, ClusterTest
 from ws import Socket
 
-ABSENT_S, TYPING_S, KILLED_S = 10, 6, 30  # docs/http-api.md
+ABSENT_S, TYPING_S, KILLED_S = 10, 6, 30  # docs/reference/events.md
 MEDIA_SECRET = b"of belfry and the media server"
 
 

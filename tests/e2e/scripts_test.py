@@ -214,8 +214,8 @@ class Programs(NodeTest):
         self.assertEqual(self.amy.post(PROGRAMS + "outgoing/try", {"text": "hey"}).json["text"], "HEY")
 
     def test_the_examples_of_the_manual(self):
-        with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/scripts.md")) as page:
-            signature, away = re.findall(r"`(?:outgoing|incoming)`\):\n\n((?:    .*\n)+)", page.read())
+        with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/guides/user-scripts.md")) as page:
+            away, signature = re.findall(r"^```lua\n(.*?)^```$", page.read(), re.M | re.S)
         self.upload(self.amy, "outgoing", signature)
         self.upload(self.bob, "incoming", away)
         said = self.say(self.amy, "hi")["text"]

@@ -1,4 +1,4 @@
-/* Calls of /v1. The session lives in cookies that no script can read (docs/http-api.md, "Browsers"). */
+/* Calls of /v1. The session lives in cookies that no script can read (docs/reference/accounts.md, "Cookies"). */
 import { store } from "./store.js"
 
 /** Who is signed in; null: nobody. */

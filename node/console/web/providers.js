@@ -1,4 +1,4 @@
-/* Signing in by somebody else who knows the user (docs/http-api.md, "Signing in elsewhere"). */
+/* Signing in by somebody else who knows the user (docs/reference/accounts.md, "Single sign-on"). */
 import { html, useEffect, useState } from "./preact.js"
 import { call, enter } from "./api.js"
 import { complain, tell } from "./parts.js"

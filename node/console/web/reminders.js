@@ -15,7 +15,7 @@ const SNOOZES = [
   ["tomorrowMorning", now => new Date(midnight(later(now, 1)).getTime() + 9 * 3600000)],
   ["inAWeek", now => later(now, 7)],
 ]
-const DAY_RINGS_MS = 9 * 3600000 // what is due on a day rings so long after midnight (docs/http-api.md, "Reminders")
+const DAY_RINGS_MS = 9 * 3600000 // what is due on a day rings so long after midnight (docs/reference/reminders.md)
 const GONE = ["reminder.deleted", "reminder.unassigned"]
 const byDue = (a, b) => (dueOf(a)?.at ?? Infinity) - (dueOf(b)?.at ?? Infinity) || (a.created_at < b.created_at ? 1 : -1)
 

@@ -5,7 +5,7 @@ import { past } from "./dates.js"
 import { Field, Name, Waiting, complain, tell, useLoaded, useSubmit } from "./parts.js"
 import { explain, say } from "./words.js"
 
-/* docs/http-api.md, "Spaces" */
+/* docs/reference/communities.md */
 const ALL = 1
 export const CHANGE = 2, MANAGE_ROLES = 4, INVITE = 8, CHANNELS = 0x10, WRITE = 0x80, THROW_OUT = 0x1000
 const RIGHTS = [[ALL, "all"], [CHANGE, "change"], [MANAGE_ROLES, "roles"], [INVITE, "invite"], [CHANNELS, "channels"], [0x40, "view"], [WRITE, "write"], [0x800, "attach"],

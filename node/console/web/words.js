@@ -303,7 +303,7 @@ const WORDS = {
   language: ["Language", "Langue"],
 }
 
-/* Why something did not work, by the code of the refusal (docs/http-api.md, "Errors"). */
+/* Why something did not work, by the code of the refusal (docs/reference/errors.md). */
 const PROBLEMS = {
   unreachable: ["belfry cannot be reached. Try again in a moment.", "belfry est injoignable. Réessayez dans un instant."],
   unauthorized: ["Your session has ended. Sign in again.", "Votre session est terminée. Reconnectez-vous."],
