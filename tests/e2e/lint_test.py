@@ -8,7 +8,8 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASELINE = "a8fdf882"
-TOOL = ["tools/lint", "tools/deps", ".clang-format", ".clang-tidy", ".eslint.config.cjs", ".flake8", ".mypy.ini"]
+TOOL = ["tools/lint", "tools/lint-docs", "tools/deps", ".clang-format", ".clang-tidy", ".eslint.config.cjs", ".flake8",
+        ".mypy.ini"]
 OLD = "tests/e2e/ws.py"  # a file of the baseline that neither flake8 nor mypy accepts
 
 
@@ -179,3 +180,44 @@ def test_rules_limit_functions_but_not_files_and_reject_registry_hosts(repo):
     assert "node/long_function.c:2: a function of 81 lines" in output
     assert f"tools/install:1: {host} is a package registry's host" in output
     assert "long_file.c" not in output and "words.js" not in output
+
+
+def test_markdown_faults_are_named_with_their_lines(repo):
+    repo.write("build/ignored.md", "")
+    repo.write("docs/other.md", "# Other\n\n```\n# Not a heading\n```\n")
+    repo.write("docs/page.md", "\n".join([
+        "x" * 121,
+        "[a](gone.md) [b](../build/ignored.md)",
+        "[c](other.md#not-a-heading) [d](#other)",
+        '![e](gone.webp) <img src="lost.webp">',
+        "Damaged data, a durable",
+        "point, and **his** `code`.",
+        "",
+        "| a |",
+        "|---|",
+        "| anew [f](../../outside.md) |",
+    ]))
+    status, output = repo.run("tools/lint-docs")
+    expected = ["1: 121 columns", "2: broken link ../build/ignored.md", "2: broken link gone.md",
+                "3: broken link #other", "3: broken link other.md#not-a-heading", "4: broken link gone.webp",
+                "4: broken link lost.webp", '5: "Damaged"', '5: "durable point": write "checkpoint"', '6: "his"',
+                '10: "anew"', "10: broken link ../../outside.md"]
+    assert status == 1 and len(output.splitlines()) == len(expected), output
+    for line, start in zip(output.splitlines(), expected):
+        assert line.startswith("docs/page.md:" + start), output
+
+
+def test_clean_markdown_passes(repo):
+    wide = "parcel [a](gone.md) " * 10
+    repo.write("build/ignored.md", wide)
+    repo.write("docs/a b.md", "# The `disk_full` error: 507\n## Twice\n## Twice\n")
+    repo.write("docs/page.md", "\n\n".join([
+        "# Title",
+        "ü" * 120,
+        "[a](a%20b.md#the-disk_full-error-507) [b](<a b.md#twice-1>) [c](#title) [d](../README.md) [e](../docs/)",
+        "[f](https://example.org/rights#x) `[g](gone.md)` `rights` The theme is this history, right?",
+        f"- a list\n  ```\n  {wide}\n  ```",
+        f"| a |\n|---|\n| {'x' * 130} |",
+        f"    {wide}",
+    ]))
+    assert repo.run("tools/lint-docs") == (0, "")

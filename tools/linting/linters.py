@@ -78,6 +78,12 @@ def eslint_job(paths: list[str]) -> Job:
                {"NODE_PATH": modules, "LINT_FILES": "\n".join(paths)})
 
 
+def docs_job(selected: list[str]) -> Job:
+    """No Markdown file is exempt."""
+    pages = [path for path in selected if path.endswith(".md")]
+    return Job("lint-docs", ["tools/lint-docs", *pages], pages)
+
+
 def plan(selected: list[str], exempt: set[str]) -> list[Job]:
     languages = {path: files.language(path) for path in selected}
 
