@@ -61,6 +61,11 @@ class Package(unittest.TestCase):
             pattern = re.search(r"^apt-get install -y curl \./(\S+)$", f.read(), re.M)[1]
         self.assertTrue(fnmatch.fnmatch(os.path.basename(self.package), pattern), pattern)
 
+    def test_it_ships_the_docs_with_their_folders_and_images(self):
+        shipped = self.root + "/usr/share/doc/belfry/docs"
+        self.assertEqual(run("diff", "-r", HERE + "/docs", shipped), "")
+        self.assertIn("belfry restore", self.read(shipped + "/operations/restore.md"))
+
     def test_pages_and_completion(self):
         page = run("man", "-l", self.root + "/usr/share/man/man1/belfry-serve.1.gz", env={**os.environ, "MANWIDTH": "120"})
         self.assertIn("--tls-cert-file", page)
