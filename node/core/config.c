@@ -245,7 +245,7 @@ static void add_place(const struct config *config, unsigned said, const char *na
     } else if (said == SAID_ENVIRONMENT) {
         buf_add_lit(out, "BELFRY_");
         for (; *name != 0; name++) {
-            buf_add_char(out, *name == '-' ? '_' : (char)(*name - 'a' + 'A'));
+            buf_add_char(out, *name == '-' ? '_' : *name >= 'a' ? (char)(*name - 'a' + 'A') : *name);
         }
     } else {
         buf_printf(out, "--%s", name);

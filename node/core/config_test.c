@@ -44,17 +44,20 @@ static void test_flags_over_environment_over_file(void **state)
                "round_robin");
     assert_int_equal(setenv("BELFRY_MAILBOX_LIMIT", "6", 1), 0);
     assert_int_equal(setenv("BELFRY_BALANCE", "least_connections", 1), 0);
+    assert_int_equal(setenv("BELFRY_ARGON2_PASSES", "2", 1), 0); /* a name with a digit */
     assert_int_equal(parse("--config @ --mailbox-limit 7 --found", &config, &refused), OK);
     assert_int_equal(config.workers, 3);
     assert_int_equal(config.mailbox_limit, 7);
     assert_string_equal(config.balance, "least_connections");
+    assert_int_equal(config.argon2_passes, 2);
     assert_int_equal(config.listen_len, 2);
     assert_string_equal(config.listen[1], "[::1]:2");
     assert_true(config.found);
     assert_int_equal(parse("--config @ --listen 127.0.0.1:3 --mailbox-limit=8", &config, &refused), OK);
     assert_int_equal(config.listen_len, 1);
     assert_int_equal(config.mailbox_limit, 8);
-    assert_int_equal(unsetenv("BELFRY_MAILBOX_LIMIT") | unsetenv("BELFRY_BALANCE"), 0);
+    assert_int_equal(unsetenv("BELFRY_MAILBOX_LIMIT") | unsetenv("BELFRY_BALANCE") | unsetenv("BELFRY_ARGON2_PASSES"),
+                     0);
     buf_free(&refused);
 }
 
