@@ -55,6 +55,7 @@ class Session:
         self.node = node
         self.client = node.client()
         self.facts: set[Fact] = set()
+        self.metrics_text = ""
 
     def record(self, name: str, response: Response) -> None:
         media = response.headers.get_content_type()
@@ -117,7 +118,8 @@ class Session:
         def with_queue_metrics() -> str | None:  # a background query counts them
             text = self.client.request("GET", "/metrics").text
             return text if "belfry_queue_depth{" in text else None
-        self.facts |= metric_facts(wait("the metric belfry_queue_depth", with_queue_metrics))
+        self.metrics_text = wait("the metric belfry_queue_depth", with_queue_metrics)
+        self.facts |= metric_facts(self.metrics_text)
 
 
 def session_facts(node: Node, binary: Path) -> set[Fact]:

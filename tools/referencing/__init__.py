@@ -1,0 +1,1 @@
+"""The parts of tools/reference, which generates the reference pages from a binary."""

@@ -1,0 +1,78 @@
+"""Builds the pages of settings, commands and metrics from a binary's help texts and from a running node."""
+import re
+import subprocess
+from pathlib import Path
+
+from interface.commands import OPTION, TIMEOUT_S, help_text
+from interface.server import running
+from interface.session import Session, metric_facts
+from referencing.errors import errors_page
+from referencing.prose import code_block, item, page, quoted, sentence
+
+
+def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
+    """`text` is a line of --help: the explanation, the default in parentheses, and * if SIGHUP reloads it."""
+    default = defaults.get(flag.removeprefix("--"), "")
+    explanation = text.strip().removesuffix(" *")
+    notes = []
+    if explanation.endswith(f" ({default})"):
+        explanation = explanation.removesuffix(f" ({default})")
+        notes.append(f"Default: `{default}`.")
+    if text.endswith(" *"):
+        notes.append("Reloadable.")
+    return item(" ".join([f"**`{flag}`**", sentence(quoted(explanation)), *notes]))
+
+
+def settings_page(binary: Path) -> str:
+    example = subprocess.check_output([binary, "serve", "--example-config"], text=True, timeout=TIMEOUT_S)
+    defaults = dict(re.findall(r"^#([a-z0-9-]+) = (.+)$", example, re.M))
+    settings = [setting(flag, text, defaults) for flag, text in OPTION.findall(help_text(binary, ["serve"]))]
+    return page("Settings",
+                "The flags of `belfry serve`. Each is also an environment variable (`BELFRY_LOG_LEVEL`) and a line of "
+                "the config file (`log-level = warn`): see [configuration](../operations/configuration.md). SIGHUP "
+                "applies the reloadable ones; the others need a restart.",
+                "\n".join(settings))
+
+
+def commands_page(binary: Path) -> str:
+    overview, *commands = re.split(r"^(?=usage: belfry [a-z])", help_text(binary, ["help"]), flags=re.M)
+    if not commands:
+        raise RuntimeError("`belfry help` describes no command")
+    blocks = [code_block(overview)]
+    for text in commands:
+        name = re.findall(r"belfry(?: [a-z][a-z-]*)+", text)[0]
+        blocks += [f"## {name}", code_block(text)]
+    return page("Commands",
+                "[Command line](../operations/command-line.md) explains how commands reach a node. The flags of "
+                "`belfry serve` are in [settings](settings.md).", *blocks)
+
+
+def scrape(binary: Path) -> str:
+    """Returns /metrics of a node that has a sample of every metric."""
+    with running(binary, {flag for flag, _ in OPTION.findall(help_text(binary, ["serve"]))}) as node:
+        session = Session(node)
+        session.accounts(binary)
+        session.queue()
+        session.cluster()
+        return session.metrics_text
+
+
+def metrics_page(text: str) -> str:
+    helps = dict(re.findall(r"^# HELP (\S+) (.*)$", text, re.M))
+    facts = metric_facts(text)
+    entries = []
+    for name, type_name in sorted(re.findall(r"^# TYPE (\S+) (\S+)$", text, re.M)):
+        labels = sorted(f"`{fact.detail.removeprefix('label ')}`" for fact in facts
+                        if fact.subject == f"metric {name}" and fact.detail.startswith("label "))
+        shape = f"{type_name} by {', '.join(labels)}" if labels else type_name
+        entries.append(item(f"**`{name}`** ({shape}): {sentence(quoted(helps[name]))}"))
+    return page("Metrics",
+                "The Prometheus metrics of `/metrics`, each with its type and labels. Those of TLS, traces and backups "
+                "appear when the feature is configured. [Monitoring](../operations/monitoring.md) says what to watch.",
+                "\n".join(entries))
+
+
+def generate(binary: Path) -> dict[str, str]:
+    """Returns the text of each page by its file name."""
+    return {"settings.md": settings_page(binary), "commands.md": commands_page(binary),
+            "metrics.md": metrics_page(scrape(binary)), "errors.md": errors_page(binary)}
