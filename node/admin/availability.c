@@ -212,6 +212,46 @@ void availability_on_word(struct node_worker *worker, const struct link_hello *f
 
 /* ---- the page ---- */
 
+struct shown_outage {
+    struct fieldset set;
+    int64_t from, to;
+    struct bytes why, reason;
+};
+static const struct field shown_outage_fields[] = {
+    FIELD_TIME(1, shown_outage, from, FIELD_REQUIRED),
+    FIELD_TIME(2, shown_outage, to, 0),
+    {FIELD_AT(TYPE_STRING, 3, shown_outage, why, FIELD_REQUIRED), .deprecated = true},
+    FIELD_STRING(4, shown_outage, reason, 0, 0, FIELD_REQUIRED),
+    FIELDS_NAMED("Outage")};
+
+/* Returns the standard term for a value of `why`. Those values are stored and sent to peers, so they stay. */
+static const char *outage_reason(const char *why)
+{
+    static const char *const terms[][2] = {{"stood still", "stalled"},
+                                           {"not heard of", "unreachable"},
+                                           {"damage", "corruption"},
+                                           {"durable points", "checkpoints"}};
+    for (size_t i = 0; i < ARRAY_LEN(terms); i++) {
+        if (strcmp(why, terms[i][0]) == 0) {
+            return terms[i][1];
+        }
+    }
+    return why;
+}
+
+static void add_shown_outage(struct buf *objects, const struct outage *outage)
+{
+    struct shown_outage shown = {.set.has = field_bit(4) - 1,
+                                 .from = outage->from_ms,
+                                 .to = outage->to_ms,
+                                 .why = bytes_str(outage->why),
+                                 .reason = bytes_str(outage_reason(outage->why))};
+    if (outage->to_ms == 0) {
+        FIELD_CLEAR(shown_outage_fields, &shown, struct shown_outage, to);
+    }
+    field_objects_add(objects, shown_outage_fields, &shown);
+}
+
 struct available_node {
     struct fieldset set;
     struct bytes id;
@@ -226,7 +266,7 @@ static const struct field available_node_fields[] = {
     FIELD_TIME(4, available_node, until, 0),
     FIELD_INT(5, available_node, up_s, 0, INT64_MAX, 0),
     FIELD_INT(6, available_node, writes_s, 0, INT64_MAX, 0),
-    FIELD_OBJECTS(7, available_node, outages, outage_out_fields, struct outage_out, 0, OUTAGES, 0),
+    FIELD_OBJECTS(7, available_node, outages, shown_outage_fields, struct shown_outage, 0, OUTAGES, 0),
     FIELDS_NAMED("AvailableNode")};
 
 struct availability_out {
@@ -239,7 +279,7 @@ const struct field availability_out_fields[] = {
     FIELD_TIME(1, availability_out, since, FIELD_REQUIRED),
     FIELD_TIME(2, availability_out, until, FIELD_REQUIRED),
     FIELD_INT(3, availability_out, writes_s, 0, INT64_MAX, FIELD_REQUIRED),
-    FIELD_OBJECTS(4, availability_out, outages, outage_out_fields, struct outage_out, 0, OUTAGES, FIELD_REQUIRED),
+    FIELD_OBJECTS(4, availability_out, outages, shown_outage_fields, struct shown_outage, 0, OUTAGES, FIELD_REQUIRED),
     FIELD_OBJECTS(5, availability_out, nodes, available_node_fields, struct available_node, 0, LIMIT_PEERS,
                   FIELD_REQUIRED),
     FIELD_INT(6, availability_out, missed_s, 0, INT64_MAX, FIELD_REQUIRED),
@@ -285,7 +325,7 @@ static void look_at_all(struct node *node, struct view *view)
 static void add_outages(const struct outage *list, size_t len, struct buf *out)
 {
     for (size_t i = len; i > 0; i--) { /* the newest first */
-        outage_add(out, &list[i - 1]);
+        add_shown_outage(out, &list[i - 1]);
     }
 }
 

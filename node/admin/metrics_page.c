@@ -109,8 +109,10 @@ static void write_storage(struct node *node, struct buf *out)
                    (double)state_used_bytes(node->state));
     metrics_single(out, "belfry_state_reusable_bytes", "gauge", "Free pages of the state file that writes can reuse.",
                    (double)state_reusable_bytes(node->state, UINT64_MAX));
-    metrics_single(out, "belfry_durable_points_total", "counter", "Durable points taken.",
-                   (double)durable_points(node->durable));
+    double checkpoints = (double)durable_points(node->durable);
+    metrics_single(out, "belfry_checkpoints_total", "counter", "Checkpoints of the state file taken.", checkpoints);
+    metrics_single(out, "belfry_durable_points_total", "counter", "Deprecated: use belfry_checkpoints_total.",
+                   checkpoints);
 }
 
 /* Writes the lag. A node that hears no leader does not know it, and writes NaN. */
@@ -283,8 +285,9 @@ void metrics_write(struct node *node, struct buf *out)
     if (node->backups != NULL) {
         write_backups(node, out);
     }
-    metrics_single(out, "belfry_damaged", "gauge", "1 when stored data was found damaged: the node is read-only.",
-                   damage_any(node->damage) ? 1 : 0);
+    double corrupt = damage_any(node->damage) ? 1 : 0;
+    metrics_single(out, "belfry_corrupt", "gauge", "1 when stored data is corrupt: the node is read-only.", corrupt);
+    metrics_single(out, "belfry_damaged", "gauge", "Deprecated: use belfry_corrupt.", corrupt);
     write_partitions(node, out);
     write_workers(node, out);
     write_balance(node, out);

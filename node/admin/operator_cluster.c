@@ -26,6 +26,7 @@ static void print_checks(bool ready, struct bytes text)
             json_t *check = json_pack("{s:s%,s:b}", "name", name.ptr, name.len, "good", good);
             if (why.len > 0) {
                 (void)json_object_set_new(check, "why", json_stringn((const char *)why.ptr, why.len));
+                (void)json_object_set(check, "reason", json_object_get(check, "why"));
             }
             (void)json_array_append_new(checks, check);
         } else if (bytes_start_with(why, bytes_str(advice))) {
@@ -135,7 +136,8 @@ int operator_nodes(struct line *line)
 /* One list of all outages: the cluster's, and those of each node. */
 static void print_outages(const json_t *page)
 {
-    static const struct column columns[] = {{"WHO", "who"}, {"FROM", "from"}, {"TO", "to"}, {"WHY", "why"}, {0}};
+    static const struct column columns[] = {
+        {"SCOPE", "who"}, {"FROM", "from"}, {"TO", "to"}, {"REASON", "reason"}, {0}};
     struct listing listing = {.columns = columns};
     const json_t *nodes = json_object_get(page, "nodes"), *of = page;
     json_int_t took = json_integer_value(json_object_get(page, "writes_s"));
@@ -147,7 +149,11 @@ static void print_outages(const json_t *page)
         json_t *outages = json_object_get(of, "outages");
         const char *who = of == page ? "cluster" : json_string_value(json_object_get(of, "id"));
         for (size_t o = 0; o < json_array_size(outages); o++) {
-            (void)json_object_set_new(json_array_get(outages, o), "who", json_string(who));
+            json_t *outage = json_array_get(outages, o);
+            (void)json_object_set_new(outage, "who", json_string(who));
+            if (json_object_get(outage, "reason") == NULL) { /* a node of release 0.1.0 */
+                (void)json_object_set(outage, "reason", json_object_get(outage, "why"));
+            }
         }
         if (json_array_size(outages) > 0) {
             listing_print(&listing, outages);

@@ -168,9 +168,9 @@ size_t outages_common(const struct outages *nodes, size_t len, int64_t now_ms, s
 
 /* ---- bytes ---- */
 
-const struct field outage_out_fields[] = {
-    FIELD_TIME(1, outage_out, from, FIELD_REQUIRED), FIELD_TIME(2, outage_out, to, 0),
-    FIELD_STRING(3, outage_out, why, 0, 0, FIELD_REQUIRED), FIELDS_NAMED("Outage")};
+const struct field outage_out_fields[] = {FIELD_TIME(1, outage_out, from, FIELD_REQUIRED),
+                                          FIELD_TIME(2, outage_out, to, 0),
+                                          FIELD_STRING(3, outage_out, why, 0, 0, FIELD_REQUIRED), FIELDS_END};
 
 void outage_add(struct buf *objects, const struct outage *outage)
 {

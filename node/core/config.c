@@ -32,6 +32,9 @@ struct flag {
     const char *help;
     /* Whether a text is good; if not, *why says what is. NULL: any text is good. */
     bool (*check)(const char *value, struct buf *why);
+    /* Set for a deprecated name. Its row has the same member and comes first, so in the environment the new one wins.
+     */
+    const char *successor;
 };
 
 /* ---- the settings ---- */
@@ -82,7 +85,8 @@ static const struct flag flags[] = {
     TEXT("smtp-user", smtp_user, "", "NAME by which that server knows the cluster"),
     TEXT("smtp-password-file", smtp_password_file, "", "FILE with the password of --smtp-user"),
     CHECKED("mail-from", mail_from, "", "ADDRESS from which the cluster's mails come", setting_mail_from),
-    SWITCH("found", found,
+    {"found", FLAG_SWITCH, MEMBER(found), .help = "deprecated: use --bootstrap", .successor = "bootstrap"},
+    SWITCH("bootstrap", found,
            "found the cluster at once, without the other nodes of --join; they join it: say this to one node, once"),
     TEXT("secret-file", secret_file, "",
          "FILE with the cluster's secret, the same on all nodes (belfry secret FILE makes one)"),
@@ -153,7 +157,10 @@ static const struct flag flags[] = {
            "an actor without work leaves the memory after this time"),
     NUMBER("max-connections", max_connections, 1, 1000000, LIMIT_CONNECTIONS,
            "connections that each worker keeps open; further ones are closed"),
-    NUMBER("durable-interval-ms", durable_interval_ms, 10, 3600000, LIMIT_DURABLE_MS, "time between durable points"),
+    {"durable-interval-ms", FLAG_NUMBER, MEMBER(durable_interval_ms), 10, 3600000, LIMIT_DURABLE_MS,
+     .help = "deprecated: use --checkpoint-interval-ms", .successor = "checkpoint-interval-ms"},
+    NUMBER("checkpoint-interval-ms", durable_interval_ms, 10, 3600000, LIMIT_DURABLE_MS,
+           "time between checkpoints of the state file"),
     NUMBER("sync-gap-us", sync_gap_us, 0, 20000, LIMIT_SYNC_GAP_US,
            "least time from one sync of the log to the next, while writes share them"),
     NUMBER("state-quota-mib", state_quota_mib, 0, 1048576, 0,
@@ -605,7 +612,7 @@ bool config_change(struct config *config, const struct config *fresh, struct buf
     for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
         const void *from = (const char *)fresh + flags[i].offset;
         struct buf *names = is_live(&flags[i]) ? changed : fixed;
-        if (memcmp(member(config, &flags[i]), from, size_of(&flags[i])) != 0) {
+        if (flags[i].successor == NULL && memcmp(member(config, &flags[i]), from, size_of(&flags[i])) != 0) {
             buf_printf(names, "%s%s", names->len > 0 ? ", " : "", flags[i].name);
             if (names == changed) {
                 memcpy(member(config, &flags[i]), from, size_of(&flags[i]));
@@ -620,6 +627,9 @@ bool config_change(struct config *config, const struct config *fresh, struct buf
 void config_print(const struct config *config, struct buf *out)
 {
     for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
+        if (i > 0 && flags[i - 1].successor != NULL) {
+            continue; /* printed under its released name, which scripts and older releases read */
+        }
         const void *value = (const char *)config + flags[i].offset;
         if (flags[i].type == FLAG_NUMBER) {
             buf_printf(out, "%s = %lld\n", flags[i].name, (long long)*(const int64_t *)value);
@@ -640,7 +650,7 @@ void config_example(struct buf *out)
         "# Settings of belfry serve. Remove the # in front of a line to change it; the values here are the defaults.\n"
         "# belfry serve --config FILE --check-config says what is wrong in it.\n");
     for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
-        if (flags[i].type != FLAG_SWITCH && strcmp(flags[i].name, "config") != 0) {
+        if (flags[i].type != FLAG_SWITCH && flags[i].successor == NULL && strcmp(flags[i].name, "config") != 0) {
             buf_printf(out, "\n# %s%s\n#%s = ", flags[i].help, is_live(&flags[i]) ? " (changes on SIGHUP)" : "",
                        flags[i].name);
             if (flags[i].type != FLAG_NUMBER) {

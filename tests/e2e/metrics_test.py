@@ -140,6 +140,8 @@ class Together(ClusterTest):
             return subprocess.run([BINARY, "status", "--data", node.data], capture_output=True, text=True).stdout
         def samples(i):  # of the first node, as that one knows them
             nodes = cluster.nodes[i].client(user.token).get("/v1/cluster/traffic").json["nodes"]
+            for sample in (sample for about in nodes for sample in about["samples"]):
+                self.assertEqual((sample["p50_us"], sample["p99_us"]), (sample["half_us"], sample["most_us"]))
             return {sample["at"] for about in nodes if about["id"] == ids[0] for sample in about["samples"]}
         before = cluster.wait("the first sample", lambda: samples(0))
         self.assertNotIn("advice", status(cluster.nodes[0]))
@@ -160,6 +162,7 @@ class Together(ClusterTest):
         whys = [{outage["why"] for outage in about["outages"]} for about in (page, *nodes)]
         self.assertEqual([("leaders" in why, "ended unexpectedly" in why) for why in whys[:2]], [(True, False)] * 2)
         self.assertEqual(["ended unexpectedly" in why for why in whys[2:]], [True] * 2)
+        self.assertIn(("leaders", "leaders"), [(outage["why"], outage["reason"]) for outage in page["outages"]])
         self.assertLess(page["writes_s"], nodes[0]["up_s"])
         cluster.wait("a node that starts hears what was", lambda: before <= samples(1))
         self.assertRegex(self.operator(cluster.nodes[1], "availability"), r"(?s)took writes for \d+\.\d+ %.*\ncluster .* leaders.* ended unexpectedly")
