@@ -38,7 +38,7 @@ static void replaced(struct partition *partition)
 {
     struct node *node = partition->node;
     if (partition->number == 0 && (revocations_load(node) != OK || clocks_load(node) != OK)) {
-        log_text(node->log, LOG_ERROR, "the system state cannot be read", "restart the node");
+        log_text(node->log, LOG_ERROR, "cannot read the system state", "restart the node");
     }
     file_rounds_restart(node);
     watch_wake_all(node);
@@ -50,7 +50,7 @@ static void damaged(struct node *node)
     struct raft_group_members members;
     members_list(node->members, &members);
     if (node->config.join[0] != 0 && members.len > 2 && !atomic_exchange(&node->restarting, true)) {
-        log_text(node->log, LOG_ERROR, "damage was met: the node begins anew", "%s", node->config.data);
+        log_text(node->log, LOG_ERROR, "corruption detected: restarting the node", "%s", node->config.data);
         (void)kill(getpid(), SIGTERM);
     }
 }

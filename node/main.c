@@ -66,7 +66,7 @@ static bool can_restart(struct start *start)
     struct buf refused = {0};
     bool good = config_parse(config, start->argc, start->argv, &refused) == OK && preflight(config, &refused) == OK;
     if (!good) {
-        reload_log_refused(start->log, "no restart: it would fail", &refused);
+        reload_log_refused(start->log, "restart cancelled: the node would not start", &refused);
     }
     buf_free(&refused);
     free(config);
@@ -114,7 +114,7 @@ static bool wait_until_up(struct start *start, struct node *node)
             fail_to_start(start, "its log or its state cannot be written: check the disk", ERR_IO);
         }
         if (late && !slow) {
-            log_text(node->log, LOG_WARN, "the start takes long", "the node goes on; /readyz says what it waits for");
+            log_text(node->log, LOG_WARN, "startup is slow", "startup continues; /readyz shows what it is waiting for");
             slow = true;
         }
         int number = sigtimedwait(&start->signals, NULL, &(struct timespec){.tv_nsec = slow ? SLOW_LOOK_NS : LOOK_NS});
@@ -157,7 +157,7 @@ static int run(struct start *start)
         return 1;
     }
     supervisor_begin();
-    supervisor_say("READY=1\nSTATUS=starts, or waits for other nodes"); /* they may need a start of their own */
+    supervisor_say("READY=1\nSTATUS=starting, or waiting for other nodes"); /* they may need a start of their own */
     enum err err = node_start(&start->config, log, &node, why, sizeof why);
     if (err == ERR_SHUTTING_DOWN) { /* a signal asked for this */
         log_text(log, LOG_INFO, "stopped", "%s", why);
@@ -171,7 +171,7 @@ static int run(struct start *start)
     serve_until_signal(start, node);
     supervisor_watch(NULL);
     bool again = atomic_load(&node->restarting);
-    supervisor_say(again ? "STATUS=begins anew" : "STOPPING=1");
+    supervisor_say(again ? "STATUS=restarting" : "STOPPING=1");
     node_stop(node);
     if (again) {
         log_flush(log);
@@ -195,7 +195,7 @@ static int check(const struct config *config)
     enum err err = preflight(config, &refused);
     print_refused(&refused);
     if (err == OK) {
-        (void)puts("nothing here would keep a node from starting");
+        (void)puts("the configuration is valid");
     }
     return err == OK ? 0 : 1;
 }
@@ -259,7 +259,7 @@ static int serve(int argc, char **argv)
 static const struct command commands[] = {
     {"serve", "[--SETTING VALUE]...", "run a node; belfry serve --help lists the settings", .main = serve},
     {"version", "", "print the release, the commit and the data format version", .main = version},
-    {"echo", "", "run a server that only sends back what it gets, for measurements", .main = echo_main},
+    {"echo", "", "run an echo server, as a baseline for benchmarks", .main = echo_main},
     {"--version", "", NULL, .main = version},
     {"hash", "", NULL, .main = hasher_main},    /* the node starts this command, not people; */
     {"scripts", "", NULL, .main = runner_main}, /* and this one */

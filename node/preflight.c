@@ -45,11 +45,11 @@ static void check_parent(struct flight *flight, const char *name, const char *pa
         (void)snprintf(parent, sizeof parent, "%.*s", (int)len, path);
     }
     if (access(parent, F_OK) != 0) {
-        config_refuse(flight->config, flight->refused, name, "'%s' cannot be made: there is no directory %s", path,
+        config_refuse(flight->config, flight->refused, name, "'%s' cannot be created: there is no directory %s", path,
                       parent);
     } else if (access(parent, W_OK | X_OK) != 0) {
-        config_refuse(flight->config, flight->refused, name, "'%s' cannot be made: user %u may not write to %s", path,
-                      (unsigned)geteuid(), parent);
+        config_refuse(flight->config, flight->refused, name, "'%s' cannot be created: user %u may not write to %s",
+                      path, (unsigned)geteuid(), parent);
     }
 }
 
@@ -68,8 +68,8 @@ static void check_path(struct flight *flight, const char *name, const char *path
     } else if (S_ISDIR(st.st_mode) != directory) {
         config_refuse(flight->config, flight->refused, name, "'%s' is %s directory", path, directory ? "no" : "a");
     } else if (access(path, directory ? R_OK | W_OK | X_OK : W_OK) != 0) {
-        config_refuse(flight->config, flight->refused, name, "'%s' is user %u's; user %u may not write there", path,
-                      (unsigned)st.st_uid, (unsigned)geteuid());
+        config_refuse(flight->config, flight->refused, name, "'%s' belongs to user %u; user %u may not write there",
+                      path, (unsigned)st.st_uid, (unsigned)geteuid());
     }
 }
 
@@ -108,8 +108,8 @@ static void check_address_space(struct flight *flight)
     void *room = mmap(NULL, LIMIT_MAP_BYTES, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (room == MAP_FAILED) {
         config_refuse(flight->config, flight->refused, "data",
-                      "the state in it needs %llu GiB of address space, and this process may not have so much: "
-                      "ulimit -v unlimited (systemd: LimitAS=infinity)",
+                      "its state needs %llu GiB of address space, more than this process is allowed: ulimit -v "
+                      "unlimited (systemd: LimitAS=infinity)",
                       LIMIT_MAP_BYTES >> 30);
     } else {
         (void)munmap(room, LIMIT_MAP_BYTES);
@@ -270,7 +270,7 @@ static void check_facades(struct flight *flight)
         config_listen_get(config, i, &listen);
         unsigned most = listen.facade == NULL ? 0 : listen.facade->partitions_max;
         if (most != 0 && partitions > most) {
-            config_refuse(config, flight->refused, "listen", "%s: ids of %s have room for %u partitions, there are %u",
+            config_refuse(config, flight->refused, "listen", "%s: ids of %s support %u partitions, there are %u",
                           listen.address, listen.facade->name, most, partitions);
         }
     }

@@ -21,7 +21,7 @@ void reload_log(struct log *log, const struct config *in_force)
     const char *path = in_force->log_file[0] == 0 ? NULL : in_force->log_file;
     CHECK(log_level_parse(in_force->log_level, &level));
     if (!log_reopen(log, path, level)) {
-        log_text(log, LOG_ERROR, "the log file cannot be opened: the one before is written on", "%s", path);
+        log_text(log, LOG_ERROR, "cannot open the log file: keeping the previous one", "%s", path);
     }
 }
 
@@ -109,7 +109,7 @@ static void reload_tls(struct node *node, const struct config *config)
     struct ssl_ctx_st *tls;
     char why[512] = "";
     if (!config_load_tls(config, &tls, why, sizeof why)) {
-        log_text(node->log, LOG_ERROR, "the certificate cannot be used: the one before stays", "%s", why);
+        log_text(node->log, LOG_ERROR, "cannot load the certificate: keeping the previous one", "%s", why);
         return;
     }
     for (unsigned w = 0; w < node->workers_len && tls != NULL; w++) {
@@ -136,7 +136,7 @@ void reload(struct node *node, struct config *in_force, int argc, char **argv)
     struct buf refused = {0}, changed = {0}, fixed = {0};
     if (config_parse(fresh, argc, argv, &refused) != OK) {
         reload_log(node->log, in_force);
-        reload_log_refused(node->log, "a setting is refused: none is taken over", &refused);
+        reload_log_refused(node->log, "invalid setting: no settings were reloaded", &refused);
     } else {
         bool any = config_change(in_force, fresh, &changed, &fixed);
         reload_log(node->log, in_force);
@@ -144,10 +144,10 @@ void reload(struct node *node, struct config *in_force, int argc, char **argv)
         if (any) {
             pass_on(node, in_force);
         }
-        log_text(node->log, LOG_INFO, "the settings were read again", "%s%.*s", any ? "changed: " : "none has changed",
+        log_text(node->log, LOG_INFO, "settings reloaded", "%s%.*s", any ? "changed: " : "none has changed",
                  (int)changed.len, (const char *)changed.ptr);
         if (fixed.len > 0) {
-            log_text(node->log, LOG_WARN, "settings have changed that need a restart", "%.*s", (int)fixed.len,
+            log_text(node->log, LOG_WARN, "changed settings need a restart", "%.*s", (int)fixed.len,
                      (const char *)fixed.ptr);
         }
     }

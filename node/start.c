@@ -144,9 +144,9 @@ static void on_damaged(void *ctx, unsigned partition)
 {
     struct node *node = ctx;
     char text[64];
-    (void)snprintf(text, sizeof text, "partition %u: a damaged row was met", partition);
+    (void)snprintf(text, sizeof text, "partition %u: a corrupt row was read", partition);
     if (damage_spares(node->damage, partition)) {
-        log_text(node->log, LOG_ERROR, "the data is damaged: read-only", "%s", text);
+        log_text(node->log, LOG_ERROR, "the data is corrupt: read-only", "%s", text);
     }
     damage_add(node->damage, DAMAGE_STATE, (int)partition, text);
     node->listener->damaged(node);
@@ -171,7 +171,7 @@ static enum err open_damaged(struct node *node, struct recovery *recovery)
 {
     struct buf text = {0};
     damage_write(node->damage, "", &text);
-    log_text(node->log, LOG_ERROR, "the data is damaged: read-only", "%.*s", (int)text.len, (const char *)text.ptr);
+    log_text(node->log, LOG_ERROR, "the data is corrupt: read-only", "%.*s", (int)text.len, (const char *)text.ptr);
     buf_free(&text);
     if (flock(node->lock_fd, LOCK_SH | LOCK_NB) != 0) { /* so that `belfry verify` can read beside us */
         return ERR_CONFLICT;
@@ -207,8 +207,8 @@ static enum err open_whole(struct node *node, struct recovery *recovery, char *w
     }
     bool crashed = recovery->status.start == DURABLE_CRASHED && !recovery->status.restored;
     if (crashed || recovery->status.start == DURABLE_KILLED) {
-        log_text(node->log, LOG_WARN, "the last run did not stop in order",
-                 crashed ? "the state was taken back to its durable point" : "replaying the log");
+        log_text(node->log, LOG_WARN, "the last run did not shut down gracefully",
+                 crashed ? "the state was rolled back to its last checkpoint" : "replaying the log");
     }
     TRY(durable_mark_running(disk, node->config.data));
     TRY(open_state(node, false));
@@ -227,8 +227,8 @@ static void rejoin(struct node *node)
         return;
     }
     damage_write(node->damage, "", &text);
-    log_text(node->log, LOG_ERROR, "the data is damaged: set aside, to be had from the other nodes", "%.*s",
-             (int)text.len, (const char *)text.ptr);
+    log_text(node->log, LOG_ERROR, "the data is corrupt: moved aside, recovering from peers", "%.*s", (int)text.len,
+             (const char *)text.ptr);
     buf_free(&text);
     if (rejoin_set_aside(node->config.data, clock_wall_ms(node->clock)) == OK) {
         log_flush(node->log);
@@ -323,8 +323,7 @@ static enum err listen_all(struct node *node, struct waiting_room *room, char *w
         const struct facade *facade = listen.facade;
         unsigned most = facade == NULL ? 0 : facade->partitions_max;
         if (most != 0 && node->data_partitions > most) {
-            (void)snprintf(why, why_cap, "%.200s: ids of %s have room for %u partitions", listen.address, facade->name,
-                           most);
+            (void)snprintf(why, why_cap, "%.200s: ids of %s support %u partitions", listen.address, facade->name, most);
             return ERR_BAD_REQUEST;
         }
         bool opens = config_listen_first(&node->config, i) == i;
@@ -433,10 +432,10 @@ static enum err open_up(struct node *node, struct waiting_room *room, char *why,
     waiting_room_step(room, "loading keys and files");
     TRY(start_readers(node));
     TRY(sealed_check(node, why, why_cap));
-    (void)snprintf(why, why_cap, "the folder files cannot be made in %s", node->config.data);
+    (void)snprintf(why, why_cap, "the folder `files` cannot be created in %s", node->config.data);
     TRY(file_rounds_open(node));
     waiting_room_step(room, "starting the hashing processes and the links to peers");
-    (void)snprintf(why, why_cap, "the processes that hash passwords cannot be started, or have not enough memory");
+    (void)snprintf(why, why_cap, "the password hashing processes cannot be started, or have too little memory");
     TRY(start_hashers(node));
     node->precedence = precedence_new(node);
     TRY(peers_open(node, &welcome_policy, why, why_cap));
@@ -742,6 +741,6 @@ void node_stop(struct node *node)
         err = stop_writing(node);
     }
     availability_close(node);
-    log_text(node->log, err == OK ? LOG_INFO : LOG_ERROR, "stopped", "%s", err == OK ? "in order" : err_code(err));
+    log_text(node->log, err == OK ? LOG_INFO : LOG_ERROR, "stopped", "%s", err == OK ? "gracefully" : err_code(err));
     free_node(node);
 }

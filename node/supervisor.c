@@ -54,7 +54,7 @@ static bool all_turned(const struct node *node)
     bool all = true;
     for (unsigned w = 0; w < node->workers_len; w++) {
         if (atomic_load(&watch.turned[w]) != watch.round) {
-            log_text(node->log, LOG_ERROR, "a worker stands still", "number %u, for %lld ms", w,
+            log_text(node->log, LOG_ERROR, "worker stalled", "number %u, for %lld ms", w,
                      (long long)watch.period_us / 1000);
             all = false;
         }

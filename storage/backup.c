@@ -269,14 +269,14 @@ enum err backup_write(const char *path, const uint8_t *key, struct state *state,
     (void)snprintf(out_why, why_cap, "the file %.200s cannot be written", temporary);
     enum err err = write_file(temporary, key, state, manifest);
     if (err == ERR_CORRUPT) {
-        (void)snprintf(out_why, why_cap, "the state is damaged: no backup is made of it");
+        (void)snprintf(out_why, why_cap, "the state is corrupt: no backup was made");
     }
     if (err == OK) {
         err = backup_read(temporary, key, &nothing, &again, out_why, why_cap);
         free(again.books);
     }
     if (err == OK && (rename(temporary, path) != 0 || sync_directory_of(path) != OK)) {
-        (void)snprintf(out_why, why_cap, "the file %.200s cannot be given its name", path);
+        (void)snprintf(out_why, why_cap, "the file %.200s cannot be renamed into place", path);
         err = ERR_IO;
     }
     if (err != OK) {
@@ -313,7 +313,7 @@ static enum err open_chunk(struct reader *reader)
     }
     if (fread(&length, 1, sizeof length, reader->file) != sizeof length || length > sizeof sealed ||
         length < crypto_secretstream_xchacha20poly1305_ABYTES || fread(sealed, 1, length, reader->file) != length) {
-        return ferror(reader->file) ? ERR_IO : damaged(reader, "it is cut short or damaged");
+        return ferror(reader->file) ? ERR_IO : damaged(reader, "it is truncated or corrupt");
     }
     if (reader->taken > 0) {
         memmove(reader->plain.ptr, reader->plain.ptr + reader->taken, reader->plain.len - reader->taken);
@@ -323,7 +323,7 @@ static enum err open_chunk(struct reader *reader)
     uint8_t *to = buf_room(&reader->plain, CHUNK);
     if (crypto_secretstream_xchacha20poly1305_pull(&reader->stream, to, &len, &tag, sealed, length,
                                                    (const uint8_t *)reader->magic, MAGIC) != 0) {
-        return damaged(reader, "it is damaged, or the key is the wrong one");
+        return damaged(reader, "it is corrupt, or the key is wrong");
     }
     reader->plain.len += (size_t)len;
     reader->last = tag == crypto_secretstream_xchacha20poly1305_TAG_FINAL;
@@ -366,7 +366,7 @@ static enum err read_manifest(struct reader *reader, struct backup_manifest *out
     uint32_t partitions;
     TRY(take_into(reader, &partitions, sizeof partitions));
     if (partitions < 2 || partitions > PARTITIONS_MAX) {
-        return damaged(reader, "its manifest is damaged");
+        return damaged(reader, "its manifest is corrupt");
     }
     out->partitions = partitions;
     TRY(take_into(reader, &out->cluster, sizeof out->cluster));
@@ -378,7 +378,7 @@ static enum err read_manifest(struct reader *reader, struct backup_manifest *out
     TRY(take_into(reader, &out->complete_ms, sizeof out->complete_ms));
     TRY(take_into(reader, &out->secrets, sizeof out->secrets));
     if (out->secrets.len > SECRETS_MAX) {
-        return damaged(reader, "its manifest is damaged");
+        return damaged(reader, "its manifest is corrupt");
     }
     out->books = mem_zalloc(partitions * sizeof *out->books);
     for (unsigned p = 0; p < partitions; p++) {
@@ -387,7 +387,7 @@ static enum err read_manifest(struct reader *reader, struct backup_manifest *out
         TRY(take_into(reader, &length, sizeof length));
         TRY(take(reader, length, &metadata));
         if (partition_metadata_unpack(bytes_of(metadata, length), &out->books[p]) != OK) {
-            return damaged(reader, "its manifest is damaged");
+            return damaged(reader, "its manifest is corrupt");
         }
     }
     return OK;
@@ -406,7 +406,7 @@ static enum err read_row(struct reader *reader, const struct backup_manifest *ma
     memcpy(&value_len, head + 5, 4);
     if (partition >= manifest->partitions || table == ROW_TABLE_METADATA || table >= STATE_TABLES ||
         key_len > ROW_KEY_MAX - ROW_PREFIX_BYTES || value_len > VALUE_MAX) {
-        return damaged(reader, "it holds a row that cannot be");
+        return damaged(reader, "it holds an invalid row");
     }
     TRY(take(reader, (size_t)key_len + value_len, &body));
     struct bytes key = bytes_of(body, key_len), value = bytes_of(body + key_len, value_len);
@@ -425,7 +425,7 @@ static enum err read_file(struct reader *reader, const struct backup_sink *sink)
     memcpy(&at, head + 16, 8);
     memcpy(&len, head + 24, 4);
     if (len > FILE_PART) {
-        return damaged(reader, "it holds a file that cannot be");
+        return damaged(reader, "it holds an invalid file");
     }
     TRY(take(reader, len, &body));
     return sink->file == NULL ? OK : sink->file(sink->ctx, file, at, bytes_of(body, len));
@@ -435,9 +435,9 @@ static enum err check_end(struct reader *reader, const struct backup_manifest *m
                           const struct state_partition *seen)
 {
     if (!reader->last || reader->plain.len != reader->taken || fgetc(reader->file) != EOF) {
-        return damaged(reader, "something follows its end");
+        return damaged(reader, "it has trailing data");
     }
-    return is_complete(manifest, seen) ? OK : damaged(reader, "its rows do not have the hash that its manifest says");
+    return is_complete(manifest, seen) ? OK : damaged(reader, "its rows do not match the hash in its manifest");
 }
 
 static enum err read_rows(struct reader *reader, struct backup_manifest *manifest, const struct backup_sink *sink)
@@ -471,11 +471,11 @@ static enum err read_header(struct reader *reader, const uint8_t *key)
     bool has_start = fread(start, 1, sizeof start, reader->file) == sizeof start;
     reader->magic = has_start && memcmp(start, first_layout_magic, MAGIC) == 0 ? first_layout_magic : magic;
     if (!has_start || memcmp(start, reader->magic, MAGIC) != 0) {
-        return damaged(reader, "it is no backup of belfry's");
+        return damaged(reader, "it is not a belfry backup");
     }
     if (fread(header, 1, sizeof header, reader->file) != sizeof header ||
         crypto_secretstream_xchacha20poly1305_init_pull(&reader->stream, header, key) != 0) {
-        return damaged(reader, "it is cut short or damaged");
+        return damaged(reader, "it is truncated or corrupt");
     }
     return OK;
 }

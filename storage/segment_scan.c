@@ -159,13 +159,13 @@ static enum err read_head(struct cursor *cursor)
 {
     struct record_header header;
     if (!whole_at(cursor, 0, &header) || header.type != RECORD_SEGMENT || header.length != 0) {
-        return damage(cursor, "the record that opens the segment is damaged");
+        return damage(cursor, "the record that opens the segment is corrupt");
     }
     if (header.index != cursor->number) {
-        return damage(cursor, "the segment carries another number");
+        return damage(cursor, "the segment's number does not match its name");
     }
     if (header.term != cursor->size || cursor->size % RECORD_ALIGN != 0) {
-        return damage(cursor, "the file does not have the size it was made with");
+        return damage(cursor, "the file's size has changed since it was created");
     }
     skip(cursor, &header);
     return OK;
@@ -183,12 +183,12 @@ static enum err read_records(struct cursor *cursor)
             return damage(cursor, "a segment begins within another");
         }
         if (header.batch < cursor->batch || header.batch > BATCH_MAX) { /* no log lives to that */
-            return damage(cursor, "batch numbers go backwards, or beyond all bounds");
+            return damage(cursor, "batch numbers go backwards or are out of range");
         }
         /* Whatever the segments before held at their ends must have been read. */
         if (header.type == RECORD_LAST && !is_anew(header.type, header.kind) && scan->files_len > 1 &&
             header.index != scan->last_index[header.group]) {
-            return damage(cursor, "entries of the segment before are missing");
+            return damage(cursor, "entries of the previous segment are missing");
         }
         take(cursor, &header);
         skip(cursor, &header);
@@ -204,7 +204,7 @@ static enum err check_tail(const struct cursor *cursor)
     for (size_t at = cursor->at; at < cursor->used; at += RECORD_ALIGN) {
         struct record_header header;
         if (whole_at(cursor, at, &header) && header.batch > torn) {
-            return damage(cursor, "a record that was synced is damaged");
+            return damage(cursor, "a record that was synced is corrupt");
         }
     }
     return OK;
@@ -272,7 +272,7 @@ static enum err count_preamble(const struct cursor *cursor, size_t *out)
         bool fits = *out == 0 || (header.type == (place % 2 == 0 ? RECORD_HARD_STATE : RECORD_LAST) &&
                                   header.group == place / 2 && !is_anew(header.type, header.kind));
         if (!fits) {
-            return damage(cursor, "the records a segment begins with are others");
+            return damage(cursor, "the segment's initial records do not match");
         }
         at += record_bytes(header.length);
     }
@@ -299,7 +299,7 @@ static enum err is_unused(struct cursor *cursor, bool *out)
             continue;
         }
         if (batch != 0 && header.batch != batch) {
-            return damage(cursor, "a record that was synced is damaged");
+            return damage(cursor, "a record that was synced is corrupt");
         }
         batch = header.batch;
     }
@@ -388,7 +388,7 @@ static enum err read_files(struct cursor *cursor, const struct numbers *numbers)
         cursor->number = numbers->list[i];
         cursor->at = 0;
         if (i > 0 && numbers->list[i] != numbers->list[i - 1] + 1) {
-            err = damage(cursor, "the segment before it is missing");
+            err = damage(cursor, "the previous segment is missing");
         } else if (i < count) {
             err = read_file(cursor, i + 1 == count);
         }

@@ -48,7 +48,7 @@ static enum err unpack_metadata(const struct run *run, struct bytes value, struc
 static void on_metadata(struct run *run, unsigned slot, unsigned partition, struct bytes value)
 {
     if (unpack_metadata(run, value, &run->books[slot][partition]) != OK) {
-        fault(run, (int)partition, "partition %u: its bookkeeping row is damaged", partition);
+        fault(run, (int)partition, "partition %u: its metadata row is corrupt", partition);
     }
 }
 
@@ -58,7 +58,7 @@ static void on_slots(struct run *run, struct bytes key, struct bytes stored)
     struct bytes value;
     size_t size = row_slots_bytes(run->check->partitions);
     if (key.ptr[2] != ROW_TABLE_METADATA || row_open(key, stored, &value, &sum) != OK || value.len != size) {
-        fault(run, -1, "the row that says which slots are live is damaged");
+        fault(run, -1, "the row that lists the live slots is corrupt");
         return;
     }
     memcpy(run->slots, value.ptr, size);
@@ -81,13 +81,13 @@ static void on_row(void *ctx, unsigned thread, struct bytes key, struct bytes st
     }
     if (key.len < ROW_PREFIX_BYTES || (row_prefix(key) & ~(unsigned)ROW_SLOT) >= run->check->partitions ||
         key.ptr[2] >= STATE_TABLES) {
-        fault(run, -1, "there is a row of no partition or table");
+        fault(run, -1, "a row belongs to no partition or table");
         return;
     }
     unsigned partition = row_prefix(key) & ~(unsigned)ROW_SLOT, slot = row_prefix(key) >= ROW_SLOT;
     uint8_t table = key.ptr[2];
     if (row_open(key, stored, &value, &sum) != OK) {
-        fault(run, (int)partition, "partition %u: the checksum of a row of table %u does not hold", partition, table);
+        fault(run, (int)partition, "partition %u: checksum mismatch in a row of table %u", partition, table);
         return;
     }
     if (table == ROW_TABLE_METADATA) {
@@ -115,11 +115,9 @@ static void compare(struct run *run, unsigned partition)
         }
     }
     if (memcmp(seen->counts, metadata->counts, sizeof seen->counts) != 0) {
-        fault(run, (int)partition, "partition %u: it has other numbers of rows than its bookkeeping row says",
-              partition);
+        fault(run, (int)partition, "partition %u: its row counts do not match its metadata row", partition);
     } else if (seen->set_hash != metadata->set_hash) {
-        fault(run, (int)partition, "partition %u: its rows do not have the hash that its bookkeeping row says",
-              partition);
+        fault(run, (int)partition, "partition %u: its rows do not match the hash in its metadata row", partition);
     }
     if (run->books[!live][partition].applied_index != 0) {
         /* A stage has none: the row of the slots is lost, or an old one. */

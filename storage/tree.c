@@ -202,7 +202,7 @@ static bool big_value(struct walk *walk, uint64_t page, size_t len, struct bytes
     /* More pages than it takes: a longer value was overwritten by it within one transaction. */
     uint64_t pages = get32(to + 12);
     if (get64(to) != page || get16(to + 10) != OVERFLOW || pages < count) {
-        fault(walk, "page %llu (overflow): its header is damaged", (unsigned long long)page);
+        fault(walk, "page %llu (overflow): its header is corrupt", (unsigned long long)page);
         return false;
     }
     if (pages > count && !claim(walk, page + count, pages - count, "overflow")) {
@@ -218,7 +218,7 @@ static void leaf_row(struct walk *walk, uint64_t page, const uint8_t *data, cons
     size_t len = (size_t)get32(node->at), room = (size_t)(data + PAGE - node->key) - node->key_len;
     struct bytes value = bytes_of(node->key + node->key_len, len);
     if ((node->flags & ~NODE_BIG) != 0 || ((node->flags & NODE_BIG) != 0 ? room < 8 : room < len)) {
-        fault(walk, "page %llu (leaf): entry %u is damaged", (unsigned long long)page, i);
+        fault(walk, "page %llu (leaf): entry %u is corrupt", (unsigned long long)page, i);
         return;
     }
     if ((node->flags & NODE_BIG) != 0 && !big_value(walk, get64(value.ptr), len, &value)) {
@@ -301,7 +301,7 @@ static void walk_page(struct walk *walk, uint64_t page, unsigned level, struct b
     bool good = get64(data) == page && get16(data + 10) == (leaf ? LEAF : BRANCH) && lower >= HEAD && lower <= upper &&
                 upper <= PAGE && lower % 2 == 0 && key_count(data) >= 1;
     if (!good) {
-        fault(walk, "page %llu (%s): its header is damaged", (unsigned long long)page, as);
+        fault(walk, "page %llu (%s): its header is corrupt", (unsigned long long)page, as);
         return;
     }
     if (leaf) {
@@ -327,7 +327,7 @@ static bool has_root(struct walk *walk, const struct db *db, const char *name)
 {
     bool good = (db->root == no_page) == (db->depth == 0) && db->depth <= DEPTH_MAX;
     if (!good) {
-        fault(walk, "meta page: the root of the %s tree is damaged", name);
+        fault(walk, "meta page: the root of the %s tree is corrupt", name);
     } else if (db->depth == 0 && (db->branch | db->leaf | db->overflow | db->entries) != 0) {
         fault(walk, "meta page: the %s tree is empty, but counts pages or entries", name);
     }
@@ -358,7 +358,7 @@ static void free_row(struct walk *walk, struct bytes key, struct bytes value)
 {
     uint64_t count = value.len < 8 ? 0 : get64(value.ptr);
     if (key.len != 8 || value.len < 8 || count > (value.len - 8) / 8 || get64(key.ptr) > walk->file->meta.txn) {
-        fault(walk, "the list of free pages is damaged");
+        fault(walk, "the list of free pages is corrupt");
         return;
     }
     for (uint64_t i = 1; i <= count; i++) {
@@ -488,7 +488,7 @@ static bool read_meta(struct walk *walk)
                     metas[i].free.pad == PAGE && metas[i].last_page >= 1 &&
                     memcmp(page + HEAD, pages + HEAD, META_FIXED_END - HEAD) == 0;
         if (!good) {
-            fault(walk, "page %llu (meta) is damaged", (unsigned long long)i);
+            fault(walk, "page %llu (meta) is corrupt", (unsigned long long)i);
             return false;
         }
     }
@@ -496,7 +496,7 @@ static bool read_meta(struct walk *walk)
     bool fresh = zero == 0 && one == 0;
     bool neighbours = zero % 2 == 0 && one % 2 == 1 && (zero + 1 == one || one + 1 == zero);
     if (!fresh && !neighbours) {
-        fault(walk, "the meta pages are of transactions %llu and %llu: one of them is damaged",
+        fault(walk, "the meta pages are of transactions %llu and %llu: one of them is corrupt",
               (unsigned long long)zero, (unsigned long long)one);
         return false;
     }
@@ -511,7 +511,7 @@ static bool take_meta(struct walk *walk, struct bytes given)
     }
     bool good = given.len == PAGE && parse_meta(given.ptr, &walk->file->meta);
     if (!good) {
-        fault(walk, "the saved meta page is damaged");
+        fault(walk, "the saved meta page is corrupt");
     }
     return good;
 }
@@ -522,7 +522,7 @@ static bool measure_file(struct walk *walk)
     struct file *file = walk->file;
     struct stat st;
     if (fstat(file->fd, &st) != 0) {
-        fault(walk, "the file cannot be measured: %s", strerror(errno));
+        fault(walk, "cannot get the file's size: %s", strerror(errno));
         return false;
     }
     file->pages = (uint64_t)st.st_size / PAGE;

@@ -15,27 +15,29 @@ struct cure {
 };
 /* What this node alone has. */
 static const struct cure faults[] = {
-    {"version", "An older release runs here than the data needs: start the newer one."},
-    {"damage", "Stored data is damaged: `belfry verify` says what; restore a backup, or run `belfry recover`."},
-    {"log", "The disk failed while the log was written: check the disk, then restart this node."},
-    {"state", "The state cannot be written: make room on the disk or check it, then restart this node."},
+    {"version", "This release is too old for the data: upgrade this node."},
+    {"damage",
+     "Stored data is corrupt: run `belfry verify` for details, then restore a backup or run `belfry recover`."},
+    {"log", "A write to the log failed: check the disk, then restart this node."},
+    {"state", "The state file cannot be written: free disk space or check the disk, then restart this node."},
     {"durable points", "The disk failed: check it, then restart this node."},
-    {"copy", "Another process has run as this node since: stop this one, and start it with an empty directory."},
-    {"cluster",
-     "Two clusters have met, and this node's gives way: stop it, and start it with an empty directory to have "
-     "it join the other one."},
-    {"disk", "The disk is nearly full: make room, and writes are taken again by themselves."},
-    {"quota", "--state-quota-mib is used up: delete something, or allow more."},
+    {"copy",
+     "Another process has run with this node's identity: stop this one, and start it with an empty data directory."},
+    {"cluster", "This node is fenced because another cluster has precedence: stop it, and start it with an empty data "
+                "directory to join that cluster."},
+    {"disk", "The disk is nearly full: free some space. Writes resume automatically."},
+    {"quota", "--state-quota-mib is reached: delete data, or raise the quota."},
     {0}};
 /* What may come from nodes that are missing, or passes. */
 static const struct cure states[] = {
     {"clock", "The cluster has no date yet: start a majority of its nodes."},
-    {"serving", "This node drains: `belfry drain NODE --off` ends that."},
-    {"member", "This node is no member: wait a moment if it is new; if it was removed, stop it and erase its data."},
+    {"serving", "This node is draining: `belfry drain NODE --off` resumes it."},
+    {"member",
+     "This node is not a member: wait a moment if it is new; if it was removed, stop it and delete its data."},
     {"keys", "The cluster is still starting: wait a moment."},
-    {"applied", "This node catches up with the others: wait, and look at its disk if that takes long."},
-    {"leaders", "The cluster elects a leader: wait a moment; if this lasts, look at the log of each node."},
-    {"files", "This node copies files from the others: wait until it is ready before you take another node away."},
+    {"applied", "This node is catching up: wait, and check its disk if that takes long."},
+    {"leaders", "A leader election is in progress: wait a moment; if it persists, check the log of each node."},
+    {"files", "This node is copying files from its peers: wait until it is ready before you remove another node."},
     {0}};
 
 static bool fails(const struct readiness *found, const char *check)
@@ -54,17 +56,17 @@ static bool say_missing(struct node *node, bool led, struct buf *out)
     struct buf missing = {0};
     unsigned lost = members_missing(node, false, &missing);
     if (lost > 0) {
-        buf_printf(out, "Out of reach: %.*s. ", (int)missing.len, (const char *)missing.ptr);
+        buf_printf(out, "Unreachable: %.*s. ", (int)missing.len, (const char *)missing.ptr);
         if (!led) {
             buf_add_lit(
-                out, "Without a majority nothing is written: start these nodes, or repair the network to them. If "
-                     "they are gone for good, `belfry backup` and `belfry restore` make a new cluster of this node.");
+                out,
+                "Writes need a majority: start these nodes, or repair the network to them. If they are permanently "
+                "lost, create a new cluster from this node with `belfry backup` and `belfry restore`.");
         } else if (members_failures_tolerated(node) > 0) {
-            buf_add_lit(out, "Start what is lost, or `belfry remove` it if it is gone for good.");
+            buf_add_lit(out, "Start the lost node, or `belfry remove` it if it is permanently lost.");
         } else {
-            buf_add_lit(out,
-                        "Start what is lost, or `belfry remove` it if it is gone for good: with one more lost, the "
-                        "cluster may stop.");
+            buf_add_lit(out, "Start the lost node, or `belfry remove` it if it is permanently lost: one more failure "
+                             "may stop the cluster.");
         }
     }
     buf_free(&missing);
@@ -77,7 +79,8 @@ static bool say_unlinked(struct node *node, struct buf *out)
     struct buf names = {0};
     bool any = members_missing(node, true, &names) > 0;
     if (any) {
-        buf_printf(out, "No link from here to %.*s, which other nodes reach: repair the network between the two.",
+        buf_printf(out,
+                   "This node cannot connect to %.*s, which other nodes reach: repair the network between the two.",
                    (int)names.len, (const char *)names.ptr);
     }
     buf_free(&names);
@@ -91,7 +94,7 @@ static bool say_files(struct node *node, struct buf *out)
     members_seen(node->members, &members);
     for (unsigned i = 0; i < members.len; i++) {
         if (statuses_find(node, members.list[i].replica, &status) && status.files.missing > 0) {
-            buf_printf(out, "%s lacks files: take no node away until it has copied them.", status.address);
+            buf_printf(out, "%s is missing files: do not remove any node until it has copied them.", status.address);
             return true;
         }
     }
@@ -116,9 +119,9 @@ static bool say_soon(struct node *node, struct buf *out)
     bool clocks = timekeeper_describe(node, &off) > 0;
     bool ends = ends_s != 0 && ends_s - stamp_now(node).wall_ms / 1000 < WEEK_S;
     if (clocks) {
-        buf_add_lit(out, "Wall clocks are wrong: `belfry clock` says whose.");
+        buf_add_lit(out, "Wall clocks are wrong: `belfry clock` shows which.");
     } else if (ends) {
-        buf_add_lit(out, "The certificate ends within a week: put a new one into its file, and send SIGHUP.");
+        buf_add_lit(out, "The TLS certificate expires within a week: replace its file, and send SIGHUP.");
     }
     buf_free(&off);
     return clocks || ends;

@@ -46,7 +46,7 @@ static void save(const struct node *node, struct bytes packed, int64_t seen_ms)
     char path[PATH_MAX];
     disk_path(node->config.data, file_name, path);
     if (packed.len > 0 && disk_replace(disk_posix(), node->config.data, file_name, packed) != OK) {
-        log_text(node->log, LOG_WARN, "an outage could not be written down", "%s", path);
+        log_text(node->log, LOG_WARN, "cannot save the outage history", "%s", path);
     }
     set_time(path, seen_ms);
 }

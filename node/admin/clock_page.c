@@ -104,7 +104,7 @@ int clock_set_page(struct node *node, const struct http_request *request, struct
     }
     passed->walls.dates.lost_ms = passed->walls.lost_ms; /* the dates are known now, whatever time was lost */
     int64_t due = count_due(node, before_ms, passed->walls.dates.offset_ms);
-    log_text(node->log, LOG_WARN, "an operator says that the wall clocks are right", "dates go %s by %.1f s",
+    log_text(node->log, LOG_WARN, "cluster date set from the wall clocks by an operator", "dates move %s by %.1f s",
              passed->walls.dates.offset_ms < before_ms ? "back" : "forward",
              (double)llabs(passed->walls.dates.offset_ms - before_ms) / 1000);
     show(node, &passed->walls, due, out);

@@ -9,36 +9,36 @@
 static const struct {
     const char *name, *value, *setting, *text;
 } options[OPTIONS] = {
-    [OPTION_DATA] = {"--data", "DIR", "BELFRY_DATA", "the node on this machine that uses this directory"},
-    [OPTION_URL] = {"--url", "URL", "BELFRY_URL", "a node elsewhere: https://name; sign in with belfry login"},
+    [OPTION_DATA] = {"--data", "DIR", "BELFRY_DATA", "connect to the local node that uses this data directory"},
+    [OPTION_URL] = {"--url", "URL", "BELFRY_URL",
+                    "connect to a remote node, https://name; sign in with belfry login first"},
     [OPTION_TOKEN_FILE] = {"--token-file", "FILE", "BELFRY_TOKEN_FILE",
-                           "where belfry login keeps the sign-in; without it ~/.config/belfry/login"},
+                           "where belfry login stores its token; default: ~/.config/belfry/login"},
     [OPTION_CA_FILE] = {"--ca-file", "FILE", "BELFRY_CA_FILE",
-                        "certificates (PEM) to check the node's with, instead of the system's"},
-    [OPTION_FORM] = {"-o", "table|json", NULL, "the form of the answer"},
-    [OPTION_YES] = {"--yes", NULL, NULL, "do not ask first; only a terminal is asked"},
-    [OPTION_ALL] = {"--all", NULL, NULL, "all nodes, one after the other"},
-    [OPTION_OFF] = {"--off", NULL, NULL, "the node takes part again"},
-    [OPTION_REVOKE] = {"--revoke", NULL, NULL, "take the role away"},
-    [OPTION_SAME_NAMES] = {"--same-names", NULL, NULL, "whoever has the same username here is the same person"},
-    [OPTION_LIMIT] = {"--limit", "N", NULL, "at most so many lines"},
+                        "CA certificates (PEM) to verify the node with; default: the system's"},
+    [OPTION_FORM] = {"-o", "table|json", NULL, "output format"},
+    [OPTION_YES] = {"--yes", NULL, NULL, "skip the confirmation prompt, which appears only on a terminal"},
+    [OPTION_ALL] = {"--all", NULL, NULL, "all nodes, one at a time"},
+    [OPTION_OFF] = {"--off", NULL, NULL, "stop draining"},
+    [OPTION_REVOKE] = {"--revoke", NULL, NULL, "revoke the role"},
+    [OPTION_SAME_NAMES] = {"--same-names", NULL, NULL, "match users to local accounts by username"},
+    [OPTION_LIMIT] = {"--limit", "N", NULL, "maximum number of lines"},
     [OPTION_SINCE] = {"--since", "TIME", NULL, "a date, or how long ago: 90s, 15m, 1h, 7d"},
-    [OPTION_UNTIL] = {"--until", "TIME", NULL, "the same"},
-    [OPTION_LEVEL] = {"--level", "LEVEL", NULL, "info, warn or error: these lines and worse ones"},
-    [OPTION_FOLLOW] = {"--follow", NULL, NULL, "go on with what comes, the newest lines last"},
-    [OPTION_FROM] = {"--from", "ID", NULL, "begin at this message"},
-    [OPTION_MAX] = {"--max", "N", NULL, "at most so many messages"},
-    [OPTION_PRUNE] = {"--prune", NULL, NULL, "delete here what came earlier and is not in the file any more"},
-    [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the key of the backup, made by belfry secret"},
+    [OPTION_UNTIL] = {"--until", "TIME", NULL, "same format as --since"},
+    [OPTION_LEVEL] = {"--level", "LEVEL", NULL, "minimum level: info, warn or error"},
+    [OPTION_FOLLOW] = {"--follow", NULL, NULL, "keep printing new lines, newest last"},
+    [OPTION_FROM] = {"--from", "ID", NULL, "start at this message"},
+    [OPTION_MAX] = {"--max", "N", NULL, "maximum number of messages"},
+    [OPTION_PRUNE] = {"--prune", NULL, NULL, "delete previously imported records that are no longer in the file"},
+    [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the backup's encryption key, created by belfry secret"},
     [OPTION_WITH_LOG] = {"--with-log", "DIR", NULL,
-                         "the data directory of the node that made the backup: its log may have later writes"},
+                         "also replay later writes from the log in the source node's data directory"},
     [OPTION_CLUSTER] = {"--cluster", "ID", NULL, "only backups of this cluster; belfry backups list shows the ids"},
-    [OPTION_ACCEPT_LOSS] = {"--accept-loss", NULL, NULL, "what is damaged is given up, what is whole is kept"},
-    [OPTION_S3_ENDPOINT] = {"--s3-endpoint", "URL", NULL,
-                            "the storage of s3://; also AWS_ENDPOINT_URL; else that of AWS"},
-    [OPTION_S3_REGION] = {"--s3-region", "NAME", NULL, "its region; also AWS_REGION; else us-east-1"},
+    [OPTION_ACCEPT_LOSS] = {"--accept-loss", NULL, NULL, "discard corrupt data and keep what is intact"},
+    [OPTION_S3_ENDPOINT] = {"--s3-endpoint", "URL", NULL, "S3 endpoint; also AWS_ENDPOINT_URL; default: AWS"},
+    [OPTION_S3_REGION] = {"--s3-region", "NAME", NULL, "S3 region; also AWS_REGION; default: us-east-1"},
     [OPTION_S3_CREDENTIALS] = {"--s3-credentials-file", "FILE", NULL,
-                               "with aws_access_key_id and aws_secret_access_key; also the variables of these names"},
+                               "has aws_access_key_id and aws_secret_access_key; default: the environment"},
 };
 
 #define COMMON (WITH(DATA) | WITH(URL) | WITH(TOKEN_FILE) | WITH(CA_FILE) | WITH(FORM))
@@ -63,13 +63,14 @@ static void print_commands(const struct command *own, const struct command_set *
 {
     (void)puts(
         "usage: belfry COMMAND\n\n"
-        "belfry serve runs a node; http://localhost:8080/ is its page. The other commands ask a node: one on this\n"
-        "machine by its data directory (--data DIR, or ./belfry-data), one elsewhere by its address (--url URL).\n");
+        "belfry serve runs a node, with its console at http://localhost:8080/. Other commands connect to a local node "
+        "by\n"
+        "its data directory (--data DIR, default ./belfry-data), or to a remote node by its address (--url URL).\n");
     print_list(own, "");
     print_list(set->commands, "");
-    (void)puts(
-        "\nbelfry COMMAND --help says more of each, with an example; belfry help, all at once.\n"
-        "Exit status: 0 good, 1 refused or not there, 2 wrong command line, 3 no node answers, 4 not signed in.");
+    (void)puts("\n"
+               "belfry COMMAND --help shows details and an example; belfry help shows them for all commands.\n"
+               "Exit status: 0 success, 1 rejected or not found, 2 usage error, 3 node unreachable, 4 not signed in.");
 }
 
 static void print_options(uint32_t which)
@@ -101,7 +102,7 @@ static void print_command(const struct command *command, uint32_t shown)
 /* All at once, for the manual page. The options that most commands have are explained once. */
 static void print_everything(const struct command *command)
 {
-    (void)puts("\nOptions of the commands that ask a node:");
+    (void)puts("\nOptions of the commands that connect to a node:");
     print_options(COMMON);
     for (; command->name != NULL; command++) {
         (void)putchar('\n');
@@ -151,8 +152,7 @@ static bool read_option(struct line *line, char **argv, int *at)
     }
     line->options[i] = options[i].value == NULL ? "" : equals != NULL ? equals + 1 : argv[++*at];
     if (line->options[i] == NULL || (equals != NULL && options[i].value == NULL)) {
-        (void)fprintf(stderr, "belfry: %s %s\n", options[i].name,
-                      equals == NULL ? "needs a value" : "is a switch, and has no value");
+        (void)fprintf(stderr, "belfry: %s %s\n", options[i].name, equals == NULL ? "needs a value" : "takes no value");
         return false;
     }
     return true;
@@ -168,7 +168,7 @@ static bool check_values(struct line *line)
     const char *form = line->options[OPTION_FORM];
     line->json = form != NULL && strcmp(form, "json") == 0;
     if (form != NULL && !line->json && strcmp(form, "table") != 0) {
-        (void)fprintf(stderr, "belfry: -o is table or json, not '%s'\n", form);
+        (void)fprintf(stderr, "belfry: -o must be table or json, not '%s'\n", form);
         return false;
     }
     if (!is_number(line->options[OPTION_LIMIT]) || !is_number(line->options[OPTION_MAX])) {
@@ -204,7 +204,7 @@ static bool read_line(struct line *line, const struct command *table, char **arg
         } else if (line->words_len == most) {
             bool other = most == 0 && has_others(table, line->command->name);
             (void)fprintf(stderr,
-                          other ? "belfry: there is no command '%s %s'\n" : "belfry: %s: '%s' is one word too many\n",
+                          other ? "belfry: unknown command '%s %s'\n" : "belfry: %s: unexpected argument '%s'\n",
                           line->command->name, argv[at]);
             return false;
         } else {
@@ -241,7 +241,7 @@ static int run(const struct command *command, const struct command_set *set, cha
         return END_GOOD;
     }
     if (!read_line(&line, set->commands, argv)) {
-        (void)fprintf(stderr, "belfry %s --help says more\n", command->name);
+        (void)fprintf(stderr, "see belfry %s --help\n", command->name);
         return END_USAGE;
     }
     take_environment(&line);
@@ -291,7 +291,7 @@ int command_main(const struct command *own, const struct command_set *set, int a
     if (argc == 0) {
         (void)fputs("usage: belfry COMMAND; belfry --help lists them\n", stderr);
     } else {
-        (void)fprintf(stderr, "belfry: there is no command '%s'; belfry --help lists them\n", argv[0]);
+        (void)fprintf(stderr, "belfry: unknown command '%s'; belfry --help lists the commands\n", argv[0]);
     }
     return END_USAGE;
 }

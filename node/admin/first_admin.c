@@ -80,8 +80,8 @@ void first_admin_tend(struct node_worker *worker)
     }
     worker->admin_due_ms = worker->worker.now_ms + GOOD_MS;
     if (!has_admin(worker) && add_link(worker, &link)) {
-        log_text(node->log, LOG_WARN, "there is no administrator: this link makes one, once, within an hour", "%.*s",
-                 (int)link.len, (const char *)link.ptr);
+        log_text(node->log, LOG_WARN, "no administrator yet: create one with this link (single use, valid for an hour)",
+                 "%.*s", (int)link.len, (const char *)link.ptr);
     }
     buf_free(&link);
 }
@@ -100,18 +100,18 @@ static const char script[] =
     "const said=await answer.json();\n"
     "if(answer.ok)form.textContent=said.user.username+' is the administrator of this cluster.';\n"
     "else say.textContent=(said.errors||[]).map(error=>error.detail).join('. ')||said.detail;\n"
-    "}catch{say.textContent='The node does not answer. Try again.'}\n"
+    "}catch{say.textContent='The node is unreachable. Try again.'}\n"
     "};\n";
 
 static const char page[] =
     "<h1><img src=/favicon.ico alt=''>The first administrator</h1>\n"
-    "<p>This cluster has no administrator yet. The account that you make here becomes one.</p>\n"
+    "<p>This cluster has no administrator yet. The account that you create here becomes one.</p>\n"
     "<form>\n"
     "<p><label>Username<br><input name=username required maxlength=64 autocomplete=username></label></p>\n"
     "<p><label>Email<br><input name=email type=email required autocomplete=email></label></p>\n"
     "<p><label>Password, at least 8 characters<br>"
     "<input name=password type=password required minlength=8 autocomplete=new-password></label></p>\n"
-    "<p><button>Make the account</button></p>\n"
+    "<p><button>Create account</button></p>\n"
     "<p><output></output></p>\n"
     "</form>\n";
 

@@ -20,13 +20,13 @@ static const char page_ready[] = /* nodes */
     "<p class='state good'><b>Ready.</b> %s</p>\n";
 
 static const char page_not_ready[] = /* reasons */
-    "<div class='state bad'><b>Not ready.</b> Calls may fail until this is over:\n"
+    "<div class='state bad'><b>Not ready.</b> Requests may fail until these checks pass:\n"
     "<ul>%s</ul>\n"
-    "<small>This page looks again every two seconds.</small></div>\n";
+    "<small>This page reloads every two seconds.</small></div>\n";
 
 static const char page_tour[] = /* address */
     "<h2>Sign up</h2>\n"
-    "<p>In a shell, one block after the other:</p>\n"
+    "<p>Run these blocks in a shell, in order:</p>\n"
     "<pre>api=%s/v1\n"
     "json='Content-Type: application/json'\n"
     "curl -H \"$json\" $api/auth/signup \\\n"
@@ -39,7 +39,7 @@ static const char page_tour[] = /* address */
     "  -d '{\"login\":\"ada\",\n"
     "    \"password\":\"correct horse\"}' |\n"
     "  cut -d'\"' -f4)</pre>\n"
-    "<h2>Make a reminder, and see it</h2>\n"
+    "<h2>Create a reminder, and list it</h2>\n"
     "<pre>auth=\"Authorization: Bearer $token\"\n"
     "curl -H \"$auth\" -H \"$json\" \\\n"
     "  $api/reminders \\\n"
@@ -48,10 +48,10 @@ static const char page_tour[] = /* address */
     "curl -H \"$auth\" $api/reminders</pre>\n";
 
 static const char page_end[] = /* node */
-    "<h2>Further</h2>\n"
+    "<h2>Next steps</h2>\n"
     "<ul>\n"
-    "<li><a href=/>The same in a browser</a>, for people\n"
-    "<li><a href=/docs>All calls</a>, to read and to try\n"
+    "<li><a href=/>The web console</a>\n"
+    "<li><a href=/docs>API reference</a>, interactive\n"
     "<li><a href=/openapi.json>OpenAPI</a>, to generate clients from\n"
     "<li><a href='/readyz?verbose'>Status</a> of this node, check by check\n"
     "</ul>\n"
@@ -62,7 +62,7 @@ static const char text_tour[] = /* address, four times */
     "\n"
     "sign up    curl %s/v1/auth/signup -H 'Content-Type: application/json' \\\n"
     "             -d '{\"username\":\"ada\",\"email\":\"ada@example.org\",\"password\":\"correct horse\"}'\n"
-    "all calls  %s/docs\n"
+    "API docs   %s/docs\n"
     "OpenAPI    %s/openapi.json\n"
     "status     %s/readyz?verbose\n";
 
@@ -127,10 +127,10 @@ static void add_reasons(struct buf *out, const struct readiness *found, const ch
 static void write_html(struct node *node, const struct readiness *found, const char *address, struct buf *out)
 {
     struct raft_group_members members;
-    char nodes[80] = "One node, on its own.";
+    char nodes[80] = "A single node.";
     members_list(node->members, &members);
     if (members.len > 1) {
-        (void)snprintf(nodes, sizeof nodes, "One of %u nodes; any of them answers everything.", members.len);
+        (void)snprintf(nodes, sizeof nodes, "One of %u nodes; any of them serves any request.", members.len);
     }
     html_begin(out, "belfry");
     if (found->failing > 0) {

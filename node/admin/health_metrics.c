@@ -15,8 +15,8 @@ static void write_checks(struct node *node, struct buf *out)
 {
     struct readiness found;
     readiness_now(node, &found);
-    metrics_single(out, "belfry_ready", "gauge", "1 when the node can serve, as /readyz says.", found.failing == 0);
-    metrics_head(out, "belfry_check", "gauge", "1 when that check of /readyz is good.");
+    metrics_single(out, "belfry_ready", "gauge", "1 when the node is ready, as /readyz reports.", found.failing == 0);
+    metrics_head(out, "belfry_check", "gauge", "1 when this check of /readyz passes.");
     for (unsigned i = 0; i < found.len; i++) {
         buf_printf(out, "belfry_check{check=\"%s\"} %d\n", found.checks[i].name, found.checks[i].good ? 1 : 0);
     }
@@ -29,8 +29,8 @@ static void write_members(struct node *node, struct buf *out)
     members_list(node->members, &members);
     unsigned missing = members_missing(node, false, &names) + members_missing(node, true, &names);
     buf_free(&names);
-    metrics_single(out, "belfry_members", "gauge", "Nodes of the cluster, as this one knows it.", members.len);
-    metrics_single(out, "belfry_members_missing", "gauge", "Nodes that this one does not reach.", missing);
+    metrics_single(out, "belfry_members", "gauge", "Cluster members known to this node.", members.len);
+    metrics_single(out, "belfry_members_missing", "gauge", "Members that this node cannot reach.", missing);
     metrics_single(out, "belfry_failures_tolerated", "gauge", "Nodes that may fail at once without stopping writes.",
                    members_failures_tolerated(node));
     metrics_head(out, "belfry_partition_term", "gauge", "The partition's Raft term: each election raises it.");
@@ -53,22 +53,23 @@ static void write_machine(struct node *node, struct buf *out)
     struct rlimit limit;
     uint64_t room;
     CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
-    metrics_single(out, "process_max_fds", "gauge", "Files and sockets that may be open.", (double)limit.rlim_cur);
+    metrics_single(out, "process_max_fds", "gauge", "Maximum number of open file descriptors.", (double)limit.rlim_cur);
     if (disk_posix()->space(disk_posix(), node->config.data, &room) == OK) {
-        metrics_single(out, "belfry_disk_free_bytes", "gauge", "Room on the disk of the data directory.", (double)room);
-        metrics_single(out, "belfry_disk_reserve_bytes", "gauge", "With less room, only deletions are taken.",
+        metrics_single(out, "belfry_disk_free_bytes", "gauge", "Free space on the disk of the data directory.",
+                       (double)room);
+        metrics_single(out, "belfry_disk_reserve_bytes", "gauge", "With less free space, only deletions are accepted.",
                        (double)(node->config.disk_reserve_mib << 20));
     }
     int64_t ends = atomic_load(&node->certificate_ends_s);
     if (ends != 0) {
         metrics_single(out, "belfry_certificate_end_seconds", "gauge",
-                       "When the certificate for clients ends, seconds since 1970.", (double)ends);
+                       "Expiry of the TLS certificate, seconds since 1970.", (double)ends);
     }
 }
 
 void health_metrics(struct node *node, struct buf *out)
 {
-    metrics_head(out, "belfry_build_info", "gauge", "1; the label says which release runs.");
+    metrics_head(out, "belfry_build_info", "gauge", "Always 1; the label has the version.");
     buf_printf(out, "belfry_build_info{version=\"%s\"} 1\n", version_release());
     write_checks(node, out);
     write_members(node, out);

@@ -61,7 +61,7 @@ static enum err query(struct query_context *ctx, const void *data, struct reply 
             kinds[k]->metrics(ctx, in->led, &reply->body);
         }
     }
-    metrics_single(&reply->body, "process_open_fds", "gauge", "Files and sockets open.", open_files());
+    metrics_single(&reply->body, "process_open_fds", "gauge", "Open file descriptors.", open_files());
     return OK;
 }
 
@@ -138,6 +138,6 @@ void kind_metrics_write(struct node *node, struct buf *out)
     buf_add_bytes(out, buf_bytes(&metrics->text));
     int64_t age_ms = metrics->text.len == 0 ? 0 : clock_boot_ms(node->clock) - metrics->asked_ms;
     CHECK(pthread_mutex_unlock(&metrics->mutex) == 0);
-    metrics_single(out, "belfry_queue_age_seconds", "gauge",
-                   "How old the numbers of topics, groups and open files are.", (double)age_ms / 1000);
+    metrics_single(out, "belfry_queue_age_seconds", "gauge", "Age of the statistics on topics, groups and open files.",
+                   (double)age_ms / 1000);
 }

@@ -4,18 +4,19 @@
 
 static const char content[] = "<h1><img src=/favicon.ico alt=''>belfry</h1>\n"
                               "<form hidden>\n"
-                              "<p><label>The new password: <input name=new type=password minlength=8 required "
+                              "<p><label>New password: <input name=new type=password minlength=8 required "
                               "autocomplete=new-password></label>\n"
                               "<p><button></button>\n"
                               "</form>\n"
-                              "<p id=said>This page needs JavaScript, and a link that came by mail.\n";
+                              "<p id=said>This page needs JavaScript, and a link from an email.\n";
 
 static const char script[] =
     "const [what, token] = location.hash.slice(1).split('='), form = document.forms[0]\n"
     "const field = form.elements.new, button = form.querySelector('button'), said = document.querySelector('#said')\n"
     "const links = {\n"
-    "  password: {path: '/v1/auth/password', button: 'Set it', done: 'You have a new password. Sign in with it.'},\n"
-    "  email: {path: '/v1/auth/email', button: 'Yes, this email address is mine', done: 'Thank you: the address is "
+    "  password: {path: '/v1/auth/password', button: 'Set password', done: 'You have a new password. Sign in with "
+    "it.'},\n"
+    "  email: {path: '/v1/auth/email', button: 'Confirm email address', done: 'Thank you: the address is "
     "yours.'}}\n"
     "const link = Object.hasOwn(links, what) && links[what]\n"
     "if (link && token) {\n"
@@ -32,7 +33,7 @@ static const char script[] =
     "  const answer = await fetch(link.path, request).catch(() => null)\n"
     "  form.hidden = answer !== null && (answer.ok || answer.status === 401)\n"
     "  said.textContent = answer === null ? 'The server cannot be reached. Try again.' : answer.ok ? link.done :\n"
-    "    answer.status === 401 ? 'This link was used, or is too old. Ask for another one.' : (await "
+    "    answer.status === 401 ? 'This link has expired or was already used. Request a new one.' : (await "
     "answer.json()).title\n"
     "}\n";
 

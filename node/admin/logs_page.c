@@ -72,7 +72,7 @@ static bool is_query(const struct node *node, struct bytes text, struct buf *why
 
 int logs_page(struct node *node, const struct http_request *request, struct page_out *out)
 {
-    static const char when[] = "A time must be RFC 3339, or how long ago, like 90s, 15m, 1h or 7d";
+    static const char when[] = "The time must be RFC 3339, or a duration before now like 90s, 15m, 1h or 7d";
     struct logs_in in = {.limit = LINES};
     struct log_search_ask ask = {.until_ms = INT64_MAX, .done = done, .data = out->wait};
     struct log_search *search;

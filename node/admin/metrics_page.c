@@ -41,7 +41,7 @@ static void write_records(struct node *node, struct buf *out)
         }
     }
     state_reader_free(reader);
-    metrics_head(out, "belfry_records", "gauge", "Records kept, by kind.");
+    metrics_head(out, "belfry_records", "gauge", "Stored records, by kind.");
     for (size_t k = 0; kinds[k] != NULL; k++) {
         for (const struct table *table = kinds[k]->tables; table->id != 0; table++) {
             if (table->record) {
@@ -72,7 +72,7 @@ static void write_process(struct node *node, struct buf *out)
     double cpu = (double)usage.ru_utime.tv_sec + (double)usage.ru_stime.tv_sec +
                  (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
     metrics_single(out, "process_cpu_seconds_total", "counter", "CPU time used.", cpu);
-    metrics_single(out, "process_resident_memory_bytes", "gauge", "Memory resident, the mapped state included.",
+    metrics_single(out, "process_resident_memory_bytes", "gauge", "Resident memory, including the mapped state file.",
                    (double)resident_bytes());
     metrics_single(out, "process_start_time_seconds", "gauge", "Start time, seconds since 1970.",
                    (double)node->started_ms / 1000);
@@ -82,7 +82,7 @@ static void write_storage(struct node *node, struct buf *out)
 {
     const struct log_writer_stats *log = log_writer_stats(node->log_writer);
     const struct state_writer_stats *states = state_writer_stats(node->state_writer);
-    metrics_head(out, "belfry_log_sync_seconds", "histogram", "Time of each write and sync of the log.");
+    metrics_head(out, "belfry_log_sync_seconds", "histogram", "Latency of each write and sync of the write-ahead log.");
     metrics_histogram(out, "belfry_log_sync_seconds", "", &log->syncs);
     metrics_single(out, "belfry_log_syncs_total", "counter", "Syncs of the log.", (double)histogram_count(&log->syncs));
     metrics_single(out, "belfry_log_sync_seconds_total", "counter", "Time spent writing and syncing the log.",
@@ -119,7 +119,7 @@ static void write_storage(struct node *node, struct buf *out)
 static void write_lag(struct node *node, struct buf *out)
 {
     metrics_head(out, "belfry_partition_lag_entries", "gauge",
-                 "Committed log entries not yet applied here; NaN while no leader is heard.");
+                 "Committed log entries not yet applied here; NaN without contact to a leader.");
     for (unsigned p = 0; p < node->partitions_len; p++) {
         int64_t lag = partition_lag(&node->partitions[p]);
         buf_printf(out, "belfry_partition_lag_entries{partition=\"%u\"} ", p);
@@ -129,8 +129,9 @@ static void write_lag(struct node *node, struct buf *out)
             buf_printf(out, "%lld\n", (long long)lag);
         }
     }
-    metrics_head(out, "belfry_partition_behind_seconds", "gauge",
-                 "How long ago all that was committed was last known to be applied here; +Inf: not since the start.");
+    metrics_head(
+        out, "belfry_partition_behind_seconds", "gauge",
+        "Time since this node was last known to have applied all committed entries; +Inf: not since the start.");
     for (unsigned p = 0; p < node->partitions_len; p++) {
         int64_t behind_ms = partition_behind_ms(&node->partitions[p]);
         buf_printf(out, "belfry_partition_behind_seconds{partition=\"%u\"} ", p);
@@ -176,12 +177,12 @@ static void write_workers(struct node *node, struct buf *out)
     metrics_single(out, "belfry_actors_activated_total", "counter", "Actors activated.", (double)sums[2]);
     metrics_single(out, "belfry_actors_passivated_total", "counter", "Actors passivated after being idle.",
                    (double)sums[3]);
-    metrics_single(out, "belfry_mailbox_overloads_total", "counter", "Commands refused because a mailbox was full.",
+    metrics_single(out, "belfry_mailbox_overloads_total", "counter", "Commands rejected because a mailbox was full.",
                    (double)sums[4]);
     metrics_single(out, "belfry_http_connections_accepted_total", "counter", "Connections accepted.", (double)sums[5]);
     metrics_single(out, "belfry_http_connections_open", "gauge", "Connections open.", (double)sums[6]);
     metrics_single(out, "belfry_http_connections_refused_total", "counter",
-                   "Connections closed at once: too many, or stopping.", (double)sums[7]);
+                   "Connections rejected: too many, or shutting down.", (double)sums[7]);
     metrics_single(out, "belfry_http_received_bytes_total", "counter", "Bytes received.", (double)sums[8]);
     metrics_single(out, "belfry_http_sent_bytes_total", "counter", "Bytes sent.", (double)sums[9]);
     metrics_single(out, "belfry_streams_open", "gauge", "Event streams open.", (double)streams_count(node));
@@ -225,16 +226,16 @@ static void write_balance(struct node *node, struct buf *out)
         const char *name, *type, *help;
         double (*value)(const struct balance_view *view);
     } families[] = {
-        {"belfry_balance_sent_total", "counter", "Password hashes given to the node.", view_sent},
-        {"belfry_balance_failed_total", "counter", "Of those, refused, lost or not answered in time.", view_failed},
+        {"belfry_balance_sent_total", "counter", "Password hashes sent to the node.", view_sent},
+        {"belfry_balance_failed_total", "counter", "Password hashes that the node rejected, lost or let time out.",
+         view_failed},
         {"belfry_balance_served_total", "counter", "Password hashes computed here for the node.", view_served},
-        {"belfry_balance_outstanding", "gauge", "Password hashes given to the node and not answered.",
-         view_outstanding},
-        {"belfry_balance_response_seconds", "gauge", "Moving average of the node's answers; 0: none yet.",
+        {"belfry_balance_outstanding", "gauge", "Password hashes in flight at the node.", view_outstanding},
+        {"belfry_balance_response_seconds", "gauge", "Moving average of the node's response time; 0: no response yet.",
          view_response},
-        {"belfry_balance_breaker", "gauge", "1 while the node gets no hashes after failures, 0.5 while it is tried.",
+        {"belfry_balance_breaker", "gauge", "The node's circuit breaker: 0 closed, 0.5 half-open, 1 open.",
          view_breaker},
-        {"belfry_balance_reported_queue", "gauge", "Password hashes waiting or running there, as the node says.",
+        {"belfry_balance_reported_queue", "gauge", "Password hashes queued or running at the node, as it reports.",
          view_queue}};
     struct balance_view views[LIMIT_PEERS + 1];
     size_t len = balance_views(node->balance, clock_boot_ms(node->clock), views, ARRAY_LEN(views));
@@ -255,22 +256,21 @@ static void write_backups(const struct node *node, struct buf *out)
     struct backups_figures figures;
     backups_figures(node->backups, &figures);
     metrics_single(out, "belfry_backup_last_success_seconds", "gauge",
-                   "What was acknowledged by then is in the newest backup, seconds since 1970.",
+                   "Recovery point: the newest backup has all writes acknowledged by then, seconds since 1970.",
                    (double)figures.newest_ms / 1000);
     metrics_single(out, "belfry_backup_behind_seconds", "gauge",
-                   "How much the last backup of this node lacks of what others had acknowledged; -1: not known.",
+                   "Replication lag of this node at its last backup; -1: unknown.",
                    figures.behind_ms < 0 ? -1 : (double)figures.behind_ms / 1000);
     metrics_single(out, "belfry_backup_failed", "gauge", "1 when the last backup of this node failed.", figures.failed);
-    metrics_single(out, "belfry_backup_foreign", "gauge",
-                   "Backups in --backup-dir that are of another cluster, or of an unknown one.",
+    metrics_single(out, "belfry_backup_foreign", "gauge", "Backups in --backup-dir from another or an unknown cluster.",
                    (double)figures.foreign);
-    metrics_single(
-        out, "belfry_backup_drill_last_success_seconds", "gauge",
-        "When a backup was last restored as a drill and found good, seconds since 1970; 0: not since the start.",
-        (double)figures.drilled_ms / 1000);
-    metrics_single(out, "belfry_backup_drill_duration_seconds", "gauge", "How long the last drill took.",
+    metrics_single(out, "belfry_backup_drill_last_success_seconds", "gauge",
+                   "When a restore drill last succeeded, seconds since 1970; 0: not since the start.",
+                   (double)figures.drilled_ms / 1000);
+    metrics_single(out, "belfry_backup_drill_duration_seconds", "gauge", "Duration of the last restore drill.",
                    (double)figures.drill_ms / 1000);
-    metrics_single(out, "belfry_backup_drill_failed", "gauge", "1 when the last drill failed.", figures.drill_failed);
+    metrics_single(out, "belfry_backup_drill_failed", "gauge", "1 when the last restore drill failed.",
+                   figures.drill_failed);
 }
 
 void metrics_write(struct node *node, struct buf *out)

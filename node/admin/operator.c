@@ -29,7 +29,8 @@ static void print_problem(const struct line *line, int status, const struct buf 
     const char *detail = json_string_value(json_object_get(problem, "detail"));
     const json_t *errors = json_object_get(problem, "errors");
     if (title == NULL) {
-        (void)fprintf(stderr, "belfry: the node answers %d: %.*s\n", status, (int)body->len, (const char *)body->ptr);
+        (void)fprintf(stderr, "belfry: the node responded with %d: %.*s\n", status, (int)body->len,
+                      (const char *)body->ptr);
     } else {
         bool has_title = detail != NULL && bytes_start_with(bytes_str(detail), bytes_str(title));
         bool more = detail != NULL && detail[0] != 0 && !has_title;
@@ -105,10 +106,10 @@ bool operator_is_sure(const struct line *line, const char *question)
     if (line->options[OPTION_YES] != NULL || isatty(STDIN_FILENO) == 0) {
         return true;
     }
-    (void)fprintf(stderr, "%s Type yes to go on: ", question);
+    (void)fprintf(stderr, "%s Type yes to continue: ", question);
     bool sure = fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
     if (!sure) {
-        (void)fputs("belfry: nothing was done\n", stderr);
+        (void)fputs("belfry: cancelled, nothing was changed\n", stderr);
     }
     return sure;
 }
@@ -224,7 +225,7 @@ int operator_api(struct line *line)
     struct buf body = {0};
     const char *json = line->words_len > 2 ? line->words[2] : "";
     if (line->words[1][0] != '/') {
-        (void)fputs("belfry: a path begins with /, for example /v1/topics\n", stderr);
+        (void)fputs("belfry: the path must start with /, for example /v1/topics\n", stderr);
         return END_USAGE;
     }
     line->json = true; /* as it is answered */
@@ -243,8 +244,7 @@ static const char *data_of(const struct line *line)
 static bool has_key(const struct line *line)
 {
     if (line->options[OPTION_KEY_FILE] == NULL) {
-        (void)fprintf(stderr, "belfry: %s needs --key-file KEY, the file with the key of the backup\n",
-                      line->command->name);
+        (void)fprintf(stderr, "belfry: %s needs --key-file KEY, the file with the backup's key\n", line->command->name);
     }
     return line->options[OPTION_KEY_FILE] != NULL;
 }
@@ -257,7 +257,7 @@ static bool where_of(const struct line *line, struct backup_where *out)
                                  .s3 = {line->options[OPTION_S3_ENDPOINT], line->options[OPTION_S3_REGION],
                                         line->options[OPTION_S3_CREDENTIALS]}};
     if (cluster != NULL && !id_parse(bytes_str(cluster), &out->cluster)) {
-        (void)fprintf(stderr, "belfry: --cluster needs a cluster's whole id, not '%s'\n", cluster);
+        (void)fprintf(stderr, "belfry: --cluster needs a full cluster id, not '%s'\n", cluster);
         return false;
     }
     return true;
@@ -306,9 +306,9 @@ int operator_secret(struct line *line)
 int operator_recover(struct line *line)
 {
     if (line->options[OPTION_ACCEPT_LOSS] == NULL) {
-        (void)fputs("belfry: recover gives up what is damaged, so it needs --accept-loss; restoring a backup may keep "
-                    "more\n",
-                    stderr);
+        (void)fputs(
+            "belfry: recover discards corrupt data, so it needs --accept-loss; restoring a backup may lose less\n",
+            stderr);
         return END_USAGE;
     }
     return repair_recover(data_of(line));

@@ -44,19 +44,19 @@ static bool is_forbidden(const struct operator_client *client)
 static void explain(const struct operator_client *client, CURLcode code, const char *detail, char *why, size_t cap)
 {
     if (client->url[0] == 0) {
-        (void)snprintf(why, cap, "no node answers at %s/belfry.sock: %s", client->data,
-                       access(client->data, F_OK) != 0 ? "there is no such directory; --data DIR names it, or --url a "
-                                                         "node elsewhere"
-                       : is_forbidden(client)          ? "only root, and the user as whom it runs, may speak to it"
-                                                       : "none runs there, or it is still starting");
+        (void)snprintf(why, cap, "cannot connect to a node at %s/belfry.sock: %s", client->data,
+                       access(client->data, F_OK) != 0
+                           ? "no such directory; pass --data DIR, or --url for a remote node"
+                       : is_forbidden(client) ? "permission denied; run this as root or as the node's user"
+                                              : "no node is running there, or it is still starting");
     } else if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
-        (void)snprintf(why, cap, "the certificate of %s is not good: %s; --ca-file names the one that signed it",
-                       client->url, detail);
+        (void)snprintf(why, cap, "cannot verify the certificate of %s: %s; pass its CA with --ca-file", client->url,
+                       detail);
     } else if (code == CURLE_SSL_CONNECT_ERROR) {
-        (void)snprintf(why, cap, "%s does not answer with TLS; if it speaks none, write http:// (%s)", client->url,
+        (void)snprintf(why, cap, "TLS handshake with %s failed; use http:// if it has no TLS (%s)", client->url,
                        detail);
     } else {
-        (void)snprintf(why, cap, "no node answers at %s: %s", client->url, detail);
+        (void)snprintf(why, cap, "cannot connect to a node at %s: %s", client->url, detail);
     }
 }
 
@@ -125,7 +125,7 @@ static int read_url(struct operator_client *client, const char *text)
     bool whole = strncmp(text, "https://", 8) == 0 || strncmp(text, "http://", 7) == 0;
     int len = snprintf(client->url, sizeof client->url, "%s%s", whole ? "" : "https://", text);
     if (len >= (int)sizeof client->url || (!whole && strstr(text, "://") != NULL)) {
-        (void)fprintf(stderr, "belfry: --url is https://NAME or https://NAME:PORT, not '%s'\n", text);
+        (void)fprintf(stderr, "belfry: --url must be https://NAME or https://NAME:PORT, not '%s'\n", text);
         return END_USAGE;
     }
     while (len > 0 && client->url[len - 1] == '/') {

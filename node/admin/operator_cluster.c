@@ -142,7 +142,7 @@ static void print_outages(const json_t *page)
     const json_t *nodes = json_object_get(page, "nodes"), *of = page;
     json_int_t took = json_integer_value(json_object_get(page, "writes_s"));
     json_int_t missed = json_integer_value(json_object_get(page, "missed_s"));
-    (void)printf("since %s the cluster took writes for %.4f %% of the time\n",
+    (void)printf("since %s the cluster accepted writes %.4f %% of the time\n",
                  json_string_value(json_object_get(page, "since")),
                  took + missed == 0 ? 100 : 100 * (double)took / (double)(took + missed));
     for (size_t i = 0; of != NULL; of = json_array_get(nodes, i++)) {
@@ -183,7 +183,7 @@ static void print_clock(const json_t *clock)
     const json_t *due = json_object_get(clock, "reminders_due");
     (void)printf("the cluster's date is %s\n", json_string_value(json_object_get(clock, "date")));
     if (due != NULL) {
-        (void)printf("reminders that come due by it: %lld%s\n", (long long)json_integer_value(due),
+        (void)printf("reminders that became due: %lld%s\n", (long long)json_integer_value(due),
                      json_integer_value(due) == DUE_MOST ? " or more" : "");
     }
     for (size_t i = 0; i < json_array_size(nodes); i++) {
@@ -254,8 +254,8 @@ static int find_node(struct line *line, const char *name, char out[ID_TEXT_BYTES
     }
     if (cluster != NULL && found != 1) {
         (void)fprintf(stderr,
-                      "belfry: %s '%s'; belfry nodes lists them. Write a node's address, with or without its port, or "
-                      "at least %d characters of its id\n",
+                      "belfry: %s '%s'; belfry nodes lists them. Use a node's address, with or without its port, or at "
+                      "least %d characters of its id\n",
                       found == 0 ? "no node has the name" : "several nodes have the name", name, SHORTEST);
     }
     json_decref(cluster);
@@ -287,7 +287,8 @@ int operator_remove(struct line *line)
     if (end != END_GOOD) {
         return end;
     }
-    (void)snprintf(question, sizeof question, "%.256s (%s) leaves the cluster for good.", line->words[0], id);
+    (void)snprintf(question, sizeof question, "This removes %.256s (%s) from the cluster permanently.", line->words[0],
+                   id);
     if (!operator_is_sure(line, question)) {
         return END_FAILED;
     }
@@ -332,7 +333,7 @@ static bool wait_for(struct line *line, const char *id, unsigned seconds,
                      bool (*wanted)(const struct seen *now, const struct seen *before), const struct seen *before,
                      struct seen *out)
 {
-    *out = (struct seen){.others = "no node answers"};
+    *out = (struct seen){.others = "cannot connect to a node"};
     for (unsigned i = 0; i < seconds * 1000000 / LOOK_US; i++) {
         json_t *cluster = look(line, true);
         if (cluster != NULL) {
@@ -364,8 +365,8 @@ static int restart_one(struct line *line, const char *id)
     struct buf body = {0};
     char path[256];
     if (!wait_for(line, id, OTHERS_S, others_are_up, NULL, &before)) {
-        (void)fprintf(stderr, "belfry: nothing is restarted while %s; start it, or take it out with belfry remove\n",
-                      before.others[0] == 0 ? "nothing is heard of the node" : before.others);
+        (void)fprintf(stderr, "belfry: cannot restart while %s; start it, or remove it with belfry remove\n",
+                      before.others[0] == 0 ? "the node is unreachable" : before.others);
         return END_FAILED;
     }
     (void)snprintf(path, sizeof path, "/v1/cluster/nodes/%s/restart", id);
@@ -375,7 +376,7 @@ static int restart_one(struct line *line, const char *id)
     }
     buf_free(&body);
     if (!wait_for(line, id, RESTART_S, is_back, &before, &after)) {
-        (void)fprintf(stderr, "belfry: %s is not back; its log says why\n", before.address);
+        (void)fprintf(stderr, "belfry: %s did not come back; check its log\n", before.address);
         return END_FAILED;
     }
     (void)printf("%s is restarted\n", before.address);

@@ -80,7 +80,8 @@ static bool read_copies(struct bytes text, json_t *tables, char *why)
         } else if (rows != NULL && count_of(line, '\t') == commas) {
             CHECK(json_array_append_new(rows, copied_row(columns, line)) == 0);
         } else if (rows != NULL) {
-            (void)snprintf(why, DUMP_WHY_BYTES, "line %zu has not as many values as its table has columns", number);
+            (void)snprintf(why, DUMP_WHY_BYTES, "line %zu: the number of values differs from the number of columns",
+                           number);
             return false;
         } else if (bytes_start_with(line, BYTES_LIT("COPY "))) {
             (void)bytes_cut(&line, ' ');
@@ -92,7 +93,7 @@ static bool read_copies(struct bytes text, json_t *tables, char *why)
             complete = complete || bytes_is(line, "-- PostgreSQL database dump complete");
         }
     }
-    (void)snprintf(why, DUMP_WHY_BYTES, "it ends before the line with which pg_dump ends");
+    (void)snprintf(why, DUMP_WHY_BYTES, "it is truncated: pg_dump's final line is missing");
     return complete;
 }
 
@@ -131,7 +132,7 @@ static bool read_json(struct bytes whole, json_t *tables, char *why)
         if (!good) {
             size_t before = count_of(bytes_of(whole.ptr, whole.len - text.len), '\n');
             (void)snprintf(why, DUMP_WHY_BYTES, "line %zu: %s", before + (value == NULL ? (size_t)error.line : 1),
-                           value == NULL ? "this is no JSON, or it is cut off" : "a row is no object");
+                           value == NULL ? "invalid or truncated JSON" : "a row is not an object");
         }
         json_decref(value);
         if (!good) {
@@ -148,7 +149,7 @@ json_t *dump_read(struct bytes text, char why[DUMP_WHY_BYTES])
     struct bytes begin = skip_space(text);
     bool good = false;
     if (text.len > INT32_MAX) { /* jansson counts in int */
-        (void)snprintf(why, DUMP_WHY_BYTES, "it has more than 2 GiB");
+        (void)snprintf(why, DUMP_WHY_BYTES, "it is larger than 2 GiB");
     } else if (bytes_start_with(begin, BYTES_LIT("--"))) {
         good = read_copies(text, tables, why);
     } else if (bytes_start_with(begin, BYTES_LIT("[")) || bytes_start_with(begin, BYTES_LIT("{"))) {

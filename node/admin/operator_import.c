@@ -79,7 +79,7 @@ static void settle(struct import *import, int type, const json_t *thing, const c
 static void print_counts(const struct import *import)
 {
     static const struct column columns[] = {
-        {"THING", "thing"},     {"NEW", "new"},         {"CHANGED", "changed"},  {"THERE", "same"},
+        {"TYPE", "thing"},      {"NEW", "new"},         {"CHANGED", "changed"},  {"UNCHANGED", "same"},
         {"REFUSED", "refused"}, {"REMOVED", "removed"}, {"NOT IN FILE", "left"}, {0}};
     json_t *items = json_array();
     for (int type = 0; type < THING_TYPES; type++) {
@@ -103,7 +103,7 @@ static void print_left_out(json_t *tables)
         const char *name = json_object_iter_key(at);
         size_t rows = json_array_size(json_object_iter_value(at));
         if (rows > 0) {
-            (void)fprintf(stderr, "left out: %zu %s of ", rows, rows == 1 ? "row" : "rows");
+            (void)fprintf(stderr, "skipped: %zu %s of ", rows, rows == 1 ? "row" : "rows");
             print_plain(name[0] == 0 ? "no known table" : name);
             (void)fputs("\n", stderr);
         }
@@ -119,7 +119,7 @@ static int ask(struct import *import, const char *method, const char *path, stru
     *out = status == 200 ? json_loadb((const char *)answer.ptr, answer.len, 0, NULL) : NULL;
     if (status != 200) {
         return operator_answer(import->line, status, &answer,
-                               "this node is of an older release, or has no operators' pages at this address");
+                               "this node runs an older release, or does not serve the admin API at this address");
     }
     buf_free(&answer);
     return *out == NULL ? END_FAILED : END_GOOD;
@@ -304,7 +304,7 @@ static int bring(struct import *import)
     end = end == END_GOOD ? prune(import, THING_FOLDER) : end; /* when the channels that stay have left them */
     print_counts(import);
     if (end != END_GOOD) {
-        (void)fputs("belfry: the import is not complete; the same command goes on with it\n", stderr);
+        (void)fputs("belfry: the import is incomplete; run the same command to resume it\n", stderr);
     }
     return end == END_GOOD && import->refused ? END_FAILED : end;
 }

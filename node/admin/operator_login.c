@@ -66,7 +66,8 @@ static bool read_file(const struct line *line, int fd, struct sign_in *out)
     json_t *file = len <= 0 ? NULL : json_loadb(text, (size_t)len, JSON_DISABLE_EOF_CHECK, NULL);
     bool good = copy(file, "url", url, sizeof url) && read_tokens(file, out);
     if (good && strcmp(url, operator_url(line)) != 0) { /* no other server gets these tokens */
-        (void)fprintf(stderr, "belfry: the sign-in is for %s: belfry login --url %s\n", url, operator_url(line));
+        (void)fprintf(stderr, "belfry: the stored token is for %s: run belfry login --url %s\n", url,
+                      operator_url(line));
         good = false;
     }
     json_decref(file);
@@ -159,7 +160,7 @@ static int keep(struct line *line, const struct sign_in *sign_in, const struct b
     bool kept = fd >= 0 && write_file(line, fd, sign_in);
     (void)close(fd);
     if (!kept) {
-        (void)fputs("belfry: the sign-in cannot be kept: --token-file names a file that can be written\n", stderr);
+        (void)fputs("belfry: cannot save the token: pass a writable file as --token-file\n", stderr);
         return END_FAILED;
     }
     json_t *session = json_loadb((const char *)answer->ptr, answer->len, 0, NULL);
@@ -167,7 +168,7 @@ static int keep(struct line *line, const struct sign_in *sign_in, const struct b
     (void)printf("signed in at %s%s\n", operator_url(line),
                  role != NULL && strcmp(role, "admin") == 0
                      ? ""
-                     : "; most commands need an administrator: belfry admin makes one on a node's machine");
+                     : "; most commands need an administrator: run belfry admin on a node's machine");
     json_decref(session);
     return END_GOOD;
 }
@@ -205,7 +206,7 @@ int operator_login(struct line *line)
     struct sign_in sign_in;
     struct buf answer = {0};
     if (operator_url(line) == NULL) {
-        (void)fputs("belfry: login needs --url; on a node's own machine no command needs a sign-in\n", stderr);
+        (void)fputs("belfry: login needs --url; commands on a node's own machine need no sign-in\n", stderr);
         return END_USAGE;
     }
     if (!read_secret("password: ", password, sizeof password)) {
@@ -213,7 +214,7 @@ int operator_login(struct line *line)
         return END_USAGE;
     }
     int status = log_in(line, password, "", &sign_in, &answer);
-    if (wants_code(status, &answer) && read_secret("code of the second factor: ", code, sizeof code)) {
+    if (wants_code(status, &answer) && read_secret("two-factor code: ", code, sizeof code)) {
         status = log_in(line, password, code, &sign_in, &answer);
     }
     sodium_memzero(password, sizeof password);

@@ -41,7 +41,7 @@ static void read_end(struct search *search, struct bytes line)
         keep_text(end, "position", search->position, sizeof search->position);
     }
     for (size_t i = 0; i < json_array_size(silent); i++) {
-        (void)fprintf(stderr, "belfry: node %s does not answer: its lines are missing\n",
+        (void)fprintf(stderr, "belfry: node %s did not respond: its lines are missing\n",
                       json_string_value(json_array_get(silent, i)));
     }
     json_decref(end);
@@ -163,7 +163,7 @@ int operator_logs(struct line *line)
     struct buf query = {0};
     search.left = limit != NULL ? strtoul(limit, NULL, 10) : follows ? FOLLOW_FIRST : LINES;
     if (search.left == 0) {
-        (void)fprintf(stderr, "belfry: --limit is a number from 1 on\n");
+        (void)fprintf(stderr, "belfry: --limit must be at least 1\n");
         return END_USAGE;
     }
     if (level != NULL) {

@@ -45,7 +45,7 @@ static int ask_json(struct line *line, const char *method, const char *path, str
     }
     *out = json_loadb((const char *)answer.ptr, answer.len, JSON_ALLOW_NUL, NULL);
     buf_free(&answer);
-    return *out == NULL ? fail("the node does not answer in JSON") : END_GOOD;
+    return *out == NULL ? fail("the node's response is not JSON") : END_GOOD;
 }
 
 static const char *text_at(const json_t *object, const char *name)
@@ -91,13 +91,13 @@ static int export_file(struct line *line, FILE *out, const json_t *item)
         int status = operator_insist(line, TRIES, "GET", (const char *)path.ptr, BYTES_NONE, &part);
         operator_range(line, NULL);
         if (status == 404 && at == 0) {
-            (void)fprintf(stderr, "belfry: file %s is left out as deleted: the node does not find it\n", id);
+            (void)fprintf(stderr, "belfry: skipped file %s as deleted: the node cannot find it\n", id);
             break;
         }
         if (operator_end(status) != END_GOOD) {
             end = operator_answer(line, status, &part, "a file was deleted while it was read; export again");
         } else if (part.len != (size_t)len) {
-            end = fail("the node sent other bytes of a file than were asked for");
+            end = fail("the node sent the wrong range of a file");
         } else {
             if (at == 0) {
                 write_item(out, item);
@@ -208,7 +208,7 @@ static bool read_item(struct reader *reader)
 
 static int not_an_export(const struct reader *reader)
 {
-    return fail("%s, line %lld: this is not a whole file of belfry spaces export", reader->name, reader->number);
+    return fail("%s, line %lld: this is not a complete file of belfry spaces export", reader->name, reader->number);
 }
 
 /* Adds each person that the value has to people: id to username. The first name of each counts. */
@@ -317,9 +317,8 @@ int operator_space_people(struct line *line)
     int end = survey_file(line->words[0], &survey);
     end = end == END_GOOD && line->options[OPTION_SAME_NAMES] != NULL ? list_accounts(line, names) : end;
     if (end == END_GOOD) {
-        (void)puts(
-            "# Behind each id write a space, and the username that this person has on the cluster that imports.\n"
-            "# That account gets all that the person could read. Who has no name here is left out.");
+        (void)puts("# After each id, add a space and that user's username on the importing cluster.\n"
+                   "# That account gets everything the user could read. Users without a name are skipped.");
     }
     for (void *at = json_object_iter(survey.people); at != NULL && end == END_GOOD;
          at = json_object_iter_next(survey.people, at)) {
@@ -327,7 +326,7 @@ int operator_space_people(struct line *line)
         const char *what = text_at(survey.what, id);
         const char *account = find_account(names, bytes_str(name));
         what = strcmp(id, id_at(json_object_get(survey.space, "owner"), "id")) == 0 ? "owner" : what;
-        (void)printf("\n# %s: %s\n%s%s%s\n", what == NULL ? "no member" : what, name, id, account == NULL ? "" : " ",
+        (void)printf("\n# %s: %s\n%s%s%s\n", what == NULL ? "not a member" : what, name, id, account == NULL ? "" : " ",
                      account == NULL ? "" : name);
     }
     json_decref(names);
@@ -359,7 +358,7 @@ static int match(struct importing *im, const struct reader *reader, const json_t
     rest = bytes_trim(rest);
     (void)snprintf(id, sizeof id, "%.*s", (int)word.len, (const char *)word.ptr);
     if (word.len != ID_TEXT_BYTES || json_object_get(im->survey.people, id) == NULL) {
-        return fail("%s, line %lld: it does not begin with the id of somebody in the export", reader->name,
+        return fail("%s, line %lld: it does not start with the id of a user in the export", reader->name,
                     reader->number);
     }
     if (rest.len == 0) {
@@ -371,8 +370,7 @@ static int match(struct importing *im, const struct reader *reader, const json_t
                     (const char *)rest.ptr);
     }
     if (json_object_get(taken, here) != NULL || json_object_get(im->accounts, id) != NULL) {
-        return fail("%s, line %lld: this person, or this account, stands in another line, too", reader->name,
-                    reader->number);
+        return fail("%s, line %lld: this user or account also appears on another line", reader->name, reader->number);
     }
     (void)json_object_set_new(taken, here, json_true());
     (void)json_object_set_new(im->accounts, id, json_string(here));
@@ -476,7 +474,7 @@ static int send_bytes(struct importing *im, long long size)
 {
     const char *file = id_at(im->progress, "file");
     struct buf held = {0};
-    int end = file == NULL ? fail("the node has taken that file already; import again") : END_GOOD;
+    int end = file == NULL ? fail("the node already has that file; import again") : END_GOOD;
     for (long long at = 0; at < size && end == END_GOOD;) {
         char path[96];
         json_t *answer = NULL;
@@ -539,8 +537,8 @@ int operator_space_import(struct line *line)
     end = end == END_GOOD ? begin(&im) : end;
     end = end == END_GOOD ? import_items(&im) : end;
     if (end == END_GOOD) {
-        (void)printf("%s is the community here; %zu of its %zu people have an account\n", id_at(im.progress, "space"),
-                     json_object_size(im.accounts), json_object_size(im.survey.people));
+        (void)printf("%s is the imported community; %zu of its %zu users have an account\n",
+                     id_at(im.progress, "space"), json_object_size(im.accounts), json_object_size(im.survey.people));
     }
     reader_close(&im.reader);
     survey_close(&im.survey);

@@ -122,7 +122,7 @@ static int purge_group(struct line *line, const char *group)
     int status = operator_ask(line, "POST", (const char *)path.ptr, BYTES_LIT("{\"to\":\"end\"}"), &body);
     int end = operator_answer(line, status, &body, line->command->missing);
     if (end == END_GOOD && !line->json) {
-        (void)printf("%s begins behind everything that is in the topic\n", group);
+        (void)printf("%s skips all current messages of the topic\n", group);
     }
     buf_free(&path);
     return end;
@@ -131,7 +131,7 @@ static int purge_group(struct line *line, const char *group)
 int operator_purge(struct line *line)
 {
     struct buf path = {0}, body = {0};
-    if (!operator_is_sure(line, "Nobody receives what is in the topic now.")) {
+    if (!operator_is_sure(line, "The topic's current messages will not be delivered.")) {
         return END_FAILED;
     }
     if (line->words_len == 2) {
@@ -146,7 +146,7 @@ int operator_purge(struct line *line)
         end = purge_group(line, json_string_value(json_object_get(json_array_get(groups, i), "group")));
     }
     if (page != NULL && json_array_size(groups) == 0 && !line->json) {
-        (void)puts("the topic has no group, so nobody has anything to receive");
+        (void)puts("the topic has no consumer group, so there is nothing to purge");
     }
     json_decref(page);
     buf_free(&path);

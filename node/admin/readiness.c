@@ -50,13 +50,13 @@ static void say_unled(struct node *node, struct buf *out)
     char other[LINK_ADDRESS_BYTES];
     struct buf missing = {0};
     bool any = peers_missing(node->peers, &missing) > 0;
-    buf_printf(out, "a partition has no leader; it gets one when a majority %sreach each other%s%.*s",
-               any ? "" : "of its nodes ", any ? ". Out of reach: " : "", (int)missing.len,
+    buf_printf(out, "a partition has no leader; an election needs a majority %sto reach each other%s%.*s",
+               any ? "" : "of its nodes ", any ? ". Unreachable: " : "", (int)missing.len,
                any ? (const char *)missing.ptr : "");
     if (precedence_finds_led(node, other)) {
         buf_printf(out,
-                   ". %s belongs to another cluster, which has a leader: if this node's own cluster is lost for good, "
-                   "start the node with an empty data directory, and it joins that one",
+                   ". %s belongs to another cluster, which has a leader: if this node's own cluster is permanently "
+                   "lost, start the node with an empty data directory to join that one",
                    other);
     }
     buf_free(&missing);
@@ -67,11 +67,12 @@ static void check_leaders(struct node *node, struct readiness *out)
     struct buf unled = {0};
     bool led = readiness_is_led(node);
     if (members_is_retired(node->members)) {
-        (void)snprintf(out->leaders, sizeof out->leaders, "it hears of none, since it was removed");
+        (void)snprintf(out->leaders, sizeof out->leaders, "no contact with a leader: this node was removed");
     } else if (runs_is_copy(node->runs)) {
-        (void)snprintf(out->leaders, sizeof out->leaders, "it hears of none, since the others refuse a copy");
+        (void)snprintf(out->leaders, sizeof out->leaders,
+                       "no contact with a leader: peers reject a copied data directory");
     } else if (led) { /* the node accepts no token meanwhile */
-        (void)snprintf(out->leaders, sizeof out->leaders, "it has yet to hear what the cluster has committed last");
+        (void)snprintf(out->leaders, sizeof out->leaders, "waiting for the cluster's latest commit index");
     } else {
         say_unled(node, &unled);
         (void)snprintf(out->leaders, sizeof out->leaders, "%.*s", (int)unled.len, (const char *)unled.ptr);
@@ -87,9 +88,9 @@ static void check_files(struct node *node, struct readiness *out)
         (void)snprintf(out->files, sizeof out->files, "%llu still to be copied from other nodes",
                        (unsigned long long)files.missing);
     } else if (!files.is_pending) {
-        (void)snprintf(out->files, sizeof out->files, "it holds all of them, and waits to become a voter");
+        (void)snprintf(out->files, sizeof out->files, "it has all files, and is waiting for promotion to voter");
     } else {
-        (void)snprintf(out->files, sizeof out->files, "it has yet to catch up, and to check that it holds all files");
+        (void)snprintf(out->files, sizeof out->files, "it must still catch up, and check that it has all files");
     }
     check(out, files.is_ready, "files", out->files);
 }
@@ -100,16 +101,16 @@ static void check_storage(struct node *node, struct readiness *out)
     enum err state = (enum err)atomic_load(&state_writer_stats(node->state_writer)->err);
     enum err log = (enum err)atomic_load(&log_writer_stats(node->log_writer)->err);
     check(out, state == OK, "state",
-          state == ERR_DISK_FULL ? "disk_full: nothing is applied until there is room; it goes on by itself"
+          state == ERR_DISK_FULL ? "disk_full: no entries are applied until space is freed; it resumes automatically"
                                  : "it cannot be written: read-only, restart the node");
     check(out, log == OK || log == ERR_DISK_FULL, "log",
           "a write or sync of the log failed: read-only, check the disk and restart the node");
     check(out, !node_disk_is_low(node), "disk",
-          "disk_full: only deletions are taken until there is room; it goes on by itself");
+          "disk_full: only deletions are accepted until space is freed; writes resume automatically");
     check(out, !atomic_load(&node->state_full), "quota",
-          "disk_full: --state-quota-mib is used up, only deletions are taken");
+          "disk_full: --state-quota-mib is reached, only deletions are accepted");
     check(out, !durable_failed(node->durable), "durable points",
-          "a sync of the state failed: check the disk and restart the node");
+          "a checkpoint failed to sync the state: check the disk and restart the node");
 }
 
 void readiness_now(struct node *node, struct readiness *out)
@@ -126,7 +127,8 @@ void readiness_now(struct node *node, struct readiness *out)
         }
     }
     if (damage_any(node->damage)) {
-        check(out, false, "damage", "read-only until a backup is restored, or belfry recover --accept-loss");
+        check(out, false, "damage",
+              "stored data is corrupt: read-only until a backup is restored, or belfry recover --accept-loss");
     }
     if (node->durable != NULL) {
         check_leaders(node, out);
@@ -137,15 +139,15 @@ void readiness_now(struct node *node, struct readiness *out)
     }
     check(out, !atomic_load(&node->draining), "serving", "the node is draining or stopping");
     /* A node whose wall clock is wrong leads like any other; readiness_check reports the clock. */
-    check(out, clocks_have_date(node), "clock", "the cluster has yet to agree on its first date");
+    check(out, clocks_have_date(node), "clock", "the cluster has not agreed on its first date yet");
     bool retired = members_is_retired(node->members);
     check(out, !retired && (node->durable == NULL || members_is_in(node->members, node->replica)), "member",
-          retired ? "this node was removed from the cluster: it may be stopped and erased"
-                  : "the cluster has yet to take this node in");
+          retired ? "this node was removed from the cluster: stop it and delete its data"
+                  : "the cluster has not admitted this node yet");
     check(out, precedence_why(node) == NULL, "cluster", precedence_why(node));
     check(out, !runs_is_copy(node->runs), "copy",
-          "another process has run as this node since: the data directory is a copy, or was set back to an old state; "
-          "stop the node, and start it with an empty directory");
+          "another process has run with this node's identity: the data directory is a copy, or was rolled back; stop "
+          "the node, and start it with an empty directory");
 }
 
 unsigned readiness_check(struct node *node, struct buf *out_text, bool verbose)

@@ -38,7 +38,8 @@ enum err decode_consistency(struct bytes *query, struct arena *arena, bool *out_
             struct bytes value = bytes_of(pair.ptr + sizeof key - 1, pair.len - (sizeof key - 1));
             *out_local = bytes_is(value, "local");
             if (!*out_local && !bytes_is(value, "linearizable")) {
-                field_errors_add(errors, arena, "?consistency", "not_a_choice", "linearizable or local");
+                field_errors_add(errors, arena, "?consistency", "not_a_choice",
+                                 "The value must be linearizable or local");
                 err = ERR_INVALID_FIELDS;
             }
         } else {
@@ -236,7 +237,7 @@ static void take_field_header(struct raw *raw, struct bytes header, struct bytes
     struct bytes member = plain ? lowered(name, true, raw->arena) : BYTES_NONE;
     const struct field *field = plain ? named(raw->fields, member) : NULL;
     if (field == NULL || (field->flags & FIELD_HEADER) == 0) {
-        refuse_header(raw, header, "unknown", "There is no such header");
+        refuse_header(raw, header, "unknown", "Unknown header");
         return;
     }
     (void)(field_decode_header(raw->fields, member, value, raw->arena, raw->out, raw->errors) == OK);

@@ -68,8 +68,7 @@ static void add_map_header(struct buf *out, const struct field *field)
     json_out_str(out, "name", "Belfry-Header-NAME");
     json_out_str(out, "in", "header");
     json_out_bool(out, "required", false);
-    json_out_format(out, "description",
-                    "Headers by names of your own choice behind Belfry-Header-, each once, %d at most",
+    json_out_format(out, "description", "Custom headers: Belfry-Header- followed by any name, each once, %d at most",
                     (int)field_map_max(field));
     json_out_open(out, "schema", '{');
     json_out_str(out, "type", "string");
@@ -334,12 +333,14 @@ static void add_page(struct buf *out, const char *item)
     json_out_key(out, "items");
     field_schema_refer(out, "schemas", item);
     buf_add_char(out, '}');
-    json_out_raw(out, "next_cursor",
-                 BYTES_LIT("{\"type\":[\"string\",\"null\"],\"description\":"
-                           "\"For the next page; null: this is the last\"}"));
-    json_out_raw(out, "position",
-                 BYTES_LIT("{\"type\":\"string\",\"description\":"
-                           "\"Of messages: whoever listens from there on misses nothing\"}"));
+    json_out_raw(
+        out, "next_cursor",
+        BYTES_LIT(
+            "{\"type\":[\"string\",\"null\"],\"description\":\"Cursor of the next page; null on the last page\"}"));
+    json_out_raw(
+        out, "position",
+        BYTES_LIT(
+            "{\"type\":\"string\",\"description\":\"For messages: subscribe from this cursor to miss no event\"}"));
     buf_add_char(out, '}');
     json_out_raw(out, "required", BYTES_LIT("[\"items\",\"next_cursor\"]"));
     buf_add_char(out, '}');

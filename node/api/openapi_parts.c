@@ -12,25 +12,27 @@ static const struct {
     const char *key, *name, *in, *about;
     int max; /* characters; 0: not limited */
     const char *const *choices;
-} parameters[] = {{"IfMatch", "If-Match", "header", "Only if the ETag is one of these, or *: else 412", 0, NULL},
-                  {"IfNoneMatch", "If-None-Match", "header",
-                   "Only if the ETag is none of these: else 304, or 412 for a change", 0, NULL},
-                  {"IdempotencyKey", "Idempotency-Key", "header",
-                   "Sent again with the same key, the request is not done again", LIMIT_IDEMPOTENCY_KEY_BYTES, NULL},
-                  {"Consistency", "consistency", "query", "local: what this node has, without a question to the others",
-                   0, consistencies},
-                  {"LastEventId", "Last-Event-ID", "header",
-                   "The id of the last event that was seen; counts more than the cursor", LIMIT_CURSOR_CHARS, NULL}};
+} parameters[] = {
+    {"IfMatch", "If-Match", "header", "Proceed only if the ETag is one of these, or *; otherwise 412", 0, NULL},
+    {"IfNoneMatch", "If-None-Match", "header",
+     "Proceed only if the ETag is none of these; otherwise 304, or 412 for a write", 0, NULL},
+    {"IdempotencyKey", "Idempotency-Key", "header",
+     "A retry with the same key returns the first response and has no second effect", LIMIT_IDEMPOTENCY_KEY_BYTES,
+     NULL},
+    {"Consistency", "consistency", "query",
+     "local: read this node's replica without contacting the leader; may be stale", 0, consistencies},
+    {"LastEventId", "Last-Event-ID", "header", "The id of the last event received; overrides the cursor",
+     LIMIT_CURSOR_CHARS, NULL}};
 
 static const struct {
     const char *key, *name, *about;
     bool always; /* every answer has it */
-} headers[] = {{"RequestId", "X-Request-Id", "As it was sent, or made here; for logs", true},
-               {"NodeId", "X-Belfry-Node", "The node that did the work", true},
+} headers[] = {{"RequestId", "X-Request-Id", "The request's id in the logs: the client's own, or generated", true},
+               {"NodeId", "X-Belfry-Node", "The node that served the request", true},
                {"ETag", "ETag", "For If-Match and If-None-Match", false},
-               {"Location", "Location", "Where to find what was made", false},
+               {"Location", "Location", "The URL of the created resource", false},
                {"Link", "Link", "rel=next: the next page", false},
-               {"RetryAfter", "Retry-After", "Seconds; with 429 and 503", false},
+               {"RetryAfter", "Retry-After", "Seconds to wait before a retry; with 429 and 503", false},
                {"Authenticate", "WWW-Authenticate", "With 401", false}};
 
 static void add_parameter_schema(struct buf *out, int max, const char *const *choices)
@@ -96,9 +98,9 @@ void openapi_parts_refer(struct buf *out)
 static const char problem[] =
     "{\"type\":\"object\",\"properties\":{\"type\":{\"type\":\"string\"},\"title\":{\"type\":\"string\"},"
     "\"status\":{\"type\":\"integer\"},\"detail\":{\"type\":\"string\"},"
-    "\"code\":{\"type\":\"string\",\"description\":\"For programs; never changes\"},"
+    "\"code\":{\"type\":\"string\",\"description\":\"Stable, machine-readable error code\"},"
     "\"request_id\":{\"type\":\"string\"},\"retryable\":{\"type\":\"boolean\"},"
-    "\"errors\":{\"type\":\"array\",\"description\":\"With 422: what was wrong\",\"items\":{\"type\":\"object\","
+    "\"errors\":{\"type\":\"array\",\"description\":\"With 422: the invalid fields\",\"items\":{\"type\":\"object\","
     "\"properties\":{\"pointer\":{\"type\":\"string\"},\"code\":{\"type\":\"string\"},\"detail\":{\"type\":\"string\"}}"
     ","
     "\"required\":[\"pointer\",\"code\",\"detail\"]}}},"

@@ -638,7 +638,7 @@ static void open_web_root(struct node *node)
     struct buf why = {0};
     if (node->web_root == NULL && node->config.web_root[0] != 0 &&
         web_root_load(node->config.web_root, &node->web_root, &why) != OK) {
-        struct log_line line = log_begin(node->log, LOG_ERROR, "the web client of --web-root cannot be read");
+        struct log_line line = log_begin(node->log, LOG_ERROR, "cannot read the web client in --web-root");
         log_str(&line, "file", buf_bytes(&why));
         log_end(&line);
     }

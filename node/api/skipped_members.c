@@ -9,8 +9,8 @@ static const struct restriction {
     const char *pointer, *advice;
 } restrictions[] = {
     {METHOD_POST, "/hidden", "A new message cannot be hidden; hide it with PATCH"},
-    {METHOD_PUT, "/overrides", "This call sets the override of one role; send allow and deny"},
-    {METHOD_PUT, "/rights", "This call sets the override of one role; send allow and deny"},
+    {METHOD_PUT, "/overrides", "This endpoint sets the override of one role; send allow and deny"},
+    {METHOD_PUT, "/rights", "This endpoint sets the override of one role; send allow and deny"},
     {METHOD_PUT, "/file_bytes", "Set the file quota with file_mib"},
 };
 

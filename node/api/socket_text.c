@@ -67,7 +67,8 @@ static void check_needed(const struct socket_message *message, struct arena *are
             struct buf pointer = {0};
             buf_printf(&pointer, "/%s", name);
             buf_add_char(&pointer, 0);
-            field_errors_add(errors, arena, (const char *)pointer.ptr, "required", "This type of message needs it");
+            field_errors_add(errors, arena, (const char *)pointer.ptr, "required",
+                             "This field is required for this message type");
             buf_free(&pointer);
         }
     }
@@ -81,7 +82,7 @@ static void check_addresses(const struct socket_message *message, struct arena *
                          "A source is named without /v1/, for example: events");
     }
     if (message->path.len > 0 && message->path.ptr[0] != '/') {
-        field_errors_add(errors, arena, "/path", "not_a_path", "A path is whole, for example: /v1/timeline");
+        field_errors_add(errors, arena, "/path", "not_a_path", "The path must be absolute, for example: /v1/timeline");
     }
 }
 
@@ -105,7 +106,7 @@ static void check_headers(const struct socket_message *message, struct arena *ar
     while (message->headers.len > 0 && field_map_next(&map, &name, &value)) {
         if (find_header(name) == NULL) {
             field_errors_add(errors, arena, "/headers", "unknown",
-                             "Idempotency-Key, If-Match, If-None-Match and X-Request-Id are taken here");
+                             "Only Idempotency-Key, If-Match, If-None-Match and X-Request-Id are allowed here");
             return;
         }
     }

@@ -40,7 +40,7 @@ bool host_port_parse(const char *text, struct host_port *out, char *why, size_t 
     uint64_t port;
     *out = (struct host_port){0};
     if (is_ip6(text)) {
-        return wrong(why, why_cap, "'%.200s' is to be written [%.200s]:PORT", text, text);
+        return wrong(why, why_cap, "'%.200s' must be written as [%.200s]:PORT", text, text);
     }
     if (text[0] != 0 && strspn(text, "0123456789") == strlen(text)) {
         return wrong(why, why_cap, "'%.200s' has no address: write ADDR:PORT, like 127.0.0.1:%.200s", text, text);
@@ -56,7 +56,7 @@ bool host_port_parse(const char *text, struct host_port *out, char *why, size_t 
     text += brackets;
     len -= brackets ? 2 : 0;
     if (len >= sizeof out->host) {
-        return wrong(why, why_cap, "'%.60s...' is longer than any name", text);
+        return wrong(why, why_cap, "'%.60s...' is too long for a host name", text);
     }
     (void)snprintf(out->host, sizeof out->host, "%.*s", (int)len, text);
     out->port = (uint16_t)port;

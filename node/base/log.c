@@ -190,7 +190,7 @@ static void *log_main(void *arg)
         CHECK(pthread_cond_broadcast(&log->written_out) == 0);
         CHECK(pthread_mutex_unlock(&log->mutex) == 0);
         if (lost > 0) {
-            log_text(log, LOG_WARN, "lines of the log were lost", "%llu, because nobody took them fast enough",
+            log_text(log, LOG_WARN, "log lines dropped", "%llu, because the log's output was too slow",
                      (unsigned long long)lost);
         }
     }
@@ -432,7 +432,7 @@ static void say_last(const char *why)
     when_format(log_now_ms(log), ts);
     (void)snprintf(line, sizeof line,
                    "{\"ts\":\"%.*s\",\"level\":\"error\",\"node\":\"%s\",\"msg\":\"%s\",\"detail\":\"", (int)sizeof ts,
-                   ts, log->node, "the process ends by a fault of its own");
+                   ts, log->node, "fatal internal error");
     add_escaped(line, sizeof line - 1200, why);
     (void)strcat(line, "\",\"stack\":\"");
     add_callers(line, sizeof line - 4);

@@ -98,7 +98,7 @@ bool networks_parse(const char *text, struct networks *out, struct buf *why)
             return false;
         }
         if (len > 0 && !network_parse(bytes_of(text, len), &out->list[out->len].first, &out->list[out->len].bits)) {
-            buf_printf(why, "'%.*s' is no network: write 10.0.0.0/8, 2001:db8::/32 or an address", (int)len, text);
+            buf_printf(why, "'%.*s' is not a network: write 10.0.0.0/8, 2001:db8::/32 or an address", (int)len, text);
             return false;
         }
         out->len += len > 0;

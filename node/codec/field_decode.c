@@ -110,12 +110,15 @@ static void too_long(struct decoder *d, const struct field *field)
 static void wrong_type(struct decoder *d, const struct field *field)
 {
     static const char *const right[] = {
-        [TYPE_BOOL] = "The value must be true or false",        [TYPE_INT] = "The value must be a whole number",
-        [TYPE_OBJECT] = "The value must be an object",          [TYPE_STRINGS] = "The value must be a list of texts",
-        [TYPE_OBJECTS] = "The value must be a list of objects", [TYPE_MAP] = "The value must be an object of texts",
+        [TYPE_BOOL] = "The value must be true or false",
+        [TYPE_INT] = "The value must be an integer",
+        [TYPE_OBJECT] = "The value must be an object",
+        [TYPE_STRINGS] = "The value must be an array of strings",
+        [TYPE_OBJECTS] = "The value must be an array of objects",
+        [TYPE_MAP] = "The value must be an object with string values",
     };
     const char *detail = field->type < ARRAY_LEN(right) ? right[field->type] : NULL;
-    complain(d, field, "wrong_type", detail != NULL ? detail : "The value must be a text");
+    complain(d, field, "wrong_type", detail != NULL ? detail : "The value must be a string");
 }
 
 /* Reports an error of a name that the client sent. The name may be long and hold any bytes. In pointers ~ and / are
@@ -143,7 +146,7 @@ static void complain_named(struct decoder *d, const char *prefix, struct bytes n
 
 static void unknown(struct decoder *d, struct bytes name, const char *prefix)
 {
-    complain_named(d, prefix, name, "unknown_field", "This call takes no such field");
+    complain_named(d, prefix, name, "unknown_field", "Unknown field");
 }
 
 /* ---- values ---- */
@@ -208,7 +211,7 @@ static bool decode_text(struct decoder *d, const struct field *field, struct byt
         }
         complain(d, field, "not_a_time",
                  (field->flags & FIELD_QUERY) != 0 && memchr(text.ptr, ' ', text.len) != NULL
-                     ? "A time must be RFC 3339, like 2026-01-31T09:30:00Z; in an address + is written %2B"
+                     ? "A time must be RFC 3339, like 2026-01-31T09:30:00Z; in a URL, write + as %2B"
                      : "A time must be RFC 3339, like 2026-01-31T09:30:00Z");
         return false;
     case TYPE_WHEN: return decode_when(d, field, text, to);
@@ -315,7 +318,7 @@ static bool decode_map(struct decoder *d, const struct field *field, json_t *jso
     for (void *at = json_object_iter(json); at != NULL; at = json_object_iter_next(json, at)) {
         const json_t *value = json_object_iter_value(at);
         if (!json_is_string(value)) {
-            complain_named(d, "/", name_at(at), "wrong_type", "The value must be a text");
+            complain_named(d, "/", name_at(at), "wrong_type", "The value must be a string");
             continue;
         }
         enum map_fault fault = field_map_add(&draft, field, name_at(at), text_of(value));

@@ -250,9 +250,9 @@ static void test_details_say_what_is_right(void **state)
     static const char *const cases[][2] = {
         {"{\"name\":\"toolong\"}", "The text is too long: at most 5 characters"},
         {"{\"name\":\"\"}", "The text is too short: at least 1 character"},
-        {"{\"name\":null}", "The value must be a text"},
+        {"{\"name\":null}", "The value must be a string"},
         {"{\"count\":11}", "The number must be from -10 to 10"},
-        {"{\"count\":1.5}", "The value must be a whole number"},
+        {"{\"count\":1.5}", "The value must be an integer"},
         {"{\"colour\":\"blue\"}", "The value must be one of: red, green"},
     };
     struct arena arena = {0};

@@ -55,161 +55,158 @@ struct flag {
     }
 
 static const struct flag flags[] = {
-    TEXT("data", data, "./belfry-data", "DIR where the node keeps everything"),
+    TEXT("data", data, "./belfry-data", "DIR: the node's data directory"),
     {"listen", FLAG_LIST, offsetof(struct config, listen), CONFIG_LISTEN, 0, 0, 0, "127.0.0.1:8080",
-     "ADDR:PORT[,host=NAME[,cert=FILE[,key=FILE]]][,facade=NAME][,limits=POLICIES][,tls=off][,redirect[=URL]] "
-     "where clients reach this node by HTTP; may be given several times; localhost is 127.0.0.1 and ::1",
+     "ADDR:PORT[,host=NAME[,cert=FILE[,key=FILE]]][,facade=NAME][,limits=POLICIES][,tls=off][,redirect[=URL]] HTTP "
+     "address for clients; may be repeated; localhost means 127.0.0.1 and ::1",
      config_listen_is_good},
-    CHECKED(
-        "admin-listen", admin_listen, "",
-        "ADDR:PORT[,limits=POLICIES][,tls=off] for operators alone: administrators have their rights only there, and "
-        "/metrics is only there",
-        config_admin_listen_is_good),
+    CHECKED("admin-listen", admin_listen, "",
+            "ADDR:PORT[,limits=POLICIES][,tls=off] address for operators: administrator permissions and /metrics are "
+            "available only there",
+            config_admin_listen_is_good),
     CHECKED("peer-listen", peer_listen, "127.0.0.1:9080",
-            "ADDR:PORT or NAME:PORT where this node listens for the others; 0.0.0.0: all addresses",
-            setting_peer_listen),
+            "ADDR:PORT or NAME:PORT on which this node listens for peers; 0.0.0.0: all addresses", setting_peer_listen),
     CHECKED("advertise", advertise, "",
-            "NAME:PORT or ADDR:PORT where the others reach this node; default: as --join names it, else its address",
+            "NAME:PORT or ADDR:PORT at which peers reach this node; default: its entry in --join, else its address",
             setting_dialed),
     CHECKED("join", join, "",
-            "A,B,C: NAME:PORT of the nodes to found a cluster with, or to join, its own too; the same on all nodes",
+            "A,B,C: NAME:PORT of the nodes to bootstrap a cluster with or to join, including this one; the same on all "
+            "nodes",
             setting_dialed),
-    CHECKED(
-        "public-url", public_url, "",
-        "https://NAME/: the cluster's one public address, the same on all nodes; links in mails are made of it, and "
-        "browsers keep a session only for its pages",
-        public_url_is_good),
+    CHECKED("public-url", public_url, "",
+            "https://NAME/: the cluster's public URL, the same on all nodes; used for links in emails, and the only "
+            "origin for browser sessions",
+            public_url_is_good),
     CHECKED("smtp-url", smtp_url, "",
-            "smtp://HOST:PORT or smtps://HOST:PORT of the server that takes the cluster's mails; default: no mails",
+            "smtp://HOST:PORT or smtps://HOST:PORT of the server for outgoing email; default: no email",
             smtp_url_is_good),
-    TEXT("smtp-user", smtp_user, "", "NAME by which that server knows the cluster"),
+    TEXT("smtp-user", smtp_user, "", "NAME for SMTP authentication"),
     TEXT("smtp-password-file", smtp_password_file, "", "FILE with the password of --smtp-user"),
-    CHECKED("mail-from", mail_from, "", "ADDRESS from which the cluster's mails come", setting_mail_from),
+    CHECKED("mail-from", mail_from, "", "ADDRESS: the sender of the cluster's emails", setting_mail_from),
     {"found", FLAG_SWITCH, MEMBER(found), .help = "deprecated: use --bootstrap", .successor = "bootstrap"},
     SWITCH("bootstrap", found,
-           "found the cluster at once, without the other nodes of --join; they join it: say this to one node, once"),
+           "bootstrap the cluster now, without waiting for the other nodes of --join; use it on one node, once"),
     TEXT("secret-file", secret_file, "",
-         "FILE with the cluster's secret, the same on all nodes (belfry secret FILE makes one)"),
-    TEXT("lost-secret", lost_secret, "", "ID of a secret that is lost: start without what it sealed"),
+         "FILE with the cluster's secret, the same on all nodes (belfry secret FILE generates one)"),
+    TEXT("lost-secret", lost_secret, "", "ID of a lost secret: start without the data that it encrypted"),
     TEXT("config", config_file, "", "FILE with these settings, as lines of name = value"),
-    CHECKED("log-level", log_level, "info", "debug, info, warn or error: these lines and worse ones", setting_level),
-    TEXT("log-file", log_file, "", "FILE instead of stderr; rotated at 64 MiB"),
+    CHECKED("log-level", log_level, "info", "minimum level to log: debug, info, warn or error", setting_level),
+    TEXT("log-file", log_file, "", "FILE to log to instead of stderr; rotated at 64 MiB"),
     CHECKED("log-mask", log_mask, "off",
-            "people's names and addresses in the log: off: as they are; mask: their beginning; token: a sign for each",
+            "how usernames and addresses are logged; off: in full; mask: only their start; token: a pseudonym for each",
             log_mask_check),
     NUMBER("log-history-mib", log_history_mib, 1, 1048576, 1024,
-           "MiB of log lines, compressed, that belfry logs can search; at most a tenth of the disk"),
-    NUMBER("log-history-days", log_history_days, 1, 36500, 30, "days for which those lines are kept"),
-    CHECKED("cors-origins", cors_origins, "", "origins that browsers may call from, separated by spaces, or *",
-            setting_origins),
+           "MiB of compressed log history that belfry logs can search; at most a tenth of the disk"),
+    NUMBER("log-history-days", log_history_days, 1, 36500, 30, "days to keep the log history"),
+    CHECKED("cors-origins", cors_origins, "", "origins allowed by CORS, separated by spaces, or *", setting_origins),
     CHECKED("limits", limits, RATE_POLICIES_DEFAULT,
-            "how many requests a client may send in how many seconds; off: no limits", setting_limits),
+            "rate limits for each client, as POLICY=REQUESTS/SECONDS; off: no limits", setting_limits),
     CHECKED("quotas", quotas, "topics=1000 file-mib=1000 file-size-mib=25",
-            "how many things an account or a community may have; off: any number", setting_quotas),
+            "quotas for each account and community; off: no quotas", setting_quotas),
     CHECKED("signup", signup, "open",
-            "who makes accounts; open: everybody; invite: who has an invitation; closed: only administrators",
+            "who can create accounts; open: anyone; invite: users with an invitation; closed: only administrators",
             setting_signup),
     CHECKED("oidc-issuer", oidc_issuer, "",
-            "URL of an OpenID Connect issuer at which people may sign in, as it writes it itself; default: none",
+            "URL of an OpenID Connect issuer for single sign-on, exactly as the issuer publishes it; default: none",
             setting_issuer),
-    TEXT("oidc-client-id", oidc_client_id, "", "ID by which the issuer knows this cluster"),
-    TEXT("oidc-client-secret-file", oidc_client_secret_file, "", "FILE with the secret that belongs to it"),
-    TEXT("oidc-name", oidc_name, "Single sign-on", "what people read on the button that leads to the issuer"),
-    CHECKED(
-        "oidc-signup", oidc_signup, "as-signup",
-        "who gets an account at the first sign-in: as-signup: as --signup says; open: everybody whom the issuer knows",
-        setting_oidc_signup),
+    TEXT("oidc-client-id", oidc_client_id, "", "ID of this cluster as the issuer's OAuth client"),
+    TEXT("oidc-client-secret-file", oidc_client_secret_file, "", "FILE with the OAuth client secret"),
+    TEXT("oidc-name", oidc_name, "Single sign-on", "label of the OpenID Connect sign-in button"),
+    CHECKED("oidc-signup", oidc_signup, "as-signup",
+            "who gets an account at their first sign-in; as-signup: follow --signup; open: every user of the issuer",
+            setting_oidc_signup),
     TEXT("oidc-admin-group", oidc_admin_group, "",
-         "members of this group (claim `groups`) are administrators; default: groups say nothing"),
+         "members of this group (claim `groups`) are administrators; default: groups are ignored"),
     CHECKED("ldap-url", ldap_url, "", "ldaps://HOST[:PORT] or ldap://HOST[:PORT] of a directory; default: none",
             directory_url_is_good),
-    TEXT("ldap-base", ldap_base, "", "ENTRY below which people are, like ou=people,dc=example,dc=org"),
+    TEXT("ldap-base", ldap_base, "", "ENTRY: the base DN of users, like ou=people,dc=example,dc=org"),
     TEXT("ldap-attribute", ldap_attribute, "uid",
-         "attribute that people sign in with; Active Directory: sAMAccountName"),
-    TEXT("ldap-user", ldap_user, "", "ENTRY that searches the directory; default: everybody may"),
+         "attribute that holds the username; Active Directory: sAMAccountName"),
+    TEXT("ldap-user", ldap_user, "", "ENTRY: the bind DN for searches; default: anonymous"),
     TEXT("ldap-password-file", ldap_password_file, "", "FILE with the password of --ldap-user"),
-    TEXT("ldap-name", ldap_name, "Company directory", "what people read on the button"),
+    TEXT("ldap-name", ldap_name, "Company directory", "label of the LDAP sign-in button"),
     TEXT("ldap-admin-group", ldap_admin_group, "",
-         "ENTRY of the group whose members are administrators; default: groups say nothing"),
+         "ENTRY: the DN of the group whose members are administrators; default: groups are ignored"),
     CHECKED("trusted-proxies", trusted_proxies, "",
-            "A,B/BITS,C: addresses and networks of proxies, which are believed when they say whose request it is",
+            "A,B/BITS,C: addresses and networks of reverse proxies that are trusted to report the client's address",
             setting_networks),
     CHECKED("webhook-allow", webhook_allow, "",
-            "A,B/BITS,C: addresses and networks that webhooks may reach beside the public Internet", setting_networks),
+            "A,B/BITS,C: private addresses and networks that webhooks may reach (exceptions to SSRF protection)",
+            setting_networks),
     CHECKED("otlp-url", otlp_url, "",
             "URL of an OpenTelemetry collector for traces, like http://10.0.0.9:4318/v1/traces", setting_url),
     NUMBER("trace-one-in", trace_one_in, 0, 1000000000, 0,
-           "trace one of so many requests, beside those that their callers want to see; 0: no others"),
-    NUMBER("workers", workers, 1, 64, 0, "threads that serve requests; default: one for each core but one"),
-    NUMBER("partitions", partitions, 1, 256, 16, "partitions of the data; fixed when the cluster is founded"),
+           "sample one in this many requests, in addition to those that their callers sample; 0: only those"),
+    NUMBER("workers", workers, 1, 64, 0, "threads that serve requests; default: the number of cores minus one"),
+    NUMBER("partitions", partitions, 1, 256, 16, "number of data partitions; fixed at bootstrap"),
     NUMBER("election-timeout-ms", election_timeout_ms, 50, 60000, 200,
-           "who hears no leader for so long asks for an election"),
-    NUMBER("heartbeat-ms", heartbeat_ms, 10, 10000, 50, "a leader gives a sign of life so often"),
+           "a follower starts an election after this long without contact to a leader"),
+    NUMBER("heartbeat-ms", heartbeat_ms, 10, 10000, 50, "interval between a leader's heartbeats"),
     NUMBER("replace-after-s", replace_after_s, 1, 31536000, 10,
-           "a healthy learner takes the vote of a voter that is silent for this long"),
+           "a healthy learner replaces a voter that is unreachable for this long"),
     CHECKED("balance", balance, "weighted_response_time",
-            "who hashes a password: round_robin, least_connections or weighted_response_time", setting_balance),
-    NUMBER("argon2-memory-kib", argon2_memory_kib, 8, 4194304, 7168, "memory that hashing a password takes"),
-    NUMBER("argon2-passes", argon2_passes, 1, 64, 5, "passes over that memory"),
+            "load balancing of password hashing: round_robin, least_connections or weighted_response_time",
+            setting_balance),
+    NUMBER("argon2-memory-kib", argon2_memory_kib, 8, 4194304, 7168, "Argon2 memory cost of a password hash"),
+    NUMBER("argon2-passes", argon2_passes, 1, 64, 5, "Argon2 iterations of a password hash"),
     NUMBER("mailbox-limit", mailbox_limit, 1, 65536, LIMIT_MAILBOX,
-           "commands that may wait for one account, topic or other actor; further ones get 503"),
+           "maximum queued commands for one account, topic or other actor; further ones get 503"),
     NUMBER("actor-idle-ms", actor_idle_ms, 10, 86400000, LIMIT_ACTOR_IDLE_MS,
-           "an actor without work leaves the memory after this time"),
+           "an idle actor is evicted from memory after this time"),
     NUMBER("max-connections", max_connections, 1, 1000000, LIMIT_CONNECTIONS,
-           "connections that each worker keeps open; further ones are closed"),
+           "maximum open connections for each worker; further ones are closed"),
     {"durable-interval-ms", FLAG_NUMBER, MEMBER(durable_interval_ms), 10, 3600000, LIMIT_DURABLE_MS,
      .help = "deprecated: use --checkpoint-interval-ms", .successor = "checkpoint-interval-ms"},
     NUMBER("checkpoint-interval-ms", durable_interval_ms, 10, 3600000, LIMIT_DURABLE_MS,
            "time between checkpoints of the state file"),
     NUMBER("sync-gap-us", sync_gap_us, 0, 20000, LIMIT_SYNC_GAP_US,
-           "least time from one sync of the log to the next, while writes share them"),
+           "minimum time between syncs of the write-ahead log under load (group commit)"),
     NUMBER("state-quota-mib", state_quota_mib, 0, 1048576, 0,
-           "with a larger state file, only deletions are taken; 0: any size"),
+           "above this size of the state file, only deletions are accepted; 0: no limit"),
     NUMBER("disk-reserve-mib", disk_reserve_mib, 0, 1048576, LIMIT_DISK_RESERVE_MIB,
-           "with less room on the disk, only deletions are taken"),
+           "with less free disk space, only deletions are accepted"),
     NUMBER("log-segment-mib", log_segment_mib, LIMIT_SEGMENT_MIB_MIN, 1024, LIMIT_SEGMENT_MIB,
-           "size of each file of the replicated log"),
+           "size of each segment file of the write-ahead log"),
     NUMBER("log-keep-mib", log_keep_mib, 0, 1048576, LIMIT_LOG_KEEP_MIB,
-           "MiB of the replicated log that are kept for nodes that lag; at most a tenth of the disk"),
+           "MiB of the write-ahead log kept for lagging replicas; at most a tenth of the disk"),
     TEXT("backup-dir", backup_dir, "",
-         "DIR, or s3://BUCKET/PREFIX: where backups are made, on a schedule and by POST /v1/cluster/backup"),
-    TEXT("backup-key-file", backup_key_file, "", "FILE with their key (belfry secret FILE)"),
-    TEXT("s3-endpoint", s3_endpoint, "", "URL of the storage of s3://; default: AWS_ENDPOINT_URL, or that of AWS"),
-    TEXT("s3-region", s3_region, "", "its region; default: AWS_REGION, or us-east-1"),
+         "DIR or s3://BUCKET/PREFIX for scheduled backups and those of POST /v1/cluster/backup"),
+    TEXT("backup-key-file", backup_key_file, "", "FILE with the backups' encryption key (belfry secret FILE)"),
+    TEXT("s3-endpoint", s3_endpoint, "", "URL of the S3 endpoint; default: AWS_ENDPOINT_URL, or AWS"),
+    TEXT("s3-region", s3_region, "", "S3 region; default: AWS_REGION, or us-east-1"),
     TEXT("s3-credentials-file", s3_credentials_file, "",
          "FILE with aws_access_key_id and aws_secret_access_key; default: the variables AWS_ACCESS_KEY_ID and "
          "AWS_SECRET_ACCESS_KEY"),
     TEXT("minitwit-key-file", minitwit_key_file, "",
-         "FILE with the password of minitwit-api's clients (belfry secret FILE); default: the public one, from this "
-         "machine alone"),
-    TEXT("web-root", web_root, "", "DIR with the built web client of Beep: listeners with facade=beep serve it, too"),
-    CHECKED(
-        "call-address", call_address, "",
-        "IP address of this node for the sound and pictures of calls; default: the one that the client's socket came "
-        "to, or for clients of other nodes the one that it has among the nodes",
-        setting_address),
+         "FILE with the password of minitwit-api's clients (belfry secret FILE); default: the well-known one, accepted "
+         "from this machine only"),
+    TEXT("web-root", web_root, "", "DIR with Beep's built web client, served by listeners with facade=beep"),
+    CHECKED("call-address", call_address, "",
+            "IP address of this node for the audio and video of calls; default: the address that the client's socket "
+            "connected to, or the peer address for clients of other nodes",
+            setting_address),
     CHECKED("media-server-url", media_server_url, "",
-            "URL of a Jitsi Meet, to which people are led when a call is full", setting_url),
-    TEXT("media-server-app", media_server_app, "belfry", "the app id that it expects in tokens"),
+            "URL of a Jitsi Meet server to which users are sent when a call is full", setting_url),
+    TEXT("media-server-app", media_server_app, "belfry", "app id for the Jitsi Meet tokens"),
     TEXT("media-server-secret-file", media_server_secret_file, "",
-         "FILE with the secret of its tokens; default: people get none"),
+         "FILE with the secret that signs Jitsi Meet tokens; default: no tokens"),
     TEXT("tls-cert-file", tls_cert_file, "",
-         "FILE (PEM) with this node's certificate and those that lead to its root: then clients speak TLS, but where "
-         "--listen says tls=off"),
-    TEXT("tls-key-file", tls_key_file, "", "FILE (PEM) with the certificate's key; default: it is in --tls-cert-file"),
+         "FILE (PEM) with this node's certificate chain; enables TLS, except on listeners with tls=off"),
+    TEXT("tls-key-file", tls_key_file, "",
+         "FILE (PEM) with the certificate's private key; default: read from --tls-cert-file"),
     TEXT("tls-client-ca-file", tls_client_ca_file, "",
-         "FILE (PEM) of certificates: each client must show one that these have signed"),
+         "FILE (PEM) with CA certificates for mutual TLS: each client must present a certificate that they signed"),
     NUMBER("hsts-max-age-s", hsts_max_age_s, 0, 63072000, 0,
-           "browsers that came by https come back only by https, for so long; 0: they are not told"),
+           "max-age of the Strict-Transport-Security header; 0: no such header"),
     NUMBER("signing-key-every-s", signing_key_every_s, 0, 3153600000, 7776000,
-           "so often a new key begins to sign access tokens; 0: only with another secret"),
-    NUMBER("backup-every-s", backup_every_s, 0, 31536000, 0, "seconds between backups; 0: only when asked for"),
-    NUMBER("backup-keep", backup_keep, 1, 100000, 7, "so many backups are kept, and older ones deleted"),
+           "rotation interval of the key that signs access tokens; 0: only when the secret changes"),
+    NUMBER("backup-every-s", backup_every_s, 0, 31536000, 0, "seconds between backups; 0: only on request"),
+    NUMBER("backup-keep", backup_keep, 1, 100000, 7, "number of backups to keep; older ones are deleted"),
     NUMBER("verify-backups", verify_backups, 0, 100000, 0,
-           "restore one of so many backups as a drill, and check it; 0: none"),
-    SWITCH("print-config", print_config, "print the settings that apply, as lines of a config file, and stop"),
-    SWITCH("example-config", example_config, "print a config file that explains every setting, and stop"),
-    SWITCH("check-config", check_config, "say all that a start would refuse, one line each, and stop"),
+           "restore and verify one in this many backups as a drill; 0: none"),
+    SWITCH("print-config", print_config, "print the effective settings as a config file, and exit"),
+    SWITCH("example-config", example_config, "print a config file that explains every setting, and exit"),
+    SWITCH("check-config", check_config, "report each problem that would prevent a start, and exit"),
 };
 _Static_assert(ARRAY_LEN(flags) <= CONFIG_SETTINGS, "each has its place in said");
 
@@ -386,7 +383,7 @@ static void from_line(struct reading *in, char *line)
     if (value.ptr == NULL || flag == NULL) {
         buf_printf(in->refused, "%s:%u: '%.*s' %s\n", in->config->config_file, in->said - SAID_LINE, (int)name.len,
                    (const char *)name.ptr,
-                   value.ptr == NULL ? "is not 'name = value'" : "is no setting; belfry serve --help lists them");
+                   value.ptr == NULL ? "is not 'name = value'" : "is not a setting; belfry serve --help lists them");
         return;
     }
     value = bytes_trim(value);
@@ -436,7 +433,7 @@ static void from_flags(struct config *config, int argc, char **argv, bool only_c
         } else if (!only_config) {
             buf_printf(refused, "'%s' %s\n", argv[i],
                        flag != NULL ? "needs a value"
-                       : dashes     ? "is no setting; belfry serve --help lists them"
+                       : dashes     ? "is not a setting; belfry serve --help lists them"
                                     : "is not --NAME VALUE");
         }
     }
@@ -484,7 +481,8 @@ static void check_listen(const struct config *config, unsigned i, struct buf *re
     config_listen_get(config, i, &listen);
     const char *name = listen.admin ? "admin-listen" : "listen";
     if (listen.cert[0] != 0 && config->tls_cert_file[0] == 0) {
-        config_refuse(config, refused, name, "cert= needs --tls-cert-file: for clients that ask for no such name");
+        config_refuse(config, refused, name,
+                      "cert= needs --tls-cert-file, the default for clients that request another name");
     }
     if (listen.goes_home && config->public_url[0] == 0) {
         config_refuse(config, refused, name, "redirect needs --public-url, or an address: redirect=https://HOST");
@@ -522,15 +520,14 @@ bool config_load_tls(const struct config *config, struct ssl_ctx_st **out, char 
 static void check_identities(const struct config *config, struct buf *refused)
 {
     if (config->oidc_issuer[0] != 0 && (config->oidc_client_id[0] == 0 || config->public_url[0] == 0)) {
-        config_refuse(config, refused, "oidc-issuer",
-                      "needs --oidc-client-id and --public-url: who asks the issuer, and where it sends people back");
+        config_refuse(config, refused, "oidc-issuer", "needs --oidc-client-id, and --public-url for the redirect URI");
     }
     if (config->ldap_url[0] != 0 && (config->ldap_base[0] == 0 || config->ldap_attribute[0] == 0)) {
-        config_refuse(config, refused, "ldap-url", "needs --ldap-base: where people are in the directory");
+        config_refuse(config, refused, "ldap-url", "needs --ldap-base, the base DN of users");
     }
     if ((config->ldap_user[0] != 0) != (config->ldap_password_file[0] != 0)) {
         config_refuse(config, refused, config->ldap_user[0] != 0 ? "ldap-user" : "ldap-password-file",
-                      "--ldap-user and --ldap-password-file belong together");
+                      "--ldap-user and --ldap-password-file must be set together");
     }
 }
 
@@ -541,17 +538,17 @@ static void check_together(const struct config *config, struct buf *refused)
         check_listen(config, i, refused);
     }
     if (config->tls_cert_file[0] == 0 && config->tls_key_file[0] != 0) {
-        config_refuse(config, refused, "tls-key-file", "needs --tls-cert-file: the certificate that it belongs to");
+        config_refuse(config, refused, "tls-key-file", "needs --tls-cert-file, the key's certificate");
     }
     if (config->tls_cert_file[0] == 0 && config->tls_client_ca_file[0] != 0) {
-        config_refuse(config, refused, "tls-client-ca-file", "needs --tls-cert-file: only TLS has certificates");
+        config_refuse(config, refused, "tls-client-ca-file", "needs --tls-cert-file: client certificates require TLS");
     }
     if (config->smtp_url[0] != 0 && (config->mail_from[0] == 0 || config->public_url[0] == 0)) {
-        config_refuse(config, refused, "smtp-url", "needs --mail-from and --public-url: whom and where mails name");
+        config_refuse(config, refused, "smtp-url", "needs --mail-from, and --public-url for links in emails");
     }
     if ((config->smtp_user[0] != 0) != (config->smtp_password_file[0] != 0)) {
         config_refuse(config, refused, config->smtp_user[0] != 0 ? "smtp-user" : "smtp-password-file",
-                      "--smtp-user and --smtp-password-file belong together");
+                      "--smtp-user and --smtp-password-file must be set together");
     }
     if (config->media_server_secret_file[0] != 0 && config->media_server_url[0] == 0) {
         config_refuse(config, refused, "media-server-secret-file", "needs --media-server-url");
@@ -561,10 +558,10 @@ static void check_together(const struct config *config, struct buf *refused)
         config_refuse(config, refused, "backup-dir", "needs --backup-key-file: backups are encrypted");
     }
     if (config->backup_every_s > 0 && config->backup_dir[0] == 0) {
-        config_refuse(config, refused, "backup-every-s", "needs --backup-dir: where they are made");
+        config_refuse(config, refused, "backup-every-s", "needs --backup-dir, where backups are stored");
     }
     if (config->verify_backups > 0 && config->backup_dir[0] == 0) {
-        config_refuse(config, refused, "verify-backups", "needs --backup-dir: where they are made");
+        config_refuse(config, refused, "verify-backups", "needs --backup-dir, where backups are stored");
     }
     if (config->heartbeat_ms * 2 > config->election_timeout_ms) {
         config_refuse(config, refused, "heartbeat-ms", "%lld is more than half of --election-timeout-ms, %lld",
@@ -645,10 +642,8 @@ void config_print(const struct config *config, struct buf *out)
 
 void config_example(struct buf *out)
 {
-    buf_add_str(
-        out,
-        "# Settings of belfry serve. Remove the # in front of a line to change it; the values here are the defaults.\n"
-        "# belfry serve --config FILE --check-config says what is wrong in it.\n");
+    buf_add_str(out, "# Settings of belfry serve, with their defaults. Uncomment a line to change it.\n"
+                     "# Check this file with: belfry serve --config FILE --check-config\n");
     for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
         if (flags[i].type != FLAG_SWITCH && flags[i].successor == NULL && strcmp(flags[i].name, "config") != 0) {
             buf_printf(out, "\n# %s%s\n#%s = ", flags[i].help, is_live(&flags[i]) ? " (changes on SIGHUP)" : "",
@@ -675,10 +670,10 @@ void config_help(struct buf *out)
         }
         buf_add_str(out, is_live(&flags[i]) ? " *\n" : "\n");
     }
-    buf_add_str(
-        out,
-        "\nIn parentheses: what applies if you say nothing. Each setting can also stand in the environment "
-        "(--log-level is\nBELFRY_LOG_LEVEL), or in the file that --config names (log-level = warn). The command line "
-        "counts most, the file least.\n"
-        "*: on SIGHUP belfry reads the file again, and takes these over. The others need a restart.\n");
+    buf_add_str(out,
+                "\n"
+                "Defaults are in parentheses. Each setting can also be set in the environment (--log-level is "
+                "BELFRY_LOG_LEVEL), or\n"
+                "in the --config file (log-level = warn). Flags override the environment, which overrides the file.\n"
+                "*: reloaded from the file on SIGHUP. The others need a restart.\n");
 }

@@ -86,14 +86,14 @@ static bool take_option(struct config_listen *listen, struct bytes name, struct 
 /* What is wrong with options that are good alone; NULL: nothing. */
 static const char *find_fault(const struct config_listen *listen)
 {
-    return listen->host[0] != 0 && !is_host(listen->host) ? "host= needs the name of a host, without a port"
-           : listen->cert[0] != 0 && listen->host[0] == 0 ? "cert= needs host=: the name that it is for"
-           : listen->key[0] != 0 && listen->cert[0] == 0  ? "key= needs cert=: the certificate that it belongs to"
-           : listen->cert[0] != 0 && !listen->tls         ? "cert= does not go with tls=off"
+    return listen->host[0] != 0 && !is_host(listen->host) ? "host= needs a host name, without a port"
+           : listen->cert[0] != 0 && listen->host[0] == 0 ? "cert= needs host=, the name that the certificate is for"
+           : listen->key[0] != 0 && listen->cert[0] == 0  ? "key= needs cert=, the key's certificate"
+           : listen->cert[0] != 0 && !listen->tls         ? "cert= cannot be combined with tls=off"
            : listen->redirect[0] != 0 && !is_origin(listen->redirect)
-               ? "redirect= needs http://HOST or https://HOST, with nothing behind it"
+               ? "redirect= needs http://HOST or https://HOST, without a path"
            : listen->host[0] != 0 && listen->facade != NULL && listen->facade->plain
-               ? "clients of this facade name no host: it needs a port of its own"
+               ? "clients of this facade send no host name: it needs a port of its own"
                : NULL;
 }
 
@@ -185,9 +185,9 @@ bool config_listen_fits(const struct config_listen *listen, const struct config_
     if (!shares && config_listen_is_taken(listen->address, before->address)) {
         buf_printf(why, "%s is taken by --listen %s", listen->address, before->address);
     } else if (shares && listen->tls != before->tls) {
-        buf_printf(why, "%s: either all names on a port speak TLS, or none", listen->address);
+        buf_printf(why, "%s: all hosts on a port must use TLS, or none", listen->address);
     } else if (one_host && (strcmp(listen->cert, before->cert) != 0 || strcmp(listen->key, before->key) != 0)) {
-        buf_printf(why, "%s has two certificates: give it the same one everywhere", listen->host);
+        buf_printf(why, "%s has two certificates: use the same one on all its listeners", listen->host);
     } else {
         return true;
     }

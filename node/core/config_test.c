@@ -117,7 +117,7 @@ static void test_all_that_is_refused_is_named_with_its_place(void **state)
                 {"listen = 127.0.0.1:1,facade=no", "the facades are remindme tasks beanstalkd"},
                 {"peer-listen = 10.0.0.1", "peer-listen: '10.0.0.1' has no port"},
                 {"join = h1:1,h2", "join: 'h2' has no port"},
-                {"public-url = https://a.example/x", "public-url: 'https://a.example/x' is not the address that"},
+                {"public-url = https://a.example/x", "public-url: 'https://a.example/x' is not a URL as browsers"},
                 {"public-url = https://A.example", "public-url: "},
                 {"public-url = https://a.example:443/", "public-url: "},
                 {"public-url = http://a.example:80", "public-url: "},
@@ -125,14 +125,14 @@ static void test_all_that_is_refused_is_named_with_its_place(void **state)
                 {"public-url = wss://a.example", "public-url: "},
                 {"public-url = https://", "public-url: "},
                 {"public-url = *", "public-url: "},
-                {"advertise = 0.0.0.0:9080", "advertise: '0.0.0.0:9080' is where a node listens"},
+                {"advertise = 0.0.0.0:9080", "advertise: '0.0.0.0:9080' is a listen address"},
                 {"cors-origins = https://A.example", "cors-origins: "},
                 {"listen = 127.0.0.1:9080", "listen: 127.0.0.1:9080 is taken by --peer-listen 127.0.0.1:9080"},
                 {"backup-every-s = 60", "backup-every-s: needs --backup-dir"},
                 {"verify-backups = 1", "verify-backups: needs --backup-dir"},
                 {"backup-dir = /tmp", "backup-dir: needs --backup-key-file"},
                 {"heartbeat-ms = 150", "heartbeat-ms: 150 is more than half of --election-timeout-ms, 200"},
-                {"log_level = info", "'log_level' is no setting"},
+                {"log_level = info", "'log_level' is not a setting"},
                 {"workers 3", "'workers 3' is not 'name = value'"}};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         char text[256];
@@ -148,8 +148,12 @@ static void test_all_that_is_refused_is_named_with_its_place(void **state)
     assert_int_equal(setenv("BELFRY_LOG_LEVEL", "loud", 1), 0);
     assert_int_equal(parse("--config @ --balance foo --nothing --workers", &config, &refused), ERR_BAD_REQUEST);
     assert_int_equal(unsetenv("BELFRY_LOG_LEVEL"), 0);
-    static const char *const all[] = {":1: workers: ",    ":2: partitions: ",          "BELFRY_LOG_LEVEL: 'loud'",
-                                      "--balance: 'foo'", "'--nothing' is no setting", "'--workers' needs a value"};
+    static const char *const all[] = {":1: workers: ",
+                                      ":2: partitions: ",
+                                      "BELFRY_LOG_LEVEL: 'loud'",
+                                      "--balance: 'foo'",
+                                      "'--nothing' is not a setting",
+                                      "'--workers' needs a value"};
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
         assert_non_null(strstr((const char *)refused.ptr, all[i]));
     }
@@ -169,23 +173,23 @@ static void test_addresses_that_do_not_fit_together(void **state)
     struct buf refused = {0};
     static const struct {
         const char *flags, *says;
-    } rows[] = {
-        {"--listen 127.0.0.1:1 --listen 127.0.0.1:1", "127.0.0.1:1 is taken by --listen"},
-        {"--listen 127.0.0.1:1,host=a --listen 127.0.0.1:1,host=A", "is taken by --listen"},
-        {"--listen 127.0.0.1:1,host=a --listen 0.0.0.0:1,host=b", "is taken by --listen"},
-        {"--listen 127.0.0.1:1,host=a --listen 127.0.0.1:1,facade=beanstalkd", "is taken by --listen"},
-        {"--listen 127.0.0.1:1 --admin-listen 127.0.0.1:1", "--admin-listen: 127.0.0.1:1 is taken by --listen"},
-        {"--admin-listen 127.0.0.1:1,facade=tasks", "--admin-listen: only limits= and tls=off can follow"},
-        {"--listen 127.0.0.1:1,host=a,facade=beanstalkd", "it needs a port of its own"},
-        {"--listen 127.0.0.1:1,host=a:80", "host= needs the name of a host"},
-        {"--listen 127.0.0.1:1,redirect", "redirect needs --public-url"},
-        {"--listen 127.0.0.1:1,cert=/a", "cert= needs host="},
-        {"--listen 127.0.0.1:1,host=a,key=/a", "key= needs cert="},
-        {"--listen 127.0.0.1:1,host=a,cert=/a", "cert= needs --tls-cert-file"},
-        {"--listen 127.0.0.1:1,host=a,cert=/a,tls=off", "cert= does not go with tls=off"},
-        {"--tls-cert-file /c --listen 127.0.0.1:1,host=a --listen 127.0.0.1:1,tls=off", "either all names on a port"},
-        {"--tls-cert-file /c --listen 127.0.0.1:1,host=a,cert=/a --listen 127.0.0.1:2,host=a",
-         "a has two certificates"}};
+    } rows[] = {{"--listen 127.0.0.1:1 --listen 127.0.0.1:1", "127.0.0.1:1 is taken by --listen"},
+                {"--listen 127.0.0.1:1,host=a --listen 127.0.0.1:1,host=A", "is taken by --listen"},
+                {"--listen 127.0.0.1:1,host=a --listen 0.0.0.0:1,host=b", "is taken by --listen"},
+                {"--listen 127.0.0.1:1,host=a --listen 127.0.0.1:1,facade=beanstalkd", "is taken by --listen"},
+                {"--listen 127.0.0.1:1 --admin-listen 127.0.0.1:1", "--admin-listen: 127.0.0.1:1 is taken by --listen"},
+                {"--admin-listen 127.0.0.1:1,facade=tasks", "--admin-listen: only limits= and tls=off can follow"},
+                {"--listen 127.0.0.1:1,host=a,facade=beanstalkd", "it needs a port of its own"},
+                {"--listen 127.0.0.1:1,host=a:80", "host= needs a host name"},
+                {"--listen 127.0.0.1:1,redirect", "redirect needs --public-url"},
+                {"--listen 127.0.0.1:1,cert=/a", "cert= needs host="},
+                {"--listen 127.0.0.1:1,host=a,key=/a", "key= needs cert="},
+                {"--listen 127.0.0.1:1,host=a,cert=/a", "cert= needs --tls-cert-file"},
+                {"--listen 127.0.0.1:1,host=a,cert=/a,tls=off", "cert= cannot be combined with tls=off"},
+                {"--tls-cert-file /c --listen 127.0.0.1:1,host=a --listen 127.0.0.1:1,tls=off",
+                 "all hosts on a port must use TLS"},
+                {"--tls-cert-file /c --listen 127.0.0.1:1,host=a,cert=/a --listen 127.0.0.1:2,host=a",
+                 "a has two certificates"}};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         assert_int_equal(parse(rows[i].flags, &config, &refused), ERR_BAD_REQUEST);
         assert_non_null(strstr((const char *)refused.ptr, rows[i].says));

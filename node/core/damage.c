@@ -19,7 +19,7 @@ struct damage {
     atomic_bool *partitions;
 };
 
-static const char *const names[DAMAGE_PARTS] = {"identity", "durable point", "state", "log"};
+static const char *const names[DAMAGE_PARTS] = {"identity", "checkpoint", "state", "log"};
 
 struct damage *damage_new(unsigned partitions)
 {

@@ -36,7 +36,7 @@ enum err format_check(const char *dir, char *why, size_t why_cap)
         return ERR_CONFLICT;
     }
     disk_path(dir, "format", path);
-    (void)snprintf(why, why_cap, "the file %.300s/format is damaged or missing", dir);
+    (void)snprintf(why, why_cap, "the file %.300s/format is corrupt or missing", dir);
     enum err err = disk_load(disk_posix(), path, FILE_MAX, &text);
     buf_add_char(&text, 0);
     if (err == OK && (sscanf((const char *)text.ptr, "%9u\n%n", &format, &end) != 1 || text.ptr[end] != 0)) {
@@ -45,8 +45,8 @@ enum err format_check(const char *dir, char *why, size_t why_cap)
     buf_free(&text);
     if (err == OK && format > FORMAT) {
         (void)snprintf(why, why_cap,
-                       "%.300s has files of format %u, belfry %s knows %d: start the newer one; the data is whole", dir,
-                       format, version_release(), FORMAT);
+                       "%.300s has data format %u, belfry %s supports %d: start the newer release; the data is intact",
+                       dir, format, version_release(), FORMAT);
         return ERR_CONFLICT;
     }
     return err == ERR_TOO_LARGE || (err == OK && format == 0) ? ERR_CORRUPT : err;

@@ -17,11 +17,11 @@ static const struct {
     const char *name, *help;
 } times[METRICS_TIMES] = {
     [TIME_COMMIT] = {"belfry_commit_seconds",
-                     "Time from a command's proposal by this node as the leader until it is applied here."},
-    [TIME_HASH_WAIT] = {"belfry_hash_wait_seconds", "Time that a password waits here for a process that hashes it."},
+                     "Commit latency: from this node's proposal of a command as leader until it is applied here."},
+    [TIME_HASH_WAIT] = {"belfry_hash_wait_seconds", "Time that a password waits for a hashing process on this node."},
     [TIME_DELIVERY] = {"belfry_queue_delivery_seconds",
-                       "Time from when a message may be received until a consumer gets it for the first time."},
-    [TIME_WEBHOOK] = {"belfry_webhook_seconds", "Time until a webhook's server has answered, or has failed to."}};
+                       "Time from when a message becomes available until its first delivery."},
+    [TIME_WEBHOOK] = {"belfry_webhook_seconds", "Duration of webhook requests, including failed ones."}};
 
 /* The latencies of one route and method, by status class. */
 struct latencies {
@@ -188,7 +188,7 @@ void metrics_histogram(struct buf *out, const char *name, const char *labels, co
 
 static void write_requests(const struct metrics *metrics, struct buf *out)
 {
-    metrics_head(out, "belfry_http_requests_total", "counter", "HTTP requests answered.");
+    metrics_head(out, "belfry_http_requests_total", "counter", "HTTP requests served.");
     for (unsigned r = 0; r < metrics->routes; r++) {
         for (unsigned m = 0; m < METHODS; m++) {
             for (unsigned s = 0; s < STATUSES; s++) {
@@ -227,9 +227,8 @@ static void write_latencies(const struct metrics *metrics, const char *name, uns
 static void write_times(const struct metrics *metrics, struct buf *out)
 {
     static const char name[] = "belfry_http_request_duration_seconds";
-    metrics_head(
-        out, name, "histogram",
-        "Time from the end of a request's head to its answer; not of those that waited for something to happen.");
+    metrics_head(out, name, "histogram",
+                 "Request latency, from the end of the headers to the response; long polls and streams are excluded.");
     for (unsigned r = 0; r < metrics->routes; r++) {
         for (unsigned m = 0; m < METHODS; m++) {
             write_latencies(metrics, name, r, (enum method)m, out);

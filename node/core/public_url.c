@@ -27,10 +27,9 @@ bool public_url_is_good(const char *text, struct buf *why)
     (void)snprintf(copy, sizeof copy, "%.*s", (int)url.len, (const char *)url.ptr);
     bool good = web && url.len < sizeof copy && strchr(copy, ' ') == NULL && cors_are_origins(copy) &&
                 !ends_with(url, tls ? ":443" : ":80");
-    buf_printf(
-        why,
-        "'%s' is not the address that browsers show, like https://belfry.example.org/: in small letters, without "
-        "a path, and without the port if it is 443 for https or 80 for http",
-        text);
+    buf_printf(why,
+               "'%s' is not a URL as browsers show it, like https://belfry.example.org/: lowercase, without a path, "
+               "and without the default port (443 for https, 80 for http)",
+               text);
     return good || text[0] == 0;
 }

@@ -46,8 +46,8 @@ bool rate_policies_parse(const char *text, struct rate_policies *policies, struc
     while (rest.len > 0) {
         struct bytes word = bytes_cut(&rest, ' ');
         if (word.len > 0 && !set_one(word, policies)) {
-            buf_printf(why, "'%.*s' is not off, or requests in so many seconds like " RATE_POLICIES_DEFAULT,
-                       (int)word.len, (const char *)word.ptr);
+            buf_printf(why, "'%.*s' is not off, or POLICY=REQUESTS/SECONDS like " RATE_POLICIES_DEFAULT, (int)word.len,
+                       (const char *)word.ptr);
             return false;
         }
     }

@@ -50,7 +50,8 @@ enum err sealed_read_given(const struct config *config, struct secrets *out, cha
         }
         return err;
     }
-    (void)snprintf(why, why_cap, "%.200s is not loopback: peers there need --secret-file (belfry secret FILE)",
+    (void)snprintf(why, why_cap,
+                   "%.200s is not loopback: peers on other machines need --secret-file (belfry secret FILE)",
                    config->peer_listen);
     return is_loopback(config->peer_listen) ? OK : ERR_FORBIDDEN;
 }
@@ -64,12 +65,12 @@ enum err sealed_read_own(const char *data, struct secrets *out)
 
 void sealed_explain_own(const char *data, enum err err, char *why, size_t why_cap)
 {
-    char path[PATH_MAX], reason[128] = "it is damaged";
+    char path[PATH_MAX], reason[128] = "it is corrupt";
     disk_path(data, SEALED_OWN_SECRET, path);
     if (err != ERR_CORRUPT) { /* a new secret, as key_file_explain suggests, would open nothing */
         key_file_explain(path, err, reason, sizeof reason);
     }
-    (void)snprintf(why, why_cap, "the secret %.300s cannot be made or read: %s", path, reason);
+    (void)snprintf(why, why_cap, "the secret %.300s cannot be created or read: %s", path, reason);
 }
 
 static bool is_alone(const struct node *node)
@@ -116,7 +117,7 @@ enum err sealed_open(struct node *node, char *why, size_t why_cap)
     char path[PATH_MAX];
     TRY(sealed_read_given(&node->config, &node->secrets, why, why_cap));
     disk_path(data, SEALED_OWN_SECRET, path);
-    (void)snprintf(why, why_cap, "the secret %.300s cannot be made or read", path);
+    (void)snprintf(why, why_cap, "the secret %.300s cannot be created or read", path);
     TRY(link_given(&node->config));
     bool go_by_own = node->secrets.len == 0 && is_alone(node);
     enum err err = sealed_read_own(data, &own);
@@ -132,8 +133,8 @@ enum err sealed_open(struct node *node, char *why, size_t why_cap)
         node->secrets = own;
     }
     if (node->secrets.len == 0) {
-        log_text(node->log, LOG_WARN, "no --secret-file: for trying out alone",
-                 "whoever reaches %s is a member, and whoever copies %s can sign tokens", node->config.peer_listen,
+        log_text(node->log, LOG_WARN, "no --secret-file: not safe for production",
+                 "anyone who can reach %s can join, and anyone who copies %s can sign tokens", node->config.peer_listen,
                  data);
     }
     node->seals = seals_new(&node->secrets, &own);
@@ -196,11 +197,11 @@ enum err sealed_add_key(struct node *node, struct bytes packed)
     } else if (err == ERR_FORBIDDEN) {
         id_text(seals_id(key.secret), id);
         atomic_store(&node->unopened, number_of(seals_id(key.secret)));
-        log_text(node->log, LOG_INFO, "a signing key is not used",
-                 "it was sealed with the secret %s, which is not given", id);
+        log_text(node->log, LOG_INFO, "signing key ignored",
+                 "it was encrypted with the secret %s, which is not configured", id);
         err = OK;
     } else {
-        log_text(node->log, LOG_ERROR, "a signing key is not used", "it was changed after it was sealed");
+        log_text(node->log, LOG_ERROR, "signing key ignored", "it was modified after it was encrypted");
         err = OK;
     }
     buf_wipe(&secret);
@@ -222,12 +223,10 @@ enum err sealed_check(struct node *node, char *why, size_t why_cap)
     struct seals *open = seals_new(&none, &none); /* a key that was tried without a secret is good with one, too */
     bool meant = number == number_of(seals_current(open)) || strcmp(node->config.lost_secret, missing) == 0;
     seals_free(open);
-    (void)snprintf(
-        why, why_cap,
-        "the secrets in %.100s were sealed with the secret %s, and %s is given: start it with the --secret-file "
-        "of before; if the cluster has changed its secret since, with the line of before behind the new one; or, if "
-        "that "
-        "is lost for good, with --lost-secret %s (tokens that it signed end)",
-        node->config.data, missing, given, missing);
+    (void)snprintf(why, why_cap,
+                   "the secrets in %.100s were encrypted with the secret %s, but %s is configured: start with the "
+                   "previous --secret-file; if the cluster's secret was rotated, put the old line after the new one; "
+                   "if it is permanently lost, use --lost-secret %s (its tokens become invalid)",
+                   node->config.data, missing, given, missing);
     return meant ? OK : ERR_FORBIDDEN;
 }

@@ -39,7 +39,7 @@ bool setting_dialed(const char *value, struct buf *why)
     for (const char *peer = strtok_r(copy, ", ", &rest); peer != NULL && good; peer = strtok_r(NULL, ", ", &rest)) {
         good = is_address(peer, &address, why);
         if (good && (address.port == 0 || host_port_is_any(&address))) {
-            buf_printf(why, "'%s' is where a node listens; nobody can reach it there", peer);
+            buf_printf(why, "'%s' is a listen address; peers cannot connect to it", peer);
             good = false;
         }
     }
@@ -58,7 +58,7 @@ bool setting_origins(const char *value, struct buf *why)
 {
     buf_printf(why,
                "'%s' is not * or origins as browsers write them, separated by spaces, like https://app.example.org: "
-               "in small letters, nothing behind the host and port",
+               "lowercase, with nothing after the host and port",
                value);
     return cors_are_origins(value);
 }
@@ -101,7 +101,7 @@ bool setting_oidc_signup(const char *value, struct buf *why)
 
 bool setting_issuer(const char *value, struct buf *why)
 {
-    buf_printf(why, "'%s' does not begin with https://, and leads to another machine", value);
+    buf_printf(why, "'%s' must start with https:// unless it is on this machine", value);
     return value[0] == 0 || oidc_is_safe(value);
 }
 
@@ -126,7 +126,7 @@ bool setting_networks(const char *value, struct buf *why)
 bool setting_address(const char *value, struct buf *why)
 {
     struct net_address address;
-    buf_printf(why, "'%s' is no IP address", value);
+    buf_printf(why, "'%s' is not an IP address", value);
     return value[0] == 0 || net_address_parse(bytes_str(value), &address);
 }
 

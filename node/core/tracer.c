@@ -152,8 +152,8 @@ static void on_answer(struct http_post *http)
     atomic_fetch_add(taken ? &tracer->sent : &tracer->lost, post->len);
     if (taken == tracer->fails) {
         log_text(post->node->log, taken ? LOG_INFO : LOG_WARN,
-                 taken ? "traces are sent again" : "traces are lost: the collector does not take them", "%s: %s %u",
-                 post->node->config.otlp_url, http->status == 0 ? http->why : "it answered", http->status);
+                 taken ? "trace export resumed" : "traces dropped: export to the collector failed", "%s: %s %u",
+                 post->node->config.otlp_url, http->status == 0 ? http->why : "HTTP status", http->status);
     }
     tracer->fails = !taken;
     tracer->posting = false;
@@ -205,9 +205,10 @@ void tracer_tend(struct node_worker *worker)
 void tracer_metrics(struct node *node, struct buf *out)
 {
     const struct tracer *tracer = node->tracer;
-    metrics_single(out, "belfry_spans_sent_total", "counter", "Spans that the collector of --otlp-url has taken.",
+    metrics_single(out, "belfry_spans_sent_total", "counter", "Spans accepted by the collector of --otlp-url.",
                    tracer == NULL ? 0 : (double)atomic_load(&tracer->sent));
-    metrics_single(out, "belfry_spans_lost_total", "counter", "Spans that it has not taken, or that had no room.",
+    metrics_single(out, "belfry_spans_lost_total", "counter",
+                   "Spans dropped: not accepted by the collector, or the buffer was full.",
                    tracer == NULL ? 0 : (double)atomic_load(&tracer->lost));
 }
 

@@ -114,7 +114,7 @@ void upgrade_say_outdated(const struct node *node, struct buf *out)
         buf_add_lit(out, "the cluster");
     }
     bool known = upgrade->release_version >= atomic_load(&upgrade->outdated);
-    buf_printf(out, " needs %s%s, this is %s: start the newer one; the data is whole",
+    buf_printf(out, " needs %s%s, this is %s: start the newer release; the data is intact",
                known ? "belfry " : "a later release", known ? upgrade->release : "", version_release());
     unlock(upgrade);
 }
@@ -135,7 +135,7 @@ void upgrade_learn_row(struct node *node, const struct system_members *row)
     }
     unlock(upgrade);
     if (row->version > upgrade_version(node)) {
-        log_text(node->log, LOG_INFO, "the cluster is upgraded", "all nodes know belfry %.*s", (int)row->release.len,
+        log_text(node->log, LOG_INFO, "cluster upgraded", "all nodes support belfry %.*s", (int)row->release.len,
                  (const char *)row->release.ptr);
     }
     upgrade_learn(node, (unsigned)row->version);

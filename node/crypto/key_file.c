@@ -41,14 +41,14 @@ void key_file_explain(const char *path, enum err err, char *out, size_t out_cap)
 {
     struct stat st;
     if (err == ERR_FORBIDDEN && stat(path, &st) == 0) {
-        (void)snprintf(out, out_cap, "others may read it, its mode is %04o: chmod 600, or 640 when it is root's",
+        (void)snprintf(out, out_cap, "it is readable by others (mode %04o): chmod 600, or 640 if root owns it",
                        (unsigned)st.st_mode & 07777);
         return;
     }
     (void)snprintf(out, out_cap, "%s",
-                   err == ERR_NOT_FOUND      ? "there is no such file; belfry secret FILE makes one"
-                   : err == ERR_CORRUPT      ? "it is not 64 hexadecimal digits; belfry secret FILE makes one"
-                   : access(path, R_OK) != 0 ? "this user may not read it"
+                   err == ERR_NOT_FOUND      ? "there is no such file; belfry secret FILE generates one"
+                   : err == ERR_CORRUPT      ? "it is not 64 hexadecimal digits; belfry secret FILE generates a key"
+                   : access(path, R_OK) != 0 ? "permission denied"
                                              : "it cannot be read");
 }
 

@@ -62,12 +62,12 @@ static void print_manifest(const struct backup_manifest *manifest)
     if (manifest->is_first_layout) {
         (void)puts("written by " FORMAT_FIRST_RELEASE "; `belfry restore` converts it");
     } else if (manifest->complete_ms > 0) {
-        (void)printf("everything acknowledged by %.*s is in it\n", WHEN_TEXT_BYTES, created);
+        (void)printf("contains all writes acknowledged by %.*s\n", WHEN_TEXT_BYTES, created);
     } else {
-        (void)puts("how much it lacks is not known: its node did not run, or had not heard of the others");
+        (void)puts("recovery point unknown: its node was not running, or had no contact with its peers");
     }
     if (manifest->files_lacking > 0) {
-        (void)printf("people's files that it lacks: %llu\n", (unsigned long long)manifest->files_lacking);
+        (void)printf("missing uploaded files: %llu\n", (unsigned long long)manifest->files_lacking);
     }
     for (unsigned p = 0; p < manifest->partitions; p++) {
         const struct state_partition *metadata = &manifest->books[p];
@@ -157,11 +157,11 @@ static enum err write_backup(const char *path, struct backup_output *output, con
     TRY(output->is_stream ? OK : backup_output_open(output, path, why, BACKUP_WHY_BYTES));
     enum err err = backup_send(output->file, key, state, manifest);
     if (err == ERR_CORRUPT) {
-        (void)snprintf(why, BACKUP_WHY_BYTES, "the state is damaged: no backup is made of it");
+        (void)snprintf(why, BACKUP_WHY_BYTES, "the state is corrupt: no backup was made");
     } else if (err != OK) {
         (void)snprintf(why, BACKUP_WHY_BYTES, "the backup %.200s cannot be written: %s", path,
                        err == ERR_DISK_FULL        ? strerror(ENOSPC)
-                       : ferror(output->file) != 0 ? "its file system or its reader takes no more"
+                       : ferror(output->file) != 0 ? "its file system is full, or its reader closed the pipe"
                                                    : "the data directory cannot be read");
     }
     return err == OK ? backup_output_commit(output, key, why, BACKUP_WHY_BYTES) : err;
@@ -189,7 +189,7 @@ static enum err send_backup(const struct backup_where *where, const uint8_t *key
         err = err == OK ? end : err;
     }
     if (err == ERR_CORRUPT) {
-        (void)snprintf(why, BACKUP_WHY_BYTES, "the state is damaged: no backup is made of it");
+        (void)snprintf(why, BACKUP_WHY_BYTES, "the state is corrupt: no backup was made");
     } else if (err != OK) {
         (void)snprintf(why, BACKUP_WHY_BYTES, "the backup %.200s cannot be written: %s", where->path,
                        s3_why(target.s3));
@@ -222,8 +222,8 @@ static int64_t catch_up(const char *data, archive_behind *ask_behind, struct sta
     while (!has_committed(state, partitions, applied)) {
         if (clock_boot_ms(clock_system()) > until_ms) {
             (void)fputs(
-                "belfry: this backup may lack the last writes: the node does not get them into its state's file. If "
-                "another node is ready, make one there; else restore this one with --with-log\n",
+                "belfry: this backup may lack the last writes: the node is not committing them to its state file. If "
+                "another node is ready, back that one up; otherwise restore this backup with --with-log\n",
                 stderr);
             behind_ms = -1;
             break;
@@ -246,11 +246,11 @@ static int backup(const char *data, archive_behind *ask_behind, cut_post *post, 
     enum err err = identity_read(disk_posix(), data, "identity", &identity);
     if (err != OK) {
         bool is_denied = volume_check_access(data, why, sizeof why) != OK;
-        return fail(is_denied ? why : "the data directory has no identity that can be read", err);
+        return fail(is_denied ? why : "the data directory has no readable identity", err);
     }
     bool killed;
     if (!is_usable(data, identity.partitions + 1, &killed)) {
-        return fail("the system went down, or the durable point is damaged: start the node first", ERR_CONFLICT);
+        return fail("the system crashed, or the checkpoint is corrupt: start the node first", ERR_CONFLICT);
     }
     disk_path(data, "state", state_dir);
     disk_path(data, "files", files);
@@ -274,7 +274,7 @@ static int backup(const char *data, archive_behind *ask_behind, cut_post *post, 
     if (behind_ms >= 0) { /* else nobody brings the files */
         backup_files_wait(state, &manifest);
     }
-    (void)snprintf(why, sizeof why, "the secret file of the node cannot be read: what is sealed could not be restored");
+    (void)snprintf(why, sizeof why, "the node's secret file cannot be read: encrypted data could not be restored");
     err = gather_secrets(data, &manifest.secrets);
     if (err == OK) {
         err = backup_is_remote(where->path) ? send_backup(where, key, state, &manifest, why)
@@ -287,23 +287,21 @@ static int backup(const char *data, archive_behind *ask_behind, cut_post *post, 
         print_manifest(&manifest);
     }
     if (err == OK && behind_ms > LATE_MS) {
-        (void)fprintf(
-            stderr,
-            "belfry: this backup is %lld s old already: the node does not hear of what the others do. If another "
-            "node is ready, make one there\n",
-            (long long)behind_ms / 1000);
+        (void)fprintf(stderr,
+                      "belfry: this backup is %lld s old already: the node has no contact with a leader. If another "
+                      "node is ready, back that one up\n",
+                      (long long)behind_ms / 1000);
     }
     if (err == OK && manifest.files_lacking > 0) {
-        (void)fprintf(
-            stderr,
-            "belfry: this backup lacks %llu of people's files: the node has not got them, or they are damaged "
-            "here. Make another one later, or at another node\n",
-            (unsigned long long)manifest.files_lacking);
+        (void)fprintf(stderr,
+                      "belfry: this backup lacks uploaded files (%llu): they are missing or corrupt on this node. Back "
+                      "up again later, or on another node\n",
+                      (unsigned long long)manifest.files_lacking);
     }
     free(manifest.books);
     if (err == OK && killed) {
-        return fail("this backup may lack the last writes: the node did not stop in order, and has them in its log. "
-                    "Start it and make another backup, or restore this one with --with-log",
+        return fail("this backup may lack the last writes: the node did not shut down gracefully, and has them in its "
+                    "log. Start it and back up again, or restore this backup with --with-log",
                     ERR_CONFLICT);
     }
     return err == OK ? 0 : fail(why, err);
@@ -550,7 +548,7 @@ static enum err check_versions(struct restore *restore, const struct backup_mani
     for (unsigned p = 0; p < manifest->partitions; p++) {
         if (manifest->books[p].version > version_own()) {
             (void)snprintf(restore->why, sizeof restore->why,
-                           "a later release than %s made this backup, restore it with that one: it is whole",
+                           "a later release than %s made this backup: restore it with that release; it is intact",
                            version_release());
             return ERR_CONFLICT;
         }
@@ -562,7 +560,7 @@ static enum err check_versions(struct restore *restore, const struct backup_mani
 static enum err make_directory(struct restore *restore)
 {
     struct disk *disk = disk_posix();
-    (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be made", restore->data);
+    (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be created", restore->data);
     TRY(disk->make_dir(disk, restore->data));
     TRY(disk_replace(disk, restore->data, RESTORE_MARK, BYTES_NONE));
     wipe(restore->data);
@@ -667,7 +665,7 @@ static int restore(const struct backup_where *where, const char *key_file, const
         return fail(restore.conversion.why, err);
     }
     if (err == ERR_DISK_FULL) {
-        (void)snprintf(why, sizeof why, "there is no room for it in %.200s", data);
+        (void)snprintf(why, sizeof why, "not enough disk space in %.200s", data);
     }
     return err == OK ? 0 : fail(restore.why[0] != 0 ? restore.why : why, err);
 }

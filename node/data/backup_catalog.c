@@ -158,9 +158,9 @@ static void print_cluster(const struct backup_catalog *catalog, struct id cluste
     backup_cluster_text(cluster, text);
     when_format(id_ms(cluster), founded);
     if (id_is_none(cluster)) {
-        (void)fputs("unknown cluster (damaged, unreadable, or made with another key)", stderr);
+        (void)fputs("unknown cluster (corrupt, unreadable, or made with another key)", stderr);
     } else {
-        (void)fprintf(stderr, "cluster %s, founded %.*s", text, WHEN_TEXT_BYTES, founded);
+        (void)fprintf(stderr, "cluster %s, created %.*s", text, WHEN_TEXT_BYTES, founded);
     }
     (void)fprintf(stderr, ", backups: %zu\n  newest: %s, %llu bytes\n", count_of(catalog, cluster), newest->name,
                   (unsigned long long)newest->bytes);
@@ -203,7 +203,7 @@ static enum err choose(const struct backup_catalog *catalog, const struct backup
     }
     size_t unknown = is_named ? count_of(catalog, (struct id){0}) : 0;
     if (unknown > 0) {
-        (void)fprintf(stderr, "belfry: backups that were skipped because this key does not open them: %zu\n", unknown);
+        (void)fprintf(stderr, "belfry: backups skipped because this key does not decrypt them: %zu\n", unknown);
     }
     bool has_slash = where->path[strlen(where->path) - 1] == '/';
     (void)snprintf(out_path, PATH_MAX, "%.3900s%s%s", where->path, has_slash ? "" : "/", newest->name);

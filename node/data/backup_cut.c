@@ -20,7 +20,7 @@ static const int pauses_ms[] = {0, 70, 70, 70, 70, 70, 200, 400, PAUSE_MAX_MS, P
 enum result { CUT_OK, CUT_BUSY, CUT_NO_NODE, CUT_OLD_NODE, CUT_NO_QUORUM, CUT_NO_COMMIT };
 static const char *const doubts[] = {
     [CUT_BUSY] = "writes did not pause; a node is very slow, or runs an older release",
-    [CUT_NO_NODE] = "its node does not run",
+    [CUT_NO_NODE] = "its node is not running",
     [CUT_OLD_NODE] = "its node runs an older release",
     [CUT_NO_QUORUM] = "its node has no quorum, or has not caught up",
     [CUT_NO_COMMIT] = "its node cannot commit its state",

@@ -27,7 +27,7 @@ bool backup_drill_run(const struct backup_drill *drill, struct backup_process *p
     directory(drill->data, dir);
     backup_drill_clean(drill->data);
     if (disk_posix()->space(disk_posix(), drill->data, &room) != OK || room < need + drill->reserve_bytes) {
-        (void)snprintf(out_why, BACKUP_SAID_BYTES, "not tried: it needs %llu MiB beyond --disk-reserve-mib in %.200s",
+        (void)snprintf(out_why, BACKUP_SAID_BYTES, "skipped: it needs %llu MiB beyond --disk-reserve-mib in %.200s",
                        (unsigned long long)(need >> 20), drill->data);
         return false;
     }

@@ -76,7 +76,7 @@ void backup_files_wait(struct state *state, const struct backup_manifest *manife
 {
     size_t fewest = count_now(state, manifest);
     if (fewest > 0) {
-        (void)printf("waiting for people's files that the node has not got yet: %zu\n", fewest);
+        (void)printf("waiting for uploaded files that the node has not copied yet: %zu\n", fewest);
         (void)fflush(stdout);
     }
     int64_t until_ms = clock_boot_ms(clock_system()) + PATIENCE_MS;

@@ -57,7 +57,7 @@ static enum err open_bucket(const struct backup_where *where, unsigned tries, co
     if (len >= sizeof bucket || !s3_is_key(bucket) || (key[0] != 0 && !s3_is_key(key)) ||
         strlen(rest) >= S3_KEY_BYTES) {
         (void)snprintf(out_why, BACKUP_WHY_BYTES,
-                       "'%.200s' is not s3://BUCKET/PREFIX, of letters, digits and -._~/ alone", where->path);
+                       "'%.200s' is not s3://BUCKET/PREFIX with only letters, digits and -._~/", where->path);
         return ERR_BAD_REQUEST;
     }
     enum err err = s3_account_find(&where->s3, &account, out_why, BACKUP_WHY_BYTES);
@@ -259,7 +259,7 @@ enum err backup_target_open(const struct backup_where *where, const struct backu
         return OK;
     }
     (void)snprintf(out_why, BACKUP_WHY_BYTES, "the backup %.200s cannot be written: %s", where->path,
-                   err == OK ? "there is one of that name" : s3_why(out->s3));
+                   err == OK ? "a backup with that name exists" : s3_why(out->s3));
     s3_free(out->s3);
     return err == OK ? ERR_CONFLICT : err;
 }

@@ -78,8 +78,8 @@ static void report_foreign(struct backups *backups, const struct backup_entry *e
     backup_cluster_text(backups->node->cluster_id, ours);
     if (id_is_none(*cluster)) {
         log_text(backups->node->log, LOG_WARN, "found backups of an unknown cluster",
-                 "--backup-key-file does not open %s in %s; such backups are neither counted nor deleted", entry->name,
-                 backups->dir);
+                 "--backup-key-file does not decrypt %s in %s; such backups are neither counted nor deleted",
+                 entry->name, backups->dir);
     } else {
         log_text(backups->node->log, LOG_WARN, "found backups of another cluster",
                  "%s has backups of cluster %s, and this is cluster %s; they are neither counted nor deleted. If this "
@@ -132,7 +132,7 @@ static int64_t look(struct backups *backups)
         }
     }
     if (err != OK && err != ERR_NOT_FOUND && !atomic_load(&backups->cut)) {
-        log_text(backups->node->log, LOG_WARN, "the place of the backups cannot be read", "%s: %s", backups->dir, why);
+        log_text(backups->node->log, LOG_WARN, "cannot list the backups", "%s: %s", backups->dir, why);
     }
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     if (newest_ms > backups->named_ms &&
@@ -166,8 +166,7 @@ static uint64_t tidy(struct backups *backups, const char *made, bool good, size_
         }
     }
     if (err != OK && !atomic_load(&backups->cut)) {
-        log_text(backups->node->log, LOG_WARN, "old or unfinished backups cannot be deleted", "%s: %s", backups->dir,
-                 why);
+        log_text(backups->node->log, LOG_WARN, "cannot delete old or unfinished backups", "%s: %s", backups->dir, why);
     }
     return bytes;
 }
@@ -206,8 +205,8 @@ static void drill(struct backups *backups, const char *file, uint64_t bytes)
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     if (!stopping) {
         log_text(backups->node->log, good ? LOG_INFO : LOG_ERROR,
-                 good ? "a backup was restored as a drill: it is good" : "a backup could not be restored in a drill",
-                 "%s: %lld ms%s%s", file, (long long)took_ms, good ? "" : ": ", good ? "" : why);
+                 good ? "restore drill succeeded" : "restore drill failed", "%s: %lld ms%s%s", file, (long long)took_ms,
+                 good ? "" : ": ", good ? "" : why);
     }
 }
 
@@ -218,7 +217,7 @@ static void report(const struct backups *backups, bool good, bool late, const ch
              : late || said[0] != 0 ? LOG_WARN
                                     : LOG_INFO,
              !good  ? "backup failed"
-             : late ? "backup made of a node that does not hear of what the others do: it lacks the newest"
+             : late ? "backup made without contact to a leader: it lacks the newest writes"
                     : "backup made",
              "%s%s%s", file, said[0] != 0 ? ": " : "", said);
 }
@@ -501,12 +500,12 @@ void backups_describe(struct backups *backups, struct buf *out)
     if (figures.newest_ms == 0) {
         buf_add_lit(out, "there is none");
     } else {
-        buf_printf(out, "the newest has all that was acknowledged %lld h %lld min ago", (long long)minutes / 60,
+        buf_printf(out, "the newest has all writes acknowledged by %lld h %lld min ago", (long long)minutes / 60,
                    (long long)minutes % 60);
     }
     buf_printf(out, "%s%s", figures.failed ? "; the last one failed" : "",
-               figures.drill_failed ? "; the last one that was restored as a drill is not good" : "");
+               figures.drill_failed ? "; the last restore drill failed" : "");
     if (figures.foreign > 0) {
-        buf_printf(out, "; backups of another cluster in the same place: %zu", figures.foreign);
+        buf_printf(out, "; backups of another cluster in the same location: %zu", figures.foreign);
     }
 }

@@ -31,7 +31,7 @@ int data_lock(const char *data, int how)
         return -1;
     }
     if (flock(fd, how | LOCK_NB) != 0) {
-        (void)fprintf(stderr, "belfry: a node uses %s; stop it first\n", data);
+        (void)fprintf(stderr, "belfry: a node is using %s; stop it first\n", data);
         (void)close(fd);
         return -1;
     }

@@ -30,7 +30,7 @@ enum err directory_lock(struct node *node, char *why, size_t why_cap)
     struct disk *disk = disk_posix();
     enum err format = format_check(node->config.data, why, why_cap);
     TRY(format == ERR_CONFLICT ? format : OK); /* a newer layout: nothing is changed there */
-    (void)snprintf(why, why_cap, "the data directory %s cannot be made or used", node->config.data);
+    (void)snprintf(why, why_cap, "the data directory %s cannot be created or used", node->config.data);
     TRY(disk->make_dir(disk, node->config.data));
     disk_path(node->config.data, "lock", path);
     node->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
@@ -83,7 +83,7 @@ enum err directory_identify(struct node *node, struct waiting_room **out_room, c
     disk_path(node->config.data, "state", state);
     disk_path(node->config.data, RESTORE_MARK, unfinished);
     if (access(unfinished, F_OK) == 0) {
-        (void)snprintf(why, why_cap, "a restore into %s was cut short: run it again", node->config.data);
+        (void)snprintf(why, why_cap, "a restore into %s was interrupted: run it again", node->config.data);
         return ERR_CONFLICT;
     }
     if (err == ERR_NOT_FOUND && (access(log, F_OK) == 0 || access(state, F_OK) == 0)) {
@@ -99,7 +99,7 @@ enum err directory_identify(struct node *node, struct waiting_room **out_room, c
     if (err == OK && id_is_none(identity.cluster)) {
         TRY(cluster_join_run(&node->config, node->log, node->resolver, *out_room, &identity, why, why_cap));
     }
-    (void)snprintf(why, why_cap, "the file %s/identity is damaged or missing", node->config.data);
+    (void)snprintf(why, why_cap, "the file %s/identity is corrupt or missing", node->config.data);
     TRY(err);
     TRY(begin_continuing(node, &identity));
     node->id = identity.node;
@@ -111,8 +111,8 @@ enum err directory_identify(struct node *node, struct waiting_room **out_room, c
     node->partitions_len = identity.partitions + 1;
     log_set_node(node->log, node->name);
     if (identity.partitions != node->config.partitions) {
-        log_text(node->log, LOG_WARN, "the number of partitions is fixed", "founded with %u; --partitions is ignored",
-                 identity.partitions);
+        log_text(node->log, LOG_WARN, "the number of partitions is fixed",
+                 "bootstrapped with %u; --partitions is ignored", identity.partitions);
     }
     return OK;
 }

@@ -18,13 +18,14 @@ static enum err read_log(struct recovery *recovery, const struct backup_manifest
     (void)snprintf(why, cap, "%s", recovery->why);
     TRY(err);
     if (damage_any(recovery->damage)) {
-        (void)snprintf(why, cap, "%.200s is damaged: belfry verify says what, belfry recover keeps what is whole",
+        (void)snprintf(why, cap, "%.200s is corrupt: belfry verify shows details, belfry recover keeps what is intact",
                        recovery->data);
         return ERR_CORRUPT;
     }
     for (unsigned p = 0; p < manifest->partitions; p++) {
         if (recovery->starts[p].applied_index > manifest->books[p].applied_index) {
-            (void)snprintf(why, cap, "the backup is older than the state in %.200s: make a new one of it",
+            (void)snprintf(why, cap,
+                           "the backup is older than the state in %.200s: make a new backup from that directory",
                            recovery->data);
             return ERR_CONFLICT;
         }

@@ -404,7 +404,7 @@ int migrate_directory(const char *data)
     if (flock(lock, LOCK_EX | LOCK_NB) == 0) {
         status = migrate_locked(data);
     } else {
-        (void)fprintf(stderr, "belfry: a node uses %s; stop it first\n", data);
+        (void)fprintf(stderr, "belfry: a node is using %s; stop it first\n", data);
     }
     (void)close(lock);
     return status;

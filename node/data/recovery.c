@@ -14,7 +14,7 @@ static enum err read_last_run(struct recovery *recovery)
     enum err err = durable_status(disk_posix(), recovery->data, recovery->partitions, &recovery->status);
     if (err == ERR_CORRUPT) {
         if (recovery->belief == BELIEVE_THE_RUN) {
-            damage_add(recovery->damage, DAMAGE_DURABLE, -1, "the file durable is damaged");
+            damage_add(recovery->damage, DAMAGE_DURABLE, -1, "the checkpoint file `durable` is corrupt");
         }
         return OK;
     }
@@ -44,7 +44,7 @@ static void check_clean_state(struct recovery *recovery)
     if (recovery->status.start == DURABLE_CLEAN && recovery->status.has_point &&
         (!tree_meta_txn(meta, &txn) || txn != recovery->tree.txn)) {
         damage_add(recovery->damage, DAMAGE_STATE, -1,
-                   "the node stopped in order, but the state's newest transaction is another one");
+                   "the node shut down gracefully, but the state's newest transaction does not match");
     }
 }
 
@@ -99,7 +99,7 @@ static enum err check_state(struct recovery *recovery)
     }
     if (err == OK && recovery->tree.file_bytes < seen->state_bytes) {
         damage_add(recovery->damage, DAMAGE_STATE, -1,
-                   "the file is shorter than it was at the durable point: it was cut");
+                   "the file is shorter than at the last checkpoint: it was truncated");
     }
     return err;
 }
@@ -302,14 +302,14 @@ static void check_log_fits(struct recovery *recovery)
     }
     if (recovery->status.start == DURABLE_CLEAN && !recovery->clean && recovery->belief == BELIEVE_THE_RUN) {
         damage_add(recovery->damage, DAMAGE_LOG, -1,
-                   "the node stopped in order, but the log's last record is not there");
+                   "the node shut down gracefully, but the log's last record is missing");
     }
     for (unsigned g = 0; g < recovery->partitions; g++) {
         const struct raft_group_start *start = &recovery->starts[g];
         if (damage_spares(recovery->damage, g) && recovery->last[g] != start->applied_index + start->entries_len) {
             (void)snprintf(
-                text, sizeof text, "partition %u: the log ends at entry %llu, but %llu are applied and %zu wait", g,
-                (unsigned long long)recovery->last[g], (unsigned long long)start->applied_index, start->entries_len);
+                text, sizeof text, "partition %u: the log ends at entry %llu, but %llu are applied and %zu are pending",
+                g, (unsigned long long)recovery->last[g], (unsigned long long)start->applied_index, start->entries_len);
             damage_add(recovery->damage, DAMAGE_LOG, -1, text);
         }
     }

@@ -66,10 +66,10 @@ static bool is_there(const char *data, const char *name)
 
 /* ---- verify ---- */
 
-static const char *const start_names[] = {[DURABLE_FRESH] = "no run before",
-                                          [DURABLE_CLEAN] = "stopped in order",
+static const char *const start_names[] = {[DURABLE_FRESH] = "none",
+                                          [DURABLE_CLEAN] = "graceful shutdown",
                                           [DURABLE_KILLED] = "killed",
-                                          [DURABLE_CRASHED] = "the system went down; as of the durable point"};
+                                          [DURABLE_CRASHED] = "system crash; checked as of the last checkpoint"};
 
 static void print_partitions(const struct recovery *recovery)
 {
@@ -89,11 +89,11 @@ static int verify_here(const char *data)
     struct buf text = {0};
     enum err err = identity_read(disk_posix(), data, "identity", &identity);
     if (is_there(data, RESTORE_MARK) || is_there(data, MARK)) {
-        (void)printf("damaged\nidentity: a restore or a recovery was cut short: run it again\n");
+        (void)printf("damaged\nidentity: a restore or a recovery was interrupted: run it again\n");
         return 1;
     }
     if (err != OK) {
-        (void)printf("damaged\nidentity: the file %s/identity is damaged or missing\n", data);
+        (void)printf("damaged\nidentity: the file %s/identity is corrupt or missing\n", data);
         return 1;
     }
     if (read_directory(data, &identity, BELIEVE_THE_RUN, &recovery) != OK) {
@@ -128,7 +128,7 @@ int repair_verify(const char *data)
     }
     (void)close(lock);
     if (child < 0) {
-        (void)fprintf(stderr, "belfry: no process can be started: %s\n", strerror(errno));
+        (void)fprintf(stderr, "belfry: cannot start a process: %s\n", strerror(errno));
         return 2;
     }
     if (WIFSIGNALED(status)) {
@@ -201,8 +201,8 @@ static enum err repair_partition(struct salvage *salvage, const struct recovery 
     }
     (void)printf("partition %u: %llu rows of %llu kept\n", partition, (unsigned long long)has, (unsigned long long)had);
     if (!known && metadata->applied_index > 0) {
-        (void)printf("partition %u: how far the log was applied is lost; it counts as applied to its end, %llu\n",
-                     partition, (unsigned long long)metadata->applied_index);
+        (void)printf("partition %u: the applied index is lost; assuming the end of the log, %llu\n", partition,
+                     (unsigned long long)metadata->applied_index);
     }
     return OK;
 }
@@ -278,7 +278,7 @@ static enum err log_group(struct segments *log, const struct recovery *old, uint
                                                        .payload = entry->payload}));
         kept++;
     }
-    (void)printf("partition %u: %llu entries are applied, %llu more kept; what may have followed is lost\n", group,
+    (void)printf("partition %u: %llu entries are applied, %llu more kept; any later entries are lost\n", group,
                  (unsigned long long)start->applied_index, (unsigned long long)kept);
     return OK;
 }
@@ -312,7 +312,7 @@ static enum err set_aside(const char *data, const char *name, const char *stamp)
     if (access(present, F_OK) != 0 || access(kept, F_OK) == 0) {
         return OK;
     }
-    (void)printf("the damaged %s is kept as %s\n", name, kept);
+    (void)printf("the corrupt %s is kept as %s\n", name, kept);
     return disk->rename(disk, present, kept);
 }
 
@@ -432,11 +432,11 @@ static enum err recover(const char *data, const struct identity *identity)
     TRY(forget(data, "durable.new"));
     TRY(forget(data, "state.none"));
     if (holds(data, identity, BELIEVE_THE_POINT)) {
-        (void)puts("nothing is lost: the state goes back to its durable point, the log holds the rest");
+        (void)puts("nothing is lost: the state is rolled back to its checkpoint, and the log holds the rest");
         return mark_crashed(data);
     }
     if (holds(data, identity, BELIEVE_THE_FILE)) {
-        (void)puts("nothing is lost: the state and the log are whole");
+        (void)puts("nothing is lost: the state and the log are intact");
         TRY(save_point_of_file(data, "durable", partitions));
         return mark_crashed(data);
     }
@@ -482,17 +482,17 @@ static int recover_locked(const char *data)
     struct identity identity;
     bool later = false;
     if (is_there(data, RESTORE_MARK)) {
-        (void)fprintf(stderr, "belfry: a restore was cut short: run it again\n");
+        (void)fprintf(stderr, "belfry: a restore was interrupted: run it again\n");
         return 1;
     }
-    if (!fail("a recovery that was cut short cannot be finished", repair_finish(data)) ||
+    if (!fail("an interrupted recovery cannot be finished", repair_finish(data)) ||
         !fail("an interrupted compaction cannot be finished", compaction_recover(data)) ||
-        !fail("the file identity is damaged or missing, restore a backup",
+        !fail("the file identity is corrupt or missing, restore a backup",
               identity_read(disk_posix(), data, "identity", &identity))) {
         return 1;
     }
     if (is_whole(data, &identity, &later)) {
-        (void)puts("nothing is damaged, nothing was changed");
+        (void)puts("no corruption found, nothing was changed");
         return 0;
     }
     if (later) {
@@ -501,11 +501,11 @@ static int recover_locked(const char *data)
                       version_release());
         return 1;
     }
-    if (!fail("the recovery is not complete", recover(data, &identity))) {
+    if (!fail("the recovery is incomplete", recover(data, &identity))) {
         return 1;
     }
     bool whole = is_whole(data, &identity, &later);
-    (void)puts(whole ? "recovered" : "still damaged: restore a backup");
+    (void)puts(whole ? "recovered" : "still corrupt: restore a backup");
     return whole ? 0 : 1;
 }
 

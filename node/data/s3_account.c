@@ -70,10 +70,9 @@ static enum err read_file(const char *path, struct s3_account *out, char *why, s
     struct stat st;
     FILE *file = fopen(path, "re");
     if (file == NULL || fstat(fileno(file), &st) != 0) {
-        (void)snprintf(why, cap, "the file with the storage's credentials, %.200s, cannot be read: %s", path,
-                       strerror(errno));
+        (void)snprintf(why, cap, "the S3 credentials file %.200s cannot be read: %s", path, strerror(errno));
     } else if (!key_file_is_private(&st)) {
-        (void)snprintf(why, cap, "others may read %.200s, the file with the storage's credentials: chmod 600", path);
+        (void)snprintf(why, cap, "the S3 credentials file %.200s is readable by others: chmod 600", path);
     } else {
         read_lines(file, out);
         (void)snprintf(why, cap, "%.200s has no aws_access_key_id and aws_secret_access_key", path);
@@ -87,8 +86,8 @@ static enum err read_file(const char *path, struct s3_account *out, char *why, s
 static enum err read_environment(struct s3_account *out, char *why, size_t cap)
 {
     (void)snprintf(why, cap,
-                   "the storage needs credentials: --s3-credentials-file, or AWS_ACCESS_KEY_ID and "
-                   "AWS_SECRET_ACCESS_KEY in the environment");
+                   "S3 needs credentials: --s3-credentials-file, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the "
+                   "environment");
     (void)copy(first_of(NULL, "AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN"), out->token, sizeof out->token);
     return copy(first_of(NULL, "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"), out->user, sizeof out->user) &&
                    copy(first_of(NULL, "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"), out->secret, sizeof out->secret)
@@ -107,7 +106,7 @@ static enum err find_endpoint(const char *said, struct s3_account *out, char *wh
     const char *host = strstr(out->endpoint, "://");
     bool known = strncmp(out->endpoint, "http://", 7) == 0 || strncmp(out->endpoint, "https://", 8) == 0;
     if (fits == 0 || !known || host[3] == 0 || strpbrk(host + 3, "/?#@ ") != NULL) {
-        (void)snprintf(why, cap, "the storage's address '%.200s' is not http://HOST:PORT or https://HOST", said);
+        (void)snprintf(why, cap, "the S3 endpoint '%.200s' is not http://HOST:PORT or https://HOST", said);
         return ERR_BAD_REQUEST;
     }
     return OK;
@@ -119,7 +118,7 @@ enum err s3_account_find(const struct s3_settings *settings, struct s3_account *
     const char *region = first_of(settings->region, "AWS_REGION", "AWS_DEFAULT_REGION");
     (void)snprintf(out->region, sizeof out->region, "%s", region[0] != 0 ? region : "us-east-1");
     if (strpbrk(out->region, ":/ ") != NULL) {
-        (void)snprintf(out_why, why_cap, "'%.60s' is no region", out->region);
+        (void)snprintf(out_why, why_cap, "'%.60s' is not a valid region", out->region);
         return ERR_BAD_REQUEST;
     }
     TRY(find_endpoint(first_of(settings->endpoint, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"), out, out_why, why_cap));

@@ -80,7 +80,7 @@ static void test_a_file_has_sections_and_is_private(void **state)
     (void)unsetenv("AWS_PROFILE");
     assert_int_equal(chmod(path, 0644), 0);
     assert_int_equal(s3_account_find(&settings, &account, why, sizeof why), ERR_BAD_REQUEST);
-    assert_non_null(strstr(why, "others may read"));
+    assert_non_null(strstr(why, "readable by others"));
     (void)unlink(path);
     assert_int_equal(s3_account_find(&settings, &account, why, sizeof why), ERR_BAD_REQUEST);
 }

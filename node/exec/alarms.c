@@ -79,8 +79,7 @@ static void run_done(struct call *call)
     struct partition *partition = &node->partitions[run->in.partition];
     if (call->err != OK) {
         entry->not_before_ms = clock_boot_ms(node->clock) + AGAIN_MS;
-        log_text(node->log, LOG_DEBUG, "an alarm was not carried out", "%s: %s", entry->alarm->name,
-                 err_code(call->err));
+        log_text(node->log, LOG_DEBUG, "scheduled task failed", "%s: %s", entry->alarm->name, err_code(call->err));
     }
     if (!entry->more) { /* the next due time must come from a snapshot that has this run's changes */
         partition->alarms->after = atomic_load_explicit(&partition->commit, memory_order_acquire);

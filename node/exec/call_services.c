@@ -242,8 +242,8 @@ bool service_find_code(struct procedure *procedure, const struct sealed_secret *
     bool found = opened && totp_find(buf_bytes(&text), code, procedure->wall_ms, out_step);
     buf_wipe(&text);
     if (!opened) {
-        log_text(node->log, LOG_ERROR, "a second factor cannot be checked",
-                 "it was sealed with a secret that this node does not have");
+        log_text(node->log, LOG_ERROR, "cannot verify a second factor",
+                 "it was encrypted with a secret that this node does not have");
     }
     return found;
 }

@@ -83,7 +83,7 @@ static void run_done(struct call *call)
     bool gone = call->err == ERR_NOT_FOUND;
     if (call->err != OK) {
         run->again_ms = run->again_ms > AGAIN_MS ? run->again_ms : AGAIN_MS;
-        log_text(worker->node->log, LOG_DEBUG, "an errand was not carried out", "%s: %s", run->errand->name,
+        log_text(worker->node->log, LOG_DEBUG, "background job failed", "%s: %s", run->errand->name,
                  err_code(call->err));
     }
     if (gone || worker->draining || !leads(run->errands->partition)) {

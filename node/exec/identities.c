@@ -112,7 +112,7 @@ static void on_answer(struct provider_ask *ask)
         [PROVIDER_KNOWS] = OK, [PROVIDER_REFUSES] = ERR_INVALID_CREDENTIALS, [PROVIDER_FAILS] = ERR_PROVIDER_FAILED};
     struct identifying *identifying = ask->data;
     if (ask->end == PROVIDER_FAILS) {
-        log_text(ask->worker->log, LOG_WARN, "an identity provider cannot be used", "%s", ask->why);
+        log_text(ask->worker->log, LOG_WARN, "identity provider failed", "%s", ask->why);
     }
     if (identifying->to != NULL) {
         copy_answer(identifying);

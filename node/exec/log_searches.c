@@ -483,7 +483,7 @@ enum err log_searches_open(struct node *node, char *why, size_t why_cap)
                                       .spare_bytes = (uint64_t)node->config.disk_reserve_mib << 21};
     reader->history = history_new(&options);
     if (reader->history == NULL) {
-        (void)snprintf(why, why_cap, "the folder %.300s cannot be made", dir);
+        (void)snprintf(why, why_cap, "the folder %.300s cannot be created", dir);
         free(reader);
         return ERR_IO;
     }

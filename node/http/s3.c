@@ -330,7 +330,7 @@ static enum err next_piece(struct download *download)
     download->piece = request.answer;
     download->taken = 0;
     if (err == OK && (request.size == 0 || request.answer.len == 0)) {
-        err = s3_refuse(download->s3, "the storage does not send pieces of objects");
+        err = s3_refuse(download->s3, "the storage does not support range requests");
     }
     if (err == OK) {
         download->size = request.size;

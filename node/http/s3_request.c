@@ -175,7 +175,7 @@ static void explain(struct s3 *s3, const struct s3_request *request, long status
     struct bytes rest = buf_bytes(&request->answer), code = BYTES_NONE, message = BYTES_NONE;
     bool said = s3_next_text(&rest, "Code", &code);
     said = s3_next_text(&rest, "Message", &message) && said;
-    (void)snprintf(s3->why, sizeof s3->why, "the storage answered %ld%s%.*s%s%.*s", status, said ? " " : "",
+    (void)snprintf(s3->why, sizeof s3->why, "the storage responded with %ld%s%.*s%s%.*s", status, said ? " " : "",
                    (int)code.len, (const char *)code.ptr, said ? ": " : "",
                    (int)(message.len < 200 ? message.len : 200), (const char *)message.ptr);
 }

@@ -58,7 +58,7 @@ static LDAP *connect_to(const struct directory_settings *settings, char why[PROV
         rc = bind_as(link, settings->user, settings->password);
     }
     if (rc != LDAP_SUCCESS) {
-        explain(why, "the directory does not let this cluster search", rc);
+        explain(why, "the directory rejected the bind for searching", rc);
         (void)ldap_unbind_ext_s(link, NULL, NULL);
         return NULL;
     }
@@ -183,7 +183,7 @@ enum provider_end directory_ask(const struct directory_settings *settings, const
 {
     int rc;
     if (login[0] == 0 || password[0] == 0) {
-        (void)snprintf(why, PROVIDER_WHY_BYTES, "an empty password is nobody's");
+        (void)snprintf(why, PROVIDER_WHY_BYTES, "the password is empty");
         return PROVIDER_REFUSES;
     }
     LDAP *link = connect_to(settings, why);

@@ -190,18 +190,18 @@ static const char *check_claims(const json_t *claims, const struct id_token_rule
 {
     const json_t *exp = json_object_get(claims, "exp");
     if (!bytes_is(member_text(claims, "iss"), rules->issuer)) {
-        return "the ID token is of another issuer";
+        return "the ID token is from another issuer";
     }
     if (!is_for(claims, rules->client)) {
         return "the ID token is for another client";
     }
     if (!json_is_integer(exp) || json_integer_value(exp) < rules->now_s - ID_TOKEN_LEEWAY_S) {
-        return "the ID token is too old";
+        return "the ID token has expired";
     }
     if (!bytes_is(member_text(claims, "nonce"), rules->nonce)) {
-        return "the ID token answers another sign-in";
+        return "the ID token's nonce does not match this sign-in";
     }
-    return member_text(claims, "sub").len > 0 ? NULL : "the ID token does not say whom it is about";
+    return member_text(claims, "sub").len > 0 ? NULL : "the ID token has no subject";
 }
 
 json_t *id_token_read(struct bytes token, json_t *keys, const struct id_token_rules *rules, const char **out_why,

@@ -159,9 +159,9 @@ static void test_claims(void **state)
     } rows[] = {{"iss", "https://issuer.example/", "another issuer"},
                 {"aud", "another", "another client"},
                 {"azp", "another", "another client"},
-                {"nonce", "twice", "another sign-in"},
-                {"sub", "", "whom it is about"},
-                {"exp", "later", "too old"}};
+                {"nonce", "twice", "nonce does not match"},
+                {"sub", "", "no subject"},
+                {"exp", "later", "has expired"}};
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         json_t *claims = good_claims();
@@ -170,7 +170,7 @@ static void test_claims(void **state)
     }
     json_t *old = good_claims();
     json_object_set_new(old, "exp", json_integer(NOW_S - ID_TOKEN_LEEWAY_S - 1));
-    expect(token("RS256", "r", rsa, old), "too old");
+    expect(token("RS256", "r", rsa, old), "has expired");
 }
 
 static void test_no_tokens(void **state)

@@ -104,7 +104,8 @@ static json_t *ask(struct oidc *oidc, const char *url, const char *form, struct 
     if (code != CURLE_OK) {
         (void)snprintf(why, PROVIDER_WHY_BYTES, "%.150s: %s", url, curl_easy_strerror(code));
     } else if (!json_is_object(out)) {
-        (void)snprintf(why, PROVIDER_WHY_BYTES, "%.150s answered %ld, and not with a JSON object", url, *out_status);
+        (void)snprintf(why, PROVIDER_WHY_BYTES, "%.150s responded with %ld, and not with a JSON object", url,
+                       *out_status);
         json_decref(out);
         out = NULL;
     }
@@ -135,7 +136,7 @@ static bool learn_about(struct oidc *oidc, char why[PROVIDER_WHY_BYTES])
     }
     const char *issuer = text_of(about, "issuer");
     if (issuer == NULL || strcmp(issuer, oidc->settings.issuer) != 0) {
-        (void)snprintf(why, PROVIDER_WHY_BYTES, "%.90s calls itself %.90s: name it so in --oidc-issuer", url,
+        (void)snprintf(why, PROVIDER_WHY_BYTES, "%.90s has the issuer name %.90s: use that in --oidc-issuer", url,
                        issuer == NULL ? "nothing" : issuer);
         json_decref(about);
         return false;
@@ -315,7 +316,7 @@ enum provider_end oidc_finish(struct oidc *oidc, const char *code, const char *n
         /* RFC 6749, section 5.2: all but invalid_grant is the operator's mistake. */
         const char *error = text_of(answer, "error"), *more = text_of(answer, "error_description");
         end = error != NULL && strcmp(error, "invalid_grant") == 0 ? PROVIDER_REFUSES : PROVIDER_FAILS;
-        (void)snprintf(why, PROVIDER_WHY_BYTES, "the issuer answered %ld %.60s: %.100s", status,
+        (void)snprintf(why, PROVIDER_WHY_BYTES, "the issuer responded with %ld %.60s: %.100s", status,
                        error == NULL ? "without an ID token" : error, more == NULL ? "" : more);
     }
     json_decref(claims);

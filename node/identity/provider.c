@@ -107,7 +107,7 @@ void providers_free(struct providers *providers)
     for (struct list *link = list_pop(&providers->waiting); link != NULL; link = list_pop(&providers->waiting)) {
         struct provider_ask *ask = container_of(link, struct provider_ask, link);
         ask->end = PROVIDER_FAILS;
-        (void)snprintf(ask->why, sizeof ask->why, "this node stops");
+        (void)snprintf(ask->why, sizeof ask->why, "this node is shutting down");
         give_back(ask);
     }
     (void)pthread_cond_destroy(&providers->wake);

@@ -96,7 +96,7 @@ static bool read_level(struct log_term *term, struct buf *why)
     term->is_level = true;
     bool good = log_level_parse(name, &level) && !term->begins;
     term->number = good ? (int64_t)level : 0;
-    buf_add_str(why, good ? "" : "a level is debug, info, warn or error");
+    buf_add_str(why, good ? "" : "the level must be debug, info, warn or error");
     return good;
 }
 

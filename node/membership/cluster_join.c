@@ -83,8 +83,8 @@ static void belong(struct cluster_join *join, const struct identity *identity)
     enum err err = identity_write(disk_posix(), join->config->data, "identity", identity);
     id_format(identity->cluster, text);
     if (err == OK) {
-        log_text(join->log, LOG_INFO, identity->founders.len > 0 ? "a cluster is founded" : "joining a cluster", "%s",
-                 text);
+        log_text(join->log, LOG_INFO, identity->founders.len > 0 ? "bootstrapping a new cluster" : "joining a cluster",
+                 "%s", text);
     }
     end(join, err);
 }
@@ -252,7 +252,7 @@ static bool join_member(struct cluster_join *join, int64_t now_ms)
     }
     if (peer->needs > version_own()) {
         (void)snprintf(join->why, join->why_cap,
-                       "the cluster at %.200s needs belfry %.31s, this is %s: start the newer one", peer->address,
+                       "the cluster at %.200s needs belfry %.31s, this is %s: start the newer release", peer->address,
                        peer->software, version_release());
         end(join, ERR_FORBIDDEN);
         return true;
@@ -375,11 +375,11 @@ static void say_why(void *ctx, struct buf *out)
         const struct peer_dial *dial = peer_dial_of(link);
         if (!peer_dial_is_up(dial)) {
             const char *reason = peer_dial_reason(dial);
-            buf_printf(out, "%s%s%s%s%s", missing++ > 0 ? ", " : "it waits for ", peer_dial_address(dial),
+            buf_printf(out, "%s%s%s%s%s", missing++ > 0 ? ", " : "waiting for ", peer_dial_address(dial),
                        reason[0] != 0 ? " (" : "", reason, reason[0] != 0 ? ")" : "");
         } else if (peer_dial_peer(dial)->gave_way) {
-            buf_printf(out, "%s%s (it takes nothing: removed, or its cluster gave way)",
-                       missing++ > 0 ? ", " : "it waits for ", peer_dial_address(dial));
+            buf_printf(out, "%s%s (it rejects requests: removed or fenced)", missing++ > 0 ? ", " : "waiting for ",
+                       peer_dial_address(dial));
         } else {
             self += id_eq(peer_dial_peer(dial)->node, join->identity->node);
         }
@@ -388,13 +388,14 @@ static void say_why(void *ctx, struct buf *out)
         return;
     }
     if (find_twins(join, &a, &b)) {
-        buf_printf(out, "%s and %s of --join are one node: name each once", a, b);
+        buf_printf(out, "%s and %s in --join are the same node: list each node once", a, b);
     } else if (self == 0) {
-        buf_add_lit(out, "all of --join answer, and belong to no cluster yet: to found one with them, name this node "
-                         "in --join too, the same list on all");
+        buf_add_lit(out, "all nodes in --join are reachable and have no cluster yet: to bootstrap one with them, add "
+                         "this node to --join, with the same list on all nodes");
     } else {
-        buf_add_lit(out,
-                    "all of --join answer: the cluster is about to be founded, or another node has a longer --join");
+        buf_add_lit(
+            out,
+            "all nodes in --join are reachable: the bootstrap is about to start, or another node has a longer --join");
     }
 }
 
@@ -410,7 +411,7 @@ static void say_who_is_missing(struct cluster_join *join, int64_t now_ms)
     if (digest != join->said || now_ms - join->said_ms >= SAY_AGAIN_MS) {
         join->said = digest;
         join->said_ms = now_ms;
-        log_text(join->log, LOG_WARN, "waiting to found or join a cluster", "%.*s", (int)why.len,
+        log_text(join->log, LOG_WARN, "waiting to bootstrap or join a cluster", "%.*s", (int)why.len,
                  (const char *)why.ptr);
     }
     buf_free(&why);
@@ -440,7 +441,7 @@ static void on_check(struct timer *timer)
     struct raft_group_members founders;
     int64_t now_ms = clock_boot_ms(join->worker->clock);
     if (is_told_to_stop()) {
-        (void)snprintf(join->why, join->why_cap, "stopped before it belonged to a cluster");
+        (void)snprintf(join->why, join->why_cap, "stopped before it joined a cluster");
         end(join, ERR_SHUTTING_DOWN);
         return;
     }
@@ -471,7 +472,7 @@ static enum err read_promise(struct cluster_join *join)
         join->promise = (struct identity){0};
         return OK;
     }
-    (void)snprintf(join->why, join->why_cap, "the file %s/promise is damaged", join->config->data);
+    (void)snprintf(join->why, join->why_cap, "the file %s/promise is corrupt", join->config->data);
     return err;
 }
 

@@ -72,7 +72,8 @@ void member_versions_tend(struct member_versions *versions, struct node_worker *
         struct buf text = {0};
         upgrade_say_outdated(node, &text);
         if (!versions->said) {
-            log_text(node->log, LOG_ERROR, "this belfry is too old", "%.*s", (int)text.len, (const char *)text.ptr);
+            log_text(node->log, LOG_ERROR, "this release is too old for the cluster", "%.*s", (int)text.len,
+                     (const char *)text.ptr);
         }
         versions->said = true;
         buf_free(&text);
@@ -111,10 +112,10 @@ const char *member_versions_explain(struct node_worker *worker, const struct op 
         bool lost = replica != worker->node->replica && !peers_reach(worker, replica);
         buf_printf(&text, "%s%.*s (%.*s%s)", older++ == 0 ? "; older: " : ", ", ID_TEXT_BYTES, name,
                    (int)member.release.len, (const char *)member.release.ptr,
-                   lost ? ", lost: belfry remove, if for good" : "");
+                   lost ? ", unreachable: belfry remove it if it is permanently lost" : "");
     }
     if (older == 0 && held) {
-        buf_add_lit(&text, "; they have it, and it is held: belfry upgrade finish");
+        buf_add_lit(&text, "; all nodes have it, but the upgrade is on hold: run belfry upgrade finish");
     }
     buf_add_char(&text, 0);
     const char *explained = (const char *)arena_copy(arena, buf_bytes(&text)).ptr;

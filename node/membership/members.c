@@ -184,7 +184,7 @@ bool members_take_join(struct node *node, const struct link_hello *from, struct 
 static void say_removed(struct node *node)
 {
     log_text(node->log, LOG_ERROR, "this node was removed from the cluster",
-             "it takes no part any more; it may be stopped and %s erased, or started anew with an empty one",
+             "it no longer participates; stop it and delete %s, or restart it with an empty data directory",
              node->config.data);
 }
 
@@ -241,8 +241,8 @@ static void tell_removed(struct node_worker *worker, struct rows *rows)
             members->fresh && raft_group_members_find(&members->list, up[i]) == NULL; /* the system group is the last */
         unlock(members);
         if (out && refusals_are_news(&worker->peers->refusals, address, "removed", now_ms)) {
-            log_text(worker->node->log, LOG_WARN, "a node that was removed is still there",
-                     "%s: it takes no part; stop it and erase its data directory", address);
+            log_text(worker->node->log, LOG_WARN, "a removed node is still running",
+                     "%s: it no longer participates; stop it and delete its data directory", address);
         }
     }
 }
@@ -254,7 +254,7 @@ static void retire(struct node_worker *worker, uint64_t replica)
     struct retire in = {0};
     FIELD_SET(retire_fields, &in, struct retire, replica, bytes_of(&replica, sizeof replica));
     forward_system(worker, SYSTEM_RETIRE, &in);
-    log_text(node->log, LOG_WARN, "a node's place is taken by another: it is removed", "replica %016llx",
+    log_text(node->log, LOG_WARN, "removing a node that another one has replaced", "replica %016llx",
              (unsigned long long)replica);
 }
 
@@ -461,8 +461,8 @@ static void hand_over(struct partition *partition, uint64_t to)
     atomic_store(&partition->transferee, to);
     enum err err = raft_group_transfer(partition->group, to, clock_boot_ns(partition->node->clock));
     if (err != OK) {
-        log_text(partition->node->log, LOG_DEBUG, "leadership is not handed over", "partition %u: %s",
-                 partition->number, err_code(err));
+        log_text(partition->node->log, LOG_DEBUG, "leadership transfer failed", "partition %u: %s", partition->number,
+                 err_code(err));
     }
     partition_publish(partition);
 }
@@ -587,7 +587,7 @@ static void tend_group(struct look_at *at, struct rows *rows)
     if (step == PLACEMENT_CHANGE) {
         note_addresses(node, &next);
         if (raft_group_change(partition->group, &next, clock_boot_ns(node->clock)) == OK) {
-            log_text(node->log, LOG_INFO, "a membership changes", "partition %u: %u members", partition->number,
+            log_text(node->log, LOG_INFO, "changing membership", "partition %u: %u members", partition->number,
                      next.len);
             log_role_change(partition, &current, &next);
         }

@@ -75,7 +75,7 @@ struct precedence *precedence_new(struct node *node)
     disk_path(node->config.data, mark, path);
     if (disk_load(disk_posix(), path, WHY_MAX - 1, &text) == OK) {
         (void)snprintf(precedence->why, sizeof precedence->why, "%.*s", (int)text.len, (const char *)text.ptr);
-        log_text(node->log, LOG_ERROR, "this node takes nothing", "%s", precedence->why);
+        log_text(node->log, LOG_ERROR, "rejecting requests: another cluster has precedence", "%s", precedence->why);
     }
     buf_free(&text);
     atomic_store(&precedence->for_good, precedence->why[0] != 0);
@@ -103,7 +103,7 @@ static void keep_mark(struct io_job *job)
 {
     struct keep_job *keep = container_of(job, struct keep_job, job);
     if (disk_replace(disk_posix(), keep->node->config.data, mark, bytes_str(keep->why)) != OK) {
-        log_text(keep->node->log, LOG_ERROR, "the node forgets at its next start that it takes nothing",
+        log_text(keep->node->log, LOG_ERROR, "cannot persist the fencing: it ends at the next start",
                  "%s/%s cannot be written", keep->node->config.data, mark);
     }
 }
@@ -137,7 +137,7 @@ static const char *describe(const struct link_hello *self, const struct link_hel
         return "belongs to another cluster, of which this one is a restored copy, and which was never lost";
     }
     return self->members == 1 && other->members > 1
-               ? "belongs to another cluster, of several nodes, and this one is alone in its own"
+               ? "belongs to another cluster with several nodes, and this node is alone in its own"
                : "belongs to another cluster, which is older";
 }
 
@@ -150,14 +150,14 @@ static void give_way(struct node *node, bool for_good, const char *address, cons
     bool first = precedence->why[0] == 0;
     if (first) {
         (void)snprintf(precedence->why, sizeof precedence->why,
-                       "%.200s %s: this node takes nothing; to join that cluster it needs an empty data directory",
+                       "%.200s %s: this node is fenced; start it with an empty data directory to join that cluster",
                        host_port_parse(address, &parsed, unused, sizeof unused) ? address : "a node", what);
         atomic_store(&precedence->for_good, for_good);
     }
     unlock(precedence);
     if (first) {
         atomic_store(&node->gave_way, true);
-        log_text(node->log, LOG_ERROR, "this node takes nothing", "%s", precedence->why);
+        log_text(node->log, LOG_ERROR, "rejecting requests: another cluster has precedence", "%s", precedence->why);
         if (for_good) {
             keep(node, precedence->why);
         }
@@ -173,7 +173,8 @@ static void say_met(struct node *node, const struct link_hello *peer)
     precedence->met = peer->cluster;
     unlock(precedence);
     if (first) {
-        log_text(node->log, LOG_WARN, "a node of another cluster was met: it gives way", "%s", peer->address);
+        log_text(node->log, LOG_WARN, "met a node of another cluster: this cluster has precedence", "%s",
+                 peer->address);
     }
 }
 
@@ -210,7 +211,7 @@ bool precedence_finds_led(struct node *node, char out_address[LINK_ADDRESS_BYTES
 void precedence_follow(struct node *node, const char *address, bool for_good)
 {
     if (!atomic_load(&node->gave_way)) {
-        give_way(node, for_good, address, "and with it this cluster gave way to another cluster that it met");
+        give_way(node, for_good, address, "met another cluster that has precedence over this one");
     }
 }
 
@@ -271,6 +272,7 @@ const char *precedence_why(struct node *node)
     if (atomic_load(&node->gave_way)) {
         return node->precedence->why;
     }
-    return atomic_load(&node->looks_around) ? "it is alone, and asks first whether those of --join are another cluster"
-                                            : NULL;
+    return atomic_load(&node->looks_around)
+               ? "this single node is checking whether the nodes in --join form another cluster"
+               : NULL;
 }

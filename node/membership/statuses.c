@@ -279,12 +279,12 @@ void statuses_on_order(struct node_worker *worker, const struct link_hello *from
         return;
     }
     if (message.order == ORDER_RESTART) {
-        log_text(node->log, LOG_INFO, "restarting", "%s", "as an operator says");
+        log_text(node->log, LOG_INFO, "restarting", "%s", "requested by an operator");
         (void)kill(getpid(), SIGUSR2); /* node/main.c */
     } else if (!upgrade_is_outdated(node)) {
         bool drain = message.order == ORDER_DRAIN;
         atomic_store(&node->draining, drain);
-        log_text(node->log, LOG_INFO, drain ? "draining" : "no longer draining", "%s", "as an operator says");
+        log_text(node->log, LOG_INFO, drain ? "draining" : "no longer draining", "%s", "requested by an operator");
     }
 }
 

@@ -122,13 +122,13 @@ unsigned timekeeper_describe(struct node *node, struct buf *out)
         int64_t by_ms = walls.list[i].ahead_ms - walls.dates.offset_ms;
         char name[ID_TEXT_BYTES + 1] = "";
         if (llabs(by_ms) > OFF_MS && peers_name(node->peers, walls.list[i].replica, name)) {
-            buf_printf(out, "%s%s %.1f s %s", off++ == 0 ? "wall clocks are off: " : ", ", name,
+            buf_printf(out, "%s%s %.1f s %s", off++ == 0 ? "wall clock skew: " : ", ", name,
                        (double)llabs(by_ms) / 1000, by_ms > 0 ? "ahead" : "behind");
         }
     }
     if (off > 0) {
         bool agree = dates_set(&walls.dates, walls.list, walls.len, walls.majority) && off >= walls.majority;
-        buf_add_str(out, agree ? "; set them, or if they are right: belfry clock set" : "; set them");
+        buf_add_str(out, agree ? "; correct them, or if they are right run belfry clock set" : "; correct them");
     }
     return off;
 }
@@ -139,8 +139,8 @@ static void report(struct node *node)
     unsigned off = timekeeper_describe(node, &text);
     if (off != node->timekeeper->off) {
         log_text(node->log, off > 0 ? LOG_WARN : LOG_INFO,
-                 off > 0 ? "dates do not follow a wall clock that jumps" : "the wall clocks are right again", "%.*s",
-                 (int)text.len, (const char *)text.ptr);
+                 off > 0 ? "wall clock jump ignored" : "wall clocks are in sync again", "%.*s", (int)text.len,
+                 (const char *)text.ptr);
         node->timekeeper->off = off;
     }
     buf_free(&text);

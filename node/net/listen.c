@@ -47,7 +47,7 @@ static enum err reason(void)
 
 const char *listen_why(enum err err)
 {
-    return err == ERR_CONFLICT    ? "another program listens there"
+    return err == ERR_CONFLICT    ? "the address is already in use"
            : err == ERR_FORBIDDEN ? "not permitted; ports below 1024 need root or CAP_NET_BIND_SERVICE"
            : err == ERR_NOT_FOUND ? "this machine has no such address"
                                   : "the system refuses it";

@@ -43,11 +43,11 @@ static void say_full(struct server *server, bool files)
     }
     server->said_full_ms = now_ms;
     if (files) {
-        log_text(server->worker->log, LOG_WARN, "connections are refused",
-                 "this process may open no more files and sockets: raise ulimit -n (systemd: LimitNOFILE)");
+        log_text(server->worker->log, LOG_WARN, "rejecting connections",
+                 "this process has run out of file descriptors: raise ulimit -n (systemd: LimitNOFILE)");
     } else {
-        log_text(server->worker->log, LOG_WARN, "connections are refused",
-                 "--max-connections allows a worker %u, and so many are open", server->max_connections);
+        log_text(server->worker->log, LOG_WARN, "rejecting connections", "a worker has reached --max-connections, %u",
+                 server->max_connections);
     }
 }
 

@@ -127,7 +127,7 @@ static void prepare(void)
 static const char *last_reason(void)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_last_error());
-    return reason == NULL ? "the reason is not known" : reason;
+    return reason == NULL ? "unknown reason" : reason;
 }
 
 static struct ssl_ctx_st *refuse(SSL_CTX *settings, const char *file, const char *what, char *why, size_t why_cap)
@@ -168,13 +168,13 @@ static SSL_CTX *load_one(const struct tls_files *files, size_t others, char *why
     (void)SSL_CTX_set_mode(settings, SSL_MODE_RELEASE_BUFFERS);         /* idle connections hold no buffers of 16 KiB */
     (void)SSL_CTX_set_session_cache_mode(settings, SSL_SESS_CACHE_OFF); /* clients keep theirs, in tickets */
     if (SSL_CTX_use_certificate_chain_file(settings, files->cert) != 1) {
-        return refuse(settings, files->cert, "has no certificate that can be used", why, why_cap);
+        return refuse(settings, files->cert, "has no usable certificate", why, why_cap);
     }
     if (SSL_CTX_use_PrivateKey_file(settings, key, SSL_FILETYPE_PEM) != 1) {
-        return refuse(settings, key, "has no key of the certificate", why, why_cap);
+        return refuse(settings, key, "has no private key that matches the certificate", why, why_cap);
     }
     if (files->client_ca[0] != 0 && !believe(settings, files->client_ca)) {
-        return refuse(settings, files->client_ca, "has no certificates that can be used", why, why_cap);
+        return refuse(settings, files->client_ca, "has no usable certificates", why, why_cap);
     }
     return settings;
 }

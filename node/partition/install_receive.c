@@ -116,7 +116,7 @@ static void say_staged(struct install_receiver *receiver)
 
 static void failed(struct install_receiver *receiver, enum err err)
 {
-    log_text(receiver->partition->node->log, LOG_WARN, "a state was not taken over", "partition %u: %s",
+    log_text(receiver->partition->node->log, LOG_WARN, "snapshot installation failed", "partition %u: %s",
              receiver->partition->number, err_code(err));
     give_up(receiver);
 }
@@ -205,8 +205,8 @@ static void switched(struct stage_job *job)
         return;
     }
     partition_note_stamp(partition, receiver->head.metadata.now_ms, receiver->head.metadata.order_ms);
-    log_text(partition->node->log, LOG_INFO, "the state was taken over", "partition %u: as of entry %llu",
-             partition->number, (unsigned long long)receiver->head.metadata.applied_index);
+    log_text(partition->node->log, LOG_INFO, "snapshot installed", "partition %u: as of entry %llu", partition->number,
+             (unsigned long long)receiver->head.metadata.applied_index);
     partition->node->listener->replaced(partition);
     start_point(receiver);
 }

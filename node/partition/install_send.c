@@ -151,7 +151,7 @@ static void begin(struct partition *partition, uint64_t to, uint64_t term, uint6
         err = ERR_OUTDATED;
     }
     if (err == OK) {
-        log_text(node->log, LOG_INFO, "a replica gets the state", "partition %u: to %016llx, as of entry %llu",
+        log_text(node->log, LOG_INFO, "sending a snapshot to a replica", "partition %u: to %016llx, as of entry %llu",
                  partition->number, (unsigned long long)sender->to,
                  (unsigned long long)sender->head.metadata.applied_index);
         err = pump(sender);

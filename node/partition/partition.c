@@ -107,10 +107,10 @@ static void log_lead(const struct partition *partition)
         return; /* it is the first leader since the start */
     }
     if (silent_ms < node->config.election_timeout_ms / 2) { /* nobody is elected so early */
-        log_text(node->log, LOG_INFO, "a partition was handed to this node", "partition %u", partition->number);
+        log_text(node->log, LOG_INFO, "leadership transferred to this node", "partition %u", partition->number);
     } else {
-        log_text(node->log, LOG_INFO, "this node was elected to lead a partition",
-                 "partition %u, %lld ms after the last word of the leader before", partition->number,
+        log_text(node->log, LOG_INFO, "elected leader of a partition",
+                 "partition %u, %lld ms after the last contact with the previous leader", partition->number,
                  (long long)silent_ms);
     }
 }
@@ -161,9 +161,9 @@ void partition_send_entries(struct partition *partition, struct raft_group_messa
 void partition_log_damaged(struct partition *partition)
 {
     char text[96];
-    (void)snprintf(text, sizeof text, "partition %u: the log contradicts its checksums, or what a leader sends",
+    (void)snprintf(text, sizeof text, "partition %u: the log contradicts its checksums or the leader's entries",
                    partition->number);
-    log_text(partition->node->log, LOG_ERROR, "the log is damaged: read-only", "%s", text);
+    log_text(partition->node->log, LOG_ERROR, "the log is corrupt: read-only", "%s", text);
     damage_add(partition->node->damage, DAMAGE_LOG, (int)partition->number, text);
     partition->node->listener->damaged(partition->node);
 }

@@ -130,7 +130,7 @@ static int64_t next_now(struct partition *partition, int64_t now_ms)
 {
     int64_t ahead_ms = partition->now_ms - now_ms;
     if (ahead_ms > LIMIT_STAMP_AHEAD_MS) {
-        log_text(partition->node->log, LOG_ERROR, "the newest entry was stamped in the future: the next is not",
+        log_text(partition->node->log, LOG_ERROR, "ignoring the future timestamp of the newest entry",
                  "partition %u: by %lld ms", partition->number, (long long)ahead_ms);
     }
     if (ahead_ms < 0 || ahead_ms > LIMIT_STAMP_AHEAD_MS) {

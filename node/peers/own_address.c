@@ -86,8 +86,8 @@ enum err own_address_bind(const struct config *config, struct resolver *resolver
             return OK;
         }
     }
-    (void)snprintf(why, why_cap, "--peer-listen: '%.200s' is %s: write 0.0.0.0:%u, and the name in --advertise",
-                   address.host, found.len == 0 ? "not known here" : "no address of this machine", address.port);
+    (void)snprintf(why, why_cap, "--peer-listen: '%.200s' is %s: use 0.0.0.0:%u, and put the name in --advertise",
+                   address.host, found.len == 0 ? "not resolvable" : "not an address of this machine", address.port);
     return ERR_NOT_FOUND;
 }
 
@@ -213,8 +213,8 @@ enum err own_address_find(const struct config *config, struct resolver *resolver
     }
     if (!find_outward(&search) && !find_interface(&search, config->join[0] == 0)) {
         (void)snprintf(why, why_cap,
-                       "--peer-listen %.200s says not where the others reach this node, and it has no way to them yet: "
-                       "write --advertise HOST:%u",
+                       "cannot derive this node's address from --peer-listen %.200s, and there is no route to a peer "
+                       "yet: set --advertise HOST:%u",
                        config->peer_listen, port);
         return ERR_NOT_FOUND;
     }

@@ -44,7 +44,7 @@ static void test_what_is_advertised(void **state)
             assert_non_null(strstr(out, ":9080"));
             assert_null(strstr(out, "0.0.0.0"));
         } else {
-            assert_non_null(strstr(why, "write --advertise"));
+            assert_non_null(strstr(why, "set --advertise"));
         }
     }
     resolver_free(resolver);
@@ -60,8 +60,9 @@ static void test_a_name_is_bound_by_its_number(void **state)
     assert_string_equal(out, "127.0.0.1:9080");
     (void)snprintf(config.peer_listen, sizeof config.peer_listen, "h2:9080");
     assert_int_equal(own_address_bind(&config, resolver, out, why, sizeof why), ERR_NOT_FOUND);
-    assert_string_equal(why, "--peer-listen: 'h2' is no address of this machine: write 0.0.0.0:9080, and the name in "
-                             "--advertise");
+    assert_string_equal(why,
+                        "--peer-listen: 'h2' is not an address of this machine: use 0.0.0.0:9080, and put the name in "
+                        "--advertise");
     resolver_free(resolver);
 }
 

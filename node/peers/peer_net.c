@@ -109,7 +109,7 @@ static void say_why(struct peer_dial *dial, const char *reason)
 {
     if (strcmp(reason, dial->reason) != 0) {
         (void)snprintf(dial->reason, sizeof dial->reason, "%s", reason);
-        log_text(dial->net->worker->log, LOG_WARN, "a peer is out of reach", "%s: %s", dial->address, reason);
+        log_text(dial->net->worker->log, LOG_WARN, "peer unreachable", "%s: %s", dial->address, reason);
     }
 }
 
@@ -133,7 +133,7 @@ static enum err dial_met(void *ctx, const struct link_hello *peer, char *why)
     dial->answered = replica_of(peer->node);
     TRY(dial->net->handler.met(dial->net->handler.ctx, peer, true, why));
     if (dial->replica != REPLICA_ANY && dial->answered != dial->replica) {
-        (void)snprintf(why, LINK_REASON_BYTES, "another node answers there");
+        (void)snprintf(why, LINK_REASON_BYTES, "another node responds at that address");
         return ERR_FORBIDDEN;
     }
     return OK;
@@ -146,7 +146,7 @@ static void on_dial_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         return;
     }
     if (n < 0) {
-        dial_close(dial, "the connection broke");
+        dial_close(dial, "connection lost");
         return;
     }
     bool was_up = link_is_up(dial->wire);
@@ -159,7 +159,7 @@ static void on_dial_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         dial->failures = 0;
         dial->up_ms = clock_boot_ms(dial->net->worker->clock);
         if (dial->reason[0] != 0) {
-            log_text(dial->net->worker->log, LOG_INFO, "a peer is back", "%s", dial->address);
+            log_text(dial->net->worker->log, LOG_INFO, "peer reachable again", "%s", dial->address);
         }
         dial->reason[0] = 0;
     }
@@ -180,13 +180,13 @@ static void on_connected(uv_connect_t *connect, int status)
 {
     struct peer_dial *dial = container_of(connect, struct peer_dial, connect);
     if (status != 0 || dial->state != DIAL_CONNECTS) {
-        dial_close(dial, "nobody answers");
+        dial_close(dial, "no response");
         return;
     }
     dial->state = DIAL_SPEAKS;
     set_options(&dial->tcp);
     if (uv_read_start((uv_stream_t *)&dial->tcp, on_alloc, on_dial_read) != 0) {
-        dial_close(dial, "the connection broke");
+        dial_close(dial, "connection lost");
         return;
     }
     tcp_write(&dial->tcp, link_output(dial->wire));
@@ -214,7 +214,7 @@ static void dial_begin(struct peer_dial *dial, int64_t now_ms)
     dial->state = DIAL_CONNECTS;
     dial->next_ms = now_ms + LIMIT_PEER_CONNECT_MS;
     if (uv_tcp_connect(&dial->connect, &dial->tcp, (struct sockaddr *)&address, on_connected) != 0) {
-        dial_close(dial, "it cannot be dialed");
+        dial_close(dial, "cannot connect");
     }
 }
 
@@ -388,12 +388,12 @@ static void incoming_close(struct incoming *incoming, const char *reason)
     struct worker *worker = incoming->net->worker;
     struct sockaddr_storage from = {0};
     int len = sizeof from;
-    char host[64] = "a host that has hung up";
+    char host[64] = "a disconnected host";
     if (reason != NULL && uv_tcp_getpeername(&incoming->tcp, (struct sockaddr *)&from, &len) == 0) {
         (void)uv_ip_name((struct sockaddr *)&from, host, sizeof host);
     }
     if (reason != NULL && refusals_are_news(&incoming->net->refusals, host, reason, clock_boot_ms(worker->clock))) {
-        log_text(worker->log, LOG_WARN, "a peer was refused", "%s: %s", host, reason);
+        log_text(worker->log, LOG_WARN, "peer rejected", "%s: %s", host, reason);
     }
     uv_close((uv_handle_t *)&incoming->tcp, on_incoming_closed);
 }
@@ -544,7 +544,7 @@ static void on_incoming_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf
     struct peer_net *net = incoming->net;
     int worker = link_peek_worker(buf_bytes(&incoming->greeting), net->nets_len);
     if (worker < 0) {
-        incoming_close(incoming, "no greeting of a belfry");
+        incoming_close(incoming, "not a belfry handshake");
     } else if (net->nets[worker] == net) {
         incoming_listen(incoming);
     } else {
@@ -636,14 +636,14 @@ static void on_tick(struct timer *timer)
         if (dial->state == DIAL_RESTS) {
             dial_begin(dial, now_ms);
         } else if (dial->state == DIAL_CONNECTS || (dial->state == DIAL_SPEAKS && !link_is_up(dial->wire))) {
-            dial_close(dial, "nobody answers");
+            dial_close(dial, "no response");
         }
     }
     for (struct list *link = net->incoming.next; link != &net->incoming; link = next) {
         struct incoming *incoming = container_of(link, struct incoming, link);
         next = link->next;
         if (!incoming->met && now_ms >= incoming->until_ms) {
-            incoming_close(incoming, "it does not say who it is");
+            incoming_close(incoming, "handshake timed out");
         }
     }
     worker_timer(net->worker, &net->tick, TICK_MS);

@@ -173,7 +173,7 @@ enum err resolver_dial(struct resolver *resolver, const char *text, unsigned att
         return ERR_TIMEOUT;
     }
     if (found.len == 0) {
-        (void)snprintf(why, why_cap, "its name is not known (%s)", found.why);
+        (void)snprintf(why, why_cap, "cannot resolve its name (%s)", found.why);
         return ERR_NOT_FOUND;
     }
     *out = found.list[attempt % found.len];

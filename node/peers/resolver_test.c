@@ -37,7 +37,7 @@ static void expect_dial(struct resolver *resolver, int64_t now_ms, const char *e
     }
     if (expected == NULL) {
         assert_int_equal(err, ERR_NOT_FOUND);
-        assert_string_equal(why, "its name is not known (no such name)");
+        assert_string_equal(why, "cannot resolve its name (no such name)");
     } else {
         assert_int_equal(err, OK);
         host_port_format(&found, text, sizeof text);

@@ -239,7 +239,7 @@ enum err runs_begin(struct node *node, struct link_hello *hello)
     }
     buf_free(&text);
     if (err == ERR_CORRUPT || err == ERR_TOO_LARGE) { /* the state has the run that matters */
-        log_text(node->log, LOG_WARN, "a file is damaged, and made anew", "%s", path);
+        log_text(node->log, LOG_WARN, "recreating a corrupt file", "%s", path);
         hello->runs_before_len = 0;
     } else if (err != OK && err != ERR_NOT_FOUND) {
         return err;
@@ -258,8 +258,9 @@ enum err runs_begin(struct node *node, struct link_hello *hello)
 static void set_copy(struct node *node)
 {
     if (!atomic_exchange(&node->runs->copy, true)) {
-        log_text(node->log, LOG_ERROR, "this data directory is a copy, or was set back: the node takes no part",
-                 "another process has run as this node since; stop one of them, and start it with an empty directory");
+        log_text(node->log, LOG_ERROR, "rejecting requests: the data directory is a copy, or was rolled back",
+                 "another process has run with this node's identity; stop one of them, and start it with an empty "
+                 "directory");
     }
 }
 

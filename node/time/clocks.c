@@ -126,7 +126,7 @@ void clocks_note(struct node *node)
         clocks->saved_lost = lost;
         int len = note_format(clocks, text);
         if (clocks->file >= 0 && pwrite(clocks->file, text, (size_t)len, 0) != len) {
-            log_text(node->log, LOG_DEBUG, "the time was not written down", "%s", node->config.data);
+            log_text(node->log, LOG_DEBUG, "cannot save the clock state", "%s", node->config.data);
         }
     }
 }

@@ -313,7 +313,7 @@ class Invitations(NodeTest):
 class FirstAdministrator(NodeTest):
     """The log has a link while there is no administrator."""
     flags = ("--signup", "closed")
-    SAYS = "there is no administrator: this link makes one"
+    SAYS = "no administrator yet: create one with this link"
 
     def use(self, token, name):
         return self.node.client().post("/v1/auth/administrator", {"token": token, "username": name, "email": name + "@example.org", "password": "correct horse"})

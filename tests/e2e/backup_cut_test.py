@@ -127,7 +127,7 @@ def test_a_partition_that_lags_on_the_node_is_waited_for(tmp_path, key):
         warnings = back_up(cluster.nodes[late], tmp_path / "stopped", key)
     with restored(file, key) as node:
         assert follows(node.client(users[1].token), [one, two]) == (both, both)
-    assert DOUBT + ": its node does not run" in warnings
+    assert DOUBT + ": its node is not running" in warnings
 
 
 @pytest.mark.release

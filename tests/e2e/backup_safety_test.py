@@ -293,7 +293,7 @@ def test_backup_and_restore_through_a_pipe(tmp_path, source):
         assert succeeds("verify", "-", "--key-file", source.key, input=done.stdout, text=False).startswith(b"whole")
     with new_node() as node:
         restore = ["restore", "-", "--data", node.data, "--key-file", source.key]
-        assert b"cut short" in fails(*restore, input=done.stdout[:-1], text=False)
+        assert b"truncated" in fails(*restore, input=done.stdout[:-1], text=False)
         assert not os.path.exists(node.data)
         succeeds(*restore, input=done.stdout, text=False)
         assert_serves_source(node.start(), source)
@@ -381,9 +381,9 @@ def test_start_names_wrong_permissions_and_accepts_those_of_fs_group(service, so
 
     service.volume.chmod(0o750)
     (service.volume / "secret").chmod(0o660)
-    assert "others may read it" in fails(*service.check, **service.user)
+    assert "readable by others" in fails(*service.check, **service.user)
     subprocess.run(["chmod", "-R", "g+rw", service.volume], check=True)  # as the kubelet does at each mount
     (service.volume / "secret").chmod(0o664)
-    assert "others may read it" in fails(*service.check, **service.user)
+    assert "readable by others" in fails(*service.check, **service.user)
     (service.volume / "secret").chmod(0o660)
     assert_starts_and_backs_up(service, source)

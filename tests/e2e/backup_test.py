@@ -111,7 +111,7 @@ class Backup(NodeTest):
             self.assertEqual(data_hashes(hashes(verify)), data_hashes(printed))
             node.start()
             time.sleep(1.1)  # by then it has looked at its wall clock
-            self.assertNotRegex(node.log_text(), "did not stop in order|wall clock")
+            self.assertNotRegex(node.log_text(), "did not shut down gracefully|wall clock")
             identities = [open(d + "/identity").read() for d in (node.data, self.node.data)]
             for line in ("cluster", "node"):
                 a, b = (re.search(line + " (.*)", i).group(1) for i in identities)
@@ -138,7 +138,7 @@ class Backup(NodeTest):
         node.kill()
         done = run("backup", file, "--data", node.data, "--key-file", self.key)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("Start it and make another backup, or restore this one with --with-log", done.stderr)
+        self.assertIn("Start it and back up again, or restore this backup with --with-log", done.stderr)
 
         def check_restored(*words):
             restored = Node()
@@ -157,7 +157,7 @@ class Backup(NodeTest):
         node.crash()
         node.launch()
         until = time.monotonic() + 60 * SLOW
-        while "everything acknowledged by" not in (done := run("backup", file, "--data", node.data, "--key-file", self.key)).stdout:
+        while "contains all writes acknowledged by" not in (done := run("backup", file, "--data", node.data, "--key-file", self.key)).stdout:
             self.assertIsNone(node.process.poll(), node.log_text()[-500:])
             self.assertLess(time.monotonic(), until, done.stdout + done.stderr)
             with contextlib.suppress(FileNotFoundError):
@@ -209,7 +209,7 @@ class Backup(NodeTest):
         self.good(run("admin", "boss", "--data", node.data))  # else a node warns, a second after its start, that there is none
         node.stop()
         os.rename(own, file)
-        with self.assertRaisesRegex(AssertionError, "were sealed with the secret [0-9a-f]{16}, and [0-9a-f]{16} is given") as refused:
+        with self.assertRaisesRegex(AssertionError, "were encrypted with the secret [0-9a-f]{16}, but [0-9a-f]{16} is configured") as refused:
             node.start()
         node.start("--secret-file", os.path.relpath(file))
         self.expect(node.client(user.token).get("/v1/reminders"), 200)
@@ -253,7 +253,7 @@ class Backup(NodeTest):
         self.assertEqual(run("restore", file, "--data", self.node.data, "--key-file", self.key).returncode, 1)
         self.assertIn("exists", run("backup", file, "--data", self.node.data, "--key-file", self.key).stderr)
         os.chmod(other, 0o644)
-        self.assertIn("others may read", run("verify", file, "--key-file", other).stderr)
+        self.assertIn("readable by others", run("verify", file, "--key-file", other).stderr)
 
     @unittest.skipIf("asan" in BINARY or "tsan" in BINARY, "the shim cannot be preloaded there; the release build runs it")
     def test_a_restore_cut_short(self):
@@ -271,7 +271,7 @@ class Backup(NodeTest):
             if subprocess.run(args, capture_output=True, env=env).returncode != 137:
                 break
             if os.path.exists(node.data + "/restoring"):
-                with self.assertRaisesRegex(AssertionError, "cut short"):
+                with self.assertRaisesRegex(AssertionError, "was interrupted"):
                     node.start()
                 self.assertEqual(hashes(self.good(run(*args[1:]))), printed)
             elif os.path.exists(node.data + "/restoring.tmp"):
@@ -325,7 +325,7 @@ class Backup(NodeTest):
         os.chmod(self.key, 0o600)
         node.stop()
         said = [json.loads(line) for line in node.log_text().splitlines()]
-        self.assertIn("others may read", next(line for line in said if line["msg"] == "backup failed")["detail"])
+        self.assertIn("readable by others", next(line for line in said if line["msg"] == "backup failed")["detail"])
         kept = sorted(glob.glob(where + "/*.backup"))
         self.assertLessEqual(len(kept), 2)
         self.assertNotIn(ahead, kept)

@@ -99,29 +99,29 @@ class Jumps(ClusterTest):
         node = self.shared.nodes[0]
         self.assertNotIn("off", self.operator(node, "status"))
         node.jump(HOUR)
-        says = self.shared.wait("it says whose clock is off", lambda: "3600.0 s ahead; set them" in self.shared.get(1, "/readyz?verbose")[1] and self.shared.get(1, "/readyz?verbose"))
+        says = self.shared.wait("it says whose clock is off", lambda: "3600.0 s ahead; correct them" in self.shared.get(1, "/readyz?verbose")[1] and self.shared.get(1, "/readyz?verbose"))
         self.assertEqual(says[0], 200)
         self.assertIn(self.node_id(node) + " 3600", says[1])
         self.shared.nodes[2].jump(-HOUR)
-        self.shared.wait("no two agree", lambda: "3600.0 s behind; set them" in self.shared.get(0, "/readyz?verbose")[1])
+        self.shared.wait("no two agree", lambda: "3600.0 s behind; correct them" in self.shared.get(0, "/readyz?verbose")[1])
         refused = subprocess.run([BINARY, "clock", "set", "--data", node.data], capture_output=True, text=True)
         self.assertEqual((refused.returncode, refused.stdout), (1, ""))
         self.assertIn("no majority", refused.stderr)
         for other in self.shared.nodes:
             other.jump(HOUR)
         reminder = self.expect(self.client.post("/v1/reminders", {"title": "in half an hour", "due_at": date(HOUR / 2)}), 201).json["id"]
-        self.shared.wait("all are off", lambda: "if they are right: belfry clock set" in self.shared.get(0, "/readyz?verbose")[1])
+        self.shared.wait("all are off", lambda: "if they are right run belfry clock set" in self.shared.get(0, "/readyz?verbose")[1])
         self.assertNotIn("fired_at", self.client.get("/v1/reminders/" + reminder).json)
         self.shared.wait("this node has it too", lambda: self.shared.at(0, self.client).get("/v1/reminders/%s?consistency=local" % reminder).status == 200)
-        self.assertRegex(self.operator(node, "clock", "set"), r"\nreminders that come due by it: [1-9]")
+        self.assertRegex(self.operator(node, "clock", "set"), r"\nreminders that became due: [1-9]")
         self.shared.wait("the log has it", lambda: '"msg":"audit","action":"clock_set"' in node.log_text())
         self.shared.wait("it rings", lambda: "fired_at" in self.client.get("/v1/reminders/" + reminder).json)
         self.shared.wait("no wall clock is off", lambda: ": wall" not in self.shared.get(0, "/readyz?verbose")[1])
         for other in self.shared.nodes:
             other.jump(0)
-        self.shared.wait("all are off again", lambda: "if they are right: belfry clock set" in self.shared.get(0, "/readyz?verbose")[1])
-        self.assertIn("reminders that come due by it: 0", self.operator(node, "clock", "set"))
-        self.shared.wait("the date is right", lambda: "wall clocks" not in self.shared.get(0, "/readyz?verbose")[1])
+        self.shared.wait("all are off again", lambda: "if they are right run belfry clock set" in self.shared.get(0, "/readyz?verbose")[1])
+        self.assertIn("reminders that became due: 0", self.operator(node, "clock", "set"))
+        self.shared.wait("the date is right", lambda: "wall clock" not in self.shared.get(0, "/readyz?verbose")[1])
 
 
 @unittest.skipIf("asan" in BINARY or "tsan" in BINARY, "the shim cannot be preloaded there; the release build runs it")
@@ -269,7 +269,7 @@ class UnderLoad(ClusterTest):
             for node in cluster.nodes[:2]:
                 node.jump(by)
             time.sleep(1.5)  # the leader looks at them every second
-            cluster.wait("wall clocks are off" if by else "the date is still right", lambda: says(off=by != 0))
+            cluster.wait("wall clock skew" if by else "the date is still right", lambda: says(off=by != 0))
 
     def test_the_queue_loses_nothing(self):
         """The total check: nothing lost, twice, early or stuck (total_queue.py)."""

@@ -39,7 +39,7 @@ class Starts(ClusterTest):
             ready.append(cluster.start(chance.sample(range(3), 3), lambda: chance.uniform(0, 0.4)))
             cluster.wait_led()
             founded = {line.split('"detail":"')[1] for n in cluster.nodes for line in n.log_text().splitlines()
-                       if '"a cluster is founded"' in line}
+                       if '"bootstrapping a new cluster"' in line}
             self.assertEqual(len(founded), 1, "all know the same cluster")
             user = cluster.signup(round_ % 3, "ada")
             self.expect(cluster.at((round_ + 1) % 3, user).get("/v1/users/me"), 200)
@@ -380,7 +380,7 @@ class Secret(ClusterTest):
         give(2, new)
         cluster.launch(2)
         self.assertEqual(node.process.wait(timeout=30 * SLOW), 1)
-        self.assertIn("with the line of before behind the new one", node.log_text())
+        self.assertIn("put the old line after the new one", node.log_text())
         give(2, new + old)
         cluster.launch(2)
         cluster.wait_ready(2)
@@ -478,7 +478,7 @@ class Majority(ClusterTest):
         key, file = cluster.nodes[i].dir + "/key", cluster.nodes[i].dir + "/old.backup"
         subprocess.run([BINARY, "secret", key], check=True)
         said = self.operator(cluster.nodes[i], "backup", file, "--key-file", key)
-        created, complete = re.search(r"created (\S+)\neverything acknowledged by (\S+) is in it", said).groups()
+        created, complete = re.search(r"created (\S+)\ncontains all writes acknowledged by (\S+)", said).groups()
         age = datetime.datetime.fromisoformat(created[:-1]) - datetime.datetime.fromisoformat(complete[:-1])
         self.assertGreater(age.total_seconds(), 3)
 
@@ -537,7 +537,7 @@ class Copies(ClusterTest):
         shutil.copytree(original.data, original.dir + "/snapshot")
         taken, out = random.Random(SEED).sample((2, 3), 2)
         print("seed", SEED)
-        back, before = '"a peer is back","detail":"%s"' % cluster.nodes[taken].peer_listen, [len(cluster.nodes[i].log_text()) for i in (0, 1)]
+        back, before = '"peer reachable again","detail":"%s"' % cluster.nodes[taken].peer_listen, [len(cluster.nodes[i].log_text()) for i in (0, 1)]
         cluster.launch(taken)
         cluster.wait("both members have met the first", lambda: all(back in cluster.nodes[i].log_text()[before[i]:] for i in (0, 1)))
         cluster.wait_ready(taken)
@@ -551,8 +551,8 @@ class Copies(ClusterTest):
             cluster.wait_ready(0, 1, taken)
             cluster.wait("it is still refused", lambda: self.says_copy(cluster, out))
         self.expect(cluster.at(taken, user).post("/v1/reminders", {"title": "kept"}), 201)
-        self.assertIn("is a copy, or was set back", cluster.nodes[out].log_text())
-        self.assertIn("since the others refuse a copy", cluster.get(out, "/readyz")[1])
+        self.assertIn("is a copy, or was rolled back", cluster.nodes[out].log_text())
+        self.assertIn("peers reject a copied data directory", cluster.get(out, "/readyz")[1])
         # Nor may the one that was taken be set back to what it was.
         cluster.kill(out)
         cluster.stop(taken)

@@ -87,7 +87,7 @@ class Commands(unittest.TestCase):
     def test_topics(self):
         self.good("api", "PUT", "/v1/topics/t", "{}")
         self.good("api", "POST", "/v1/topics/t/messages", json.dumps({"messages": [{"body": "\x1b[31mone"}, {"body": "x" * 300}]}))
-        self.assertEqual(self.good("topics", "purge", "t"), "the topic has no group, so nobody has anything to receive\n")
+        self.assertEqual(self.good("topics", "purge", "t"), "the topic has no consumer group, so there is nothing to purge\n")
         self.assertEqual(len(json.loads(self.good("api", "POST", "/v1/topics/t/groups/g/receive", '{"max":1}'))["messages"]), 1)
         seen = wide(70, "topics", "peek", "t", "--data", self.node.data)
         self.assertEqual((max(map(len, seen.splitlines())), seen.count("\x1b"), seen.count("…")), (70, 0, 1), seen)
@@ -126,7 +126,7 @@ class Commands(unittest.TestCase):
         with open(path) as f:
             self.assertNotIn(json.load(f)["access_token"], ("over", kept["access_token"]))
         other = run("accounts", **{**away, "BELFRY_URL": self.url.replace("localhost", "127.0.0.1")})
-        self.assertEqual((other.returncode, "the sign-in is for https://localhost" in other.stderr), (4, True), other.stderr)
+        self.assertEqual((other.returncode, "the stored token is for https://localhost" in other.stderr), (4, True), other.stderr)
         self.assertEqual(run("logout", **away).returncode, 0)
         self.assertFalse(os.path.exists(path))
 
@@ -142,8 +142,8 @@ class Commands(unittest.TestCase):
     def test_the_exit_status_and_a_sentence_say_what_is_wrong(self):
         unchecked = run("status", **{**self.away, "BELFRY_CA_FILE": ""})
         self.assertEqual((unchecked.returncode, "certificate" in unchecked.stderr and "--ca-file" in unchecked.stderr), (3, True), unchecked.stderr)
-        for status, words, said in ((3, ["nodes", "--data", "/nowhere"], "there is no such directory"), (2, ["nodes", "--dta", "x"], "nodes has no option --dta"),
-                                    (2, ["drain"], "drain needs NODE"), (2, ["nodes", "all"], "'all' is one word too many"), (2, ["nods"], "there is no command 'nods'"),
+        for status, words, said in ((3, ["nodes", "--data", "/nowhere"], "no such directory"), (2, ["nodes", "--dta", "x"], "nodes has no option --dta"),
+                                    (2, ["drain"], "drain needs NODE"), (2, ["nodes", "all"], "unexpected argument 'all'"), (2, ["nods"], "unknown command 'nods'"),
                                     (1, ["drain", "h9"], "no node has the name 'h9'"), (1, ["topics", "show", "none"], "there is no such topic"),
                                     (2, ["accounts", "--limit", "few"], "need a number"), (2, ["nodes", "-o", "xml"], "table or json")):
             done = run(*words, **self.away)

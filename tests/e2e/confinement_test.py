@@ -72,7 +72,7 @@ def test_everything_works_under_the_restrictions_of_the_unit():
         subprocess.run([BINARY, "backups", "make", "--data", node.data], check=True, capture_output=True)
         wait_until("the backup", lambda: list(pathlib.Path(node.dir).glob("backups/*.backup")), diagnose=node.log_tail)
         node.send_signal(signal.SIGHUP)
-        wait_until("the reload", lambda: "the settings were read again" in node.log_text())
+        wait_until("the reload", lambda: "settings reloaded" in node.log_text())
         offset = os.path.getsize(node.log_path)
         node.send_signal(signal.SIGUSR2)
         assert node.wait_until_ready(offset, 30).client(ada.token).get(messages).json["items"][0]["text"] == "away"

@@ -204,7 +204,7 @@ class Damage(NodeTest):
             self.assertIn("nothing was changed", recover.stdout)
             node.start()
             busy = run("verify", "--data", node.data)
-            self.assertEqual((busy.returncode, "a node uses" in busy.stderr), (2, True))
+            self.assertEqual((busy.returncode, "a node is using" in busy.stderr), (2, True))
 
     def test_a_value(self):
         for of in (self.killed, self.stopped):
@@ -258,12 +258,12 @@ class Damage(NodeTest):
             for at in (0, 9, 100, 4100, 4200):
                 node = self.copy(of)
                 flip(node.data + "/durable", at)
-                self.assertGreater(self.expect_read_only(node, "durable point"), 0)
+                self.assertGreater(self.expect_read_only(node, "checkpoint"), 0)
             self.expect_recovery(node)
 
     def test_cut_files(self):
         chance = random.Random(os.environ.get("SEED"))
-        for name, part in (("/state/data.mdb", "state"), ("/log/0000000000000001.seg", "log"), ("/durable", "durable point")):
+        for name, part in (("/state/data.mdb", "state"), ("/log/0000000000000001.seg", "log"), ("/durable", "checkpoint")):
             for of in (self.killed, self.stopped):
                 for share in (0, chance.random(), 0.999):
                     node = self.copy(of)

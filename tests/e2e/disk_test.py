@@ -280,7 +280,7 @@ class Failing(NodeTest):
         os.remove(self.fault)
         self.node.kill()
         self.node.start()
-        self.assertIn("taken back to its durable point", self.node.log_text())
+        self.assertIn("rolled back to its last checkpoint", self.node.log_text())
         self.check_reads()
         ready = self.node.client().get("/readyz")
         self.assertEqual(ready.status, 200, ready.text)
@@ -310,7 +310,7 @@ class Addresses(unittest.TestCase):
         node.prefix = ["prlimit", "--as=%d" % (64 << 30)]
         node.launch()
         self.assertEqual(node.process.wait(60 * SLOW), 1)
-        self.assertIn("needs 1024 GiB of address space, and this process may not have so much: ulimit -v unlimited", node.log_text())
+        self.assertIn("needs 1024 GiB of address space, more than this process is allowed: ulimit -v unlimited", node.log_text())
         self.assertFalse(os.path.exists(node.data))
 
 

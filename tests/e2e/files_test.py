@@ -249,16 +249,16 @@ class Backup(FilesTest):
         subprocess.run([BINARY, "secret", key], check=True, capture_output=True)
         os.rename(late, aside)
         with subprocess.Popen([BINARY, "backup", first, "--data", node.data, "--key-file", key], stdout=subprocess.PIPE, text=True) as backup:
-            self.assertRegex(backup.stdout.readline(), "^waiting for people's files .*: 1$")
+            self.assertRegex(backup.stdout.readline(), "^waiting for uploaded files .*: 1$")
             os.rename(aside, late)
-            self.assertNotIn("files that it lacks", backup.stdout.read())
+            self.assertNotIn("missing uploaded files", backup.stdout.read())
         self.assertEqual(backup.returncode, 0)
         node.stop()
         os.remove(late)
         with open(holed, "r+b") as f:
             f.write(bytes(PART))  # as if only its end had been fetched
-        self.assertIn("lacks 2 of people's files", belfry("backup", second, "--data", node.data).stderr)
-        self.assertIn("people's files that it lacks: 2\n", belfry("verify", second).stdout)
+        self.assertIn("lacks uploaded files (2)", belfry("backup", second, "--data", node.data).stderr)
+        self.assertIn("missing uploaded files: 2\n", belfry("verify", second).stdout)
 
 
 class Quota(FilesTest):

@@ -51,7 +51,7 @@ class Forms(HostsTest):
     def test_1_founded_by_name_in_any_order(self):
         h1, h2, h3 = self.hosts[:3]
         h3.launch(*JOIN)
-        self.wait_says(h3, "it waits for h1:9080")
+        self.wait_says(h3, "waiting for h1:9080")
         self.assertIn("h2:9080", h3.ask("GET", "/readyz")[1])
         self.assertEqual(h3.ask("GET", "/livez")[0], 200)
         self.assertEqual(h3.sign_up("early"), 503)
@@ -83,7 +83,7 @@ class Forms(HostsTest):
         h1, h2 = self.hosts[:2]
         at = len(h1.log_text())
         h2.move(102)
-        self.hosts.wait("h1 has dialed h2 anew", lambda: 'a peer is back","detail":"h2:9080' in h1.log_text()[at:])  # until then "up" is old news
+        self.hosts.wait("h1 has dialed h2 anew", lambda: 'peer reachable again","detail":"h2:9080' in h1.log_text()[at:])  # until then "up" is old news
         self.hosts.wait("h1 reaches h2 at its new address", lambda: " up" in self.nodes(h1)["h2:9080"] and h2.is_ready())
         self.assertEqual(h2.sign_up("moved"), 201)
         for host in self.hosts[:6]:
@@ -122,11 +122,11 @@ class Forms(HostsTest):
         self.hosts.wait("h6 is out", lambda: "h6:9080" not in self.nodes(h1))
         at = h6.launch(*JOIN)
         self.wait_says(h6, "this node was removed from the cluster", at)
-        self.hosts.wait("the others name it", lambda: re.search(r'a node that was removed is still there","detail":"\S+:9080: ', h1.log_text()))
+        self.hosts.wait("the others name it", lambda: re.search(r'a removed node is still running","detail":"\S+:9080: ', h1.log_text()))
         h6.stop()
         os.truncate(h6.data + "/durable", 60)  # others would have the data anew by themselves
         at = h6.launch(*JOIN)
-        self.wait_says(h6, "the file durable is damaged", at)
+        self.wait_says(h6, "the checkpoint file `durable` is corrupt", at)
         self.assertIn("it was removed from the cluster", h6.log_text()[at:])
         self.assertNotIn("h6:9080", self.nodes(h1))
         h6.stop()
@@ -139,7 +139,7 @@ class Forms(HostsTest):
         for attempt in range(4):  # not even in its first moments
             at = h7.launch(*JOIN)
             taken, until = [], time.monotonic() + 30 * SLOW
-            while '"this node takes nothing"' not in h7.log_text()[at:] and time.monotonic() < until:
+            while '"rejecting requests: another cluster has precedence"' not in h7.log_text()[at:] and time.monotonic() < until:
                 taken.append(h7.sign_up("lost-%d-%d" % (attempt, len(taken))))
             self.assertNotIn(201, taken)
             if attempt < 3:
@@ -174,8 +174,8 @@ class Leftover(HostsTest):
         self.wait_ready(h3)
         self.assertEqual(h3.sign_up("ada"), 409)
         self.wait_ready(h1)  # it may be handing a partition to h3 just now
-        self.assertNotIn("takes nothing", h1.log_text())
-        hint = "belongs to another cluster, which has a leader: if this node's own cluster is lost for good"
+        self.assertNotRegex(h1.log_text(), "another cluster has precedence|fenced|fencing")
+        hint = "belongs to another cluster, which has a leader: if this node's own cluster is permanently lost"
         self.hosts.wait("h2 says what to do", lambda: hint in h2.ask("GET", "/readyz")[1])
 
 
@@ -193,10 +193,10 @@ class LateNetwork(HostsTest):
         for host in (h1, h2, h4):
             ip("-n", h3.namespace, "route", "add", "unreachable", host.address + "/32")
         at = h3.launch("--join", "h1:9080,h2:9080,h3:9080,h4:9080")
-        self.hosts.wait("h3 has waited for longer than it waits for all", lambda: "it waits for" in h3.log_text()[at:])
+        self.hosts.wait("h3 has waited for longer than it waits for all", lambda: "waiting for " in h3.log_text()[at:])
         time.sleep(2.5)
         ip("-n", h3.namespace, "route", "del", "unreachable", h2.address + "/32")
-        self.hosts.wait("h3 has met h2", lambda: 'a peer is back","detail":"h2:9080' in h3.log_text()[at:])
+        self.hosts.wait("h3 has met h2", lambda: 'peer reachable again","detail":"h2:9080' in h3.log_text()[at:])
         for host in (h1, h4):
             ip("-n", h3.namespace, "route", "del", "unreachable", host.address + "/32")
         self.wait_ready(h3)
@@ -212,7 +212,7 @@ class BrokenLink(HostsTest):
             host.launch(*JOIN)
         self.wait_ready(h1, h2, h3)
         ip("-n", h3.namespace, "route", "add", "blackhole", h1.address + "/32")
-        self.hosts.wait("h1 says what to repair", lambda: "advice: No link from here to h3:9080, which other nodes reach" in h1.operate("status", check=False))
+        self.hosts.wait("h1 says what to repair", lambda: "advice: This node cannot connect to h3:9080, which other nodes reach" in h1.operate("status", check=False))
         self.assertNotIn(" lost ", self.nodes(h1)["h3:9080"])
         h1.stop()
         h1.launch(*JOIN)

@@ -134,7 +134,7 @@ class Heal(ClusterTest):
             cluster.wait_spread((0, 8, 9))
             terms, spread = self.terms(admin), time.time()
             time.sleep(3)  # the others find that they lead more than it does
-            same, handed = self.terms(admin) == terms, list(cluster.logged("a partition was handed to this node", spread))
+            same, handed = self.terms(admin) == terms, list(cluster.logged("leadership transferred to this node", spread))
             if not cluster.elections(began):
                 self.assertEqual(handed, [], "leadership wandered while a node drains")
             return same
@@ -153,7 +153,7 @@ class Heal(ClusterTest):
         reminder = self.expect(user.post("/v1/reminders", {"title": "in five minutes", "due_at": due}), 201).json["id"]
         cluster.wait_ready(2)
         cluster.wait("it leads", lambda: cluster.leads(2))
-        cluster.wait("all say whose clock is off", lambda: all("600.0 s ahead; set them" in cluster.get(i, "/readyz?verbose")[1] for i in range(3)))
+        cluster.wait("all say whose clock is off", lambda: all("600.0 s ahead; correct them" in cluster.get(i, "/readyz?verbose")[1] for i in range(3)))
         cluster.kill(0)  # and more so
         cluster.wait("it leads half of all", lambda: len(cluster.leads(2)) > 5)
         self.assertNotIn("fired_at", cluster.at(2, user).get("/v1/reminders/" + reminder).json)
@@ -250,9 +250,9 @@ class Heal(ClusterTest):
             self.assertNotEqual(self.node_id(cluster.nodes[i]), old)
             self.wait_members(cluster, 1, 3)
             self.assertEqual({r["id"] for r in self.list_all(cluster.at(i, user))}, made)
-        broke = cluster.nodes[1].log_text().count("the connection broke")
+        broke = cluster.nodes[1].log_text().count("connection lost")
         time.sleep(2)  # who it was is looked for at its address some seconds longer
-        self.assertEqual(cluster.nodes[1].log_text().count("the connection broke"), broke)
+        self.assertEqual(cluster.nodes[1].log_text().count("connection lost"), broke)
 
     def test_a_node_that_dies_as_it_is_told_to_lead_is_replaced(self):
         """Until it answers its leader has no lease; one that never will must hold up nothing."""
@@ -303,7 +303,7 @@ class Heal(ClusterTest):
             return cluster.get(2, "/metrics")[0] == 200 and all(len(self.list_all_local(cluster.at(2, user))) == count for user, count in zip(users, counts))
         cluster.wait("the replica has everything", has_all, 60)
         cluster.wait_ready(2)  # other partitions may still be on their way
-        self.assertIn("the state was taken over", cluster.nodes[2].log_text())
+        self.assertIn("snapshot installed", cluster.nodes[2].log_text())
         for user, count in zip(users, counts):
             self.assertEqual(len(self.list_all(cluster.at(2, user))), count)
         time.sleep(0.5)

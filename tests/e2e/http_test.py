@@ -272,7 +272,7 @@ class Limits(NodeTest):
         out, closed = raw(self.node.port, OK)
         self.assertTrue(closed and out == b"", out)
         raw(self.node.port, OK)
-        said = lambda: self.node.log_text().count("--max-connections allows a worker 20, and so many are open")  # noqa: E731
+        said = lambda: self.node.log_text().count("a worker has reached --max-connections, 20")  # noqa: E731
         wait_until("the log says it", said, 10)
         self.assertEqual(said(), 1)  # not for each
         for s in held:
@@ -290,13 +290,13 @@ class Files(NodeTest):
         user = self.node.signup("files")
         self.expect(user.get("/v1/reminders"), 200)  # its connection is there before the others
         held = [socket.create_connection(("127.0.0.1", self.node.port)) for _ in range(900)]
-        wait_until("the node refuses some", lambda: "connections are refused" in self.node.log_text())
+        wait_until("the node refuses some", lambda: "rejecting connections" in self.node.log_text())
         time.sleep(0.2 * SLOW)
         files = len(os.listdir("/proc/%d/fd" % self.node.process.pid))
         self.assertTrue(700 < files < 800, files)
         status = subprocess.run([BINARY, "status", "--data", self.node.data], capture_output=True)
         self.assertEqual(status.returncode, 0, status.stdout)
-        self.assertIn("this process may open no more files and sockets: raise ulimit -n", self.node.log_text())
+        self.assertIn("this process has run out of file descriptors: raise ulimit -n", self.node.log_text())
         for _ in range(20):
             self.expect(user.post("/v1/reminders", {"title": "t"}), 201)
         for s in held:

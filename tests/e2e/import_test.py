@@ -236,7 +236,7 @@ class Products(ImportTest):
             "messages": [message(10, "hello @$%s and @$nobody" % ids["xia"], pinned=True), message(11, "an answer", "xia", parent_message_id="m10"), message(12, "I left", "yan"),
                          message(13, "beep", webhookId=ids["hook"]), message(14, "between us", "yan", "talk")]}
         self.twice("beep", pg_dump(**db), account=4, space=1, role=2, member=2, holder=1, folder=1, channel=2, friend=1, conversation=1, message=5)
-        self.assertIn("left out: 1 row of attachments", self.said)
+        self.assertIn("skipped: 1 row of attachments", self.said)
         wes, xia, yan = (Beep(self.ports["beep"]) for _ in range(3))
         for name, browser in (("wes", wes), ("xia", xia), ("yan", yan)):
             self.expect(browser.sign_in(name + "@example.org", "pw " + name), 200)
@@ -384,7 +384,7 @@ class Hostile(ImportTest):
         self.assertEqual(self.bring("minitwit", sqlite_json(users, posts, [{"what": 1}]), status=1), {"account": {"new": 7, "refused": 13}, "post": {"new": 1, "refused": 8}})
         self.assertEqual((self.said.count("It has no password here"), self.said.count("refused: ")), (7, 21), self.said)
         self.assertNotIn("\x1b", self.said)
-        self.assertIn("left out: 1 row of no known table", self.said)
+        self.assertIn("skipped: 1 row of no known table", self.said)
         self.expect(self.login("costly4", "pw"), 401)
         self.expect(self.login("costly5", ""), 401)
         # Ids that would stand for things of ours, and a text that is none.
@@ -394,9 +394,9 @@ class Hostile(ImportTest):
 
     def test_files(self):
         whole = pg_dump(users=[{"id": 50, "username": "never", "password": BCRYPT["U*U"]}])
-        for text, why in (("", "neither JSON nor"), ("SQLite format 3\0", "neither JSON nor"), (whole[:whole.index("\\.")], "it ends before"),
-                          (whole.replace("never", "ne\tver"), "line 8 has not as many"), ('{"a":1}\n{"a":', "line 2: this is no JSON"), ("[" * 100000, "this is no JSON"),
-                          ("[1]", "a row is no object"), ("[]", "has no users of chat"), (pg_dump(user=[{"id": 1}]), "has no users of chat")):
+        for text, why in (("", "neither JSON nor"), ("SQLite format 3\0", "neither JSON nor"), (whole[:whole.index("\\.")], "pg_dump's final line is missing"),
+                          (whole.replace("never", "ne\tver"), "line 8: the number of values differs"), ('{"a":1}\n{"a":', "line 2: invalid or truncated JSON"), ("[" * 100000, "invalid or truncated JSON"),
+                          ("[1]", "a row is not an object"), ("[]", "has no users of chat"), (pg_dump(user=[{"id": 1}]), "has no users of chat")):
             code, out, said = self.command("chat", text)
             self.assertEqual((code, out), (1, ""), said)
             self.assertIn(why, said)

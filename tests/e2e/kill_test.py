@@ -174,9 +174,9 @@ class Locks(NodeTest):
         user = self.node.signup("stopper")
         made = [user.post("/v1/reminders", {"title": "t%d" % i}).json["id"] for i in range(20)]
         self.node.stop()
-        self.assertIn('"msg":"stopped","detail":"in order"', self.node.log_text())
+        self.assertIn('"msg":"stopped","detail":"gracefully"', self.node.log_text())
         self.node.start()
-        self.assertNotIn("did not stop in order", self.node.log_text())
+        self.assertNotIn("did not shut down gracefully", self.node.log_text())
         items = self.node.client(user.token).get("/v1/reminders").json["items"]
         self.assertEqual([r["id"] for r in items], made[::-1])
 

@@ -97,7 +97,7 @@ class Logs(unittest.TestCase):
         code, out, _ = run(node, "-o", "json", "--level", "info", "path=/v1/reminders/by-command")
         self.assertEqual((code, json.loads(out.splitlines()[0])["status"]), (0, 404))
         code, _, err = run(node, "level=loud")
-        self.assertEqual((code, "a level is" in err), (1, True))
+        self.assertEqual((code, "the level must be" in err), (1, True))
 
     def test_follow(self):
         with subprocess.Popen([BINARY, "logs", "--data", self.cluster.nodes[0].data, "--follow", "path=/v1/reminders/new-*"], stdout=subprocess.PIPE, text=True) as follower:
@@ -164,8 +164,8 @@ class Faults(unittest.TestCase):
             name = re.findall(r'"node":"([0-9a-f-]{36})"', name)[-1]
             victim.process.send_signal(signal.SIGILL)  # a sanitizer has the others
             victim.process.wait(timeout=20 * SLOW)
-            self.assertRegex(victim.log_text(), r'"msg":"the process ends by a fault of its own","detail":"signal ILL","stack":" 0x')
-            cluster.wait("it is missed", lambda: "node %s does not answer" % name in run(cluster.nodes[0], "fault")[2])
+            self.assertRegex(victim.log_text(), r'"msg":"fatal internal error","detail":"signal ILL","stack":" 0x')
+            cluster.wait("it is missed", lambda: "node %s did not respond" % name in run(cluster.nodes[0], "fault")[2])
             cluster.launch(2)
             cluster.wait_ready(2)
             cluster.wait("what it said is found", lambda: "signal ILL" in run(cluster.nodes[0], "--level", "error", "fault")[1])

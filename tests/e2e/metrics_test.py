@@ -146,9 +146,9 @@ class Together(ClusterTest):
         before = cluster.wait("the first sample", lambda: samples(0))
         self.assertNotIn("advice", status(cluster.nodes[0]))
         cluster.kill(1)
-        cluster.wait("it says what to do", lambda: "with one more lost, the cluster may stop" in status(cluster.nodes[0]))
+        cluster.wait("it says what to do", lambda: "one more failure may stop the cluster" in status(cluster.nodes[0]))
         cluster.kill(2)
-        cluster.wait("it says so", lambda: "Without a majority nothing is written: start these nodes" in status(cluster.nodes[0]))
+        cluster.wait("it says so", lambda: "Writes need a majority: start these nodes" in status(cluster.nodes[0]))
         time.sleep(2)
         cluster.start()
         def outages():
@@ -165,7 +165,7 @@ class Together(ClusterTest):
         self.assertIn(("leaders", "leaders"), [(outage["why"], outage["reason"]) for outage in page["outages"]])
         self.assertLess(page["writes_s"], nodes[0]["up_s"])
         cluster.wait("a node that starts hears what was", lambda: before <= samples(1))
-        self.assertRegex(self.operator(cluster.nodes[1], "availability"), r"(?s)took writes for \d+\.\d+ %.*\ncluster .* leaders.* ended unexpectedly")
+        self.assertRegex(self.operator(cluster.nodes[1], "availability"), r"(?s)accepted writes \d+\.\d+ %.*\ncluster .* leaders.* ended unexpectedly")
 
     def test_traces_and_outages(self):
         collector, hook = Receiver(), Receiver()

@@ -423,9 +423,9 @@ def test_earlier_original_is_not_overwritten(tmp_path):
 def test_directory_in_use_is_refused(tmp_path, node):
     with open(unpack("stopped", tmp_path) / "lock") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # as a node of 173472af does
-        check_migration_refused(tmp_path, "a node uses")
+        check_migration_refused(tmp_path, "a node is using")
     done = belfry("migrate", "--data", node.data)
-    assert done.returncode == 1 and "a node uses" in done.stderr
+    assert done.returncode == 1 and "a node is using" in done.stderr
 
 
 def test_cluster_migrates_member_by_member(key):

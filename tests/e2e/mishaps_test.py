@@ -31,7 +31,7 @@ STEPS = int(os.environ.get("STEPS", 3))
 SECONDS = float(os.environ.get("SECONDS", "3600"))  # no mishap begins after that
 ONLY = [name for name in os.environ.get("ONLY", "").split(",") if name]
 NAMES = ("h1", "h2", "h3")
-UNTRUE = r"CHECK failed|Sanitizer|is damaged|damage was met|a damaged row"
+UNTRUE = r"CHECK failed|Sanitizer|is corrupt|corruption detected|a corrupt row"
 
 
 def ask(host, method, path, body=None, token=None, key=None):
@@ -188,7 +188,7 @@ class Mishaps(unittest.TestCase):
     def links_hold(self):
         """For a second no node loses another."""
         def lost():
-            return sum(host.log_text().count("a peer is out of reach") for host in self.hosts[:3])
+            return sum(host.log_text().count("peer unreachable") for host in self.hosts[:3])
         def is_quiet():
             before = lost()
             time.sleep(1)
@@ -312,7 +312,7 @@ class Mishaps(unittest.TestCase):
         at = len(host.log_text())
         self.launch(host)
         # One that was made file by file while the node wrote may not be whole: then it has begun anew by itself.
-        self.wait("it is found out", lambda: "directory is a copy" in host.log_text()[at:] or "set aside" in host.log_text()[at:] or
+        self.wait("it is found out", lambda: "directory is a copy" in host.log_text()[at:] or "moved aside" in host.log_text()[at:] or
                   (how == "young" and ask(host, "GET", "/readyz")[0] == 200))  # nobody may know better: then it catches up
         if how == "young":
             self.some_time(3)

@@ -320,7 +320,7 @@ class Partitions(unittest.TestCase):
     def test_more_than_fit_into_an_id_are_refused(self):
         node = Node("--partitions", "32", "--listen", "127.0.0.1:0,facade=remindme")
         self.addCleanup(node.close)
-        with self.assertRaisesRegex(AssertionError, "ids of remindme have room for 31 partitions"):
+        with self.assertRaisesRegex(AssertionError, "ids of remindme support 31 partitions"):
             node.start()
 
 

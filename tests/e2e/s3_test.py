@@ -180,7 +180,7 @@ class Commands(StorageTest):
 
     def test_there_and_back_with_connections_that_break(self):
         first = hashes(self.good(self.backup(self.where + "/a.backup")))
-        self.assertIn("there is one of that name", self.backup(self.where + "/a.backup").stderr)
+        self.assertIn("a backup with that name exists", self.backup(self.where + "/a.backup").stderr)
         storage.proxy.cut = [5 << 20, 100000, 7 << 20]  # in the first part, again, and in what follows
         printed = hashes(self.good(self.backup(self.where)))
         self.assertEqual(storage.proxy.cut, [])
@@ -204,7 +204,7 @@ class Commands(StorageTest):
         self.assertRegex(self.backup(self.where, "--s3-endpoint", "127.0.0.1:1").stderr, "is not http://")
         self.assertRegex(self.backup("s3://bucket/a b").stderr, "is not s3://BUCKET/PREFIX")
         os.chmod(wrong, 0o644)
-        self.assertRegex(self.backup(self.where, *self.s3[:3], wrong).stderr, "others may read")
+        self.assertRegex(self.backup(self.where, *self.s3[:3], wrong).stderr, "readable by others")
         self.assertEqual(storage.names(self.bucket), [])
 
     def test_what_arrives_changed_is_not_restored(self):
@@ -212,7 +212,7 @@ class Commands(StorageTest):
         storage.proxy.spoil = True
         node, done = self.restored(self.where)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("it is damaged", done.stderr)
+        self.assertIn("it is corrupt", done.stderr)
         self.assertFalse(os.path.exists(node.data))
 
     def test_stopped_in_between_nothing_stays(self):
@@ -264,12 +264,12 @@ class Nodes(StorageTest):
         self.assertEqual([n for n in storage.names(self.bucket)], [status["last"]["file"].split("/", 3)[3]])
         self.assertFalse(os.path.exists(node.data + "/drill"))
         self.assertIn("belfry_backup_drill_failed 0", client.get("/metrics").text)
-        self.assertRegex(client.get("/readyz?verbose").text, r"\[\+\] backups: the newest has all that was acknowledged 0 h 0 min ago\n")
+        self.assertRegex(client.get("/readyz?verbose").text, r"\[\+\] backups: the newest has all writes acknowledged by 0 h 0 min ago\n")
 
         storage.proxy.spoil = True  # the backup is good; what comes back is not
         self.expect(client.post("/v1/cluster/backup"), 202)
         wait_until("a drill that fails", lambda: "belfry_backup_drill_failed 1" in client.get("/metrics").text)
-        self.assertIn("it is damaged", self.ended(client, "drill")["drill"]["detail"])
+        self.assertIn("it is corrupt", self.ended(client, "drill")["drill"]["detail"])
         self.assertFalse(os.path.exists(node.data + "/drill"))
 
     def is_backup(self, path):

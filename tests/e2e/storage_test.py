@@ -73,7 +73,7 @@ class Operated(NodeTest):
         self.assertEqual(self.origin(), b"https://a.example")
         self.configure("partitions = 3\ncors-origins = https://b.example\n")
         self.send(signal.SIGHUP, '"changed: cors-origins"')
-        wait_until("what needs a restart", lambda: "that need a restart\",\"detail\":\"partitions\"" in self.node.log_text())
+        wait_until("what needs a restart", lambda: "changed settings need a restart\",\"detail\":\"partitions\"" in self.node.log_text())
         wait_until("every worker has taken it over", lambda: self.origin() == b"https://b.example")
         self.configure("cors-origins = https://c.example\nlog-level = loud\n")
         self.send(signal.SIGHUP, "c.conf:4: log-level: 'loud' is not debug, info, warn or error")
@@ -89,11 +89,11 @@ class Operated(NodeTest):
     def test_a_port_belongs_to_one_node(self):
         for listen in ("127.0.0.1:%d" % self.node.port, "0.0.0.0:%d" % self.node.port, "127.0.0.1:%d" % self.tubes, "127.0.0.1:%d,facade=beanstalkd" % self.tubes):
             said = self.run_belfry("serve", "--data", self.node.dir + "/other", "--listen", listen, "--peer-listen", "127.0.0.1:0", status=1)
-            self.assertIn("another program listens there", said)
+            self.assertIn("the address is already in use", said)
         self.assertFalse(os.path.exists(self.node.dir + "/other"), "nothing is begun that cannot go on")
         said = self.run_belfry("serve", "--data", self.node.dir + "/other", "--listen", "127.0.0.1:%d" % self.node.port, "--peer-listen", "127.0.0.1:0",
                                "--log-file", self.node.dir + "/other.log", status=1)
-        self.assertRegex(said, r"^belfry: --listen: cannot listen on \S+: another program listens there\n$")  # whoever typed it reads no log file
+        self.assertRegex(said, r"^belfry: --listen: cannot listen on \S+: the address is already in use\n$")  # whoever typed it reads no log file
 
     def test_a_long_path_is_no_obstacle(self):
         self.assertEqual(os.listdir(os.path.dirname(self.node.data)), ["data"])
@@ -111,7 +111,7 @@ class Operated(NodeTest):
         self.assertEqual(other.process.wait(60 * SLOW), 1)
         other.peer_listen = "127.0.0.1:0"
         other.start()
-        self.assertNotIn("did not stop in order", other.log_text())
+        self.assertNotIn("did not shut down gracefully", other.log_text())
 
     def test_a_hashing_process_that_died_leaves_nothing(self):
         pid = self.node.process.pid
@@ -127,8 +127,8 @@ class Operated(NodeTest):
         data, id_ = ("--data", self.node.data), json.loads(self.run_belfry("nodes", "--data", self.node.data, "-o", "json"))["node"]
         self.assertEqual(self.run_belfry("admin", "nobody", *data, status=1), "belfry: there is no account named 'nobody'\n")
         self.assertEqual(self.run_belfry("topics", "peek", "nothing", *data, status=1), "belfry: there is no such topic; belfry topics lists them\n")
-        self.assertIn("there is no command 'topics frob'", self.run_belfry("topics", "frob", *data, status=2))
-        self.assertEqual(self.run_belfry("backups", *data, status=1), "belfry: the node makes no backups: it has no --backup-dir\n")
+        self.assertIn("unknown command 'topics frob'", self.run_belfry("topics", "frob", *data, status=2))
+        self.assertEqual(self.run_belfry("backups", *data, status=1), "belfry: backups are not configured: the node has no --backup-dir\n")
         self.assertIn("at least 8 characters", self.run_belfry("remove", id_[:3], *data, status=1))
         for missing in ("ffffffff", "h9:9080"):  # an address may be short
             self.assertIn("no node has", self.run_belfry("remove", missing, *data, status=1))
@@ -146,13 +146,13 @@ class Operated(NodeTest):
             self.assertIn("belfry", done.stdout, args)
 
     def test_a_configuration_is_checked_without_starting(self):
-        self.assertIn("nothing here", self.run_belfry("serve", "--check-config", *self.node.flags, "--data", self.node.data))
+        self.assertIn("the configuration is valid", self.run_belfry("serve", "--check-config", *self.node.flags, "--data", self.node.data))
         with open(self.node.dir + "/open", "w") as f:
             f.write("0" * 64)
         os.chmod(self.node.dir + "/open", 0o644)
         said = self.run_belfry("serve", "--check-config", "--data", self.node.dir + "/no/such", "--listen", "192.0.2.1:80", "--listen", "127.0.0.1:%d" % self.node.port,
                                "--peer-listen", "127.0.0.1:0", "--secret-file", self.node.dir + "/open", status=1).splitlines()
-        for word, why in (("--data", "there is no directory"), ("--secret-file", "0644"), ("--listen", "no such address"), ("--listen", "another program")):
+        for word, why in (("--data", "there is no directory"), ("--secret-file", "0644"), ("--listen", "no such address"), ("--listen", "already in use")):
             self.assertTrue([line for line in said if line.startswith("belfry: %s: " % word) and why in line], (word, why, said))
         self.assertEqual(len(said), 4, said)
         os.chmod(self.node.dir + "/open", 0o640)  # as packages give secrets to their services; root may check such a configuration

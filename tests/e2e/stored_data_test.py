@@ -143,14 +143,14 @@ def check_node(node, fixture, years_later=0):
         assert [message["body"] for message in due] == ["dated"]
     node.stop()
     assert operate(node, "verify").startswith("whole\n")
-    assert not re.findall(r'.*(?:"level":"error"|damage).*', node.log_text())
+    assert not re.findall(r'.*(?:"level":"error"|damage|corrupt).*', node.log_text())
 
 
 @each_release
 def test_the_data_directory_opens(fixture, unpacked):
     directory = format1.read_directory(Path(unpacked.data))
     assert any(last > applied for last, applied in zip(directory.last_entries[1:], directory.checkpoint[1:]))
-    assert "last run: the system went down" in operate(unpacked, "verify")  # so that tail must be replayed
+    assert "last run: system crash" in operate(unpacked, "verify")  # so that tail must be replayed
     check_node(unpacked, fixture)
 
 

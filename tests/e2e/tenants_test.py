@@ -262,8 +262,8 @@ class Moves(TenantsTest):
         self.assertIn(ben + "\n", people)
         self.assertIn(dan + " dan\n", people)
         people = people.replace(dan + " dan", dan).replace(ben, ben + " benedict")
-        self.assertIn("in another line", imports(file, people.replace(dan, dan + " cat"), 1))
-        self.assertIn("not a whole file", imports(self.write("short", "".join(lines[:-1])), people, 1))
+        self.assertIn("on another line", imports(file, people.replace(dan, dan + " cat"), 1))
+        self.assertIn("not a complete file", imports(self.write("short", "".join(lines[:-1])), people, 1))
         self.assertEqual(self.items(boss, "/v1/cluster/spaces"), [])
 
         # an item that no export has: what came before it stays closed, and stands in the way of another file
@@ -283,7 +283,7 @@ class Moves(TenantsTest):
         said = imports(file, people)
         self.assertEqual(imports(file, people), said)
         [moved] = self.items(boss, "/v1/cluster/spaces")
-        self.assertEqual(said, moved["id"] + " is the community here; 5 of its 6 people have an account\n")
+        self.assertEqual(said, moved["id"] + " is the imported community; 5 of its 6 users have an account\n")
         path = "/v1/spaces/" + moved["id"]
 
         views = {name: self.view(there[name], moved["id"]) for name in ("ada", "ben", "cat")}

@@ -200,7 +200,7 @@ class Renewed(TlsTest):
             wait_until("the new one is shown", lambda: shown.append(self.serial()) or shown[-1] != before)
             new = shown[-1]  # another worker may not have it yet
             self.renew("nonsense")
-            wait_until("the log says so", lambda: "the certificate cannot be used: the one before stays" in self.node.log_text())
+            wait_until("the log says so", lambda: "cannot load the certificate: keeping the previous one" in self.node.log_text())
             self.assertEqual(self.serial(), new)
         finally:
             goes_on[0] = False
@@ -246,9 +246,9 @@ class Settings(unittest.TestCase):
         one, key, other = (certificates.path(name) for name in ("one.pem", "one.key", "other.key"))
         self.assertIn("needs --tls-cert-file", self.refused("--tls-key-file", key))
         self.assertIn("needs --tls-cert-file", self.refused("--tls-client-ca-file", one))
-        self.assertIn("one.pem' has no key of the certificate", self.refused("--tls-cert-file", one))
-        self.assertIn("other.key' has no key of the certificate", self.refused("--tls-cert-file", one, "--tls-key-file", other))
-        self.assertIn("one.key' has no certificate that can be used", self.refused("--tls-cert-file", key))
+        self.assertIn("one.pem' has no private key that matches the certificate", self.refused("--tls-cert-file", one))
+        self.assertIn("other.key' has no private key that matches the certificate", self.refused("--tls-cert-file", one, "--tls-key-file", other))
+        self.assertIn("one.key' has no usable certificate", self.refused("--tls-cert-file", key))
         self.assertIn("nowhere", self.refused("--tls-cert-file", "/nowhere"))
         self.assertIn("redirect= needs http://HOST", self.refused("--listen", "127.0.0.1:0,redirect=ftp://a"))
 

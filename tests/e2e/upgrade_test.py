@@ -111,7 +111,7 @@ class Upgrade(ClusterTest):
             time.sleep(0.05)
             text = self.status(node)
         self.assertRegex(text, r"^\[-\] version: (entry \d+ of partition \d|the cluster) needs belfry 9\.0\.0, this is \S+: "
-                               r"start the newer one; the data is whole\nadvice: An older release runs here .*\n$")
+                               r"start the newer release; the data is intact\nadvice: This release is too old .*\n$")
 
     def test_cluster(self):
         cluster = self.cluster(3, "--partitions", "4")
@@ -130,7 +130,7 @@ class Upgrade(ClusterTest):
         self.change(cluster, 1, NEW)
         # One that is lost counts with what it was.
         cluster.kill(2)
-        cluster.wait("the lost one is named", lambda: self.node_id(nodes[2]) + " (0.2.0-dev, lost: belfry remove, if for good)" in
+        cluster.wait("the lost one is named", lambda: self.node_id(nodes[2]) + " (0.2.0-dev, unreachable: belfry remove it if it is permanently lost)" in
                      self.upgrading(cluster, 0, client))
         self.assertEqual(cluster.at(0, client).get("/v1/next").code, "upgrading")
         self.operator(nodes[0], "upgrade", "hold")
@@ -157,7 +157,7 @@ class Upgrade(ClusterTest):
         cluster.stop_all()
 
     def held(self, cluster, client):
-        cluster.wait("it is held", lambda: "they have it, and it is held" in self.upgrading(cluster, 2, client))
+        cluster.wait("it is held", lambda: "all nodes have it, but the upgrade is on hold" in self.upgrading(cluster, 2, client))
 
     def back(self, cluster, client):
         """Set back after that, a node is outdated, and whole; the others go on."""
@@ -194,7 +194,7 @@ class Upgrade(ClusterTest):
         self.assertGreaterEqual(counts.pop(), sum(e.added for e in load))
         for node in cluster.nodes:
             text = node.log_text()
-            self.assertNotRegex(text, "damage|begins anew|CHECK failed|Sanitizer")
+            self.assertNotRegex(text, "damage|corrupt|CHECK failed|Sanitizer")
 
     def test_a_restart_runs_the_binary_that_is_there_by_then(self):
         node = Node("--partitions", "4")

@@ -56,11 +56,11 @@ class Director(threading.Thread):
 
     def pause(self, seconds):
         if self.given_up.wait(max(0.0, seconds)):
-            raise Unable("given up by a signal")
+            raise Unable("interrupted by a signal")
 
     def all_ready(self):
         if self.given_up.is_set():
-            raise Unable("given up by a signal")
+            raise Unable("interrupted by a signal")
         return all(n.is_ready() for n in self.nodes)
 
     def choose(self, number):

@@ -100,7 +100,7 @@ class Lab:
         if os.geteuid() != 0 or shutil.which("ip") is None:
             raise Unable("a lab needs root, and ip (Debian: iproute2), for network namespaces")
         if not os.access(binary, os.X_OK):
-            raise Unable("there is no %s: build first, or say --binary" % binary)
+            raise Unable("there is no %s: build first, or pass --binary" % binary)
         self.name = "belfry-lab-%d" % os.getpid()
         self.binary, self.flags = os.path.abspath(binary), flags
         self.shim = os.path.join(os.path.dirname(self.binary), "wall_shim.so") if lies else None

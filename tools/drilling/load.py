@@ -347,7 +347,7 @@ def sign_up(load, me):
             return
         yield 0.3
     else:
-        raise Failed("no account could be made: %d %s" % (answer.status, answer.code))
+        raise Failed("cannot create an account: %d %s" % (answer.status, answer.code))
     take_token(me, answer)
     me.account = True
 

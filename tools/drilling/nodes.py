@@ -96,14 +96,14 @@ class Node(harness.Endpoint):
             if self.commands.get(action) or here:
                 continue
             if action in ("cut", "join"):
-                raise Unable("nothing here can break the link between two nodes: let `tools/drill lab` start them in network namespaces")
+                raise Unable("cannot break the link between two nodes: let `tools/drill lab` start them in network namespaces")
             if action in ("isolate", "heal"):
-                raise Unable("nothing here can cut off %s: say --isolate-command and --heal-command, or let `tools/drill "
+                raise Unable("cannot isolate %s: pass --isolate-command and --heal-command, or let `tools/drill "
                              "lab` start nodes in network namespaces" % self.url)
             if fault == "clock":
                 raise Unable("the wall clock of %s cannot be moved: let `tools/drill lab` start nodes, or preload "
                              "wall_shim.so and name a WALL_FILE (tests/clocks/wall.c), or say --jump-command" % self.url)
-            raise Unable("how to %s %s? Say --%s-command, or --data for nodes of this machine" % (action, self.url, action))
+            raise Unable("cannot %s %s: pass --%s-command, or --data for local nodes" % (action, self.url, action))
 
     def act(self, action):
         command = self.commands.get(action)

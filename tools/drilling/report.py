@@ -3,7 +3,7 @@ import collections
 import os
 import statistics
 
-FAULTS = {"kill": "kill -9", "stop": "SIGSTOP", "isolate": "cut off from the other nodes", "term": "SIGTERM and start",
+FAULTS = {"kill": "kill -9", "stop": "SIGSTOP", "isolate": "network isolation", "term": "SIGTERM and start",
           "clock": "a wall clock that jumps by 50 ms to 10 years", "link": "the link to the next node broken",
           "none": "no fault"}
 
@@ -77,7 +77,7 @@ def verdict(n, options):
     for what in ("lost", "duplicated", "unasked", "stale", "unchecked"):
         wrong += ["%d %s" % (len(n[what]), what)] if n[what] else []
     wrong += ["%d failed" % n["failed"]] if n["failed"] else []
-    wrong += ["not all rounds were made"] if len(n["rounds"]) < options.rounds else []
+    wrong += ["not all rounds were completed"] if len(n["rounds"]) < options.rounds else []
     for key, limit in (("p50", options.limit_p50), ("max", options.limit_max)):
         if limit is not None and n["pause_s"] and n["pause_s"][key] > limit:
             wrong.append("pause %s is %.3f s, above %.3f" % (key, n["pause_s"][key], limit))
@@ -89,7 +89,7 @@ def seconds(value):
 
 
 ROW = "%5s  %-6s %4s  %7s %8s %8s  %7s %6s  %6s %7s %7s"
-COLUMNS = ROW % ("round", "node", "led", "pause", "longest", "silence", "answers", "failed", "away", "ready", "healed")
+COLUMNS = ROW % ("round", "node", "led", "pause", "longest", "silence", "replies", "failed", "away", "ready", "healed")
 
 
 def row(r):
@@ -112,18 +112,18 @@ def lines(n, wrong):
         return ", ".join("%s: %d" % pair for pair in counts.items()) or "none"
     m, lat, pause = n["machine"], n["latency_s"], n["pause_s"]
     out = ["requests    %d in %.0f s, %d failed" % (n["requests"], n["seconds"], n["failed"]),
-           "answers     " + listed(n["answers"])]
+           "responses   " + listed(n["answers"])]
     if n["failed_at_struck_node"]:
         out.append("struck      failed at the node while it was acted on: " + listed(n["failed_at_struck_node"]))
     if n["at_struck_node"]:
         out.append("probes      at the node acted on: " + listed(n["at_struck_node"]))
     for kind, values in lat.items():
-        out.append("%-11s p50 %.1f ms, p99 %.1f ms, longest %.1f ms" % (
+        out.append("%-11s p50 %.1f ms, p99 %.1f ms, max %.1f ms" % (
             (kind,) + tuple(1000 * values[k] for k in ("p50", "p99", "max"))))
     if pause:
-        out.append("pause       a round's longest: p50 %.3f s, max %.3f s over %d rounds; before the first fault %s s" % (
+        out.append("pause       longest per round: p50 %.3f s, max %.3f s over %d rounds; before the first fault %s s" % (
             pause["p50"], pause["max"], len(n["rounds"]), seconds(n["calm_pause_s"])))
-    out.append("writes      %d acknowledged, %d lost, %d duplicated; %d creations of unknown outcome, %d of them there; %d "
+    out.append("writes      %d acknowledged, %d lost, %d duplicated; %d creations of unknown outcome, %d of them applied; %d "
                "reminders listed over all nodes" % (n["acknowledged"], len(n["lost"]), len(n["duplicated"]), n["unknown"],
                                                     n["unknown_there"], n["listed"]))
     out.append("reads       %d checked, %d stale" % (n["reads_checked"], len(n["stale"])))

@@ -145,7 +145,7 @@ class Cluster:
     def elections(self, since: float) -> dict[int, float]:
         """Maps each partition that elected a leader from `since` on to the time of its first election."""
         first: dict[int, float] = {}
-        for at, detail in self.logged("this node was elected to lead a partition", since):
+        for at, detail in self.logged("elected leader of a partition", since):
             partition = int(re.findall(r"\d+", detail)[0])
             first[partition] = min(at, first.get(partition, at))
         return first
