@@ -1,5 +1,7 @@
 #include "node/api/decode.h"
 
+#include <stdio.h>
+
 #include "node/api/skipped_members.h"
 #include "node/base/text.h"
 #include "node/codec/field_map.h"
@@ -125,6 +127,9 @@ static enum err decode_path(const struct route_match *match, struct arena *arena
     const struct op *op = match->route->op;
     for (unsigned i = 0; i < ROUTE_PARAMS && match->params[i].ptr != NULL; i++) {
         enum err err = field_decode_param(op->in, route_param_name(op->path, i), match->params[i], arena, in, errors);
+        if (err != OK && errors->len > 0 && strcmp(errors->rows[errors->len - 1].code, "too_long") == 0) {
+            return ERR_INVALID_FIELDS; /* the row names the limit */
+        }
         if (err != OK) {
             errors->len = 0; /* a path with an impossible name stands for nothing */
             return ERR_NOT_FOUND;
@@ -164,7 +169,7 @@ enum err decode_operation(const struct http_request *http, const struct route_ma
 
 /* ---- raw bodies ---- */
 
-enum { HEADER_SHOWN = 100 };
+enum { HEADER_SHOWN = 100, DETAIL_BYTES = 64 };
 
 static const struct field *named(const struct field *fields, struct bytes name)
 {
@@ -226,7 +231,7 @@ static void take_map_header(struct raw *raw, const struct field *field, struct b
     }
     enum map_fault fault = field_map_add(&raw->map, field, lowered(name, false, raw->arena), value);
     if (fault != MAP_GOOD) {
-        refuse_header(raw, header, field_map_fault_code(fault), field_map_fault_detail(fault));
+        refuse_header(raw, header, field_map_fault_code(fault), field_map_fault_detail(fault, field, raw->arena));
     }
 }
 
@@ -252,7 +257,9 @@ static void take_type(const struct raw *raw, const struct field *field, struct b
     } else if (text_utf8_prefix(value) < value.len || text_has_controls(value)) {
         refuse_header(raw, header, "bad_encoding", "The value is not UTF-8 without control characters");
     } else if (field->max > 0 && value.len > (size_t)field->max) {
-        refuse_header(raw, header, "too_long", "The text is too long");
+        char *detail = arena_alloc(raw->arena, DETAIL_BYTES);
+        (void)snprintf(detail, DETAIL_BYTES, "The text is too long: at most %lld bytes", (long long)field->max);
+        refuse_header(raw, header, "too_long", detail);
     } else {
         *(struct bytes *)set_member(raw, field) = value;
     }

@@ -4,6 +4,7 @@
 
 #include "node/api/facade_http.h"
 #include "node/api/file_answer.h"
+#include "node/api/limit_detail.h"
 #include "node/api/logged_path.h"
 #include "node/api/named_streams.h"
 #include "node/api/request_reply.h"
@@ -33,7 +34,7 @@ static void add_retry_after(struct request *request)
 static void problem(struct request *request, enum err err)
 {
     const struct reply *reply = &request->call.reply;
-    const char *detail = err_detail(err);
+    const char *detail = limit_detail(request, err);
     if (err == ERR_INVALID_JSON && request->errors.json_detail != NULL) {
         detail = request->errors.json_detail;
     } else if (err == ERR_UPGRADING && request->call.needed > 1) { /* else another node refused the request */

@@ -78,13 +78,15 @@ static void say_ok(const struct socket *socket, struct message_id id)
     say(socket, &out);
 }
 
-static void refuse(const struct socket *socket, struct message_id id, enum err err, const struct field_errors *errors)
+/* `limit` is the detail if `err` is ERR_LIMIT_REACHED. */
+static void refuse(const struct socket *socket, struct message_id id, enum err err, const char *limit,
+                   const struct field_errors *errors)
 {
     char request_id[ID_TEXT_BYTES + 1] = "";
     struct node_worker *worker = socket->worker;
     struct buf out = {0};
     id_format(id_make(stamp_now(worker->node).now_ms, 0, random_u64(&worker->worker.random)), request_id);
-    socket_text_error(&out, id, err, request_id, errors);
+    socket_text_error(&out, id, err, err == ERR_LIMIT_REACHED ? limit : err_detail(err), request_id, errors);
     say(socket, &out);
 }
 
@@ -308,7 +310,7 @@ static void enter_voice(const struct socket_call *call)
     if (err == OK) {
         say_ok(socket, call->id);
     } else {
-        refuse(socket, call->id, err, &(struct field_errors){0});
+        refuse(socket, call->id, err, call_client_limit, &(struct field_errors){0});
     }
 }
 
@@ -511,7 +513,9 @@ static void on_message(void *self, struct bytes text, bool is_text)
     enum err err = socket_message_read(text, &arena, &message, &errors);
     err = err == OK ? handlers[message.type](socket, &message) : err;
     if (err != OK) {
-        refuse(socket, socket_message_id(&message), err, &errors);
+        _Static_assert(LIMIT_SOCKET_SOURCES == 200, "the detail names it");
+        refuse(socket, socket_message_id(&message), err,
+               "A WebSocket may have at most 200 subscriptions: unsubscribe from one first", &errors);
     }
     arena_close(&arena);
 }

@@ -216,14 +216,13 @@ void socket_text_ok(struct buf *out, struct message_id id)
     buf_add_char(out, '}');
 }
 
-void socket_text_error(struct buf *out, struct message_id id, enum err err, const char *request_id,
+void socket_text_error(struct buf *out, struct message_id id, enum err err, const char *detail, const char *request_id,
                        const struct field_errors *errors)
 {
     bool json = err == ERR_INVALID_JSON && errors->json_detail != NULL;
     begin(out, id, "error");
     json_out_key(out, "error");
-    problem_write(out, err, json ? errors->json_detail : err_detail(err), request_id,
-                  err == ERR_INVALID_FIELDS ? errors : NULL);
+    problem_write(out, err, json ? errors->json_detail : detail, request_id, err == ERR_INVALID_FIELDS ? errors : NULL);
     buf_add_char(out, '}');
 }
 

@@ -57,7 +57,7 @@ void socket_text_channel(struct buf *out, const struct socket_message *message, 
 /* ---- what clients get ---- */
 
 void socket_text_ok(struct buf *out, struct message_id id);
-void socket_text_error(struct buf *out, struct message_id id, enum err err, const char *request_id,
+void socket_text_error(struct buf *out, struct message_id id, enum err err, const char *detail, const char *request_id,
                        const struct field_errors *errors);
 /* The refusal of a source, or of a sign that the client types. */
 void socket_text_refused(struct buf *out, struct message_id id, const struct http_reply *reply);

@@ -297,6 +297,9 @@ static enum err spend(struct call_client *client, size_t cost)
     return OK;
 }
 
+_Static_assert(STAYS_MAX == 200, "the detail names it");
+const char call_client_limit[] = "A WebSocket may be in at most 200 voice channels: leave one first";
+
 static bool has_room(const struct call_client *client, struct id channel)
 {
     size_t there = 0;

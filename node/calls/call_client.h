@@ -29,6 +29,8 @@ size_t call_client_held(const struct call_client *client);
  * ERR_RATE_LIMITED: the socket has asked enough in this second; ERR_OVERLOADED: this node is behind. */
 enum err call_client_enter(struct call_client *client, const struct caller *caller, struct id channel, struct bytes ref,
                            const struct call_devices *devices) MUST_USE;
+/* The detail of that ERR_LIMIT_REACHED. */
+extern const char call_client_limit[];
 /* What it has said last about a channel. NULL: it is not there. */
 const struct call_ask *call_client_find(const struct call_client *client, struct id channel, struct bytes ref);
 /* Errors of both: ERR_NOT_FOUND: it is not there. Of an answer also ERR_RATE_LIMITED and ERR_OVERLOADED. */

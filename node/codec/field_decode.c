@@ -323,7 +323,8 @@ static bool decode_map(struct decoder *d, const struct field *field, json_t *jso
         }
         enum map_fault fault = field_map_add(&draft, field, name_at(at), text_of(value));
         if (fault != MAP_GOOD) {
-            complain_named(d, "/", name_at(at), field_map_fault_code(fault), field_map_fault_detail(fault));
+            const char *detail = is_full(d) ? NULL : field_map_fault_detail(fault, field, d->errors_arena);
+            complain_named(d, "/", name_at(at), field_map_fault_code(fault), detail);
         }
     }
     d->place = place.outer;
@@ -489,7 +490,8 @@ enum err field_decode_json(const struct field *fields, const struct field *shown
         return ERR_INVALID_JSON;
     }
     if (too_deep(json, LIMIT_JSON_DEPTH)) {
-        errors->json_detail = "nested too deeply";
+        _Static_assert(LIMIT_JSON_DEPTH == 32, "the detail names it");
+        errors->json_detail = "The JSON is nested too deeply: at most 32 levels";
         arena_close(&tree);
         return ERR_INVALID_JSON;
     }

@@ -1,5 +1,7 @@
 #include "node/codec/field_map.h"
 
+#include <stdio.h>
+
 #include "node/base/crc32c.h"
 #include "node/base/text.h"
 #include "node/codec/pack.h"
@@ -64,16 +66,22 @@ const char *field_map_fault_code(enum map_fault fault)
     return codes[fault];
 }
 
-const char *field_map_fault_detail(enum map_fault fault)
+const char *field_map_fault_detail(enum map_fault fault, const struct field *field, struct arena *arena)
 {
+    _Static_assert(LIMIT_MAP_KEY_BYTES == 128 && LIMIT_MAP_VALUE_BYTES == 4096, "the details name them");
     static const char *const details[] = {
-        [MAP_FULL] = "There are too many entries",
         [MAP_KEY] = "A key must have 1 to 128 bytes without control characters",
         [MAP_REPEATED] = "The key is given twice",
-        [MAP_TOO_LONG] = "The text is too long",
+        [MAP_TOO_LONG] = "The text is too long: at most 4096 bytes",
         [MAP_CONTROLS] = "Control characters are not allowed",
     };
-    return details[fault];
+    if (fault != MAP_FULL) {
+        return details[fault];
+    }
+    enum { DETAIL_BYTES = 64 };
+    char *detail = arena_alloc(arena, DETAIL_BYTES);
+    (void)snprintf(detail, DETAIL_BYTES, "There are too many entries: at most %lld", (long long)field_map_max(field));
+    return detail;
 }
 
 struct bytes field_map_end(struct field_map_draft *draft, struct arena *arena)

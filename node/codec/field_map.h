@@ -28,7 +28,8 @@ enum map_fault field_map_add(struct field_map_draft *draft, const struct field *
                              struct bytes value) MUST_USE;
 /* The code for a row of field_errors. */
 const char *field_map_fault_code(enum map_fault fault);
-const char *field_map_fault_detail(enum map_fault fault);
+/* Its detail, which names the limit; static or arena memory. */
+const char *field_map_fault_detail(enum map_fault fault, const struct field *field, struct arena *arena);
 /* Returns the whole map, in arena memory, and frees the draft. */
 struct bytes field_map_end(struct field_map_draft *draft, struct arena *arena);
 

@@ -1,6 +1,7 @@
 #include "node/http/websocket.h"
 
 #include <sha1.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "node/base/text.h"
@@ -192,6 +193,13 @@ static void on_close(struct websocket *socket, struct bytes payload)
     }
 }
 
+static void close_too_big(struct websocket *socket)
+{
+    char reason[64];
+    (void)snprintf(reason, sizeof reason, "a message may have at most %zu bytes", (size_t)socket->handler->message_max);
+    websocket_close(socket, CLOSE_TOO_BIG, reason);
+}
+
 /* A frame of a message. The socket may be gone afterwards. */
 static void on_part(struct websocket *socket, const struct frame *frame, struct buf *payload)
 {
@@ -203,7 +211,7 @@ static void on_part(struct websocket *socket, const struct frame *frame, struct 
         socket->text = frame->type == FRAME_TEXT;
     }
     if (socket->message.len + payload->len > socket->handler->message_max) {
-        websocket_close(socket, CLOSE_TOO_BIG, "");
+        close_too_big(socket);
         return;
     }
     socket->fragments = !frame->last;
@@ -251,8 +259,10 @@ static int64_t socket_input(void *self, struct bytes data)
     if (read == FRAME_DONE) {
         conn_skip(socket->conn, frame.size);
         on_frame(socket, &frame, &payload);
+    } else if (read == FRAME_TOO_LONG) {
+        close_too_big(socket);
     } else {
-        websocket_close(socket, read == FRAME_TOO_LONG ? CLOSE_TOO_BIG : CLOSE_PROTOCOL_ERROR, "");
+        websocket_close(socket, CLOSE_PROTOCOL_ERROR, "");
     }
     buf_free(&payload);
     return 0;

@@ -219,7 +219,11 @@ static enum err idem_find(struct rows *rows, const struct command *command, cons
     }
     TRY(idem_count(rows, command, &count));
     if (count >= LIMIT_IDEMPOTENCY_KEYS) {
+        _Static_assert(LIMIT_IDEMPOTENCY_KEYS == 10000 && LIMIT_IDEMPOTENCY_MS == 86400000, "the detail names them");
         out->err = ERR_LIMIT_REACHED;
+        out->reply.code = err_code(out->err);
+        out->reply.detail = "An account may use at most 10000 Idempotency-Keys in 24 hours: wait until older ones "
+                            "expire, or send the request without one";
         return OK;
     }
     return ERR_NOT_FOUND;

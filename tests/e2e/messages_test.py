@@ -162,7 +162,7 @@ class OneMessage(NodeTest):
         self.expect(self.bob.delete(thumb), 204)
         self.expect(self.bob.delete(thumb), 204)
         self.assertEqual(self.amy.get(self.path(made)).json["reactions"], [{"emoji": "❤️", "count": 2}])
-        self.expect(self.bob.put(self.path(made) + "/reactions/" + "x" * 65), 404)
+        self.expect(self.bob.put(self.path(made) + "/reactions/" + "x" * 65), 422, "invalid_fields")
         for n in range(19):
             self.expect(self.cat.put(self.path(made) + "/reactions/" + str(n)), 204)
         self.expect(self.cat.put(self.path(made) + "/reactions/more"), 422, "limit_reached")

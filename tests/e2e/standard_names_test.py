@@ -56,10 +56,11 @@ def test_openapi_marks_the_old_field(node, schema, old, new):
 
 
 def test_status_has_both_names_for_the_reason():
-    node = Node("--partitions", "2", "--disk-reserve-mib", "1048576").start()
+    node = Node("--partitions", "2", "--disk-reserve-mib", "1048576")  # more than any disk has: never ready
+    node.launch()
     try:
         def failed():
-            checks = json.loads(belfry("status", "-o", "json", "--data", node.data))["checks"]
+            checks = json.loads(belfry("status", "-o", "json", "--data", node.data) or "{}").get("checks", [])
             return [check for check in checks if check["name"] == "disk" and not check["good"]]
         check, = wait_until("the disk check fails", failed)
         assert check["reason"] == check["why"] and "disk_full" in check["reason"]

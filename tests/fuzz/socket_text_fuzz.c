@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     enum err err = socket_message_read(bytes_of(data, len), &arena, &message, &errors);
     if (err != OK) {
         CHECK(err == ERR_INVALID_JSON || (err == ERR_INVALID_FIELDS && errors.len > 0));
-        socket_text_error(&out, socket_message_id(&message), err, "id", &errors);
+        socket_text_error(&out, socket_message_id(&message), err, err_detail(err), "id", &errors);
     } else if (message.type == MESSAGE_SUBSCRIBE) {
         socket_text_subscribe(&out, &message, BYTES_LIT("TOKEN"));
         check_request(buf_bytes(&out), &message);
