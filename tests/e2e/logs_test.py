@@ -165,10 +165,10 @@ class Faults(unittest.TestCase):
             victim.process.send_signal(signal.SIGILL)  # a sanitizer has the others
             victim.process.wait(timeout=20 * SLOW)
             self.assertRegex(victim.log_text(), r'"msg":"fatal internal error","detail":"signal ILL","stack":" 0x')
-            cluster.wait("it is missed", lambda: "node %s did not respond" % name in run(cluster.nodes[0], "fault")[2])
+            cluster.wait("it is missed", lambda: "node %s did not respond" % name in run(cluster.nodes[0], "fatal")[2])
             cluster.launch(2)
             cluster.wait_ready(2)
-            cluster.wait("what it said is found", lambda: "signal ILL" in run(cluster.nodes[0], "--level", "error", "fault")[1])
+            cluster.wait("what it said is found", lambda: "signal ILL" in run(cluster.nodes[0], "--level", "error", "fatal")[1])
 
 
 if __name__ == "__main__":

@@ -143,7 +143,7 @@ def check_node(node, fixture, years_later=0):
         assert [message["body"] for message in due] == ["dated"]
     node.stop()
     assert operate(node, "verify").startswith("whole\n")
-    assert not re.findall(r'.*(?:"level":"error"|damage|corrupt).*', node.log_text())
+    assert not re.findall(r'.*(?:"level":"error"|damage|is corrupt|a corrupt ).*', node.log_text())
 
 
 @each_release

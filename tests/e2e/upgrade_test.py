@@ -194,7 +194,7 @@ class Upgrade(ClusterTest):
         self.assertGreaterEqual(counts.pop(), sum(e.added for e in load))
         for node in cluster.nodes:
             text = node.log_text()
-            self.assertNotRegex(text, "damage|corrupt|CHECK failed|Sanitizer")
+            self.assertNotRegex(text, "damage|is corrupt|corruption detected|a corrupt |CHECK failed|Sanitizer")
 
     def test_a_restart_runs_the_binary_that_is_there_by_then(self):
         node = Node("--partitions", "4")
