@@ -8,7 +8,7 @@ FORMATS = {
     "uuid": re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}").fullmatch,
 }
 TYPES = {"object": (dict,), "array": (list,), "string": (str,), "boolean": (bool,), "null": (type(None),), "integer": (int,), "number": (int, float)}
-SILENT = {"description", "writeOnly", "readOnly", "example", "examples", "title", "default"}
+SILENT = {"deprecated", "description", "writeOnly", "readOnly", "example", "examples", "title", "default"}
 
 
 def of_type(names, schema):
