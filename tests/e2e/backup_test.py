@@ -16,6 +16,7 @@ import unittest
 
 from belfry import BINARY, Node, NodeTest, SLOW, fill_log, main
 from events import Stream
+from restored_rows import check_restored_rows
 
 MESSAGES = 50000
 
@@ -27,11 +28,6 @@ def run(*args):
 def hashes(text):
     """partition -> (applied, rows, hash), as verify and backup print them."""
     return {int(m[0]): m[1:] for m in re.findall(r"partition (\d+): applied (\d+), rows (\d+), hash ([0-9a-f]+)", text)}
-
-
-def data_hashes(found):
-    """What a restore keeps of data without topics. It moves log indexes on, and adds a row to the system partition."""
-    return {partition: numbers[1:] for partition, numbers in found.items() if partition > 0}
 
 
 def files_of(directory):
@@ -107,8 +103,7 @@ class Backup(NodeTest):
             node = Node()
             self.addCleanup(node.close)
             self.assertEqual(hashes(self.good(run("restore", file, "--data", node.data, "--key-file", self.key))), printed)
-            verify = self.good(run("verify", "--data", node.data))  # the hashes, computed anew from what is there
-            self.assertEqual(data_hashes(hashes(verify)), data_hashes(printed))
+            check_restored_rows(file, self.key, node.data)
             node.start()
             time.sleep(1.1)  # by then it has looked at its wall clock
             self.assertNotRegex(node.log_text(), "did not shut down gracefully|wall clock")
@@ -276,13 +271,12 @@ class Backup(NodeTest):
                 self.assertEqual(hashes(self.good(run(*args[1:]))), printed)
             elif os.path.exists(node.data + "/restoring.tmp"):
                 self.assertEqual(hashes(self.good(run(*args[1:]))), printed)
-            elif os.path.exists(node.data):
-                found = hashes(run("verify", "--data", node.data).stdout)
-                self.assertTrue(os.listdir(node.data) == [] or data_hashes(found) == data_hashes(printed))
+            elif os.path.exists(node.data) and os.listdir(node.data):
+                check_restored_rows(file, self.key, node.data)
         else:
             self.fail("it never ended")
         self.assertGreater(step, 10)
-        self.assertEqual(data_hashes(hashes(self.good(run("verify", "--data", node.data)))), data_hashes(printed))
+        check_restored_rows(file, self.key, node.data)
         node.start()
         node.crash()
         node.start()

@@ -106,7 +106,7 @@ def compare(old, new, where, shifts):
         assert new == old, where
 
 
-def check_reads(node, facts):
+def check_reads(node, facts, restored=False):
     shifts = {"past": [], "future": []}
     for read in facts["reads"]:
         client = Client(node.facades.get(read["api"], node.port))
@@ -118,9 +118,10 @@ def check_reads(node, facts):
             assert response.json["keys"][0] == read["body"]["keys"][0]
         else:
             compare(read["body"], response.json, read["path"], shifts)
-    every = shifts["past"] + shifts["future"]
-    moved = every if any(shifts["past"]) else shifts["future"]
-    assert not moved or max(moved) - min(moved) < 1
+    if restored:
+        assert set(shifts.pop("past")) == {0}
+    moved = sum(shifts.values(), [])
+    assert max(moved) - min(moved) < 1
 
 
 def read_events(node, token, count):
@@ -246,17 +247,17 @@ def check_jobs(node, facts):
             assert ask("delete " + facts["jobs"][state]["id"]) == "DELETED\r\n"
 
 
-def check_whole(node, facts, later=datetime.timedelta()):
-    check_reads(node, facts)
+def check_whole(node, facts, later=datetime.timedelta(), restored=False):
+    check_reads(node, facts, restored)
     check_accounts(node, facts)
     check_reminders(node, facts, datetime.datetime.now(datetime.timezone.utc) + later)
     check_queue(node, facts)
     check_jobs(node, facts)
 
 
-def check_single_node(node, later=datetime.timedelta()):
+def check_single_node(node, later=datetime.timedelta(), restored=False):
     assert succeeds("verify", "--data", node.data).startswith("whole\n")
-    check_whole(node.start(), SINGLE, later)
+    check_whole(node.start(), SINGLE, later, restored)
     assert "/link#" not in node.log_text()  # the link that makes a first administrator: ada is one
     node.stop()
     assert succeeds("verify", "--data", node.data).startswith("whole\n")
@@ -268,7 +269,7 @@ def test_backup_verifies_and_restores(stopped_node, key):
     verified = succeeds("verify", FIXTURES / "single.backup", "--key-file", key)
     assert verified.startswith("whole\n") and "commit 173472af" in verified
     succeeds("restore", FIXTURES / "single.backup", "--key-file", key, "--data", stopped_node.data)
-    check_single_node(stopped_node)
+    check_single_node(stopped_node, restored=True)
 
 
 def test_restore_finishes_interrupted_work(stopped_node, key):

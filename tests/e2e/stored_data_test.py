@@ -1,10 +1,12 @@
 """The data directory and the backup of each release open whole in this build (tests/fixtures/README.md)."""
 import contextlib
 import hashlib
+import json
 import os
 import re
 import struct
 import subprocess
+import tarfile
 import time
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -13,7 +15,9 @@ import pytest
 
 import format1
 from belfry import BINARY, SLOW, Node
-from releases import all_fixtures
+from events import Stream
+from releases import all_fixtures, restored_fixtures
+from restored_rows import check_restored_rows
 from scenario import operate, totp
 
 YEAR_S = 365 * 24 * 3600
@@ -162,6 +166,7 @@ def test_the_backup_opens(fixture, unpacked):
     assert verified.returncode == 0 and "whole" in verified.stdout, verified.stdout + verified.stderr
     node.data = node.dir + "/restored"
     operate(node, "restore", *backup)
+    check_restored_rows(backup[0], backup[2], node.data)
     check_node(node, fixture)
 
 
@@ -174,3 +179,22 @@ def test_it_opens_thirty_years_later(fixture, unpacked):
     shim = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "wall_shim.so")
     unpacked.prefix = ["env", "LD_PRELOAD=" + shim, f"WALL_FILE={wall}"]
     check_node(unpacked, fixture, years_later=30)
+
+
+@pytest.mark.parametrize("folder", restored_fixtures(), ids=lambda folder: folder.name)
+def test_a_restored_directory_opens(folder):
+    """The writes after its restore are only in the log, so today's reducers must give them the recorded ids."""
+    recorded = json.loads((folder / "recorded.json").read_text())
+    with contextlib.closing(Node()) as node, tarfile.open(folder / "files.tar.xz") as archive:
+        archive.extractall(node.dir)
+        directory = format1.read_directory(Path(node.data))
+        assert any(last > applied + 4 for last, applied in zip(directory.last_entries[1:], directory.checkpoint[1:]))
+        assert operate(node, "verify").startswith("whole\n")
+        operate(node.start("--secret-file", node.dir + "/cluster.key"), "clock", "set")
+        ada = resume_sessions(node, recorded)["ada"]
+        for path, then in recorded["responses"].items():
+            assert list(differences(then, ok(ada.get(path)), path)) == []
+        for cursor, first_event in recorded["first_events"].items():
+            with contextlib.closing(Stream(node.port, ada.token, last_id=cursor)) as stream:
+                event = stream.next()
+                assert [event.name, event.id] == first_event

@@ -1,0 +1,44 @@
+"""Compares every row and file of a restored directory with its backup. node/data/restore_epoch.h names what differs."""
+import struct
+import subprocess
+from pathlib import Path
+
+import format1
+from harness import settings
+
+METADATA, DATES, RESTORED_INDEX = 0, 14, 1 << 40
+NEXT_NUMBER = slice(4, 12)  # in the row of a topic's state
+
+
+def run(*words: str) -> bytes:
+    done = subprocess.run([settings.BINARY, *words], capture_output=True, timeout=120 * settings.SLOW)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
+def check_metadata(key: bytes, old: bytes, new: bytes) -> int:
+    """Returns by how much a data partition's log index has moved."""
+    (index, *rest), (new_index, *new_rest) = (struct.unpack_from("<4Q", row, 1) for row in (old, new))
+    assert new_rest == rest, "the term and the times"
+    assert (new_index == index) if key[:2] == b"\0\0" else (new_index > max(index, RESTORED_INDEX))
+    return int(new_index - index) % RESTORED_INDEX
+
+
+def check_restored_rows(backup: str, key_file: str, data: str) -> None:
+    """Call it before a node has started in `data`."""
+    assert run("verify", "--data", data).startswith(b"whole\n")
+    secret = bytes.fromhex(Path(key_file).read_text())
+    before = format1.read_backup(Path(backup).read_bytes(), secret)
+    after = format1.read_backup(run("backup", "-", "--data", data, "--key-file", key_file), secret)
+    assert (after.files, after.secrets) == (before.files, before.secrets)
+
+    dates = struct.pack(">HB", 0, DATES)
+    frozen, = after.rows.keys() - before.rows.keys()
+    assert (frozen[:3], len(frozen), after.rows[frozen]) == (dates, 11, before.rows[dates + b"system"])
+
+    gap, = {check_metadata(key, row, after.rows[key]) for key, row in before.rows.items() if key[2] == METADATA} - {0}
+    for key, row in before.rows.items():
+        if key[2] != METADATA and after.rows[key] != row:
+            expected = bytearray(row)
+            expected[NEXT_NUMBER] = (int.from_bytes(row[NEXT_NUMBER], "little") + gap).to_bytes(8, "little")
+            assert after.rows[key] == expected, key
