@@ -77,7 +77,7 @@ def source():
         flags = ["--data", node.data, "--key-file", key]
         succeeds("backup", backup, *flags)
         yield SimpleNamespace(key=key, backup=backup, flags=flags, cluster=cluster_of(node), token=user.token,
-                              file_path="/v1/files/" + file)
+                              file_path="/v1/files/" + file, file=Path(node.data, "files", file))
 
 
 def assert_serves_source(node, source):
@@ -272,6 +272,26 @@ def test_without_tmpfile_the_next_backup_removes_what_a_killed_one_left(tmp_path
         succeeds("backup", tmp_path / "b.backup", *source.flags, prefix=WITHOUT_TMPFILE)
     assert sorted(os.listdir(tmp_path)) == ["b.backup", "belfry-unfinished-active"]
     succeeds("verify", tmp_path / "b.backup", "--key-file", source.key)
+
+
+@contextlib.contextmanager
+def stalled_at(file):
+    """A lease blocks every open() of the file. Yields a function that waits until a backup has got there."""
+    with open(file, "rb") as leased:
+        fcntl.fcntl(leased, fcntl.F_SETSIG, signal.SIGURG)  # the default, SIGIO, would end this process
+        fcntl.fcntl(leased, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+        yield lambda: wait("the backup stalls", lambda: fcntl.fcntl(leased, fcntl.F_GETLEASE) != fcntl.F_WRLCK)
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
+def test_without_tmpfile_a_signal_leaves_nothing(tmp_path, source, number):
+    command = [*WITHOUT_TMPFILE, BINARY, "backup", tmp_path / "a.backup", *source.flags]
+    with stalled_at(source.file) as stall, subprocess.Popen(
+            command, preexec_fn=lambda: signal.signal(number, signal.SIG_DFL)) as backup:
+        stall()
+        unfinished = os.listdir(tmp_path)
+        backup.send_signal(number)
+    assert (len(unfinished), backup.returncode, os.listdir(tmp_path)) == (1, -number, [])
 
 
 @pytest.mark.parametrize("prefix", [[], WITHOUT_TMPFILE])

@@ -7,6 +7,7 @@ import subprocess
 import sysconfig
 import time
 
+import beanstalkd_clients
 import pytest
 from events import Stream
 from harness import Node, free_ports, settings, wait
@@ -140,6 +141,13 @@ def test_job_ids_do_not_come_again(site):
     assert all(job < 2**53 for job in fresh)
     assert [site.beanstalkd("old", f"delete {job}") for job in lost] == [["NOT_FOUND"]] * 2
     assert [site.beanstalkd("old", f"delete {job}") for job in [kept, *fresh]] == [["DELETED"]] * 3
+
+
+@pytest.mark.soak
+def test_client_libraries_take_the_long_job_ids(site):
+    site.restore(site.back_up())
+    assert site.put_job("new") > 2**32
+    assert beanstalkd_clients.run(("127.0.0.1", site.tube_port), slack=2 * settings.SLOW) > 70
 
 
 def test_a_receipt_from_before_works_and_one_from_after_is_gone(site):
