@@ -91,6 +91,19 @@ static bool is_usable(const char *data, unsigned partitions, bool *out_killed)
     return err == OK && (status.start != DURABLE_CRASHED || status.restored);
 }
 
+/* After a restore both files hold the same secret, so each further restore would add a copy. */
+static void add_secret(struct secrets *secrets, const uint8_t *secret)
+{
+    for (unsigned i = 0; i < secrets->len; i++) {
+        if (sodium_memcmp(secrets->list[i], secret, SECRET_BYTES) == 0) {
+            return;
+        }
+    }
+    if (secrets->len < SECRETS_MAX) {
+        memcpy(secrets->list[secrets->len++], secret, SECRET_BYTES);
+    }
+}
+
 /* Reads the secrets of the node's --secret-file, and then the one that the node made for itself. Either may be
  * missing. */
 static enum err gather_secrets(const char *data, struct secrets *out)
@@ -106,8 +119,8 @@ static enum err gather_secrets(const char *data, struct secrets *out)
         }
         TRY(strcmp(names[n], SEALED_OWN_SECRET) == 0 ? sealed_read_own(data, &some)
                                                      : key_file_read_secrets(path, &some));
-        for (unsigned i = 0; i < some.len && out->len < SECRETS_MAX; i++) {
-            memcpy(out->list[out->len++], some.list[i], SECRET_BYTES);
+        for (unsigned i = 0; i < some.len; i++) {
+            add_secret(out, some.list[i]);
         }
         sodium_memzero(&some, sizeof some);
     }
