@@ -220,12 +220,12 @@ class Manifests(unittest.TestCase):
     def test_kubernetes(self):
         """TypeScript also notices members that there are not."""
         lines = []
-        with open(HERE + "/tools/container/kubernetes.yaml") as f:
-            for i, part in enumerate(yaml.safe_load_all(f)):
+        with open(HERE + "/tools/container/kubernetes.yaml") as f, open(HERE + "/tools/container/restore.yaml") as g:
+            for i, part in enumerate([*yaml.safe_load_all(f), *yaml.safe_load_all(g)]):
                 group, _, version = part["apiVersion"].rpartition("/")
                 module = "/".join(filter(None, ["kubernetes-models", group.removesuffix(".k8s.io"), version, part["kind"]]))
                 lines += ['import { I%s as T%d } from "%s"' % (part["kind"], i, module), "export const part%d: T%d = %s" % (i, i, json.dumps(part))]
-        self.assertEqual(len(lines), 8)
+        self.assertEqual(len(lines), 12)
         modules = run(HERE + "/tools/deps", "--npm").strip()
         with tempfile.TemporaryDirectory(prefix="belfry-") as folder:
             os.symlink(modules, folder + "/node_modules")

@@ -9,6 +9,7 @@ import subprocess
 import pytest
 
 from belfry import BINARY, SLOW, wait_until
+from documented_steps import restore_steps
 
 pytestmark = [pytest.mark.release, pytest.mark.soak, pytest.mark.disk]
 
@@ -153,6 +154,16 @@ def test_the_package_works_under_its_unit(machine):
         machine.wait_ready(starts)
         assert texts() == ["away", "hello"], command
     assert machine.unit("NRestarts") == "1"
+
+    machine.sh(f"cp {backup} /root/today.backup; systemctl stop belfry; rm -r /var/lib/belfry/*")
+    steps = restore_steps("systemctl stop belfry", "belfry restore")
+    machine.sh("cd /root\n" + steps.replace("KEY", "/etc/belfry/backup.key"))
+    machine.wait_ready(len(restarts) + 2)
+    assert texts() == ["away", "hello"]
+    machine.call("POST", messages, {"text": "restored"}, ada)
+    machine.sh("belfry backups make --data /var/lib/belfry")
+    wait_until("a backup of the restored node", lambda: len(machine.sh("ls /srv/backups/*.backup").split()) == 2,
+               20, 0.2, machine.journal)
 
     machine.sh("systemctl stop belfry")
     assert (machine.unit("Result"), machine.unit("ExecMainStatus")) == ("success", "0")

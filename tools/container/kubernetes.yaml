@@ -1,5 +1,7 @@
-# Three nodes of belfry. First make the cluster's secret, once:
-#   belfry secret cluster.key && kubectl create secret generic belfry --from-file=cluster.key
+# Three nodes of belfry. First make the cluster's secret and the key of its backups, once. Keep a copy of backup.key
+# outside the cluster: restore.yaml needs it.
+#   belfry secret cluster.key && belfry secret backup.key
+#   kubectl create secret generic belfry --from-file=cluster.key --from-file=backup.key
 apiVersion: v1
 kind: Service
 metadata:
