@@ -48,7 +48,7 @@ static void explain(const struct operator_client *client, CURLcode code, const c
                        access(client->data, F_OK) != 0
                            ? "no such directory; pass --data DIR, or --url for a remote node"
                        : is_forbidden(client) ? "permission denied; run this as root or as the node's user"
-                                              : "no node is running there, or it is still starting");
+                                              : "no node is running there");
     } else if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
         (void)snprintf(why, cap, "cannot verify the certificate of %s: %s; pass its CA with --ca-file", client->url,
                        detail);

@@ -1,4 +1,4 @@
-"""A backup is a consistent cut across partitions, or says that it may not be one (docs/operations/backup-consistency.md)."""
+"""A backup is a consistent cut across partitions, or says that it may not be one."""
 import contextlib
 import http.client
 import itertools
