@@ -23,7 +23,6 @@ __all__ = ["SERVER_FLAGS", "Finding", "Sample", "Traffic"]
 SERVER_FLAGS: tuple[str, ...] = ("--limits", "off", "--webhook-allow", "127.0.0.1,10.77.0.0/16")
 
 THREADS = 16
-SPRINT_THREADS = 2
 USERS_MIN = 6
 SIGNUPS_MAX = 48
 
@@ -55,7 +54,7 @@ class Traffic:
         if self.threads:
             return
         self.paused.clear()
-        for loop in [self._paced_loop] * THREADS + [self._sprint_loop] * SPRINT_THREADS:
+        for loop in [self._paced_loop] * THREADS + [self._sprint_loop]:
             rng = random.Random(self.random.getrandbits(64))
             self.threads.append(threading.Thread(target=self._run, args=(loop, rng), daemon=True))
             self.threads[-1].start()
