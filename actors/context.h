@@ -47,7 +47,7 @@ struct reply {
     struct buf position; /* of a list: whoever listens from there on misses nothing (GET /v1/events) */
     struct buf headers;  /* further header lines, each ended by CRLF */
     const struct stored_file *file; /* with a type: the body is these bytes, or a range of them; request's memory */
-    /* ERR_INVALID_FIELDS found by a reducer or query; all static text. */
+    /* ERR_INVALID_FIELDS found by a reducer or query; all static text. See also reply_limit. */
     const char *pointer, *code, *detail;
     uint8_t record_table; /* the body is this row: lets a replayed answer be read again */
     struct buf record_key;
@@ -63,6 +63,9 @@ void reply_record(struct reply *reply, const struct field *fields, struct bytes 
 void reply_item(struct reply *reply, const struct field *fields, struct bytes packed);
 /* Refuses one field: ERR_INVALID_FIELDS. */
 enum err reply_invalid(struct reply *reply, const char *pointer, const char *code, const char *detail);
+/* Refuses the request with `err` because of a size or a count. The text names the thing and the number, and becomes the
+ * problem document's `detail`. It lives in the arena and is never stored. A NULL reply only returns `err`. */
+enum err reply_limit(struct reply *reply, struct arena *arena, enum err err, const char *format, ...) PRINTF_LIKE(4, 5);
 
 /* Something the shell does after the commit, on every replica (cache upkeep). */
 struct notice {
@@ -96,7 +99,10 @@ struct command_context {
     struct buf touched; /* ids; freed with the command */
     struct notice notices[NOTICES_MAX];
     size_t notices_len;
+    const char *limit_detail; /* set by context_limit */
 };
+/* As reply_limit, for reducers. Coalesced commands report no detail: their procedures call reply_limit. */
+enum err context_limit(struct command_context *ctx, enum err err, const char *format, ...) PRINTF_LIKE(3, 4);
 /* A new id of this partition, greater than all that were made here before; the same on every replica. */
 struct id context_new_id(struct command_context *ctx);
 void context_notify(struct command_context *ctx, enum notice_topic topic, struct bytes payload);
@@ -121,6 +127,7 @@ struct stream_memory {
     uint64_t woken;
     const struct present *present; /* what people do right now (presence/presence.h) */
     bool more; /* set by the operation: it has not come to the end, though it may have written nothing */
+    struct reply *first_reply; /* for reply_limit while the stream opens; NULL later */
 };
 
 /* What a query gets. */

@@ -1,5 +1,7 @@
 #include "actors/kind.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "actors/restored.h"
@@ -98,6 +100,37 @@ enum err reply_invalid(struct reply *reply, const char *pointer, const char *cod
     reply->code = code;
     reply->detail = detail;
     return ERR_INVALID_FIELDS;
+}
+
+enum { DETAIL_BYTES = 256 };
+
+PRINTF_LIKE(2, 0) static const char *format_detail(struct arena *arena, const char *format, va_list args)
+{
+    char text[DETAIL_BYTES];
+    (void)vsnprintf(text, sizeof text, format, args);
+    return arena_text(arena, text);
+}
+
+enum err reply_limit(struct reply *reply, struct arena *arena, enum err err, const char *format, ...)
+{
+    if (reply != NULL) {
+        va_list args;
+        va_start(args, format);
+        reply->pointer = NULL;
+        reply->code = err_code(err);
+        reply->detail = format_detail(arena, format, args);
+        va_end(args);
+    }
+    return err;
+}
+
+enum err context_limit(struct command_context *ctx, enum err err, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    ctx->limit_detail = format_detail(ctx->arena, format, args);
+    va_end(args);
+    return err;
 }
 
 enum err procedure_answer(struct procedure *p)

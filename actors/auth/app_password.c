@@ -64,7 +64,10 @@ enum err app_password_put(struct command_context *ctx, const void *raw, struct r
     TRY(account_find(ctx->rows, me, &account));
     TRY(bytes_eq(account.password, in->password) ? OK : ERR_CONFLICT);
     TRY(walk_count(ctx->rows, TABLE_APP_PASSWORD, ctx->key, &count));
-    TRY(count < LIMIT_APP_PASSWORDS ? OK : ERR_LIMIT_REACHED);
+    if (count >= LIMIT_APP_PASSWORDS) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "An account can have at most %d app passwords: delete one first",
+                             LIMIT_APP_PASSWORDS);
+    }
     FIELD_SET(app_password_fields, &row, struct app_password, id, context_new_id(ctx));
     FIELD_SET(app_password_fields, &row, struct app_password, name, in->name);
     FIELD_SET(app_password_fields, &row, struct app_password, created_at, ctx->wall_ms);

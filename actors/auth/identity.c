@@ -75,7 +75,10 @@ enum err identity_add(struct command_context *ctx, struct id account, struct ide
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(walk_count(ctx->rows, TABLE_IDENTITY, id_bytes(&account), &count));
-    TRY(count < LIMIT_IDENTITIES ? OK : ERR_LIMIT_REACHED);
+    if (count >= LIMIT_IDENTITIES) {
+        return context_limit(ctx, ERR_LIMIT_REACHED,
+                             "An account can have at most %d linked identities: unlink one first", LIMIT_IDENTITIES);
+    }
     FIELD_SET(identity_fields, identity, struct identity, id, context_new_id(ctx));
     FIELD_SET(identity_fields, identity, struct identity, created_at, ctx->wall_ms);
     struct id_pair key = id_pair(account, identity->id);

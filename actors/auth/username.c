@@ -105,7 +105,11 @@ enum err username_want(struct command_context *ctx, const void *raw, struct repl
         names++;
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    TRY(names < LIMIT_FORMER_NAMES ? OK : ERR_LIMIT_REACHED);
+    if (names >= LIMIT_FORMER_NAMES) {
+        return context_limit(ctx, ERR_LIMIT_REACHED,
+                             "An account can have at most %d former usernames: you can only change back to one of them",
+                             LIMIT_FORMER_NAMES);
+    }
     return put(ctx, account.id, in->username);
 }
 

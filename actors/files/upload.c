@@ -73,7 +73,7 @@ enum err file_reserve_reduce(struct command_context *ctx, const void *raw, struc
     TRY(check(ctx->rows, &ctx->caller, &file, in->quota));
     if (!id_is_none(file.space)) {
         int64_t quota = SPACE_QUOTA_SENT(file_add_fields, in, struct file_add_in);
-        TRY(space_has_room(ctx->rows, file.space, QUOTA_SPACE_FILE_MIB, quota, file.size));
+        TRY(space_has_room(ctx, file.space, QUOTA_SPACE_FILE_MIB, quota, file.size));
     }
     enum err err = file_find(ctx->rows, file.id, &other);
     TRY(err == ERR_NOT_FOUND ? OK : err == OK ? ERR_CONFLICT : err);
@@ -155,7 +155,8 @@ static enum err take_body(struct procedure *p)
     st->rest = in->body;
     st->read = (int64_t)in->body.len;
     if ((int64_t)in->body.len > left) {
-        return ERR_TOO_LARGE;
+        return reply_limit(p->reply, p->arena, ERR_TOO_LARGE,
+                           "The body exceeds the file's declared size: at most %lld bytes remain", (long long)left);
     }
     if (!last && in->body.len < LIMIT_UPLOAD_BYTES_MIN) {
         return reply_invalid(p->reply, "Content-Length", "too_small",
@@ -235,10 +236,16 @@ static enum err look(struct procedure *p)
         }
     }
     if (p->quotas != NULL && file->size > p->quotas->list[QUOTA_FILE_SIZE_MIB]) {
-        return ERR_TOO_LARGE;
+        return reply_limit(p->reply, p->arena, ERR_TOO_LARGE, "A file can have at most %lld MiB",
+                           (long long)(p->quotas->list[QUOTA_FILE_SIZE_MIB] >> 20));
     }
     TRY(quota_left(p, QUOTA_FILE_MIB, TABLE_FILE_BYTES, home, &quota));
-    TRY(check(procedure_rows(p, home), &p->caller, file, quota));
+    enum err err = check(procedure_rows(p, home), &p->caller, file, quota);
+    if (err == ERR_LIMIT_REACHED && p->quotas != NULL) {
+        return reply_limit(p->reply, p->arena, err, "The account's quota is %lld MiB of files: delete some first",
+                           (long long)(p->quotas->list[QUOTA_FILE_MIB] >> 20));
+    }
+    TRY(err);
     ADD_SET(&st->add, quota, quota);
     SPACE_QUOTA_SEND(file_add_fields, &st->add, struct file_add_in, p, QUOTA_SPACE_FILE_MIB);
     p->services->random(p, &chance, sizeof chance);

@@ -103,7 +103,7 @@ static enum err bring_taken(struct procedure *p)
         TRY(field_objects_next(&out.results, &item) ? field_unpack(thing_result_fields, item, &result) : ERR_INTERNAL);
         plan->partition = 0;
         plan->fate = (enum fate)result.outcome;
-        plan->note = result.note.len > 0 ? result.note : plan->note;
+        plan->note = result.note.len > 0 ? import_note_shown(result.note) : plan->note;
         if (plan->fate == FATE_SAME) { /* another request was faster, and the account has another id */
             memset(plan->after, 0, sizeof plan->after);
         }

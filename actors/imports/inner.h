@@ -87,6 +87,15 @@ bool import_is_refusal(enum err err);
 /* detail: of a reply; static text, or NULL. */
 struct bytes import_why(enum err err, const char *detail);
 
+/* notes.c */
+#define NOTE_STAYS_DISABLED "It is disabled here, and stays so"            /* stored */
+#define NOTE_KEEPS_PASSWORD "Its password was used or set here, and stays" /* stored */
+#define NOTE_DELETED "This record, or one that it refers to, was deleted in belfry"
+/* The note that the reducer stores for a refusal. pointer: of the reply, or NULL. */
+struct bytes import_note_stored(enum err err, const char *pointer, enum thing_type type);
+/* The text that clients get for a stored note. */
+struct bytes import_note_shown(struct bytes stored);
+
 enum err imports_take(struct command_context *ctx, const void *in, struct reply *reply);
 
 /* ---- plan.c: what is to be done for a thing; bring.c: the procedure ---- */

@@ -43,10 +43,7 @@ bool import_is_refusal(enum err err)
 struct bytes import_why(enum err err, const char *detail)
 {
     bool missing = err == ERR_NOT_FOUND || err == ERR_UNAUTHORIZED;
-    return bytes_str(missing                                       ? "It was deleted here, or something that it needs"
-                     : err == ERR_LIMIT_REACHED                    ? "There are as many of these as there may be"
-                     : err == ERR_INVALID_FIELDS && detail != NULL ? detail
-                                                                   : err_title(err));
+    return bytes_str(missing ? NOTE_DELETED : err == ERR_INVALID_FIELDS && detail != NULL ? detail : err_title(err));
 }
 
 struct taker {
@@ -101,11 +98,10 @@ static enum err change_account(struct taker *t, const struct auth_create *in)
     change.old = arena_copy(t->ctx->arena, account.password);
     bool shut = account.disabled && !t->thing.disabled; /* an administrator here may have done that */
     if (change.old.len == 0 || old_hash_parse(change.old, &hash)) {
-        t->note = shut ? "It is disabled here, and stays so" : NULL;
+        t->note = shut ? NOTE_STAYS_DISABLED : NULL;
         TRY(run(t, t->origin->id, account_replace_hash, &change));
     } else {
-        t->note = shut ? "It is disabled here, and stays so. Its password was used or set here, and stays"
-                       : "Its password was used or set here, and stays";
+        t->note = shut ? NOTE_STAYS_DISABLED ". " NOTE_KEEPS_PASSWORD : NOTE_KEEPS_PASSWORD;
     }
     if (THING_HAS(&t->thing, first_name)) {
         FIELD_SET(account_patch_fields, &names, struct account_patch, first_name, t->thing.first_name);
@@ -399,7 +395,7 @@ enum err imports_take(struct command_context *ctx, const void *raw, struct reply
         if (err == OK) {
             result_add(&results, fate, t.note == NULL ? BYTES_NONE : bytes_str(t.note));
         } else if (import_is_refusal(err)) {
-            result_add(&results, FATE_REFUSED, import_why(err, t.reply.detail));
+            result_add(&results, FATE_REFUSED, import_note_stored(err, t.reply.pointer, (enum thing_type)t.thing.type));
             err = OK;
         }
         reply_close(&t.reply);

@@ -42,10 +42,17 @@ static enum err send(struct procedure *p)
 
 static enum err answer(struct procedure *p)
 {
+    const struct by_webhook_in *in = p->in;
+    struct channel_webhook webhook;
+    if (p->err == ERR_SPACE_FULL &&
+        channel_webhook_find(procedure_rows(p, id_partition(in->id)), in->id, &webhook) == OK) {
+        return space_refuse_message(p, webhook.channel);
+    }
+    TRY(p->err);
     TRY(message_sent(p));
     p->reply->location = (struct id){{0}}; /* whoever has no token cannot read it */
     return OK;
 }
 
 const struct step message_by_webhook_steps[] = {
-    {"begin", begin, false}, {"send", send, false}, {"answer", answer, false}, {0}};
+    {"begin", begin, false}, {"send", send, false}, {"answer", answer, true}, {0}};

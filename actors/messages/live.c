@@ -186,7 +186,8 @@ static enum err begin(struct query_context *ctx, const struct live_in *in, struc
     TRY(in->cursor.len > 0 ? parse_cursor(ctx, cursor, given, &given_len) : OK);
     while (next_channel(&rest, &channel, &position)) {
         if (channels_len == LIMIT_LIVE_CHANNELS) {
-            return ERR_LIMIT_REACHED;
+            return reply_limit(ctx->stream->first_reply, ctx->arena, ERR_LIMIT_REACHED,
+                               "A stream can follow at most %d channels", LIMIT_LIVE_CHANNELS);
         }
         TRY(begin_channel(ctx, channel, position, &channels[channels_len++]));
     }

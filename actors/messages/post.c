@@ -228,7 +228,7 @@ static enum err post_one(struct command_context *ctx, struct id channel, const s
     TRY(check_files(ctx, caller, &post, &access, &files));
     if (!id_is_none(space_of_access(&access))) {
         int64_t quota = SPACE_QUOTA_SENT(message_post_fields, &post, struct message_post);
-        TRY(space_has_room(ctx->rows, access.space, QUOTA_SPACE_MESSAGES, quota, 1));
+        TRY(space_has_room(ctx, access.space, QUOTA_SPACE_MESSAGES, quota, 1));
     }
     fill(ctx, channel, caller, &post, &message);
     if (!id_is_none(answered)) {
@@ -467,7 +467,7 @@ static enum err send_answer(struct procedure *p)
     if (p->err == ERR_CONFLICT) {
         return refuse_files(p);
     }
-    TRY(p->err);
+    TRY(p->err == ERR_SPACE_FULL ? space_refuse_message(p, channel_of(p)) : p->err);
     return message_sent(p);
 }
 

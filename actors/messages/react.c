@@ -145,7 +145,10 @@ static enum err set(struct command_context *ctx, const struct message *before, s
                     struct bytes username, bool on)
 {
     struct message after = *before;
-    TRY(count(ctx->arena, &after, emoji, on ? 1 : -1));
+    if (count(ctx->arena, &after, emoji, on ? 1 : -1) != OK) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A message can have at most %d different reactions",
+                             LIMIT_REACTIONS);
+    }
     TRY(on ? put(ctx->rows, before, emoji, account, username) : del(ctx->rows, before->id, emoji, account));
     return message_rewrite(ctx, before, &after, false);
 }

@@ -3,7 +3,10 @@
 
 #include "actors/auth/auth.h"
 #include "actors/files/files.h"
+#include "actors/files/limits.h"
+#include "actors/messages/limits.h"
 #include "actors/moves/inner.h"
+#include "actors/spaces/limits.h"
 #include "node/base/endian.h"
 
 const struct field move_match_fields[] = {
@@ -88,7 +91,9 @@ static enum err found(struct taking *taking, const struct move_in *in, struct re
     enum err err = rows_get(ctx->rows, TABLE_MOVE_SERIAL, key, &value);
     TRY(err == ERR_NOT_FOUND ? OK : err == OK && value.len != sizeof next ? ERR_CORRUPT : err);
     uint64_t serial = err == OK ? get_be(value.ptr, sizeof next) : 0;
-    TRY(serial < MOVE_SERIALS ? OK : ERR_LIMIT_REACHED);
+    if (serial >= MOVE_SERIALS) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A partition can import at most %d communities", MOVE_SERIALS);
+    }
     SPACE_SET(&space, id, context_new_id(ctx));
     SPACE_SET(&space, name, from->name);
     SPACE_SET(&space, description, from->description);
@@ -235,8 +240,14 @@ static enum err added(struct procedure *p)
         return reply_invalid(p->reply, pointer, "out_of_place",
                              "It came before, is out of order, or the bytes of a file before it are missing");
     case ERR_LIMIT_REACHED:
-        return reply_invalid(p->reply, pointer, "limit_reached",
-                             "The community, or an account, would have more than any may have");
+        (void)reply_limit(
+            p->reply, p->arena, ERR_LIMIT_REACHED,
+            "The item exceeds a limit: %d members, %d channels, %d roles or %d bans per community, %d roles per "
+            "member, %d overrides per channel, %d communities per account, %d files "
+            "or %d reactions per message",
+            LIMIT_SPACE_MEMBERS, LIMIT_SPACE_CHANNELS, LIMIT_SPACE_ROLES, LIMIT_SPACE_BANS, LIMIT_ROLES_OF_MEMBER,
+            LIMIT_CHANNEL_OVERRIDES, LIMIT_SPACES_OF_ACCOUNT, LIMIT_MESSAGE_FILES, LIMIT_REACTIONS);
+        return reply_invalid(p->reply, pointer, "limit_reached", p->reply->detail);
     default:
         return reply_invalid(p->reply, pointer, "not_possible",
                              "Something is missing in it, or no community can have this");

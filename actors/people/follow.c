@@ -103,7 +103,10 @@ static enum err check(struct command_context *ctx, const struct follow_in *in, s
     TRY(contact_blocks(ctx->rows, ctx->caller.account, in->account, &blocked));
     TRY(blocked ? ERR_CONFLICT : OK);
     TRY(follow_counts_load(ctx->rows, ctx->caller.account, &counts));
-    return counts.following < LIMIT_FOLLOWS ? OK : ERR_LIMIT_REACHED;
+    if (counts.following >= LIMIT_FOLLOWS) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "An account can follow at most %d users", LIMIT_FOLLOWS);
+    }
+    return OK;
 }
 
 enum err follow_reduce(struct command_context *ctx, const void *raw, struct reply *reply)

@@ -85,11 +85,17 @@ static enum err begin(struct query_context *ctx, const struct presence_in *in, s
         TRY(space_find_member(ctx->rows(ctx, id_partition(in->space)), in->space, ctx->caller.account));
     }
     while (users.len > 0) {
-        TRY(place->users_len < LIMIT_PRESENCE_USERS ? OK : ERR_LIMIT_REACHED);
+        if (place->users_len >= LIMIT_PRESENCE_USERS) {
+            return reply_limit(ctx->stream->first_reply, ctx->arena, ERR_LIMIT_REACHED,
+                               "A presence stream can follow at most %d users", LIMIT_PRESENCE_USERS);
+        }
         TRY(take_id(ctx, &users, &place->users[place->users_len++].id));
     }
     while (channels.len > 0) {
-        TRY(place->channels_len < LIMIT_PRESENCE_CHANNELS ? OK : ERR_LIMIT_REACHED);
+        if (place->channels_len >= LIMIT_PRESENCE_CHANNELS) {
+            return reply_limit(ctx->stream->first_reply, ctx->arena, ERR_LIMIT_REACHED,
+                               "A presence stream can follow at most %d channels", LIMIT_PRESENCE_CHANNELS);
+        }
         TRY(take_id(ctx, &channels, &place->channels[place->channels_len++].id));
     }
     buf_add(out, place, sizeof *place + place->users_len * sizeof place->users[0]);

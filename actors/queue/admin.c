@@ -184,6 +184,12 @@ static enum err put_send(struct procedure *p)
 static enum err put_sent(struct procedure *p)
 {
     struct client *st = p->state;
+    if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL) {
+        return reply_limit(p->reply, p->arena, p->err,
+                           "The account's quota is %lld topics, counted once per partition: delete one first",
+                           (long long)p->quotas->list[QUOTA_TOPICS]);
+    }
+    TRY(p->err);
     if (st->shard == 0) { /* the others get what the home has */
         struct topic topic = {0};
         st->put = (struct put_topic){0}; /* the quota was for the home */
@@ -219,7 +225,7 @@ static enum err put_answer(struct procedure *p)
 #define PUT_STEPS(begin)                                                                     \
     {                                                                                        \
         {"begin", begin, false}, {"resolve", put_resolve, false}, {"same", put_same, false}, \
-            {"send", put_send, false}, {"sent", put_sent, false}, {"read", put_read, false}, \
+            {"send", put_send, false}, {"sent", put_sent, true}, {"read", put_read, false},  \
             {"answer", put_answer, false},                                                   \
         {                                                                                    \
             0                                                                                \

@@ -327,12 +327,30 @@ static enum err publish_send(struct procedure *p)
     return OK;
 }
 
+/* Names the limit behind a failed publish, which a coalesced command cannot do itself. */
+static enum err publish_refuse(struct procedure *p)
+{
+    const struct publish_state *st = p->state;
+    if (p->err == ERR_TOPIC_FULL) {
+        return reply_limit(
+            p->reply, p->arena, p->err,
+            "The topic can hold at most %lld messages per partition: consume some, or raise max_messages",
+            (long long)st->client.topic.max_messages);
+    }
+    if (p->err == ERR_LIMIT_REACHED) {
+        return reply_limit(p->reply, p->arena, p->err, "A topic's messages can have at most %d different priorities",
+                           LIMIT_PRIORITIES);
+    }
+    return p->err;
+}
+
 /* The ids of what went to that shard, in order. */
 static enum err publish_sent(struct procedure *p)
 {
     struct publish_state *st = p->state;
     struct bytes runs = buf_bytes(&p->answer.body);
     struct id_run run = {0};
+    TRY(p->err == OK ? OK : publish_refuse(p));
     for (size_t i = 0; i < st->count; i++) {
         if (st->shards[i] != st->shard) {
             continue;
@@ -369,10 +387,10 @@ static enum err publish_answer(struct procedure *p)
 }
 
 const struct step publish_steps[] = {{"find", client_find_to_publish, false}, {"encode", publish_encode, false},
-                                     {"send", publish_send, false},           {"sent", publish_sent, false},
+                                     {"send", publish_send, false},           {"sent", publish_sent, true},
                                      {"answer", publish_answer, false},       {0}};
 const struct step publish_raw_steps[] = {{"find", client_find_to_publish, false}, {"encode", publish_raw_encode, false},
-                                         {"send", publish_send, false},           {"sent", publish_sent, false},
+                                         {"send", publish_send, false},           {"sent", publish_sent, true},
                                          {"answer", publish_answer, false},       {0}};
 
 /* ---- receive ---- */
@@ -488,6 +506,12 @@ static enum err receive_ask(struct procedure *p)
 static enum err receive_got(struct procedure *p)
 {
     struct client *st = p->state;
+    if (p->err == ERR_LIMIT_REACHED) {
+        return st->topic.retain_acked
+                   ? reply_limit(p->reply, p->arena, p->err, "A topic can have at most %d groups", LIMIT_QUEUE_GROUPS)
+                   : reply_limit(p->reply, p->arena, p->err, "A topic without retain_acked can have at most 1 group");
+    }
+    TRY(p->err);
     if (p->answer.body.len != sizeof st->received) {
         return ERR_INTERNAL;
     }
@@ -562,7 +586,7 @@ const struct step receive_steps[] = {{"find", client_find_to_consume, false},
                                      {"look", receive_check, false},
                                      {"look_again", receive_check_again, false},
                                      {"ask", receive_ask, false},
-                                     {"got", receive_got, false},
+                                     {"got", receive_got, true},
                                      {"deliver", receive_deliver, false},
                                      {"next", receive_next, false},
                                      {"answer", receive_answer, false},

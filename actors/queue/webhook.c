@@ -38,7 +38,10 @@ static enum err make_room(struct command_context *ctx, uint64_t tid)
 {
     uint64_t count;
     TRY(queue_rows_count(ctx->rows, TABLE_QUEUE_WEBHOOK, webhook_key(tid, BYTES_NONE), &count));
-    return count < LIMIT_QUEUE_GROUPS ? OK : ERR_LIMIT_REACHED;
+    if (count >= LIMIT_QUEUE_GROUPS) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A topic can have at most %d webhooks", LIMIT_QUEUE_GROUPS);
+    }
+    return OK;
 }
 
 enum err webhook_reduce(struct command_context *ctx, const void *raw, struct reply *reply)

@@ -46,7 +46,9 @@ enum err ban_put(struct command_context *ctx, const void *raw, struct reply *rep
     enum err err = rows_get(ctx->rows, TABLE_SPACE_BAN, id_pair_bytes(&key), &value);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     bool new = err == ERR_NOT_FOUND;
-    TRY(new &&who.state.bans >= LIMIT_SPACE_BANS ? ERR_LIMIT_REACHED : OK);
+    if (who.state.bans >= LIMIT_SPACE_BANS && new) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A community can have at most %d bans", LIMIT_SPACE_BANS);
+    }
     TRY(throw_out(ctx, &who, in->member));
     BAN_SET(&ban, id, in->member);
     BAN_SET(&ban, username, in->username);

@@ -168,8 +168,11 @@ enum err channel_create(struct command_context *ctx, const void *raw, struct rep
     struct standing who;
     struct seen parent;
     TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, RIGHT_MANAGE_CHANNELS, &who));
-    TRY(who.state.channels < LIMIT_SPACE_CHANNELS ? OK : ERR_LIMIT_REACHED);
-    TRY(space_has_room(ctx->rows, who.space, QUOTA_SPACE_CHANNELS,
+    if (who.state.channels >= LIMIT_SPACE_CHANNELS) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A community can have at most %d channels, including folders",
+                             LIMIT_SPACE_CHANNELS);
+    }
+    TRY(space_has_room(ctx, who.space, QUOTA_SPACE_CHANNELS,
                        SPACE_QUOTA_SENT(channel_create_fields, in, struct channel_in), 1));
     if (!id_is_none(in->parent)) {
         TRY(check_parent(ctx, &who, in->parent, in->type, &parent, reply));

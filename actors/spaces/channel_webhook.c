@@ -91,7 +91,9 @@ enum err channel_webhook_create(struct command_context *ctx, const void *raw, st
     TRY(in->seed.len == DIGEST_BYTES && in->digest.len == DIGEST_BYTES ? OK : ERR_BAD_REQUEST);
     TRY(check_manager(ctx->rows, in->id, &ctx->caller, &space));
     TRY(walk_count(ctx->rows, TABLE_CHANNEL_WEBHOOKS, id_bytes(&in->id), &count));
-    TRY(count < LIMIT_CHANNEL_WEBHOOKS ? OK : ERR_LIMIT_REACHED);
+    if (count >= LIMIT_CHANNEL_WEBHOOKS) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A channel can have at most %d webhooks", LIMIT_CHANNEL_WEBHOOKS);
+    }
     WEBHOOK_SET(&webhook, id, context_new_id(ctx));
     WEBHOOK_SET(&webhook, channel, in->id);
     WEBHOOK_SET(&webhook, name, in->name);

@@ -89,7 +89,11 @@ enum err invitation_create(struct command_context *ctx, const void *raw, struct 
     }
     if (who.state.invitations >= LIMIT_SPACE_INVITATIONS) {
         TRY(drop_expired(ctx, &who));
-        TRY(who.state.invitations < LIMIT_SPACE_INVITATIONS ? OK : ERR_LIMIT_REACHED); /* then nothing was dropped */
+        if (who.state.invitations >= LIMIT_SPACE_INVITATIONS) { /* then nothing was dropped */
+            return context_limit(ctx, ERR_LIMIT_REACHED,
+                                 "A community can have at most %d active invitations: revoke one first",
+                                 LIMIT_SPACE_INVITATIONS);
+        }
     }
     INVITATION_SET(&invitation, id, context_new_id(ctx));
     INVITATION_SET(&invitation, by, ctx->caller.account);

@@ -94,11 +94,19 @@ enum err member_row_put(struct rows *rows, uint8_t table, struct bytes key)
 
 /* ---- coming ---- */
 
-static enum err check_room(struct rows *rows, const struct standing *who, struct id account)
+static enum err check_room(struct command_context *ctx, const struct standing *who, struct id account)
 {
     uint64_t spaces;
-    TRY(walk_count(rows, TABLE_SPACE_BY_MEMBER, id_bytes(&account), &spaces));
-    return spaces < LIMIT_SPACES_OF_ACCOUNT && who->state.members < LIMIT_SPACE_MEMBERS ? OK : ERR_LIMIT_REACHED;
+    TRY(walk_count(ctx->rows, TABLE_SPACE_BY_MEMBER, id_bytes(&account), &spaces));
+    if (spaces >= LIMIT_SPACES_OF_ACCOUNT) {
+        return context_limit(ctx, ERR_LIMIT_REACHED,
+                             "An account can belong to at most %d communities per partition: leave one first",
+                             LIMIT_SPACES_OF_ACCOUNT);
+    }
+    if (who->state.members >= LIMIT_SPACE_MEMBERS) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A community can have at most %d members", LIMIT_SPACE_MEMBERS);
+    }
+    return OK;
 }
 
 static enum err store(struct rows *rows, struct id space, const struct member *member)
@@ -111,7 +119,7 @@ enum err member_add(struct command_context *ctx, struct standing *who, struct id
                     bool owner)
 {
     struct member *member = &who->member;
-    TRY(who->state.direct ? OK : check_room(ctx->rows, who, account));
+    TRY(who->state.direct ? OK : check_room(ctx, who, account));
     *member = (struct member){0};
     MEMBER_SET(member, id, account);
     MEMBER_SET(member, username, username);
@@ -144,7 +152,7 @@ enum err member_enter(struct command_context *ctx, struct id space, struct bytes
         return err == OK ? ERR_FORBIDDEN : err;
     }
     TRY(member_check_gone(ctx->rows, ctx->caller.account));
-    TRY(space_has_room(ctx->rows, space, QUOTA_SPACE_MEMBERS, quota, 1));
+    TRY(space_has_room(ctx, space, QUOTA_SPACE_MEMBERS, quota, 1));
     TRY(member_add(ctx, &who, ctx->caller.account, username, false));
     TRY(restrictions_restore(ctx, space, &who.member));
     return standing_save(ctx, &who, false); /* nobody who is there may do less or more */

@@ -123,7 +123,11 @@ static enum err set(struct command_context *ctx, struct id about, const struct n
     TRY(find_member(ctx->rows, ctx->arena, about, &ctx->caller, &who));
     enum err err = keep_others(ctx, &who, about, &list, &len);
     if (err == OK && setting != NULL) {
-        err = len < LIMIT_NOTIFY_SETTINGS ? OK : ERR_LIMIT_REACHED;
+        err = len < LIMIT_NOTIFY_SETTINGS
+                  ? OK
+                  : context_limit(ctx, ERR_LIMIT_REACHED,
+                                  "A member can have at most %d notification settings in a community",
+                                  LIMIT_NOTIFY_SETTINGS);
         field_objects_add(&list, notify_fields, setting);
     }
     if (err == OK) {

@@ -201,7 +201,10 @@ static enum err say(struct command_context *ctx, const struct override_in *in, c
     said = before->said;
     int64_t gained = (in->allow & ~said.allow) | (said.deny & ~in->deny);
     TRY((gained & ~(int64_t)rights) == 0 ? OK : ERR_FORBIDDEN);
-    TRY(before->others_len < LIMIT_CHANNEL_OVERRIDES ? OK : ERR_LIMIT_REACHED);
+    if (before->others_len >= LIMIT_CHANNEL_OVERRIDES) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A channel can have at most %d permission overrides",
+                             LIMIT_CHANNEL_OVERRIDES);
+    }
     TRY(record_load(ctx->rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &everybody));
     OVERRIDE_SET(&said, role, in->role);
     OVERRIDE_SET(&said, allow, in->allow);

@@ -61,11 +61,34 @@ static enum err measure(struct rows *rows, struct id space, enum quota quota, in
     return quota_used(rows, TABLE_SPACE_FILE_BYTES, space, &out->used);
 }
 
-enum err space_has_room(struct rows *rows, struct id space, enum quota quota, int64_t usual, int64_t more)
+#define QUOTA_DETAIL "The community's quota is %lld %s: remove some, or ask an administrator to raise it"
+
+enum err space_has_room(struct command_context *ctx, struct id space, enum quota quota, int64_t usual, int64_t more)
 {
     struct use use;
-    TRY(measure(rows, space, quota, usual, &use));
-    return use.used <= use.limit && more <= use.limit - use.used ? OK : ERR_SPACE_FULL;
+    static const char *const units[QUOTAS] = {[QUOTA_SPACE_MEMBERS] = "members",
+                                              [QUOTA_SPACE_CHANNELS] = "channels",
+                                              [QUOTA_SPACE_MESSAGES] = "messages",
+                                              [QUOTA_SPACE_FILE_MIB] = "MiB of files"};
+    TRY(measure(ctx->rows, space, quota, usual, &use));
+    if (use.used <= use.limit && more <= use.limit - use.used) {
+        return OK;
+    }
+    long long limit = quota == QUOTA_SPACE_FILE_MIB ? use.limit / MIB : use.limit;
+    return context_limit(ctx, ERR_SPACE_FULL, QUOTA_DETAIL, limit, units[quota]);
+}
+
+enum err space_refuse_message(struct procedure *p, struct id channel)
+{
+    struct rows *rows = procedure_rows(p, id_partition(channel));
+    struct id space;
+    struct use use;
+    if (space_of_channel(rows, channel, &space) != OK ||
+        measure(rows, space, QUOTA_SPACE_MESSAGES, quota_of_spaces(p, QUOTA_SPACE_MESSAGES), &use) != OK ||
+        use.limit == INT64_MAX) {
+        return ERR_SPACE_FULL; /* this replica lags behind the leader */
+    }
+    return reply_limit(p->reply, p->arena, ERR_SPACE_FULL, QUOTA_DETAIL, (long long)use.limit, "messages");
 }
 
 enum err space_of_channel(struct rows *rows, struct id id, struct id *out)

@@ -170,7 +170,9 @@ enum err role_create(struct command_context *ctx, const void *raw, struct reply 
     struct standing who;
     struct space_role role = {0};
     TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, RIGHT_MANAGE_ROLES, &who));
-    TRY(who.state.roles < LIMIT_SPACE_ROLES ? OK : ERR_LIMIT_REACHED);
+    if (who.state.roles >= LIMIT_SPACE_ROLES) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "A community can have at most %d roles", LIMIT_SPACE_ROLES);
+    }
     TRY(who.position > 1 ? OK : ERR_FORBIDDEN);
     ROLE_SET(&role, id, context_new_id(ctx));
     ROLE_SET(&role, rights, 0);
@@ -276,7 +278,11 @@ enum err role_give(struct command_context *ctx, const void *raw, struct reply *r
         TRY(member_find_below(ctx, &who, in->member, &target));
     }
     TRY(guard_command(ctx, guard_role_give, in));
-    TRY(set_hold(ctx->rows, ctx->arena, &target, in->role, HOLD_ROLE));
+    enum err err = set_hold(ctx->rows, ctx->arena, &target, in->role, HOLD_ROLE);
+    if (err == ERR_LIMIT_REACHED) {
+        return context_limit(ctx, err, "A member can have at most %d roles", LIMIT_ROLES_OF_MEMBER);
+    }
+    TRY(err);
     TRY(space_audit(ctx, in->id, AUDIT_ROLE_GIVEN, in->member, role.name));
     return standing_save(ctx, &who, true);
 }

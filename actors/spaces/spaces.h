@@ -91,7 +91,10 @@ enum {
 };
 /* May the community have so many more? usual: the quota that holds unless it has one of its own. Errors:
  * ERR_SPACE_FULL, ERR_NOT_FOUND. */
-enum err space_has_room(struct rows *rows, struct id space, enum quota quota, int64_t usual, int64_t more) MUST_USE;
+enum err space_has_room(struct command_context *ctx, struct id space, enum quota quota, int64_t usual,
+                        int64_t more) MUST_USE;
+/* Refuses a post to this channel with ERR_SPACE_FULL, and names the message quota as this replica knows it. */
+enum err space_refuse_message(struct procedure *p, struct id channel) MUST_USE;
 /* The community of a channel, also of a deleted one whose messages are still there. *out none: it is of none. */
 enum err space_of_channel(struct rows *rows, struct id channel, struct id *out) MUST_USE;
 /* The same of a channel that was opened. */

@@ -39,6 +39,8 @@ static void problem(struct request *request, enum err err)
         detail = request->errors.json_detail;
     } else if (err == ERR_UPGRADING && request->call.needed > 1) { /* else another node refused the request */
         detail = member_versions_explain(request->worker, request->call.newer, request->call.needed, &request->arena);
+    } else if (reply->code != NULL && strcmp(reply->code, err_code(err)) == 0) { /* reply_limit */
+        detail = reply->detail;
     }
     if (reply->pointer != NULL && request->errors.len == 0) {
         field_errors_add(&request->errors, &request->arena, reply->pointer, reply->code, reply->detail);

@@ -253,7 +253,7 @@ static void command_done(struct submission *submission)
         outcome->reply = (struct reply){0};
         call->replayed = call->replayed || outcome->replayed;
     }
-    if (call->procedure.err == ERR_INVALID_FIELDS) {
+    if (outcome != NULL && outcome->err != OK && call->procedure.answer.code != NULL) {
         call->reply.pointer = arena_text(call->arena, call->procedure.answer.pointer);
         call->reply.code = arena_text(call->arena, call->procedure.answer.code);
         call->reply.detail = arena_text(call->arena, call->procedure.answer.detail);

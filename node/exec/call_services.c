@@ -262,7 +262,7 @@ static void inner_done(struct call *inner)
     call->retry_after_s = inner->retry_after_s;
     call->newer = inner->newer;
     call->needed = inner->needed;
-    if (inner->err == ERR_INVALID_FIELDS) {
+    if (inner->err != OK && call->procedure.answer.code != NULL) {
         call->reply.pointer = call->procedure.answer.pointer;
         call->reply.code = call->procedure.answer.code;
         call->reply.detail = call->procedure.answer.detail;

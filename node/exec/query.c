@@ -56,7 +56,7 @@ enum err query_stream_first(struct node_worker *worker, const struct op *op, con
                             const void *in, struct arena *arena, uint64_t *cursor, struct reply *reply)
 {
     struct memo *memo = mem_zalloc(sizeof *memo);
-    struct stream_memory memory = {.place = &reply->cursor, .memo = memo, .woken = UINT64_MAX};
+    struct stream_memory memory = {.place = &reply->cursor, .memo = memo, .woken = UINT64_MAX, .first_reply = reply};
     *cursor = STREAM_BEGIN;
     enum err err = query_stream(worker, op, caller, in, arena, cursor, &memory, LIMIT_STREAM_BYTES, &reply->body);
     memo_close(memo);

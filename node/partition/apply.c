@@ -326,6 +326,10 @@ static enum err run_reducer(struct rows *rows, unsigned partitions, uint16_t gro
     if (is_storage_failure(err)) {
         return err;
     }
+    if (err != OK && ctx.limit_detail != NULL && out->reply.code == NULL) {
+        out->reply.code = err_code(err);
+        out->reply.detail = ctx.limit_detail;
+    }
     out->err = err;
     memcpy(out->notices, ctx.notices, sizeof out->notices);
     out->notices_len = ctx.notices_len;
