@@ -83,7 +83,7 @@ class Calls(Looks):
         camera = bob.js(SENT)[0][0]
         self.switch(bob, "screen")
         bob.wait("%s[0][0] !== %s" % (SENT, json.dumps(camera)))
-        cleo.sees("shows a screen")
+        cleo.sees("sharing screen")
         self.flows(cleo, 1, "audio", "video")
         self.switch(bob, "screen", False)
         self.switch(cleo, "video", False)
@@ -136,7 +136,7 @@ class Calls(Looks):
             village.ask(client, "POST", "/spaces/%s/join" % village.space)
             Caller(self, village.nodes[0].port, client.token, village.lounge).speak()
         bob = self.enter("bob", 1)
-        bob.sees("6 of at most 6 people")
+        bob.sees("6 of 6 participants")
         bob.click("[name=join]")
         self.assertEqual(bob.wait("document.querySelector('.switches a')?.href"), "https://meet.example.org/" + village.lounge)
         bob.sees("Join the call")

@@ -126,17 +126,17 @@ class Operator(BrowserTest):
         self.expect_errors("status of 404")
         self.node.signup("bob")
         page = self.enter("bob")
-        page.sees("Nothing to remember.")
+        page.sees("No reminders.")
         self.assertEqual(page.js("performance.getEntriesByType('resource').filter(({name}) => name.includes('operate')).length"), 0)
         self.go(page, "operate")
-        page.sees("Nothing to remember.")
+        page.sees("No reminders.")
         node = Node("--admin-listen", "127.0.0.1:0").start()
         self.addCleanup(node.close)
         node.signup("ada")
         subprocess.run([BINARY, "admin", "--data", node.data, "ada"], check=True, stdout=subprocess.DEVNULL)
         page = self.enter("ada", "http://localhost:%d/" % node.port)  # another host has cookies of its own
         page.wait("performance.getEntriesByType('resource').some(({name}) => name.endsWith('/v1/cluster'))")
-        page.sees("Nothing to remember.")
+        page.sees("No reminders.")
         self.assertEqual(page.js("document.querySelectorAll(\"a[href='#/operate']\").length"), 0)
 
 

@@ -123,16 +123,16 @@ class Console(BrowserTest):
         page.type("[name=username]", "guest")
         page.type("[name=password]", "correct horse")
         page.press("Enter")
-        page.sees("Who signs up here needs an invitation.")
+        page.sees("Sign-up requires an invitation.")
         page.type("[name=invitation]", "wrong")
         page.press("Enter")
-        page.sees("This invitation is no longer good.")
+        page.sees("This invitation is no longer valid.")
         page.js("code => { location.hash = '#/signup/' + code }", code)  # as its address does
         page.wait("document.querySelector('[name=invitation]')?.value == '%s' && !location.hash.includes('signup')" % code)
         page.type("[name=username]", "guest")
         page.type("[name=password]", "correct horse")
         page.press("Enter")
-        page.sees("Nothing to remember.")
+        page.sees("No reminders.")
 
     def test_somebody_new_makes_a_reminder_and_comes_back(self):
         self.expect_errors("status of (401|422)")
@@ -143,17 +143,17 @@ class Console(BrowserTest):
         page.press("Enter")
         page.wait("document.querySelector('.error')")
         self.assertEqual(page.js("[...document.querySelectorAll('.error')].map(one => one.textContent)"),  # all mistakes at once
-                         ["Letters, digits and most signs are good, but not @ and /.", "This is no email address.", "At least 8 characters."])
+                         ["A username cannot contain @ or /.", "Enter a valid email address.", "At least 8 characters."])
         page.type("[name=username]", "new")
         page.type("[name=email]", "new@example.org")
         page.type("[name=password]", "correct horse")
         page.press("Enter")
-        page.sees("Nothing to remember.")
+        page.sees("No reminders.")
         page.type(".quick input", "Water the plants every Friday")
         page.sees("every week on Fri")
         page.press("Enter")
         page.click(".tick")
-        page.sees("It comes again")
+        page.sees("Done. Next:")
         page.click(".news button")  # undo
         page.wait("document.querySelectorAll('.reminders li').length == 1")
         page.open(self.address(1))  # the session is the cluster's
@@ -165,7 +165,7 @@ class Console(BrowserTest):
         page.type("[name=login]", "new")
         page.type("[name=password]", "wrong horse")
         page.press("Enter")
-        page.sees("Name or password is wrong.")
+        page.sees("Incorrect username or password.")
         page.type("[name=password]", "correct horse")
         page.press("Enter")
         page.sees("Water the plants")
@@ -183,15 +183,15 @@ class Console(BrowserTest):
         page.wait("document.activeElement.name == 'code'")
         page.type("[name=code]", app.wrong())
         page.press("Enter")
-        page.sees("The code is wrong or too old.")
+        page.sees("The code is incorrect or has expired.")
         page.type("[name=code]", app.code())
         page.press("Enter")
-        page.sees("Nothing to remember.")
+        page.sees("No reminders.")
 
     def test_somebody_turns_on_the_second_factor(self):
         page = self.enter("careful")
         self.go(page, "me")
-        self.push(page, "Turn it on")
+        self.push(page, "Turn on")
         page.type(".proof [name=password]", "correct horse")
         page.press("Enter")
         page.wait("document.querySelector('.qr path')")
@@ -213,7 +213,7 @@ class Console(BrowserTest):
 
     def test_reminders_that_are_made_elsewhere_appear_and_ring(self):
         page = self.enter("ringer")
-        page.sees("Nothing to remember.")
+        page.sees("No reminders.")
         elsewhere = self.cluster.nodes[1].client(self.cluster.nodes[1].client().post("/v1/auth/login", {"login": "ringer", "password": "correct horse"}).json["access_token"])
         due = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=2 * SLOW)
         self.expect(elsewhere.post("/v1/reminders", {"title": "Tea is ready", "due_at": due.isoformat()}), 201)
@@ -420,10 +420,10 @@ class Console(BrowserTest):
         page.sees("Create an account")
         page.arrive(lambda: page.js("""import(document.querySelector("script").src.replace("main", "api"))
             .then(({enter}) => { enter("login", {login: "patient", password: "correct horse"}) })"""), "it tries again by itself")
-        page.sees("A part of this page could not be loaded.")
+        page.sees("Part of this page failed to load.")
         page.call("Network.setBlockedURLs", urls=[])
         page.follow(".empty button")
-        page.sees("Nothing to remember.")
+        page.sees("No reminders.")
 
     def test_a_program_from_its_file_to_its_end(self):
         self.expect_errors("status of 422 .*/scripts/incoming$")

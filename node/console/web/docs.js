@@ -22,16 +22,16 @@ function Search({ text, write, first }) {
     if (first) go(first.id)
   }
   return html`<form role="search" onSubmit=${open}><input ref=${field} type="search" value=${text} onInput=${event => write(event.target.value)}
-    aria-label="Search all calls" placeholder="Search  /" autocomplete="off" spellcheck=${false} /></form>`
+    aria-label="Search endpoints" placeholder="Search  /" autocomplete="off" spellcheck=${false} /></form>`
 }
 
 function Calls({ groups, at }) {
   const [text, setText] = useState(""), words = text.toLowerCase().split(/\s+/).filter(Boolean)
   const found = groups.map(([name, calls]) => [name, calls.filter(call => words.every(word => call.words.includes(word)))]).filter(([, calls]) => calls.length > 0)
-  return html`<aside aria-label="All calls"><header><a class="brand" href="/"><${Bell} />belfry</a></header>
+  return html`<aside aria-label="All endpoints"><header><a class="brand" href="/"><${Bell} />belfry</a></header>
     <${Search} text=${text} write=${setText} first=${found[0]?.[1][0]} />
-    <p role="status" class="hint">${found.length === 0 ? "No call has these words." : ""}</p>
-    <p class="choices"><a href=${to("begin")} aria-current=${at === "begin" ? "page" : null}>How to begin</a></p>
+    <p role="status" class="hint">${found.length === 0 ? "No matching endpoints." : ""}</p>
+    <p class="choices"><a href=${to("begin")} aria-current=${at === "begin" ? "page" : null}>Getting started</a></p>
     ${found.map(([name, calls]) => html`<details key=${name + (words.length > 0)} open=${words.length > 0 || calls.some(call => call.id === at)}>
       <summary>${name} <small>${calls.length}</small></summary>
       <ul class="choices">${calls.map(call => html`<li key=${call.id}><a href=${to(call.id)} aria-current=${call.id === at ? "page" : null}>
@@ -42,13 +42,13 @@ function Calls({ groups, at }) {
 function Begin({ calls }) {
   const me = user.use()
   return html`<div class="column"><h1>The API</h1>
-    <p>Whatever belfry can do, a program can do with these ${calls.length} calls. The console uses them, too. Any node answers all of them.</p>
-    <p>Most calls need a session. <a href=${to("signUp")}>Sign up</a> or <a href=${to("logIn")}>sign in</a>, keep the <code>access_token</code> of the answer,
+    <p>These ${calls.length} endpoints cover everything that belfry does; the console uses them too. Every node serves all of them.</p>
+    <p>Most endpoints require a session. <a href=${to("signUp")}>Sign up</a> or <a href=${to("logIn")}>sign in</a>, keep the <code>access_token</code> from the response,
       and send it as <code>Authorization: Bearer TOKEN</code>.</p>
-    <p>Each call has a form that sends it from here, and the same as a command and as a script.
-      ${me ? html` You are signed in as <bdi>${me.username}</bdi>: what you send is done in your name.` : html` <a href="/">Sign in to the console</a>, and the forms use your session.`}</p>
-    <p class="buttons"><a class="button" href=${to("createReminder")}>Try a call</a> <a class="button second" href="/start">A tour in the shell</a>
-      <a class="button second" href="/openapi.json">OpenAPI, to generate clients from</a></p></div>`
+    <p>Each endpoint has a form that sends a request from here, with curl and JavaScript examples.
+      ${me ? html` You are signed in as <bdi>${me.username}</bdi>: requests are sent as this user.` : html` <a href="/">Sign in to the console</a>, and the forms use your session.`}</p>
+    <p class="buttons"><a class="button" href=${to("createReminder")}>Try a request</a> <a class="button second" href="/start">Quick start in the shell</a>
+      <a class="button second" href="/openapi.json">OpenAPI specification</a></p></div>`
 }
 
 function Page() {
@@ -65,12 +65,12 @@ function Page() {
     document.title = (call ? call.summary : "The API") + " · belfry"
     if (at) box.current?.focus()
   }, [call])
-  if (problem) return html`<main class="door"><p>The description did not come.</p><p><a href="/docs">Try again</a></p></main>`
+  if (problem) return html`<main class="door"><p>The API description failed to load.</p><p><a href="/docs">Try again</a></p></main>`
   return groups && html`<div class=${"panes api" + (at ? " chosen" : "")}>
     <a class="skip" href="#main" onClick=${event => { event.preventDefault(); box.current.focus() }}>Skip to the content</a>
     <${Calls} groups=${groups} at=${at ?? "begin"} />
     <main id="main" class="pane" tabindex="-1" ref=${box}>
-      <a class="back button quiet" href="#/" aria-label="All calls"><${Icon} name="back" /></a>
+      <a class="back button quiet" href="#/" aria-label="All endpoints"><${Icon} name="back" /></a>
       ${call ? html`<${Call} key=${call.id} call=${call} />` : html`<${Begin} calls=${calls} />`}</main>
   </div>`
 }

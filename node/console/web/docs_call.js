@@ -5,7 +5,7 @@ import { example, inBytes, inWords } from "./docs_shape.js"
 import { asScript, asShell, requestOf, sendIt } from "./docs_request.js"
 import { store } from "./store.js"
 
-const WHO = { nobody: "Needs no session.", user: "Needs a session.", admin: "For administrators." }
+const WHO = { nobody: "No authentication required.", user: "Requires authentication.", admin: "Requires an administrator." }
 
 export const Method = ({ method }) => html`<b class="method ${method.toLowerCase()}">${method}</b>`
 
@@ -55,9 +55,9 @@ function Body({ call, text, write }) {
 }
 
 function Answers({ answers }) {
-  return html`<section class="answers-of"><h2>Answers</h2>${answers.map(({ status, words, type, schema }) => html`
+  return html`<section class="answers-of"><h2>Responses</h2>${answers.map(({ status, words, type, schema }) => html`
     <details key=${status}><summary><b>${status}</b> ${words}</summary>
-      ${schema?.properties ? html`<${Fields} schema=${schema} />` : html`<p class="hint">${type ?? "Without a body"}</p>`}</details>`)}</section>`
+      ${schema?.properties ? html`<${Fields} schema=${schema} />` : html`<p class="hint">${type ?? "No body"}</p>`}</details>`)}</section>`
 }
 
 // ---- examples, and trying it ----
@@ -104,7 +104,7 @@ function useSending() {
     try {
       await sendIt(request, own.signal, tell)
     } catch (error) {
-      if (!own.signal.aborted) setProblem("belfry cannot be reached. Try again in a moment.")
+      if (!own.signal.aborted) setProblem("Cannot reach belfry. Try again in a moment.")
       setAnswer(last => last && { ...last, done: true })
     }
   }
@@ -146,7 +146,7 @@ export function Call({ call }) {
       <${Answers} answers=${call.answers} /></div>
     <div class="try"><${Example} request=${request} />
       <p class="buttons"><button>${me && call.role !== "nobody" ? html`<span>Send as <bdi>${me.username}</bdi></span>` : "Send"}</button></p>
-      ${!me && call.role !== "nobody" && html`<p class="hint">Without a session the answer will be 401: <a href="/">sign in</a> first.</p>`}
+      ${!me && call.role !== "nobody" && html`<p class="hint">Without a session the response will be 401: <a href="/">sign in</a> first.</p>`}
       <div role="status">${problem && html`<p class="error">${problem}</p>`}</div>
       ${answer && html`<${Answer} answer=${answer} stop=${stop} />`}</div>
   </form>`

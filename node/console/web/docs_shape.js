@@ -44,7 +44,7 @@ export function groupsOf(api) {
 
 // ---- in words ----
 
-const FORMATS = { "date-time": "a time", date: "a day", uuid: "an id", password: "a secret text" }
+const FORMATS = { "date-time": "a timestamp", date: "a date", uuid: "a UUID", password: "a secret string" }
 
 function between(min, max, unit = "") {
   if (min !== undefined && max !== undefined) return min === max ? ` of ${min}${unit}` : ` from ${min} to ${max}${unit}`
@@ -55,13 +55,13 @@ function between(min, max, unit = "") {
 export const inBytes = schema => /^At most \d+ bytes/.test(schema.description)
 
 function ofType(type, schema) {
-  if (type === "integer") return "a whole number" + between(schema.minimum, schema.maximum)
+  if (type === "integer") return "an integer" + between(schema.minimum, schema.maximum)
   if (type === "boolean") return "true or false"
-  if (type === "array") return "a list" + between(schema.minItems || undefined, schema.maxItems)
-  if (type === "object") return schema.additionalProperties?.type ? "an object of texts" : "an object"
+  if (type === "array") return "an array" + between(schema.minItems || undefined, schema.maxItems)
+  if (type === "object") return schema.additionalProperties?.type ? "an object of strings" : "an object"
   if (schema.anyOf) return schema.anyOf.map(one => FORMATS[one.format]).join(" or ")
   if (schema.format) return FORMATS[schema.format] ?? schema.format
-  return "text" + between(schema.minLength, schema.maxLength, inBytes(schema) ? " bytes" : " characters")
+  return "a string" + between(schema.minLength, schema.maxLength, inBytes(schema) ? " bytes" : " characters")
 }
 
 /** "a whole number from 1 to 200, or null" */
