@@ -40,7 +40,7 @@ bool quotas_parse(const char *text, struct quotas *out, struct buf *why)
     while (!off && rest.len > 0) {
         struct bytes word = bytes_cut(&rest, ' ');
         if (word.len > 0 && !set_one(word, out)) {
-            buf_printf(why, "'%.*s' is not off, or a quota like", (int)word.len, (const char *)word.ptr);
+            buf_printf(why, "'%.*s' is not valid: use off, or quotas such as", (int)word.len, (const char *)word.ptr);
             for (size_t i = 0; i < QUOTAS; i++) {
                 buf_printf(why, " %s=", settings[i].name);
                 if (settings[i].usual == OFF) {

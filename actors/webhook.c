@@ -115,7 +115,7 @@ static enum err take_secret(struct procedure *p, struct bytes *text, uint8_t out
             *out_len >= SECRET_LEAST;
         return good ? OK
                     : reply_invalid(p->reply, "/secret", "not_a_secret",
-                                    "whsec_ and the base64 of 24 to 64 random bytes");
+                                    "Use whsec_ followed by the base64 of 24 to 64 random bytes");
     }
     struct buf fresh = {0};
     *out_len = SECRET_NEW;
@@ -136,7 +136,7 @@ enum err webhook_ask_put(struct procedure *p, struct bytes url, struct bytes sec
     size_t len;
     struct buf sealed = {0};
     if (!is_url(url)) {
-        return reply_invalid(p->reply, "/url", "not_a_url", "An address that begins with https:// or http://");
+        return reply_invalid(p->reply, "/url", "not_a_url", "Use a URL that starts with https:// or http://");
     }
     *out_secret = secret;
     TRY(take_secret(p, out_secret, raw, &len));
@@ -182,7 +182,7 @@ const char *webhook_failure(struct procedure *p, const struct webhook_post *post
     if (post->status == 0) {
         return post->why;
     }
-    buf_printf(&text, "the server answered %u", post->status);
+    buf_printf(&text, "the server responded with status %u", post->status);
     buf_add_char(&text, 0);
     const char *out = (const char *)arena_copy(p->arena, buf_bytes(&text)).ptr;
     buf_free(&text);

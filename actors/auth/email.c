@@ -270,7 +270,7 @@ static enum err put_check(struct procedure *p, struct bytes email)
     st->shared.key = name_key(NAME_EMAIL, email, p->arena);
     return email_is_good(st->shared.key) && mail_can_reach(email)
                ? OK
-               : reply_invalid(p->reply, "/email", "not_an_email", "An address like ada@example.org");
+               : reply_invalid(p->reply, "/email", "not_an_email", "Use an email address such as ada@example.org");
 }
 
 static enum err put_read(struct procedure *p)
@@ -420,7 +420,7 @@ static enum err forgot_ask(struct procedure *p)
     TRY(p->mails == NULL ? ERR_CONFLICT : OK);
     st->shared.key = name_key(NAME_EMAIL, in->email, p->arena);
     if (!email_is_good(st->shared.key)) {
-        return reply_invalid(p->reply, "/email", "not_an_email", "An address like ada@example.org");
+        return reply_invalid(p->reply, "/email", "not_an_email", "Use an email address such as ada@example.org");
     }
     struct digest digest = digest_of(BYTES_LIT("forgotten"), st->shared.key);
     memcpy(who.b, digest.b, sizeof who.b);

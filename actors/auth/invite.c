@@ -91,7 +91,8 @@ enum err invite_put(struct command_context *ctx, const void *raw, struct reply *
     struct id id;
     TRY(key_id(ctx, &id));
     if (expires_at <= ctx->wall_ms || expires_at > ctx->wall_ms + LIMIT_INVITE_MS) {
-        return reply_invalid(reply, "/expires_at", "not_soon", "An invitation ends within a year from now");
+        return reply_invalid(reply, "/expires_at", "not_soon",
+                             "An invitation must expire in the future, at most 366 days from now");
     }
     SET(&invite, id, id);
     if (!id_is_none(ctx->caller.account)) {

@@ -101,7 +101,7 @@ static enum err signup_check(struct procedure *p)
     TRY(username_check(st->username_key, "/username", p->reply));
     if (has_email_name(st) && !email_is_good(st->email_key)) {
         return reply_invalid(p->reply, "/email", "not_an_email",
-                             "An email address has one @ with something on both sides, and nothing invisible");
+                             "An email address needs one @ with text on both sides, and no invisible characters");
     }
     st->is_invited = p->signup == SIGNUP_INVITE && !st->first_admin && p->caller.role != ROLE_ADMIN;
     return st->is_invited ? invite_read(p, in->invitation, &st->invited) : OK;

@@ -20,8 +20,9 @@ const struct field username_of_fields[] = {
 enum err username_check(struct bytes key, const char *pointer, struct reply *reply)
 {
     if (!username_is_good(key)) {
-        return reply_invalid(reply, pointer, "not_a_username",
-                             "A username has no @ or /, no invisible characters, and only single spaces inside");
+        return reply_invalid(
+            reply, pointer, "not_a_username",
+            "A username cannot contain @, /, invisible characters, or leading, trailing or repeated spaces");
     }
     return username_is_reserved(key) ? reply_invalid(reply, pointer, "reserved_username", "This username is reserved")
                                      : OK;

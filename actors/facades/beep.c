@@ -163,7 +163,7 @@ static enum err call_answer(struct procedure *p)
 {
     const struct beep_call *call = ((const struct facade_in *)p->in)->route->own;
     if (p->err == ERR_INVALID_CREDENTIALS && call->refused != NULL) {
-        return beep_refuse(p, 400, call->refused, "The password is not right");
+        return beep_refuse(p, 400, call->refused, "Incorrect password");
     }
     TRY(p->err);
     if (next_page(p, call)) {

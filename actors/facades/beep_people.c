@@ -196,7 +196,7 @@ static enum err request_ask(struct procedure *p)
     TRY(err);
     TRY(find_state(p, &state));
     if (state == CONTACT_FRIEND || state == CONTACT_ASKED || id_eq(st->id, p->caller.account)) {
-        return beep_refuse(p, 400, "E_WRONG_INVITATION_FORMAT", "There is a request or a friendship already");
+        return beep_refuse(p, 400, "E_WRONG_INVITATION_FORMAT", "A friend request or friendship already exists");
     }
     return pair_ask(p, PEOPLE_PUT_FRIEND);
 }

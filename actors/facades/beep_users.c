@@ -214,10 +214,10 @@ static enum err signin_email(struct procedure *p)
     struct session_out session = {0};
     struct refresh_token token;
     if (p->err == ERR_SECOND_FACTOR_REQUIRED) {
-        return beep_refuse(p, 403, "E_MISSING_TOTP_TOKEN", "A code of the second factor is needed, too");
+        return beep_refuse(p, 403, "E_MISSING_TOTP_TOKEN", "A two-factor authentication code is required");
     }
     if (p->err == ERR_INVALID_CODE) {
-        return beep_refuse(p, 403, "E_WRONG_TOTP_TOKEN", "The code is not right");
+        return beep_refuse(p, 403, "E_WRONG_TOTP_TOKEN", "Incorrect code");
     }
     TRY(p->err);
     TRY(field_unpack(session_out_fields, buf_bytes(&p->answer.body), &session));

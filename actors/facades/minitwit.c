@@ -64,7 +64,7 @@ const char *minitwit_take_signup(struct procedure *p, struct bytes username, str
     st->name = name_key(NAME_USERNAME, username, p->arena);
     if (text_chars(username) > LIMIT_USERNAME_CHARS || !username_is_good(st->name) || username_is_reserved(st->name) ||
         text_has_controls(username)) {
-        return "This cannot be a username here";
+        return "This username is not allowed";
     }
     st->signup.username = username;
     st->signup.email = email;

@@ -26,7 +26,7 @@ static enum err refuse(struct procedure *p, int status, const char *text)
 
 static enum err no_user(struct procedure *p, enum err err)
 {
-    return err == ERR_NOT_FOUND ? refuse(p, 404, "There is no such user") : err;
+    return err == ERR_NOT_FOUND ? refuse(p, 404, "User not found") : err;
 }
 
 static enum err done(struct procedure *p)
@@ -273,7 +273,7 @@ static enum err change_follow(struct procedure *p)
     struct account author, other;
     enum err err = minitwit_find(p, in->params[0], &author);
     if (err == OK && !follows && form_find(&in->form, "unfollow") == NULL) {
-        return refuse(p, 400, "Say whom to follow or to unfollow");
+        return refuse(p, 400, "Name the user to follow or unfollow");
     }
     err = err == OK ? minitwit_find(p, form_text(&in->form, follows ? "follow" : "unfollow"), &other) : err;
     if (err == ERR_NOT_FOUND && minitwit_looks_again(p, BEHIND_GATE)) {

@@ -226,7 +226,7 @@ void minitwit_add_signup_form(struct buf *out, const struct minitwit_page *page,
     add_input(out, "Username", "text", "username", username);
     add_input(out, "Email", "text", "email", email);
     add_input(out, "Password", "password", "password", BYTES_NONE);
-    add_input(out, "Password again", "password", "password2", BYTES_NONE);
+    add_input(out, "Repeat password", "password", "password2", BYTES_NONE);
     end_form(out, "Sign up");
 }
 

@@ -429,12 +429,11 @@ static const struct step style_steps[] = {{"style", style, false}, {0}};
 static void fail(const struct facade_failure *why, struct reply *reply)
 {
     bool taken = why->err == ERR_USERNAME_TAKEN; /* by somebody who was a little faster */
-    struct minitwit_page page = {.title = taken ? "Sign Up" : "This did not work",
+    struct minitwit_page page = {.title = taken ? "Sign Up" : "Request failed",
                                  .error = taken                          ? MINITWIT_TAKEN
                                           : why->err == ERR_UNAUTHORIZED ? "Sign in first"
-                                          : why->err == ERR_CROSS_SITE
-                                              ? "Please load the page again, and send the form once more"
-                                              : err_title(why->err)};
+                                          : why->err == ERR_CROSS_SITE   ? "Reload the page and submit the form again"
+                                                                         : err_title(why->err)};
     minitwit_page_end(minitwit_page_begin(reply, taken ? 200 : reply->status, &page));
 }
 

@@ -363,7 +363,7 @@ static enum err write_assignee(struct procedure *p)
     enum err err = facade_id_find(procedure_context(&ctx, p), PRODUCT_TASKS, THING_ACCOUNT, st->assignee, &id);
     err = err == OK ? account_find(procedure_rows(p, id_partition(id)), id, &account) : err;
     if (err == ERR_NOT_FOUND) {
-        close_error(open_error(p->reply, "TypeError"), BYTES_LIT("assignedTo is nobody"));
+        close_error(open_error(p->reply, "TypeError"), BYTES_LIT("assignedTo: user not found"));
         return procedure_done(p);
     }
     TRY(err);

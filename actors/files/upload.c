@@ -160,7 +160,7 @@ static enum err take_body(struct procedure *p)
     }
     if (!last && in->body.len < LIMIT_UPLOAD_BYTES_MIN) {
         return reply_invalid(p->reply, "Content-Length", "too_small",
-                             "All parts but the last one have 128 KiB at least");
+                             "Every part except the last must have at least 128 KiB");
     }
     if (bytes_is(file->type, "image/jpeg")) {
         enum jpeg_place place = (enum jpeg_place)file->place;
@@ -232,7 +232,8 @@ static enum err look(struct procedure *p)
     if (FIELD_HAS(file_upload_fields, in, struct upload_in, picture)) {
         FILE_SET(file, picture, in->picture);
         if (type == NULL || strncmp(type, "image/", 6) != 0 || in_parts) {
-            return reply_invalid(p->reply, "picture", "not_a_picture", "A whole picture that browsers show");
+            return reply_invalid(p->reply, "picture", "not_a_picture",
+                                 "Upload an image in a format that browsers display, in one request");
         }
     }
     if (p->quotas != NULL && file->size > p->quotas->list[QUOTA_FILE_SIZE_MIB]) {

@@ -51,11 +51,11 @@ static const struct table tables[] = {{TABLE_ORIGIN, "imported_things", true}, {
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 static const struct op ops[] = {
     {IMPORTS_BRING, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "import_things", METHOD_POST,
-     "/v1/cluster/products/{product}/things", "Take over rows of another product's database",
+     "/v1/cluster/products/{product}/things", "Import records from another product's database",
      IN(bring_fields, bring_in), .out = import_out_fields, .state_size = sizeof(struct bring_state),
      .steps = bring_steps},
     {IMPORTS_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_ADMIN, 200, "list_imported_things", METHOD_GET,
-     "/v1/cluster/products/{product}/things", "What came from a product, and its ids here",
+     "/v1/cluster/products/{product}/things", "List imported records and their belfry ids",
      IN(origins_in_fields, origins_in), .out = origin_out_fields, .query = origins_query},
     {IMPORTS_TAKE, OP_COMMAND, .name = "take", IN(take_fields, take_in), .out = import_out_fields,
      .reduce = imports_take},

@@ -53,9 +53,9 @@ static enum err find(struct planner *to, enum thing_type type, struct bytes old_
 static enum err find_account(struct planner *to, struct bytes old_id, struct id *out, struct bytes *out_name)
 {
     struct account account;
-    TRY(find(to, THING_ACCOUNT, old_id, "An account that it needs has not come", out));
+    TRY(find(to, THING_ACCOUNT, old_id, "It refers to an account that has not been imported", out));
     enum err err = account_find(procedure_rows(to->p, id_partition(*out)), *out, &account);
-    TRY(err == ERR_NOT_FOUND ? refuse(to, "An account that it needs was deleted here") : err);
+    TRY(err == ERR_NOT_FOUND ? refuse(to, "It refers to an account that was deleted in belfry") : err);
     *out_name = arena_copy(to->p->arena, account.username);
     return OK;
 }
@@ -84,7 +84,7 @@ static enum err find_other(struct planner *to)
 static enum err set_place(struct planner *to, struct id place)
 {
     if (to->came && !id_eq(place, to->origin->place)) {
-        return refuse(to, "It came before, and was in another place then");
+        return refuse(to, "It was already imported into another community or channel");
     }
     ORIGIN_SET(to->origin, place, place);
     put_in(to, id_partition(place));
@@ -94,7 +94,7 @@ static enum err set_place(struct planner *to, struct id place)
 static enum err find_space(struct planner *to)
 {
     struct id space;
-    TRY(find(to, THING_SPACE, to->thing->place, "Its community has not come", &space));
+    TRY(find(to, THING_SPACE, to->thing->place, "Its community has not been imported", &space));
     return set_place(to, space);
 }
 
@@ -132,11 +132,11 @@ static struct bytes hash_of(struct planner *to)
     struct old_hash hash;
     struct buf text = {0};
     if (to->thing->second_factor) {
-        to->plan->note = BYTES_LIT("It has no password here, because its second factor cannot come with it");
+        to->plan->note = BYTES_LIT("Imported without a password, because its two-factor secret cannot be imported");
         return BYTES_NONE;
     }
     if (!old_hash_parse(to->thing->password_hash, &hash)) {
-        to->plan->note = BYTES_LIT("It has no password here: the hash is of an unknown form, or costs too much");
+        to->plan->note = BYTES_LIT("Imported without a password: the hash has an unknown format or too high a cost");
         return BYTES_NONE;
     }
     old_hash_format(&hash, &text);
@@ -194,14 +194,14 @@ static enum err plan_email(struct planner *to, struct auth_create *create)
 {
     struct bytes key = name_key(NAME_EMAIL, to->thing->email, to->p->arena);
     struct id holder;
-    TRY(email_is_good(key) ? OK : refuse(to, "Its email address is none"));
+    TRY(email_is_good(key) ? OK : refuse(to, "The email address is not valid"));
     TRY(find_holder(to, key, &holder));
     if (id_is_none(holder)) {
         to->plan->before[0] = for_email(to, AUTH_RESERVE_NAME, key);
     } else if (id_eq(holder, id_make(id_ms(holder), to->plan->partition, chance_of(to)))) {
         ORIGIN_SET(to->origin, id, holder); /* a request that was cut off has reserved it for this very account */
     } else {
-        return refuse(to, "Another account here has this email address");
+        return refuse(to, "Another account has this email address");
     }
     CREATE_SET(create, email, to->thing->email);
     to->plan->after[0] = for_email(to, AUTH_CONFIRM_NAME, key);
@@ -217,10 +217,11 @@ static enum err plan_new_account(struct planner *to, struct auth_create *create)
     const struct thing *thing = to->thing;
     struct bytes username = username_of(to), key = name_key(NAME_USERNAME, username, to->p->arena);
     struct id holder;
-    TRY(text_chars(username) <= LIMIT_USERNAME_CHARS ? OK : refuse(to, "Its username is too long"));
+    TRY(text_chars(username) <= LIMIT_USERNAME_CHARS ? OK
+                                                     : refuse(to, "The username is too long: at most 64 characters"));
     TRY(username_check(key, "/username", &to->said));
     TRY(find_holder(to, key, &holder));
-    TRY(id_is_none(holder) ? OK : refuse(to, "Another account here has this username"));
+    TRY(id_is_none(holder) ? OK : refuse(to, "Another account has this username"));
     put_in(to, partition_of_name(key, to->p->partitions));
     st->newest_ms = st->newest_ms < to->p->now_ms ? to->p->now_ms : st->newest_ms + 1;
     ORIGIN_SET(to->origin, id, id_make(st->newest_ms, to->plan->partition, chance_of(to)));
@@ -252,10 +253,10 @@ static enum err plan_known_account(struct planner *to)
     TRY(account_find(procedure_rows(to->p, id_partition(id)), id, &account));
     TRY(find_holder(to, name_key(NAME_USERNAME, thing->username, to->p->arena), &holder));
     if (to->product == PRODUCT_TASKS ? !bytes_eq(account.alias_username, thing->username) : !id_eq(holder, id)) {
-        return refuse(to, "The account that came with this id has another username");
+        return refuse(to, "The account that was imported with this id has another username");
     }
     if (!bytes_eq(thing->email, account.email) && !bytes_eq(thing->email, account.alias_email)) {
-        to->plan->note = BYTES_LIT("Its email address here is another one, and stays");
+        to->plan->note = BYTES_LIT("The account has another email address in belfry, which is kept");
     }
     TRY(find_holder(to, email, &holder));
     if (thing->verified && id_eq(holder, id)) {
@@ -374,7 +375,7 @@ static enum err plan_text(struct planner *to)
     set_input(to, message_post_fields, &post);
     buf_free(&text);
     buf_free(&mentions);
-    return post.text.len <= LIMIT_MESSAGE_BYTES ? OK : refuse(to, "Its text is too long");
+    return post.text.len <= LIMIT_MESSAGE_BYTES ? OK : refuse(to, "The text is too long: at most 16384 bytes");
 }
 
 static enum err plan_post(struct planner *to)
@@ -389,8 +390,11 @@ static enum err plan_message(struct planner *to)
 {
     struct id channel;
     enum err err = import_find(to->ctx, to->product, THING_CONVERSATION, to->thing->place, &channel);
-    TRY(err == ERR_NOT_FOUND ? find(to, THING_CHANNEL, to->thing->place, "Its channel has not come", &channel) : err);
-    TRY(text_chars(to->thing->name) <= LIMIT_USERNAME_CHARS ? OK : refuse(to, "Its author's name is too long"));
+    TRY(err == ERR_NOT_FOUND ? find(to, THING_CHANNEL, to->thing->place, "Its channel has not been imported", &channel)
+                             : err);
+    TRY(text_chars(to->thing->name) <= LIMIT_USERNAME_CHARS
+            ? OK
+            : refuse(to, "The author's name is too long: at most 64 characters"));
     TRY(THING_HAS(to->thing, owner) ? find_owner(to) : OK);
     TRY(set_place(to, channel));
     return plan_text(to);
@@ -425,14 +429,14 @@ static enum err plan_conversation(struct planner *to)
     struct bytes *old_ids = NULL;
     size_t len = 0;
     TRY(THING_HAS(to->thing, members) ? field_strings(to->thing->members, to->p->arena, &old_ids, &len) : OK);
-    TRY(len >= 1 && len <= LIMIT_DIRECT_MEMBERS ? OK : refuse(to, "A conversation has one to ten members"));
-    TRY(to->came ? refuse(to, "It came before, and its members cannot be changed") : OK);
+    TRY(len >= 1 && len <= LIMIT_DIRECT_MEMBERS ? OK : refuse(to, "A conversation must have 1 to 10 members"));
+    TRY(to->came ? refuse(to, "It was already imported, and its members cannot be changed") : OK);
     for (size_t i = 0; i < len; i++) {
         struct bytes name;
         struct id id;
         TRY(find_account(to, old_ids[i], &id, &name));
         for (size_t before = 0; before < i; before++) {
-            TRY(id_eq(talkers[before].id, id) ? refuse(to, "Somebody is in it twice") : OK);
+            TRY(id_eq(talkers[before].id, id) ? refuse(to, "A member is listed twice") : OK);
         }
         FIELD_SET(talker_fields, &talkers[i], struct talker, id, id);
         FIELD_SET(talker_fields, &talkers[i], struct talker, username, name);
@@ -457,7 +461,7 @@ static enum err plan_conversation(struct planner *to)
 
 static enum err check_name(struct planner *to)
 {
-    return to->thing->name.len > 0 ? OK : refuse(to, "It has no name");
+    return to->thing->name.len > 0 ? OK : refuse(to, "The name is missing");
 }
 
 static enum err plan_space(struct planner *to)
@@ -467,8 +471,9 @@ static enum err plan_space(struct planner *to)
     if (!to->came) {
         return find_owner(to);
     }
-    TRY(find(to, THING_ACCOUNT, to->thing->owner, "An account that it needs has not come", &owner));
-    return id_eq(owner, to->origin->owner) ? OK : refuse(to, "It came before, and its owner cannot be changed");
+    TRY(find(to, THING_ACCOUNT, to->thing->owner, "It refers to an account that has not been imported", &owner));
+    return id_eq(owner, to->origin->owner) ? OK
+                                           : refuse(to, "It was already imported, and its owner cannot be changed");
 }
 
 static enum err plan_role(struct planner *to)
@@ -486,7 +491,7 @@ static enum err plan_member(struct planner *to)
 static enum err plan_holder(struct planner *to)
 {
     struct id role;
-    TRY(find(to, THING_ROLE, to->thing->other, "Its role has not come", &role));
+    TRY(find(to, THING_ROLE, to->thing->other, "Its role has not been imported", &role));
     ORIGIN_SET(to->origin, other, role);
     return plan_member(to);
 }
@@ -496,7 +501,7 @@ static enum err plan_channel(struct planner *to)
     struct id folder;
     TRY(check_name(to));
     if (THING_HAS(to->thing, parent)) {
-        TRY(find(to, THING_FOLDER, to->thing->parent, "Its folder has not come", &folder));
+        TRY(find(to, THING_FOLDER, to->thing->parent, "Its folder has not been imported", &folder));
         MOVE_SET(&to->plan->move, parent, folder);
     }
     return find_space(to);
@@ -527,14 +532,14 @@ static enum err plan_any(struct planner *to)
 {
     const struct thing *thing = to->thing;
     if (thing->gone) {
-        return thing->type == THING_ACCOUNT ? refuse(to, "An import deletes no account") : OK;
+        return thing->type == THING_ACCOUNT ? refuse(to, "An import cannot delete an account") : OK;
     }
     if (origin_keeps_id((int)to->product, thing->type) && !import_is_old_id(to->product, thing->id)) {
-        return refuse(to, "The product makes no such id");
+        return refuse(to, "The id does not have this product's format");
     }
     int64_t latest = to->p->wall_ms + LIMIT_IMPORT_AHEAD_MS;
     if (thing->created_at < 0 || thing->created_at > latest || thing->updated_at < 0 || thing->updated_at > latest) {
-        return refuse(to, "It is of before 1970, or of the future");
+        return refuse(to, "The timestamp is before 1970 or in the future");
     }
     return planners[thing->type](to);
 }

@@ -52,7 +52,7 @@ static const struct table tables[] = {{TABLE_MAIL, "mails", true},
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 static const struct op ops[] = {
     {MAIL_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_ADMIN, 200, "list_mails", METHOD_GET, "/v1/mails",
-     "Mails that wait or were given up, newest first, and why", IN(list_fields, list_in), .out = mail_fields,
+     "List pending and failed emails with their errors, newest first", IN(list_fields, list_in), .out = mail_fields,
      .query = list_query},
     {MAIL_PUT, OP_COMMAND, .name = "put", IN(mail_ask_fields, mail_ask), .reduce = mail_put_reduce},
     {MAIL_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "settle", IN(mail_settle_fields, mail_settle),

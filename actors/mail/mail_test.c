@@ -22,10 +22,10 @@ static struct buf written(const char *subject, const char *body)
 static void test_a_plain_text_stays_readable(void **state)
 {
     (void)state;
-    struct buf text = written("A new password", "Hello,\nhere it is.\n");
+    struct buf text = written("Reset your password", "Hello,\nhere it is.\n");
     assert_string_equal((const char *)text.ptr, "From: bell@example.org\r\n"
                                                 "To: ada@example.org\r\n"
-                                                "Subject: A new password\r\n"
+                                                "Subject: Reset your password\r\n"
                                                 "Date: Sun, 06 Nov 1994 08:49:37 +0000\r\n"
                                                 "Message-ID: <00000000-03e8-8001-8000-000000000001@example.org>\r\n"
                                                 "Auto-Submitted: auto-generated\r\n"

@@ -67,11 +67,11 @@ static enum err begin(struct procedure *p)
     TRY(err);
     if (run->mail.status == MAIL_SENDING) {
         return end_without_sending(
-            p, MAIL_GIVE_UP,
-            "its node stopped, or leads no longer, while the mail server took the mail: it may have arrived");
+            p, MAIL_GIVE_UP, "the node stopped or lost leadership while sending: the email may have been delivered");
     }
     if (run->mail.created_ms + LIMIT_MAIL_AGE_MS < p->now_ms) {
-        return end_without_sending(p, MAIL_GIVE_UP, run->mail.failure.len > 0 ? "" : "no node could send it in time");
+        return end_without_sending(p, MAIL_GIVE_UP,
+                                   run->mail.failure.len > 0 ? "" : "expired before any node could send it");
     }
     if (p->mails == NULL || run->errand->memory->until_ms > p->now_ms) {
         return pause(p, p->mails == NULL ? p->now_ms + LOOK_MS : run->errand->memory->until_ms);
@@ -95,28 +95,28 @@ static void write_body(const struct mail_run *run, const struct mail_sender *sen
         return;
     }
     if (run->mail.type == MAIL_CODE) {
-        buf_printf(
-            out,
-            "your code is %.*s. It is good for ten minutes.\n\nIf you did not ask for it, you need not do anything.\n",
-            (int)run->token.len, (const char *)run->token.ptr);
+        buf_printf(out,
+                   "Your code is %.*s. It is valid for ten minutes.\n\nIf you did not request it, you can ignore this "
+                   "email.\n",
+                   (int)run->token.len, (const char *)run->token.ptr);
         return;
     }
     buf_printf(out, "%s\n\n",
-               password ? "with this link you can set a new password. It works once, and for a day:"
-                        : "please open this link to show that this email address is yours. It works for a day:");
+               password ? "Open this link to reset your password. It works once and is valid for one day:"
+                        : "Open this link to verify your email address. It is valid for one day:");
     buf_add_bytes(out, sender->public_url);
     buf_printf(out, "/link#%s=%.*s\n\n", password ? "password" : "email", (int)run->token.len,
                (const char *)run->token.ptr);
-    buf_add_str(out, password ? "If you did not ask for it, you need not do anything: your password stays.\n"
-                              : "If you have no account there, you need not do anything.\n");
+    buf_add_str(out, password ? "If you did not request this, you can ignore this email: your password is unchanged.\n"
+                              : "If you did not create this account, you can ignore this email.\n");
 }
 
 static struct bytes subject_of(const struct mail_run *run)
 {
     switch ((enum mail_type)run->mail.type) {
-    case MAIL_PASSWORD: return BYTES_LIT("A new password");
-    case MAIL_ADDRESS: return BYTES_LIT("Is this your email address?");
-    case MAIL_CODE: return BYTES_LIT("Your code");
+    case MAIL_PASSWORD: return BYTES_LIT("Reset your password");
+    case MAIL_ADDRESS: return BYTES_LIT("Verify your email address");
+    case MAIL_CODE: return BYTES_LIT("Your verification code");
     case MAIL_REMINDER: break;
     }
     return run->subject;

@@ -344,7 +344,7 @@ static enum err look_up(struct procedure *p)
 static enum err refuse_files(struct procedure *p)
 {
     return reply_invalid(p->reply, "/files", "no_such_file",
-                         "You have no such file in this channel, or a message shows it already");
+                         "The file is not your upload to this channel, or is already attached to a message");
 }
 
 static enum err take_files(struct procedure *p)
@@ -358,7 +358,7 @@ static enum err take_files(struct procedure *p)
     }
     TRY(field_strings(in->files, p->arena, &texts, &len));
     if (len > LIMIT_MESSAGE_FILES) {
-        return reply_invalid(p->reply, "/files", "too_many", "A message shows 10 files at most");
+        return reply_invalid(p->reply, "/files", "too_many", "A message can have at most 10 files");
     }
     struct id *ids = arena_alloc(p->arena, (len + 1) * sizeof *ids);
     for (size_t i = 0; i < len; i++) {
@@ -388,7 +388,7 @@ static enum err send_begin(struct procedure *p)
     TRY(take_files(p));
     st->text = in->text.len > 0 ? in->text : BYTES_LIT("");
     if (st->text.len == 0 && st->post.files.len == 0) {
-        return reply_invalid(p->reply, "/text", "required", "A message has a text, or files, or both");
+        return reply_invalid(p->reply, "/text", "required", "A message needs text, files, or both");
     }
     if (!id_is_placed(p->caller.account, p->partitions)) {
         return ERR_FORBIDDEN; /* the operator has no account */
@@ -462,7 +462,7 @@ enum err message_sent(struct procedure *p)
 static enum err send_answer(struct procedure *p)
 {
     if (p->err == ERR_INVALID_FIELDS) {
-        return reply_invalid(p->reply, "/reply_to", "no_such_message", "There is no such message in this channel");
+        return reply_invalid(p->reply, "/reply_to", "no_such_message", "Message not found in this channel");
     }
     if (p->err == ERR_CONFLICT) {
         return refuse_files(p);

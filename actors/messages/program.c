@@ -43,8 +43,8 @@ static void check_texts(struct script_result *result, bool may_be_empty)
         good = good && field_unpack(script_value_fields, item, &reply) == OK && reply.text.len <= LIMIT_MESSAGE_BYTES;
     }
     if (!good) {
-        *result = (struct script_result){
-            .log = result->log, .failure = BYTES_LIT("script: a text is empty, or longer than a message can be")};
+        *result = (struct script_result){.log = result->log,
+                                         .failure = BYTES_LIT("script: a message must have 1 to 16384 bytes of text")};
     }
 }
 

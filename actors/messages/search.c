@@ -224,10 +224,10 @@ static enum err read_words(struct search *search, struct bytes q, struct reply *
         count++;
     }
     if (count == 0) {
-        return reply_invalid(reply, "?q", "no_words", "It has no word to search for");
+        return reply_invalid(reply, "?q", "no_words", "The query contains no searchable word");
     }
     if (count > LIMIT_SEARCH_WORDS) {
-        return reply_invalid(reply, "?q", "too_many_words", "At most 8 words can be searched for at once");
+        return reply_invalid(reply, "?q", "too_many_words", "A query can have at most 8 words");
     }
     words_hash_wanted(buf_bytes(&search->words), &search->hashes);
     size_t most = LIMIT_SEARCH_HASHES * sizeof(uint16_t);

@@ -86,7 +86,7 @@ static enum err found(struct taking *taking, const struct move_in *in, struct re
     struct bytes value = BYTES_NONE;
     uint8_t next[8];
     if (owner == NULL) {
-        return reply_invalid(reply, "/people", "no_owner", "The owner of the community needs an account here");
+        return reply_invalid(reply, "/people", "no_owner", "The community's owner needs an account in this cluster");
     }
     enum err err = rows_get(ctx->rows, TABLE_MOVE_SERIAL, key, &value);
     TRY(err == ERR_NOT_FOUND ? OK : err == OK && value.len != sizeof next ? ERR_CORRUPT : err);
@@ -191,9 +191,9 @@ static enum err send(struct procedure *p, enum moves_op op)
     }
     in->people = arena_copy(p->arena, buf_bytes(&people));
     buf_free(&people);
-    TRY(err == ERR_NOT_FOUND
-            ? reply_invalid(p->reply, "/people", "no_such_account", "One of these accounts is not here")
-            : err);
+    TRY(err == ERR_NOT_FOUND ? reply_invalid(p->reply, "/people", "no_such_account",
+                                             "One of these accounts does not exist in this cluster")
+                             : err);
     struct address address = {partition_of_name(id_bytes(&in->id), p->partitions), id_bytes(&in->id)};
     procedure_command(p, KIND_MOVES, (uint8_t)op, address, in, true);
     return OK;
@@ -203,7 +203,8 @@ static enum err send_begin(struct procedure *p)
 {
     const struct move_in *in = p->in;
     if (!move_is_whole(moved_space_fields, &in->space) || !id_eq(in->space.id, in->id)) {
-        return reply_invalid(p->reply, "/space", "not_whole", "The first item of this community's export, as it is");
+        return reply_invalid(p->reply, "/space", "not_whole",
+                             "Send the first item of this community's export, unchanged");
     }
     return send(p, MOVES_DO_BEGIN);
 }
@@ -235,10 +236,10 @@ static enum err added(struct procedure *p)
     switch (move.refused) {
     case ERR_NOT_FOUND:
         return reply_invalid(p->reply, pointer, "unknown",
-                             "It names a role, folder, channel or message that did not come before it");
+                             "The item refers to a role, folder, channel or message that has not been imported yet");
     case ERR_CONFLICT:
         return reply_invalid(p->reply, pointer, "out_of_place",
-                             "It came before, is out of order, or the bytes of a file before it are missing");
+                             "The item is a duplicate or out of order, or an earlier file has not been uploaded");
     case ERR_LIMIT_REACHED:
         (void)reply_limit(
             p->reply, p->arena, ERR_LIMIT_REACHED,
@@ -248,9 +249,7 @@ static enum err added(struct procedure *p)
             LIMIT_SPACE_MEMBERS, LIMIT_SPACE_CHANNELS, LIMIT_SPACE_ROLES, LIMIT_SPACE_BANS, LIMIT_ROLES_OF_MEMBER,
             LIMIT_CHANNEL_OVERRIDES, LIMIT_SPACES_OF_ACCOUNT, LIMIT_MESSAGE_FILES, LIMIT_REACTIONS);
         return reply_invalid(p->reply, pointer, "limit_reached", p->reply->detail);
-    default:
-        return reply_invalid(p->reply, pointer, "not_possible",
-                             "Something is missing in it, or no community can have this");
+    default: return reply_invalid(p->reply, pointer, "not_possible", "The item is incomplete or not valid");
     }
 }
 

@@ -7,18 +7,17 @@ static const struct table tables[] = {{TABLE_MOVE, "moves", true}, {TABLE_MOVE_S
 #define ADD IN(move_add_fields, move_in), .out = move_fields
 static const struct op ops[] = {
     {MOVES_EXPORT, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "export_space", METHOD_GET, "/v1/cluster/spaces/{id}/export",
-     "All that is in a community, page by page, to import it into another cluster",
-     IN(move_export_fields, move_export_in), .out = move_page_fields, .steps = move_export_steps},
+     "Export a community, page by page, for import into another cluster", IN(move_export_fields, move_export_in),
+     .out = move_page_fields, .steps = move_export_steps},
     {MOVES_FILE, OP_QUERY, OP_TAGGED, ROLE_ADMIN, 200, "export_space_file", METHOD_GET,
-     "/v1/cluster/spaces/{id}/files/{file}", "A file that a community's export names, or a range of its bytes",
+     "/v1/cluster/spaces/{id}/files/{file}", "Download a file of a community's export, or a byte range",
      IN(move_file_fields, move_export_in), .media = "*/*", .also = 206, .address = move_address,
      .query = move_file_query},
     {MOVES_BEGIN, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "begin_space_import", METHOD_POST, "/v1/cluster/imports/{id}",
-     "Begin to import a community that has this id elsewhere, or go on after a break", BEGIN,
+     "Start or resume the import of a community, by its id in the source cluster", BEGIN,
      .state_size = sizeof(struct move_in), .steps = move_begin_steps},
     {MOVES_ADD, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "add_to_space_import", METHOD_POST, "/v1/cluster/imports/{id}/items",
-     "The next items of a community that is being imported", ADD, .state_size = sizeof(struct move_in),
-     .steps = move_add_steps},
+     "Import the next items of a community", ADD, .state_size = sizeof(struct move_in), .steps = move_add_steps},
 
     {MOVES_DO_BEGIN, OP_COMMAND, .name = "do_begin", BEGIN, .reduce = move_begin_reduce},
     {MOVES_DO_ADD, OP_COMMAND, .name = "do_add", ADD, .reduce = move_add_reduce},

@@ -119,11 +119,11 @@ static enum err begin(struct procedure *p)
     size_t len;
     TRY(field_strings(in->usernames, p->arena, &names, &len));
     if (len < 1 || len >= LIMIT_DIRECT_MEMBERS) {
-        return reply_invalid(p->reply, "/usernames", "out_of_range", "Name one to nine others");
+        return reply_invalid(p->reply, "/usernames", "out_of_range", "Name 1 to 9 other users");
     }
     enum err err = len == 1 ? pair_send(p, &st->pair, names[0], PAIR_TALK) : begin_group(p, names, len);
     return err == ERR_NOT_FOUND
-               ? reply_invalid(p->reply, "/usernames", "no_such_user", "There is no user of one of these names")
+               ? reply_invalid(p->reply, "/usernames", "no_such_user", "One of these users does not exist")
                : err;
 }
 

@@ -98,7 +98,7 @@ static enum err check(struct command_context *ctx, const struct follow_in *in, s
         return err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err;
     }
     if (id_eq(in->account, ctx->caller.account)) {
-        return reply_invalid(reply, "/username", "oneself", "Nobody follows himself");
+        return reply_invalid(reply, "/username", "oneself", "You cannot follow yourself");
     }
     TRY(contact_blocks(ctx->rows, ctx->caller.account, in->account, &blocked));
     TRY(blocked ? ERR_CONFLICT : OK);

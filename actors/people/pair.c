@@ -198,7 +198,7 @@ enum err pair_reduce(struct command_context *ctx, const void *raw, struct reply 
     struct both both = {.me.id = ctx->caller.account, .you.id = in->other};
     bool asks = in->action == PAIR_ASK || in->action == PAIR_TALK;
     if (id_eq(both.me.id, both.you.id)) {
-        return reply_invalid(reply, "/username", "oneself", "This needs somebody else");
+        return reply_invalid(reply, "/username", "oneself", "You cannot do this with your own account");
     }
     TRY(check_there(ctx->rows, &both));
     TRY(load_side(ctx, &both.me, both.you.id, in->username));

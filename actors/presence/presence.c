@@ -51,11 +51,11 @@ static const struct table tables[] = {{0}};
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 static const struct op ops[] = {
     {1, OP_STREAM, 0, ROLE_USER, 200, "stream_presence", METHOD_GET, "/v1/presence",
-     "Live: which friends or members of a space are online, and who types", IN(presence_in_fields, presence_in),
+     "Stream presence and typing indicators of friends or community members", IN(presence_in_fields, presence_in),
      .address = presence_address, .watches = presence_watches, .stream = presence_stream,
      .every_ms = LIMIT_PRESENCE_LOOK_MS},
     {2, OP_PROCEDURE, OP_WHEN_FULL, ROLE_USER, 204, "type_in_channel", METHOD_POST, "/v1/channels/{id}/typing",
-     "Show the others that the caller types", IN(typing_in_fields, typing_in), .steps = typing_steps},
+     "Send a typing indicator", IN(typing_in_fields, typing_in), .steps = typing_steps},
     {0}};
 
 const struct kind presence_kind = {

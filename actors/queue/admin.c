@@ -15,14 +15,17 @@ static enum err begin(struct procedure *p, enum put_how how)
     struct client *st = p->state;
     FIELD_SET(put_topic_fields, &st->put, struct put_topic, how, (int64_t)how);
     if (!topic_name_is_good(in->topic)) {
-        return reply_invalid(p->reply, "topic", "not_a_name", "Up to 200 letters, digits and -+/;.$_()");
+        return reply_invalid(p->reply, "topic", "not_a_name",
+                             "A name has 1 to 200 letters, digits or -+/;.$_() and does not start with -");
     }
     if (in->partitions > (int64_t)p->partitions) {
-        return reply_invalid(p->reply, "/partitions", "out_of_range", "The cluster has fewer partitions");
+        (void)reply_limit(p->reply, p->arena, ERR_INVALID_FIELDS,
+                          "A topic can have at most %u partitions, as many as the cluster", p->partitions);
+        return reply_invalid(p->reply, "/partitions", "out_of_range", p->reply->detail);
     }
     if (in->partitions > 1 && FIELD_HAS(put_in_fields, in, struct put_in, retain_acked) && !in->retain_acked) {
         return reply_invalid(p->reply, "/retain_acked", "conflict",
-                             "A topic of several partitions keeps what is acknowledged");
+                             "A topic with several partitions requires retain_acked");
     }
     st->home = partition_of_name(in->topic, p->partitions);
     procedure_read(p, PROCEDURE_ALL_PARTITIONS); /* for the names of users */
@@ -68,7 +71,7 @@ static void fill_topic(const struct put_in *in, const struct caller *caller, str
 
 static enum err no_such_user(struct procedure *p, const char *pointer)
 {
-    return reply_invalid(p->reply, pointer, "no_such_user", "There is no user of one of these names");
+    return reply_invalid(p->reply, pointer, "no_such_user", "One of these users does not exist");
 }
 
 static enum err find_user(struct procedure *p, struct bytes name, struct id *out)
@@ -89,7 +92,7 @@ static enum err resolve(struct procedure *p, const char *pointer, struct bytes n
     size_t len;
     TRY(field_strings(names, p->arena, &list, &len));
     if (len > LIMIT_TOPIC_USERS) {
-        return reply_invalid(p->reply, pointer, "too_many", "A list may have 100 users");
+        return reply_invalid(p->reply, pointer, "too_many", "A list can have at most 100 users");
     }
     for (size_t i = 0; i < len; i++) {
         struct id account;
@@ -310,7 +313,7 @@ static enum err seek_send(struct procedure *p)
     bool given = FIELD_HAS(seek_in_fields, in, struct seek_in, time);
     if ((verbs[in->to] == QUEUE_GROUP_SEEK_TIME) != given) {
         return reply_invalid(p->reply, "/time", given ? "conflict" : "required",
-                             "With \"to\": \"time\", and only there");
+                             "A time is required with \"to\": \"time\", and not allowed otherwise");
     }
     return queue_group_send(p, verbs[in->to], given && in->time > 0 ? in->time : 0);
 }
@@ -364,14 +367,14 @@ static enum err named(struct procedure *p, const struct redrive_in *in, size_t *
     size_t len;
     TRY(field_strings(in->ids, p->arena, &list, &len));
     if (len == 0 || len > LIMIT_BATCH) {
-        return reply_invalid(p->reply, "/ids", "out_of_range", "1 to 1000 ids");
+        return reply_invalid(p->reply, "/ids", "out_of_range", "Send 1 to 1000 ids");
     }
     for (size_t i = 0; i < len; i++) {
         unsigned partition;
         uint64_t id;
         if (!queue_message_id_parse(list[i], &partition, &id)) {
             buf_free(&numbers);
-            return reply_invalid(p->reply, "/ids", "not_an_id", "One of them is no message's id");
+            return reply_invalid(p->reply, "/ids", "not_an_id", "One of the ids is not a message id");
         }
         if (partition == client_partition(p, st->shard)) {
             buf_add(&numbers, &id, sizeof id);

@@ -159,11 +159,12 @@ static enum err encode_destinations(struct procedure *p, size_t at, struct bytes
     *out = BYTES_NONE;
     TRY(field_strings(names, p->arena, &list, &len));
     if (len > LIMIT_DESTINATIONS) {
-        return refuse_message(p, at, "destinations", "too_many", "A message may go through 16 topics");
+        return refuse_message(p, at, "destinations", "too_many", "A message can have at most 16 destinations");
     }
     for (size_t i = 0; i < len; i++) {
         if (!topic_name_is_good(list[i])) {
-            return refuse_message(p, at, "destinations", "not_a_name", "One of them cannot be a topic's name");
+            return refuse_message(p, at, "destinations", "not_a_name",
+                                  "One of the destinations is not a valid topic name");
         }
     }
     *out = len == 0 ? BYTES_NONE : routing_slip_make(names, p->arena);
@@ -217,13 +218,13 @@ static enum err encode_message(struct procedure *p, size_t at, const struct queu
         TRY(decode_base64(p, at, &body));
     }
     if (body.len > LIMIT_QUEUE_MESSAGE_BYTES) {
-        return refuse_message(p, at, "body", "too_long", "A message may have 1 MiB");
+        return refuse_message(p, at, "body", "too_long", "A message body can have at most 1 MiB");
     }
     if (HAS(in, delay_ms) && HAS(in, deliver_at)) {
-        return refuse_message(p, at, "deliver_at", "conflict", "Either delay_ms or deliver_at");
+        return refuse_message(p, at, "deliver_at", "conflict", "Set delay_ms or deliver_at, not both");
     }
     if (HAS(in, deliver_at) && in->deliver_at > p->wall_ms + LIMIT_DELAY_MS) {
-        return refuse_message(p, at, "deliver_at", "out_of_range", "A delay may last a year");
+        return refuse_message(p, at, "deliver_at", "out_of_range", "A delay can be at most 136 years");
     }
     if (HAS(in, dedup_id)) {
         struct digest digest = digest_of(BYTES_LIT("dedup"), in->dedup_id);
@@ -404,7 +405,8 @@ static enum err receive_begin(struct procedure *p)
     struct client *st = p->state;
     struct buf item = {0};
     if (!topic_name_is_good(in->group)) {
-        return reply_invalid(p->reply, "group", "not_a_name", "Letters, digits and -+/;.$_()");
+        return reply_invalid(p->reply, "group", "not_a_name",
+                             "A name has 1 to 200 letters, digits or -+/;.$_() and does not start with -");
     }
     struct receive_ask ask = {.max = RECEIVE_HAS(max) ? (uint32_t)in->max : 1,
                               .visibility_ms = RECEIVE_HAS(visibility_ms) ? in->visibility_ms : -1};

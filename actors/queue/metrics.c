@@ -52,23 +52,24 @@ struct family {
     double (*value)(const struct subject *of);
 };
 static const struct family topic_families[FAMILIES + 1] = {
-    {"belfry_queue_messages", SUM, "Messages kept in the topic.", messages},
-    {"belfry_queue_delayed", SUM, "Messages that are not available yet.", delayed},
-    {"belfry_queue_bytes", SUM, "Bytes of the messages kept.", bytes},
+    {"belfry_queue_messages", SUM, "Messages retained in the topic.", messages},
+    {"belfry_queue_delayed", SUM, "Delayed messages that are not available yet.", delayed},
+    {"belfry_queue_bytes", SUM, "Bytes of retained messages.", bytes},
     {"belfry_queue_published_total", COUNTER, "Messages published.", published},
-    {"belfry_queue_duplicates_total", COUNTER, "Messages not stored again, by dedup_id.", duplicates},
+    {"belfry_queue_duplicates_total", COUNTER, "Duplicate messages dropped by dedup_id.", duplicates},
     {0}};
 static const struct family group_families[FAMILIES + 1] = {
-    {"belfry_queue_depth", SUM, "Messages the group may receive.", depth},
-    {"belfry_queue_in_flight", SUM, "Messages delivered and not settled.", in_flight},
-    {"belfry_queue_waiting", SUM, "Messages refused with a delay.", waiting},
+    {"belfry_queue_depth", SUM, "Messages ready for the group to receive.", depth},
+    {"belfry_queue_in_flight", SUM, "Messages in flight: delivered, and not yet acked or nacked.", in_flight},
+    {"belfry_queue_waiting", SUM, "Messages nacked with a delay.", waiting},
     {"belfry_queue_dead_letters", SUM, "Dead letters of the group.", dead},
-    {"belfry_queue_oldest_age_seconds", LARGEST, "Age of the oldest message that is not settled.", oldest},
+    {"belfry_queue_oldest_age_seconds", LARGEST, "Age of the oldest unacknowledged message.", oldest},
     {"belfry_queue_delivered_total", COUNTER, "Deliveries.", delivered},
-    {"belfry_queue_redelivered_total", COUNTER, "Deliveries after the first of a message.", redelivered},
+    {"belfry_queue_redelivered_total", COUNTER, "Message redeliveries.", redelivered},
     {"belfry_queue_acked_total", COUNTER, "Messages acknowledged.", acked},
-    {"belfry_queue_expired_total", COUNTER, "Messages whose time to live ended first.", expired},
-    {"belfry_queue_dropped_total", COUNTER, "Messages that retention took before the group was through.", dropped},
+    {"belfry_queue_expired_total", COUNTER, "Messages whose TTL expired before they were acknowledged.", expired},
+    {"belfry_queue_dropped_total", COUNTER, "Messages removed by retention before the group acknowledged them.",
+     dropped},
     {"belfry_queue_dead_total", COUNTER, "Messages that became dead letters.", died},
     {0}};
 

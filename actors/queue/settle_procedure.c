@@ -42,7 +42,7 @@ static enum err take_receipt(struct procedure *p, size_t at, struct bytes text, 
     struct settle_state *st = p->state;
     return receipt_parse(text, &st->receipts[at])
                ? OK
-               : refuse(p, pointer, "not_a_receipt", "One of them was never given out");
+               : refuse(p, pointer, "not_a_receipt", "One of the receipts is not valid");
 }
 
 static enum err take_receipts(struct procedure *p, struct bytes receipts)
@@ -51,7 +51,7 @@ static enum err take_receipts(struct procedure *p, struct bytes receipts)
     size_t len;
     TRY(field_strings(receipts, p->arena, &texts, &len));
     if (len == 0 || len > LIMIT_BATCH) {
-        return refuse(p, "/receipts", "out_of_range", "1 to 1000 receipts");
+        return refuse(p, "/receipts", "out_of_range", "Send 1 to 1000 receipts");
     }
     settle_room(p, len);
     for (size_t i = 0; i < len; i++) {
@@ -73,7 +73,9 @@ static enum err take_body(struct procedure *p, struct ack_one *ack)
         }
         ack->body = bytes_of(raw, len);
     }
-    return ack->body.len <= LIMIT_QUEUE_MESSAGE_BYTES ? OK : refuse(p, "/acks", "too_long", "A message may have 1 MiB");
+    return ack->body.len <= LIMIT_QUEUE_MESSAGE_BYTES
+               ? OK
+               : refuse(p, "/acks", "too_long", "A message body can have at most 1 MiB");
 }
 
 /* Acknowledgements that say how the message goes on. What is wrong with one of them is said before any is carried out.
@@ -100,7 +102,7 @@ static enum err settle_begin(struct procedure *p)
 {
     const struct settle_in *in = p->in;
     if ((in->receipts.len > 0) == (in->acks.len > 0)) {
-        return refuse(p, "/receipts", "required", "Either receipts or acks");
+        return refuse(p, "/receipts", "required", "Send either receipts or acks");
     }
     return in->acks.len > 0 ? take_acks(p, in->acks) : take_receipts(p, in->receipts);
 }

@@ -79,7 +79,8 @@ static enum err put_send(struct procedure *p)
     const struct webhook_in *in = p->in;
     struct webhook_state *st = p->state;
     if (!topic_name_is_good(in->group)) {
-        return reply_invalid(p->reply, "group", "not_a_name", "Letters, digits and -+/;.$_()");
+        return reply_invalid(p->reply, "group", "not_a_name",
+                             "A name has 1 to 200 letters, digits or -+/;.$_() and does not start with -");
     }
     name_webhook(p, WEBHOOK_PUT);
     struct sealed_secret place = {.table = TABLE_QUEUE_WEBHOOK, .key = key_of(&st->key)};

@@ -82,7 +82,7 @@ static void change(struct model *model, unsigned t, unsigned g)
     ASK(group, bytes_str(groups[g]));
     ASK(url, bytes_str(url_text));
     ASK(sealed, bytes_str(secret_text));
-    ASK(failure, BYTES_LIT("the server answered 500"));
+    ASK(failure, BYTES_LIT("the server responded with status 500"));
     ASK(changes_secret, below(&model->world.random, 2) == 0);
     enum err err = run(model, QUEUE_DO_WEBHOOK, t, foreign ? model->other : model->owner, &in);
     bool fresh = verb == WEBHOOK_PUT && !webhook->is;

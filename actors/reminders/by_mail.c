@@ -30,7 +30,7 @@ enum err reminder_mail(struct rows *rows, struct id id, struct arena *arena, str
     if (r.completed || !REMINDER_HAS(&r, due_at)) {
         return ERR_NOT_FOUND;
     }
-    buf_add_lit(&body, "your reminder rings:\n\n    ");
+    buf_add_lit(&body, "Your reminder is due:\n\n    ");
     buf_add_bytes(&body, r.title);
     buf_add_lit(&body, "\n    ");
     add_due(&body, &r);

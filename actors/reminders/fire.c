@@ -209,7 +209,7 @@ enum err reminder_snooze(struct command_context *ctx, const void *raw, struct re
     }
     if (until <= ctx->wall_ms || until > ctx->wall_ms + LIMIT_SNOOZE_MS) {
         return reply_invalid(reply, has_until ? "/until" : "/for_ms", "out_of_range",
-                             "It must be in the future, within a year");
+                             "A snooze must end in the future, at most 366 days from now");
     }
     struct reminder after = before;
     schedule_snooze(&after, until);

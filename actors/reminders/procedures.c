@@ -26,7 +26,7 @@ static enum err write_begin(struct procedure *p)
 
 static enum err no_such_user(struct procedure *p)
 {
-    return reply_invalid(p->reply, "/assignee", "no_such_user", "There is no user of this name");
+    return reply_invalid(p->reply, "/assignee", "no_such_user", "User not found");
 }
 
 static enum err write_name(struct procedure *p)
@@ -194,7 +194,7 @@ static enum err snooze_begin(struct procedure *p)
     const struct reminder_snooze *in = p->in;
     bool until = FIELD_HAS(reminder_snooze_in, in, struct reminder_snooze, until);
     if (until == FIELD_HAS(reminder_snooze_in, in, struct reminder_snooze, for_ms)) {
-        return reply_invalid(p->reply, "/until", "required", "Either until or for_ms");
+        return reply_invalid(p->reply, "/until", "required", "Set either until or for_ms");
     }
     return begin_with_id(p, in->id);
 }

@@ -47,7 +47,7 @@ static const char *take_excluded(struct recurrence *r, struct bytes parameters, 
     }
     zone = name.len > 0 ? zones_get(zones, name) : zone;
     if (zone == NULL) {
-        return "EXDATE names a time zone that is not known";
+        return "EXDATE names an unknown time zone";
     }
     do {
         good = exclude(r, bytes_cut(&list, ','), dates, zone);
@@ -68,7 +68,7 @@ static const char *take_line(struct recurrence *r, struct bytes line, const stru
         return take_excluded(r, parameters, value, zone, zones);
     }
     if (!bytes_is_nocase(name, "RRULE") || parameters.ptr != NULL || r->rule_text.len > 0) {
-        return "A recurrence is one rule, FREQ=..., and lines EXDATE:...";
+        return "A recurrence has one rule (FREQ=...) and optional EXDATE:... lines";
     }
     r->rule_text = value;
     return rule_parse(value, &r->rule);
@@ -98,7 +98,7 @@ const char *recurrence_parse(struct bytes text, const struct zone *zone, struct 
 {
     *out = (struct recurrence){0};
     if (text.len > LIMIT_RECURRENCE_BYTES || !is_printable(text)) {
-        return "A recurrence is printable ASCII of 512 bytes at most";
+        return "A recurrence can have at most 512 bytes, all printable ASCII";
     }
     while (text.len > 0) {
         struct bytes line = bytes_cut(&text, '\n');

@@ -4,7 +4,7 @@
 
 static const char NOT_A_RULE[] =
     "A recurrence is FREQ=... with the parts of RFC 5545, or lines RRULE:... and EXDATE:...";
-static const char OUT_OF_RANGE[] = "A number of the recurrence is out of its range";
+static const char OUT_OF_RANGE[] = "A number in the recurrence is out of range";
 
 /* ---- small readers ---- */
 
@@ -85,7 +85,7 @@ static const char *take_freq(struct rule *rule, struct bytes value)
         }
     }
     bool finer = bytes_is_nocase(value, "MINUTELY") || bytes_is_nocase(value, "SECONDLY");
-    return finer ? "A recurrence comes once an hour at most" : NOT_A_RULE;
+    return finer ? "A recurrence can repeat at most once an hour" : NOT_A_RULE;
 }
 
 static const char *take_interval(struct rule *rule, struct bytes value)
@@ -189,7 +189,7 @@ static const char *take_positions(struct rule *rule, struct bytes list)
     int64_t value;
     do {
         if (rule->positions_len == RULE_POSITIONS_MAX) {
-            return "BYSETPOS has too many numbers";
+            return "BYSETPOS can have at most 16 numbers";
         }
         if (!number(bytes_cut(&list, ','), true, 366, &value) || value == 0) {
             return OUT_OF_RANGE;
@@ -237,20 +237,20 @@ static const char *check_parts(const struct rule *rule)
         return NOT_A_RULE;
     }
     if (rule->count > 0 && rule->until_is != UNTIL_NEVER) {
-        return "COUNT and UNTIL do not go together";
+        return "COUNT and UNTIL cannot be combined";
     }
     if (rule->has_nth && (rule->freq < MONTHLY || rule->has_weeks)) {
-        return "BYDAY takes numbers in monthly and yearly rules alone, without BYWEEKNO";
+        return "BYDAY takes numbers only in monthly and yearly rules without BYWEEKNO";
     }
     if ((rule->has_month_days && rule->freq == WEEKLY) || (rule->has_weeks && rule->freq != YEARLY) ||
         (rule->has_year_days && rule->freq >= DAILY && rule->freq <= MONTHLY)) {
-        return "BYMONTHDAY, BYYEARDAY or BYWEEKNO does not go with this FREQ";
+        return "BYMONTHDAY, BYYEARDAY or BYWEEKNO is not allowed with this FREQ";
     }
     if (rule->positions_len > 0 && (rule->freq == HOURLY || !is_named(rule))) {
         return "BYSETPOS needs another BY part, and a FREQ above HOURLY";
     }
     if ((minutes > 0 ? minutes : 1) * (seconds > 0 ? seconds : 1) > RULE_HOURLY_MAX) {
-        return "BYMINUTE and BYSECOND may name four moments of an hour at most";
+        return "BYMINUTE and BYSECOND can name at most 4 times in an hour";
     }
     return NULL;
 }

@@ -193,16 +193,17 @@ static enum err check_texts(const struct wish *w, struct reply *reply)
 {
     const char *why = w->recurrence.len > 0 ? recur_refusal(w->recurrence) : NULL;
     if (w->time_zone.len > 0 && !zone_is_known(w->time_zone)) {
-        return reply_invalid(reply, "/time_zone", "not_a_time_zone", "An IANA name such as Europe/Paris");
+        return reply_invalid(reply, "/time_zone", "not_a_time_zone", "Use an IANA time zone such as Europe/Paris");
     }
     if (why == NULL && w->recurrence.len > 0 && w->all_day && recur_has_hours(w->recurrence)) {
-        why = "What is due on a day recurs by days: no hours, minutes or seconds";
+        why = "An all-day reminder cannot recur by hours, minutes or seconds";
     }
     if (why != NULL) {
         return reply_invalid(reply, "/recurrence", "not_a_recurrence", why);
     }
     if (w->recurrence.len > 0 && !w->has_due) {
-        return reply_invalid(reply, "/due_at", "required", "A recurrence needs the time of its first occurrence");
+        return reply_invalid(reply, "/due_at", "required",
+                             "A recurrence requires due_at, the time of its first occurrence");
     }
     return OK;
 }
@@ -237,7 +238,7 @@ static enum err begin_series(struct reminder *r, const struct wish *w, int64_t w
     CLEAR(r, occurrence_at);
     CLEAR(r, over_at);
     if (find_next(r, w->due_at - 1, &first) != RECUR_FOUND) {
-        return reply_invalid(reply, "/recurrence", "never", "It has no occurrence");
+        return reply_invalid(reply, "/recurrence", "never", "The recurrence has no occurrences");
     }
     SET(r, due_at, first);
     if (w->new_due || first != w->due_at) {
@@ -296,7 +297,9 @@ static enum err leave_out(struct reminder *r, int64_t wall_ms, struct reply *rep
         return OK;
     }
     bool stays = find_next(r, own - 1, &found) == RECUR_FOUND && found == own;
-    return stays || move_on(r, wall_ms) ? OK : reply_invalid(reply, "/recurrence", "never", "Nothing is left of it");
+    return stays || move_on(r, wall_ms)
+               ? OK
+               : reply_invalid(reply, "/recurrence", "never", "The recurrence has no future occurrences");
 }
 
 static void set_single(struct reminder *r, const struct reminder *before, const struct wish *w, int64_t wall_ms)

@@ -99,7 +99,7 @@ static enum err run_settle(struct procedure *p)
     if (err == ERR_NOT_FOUND) {
         *result = (struct script_result){
             .log = result->log,
-            .failure = BYTES_LIT("script: a text is too long, or for somebody who is no friend of yours")};
+            .failure = BYTES_LIT("script: a message is too long, or its recipient is not your friend")};
         says.len = 0;
     }
     SETTLE_SET(says, arena_copy(p->arena, buf_bytes(&says)));

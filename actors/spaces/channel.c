@@ -142,7 +142,7 @@ static enum err check_parent(struct command_context *ctx, const struct standing 
     }
     if (!good || type == CHANNEL_FOLDER) {
         return reply_invalid(reply, "/parent", "not_a_folder",
-                             "A folder of this space, and for a channel that is no folder");
+                             "The parent must be a folder of this community, and folders cannot be nested");
     }
     return (out->rights & RIGHT_MANAGE_CHANNELS) != 0 ? OK : ERR_FORBIDDEN;
 }

@@ -85,7 +85,7 @@ enum err invitation_create(struct command_context *ctx, const void *raw, struct 
     TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, RIGHT_INVITE, &who));
     TRY(in->digest.len == DIGEST_BYTES ? OK : ERR_BAD_REQUEST);
     if (FIELD_HAS(invitation_create_fields, in, struct invitation_in, expires_at) && in->expires_at <= ctx->wall_ms) {
-        return reply_invalid(reply, "/expires_at", "over", "This time is over");
+        return reply_invalid(reply, "/expires_at", "over", "The time must be in the future");
     }
     if (who.state.invitations >= LIMIT_SPACE_INVITATIONS) {
         TRY(drop_expired(ctx, &who));

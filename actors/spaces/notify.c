@@ -146,7 +146,7 @@ enum err notify_put(struct command_context *ctx, const void *raw, struct reply *
     NOTIFY_SET(&setting, about, in->id);
     NOTIFY_SET(&setting, level, in->level);
     if (FIELD_HAS(notify_put_fields, in, struct notify_in, until)) {
-        TRY(in->until > ctx->wall_ms ? OK : reply_invalid(reply, "/until", "over", "This time is over"));
+        TRY(in->until > ctx->wall_ms ? OK : reply_invalid(reply, "/until", "over", "The time must be in the future"));
         NOTIFY_SET(&setting, until, in->until);
     }
     TRY(set(ctx, in->id, &setting));

@@ -114,14 +114,16 @@ enum err override_move(struct command_context *ctx, struct channel *channel, uns
 static enum err check_words(const struct override_in *in, struct reply *reply)
 {
     if ((in->allow & ~(int64_t)CHANNEL_RIGHTS) != 0) {
-        return reply_invalid(reply, "/allow", "no_channel_right", "Some of these rights are of the space alone");
+        return reply_invalid(reply, "/allow", "no_channel_right",
+                             "Some of these permissions apply only to the community, not to a channel");
     }
     if ((in->deny & ~(int64_t)CHANNEL_RIGHTS) != 0) {
-        return reply_invalid(reply, "/deny", "no_channel_right", "Some of these rights are of the space alone");
+        return reply_invalid(reply, "/deny", "no_channel_right",
+                             "Some of these permissions apply only to the community, not to a channel");
     }
     return (in->allow & in->deny) == 0
                ? OK
-               : reply_invalid(reply, "/deny", "contradiction", "A right is either allowed or denied");
+               : reply_invalid(reply, "/deny", "contradiction", "A permission cannot be both allowed and denied");
 }
 
 /* What a channel said until now. */
@@ -260,7 +262,7 @@ static enum err add_initial(struct command_context *ctx, const struct standing *
     enum err err = record_load(ctx->rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role);
     if (err == ERR_NOT_FOUND) {
         return reply_invalid(reply, "/overrides", "not_a_role",
-                             "An override names a role that this space does not have");
+                             "An override names a role that this community does not have");
     }
     TRY(err);
     TRY((rights & RIGHT_MANAGE_CHANNELS) != 0 && role.position < who->position ? OK : ERR_FORBIDDEN);

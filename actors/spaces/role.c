@@ -126,13 +126,15 @@ static enum err set_all(struct command_context *ctx, const struct space_role_in 
     bool everybody = id_eq(role->id, who->space);
     int64_t gained = GIVEN(in, rights) ? in->rights & ~role->rights : 0;
     if (GIVEN(in, colour) && !role_is_colour(in->colour)) {
-        return reply_invalid(reply, "/colour", "not_a_colour", "As in #1e90ff");
+        return reply_invalid(reply, "/colour", "not_a_colour", "Use a hex colour such as #1e90ff");
     }
     if (everybody && (gained & RIGHT_ADMINISTRATOR) != 0) {
-        return reply_invalid(reply, "/rights", "not_for_everybody", "Not everybody can be an administrator");
+        return reply_invalid(reply, "/rights", "not_for_everybody",
+                             "The default role cannot have the administrator permission");
     }
     if (everybody && GIVEN(in, position)) {
-        return reply_invalid(reply, "/position", "not_for_everybody", "The role of everybody is below all others");
+        return reply_invalid(reply, "/position", "not_for_everybody",
+                             "The default role is always the lowest and cannot be moved");
     }
     if ((gained & ~(int64_t)who->rights) != 0 || (GIVEN(in, position) && in->position >= who->position)) {
         return ERR_FORBIDDEN;

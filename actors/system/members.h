@@ -42,13 +42,14 @@ extern const struct step system_hold_steps[], system_finish_steps[]; /* state: s
         .name = (name_), .method = (method_), .path = "/v1/cluster/upgrade/hold", .summary = (summary_), \
         .state_size = sizeof(struct system_members), .steps = (steps_)                                   \
     }
-#define SYSTEM_MEMBERS_OPS                                                                             \
-    SYSTEM_MEMBERS_COMMAND(SYSTEM_MEMBERS, "members", system_members_reduce),                          \
-        SYSTEM_MEMBERS_COMMAND(SYSTEM_HOLD, "hold", system_hold_reduce),                               \
-        SYSTEM_HOLD_PROCEDURE(SYSTEM_HOLD_UPGRADE, "hold_upgrade", METHOD_POST,                        \
-                              "Use nothing that the release before does not know", system_hold_steps), \
-        SYSTEM_HOLD_PROCEDURE(SYSTEM_FINISH_UPGRADE, "finish_upgrade", METHOD_DELETE,                  \
-                              "Use what is new as soon as all nodes know it", system_finish_steps)
+#define SYSTEM_MEMBERS_OPS                                                                                            \
+    SYSTEM_MEMBERS_COMMAND(SYSTEM_MEMBERS, "members", system_members_reduce),                                         \
+        SYSTEM_MEMBERS_COMMAND(SYSTEM_HOLD, "hold", system_hold_reduce),                                              \
+        SYSTEM_HOLD_PROCEDURE(SYSTEM_HOLD_UPGRADE, "hold_upgrade", METHOD_POST,                                       \
+                              "Hold the upgrade: use no feature that the previous release lacks", system_hold_steps), \
+        SYSTEM_HOLD_PROCEDURE(SYSTEM_FINISH_UPGRADE, "finish_upgrade", METHOD_DELETE,                                 \
+                              "Finish the upgrade: enable new features once all nodes support them",                  \
+                              system_finish_steps)
 
 /* The row; ERR_NOT_FOUND: the cluster is so new that its leader has not written it yet. Points into it. */
 enum err system_members_read(struct rows *rows, struct system_members *out) MUST_USE;

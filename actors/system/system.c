@@ -236,22 +236,22 @@ static const struct table tables[] = {
     {TABLE_DATES, "dates", false},        {TABLE_VERSION, "cluster_version", false},
     {TABLE_RUNS, "runs", false},          {0}};
 
-static const struct op ops[] = {{SYSTEM_REVOKE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "revoke",
-                                 .in = revoke_fields, .in_size = sizeof(struct revoke), .reduce = revoke_reduce},
-                                {SYSTEM_ADD_KEY, OP_COMMAND, .name = "add_key", .in = signing_key_fields,
-                                 .in_size = sizeof(struct signing_key), .reduce = add_key_reduce},
-                                {SYSTEM_RETIRE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "retire",
-                                 .in = retire_fields, .in_size = sizeof(struct retire), .reduce = retire_reduce},
-                                {SYSTEM_TICK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "tick", .in = tick_fields,
-                                 .in_size = sizeof(struct tick), .reduce = tick_reduce},
-                                {SYSTEM_REMOVE_NODE, OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN,
-                                 .success = 204, .name = "remove_node", .method = METHOD_DELETE,
-                                 .path = "/v1/cluster/nodes/{id}", .summary = "Take a node out of the cluster for good",
-                                 .in = node_in_fields, .in_size = sizeof(struct node_in),
-                                 .state_size = sizeof(struct retire), .steps = remove_node_steps},
-                                {SYSTEM_RUN, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "run", .in = run_fields,
-                                 .in_size = sizeof(struct run_in), .reduce = system_run_reduce},
-                                SYSTEM_MEMBERS_OPS,
-                                {0}};
+static const struct op ops[] = {
+    {SYSTEM_REVOKE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "revoke", .in = revoke_fields,
+     .in_size = sizeof(struct revoke), .reduce = revoke_reduce},
+    {SYSTEM_ADD_KEY, OP_COMMAND, .name = "add_key", .in = signing_key_fields, .in_size = sizeof(struct signing_key),
+     .reduce = add_key_reduce},
+    {SYSTEM_RETIRE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "retire", .in = retire_fields,
+     .in_size = sizeof(struct retire), .reduce = retire_reduce},
+    {SYSTEM_TICK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "tick", .in = tick_fields, .in_size = sizeof(struct tick),
+     .reduce = tick_reduce},
+    {SYSTEM_REMOVE_NODE, OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN, .success = 204, .name = "remove_node",
+     .method = METHOD_DELETE, .path = "/v1/cluster/nodes/{id}", .summary = "Remove a node from the cluster permanently",
+     .in = node_in_fields, .in_size = sizeof(struct node_in), .state_size = sizeof(struct retire),
+     .steps = remove_node_steps},
+    {SYSTEM_RUN, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "run", .in = run_fields, .in_size = sizeof(struct run_in),
+     .reduce = system_run_reduce},
+    SYSTEM_MEMBERS_OPS,
+    {0}};
 
 const struct kind system_kind = {.id = KIND_SYSTEM, .name = "system", .tables = tables, .ops = ops};

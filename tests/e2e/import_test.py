@@ -119,7 +119,7 @@ class Products(ImportTest):
         posts.append({"message_id": 251, "author_id": 2, "text": "late", "pub_date": 1614700000, "flagged": 0})
         later = sqlite_json(users, follows[:2], posts)
         self.assertEqual(self.bring("minitwit", later), {"account": {"same": 1, "changed": 3}, "follow": {"same": 1, "left": 1}, "post": {"new": 1, "changed": 1, "same": 249}})
-        self.assertEqual(self.said.count("Its password was used or set here, and stays"), 2, self.said)
+        self.assertEqual(self.said.count("The password was used or changed in belfry and is kept"), 2, self.said)
         tried = [("mo", "pw mo"), ("ned", "set in belfry"), ("oli", "changed there"), ("mo", "changed there"), ("ned", "changed there"), ("oli", "pw oli")]
         self.assertEqual([self.twit(*who) for who in tried], [True] * 3 + [False] * 3)
         self.assertEqual([p["content"] for p in api.get("/msgs?no=1000", headers=SIMULATOR).json], ["late"] + [p["content"] for p in shown[:-1]])
@@ -320,8 +320,8 @@ class Hostile(ImportTest):
                  {"id": 5, "username": "twin", "email": "fine@example.org", "password": mine}, {"id": 6, "username": "leaves", "password": django("pw leaves")}]
         tasks = [{"id": 1, "title": "planted", "created_by": "ADA"}, {"id": 2, "title": "planted", "created_by": "ada"}]
         self.assertEqual(self.bring("remindme", dumpdata(users, tasks), status=1), {"account": {"new": 2, "refused": 4}, "reminder": {"refused": 2}})
-        self.assertIn("refused: account 1 (ADA): Another account here has this username", self.said)
-        self.assertIn("refused: account 2 (other): Another account here has this email address", self.said)
+        self.assertIn("refused: account 1 (ADA): Another account has this username", self.said)
+        self.assertIn("refused: account 2 (other): Another account has this email address", self.said)
         self.assertEqual(self.enter("ada", "correct horse").get("/v1/reminders").json["items"], [])
         self.expect(self.enter("leaves", "pw leaves").delete("/v1/users/me"), 204)
         # The same ids, of another installation; and who has deleted his account does not get it back.
@@ -382,7 +382,7 @@ class Hostile(ImportTest):
             {}, {"text": "x" * 16385}, {"text": "x" * 2000000}, {"pub_date": 2**62}, {"pub_date": 4102444800}, {"pub_date": -1}, {"pub_date": "yesterday, about noon"},
             {"author_id": 999}, {"flagged": "maybe"}))]
         self.assertEqual(self.bring("minitwit", sqlite_json(users, posts, [{"what": 1}]), status=1), {"account": {"new": 7, "refused": 13}, "post": {"new": 1, "refused": 8}})
-        self.assertEqual((self.said.count("It has no password here"), self.said.count("refused: ")), (7, 21), self.said)
+        self.assertEqual((self.said.count("Imported without a password"), self.said.count("refused: ")), (7, 21), self.said)
         self.assertNotIn("\x1b", self.said)
         self.assertIn("skipped: 1 row of no known table", self.said)
         self.expect(self.login("costly4", "pw"), 401)

@@ -312,7 +312,7 @@ class Failures(ClusterTest):
         server.wait("ada@example.org")
         leader = cluster.leader(int(ada.user["id"][15:18], 16))
         self.operator(cluster.nodes[0], "drain", self.node_id(cluster.nodes[leader]))
-        cluster.wait("the next leader is unsure", lambda: any("it may have arrived" in why for _, why in self.status(admin) or []), 60)
+        cluster.wait("the next leader is unsure", lambda: any("the email may have been delivered" in why for _, why in self.status(admin) or []), 60)
         time.sleep(0.5)  # a node looks ten times a second whether it still leads
         answer.set()
         cluster.wait("the mail is listed no more", lambda: self.status(admin) == [])
@@ -346,7 +346,7 @@ class Failures(ClusterTest):
             # Also the second node may lose the partition while the server takes the mail: then it says so, and nobody sends it again.
             def settled():
                 mails = self.status(admin)
-                return mails is not None and all(status == "given_up" and "it may have arrived" in why for status, why in mails)
+                return mails is not None and all(status == "given_up" and "the email may have been delivered" in why for status, why in mails)
             cluster.wait("no mail waits", settled, 60)
             if when:
                 self.assertNotEqual(self.status(admin), [])

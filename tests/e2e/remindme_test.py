@@ -55,10 +55,10 @@ class Users(RemindmeTest):
                                ({"username": "b", "email": "b3@x.org"}, {"password": ["This field is required."]}),
                                ({"username": "b", "email": "b3@x.org", "password": ""}, {"password": ["This field may not be blank."]}),
                                ({"username": "b" * 65, "email": "b3@x.org", "password": "p"}, {"username": ["Ensure this field has no more than 64 characters."]}),
-                               ({"username": "a@b", "email": "b3@x.org", "password": "p"}, {"username": ["A username has no @ or /, no invisible characters, and only single spaces inside"]}),
+                               ({"username": "a@b", "email": "b3@x.org", "password": "p"}, {"username": ["A username cannot contain @, /, invisible characters, or leading, trailing or repeated spaces"]}),
                                ({"username": "Login", "email": "b3@x.org", "password": "p"}, {"username": ["This username is reserved"]}),
                                ({"username": "a\u0007b", "email": "b3@x.org", "password": "p"}, {"username": ["Enter a valid username."]}),
-                               ({"username": "b", "email": "no email", "password": "p"}, {"email": ["An email address has one @ with something on both sides, and nothing invisible"]})):
+                               ({"username": "b", "email": "no email", "password": "p"}, {"email": ["An email address needs one @ with text on both sides, and no invisible characters"]})):
             client = self.product()
             answer = self.expect(client.post("/api/user-register/", body), 400)
             self.assertEqual(answer.json, expected)

@@ -127,7 +127,7 @@ class Programs(NodeTest):
         for content in ("cat", "bob"):  # bob is no friend
             self.expect(self.amy.post("/v1/reminders", {"title": "tea", "content": content, "due_at": when(300)}), 201)
         wait_until("both ran", lambda: len([run for run in self.runs(self.amy) if run["event"] == "reminder"]) == 2)
-        self.assertEqual(sorted("no friend" in run.get("failure", "") for run in self.runs(self.amy)[:2]), [False, True])
+        self.assertEqual(sorted("not your friend" in run.get("failure", "") for run in self.runs(self.amy)[:2]), [False, True])
         wait_until("the message", lambda: self.cat.get("/v1/channels/%s/messages" % talk).json["items"])
         self.assertEqual([m["text"] for m in self.cat.get("/v1/channels/%s/messages" % talk).json["items"]], ["Time for tea"])
 

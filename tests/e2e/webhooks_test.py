@@ -317,7 +317,7 @@ class Failures(WebhookTest):
         self.publish("m")
         wait_until("a dead letter", lambda: self.group().get("dead_letters") == 1)
         self.assertEqual(len(receiver.requests), 2)
-        self.assertEqual(self.owner.get(self.hook).json["failure"], "the server answered 503")
+        self.assertEqual(self.owner.get(self.hook).json["failure"], "the server responded with status 503")
         receiver.answer = lambda message: 200
         self.expect(self.owner.post(self.topic + "/groups/g/dead-letters/redrive", {}), 200)
         self.wait_settled(1)
@@ -408,7 +408,7 @@ class Addresses(WebhookTest):
         self.addCleanup(allowed.shutdown)
         self.made = 201
         self.publish("m")
-        self.assertEqual(self.refused("http://127.0.0.9:%d/" % allowed.server_address[1]), "the server answered 307")
+        self.assertEqual(self.refused("http://127.0.0.9:%d/" % allowed.server_address[1]), "the server responded with status 307")
         self.assertEqual(inner.requests, [])
 
 
