@@ -161,9 +161,24 @@ static void test_a_reservation_serves_only_its_own_account(void **state)
     world_close(&im.world);
 }
 
+/* The expected texts are those of release 0.1.0, whose replicas store them too. */
+static void test_stored_notes_are_frozen(void **state)
+{
+    (void)state;
+    struct bytes conflict = import_note_stored(ERR_CONFLICT, NULL, THING_POST);
+    assert_true(bytes_is(conflict, "The request conflicts with the present state"));
+    assert_true(bytes_is(import_note_shown(conflict), err_title(ERR_CONFLICT)));
+    assert_true(bytes_is(import_note_stored(ERR_FORBIDDEN, NULL, THING_ROLE), "Not allowed"));
+    assert_true(bytes_is(import_note_stored(ERR_INVALID_FIELDS, "/username", THING_FOLLOW), "Nobody follows himself"));
+    assert_true(
+        bytes_is(import_note_stored(ERR_INVALID_FIELDS, "/username", THING_FRIEND), "This needs somebody else"));
+    assert_true(bytes_is(import_note_stored(ERR_INVALID_FIELDS, NULL, THING_POST), "Some fields are not valid"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_any_things_keep_all_kinds_whole),
-                                       cmocka_unit_test(test_a_reservation_serves_only_its_own_account)};
+                                       cmocka_unit_test(test_a_reservation_serves_only_its_own_account),
+                                       cmocka_unit_test(test_stored_notes_are_frozen)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

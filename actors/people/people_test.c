@@ -215,14 +215,17 @@ static void test_there_is_a_most(void **state)
     world_open(&town.world, test_seed(__func__));
     be_born(&town, 0);
     struct id me = town.people[0];
+    struct arena arena = {0};
     struct command_context ctx = {
-        .rows = &town.world.replicas[0].rows.rows, .key = id_bytes(&me), .caller.account = me};
+        .rows = &town.world.replicas[0].rows.rows, .arena = &arena, .key = id_bytes(&me), .caller.account = me};
     FIELD_SET(follow_counts_fields, &counts, struct follow_counts, following, LIMIT_FOLLOWS);
     field_pack(&packed, follow_counts_fields, &counts);
     assert_int_equal(rows_put(ctx.rows, TABLE_FOLLOW_COUNTS, id_bytes(&me), buf_bytes(&packed)), OK);
     struct follow_in in = {.account = id_make(1, HOME, 77)};
     struct reply reply = {0};
     assert_int_equal(kind_op(&people_kind, PEOPLE_FOLLOW)->reduce(&ctx, &in, &reply), ERR_LIMIT_REACHED);
+    assert_string_equal(ctx.limit_detail, "An account can follow at most 5000 users");
+    arena_close(&arena);
     assert_int_equal(rows_del(ctx.rows, TABLE_FOLLOW_COUNTS, id_bytes(&me)), OK);
     buf_free(&packed);
     world_close(&town.world);

@@ -302,7 +302,11 @@ static void test_there_is_a_most_of_members_and_bans(void **state)
         STATE_SET(&counts, members, LIMIT_SPACE_MEMBERS - room);
         STATE_SET(&counts, bans, LIMIT_SPACE_BANS - room);
         assert_int_equal(run_with(m, id, &counts, MEMBER_JOIN, 1, &join), wanted);
+        assert_string_equal(m->world.replicas[0].limit_detail,
+                            room == 0 ? "A community can have at most 100000 members" : "");
         assert_int_equal(run_with(m, id, &counts, BAN_PUT, 0, &ban), wanted);
+        assert_string_equal(m->world.replicas[0].limit_detail,
+                            room == 0 ? "A community can have at most 10000 bans" : "");
     }
     world_close(&m->world);
     free(m);

@@ -103,12 +103,12 @@ class Counts(BoundsTest):
             out, _ = raw(self.node.port, b"".join(batch))
             self.assertEqual(out.count(b"HTTP/1.1 20"), len(batch), out[-600:])
 
-    def check(self, most, client, path, body):
+    def check(self, most, things, client, path, body):
         """So many there may be; one more is refused, until one of them goes."""
         with self.subTest(path):
             self.fill(client, path, [body] * (most - 1))
             last = self.expect(client.post(path, body), 201)
-            self.expect(client.post(path, body), 422, "limit_reached")
+            self.assertIn("at most %d %s" % (most, things), self.expect(client.post(path, body), 422, "limit_reached").json["detail"])
             there = last.headers["Location"]
             self.expect(client.delete(there), 204)
             wait_until("room for another one", lambda: client.post(path, body).status == 201)
@@ -116,18 +116,18 @@ class Counts(BoundsTest):
 
     def test_things_of_a_community(self):
         eve = self.node.signup("eve")
-        self.check(200, eve, "/v1/spaces", {"name": "x"})
+        self.check(200, "communities", eve, "/v1/spaces", {"name": "x"})
         space = "/v1/spaces/" + eve.get("/v1/spaces").json["items"][0]["id"]
-        self.check(500, eve, space + "/channels", {"name": "x"})
-        self.check(1000, eve, space + "/invitations", {})
+        self.check(500, "channels", eve, space + "/channels", {"name": "x"})
+        self.check(1000, "active invitations", eve, space + "/invitations", {})
         self.fill(eve, space + "/roles", [{"name": "x"}] * 65)
         roles = [role["id"] for role in eve.get(space + "/roles").json["items"] if role["id"] not in space]
         channel = eve.get(space + "/channels").json["items"][0]["id"]
-        for most, path, body in ((64, "/v1/channels/%s/overrides/" % channel, {"deny": 0x80}),
-                                 (32, "%s/members/%s/roles/" % (space, eve.user["id"]), None)):
+        for most, things, path, body in ((64, "permission overrides", "/v1/channels/%s/overrides/" % channel, {"deny": 0x80}),
+                                         (32, "roles", "%s/members/%s/roles/" % (space, eve.user["id"]), None)):
             for role in roles[:most]:
                 self.assertIn(eve.put(path + role, body).status, (200, 204))
-            self.expect(eve.put(path + roles[most], body), 422, "limit_reached")
+            self.assertIn("at most %d %s" % (most, things), self.expect(eve.put(path + roles[most], body), 422, "limit_reached").json["detail"])
             self.assertIn(eve.put(path + roles[0], body).status, (200, 204))  # it is there already
             self.assertIn(eve.delete(path + roles[0]).status, (200, 204))
             self.assertIn(eve.put(path + roles[most], body).status, (200, 204))

@@ -11,6 +11,7 @@
 struct replica {
     struct model_rows rows;
     uint64_t index;
+    char limit_detail[256]; /* of the last command (context_limit) */
 };
 
 /* Partition 1, the only one. */
