@@ -3,10 +3,10 @@
 
 #include "actors/imports/inner.h"
 
-const struct field bring_fields[] = {
-    FIELD_ENUM(1, bring_in, product, product_names, FIELD_QUERY | FIELD_REQUIRED),
-    FIELD_OBJECTS(2, bring_in, things, thing_fields, struct thing, 0, LIMIT_IMPORT_THINGS, FIELD_REQUIRED),
-    FIELDS_NAMED("Import")};
+const struct field bring_fields[] = {FIELD_ENUM(1, bring_in, product, product_names, FIELD_QUERY | FIELD_REQUIRED),
+                                     {FIELD_AT(TYPE_OBJECTS, 2, bring_in, things, FIELD_REQUIRED), .sub = thing_fields,
+                                      .sub_size = sizeof(struct thing), .max = LIMIT_IMPORT_THINGS, .alias = "records"},
+                                     FIELDS_NAMED("Import")};
 
 enum { BRING_BEFORE = 2, BRING_TAKE, BRING_TAKEN, BRING_AFTER }; /* rows of bring_steps */
 

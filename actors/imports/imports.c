@@ -43,19 +43,26 @@ const struct field thing_fields[] = {
     FIELD_BOOL(28, thing, pinned, 0),
     FIELD_BOOL(29, thing, voice, 0),
     FIELD_INT(30, thing, position, 0, LIMIT_SPACE_POSITION, 0),
-    FIELD_INT(31, thing, rights, 0, INT32_MAX, 0),
+    {FIELD_AT(TYPE_INT, 31, thing, rights, 0), .max = INT32_MAX, .alias = "permissions"},
     FIELDS_NAMED("ImportedThing")};
 
 static const struct table tables[] = {{TABLE_ORIGIN, "imported_things", true}, {TABLE_OLD_ID, "old_ids", false}, {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 static const struct op ops[] = {
-    {IMPORTS_BRING, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "import_things", METHOD_POST,
-     "/v1/cluster/products/{product}/things", "Import records from another product's database",
+    {IMPORTS_BRING_RECORDS, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "import_records", METHOD_POST,
+     "/v1/cluster/products/{product}/records", "Import records from another product's database",
      IN(bring_fields, bring_in), .out = import_out_fields, .state_size = sizeof(struct bring_state),
      .steps = bring_steps},
-    {IMPORTS_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_ADMIN, 200, "list_imported_things", METHOD_GET,
-     "/v1/cluster/products/{product}/things", "List imported records and their belfry ids",
+    {IMPORTS_LIST_RECORDS, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_ADMIN, 200, "list_imported_records", METHOD_GET,
+     "/v1/cluster/products/{product}/records", "List imported records and their belfry ids",
+     IN(origins_in_fields, origins_in), .out = origin_out_fields, .query = origins_query},
+    {IMPORTS_BRING, OP_PROCEDURE, OP_DEPRECATED, ROLE_ADMIN, 200, "import_things", METHOD_POST,
+     "/v1/cluster/products/{product}/things", "Import records (deprecated: use .../records)",
+     IN(bring_fields, bring_in), .out = import_out_fields, .state_size = sizeof(struct bring_state),
+     .steps = bring_steps},
+    {IMPORTS_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE | OP_DEPRECATED, ROLE_ADMIN, 200, "list_imported_things",
+     METHOD_GET, "/v1/cluster/products/{product}/things", "List imported records (deprecated: use .../records)",
      IN(origins_in_fields, origins_in), .out = origin_out_fields, .query = origins_query},
     {IMPORTS_TAKE, OP_COMMAND, .name = "take", IN(take_fields, take_in), .out = import_out_fields,
      .reduce = imports_take},

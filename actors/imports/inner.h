@@ -6,7 +6,7 @@
 #include "actors/imports/limits.h"
 
 /* Operation tags: in logs for ever. */
-enum imports_op { IMPORTS_BRING = 1, IMPORTS_LIST, IMPORTS_TAKE = 32 };
+enum imports_op { IMPORTS_BRING = 1, IMPORTS_LIST, IMPORTS_BRING_RECORDS, IMPORTS_LIST_RECORDS, IMPORTS_TAKE = 32 };
 
 #define THING_HAS(ptr, member) FIELD_HAS(thing_fields, ptr, struct thing, member)
 

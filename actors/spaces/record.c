@@ -12,7 +12,7 @@ const struct field space_fields[] = {FIELD_ID(1, space, id, FIELD_REQUIRED),
                                      FIELD_TIME(6, space, created_at, FIELD_REQUIRED),
                                      FIELD_TIME(7, space, updated_at, FIELD_REQUIRED),
                                      FIELD_INT(8, space, members, 0, INT64_MAX, FIELD_REQUIRED),
-                                     FIELD_INT(9, space, rights, 0, RIGHTS_ALL, FIELD_REQUIRED),
+                                     FIELD_PERMISSIONS(9, space, FIELD_REQUIRED),
                                      FIELD_ID(10, space, owner_id, FIELD_HIDDEN),
                                      FIELDS_NAMED("Space")};
 
@@ -49,7 +49,7 @@ const struct field member_fields[] = {
 const struct field space_role_fields[] = {FIELD_ID(1, space_role, id, FIELD_REQUIRED),
                                           FIELD_STRING(2, space_role, name, 1, LIMIT_SPACE_NAME_CHARS, FIELD_REQUIRED),
                                           FIELD_STRING(3, space_role, colour, 0, 7, 0),
-                                          FIELD_INT(4, space_role, rights, 0, RIGHTS_ALL, FIELD_REQUIRED),
+                                          FIELD_PERMISSIONS(4, space_role, FIELD_REQUIRED),
                                           FIELD_INT(5, space_role, position, 0, LIMIT_SPACE_POSITION, FIELD_REQUIRED),
                                           FIELD_INT(6, space_role, from_ms, 0, INT64_MAX, FIELD_HIDDEN),
                                           FIELDS_NAMED("SpaceRole")};
@@ -73,7 +73,7 @@ const struct field channel_fields[] = {
     FIELD_TIME(9, channel, created_at, FIELD_REQUIRED),
     FIELD_TIME(10, channel, updated_at, FIELD_REQUIRED),
     FIELD_INT(11, channel, from_ms, 0, INT64_MAX, FIELD_HIDDEN),
-    FIELD_INT(12, channel, rights, 0, RIGHTS_ALL, FIELD_REQUIRED),
+    FIELD_PERMISSIONS(12, channel, FIELD_REQUIRED),
     FIELDS_NAMED("Channel")};
 
 const struct field invitation_fields[] = {FIELD_ID(1, invitation, id, FIELD_REQUIRED),

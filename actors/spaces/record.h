@@ -5,6 +5,12 @@
 #include "actors/spaces/limits.h"
 #include "actors/spaces/spaces.h"
 
+/* The member `rights`, which JSON also has under the name `permissions`. */
+#define FIELD_PERMISSIONS(tag, s, flags)                                                     \
+    {                                                                                        \
+        FIELD_AT(TYPE_INT, tag, s, rights, flags), .max = RIGHTS_ALL, .alias = "permissions" \
+    }
+
 /* The tables of restriction.c. Never reused, as those of spaces.h. */
 enum {
     TABLE_SPACE_LEFT = 148,   /* space | account; value: ids of the roles that denied him something when he went */

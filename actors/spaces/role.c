@@ -6,10 +6,9 @@
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
-#define ROLE_BODY(name_flags)                                                    \
-    FIELD_STRING(4, space_role_in, name, 1, LIMIT_SPACE_NAME_CHARS, name_flags), \
-        FIELD_STRING(5, space_role_in, colour, 7, 7, FIELD_NULLABLE),            \
-        FIELD_INT(6, space_role_in, rights, 0, RIGHTS_ALL, 0),                   \
+#define ROLE_BODY(name_flags)                                                                                 \
+    FIELD_STRING(4, space_role_in, name, 1, LIMIT_SPACE_NAME_CHARS, name_flags),                              \
+        FIELD_STRING(5, space_role_in, colour, 7, 7, FIELD_NULLABLE), FIELD_PERMISSIONS(6, space_role_in, 0), \
         FIELD_INT(7, space_role_in, position, 1, LIMIT_SPACE_POSITION, 0), FIELD_BOOL(8, space_role_in, history, 0)
 #define SPACE_PATH FIELD_ID(1, space_role_in, id, FIELD_QUERY | FIELD_REQUIRED)
 #define ROLE_PATH SPACE_PATH, FIELD_ID(2, space_role_in, role, FIELD_QUERY | FIELD_REQUIRED)

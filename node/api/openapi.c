@@ -265,6 +265,9 @@ static void add_op(struct buf *out, const struct subject *subject)
     json_out_str(out, NULL, tag_of_op(subject));
     buf_add_char(out, ']');
     json_out_str(out, "summary", op->summary);
+    if ((op->flags & OP_DEPRECATED) != 0) {
+        json_out_bool(out, "deprecated", true);
+    }
     add_security(out, op->role);
     add_parameters(out, subject);
     add_body(out, op);

@@ -88,7 +88,8 @@ enum err field_check_required(const struct field *fields, const void *in, struct
                        : is_query ? "?"
                                   : "/",
                        is_header ? header : fields[i].name, 0);
-            if (!is_told(errors, (const char *)pointer.ptr)) {
+            bool maybe_aliased = fields[i].alias != NULL && errors->len > 0; /* refused under its other name */
+            if (!is_told(errors, (const char *)pointer.ptr) && !maybe_aliased) {
                 field_errors_add(errors, arena, (const char *)pointer.ptr, "required", "This field is required");
             }
             buf_free(&pointer);

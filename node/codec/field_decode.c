@@ -255,6 +255,14 @@ static const struct field *find(const struct field *fields, struct bytes name, u
     return NULL;
 }
 
+static const struct field *find_alias(const struct field *fields, struct bytes name)
+{
+    while (fields->name != NULL && (fields->alias == NULL || !bytes_is(name, fields->alias))) {
+        fields++;
+    }
+    return fields->name != NULL ? fields : NULL;
+}
+
 /* Items of a list mostly have the same members in the same order, so the field after the last one is tried first. */
 static const struct field *find_next(const struct field *fields, const struct field *guess, struct bytes name)
 {
@@ -283,8 +291,19 @@ static void decode_object(struct decoder *d, const struct field *fields, json_t 
     for (void *at = json_object_iter(json); at != NULL; at = json_object_iter_next(json, at)) {
         json_t *value = json_object_iter_value(at);
         const struct field *field = find_next(fields, guess, name_at(at));
+        struct field renamed; /* errors point to the name that the client used */
+        const struct field *sent = field;
+        if (field == NULL && (field = find_alias(fields, name_at(at))) != NULL) {
+            if (json_object_get(json, field->name) != NULL) {
+                continue;
+            }
+            renamed = *field;
+            renamed.name = field->alias;
+            sent = &renamed;
+        }
         if (field == NULL) {
-            if (d->place != NULL || d->shown == NULL || find(d->shown, name_at(at), 0) == NULL) {
+            if (d->place != NULL || d->shown == NULL ||
+                (find(d->shown, name_at(at), 0) == NULL && find_alias(d->shown, name_at(at)) == NULL)) {
                 unknown(d, name_at(at), "/");
             }
             continue;
@@ -292,7 +311,7 @@ static void decode_object(struct decoder *d, const struct field *fields, json_t 
         uint64_t bit = field_bit((size_t)(field - fields));
         if (json_is_null(value) && (field->flags & FIELD_NULLABLE) != 0) {
             set->null |= bit;
-        } else if (decode_value(d, field, value, member(out, field))) {
+        } else if (decode_value(d, sent, value, member(out, field))) {
             set->has |= bit;
         }
         guess = field + 1;

@@ -171,7 +171,7 @@ static void add_value(struct buf *out, const struct field *field, enum schema_si
 void field_schema_value(struct buf *out, const struct field *field, enum schema_side side)
 {
     add_value(out, field, side);
-    if (field->deprecated) {
+    if (field->deprecated || field->alias != NULL) {
         out->len--; /* reopen the schema object */
         json_out_bool(out, "deprecated", true);
         buf_add_char(out, '}');
@@ -190,12 +190,16 @@ static void add_required(struct buf *out, const struct field *fields, enum schem
 {
     bool any = false;
     for (const struct field *field = fields; field->name != NULL; field++) {
-        if (field_schema_shows(field, side) && (field->flags & FIELD_REQUIRED) != 0) {
+        bool either = side == SCHEMA_REQUEST && field->alias != NULL; /* so neither name is required */
+        if (field_schema_shows(field, side) && (field->flags & FIELD_REQUIRED) != 0 && !either) {
             if (!any) {
                 json_out_open(out, "required", '[');
             }
             any = true;
             json_out_str(out, NULL, field->name);
+            if (field->alias != NULL) {
+                json_out_str(out, NULL, field->alias);
+            }
         }
     }
     buf_add_str(out, any ? "]" : "");
@@ -208,6 +212,10 @@ void field_schema_whole(struct buf *out, const struct field *fields, const struc
     json_out_open(out, "properties", '{');
     for (const struct field *field = fields; field->name != NULL; field++) {
         if (field_schema_shows(field, side)) {
+            if (field->alias != NULL) {
+                json_out_key(out, field->alias);
+                add_value(out, field, side);
+            }
             json_out_key(out, field->name);
             field_schema_value(out, field, side);
         }
@@ -215,6 +223,9 @@ void field_schema_whole(struct buf *out, const struct field *fields, const struc
     for (; passed_over != NULL && passed_over->name != NULL; passed_over++) {
         if ((passed_over->flags & FIELD_HIDDEN) == 0 && !is_member(fields, passed_over->name)) {
             json_out_raw(out, passed_over->name, BYTES_LIT("{\"readOnly\":true}"));
+            if (passed_over->alias != NULL) {
+                json_out_raw(out, passed_over->alias, BYTES_LIT("{\"readOnly\":true}"));
+            }
         }
     }
     buf_add_char(out, '}');

@@ -145,7 +145,7 @@ def test_a_bad_override_creates_no_channel(garden):
 
 def test_a_misshapen_override_does_not_open_the_channel(garden):
     path = f"/v1/channels/{garden.channel(garden.private)}/overrides/{garden.id}"
-    for name, value in (("overrides", [garden.private]), ("rights", 0)):
+    for name, value in (("overrides", [garden.private]), ("rights", 0), ("permissions", 0)):
         assert refusal(garden.ada.put(path, {name: value})) == ("/" + name, "read_only")
     assert garden.seen_by(garden.bob) == set()
 
@@ -177,7 +177,7 @@ HARMLESS = set("""
     duplicates edited_at email event failed_at failure files fired_at first_name groups id ids last_name members
     mentions messages minitwit name owner parent pinned position provider published reactions reply_to role
     second_factor snoozed_until space topic type updated_at username webhook""".split())
-RESTRICTING = {"file_bytes", "hidden", "overrides", "rights"}
+RESTRICTING = {"file_bytes", "hidden", "overrides", "permissions", "rights"}
 
 
 def test_every_skipped_member_is_reviewed(single):
