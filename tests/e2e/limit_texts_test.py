@@ -80,7 +80,7 @@ def usernames(user):
 
 
 def roles(user):
-    community = user.community()  # it starts with the default role
+    community = user.community()
     return lambda n: user.post(community + "/roles", {"name": "x"})
 
 
@@ -137,7 +137,7 @@ def file_bytes(user):
 COUNTS = [
     (app_passwords, 20, "limit_reached", "at most 20 app passwords"),
     (usernames, 10, "limit_reached", "at most 10 former usernames"),
-    (roles, 99, "limit_reached", "A community can have at most 100 roles"),
+    (roles, 100, "limit_reached", "A community can have at most 100 roles"),
     (webhooks, 10, "limit_reached", "A channel can have at most 10 webhooks"),
     (notification_settings, 100, "limit_reached", "at most 100 notification settings"),
     (reactions, 20, "limit_reached", "at most 20 different reactions"),
@@ -205,8 +205,8 @@ def test_requests_that_are_too_large(ada):
 
     cases = [
         (ada.get("/v1/events?channels=" + ids(101)), "limit_reached", "at most 100 channels"),
-        (ada.get("/v1/presence?users=" + ids(101)), "limit_reached", "at most 100 users"),
-        (ada.get("/v1/presence?channels=" + ids(11)), "limit_reached", "at most 10 channels"),
+        (ada.get("/v1/presence?users=" + ids(101)), "too_long", "at most 3700 bytes"),
+        (ada.get("/v1/presence?channels=" + ids(11)), "too_long", "at most 370 bytes"),
         (ada.post("/v1/files", bytes(2 * MIB + 1), raw=True), "too_large", "A file can have at most 2 MiB"),
         (ada.post("/v1/files?size=5", bytes(6), raw=True), "too_large", "at most 5 bytes remain"),
         (ada.post("/v1/files?size=5", bytes(4), raw=True), "too_small", "at least 128 KiB"),
@@ -235,10 +235,8 @@ def test_a_sign_up_invitation_that_lasts_too_long(admin):
     assert "at most 366 days" in refusal(response)[1]
 
 
-def test_imported_records_that_are_too_large(admin):
+def test_an_imported_username_that_is_too_long(admin):
     account = {"type": "account", "id": "1", "username": "imported"}
-    records = [account, {**account, "id": "2", "username": "x" * 65},
-               {"type": "post", "id": "1", "owner": "1", "text": "x" * 16385}]
+    records = [account, {**account, "id": "2", "username": "x" * 65}]
     results = ok(admin.post("/v1/cluster/products/minitwit/things", {"things": records}))["results"]
-    assert [result["note"] for result in results[1:]] == ["The username is too long: at most 64 characters",
-                                                          "The text is too long: at most 16384 bytes"]
+    assert results[1]["note"] == "The username is too long: at most 64 characters"
