@@ -47,7 +47,7 @@ static void check_numbers(const struct kind *const list[], struct buf *faults)
     struct claims events = {
         .what = "event", .first = EVENT_FIRST, .last = EVENT_LAST, .next = EVENT_FIRST, .faults = faults};
     struct claims parcels = {
-        .what = "parcel", .first = PARCEL_FIRST, .last = PARCEL_LAST, .next = PARCEL_FIRST, .faults = faults};
+        .what = "outbox message", .first = PARCEL_FIRST, .last = PARCEL_LAST, .next = PARCEL_FIRST, .faults = faults};
     for (; *list != NULL; list++) {
         const struct kind *kind = *list;
         claim(&ids, kind->id, kind->name, "id");

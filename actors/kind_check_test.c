@@ -74,7 +74,7 @@ static void test_claims_of_the_same_number_are_named(void **unused)
     expect(&(struct kind){.id = 2, .name = "b", .tables = no_tables, .ops = no_ops, .events = made},
            "event 1 is claimed by both a.a.made and b.b.made\nthe next free event is 2\n");
     expect(&(struct kind){.id = 2, .name = "b", .tables = no_tables, .ops = no_ops, .parcels = letter},
-           "parcel 200 is claimed by both a.letter and b.card\nthe next free parcel is 201\n");
+           "outbox message 200 is claimed by both a.letter and b.card\nthe next free outbox message is 201\n");
     expect(&(struct kind){.id = 2, .name = "b", .tables = no_tables, .ops = twice},
            "operation 7 is claimed by both b.one and b.other\nthe next free operation is 8\n");
 }

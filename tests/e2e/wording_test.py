@@ -7,7 +7,8 @@ import pytest
 pytestmark = pytest.mark.release
 
 ROOT = Path(__file__).resolve().parents[2]
-FOLDERS = ("node", "storage", "cluster")
+FOLDERS = ("node", "storage", "cluster", "actors")
+FROZEN = {ROOT / "actors/imports/notes.c"}  # texts of 0.1.0 that are stored, and translated before users read them
 # Names such as belfry_damaged and gave-way do not match.
 BANNED = re.compile(r"\b(durable points?|errands?|parcels?|rights|damage[ds]?|people's programs|rivals?|dearer|anew"
                     r"|(?:gave|gives?) way|(?:stood|stands?) still|he|his|him|himself)\b", re.I)
@@ -34,7 +35,8 @@ def offences(path, source):
 
 
 def test_no_literal_has_a_banned_word():
-    files = [file for folder in FOLDERS for file in (ROOT / folder).rglob("*.[ch]") if not file.stem.endswith("_test")]
+    files = [file for folder in FOLDERS for file in (ROOT / folder).rglob("*.[ch]")
+             if not file.stem.endswith("_test") and file not in FROZEN]
     assert len(files) > 400
     assert [found for file in files for found in offences(str(file.relative_to(ROOT)), file.read_text())] == []
 
