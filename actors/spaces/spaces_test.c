@@ -267,6 +267,10 @@ static enum err run_with(struct model *m, struct id space, const struct space_st
                                       .order_ms = m->world.now + 1};
         assert_int_equal(record_store(ctx.rows, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, state), OK);
         err = kind_op(&spaces_kind, (uint8_t)(SPACES_DO + op))->reduce(&ctx, in, &reply);
+        if (err == ERR_LIMIT_REACHED) {
+            assert_string_equal(ctx.limit_detail, op == BAN_PUT ? "A community can have at most 10000 bans"
+                                                                : "A community can have at most 100000 members");
+        }
         buf_free(&ctx.touched);
         reply_close(&reply);
         arena_close(&arena);
@@ -302,11 +306,7 @@ static void test_there_is_a_most_of_members_and_bans(void **state)
         STATE_SET(&counts, members, LIMIT_SPACE_MEMBERS - room);
         STATE_SET(&counts, bans, LIMIT_SPACE_BANS - room);
         assert_int_equal(run_with(m, id, &counts, MEMBER_JOIN, 1, &join), wanted);
-        assert_string_equal(m->world.replicas[0].limit_detail,
-                            room == 0 ? "A community can have at most 100000 members" : "");
         assert_int_equal(run_with(m, id, &counts, BAN_PUT, 0, &ban), wanted);
-        assert_string_equal(m->world.replicas[0].limit_detail,
-                            room == 0 ? "A community can have at most 10000 bans" : "");
     }
     world_close(&m->world);
     free(m);

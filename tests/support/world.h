@@ -11,7 +11,6 @@
 struct replica {
     struct model_rows rows;
     uint64_t index;
-    char limit_detail[256]; /* of the last command (context_limit) */
 };
 
 /* Partition 1, the only one. */
