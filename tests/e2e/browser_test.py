@@ -114,7 +114,7 @@ class Links(BrowserTest):
         page.click("button")
         page.sees("You have a new password")
         self.expect(self.node.client().post("/v1/auth/login", {"login": "ann", "password": "battery staple"}), 200)
-        for again, button in (("password=" + link, "Set password"), ("email=" + link, "Yes")):
+        for again, button in (("password=" + link, "Set password"), ("email=" + link, "Confirm email address")):
             page = self.page("http://127.0.0.1:%d/link#%s" % (self.node.port, again))
             page.sees(button)
             if again.startswith("password"):
