@@ -37,6 +37,7 @@
 #include "node/data/recovery.h"
 #include "node/data/rejoin.h"
 #include "node/data/repair.h"
+#include "node/data/scrub.h"
 #include "node/exec/alarms.h"
 #include "node/exec/balance.h"
 #include "node/exec/coalesced_commands.h"
@@ -486,6 +487,7 @@ static enum err start(struct node *node, struct waiting_room **room, char *why, 
     TRY(media_server_open(node));
     TRY(outside_open(node));
     node->backups = damaged ? NULL : backups_new(node);
+    scrub_open(node);
     for (unsigned w = 0; w < node->workers_len; w++) {
         ticks_start(&node->workers[w]);
         worker_start(&node->workers[w].worker);
@@ -684,6 +686,7 @@ static void free_node(struct node *node)
     router_free(node->router);
     tracer_free(node);
     availability_free(node);
+    scrub_free(node->scrub);
     metrics_close(node);
     buckets_free(node->rates);
     buckets_free(node->guesses);
@@ -734,6 +737,7 @@ void node_stop(struct node *node)
     for (unsigned p = 0; p < node->partitions_len; p++) {
         install_close_senders(&node->partitions[p]); /* they read the state */
     }
+    scrub_stop(node->scrub);
     file_rounds_end(node);
     backups_free(node->backups);
     enum err err = damage_any(node->damage) ? ERR_CORRUPT : OK;

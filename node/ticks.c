@@ -6,6 +6,7 @@
 #include "node/admin/traffic.h"
 #include "node/core/disk_reserve.h"
 #include "node/core/tracer.h"
+#include "node/data/scrub.h"
 #include "node/exec/alarms.h"
 #include "node/exec/compute.h"
 #include "node/exec/errands.h"
@@ -84,6 +85,7 @@ static void tend_node(struct node_worker *worker)
         statuses_tend(worker);
         look_at_disk(worker->node);
         file_rounds_tick(worker);
+        scrub_tick(worker);
         timekeeper_tend(worker);
         presence_tend(worker);
         availability_tend(worker);

@@ -111,12 +111,39 @@ static uint16_t get16(const uint8_t *at)
     return value;
 }
 
+static bool is_stopped(const struct walk *walk)
+{
+    return walk->file->visit->range != NULL && walk->file->visit->range->stop;
+}
+
+/* Compares a key of the tree with the first key of the range. Without a range, every key comes after it. */
+static int compare_with_range(const struct walk *walk, struct bytes key)
+{
+    const struct tree_range *range = walk->file->visit->range;
+    return range == NULL || range->from.len == 0 || walk->integer_keys ? 1 : bytes_cmp(key, range->from);
+}
+
+static ssize_t read_some(const struct file *file, uint8_t *out, size_t len, uint64_t at)
+{
+    const struct tree_range *range = file->visit->range;
+    struct bytes got;
+    if (range == NULL) {
+        return pread(file->fd, out, len, (off_t)at);
+    }
+    if (uncached_read(range->file, at, len, &got) != OK) {
+        return -1;
+    }
+    memcpy(out, got.ptr, got.len);
+    range->did_read(file->visit->ctx, got.len);
+    return (ssize_t)got.len;
+}
+
 /* Reads pages; false, with a fault told, when they are not all there. */
 static bool read_pages(struct walk *walk, uint64_t page, uint64_t count, uint8_t *out)
 {
     size_t done = 0, len = (size_t)count * PAGE;
     while (done < len) {
-        ssize_t n = pread(walk->file->fd, out + done, len - done, (off_t)(page * PAGE + done));
+        ssize_t n = read_some(walk->file, out + done, len - done, page * PAGE + done);
         if (n < 0 && errno == EINTR) {
             continue;
         }
@@ -238,7 +265,7 @@ static void branch_children(struct walk *walk, uint64_t page, const uint8_t *dat
 {
     struct node node, next;
     unsigned count = key_count(data);
-    for (unsigned i = 0; i < count; i++) {
+    for (unsigned i = 0; i < count && !is_stopped(walk); i++) {
         if (!node_at(data, i, &node) || (i + 1 < count && !node_at(data, i + 1, &next))) {
             fault(walk, "page %llu (branch): entry %u is not within the page", (unsigned long long)page, i);
             return;
@@ -253,7 +280,7 @@ static void branch_children(struct walk *walk, uint64_t page, const uint8_t *dat
         uint64_t child = get32(node.at) | (uint64_t)node.flags << 32;
         if (level == 0 && walk->file->tasks != NULL) {
             walk->file->tasks[walk->file->tasks_len++] = (struct task){child, low, high};
-        } else {
+        } else if (high.ptr == NULL || compare_with_range(walk, high) > 0) {
             walk_page(walk, child, level + 1, low, high);
         }
     }
@@ -266,7 +293,7 @@ static void leaf_rows(struct walk *walk, uint64_t page, const uint8_t *data, str
     struct node node;
     unsigned count = key_count(data);
     struct bytes low = from;
-    for (unsigned i = 0; i < count; i++) {
+    for (unsigned i = 0; i < count && !is_stopped(walk); i++) {
         if (!node_at(data, i, &node)) {
             fault(walk, "page %llu (leaf): entry %u is not within the page", (unsigned long long)page, i);
             continue;
@@ -279,15 +306,40 @@ static void leaf_rows(struct walk *walk, uint64_t page, const uint8_t *data, str
             continue;
         }
         low = key;
-        leaf_row(walk, page, data, &node, i);
+        if (compare_with_range(walk, key) >= 0) {
+            leaf_row(walk, page, data, &node, i);
+        }
     }
+}
+
+/* A walk of a range skips subtrees by their keys, so it checks a page's upper bound before it uses the page. */
+static bool ends_before(const struct walk *walk, const uint8_t *data, struct bytes before)
+{
+    struct node last;
+    return before.ptr == NULL ||
+           (node_at(data, key_count(data) - 1, &last) && compare(walk, bytes_of(last.key, last.key_len), before) < 0);
+}
+
+/* LMDB packs a page's nodes without gaps, each with an even size. So a page whose header has lost entries shows. */
+static bool is_filled(const uint8_t *data, bool leaf)
+{
+    struct node node;
+    uint64_t bytes = 0;
+    for (unsigned i = 0; i < key_count(data); i++) {
+        if (!node_at(data, i, &node)) {
+            return false;
+        }
+        uint64_t leaf_value = (node.flags & NODE_BIG) != 0 ? sizeof(uint64_t) : get32(node.at);
+        bytes += (NODE_HEAD + node.key_len + (leaf ? leaf_value : 0) + 1) / 2 * 2;
+    }
+    return bytes + get16(data + 14) == PAGE;
 }
 
 static void walk_page(struct walk *walk, uint64_t page, unsigned level, struct bytes from, struct bytes before)
 {
     bool leaf = level + 1 == walk->depth;
     const char *as = leaf ? "leaf" : "branch";
-    if (!claim(walk, page, 1, as)) {
+    if (is_stopped(walk) || !claim(walk, page, 1, as)) {
         return;
     }
     if (walk->levels[level] == NULL) {
@@ -302,6 +354,10 @@ static void walk_page(struct walk *walk, uint64_t page, unsigned level, struct b
                 upper <= PAGE && lower % 2 == 0 && key_count(data) >= 1;
     if (!good) {
         fault(walk, "page %llu (%s): its header is corrupt", (unsigned long long)page, as);
+        return;
+    }
+    if (walk->file->visit->range != NULL && !(is_filled(data, leaf) && ends_before(walk, data, before))) {
+        fault(walk, "page %llu (%s): its entries do not match its header or its parent", (unsigned long long)page, as);
         return;
     }
     if (leaf) {
@@ -429,7 +485,9 @@ static void walk_main(struct walk *walk)
     }
     free(file->tasks);
     file->tasks = NULL;
-    compare_counts(walk, db, "main");
+    if (file->visit->range == NULL || (file->visit->range->from.len == 0 && !is_stopped(walk))) {
+        compare_counts(walk, db, "main");
+    }
 }
 
 static void walk_free(struct walk *walk)
@@ -554,8 +612,10 @@ enum err tree_walk(const char *path, const struct tree_visit *visit, struct tree
     if (measure_file(&walk) && take_meta(&walk, visit->meta)) {
         walk_main(&walk);
         *out = (struct tree_stats){file.meta.txn, walk.pages, walk.seen.entries, file.pages * PAGE};
-        walk_free(&walk);
-        check_tail(&walk);
+        if (!is_stopped(&walk)) {
+            walk_free(&walk);
+            check_tail(&walk);
+        }
     }
     close_walk(&walk);
     free(file.used);

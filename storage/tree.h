@@ -12,10 +12,20 @@
 
 #include "node/base/bytes.h"
 #include "node/base/err.h"
+#include "storage/uncached.h"
 
 enum { TREE_PAGE_BYTES = 4096 };
 
 enum { TREE_THREADS_MAX = 8 };
+
+/* Limits a walk of one thread to a part of the keys, for a file that is being written. `meta` must be that of a pinned
+ * snapshot. A part cannot be compared with the tree's counts, so each page's entries must add up to its header. */
+struct tree_range {
+    struct bytes from;          /* the first key */
+    struct uncached_file *file; /* the pages are read from this one */
+    void (*did_read)(void *ctx, size_t bytes);
+    bool stop; /* a callback sets it to end the walk */
+};
 
 struct tree_visit {
     /* Empty, or the meta page to start from instead of the file's own two. */
@@ -27,6 +37,7 @@ struct tree_visit {
     void (*fault)(void *ctx, const char *text);
     void *ctx;
     atomic_uint_fast64_t *bytes_read; /* NULL, or a counter of progress */
+    struct tree_range *range;         /* NULL: the whole file */
 };
 
 struct tree_stats {

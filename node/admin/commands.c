@@ -2,6 +2,7 @@
 #include "node/admin/operator.h"
 #include "node/admin/operator_compact.h"
 #include "node/admin/operator_queue_compat.h"
+#include "node/admin/operator_scrub.h"
 #include "node/admin/operator_table.h"
 
 #define NODE (WITH(DATA) | WITH(URL) | WITH(TOKEN_FILE) | WITH(CA_FILE))
@@ -83,6 +84,10 @@ static const struct command commands[] = {
      "  a time. A single node is unavailable meanwhile. It needs free space for a copy of the remaining data.",
      SHOWN, operator_compact,
      .conflict = "cannot compact while a node is down, stopping or not ready; belfry nodes shows which"},
+    {"scrub", "", "verify a running node's state and files, and repair them from peers", "scrub --data /var/lib/belfry",
+     "Starts a pass, or joins the one under way, and waits for its result. The node keeps serving.\n"
+     "  The exit status is 1 if the pass found corruption, even if all of it was repaired.",
+     SHOWN, operator_scrub},
     {"drain", "NODE", "transfer a node's leaderships to the other nodes", "drain h2",
      "Use it before maintenance, for example. The node keeps serving requests.\n  " NODE_NAMES, SHOWN | WITH(OFF),
      operator_drain},

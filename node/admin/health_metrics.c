@@ -4,6 +4,7 @@
 
 #include "actors/versions.h"
 #include "node/admin/readiness.h"
+#include "node/admin/scrub_page.h"
 #include "node/core/metrics.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
@@ -74,5 +75,6 @@ void health_metrics(struct node *node, struct buf *out)
     write_checks(node, out);
     write_members(node, out);
     write_files(node, out);
+    scrub_metrics(node, out);
     write_machine(node, out);
 }

@@ -14,6 +14,7 @@
 #include "node/admin/logs_page.h"
 #include "node/admin/metrics_page.h"
 #include "node/admin/readiness.h"
+#include "node/admin/scrub_page.h"
 #include "node/admin/traffic.h"
 #include "node/api/html.h"
 #include "node/api/socket.h"
@@ -134,6 +135,11 @@ const struct page_route page_routes[] = {
     {"/v1/cluster/compaction", METHOD_POST, ROLE_ADMIN, compaction_start_page,
      "Restart this node and compact its state file; only while the other nodes are up", NULL, "compact_node",
      .out = compaction_fields, .success = 202, .also = 409},
+    {"/v1/cluster/scrub", METHOD_GET, ROLE_ADMIN, scrub_page, "The current and the last scrub pass of this node", NULL,
+     "get_scrub", .out = scrub_fields},
+    {"/v1/cluster/scrub", METHOD_POST, ROLE_ADMIN, scrub_start_page,
+     "Start a scrub pass on this node, unless one is under way", NULL, "start_scrub", .out = scrub_fields,
+     .success = 202},
     {"/v1/cluster/traffic", METHOD_GET, ROLE_ADMIN, traffic_page,
      "Get each node's throughput, latency and errors for the last hour", NULL, "get_traffic", .in = traffic_in_fields,
      .out = traffic_out_fields},

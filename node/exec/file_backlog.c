@@ -141,6 +141,11 @@ void file_backlog_add_changed(struct file_backlog *backlog, struct id file)
     }
 }
 
+bool file_backlog_has(const struct file_backlog *backlog, struct id file)
+{
+    return map_find(&backlog->entries, map_hash(id_bytes(&file)), &file) != NULL;
+}
+
 void file_backlog_mark_overdue(struct file_backlog *backlog, int64_t until_ms)
 {
     size_t at = 0;

@@ -15,6 +15,7 @@ void file_backlog_free(struct file_backlog *backlog);
 void file_backlog_add_missing(struct file_backlog *backlog, struct id file);
 /* Verifies the file's digests, or erases its bytes if it has no row. */
 void file_backlog_add_changed(struct file_backlog *backlog, struct id file);
+bool file_backlog_has(const struct file_backlog *backlog, struct id file);
 /* Starts what is due, and logs new losses. Call it after adding, and every 100 ms. It renews the worker's snapshot. */
 void file_backlog_run(struct file_backlog *backlog);
 /* Files that were found missing up to that time count as overdue until they are stored, deleted or lost. */

@@ -362,6 +362,21 @@ void file_rounds_restart(struct node *node)
     atomic_store(&node->file_rounds->anew, true);
 }
 
+enum file_copy file_rounds_copy(struct node *node, struct id file, uint64_t shown_seq)
+{
+    const struct file_rounds *rounds = node->file_rounds;
+    if (file_backlog_has(rounds->backlog, file)) {
+        return FILE_COPY_PENDING;
+    }
+    bool has_caught_up = rounds->phase >= PHASE_FETCH && !atomic_load(&rounds->anew) && rounds->seen >= shown_seq;
+    return has_caught_up ? FILE_COPY_SETTLED : FILE_COPY_UNKNOWN;
+}
+
+void file_rounds_refetch(struct node *node, struct id file)
+{
+    file_backlog_add_missing(node->file_rounds->backlog, file);
+}
+
 enum err file_rounds_open(struct node *node)
 {
     struct file_rounds *rounds = mem_zalloc(sizeof *rounds);

@@ -24,4 +24,14 @@ void file_rounds_stop(struct node_worker *worker);
 /* Another state took the place of a partition's. Any thread. */
 void file_rounds_restart(struct node *node);
 
+enum file_copy {
+    FILE_COPY_UNKNOWN, /* the node is still catching up */
+    FILE_COPY_PENDING, /* it is to be fetched, verified or erased, or it is lost */
+    FILE_COPY_SETTLED  /* the disk should hold it */
+};
+/* Returns the state of this node's copy of a finished upload whose row was read at that shown_seq. First worker. */
+enum file_copy file_rounds_copy(struct node *node, struct id file, uint64_t shown_seq);
+/* Has the parts of the file that fail their digests fetched from other nodes. First worker. */
+void file_rounds_refetch(struct node *node, struct id file);
+
 #endif

@@ -58,6 +58,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found corrupt data."
           description: "docs/operations/corruption.md."
+      - alert: BelfryScrubFoundCorruption
+        expr: "increase(belfry_scrub_corrupt_total[6h]) > 0"
+        for: 0s
+        labels: {severity: warn}
+        annotations:
+          summary: "The scrub on {{ $labels.instance }} found a corrupt {{ $labels.kind }}."
+          description: "Check this node's disk and memory, even if the data was repaired. See docs/operations/scrub.md."
+      - alert: BelfryScrubOverdue
+        expr: "time() - (belfry_scrub_due_seconds > 0) > 7 * 86400"
+        for: 1h
+        labels: {severity: warn}
+        annotations:
+          summary: "The scrub on {{ $labels.instance }} has not finished a pass that was due a week ago."
+          description: "Search the node's log for scrub, or raise --scrub-rate-mib. See docs/operations/scrub.md."
       - alert: BelfryBehind
         expr: "max by (instance) (belfry_partition_behind_seconds) > 30"
         for: 1m

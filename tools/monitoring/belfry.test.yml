@@ -61,6 +61,14 @@ tests:
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [
           {labels: '{alertname="BelfryNoFailureTolerated"}', value: 1}, {labels: '{alertname="BelfryFileCopiesMissing"}', value: 1},
           {labels: '{alertname="BelfryFilesLost"}', value: 1}]}
+  - name: the scrub finds a corrupt file on one node; an old finding on another one is no news
+    interval: 2m
+    input_series:
+      - {series: 'belfry_scrub_corrupt_total{instance="a", kind="file"}', values: '2x10 3x10'}
+      - {series: 'belfry_scrub_corrupt_total{instance="b", kind="file"}', values: '2x20'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [
+          {labels: '{alertname="BelfryScrubFoundCorruption", instance="a"}', value: 1}]}
   - name: commits, reads and hashes are slow; signing in may be
     interval: 10s
     input_series:
