@@ -97,7 +97,7 @@ class Jumps(ClusterTest):
 
     def test_an_operator_is_told_and_decides(self):
         node = self.shared.nodes[0]
-        self.assertNotIn("off", self.operator(node, "status"))
+        self.assertNotIn("skew", self.operator(node, "status"))
         node.jump(HOUR)
         says = self.shared.wait("it says whose clock is off", lambda: "3600.0 s ahead; correct them" in self.shared.get(1, "/readyz?verbose")[1] and self.shared.get(1, "/readyz?verbose"))
         self.assertEqual(says[0], 200)

@@ -94,6 +94,25 @@ def test_a_malformed_id_is_still_not_found(ada):
     assert ada.get("/v1/reminders/" + "x" * 300).status == 404
 
 
+def test_idempotency_keys(node):
+    bob = node.signup("bob")
+    connections, each = 50, 200
+
+    def create(key):
+        return encode(bob, "POST", "/v1/reminders", {**JSON, "Idempotency-Key": key}, b'{"title":"t"}')
+    with contextlib.ExitStack() as stack:
+        pipelines = [stack.enter_context(socket.create_connection(("127.0.0.1", node.port), timeout=60 * SLOW))
+                     for _ in range(connections)]
+        for number, pipeline in enumerate(pipelines):
+            last = encode(bob, "GET", "/livez", {"Connection": "close"}, b"")
+            pipeline.sendall(b"".join(create(f"{number}-{i}") for i in range(each)) + last)
+        for pipeline in pipelines:
+            with pipeline.makefile("rb") as responses:
+                assert responses.read().count(b"HTTP/1.1 201 ") == each
+    status, code, detail = refusal(bob, create("one more"))
+    assert (status, code) == (422, "limit_reached") and "at most 10000 Idempotency-Keys in 24 hours" in detail
+
+
 def test_request_rate():
     node = Node("--partitions", "2", "--limits", "read=2/3600").start()
     try:
