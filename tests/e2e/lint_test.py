@@ -170,7 +170,8 @@ def test_an_unjustified_exemption_fails_and_exempts_nothing(repo, entry, message
 
 def test_rules_limit_functions_but_not_files_and_reject_registry_hosts(repo):
     host = ".".join(["npmjs", "org"])
-    repo.write("docs/architecture.md", "")
+    repo.write("docs/internals/architecture.md", "")
+    repo.write("docs/internals/write-path.md", "")
     repo.write("node/console/web/words.js", "\n" * 1000)
     repo.write("node/long_file.c", "\n" * 1000)
     repo.write("node/long_function.c", "void f(void)\n{\n" + "\n" * 80 + "}\n")
