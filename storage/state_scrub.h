@@ -2,7 +2,8 @@
  *
  * A slice reads the pages without LMDB (tree.h), which would crash on some corrupt ones, and past the page cache. It
  * verifies the tree's structure and each row's checksum. It compares row counts and set hash with the metadata of each
- * partition that lies within the slice; those of different snapshots cannot be compared. Any thread. */
+ * partition that lies within the slice; those of different snapshots cannot be compared. Likewise it finds a page that
+ * is used twice only if it meets both uses. Any thread. */
 #ifndef BELFRY_STORAGE_STATE_SCRUB_H
 #define BELFRY_STORAGE_STATE_SCRUB_H
 

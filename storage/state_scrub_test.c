@@ -154,6 +154,17 @@ static uint64_t choose_bit(struct fixture *fixture, uint64_t pages)
     return page * 8 + below(random, (uint64_t)(where == 1 ? HEADER : PAGE) * 8);
 }
 
+/* An overflow run may be longer than its value. So a raised length shows only as pages that are used twice, and only a
+ * walk of the whole tree is sure to see both uses. */
+static bool is_in_overflow_length(const struct fixture *fixture, uint64_t bit)
+{
+    enum { FLAGS_AT = 10, LENGTH_AT = 12, OVERFLOW = 4 };
+    uint64_t at = bit / 8 % PAGE;
+    uint16_t flags;
+    assert_int_equal(pread(fixture->fd, &flags, sizeof flags, (off_t)(bit / 8 - at + FLAGS_AT)), sizeof flags);
+    return flags == OVERFLOW && at >= LENGTH_AT && at < LENGTH_AT + sizeof(uint32_t);
+}
+
 static void test_slices_find_each_flipped_bit_that_a_start_finds(void **arg)
 {
     struct fixture *fixture = *arg;
@@ -164,7 +175,7 @@ static void test_slices_find_each_flipped_bit_that_a_start_finds(void **arg)
     for (int i = 0; i < runs; i++) {
         uint64_t bit = choose_bit(fixture, stats.file_bytes / PAGE);
         flip(fixture, bit);
-        if (start_finds_a_fault(fixture, &unused)) {
+        if (!is_in_overflow_length(fixture, bit) && start_finds_a_fault(fixture, &unused)) {
             found++;
             if (scrub(fixture, 20).slice.fault[0] == 0) {
                 fail_msg("bit %u of page %u was overlooked", (unsigned)(bit % (PAGE * 8)), (unsigned)(bit / PAGE / 8));
