@@ -142,6 +142,7 @@ target_link_options(belfry_replay PRIVATE LINKER:--wrap=field_pack,--wrap=field_
 target_link_libraries(belfry_replay PRIVATE belfry_core)
 
 include(tests/hooks/hooks.cmake)
+include(tests/planted/planted.cmake)
 
 # Tests and benchmarks are built by the target `all`, not by `belfry`.
 enable_testing()

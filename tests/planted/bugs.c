@@ -1,0 +1,140 @@
+/* Bugs that the chaos drill must find. The linker puts these functions around the product's, only in the target
+ * belfry_planted; BELFRY_PLANTED_BUG names the one that is active. */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "actors/events/relay.h"
+#include "node/base/endian.h"
+#include "node/data/backup_cut.h"
+#include "node/data/restore_epoch.h"
+#include "node/exec/file_backlog.h"
+#include "node/exec/file_jobs.h"
+#include "node/exec/read.h"
+#include "node/partition/forward.h"
+#include "node/start.h"
+#include "storage/state_space.h"
+#include "tests/hooks/hooks.h"
+
+HOOK(fdatasync);
+HOOK(read_begin);
+HOOK(forward_answered);
+HOOK(file_jobs_start);
+HOOK(file_backlog_add_missing);
+HOOK(file_backlog_add_changed);
+HOOK(relay_deliver_reduce);
+HOOK(backup_cut_find);
+HOOK(restore_epoch_begin);
+HOOK(state_reusable_bytes);
+HOOK(node_start);
+
+static bool is_planted(const char *bug)
+{
+    const char *chosen = getenv("BELFRY_PLANTED_BUG");
+    return chosen != NULL && strcmp(chosen, bug) == 0;
+}
+
+static bool is_log_segment(int fd)
+{
+    char link[64], path[PATH_MAX] = {0};
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/log/") != NULL;
+}
+
+int hooked_fdatasync(int fd)
+{
+    return is_planted("ack-before-fsync") && is_log_segment(fd) ? 0 : real_fdatasync(fd);
+}
+
+/* A node that has led a partition reads its own state until it hears of another leader. */
+bool hooked_read_begin(struct read *read, struct node_worker *worker, struct arena *arena)
+{
+    static atomic_bool has_led[ID_PARTITION_MAX + 1];
+    if (is_planted("read-from-deposed-leader") && read->first == read->last) {
+        const struct partition *partition = &worker->node->partitions[read->first];
+        if (atomic_load(&partition->leader_replica) != 0) {
+            has_led[read->first] = atomic_load(&partition->leader);
+        } else if (has_led[read->first]) {
+            return true;
+        }
+    }
+    return real_read_begin(read, worker, arena);
+}
+
+bool hooked_forward_answered(const struct node_worker *worker, unsigned partition, uint64_t number, uint64_t *out_index)
+{
+    if (is_planted("read-from-follower")) {
+        *out_index = 0;
+        return true;
+    }
+    return real_forward_answered(worker, partition, number, out_index);
+}
+
+/* Peers confirm a part without storing it. */
+struct file_job *hooked_file_jobs_start(const struct file_job *what)
+{
+    struct file_job job = *what;
+    if (is_planted("file-on-one-node") && job.work == FILE_WRITE && job.origin != 0) {
+        job.work = FILE_ERASE;
+    }
+    return real_file_jobs_start(&job);
+}
+
+static bool fetches_files(void)
+{
+    return !is_planted("file-on-one-node") && !is_planted("ready-without-files");
+}
+
+void hooked_file_backlog_add_missing(struct file_backlog *backlog, struct id file)
+{
+    if (fetches_files()) {
+        real_file_backlog_add_missing(backlog, file);
+    }
+}
+
+void hooked_file_backlog_add_changed(struct file_backlog *backlog, struct id file)
+{
+    if (fetches_files()) {
+        real_file_backlog_add_changed(backlog, file);
+    }
+}
+
+/* The target forgets what it has taken, and gets the same batch again. */
+enum err hooked_relay_deliver_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    if (is_planted("outbox-delivered-twice")) {
+        uint8_t source[2];
+        put_be(source, sizeof source, (uint64_t)((const struct relay_deliver *)in)->source);
+        TRY(real_relay_deliver_reduce(ctx, in, reply));
+        TRY(rows_del(ctx->rows, TABLE_INBOX, bytes_of(source, sizeof source)));
+    }
+    return real_relay_deliver_reduce(ctx, in, reply);
+}
+
+struct backup_cut hooked_backup_cut_find(const char *data, cut_post *post, struct state *state, unsigned partitions)
+{
+    return is_planted("backup-without-cut") ? (struct backup_cut){0}
+                                            : real_backup_cut_find(data, post, state, partitions);
+}
+
+enum err hooked_restore_epoch_begin(struct state *state, unsigned partitions, int64_t age_ms)
+{
+    return is_planted("restore-reuses-ids") ? OK : real_restore_epoch_begin(state, partitions, age_ms);
+}
+
+uint64_t hooked_state_reusable_bytes(struct state *state, uint64_t limit_bytes)
+{
+    return is_planted("free-pages-do-not-count") ? 0 : real_state_reusable_bytes(state, limit_bytes);
+}
+
+enum err hooked_node_start(const struct config *config, struct log *log, struct node **out, char *out_why,
+                           size_t why_cap)
+{
+    static struct config changed;
+    changed = *config;
+    if (is_planted("voters-never-replaced")) {
+        changed.replace_after_s = INT32_MAX;
+    }
+    return real_node_start(&changed, log, out, out_why, why_cap);
+}

@@ -1,0 +1,143 @@
+"""Faults that happen to a cluster. Each one ends with its cause removed."""
+import contextlib
+import http.client
+import signal
+import time
+
+from chaos import network
+from chaos.disk import MIB
+from chaos.lab import Unavailable
+from chaos.machine import Machine
+from chaos.stage import Stage
+from harness import WaitTimeout, wait
+
+DISK_RESERVE = 64 * MIB  # the default of --disk-reserve-mib
+REPLACE_AFTER_S = 4
+
+
+def names(machines: list[Machine]) -> str:
+    return ", ".join(machine.name for machine in machines)
+
+
+def minority(stage: Stage) -> list[Machine]:
+    """Voters that the cluster can do without, among them the one that leads the most partitions."""
+    first, *others = stage.lab.voters()
+    return [first, *stage.chance.sample(others, stage.chance.randrange(len(others) // 2))]
+
+
+def hold(stage: Stage, victims: list[Machine]) -> None:
+    """The other nodes must take writes meanwhile."""
+    stage.lab.wait_writable(next(member for member in stage.lab.members if member not in victims))
+    time.sleep(stage.chance.uniform(1.5, 2.5))
+
+
+def kill(stage: Stage) -> None:
+    """kill -9 of a minority, and a restart"""
+    victims = minority(stage)
+    stage.did(f"killed {names(victims)}")
+    for victim in victims:
+        victim.kill()
+    hold(stage, victims)
+    stage.lab.start(*victims)
+
+
+def pause(stage: Stage) -> None:
+    """SIGSTOP for a minority"""
+    victims = minority(stage)
+    stage.did(f"paused {names(victims)}")
+    for victim in victims:
+        victim.halt()
+    hold(stage, victims)
+    for victim in victims:
+        victim.go_on()
+
+
+def partition(stage: Stage) -> None:
+    """a minority is cut off from its peers; clients still reach it"""
+    victims = minority(stage)
+    others = [member for member in stage.lab.members if member not in victims]
+    stage.did(f"cut off {names(victims)}")
+    for side, far in ((victims, others), (others, victims)):
+        for machine in side:
+            network.block(machine.name, (peer.host for peer in far))
+    hold(stage, victims)
+    for member in stage.lab.members:
+        network.unblock(member.name)
+
+
+def clock(stage: Stage) -> None:
+    """wall clocks of a minority jump by up to an hour"""
+    victims = minority(stage)
+    for victim in victims:
+        ahead_ms = int(stage.chance.choice((-1, 1)) * 3600_000 ** stage.chance.uniform(0.5, 1))
+        stage.did(f"moved the clock of {victim.name} by {ahead_ms / 1000:+.0f} s")
+        victim.set_clock(ahead_ms)
+    hold(stage, [])
+    for victim in victims:
+        victim.set_clock(0)
+
+
+def power(stage: Stage) -> None:
+    """all nodes lose power, and with it all that they have not synced"""
+    members = stage.lab.members
+    stage.did(f"cut the power of all {len(members)} nodes")
+    for member in members:
+        member.send_signal(signal.SIGSTOP)  # no node sees the I/O errors that follow
+    for member in members:
+        member.disk.lose_power()
+    for member in members:
+        member.kill()
+        member.disk.regain_power()
+    stage.lab.reboot()
+    stage.lab.start(*stage.chance.sample(members, len(members)))
+
+
+def lose(stage: Stage) -> None:
+    """up to three voters are lost, one at a time; they return in the end"""
+    lab, lost = stage.lab, []
+    voters = len(lab.voters())
+    for _ in range(min(3, (len(lab.members) - 1) // 2)):
+        lost.append(stage.chance.choice(lab.voters()))
+        stage.did(f"lost {lost[-1].name}")
+        lost[-1].kill()
+        lab.wait_writable(lab.running()[0])
+        if len(lab.running()) >= voters:
+            with contextlib.suppress(WaitTimeout):  # without a replacement, the next loss stops the cluster
+                wait("a learner votes", lambda: len(lab.voters()) == voters, 5 * REPLACE_AFTER_S, 0.3)
+    lab.start(*lost)
+
+
+def full_disk(stage: Stage) -> None:
+    """another program takes all free space of one node"""
+    victim = stage.chance.choice(stage.lab.voters())
+    stage.did(f"filled the disk of {victim.name}")
+    victim.disk.fill(leave=0)
+    time.sleep(stage.chance.uniform(2, 3))
+    victim.disk.free()
+
+
+def full_cluster(stage: Stage) -> None:
+    """messages fill all disks; a user signs in and deletes them"""
+    lab, topic = stage.lab, "/v1/topics/drill-ballast"
+    entry = stage.chance.choice(lab.members)
+    client = lab.wait("the operator signs in", lambda: lab.sign_in(entry))
+
+    def status(method: str, path: str, body: object = None) -> int:
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            return client.request(method, path, body).status
+        return 0
+    lab.wait("a topic is created", lambda: status("PUT", topic, {}) in (200, 201))
+    for member in lab.members:
+        member.disk.fill(leave=DISK_RESERVE + 24 * MIB)
+    batch = {"messages": [{"body": "x" * (60 << 10)}] * 8}
+    lab.wait("the disks are full", lambda: status("POST", topic + "/messages", batch) == 507)
+    stage.did("published until the disks were full")
+    try:
+        client = lab.wait("a user signs in on a full disk", lambda: lab.sign_in(entry), 15)
+        lab.wait("the topic is deleted", lambda: status("DELETE", topic) in (202, 204, 404))
+        stage.did("deleted the topic")
+        lab.wait_writable(entry)
+    except Unavailable as error:
+        raise Unavailable(f"the disks stay full: {error}") from None
+    for member in lab.members:
+        member.disk.free()

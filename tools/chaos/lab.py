@@ -1,0 +1,138 @@
+"""The cluster under test, and what an operator can see of it."""
+import contextlib
+import http.client
+import json
+import uuid
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import TypeVar
+
+from chaos import network
+from chaos.machine import CommandFailed, Machine
+from chaos.system import run
+from harness import Client, Endpoint, WaitTimeout, wait
+
+T = TypeVar("T")
+OPERATOR = {"username": "drill-operator", "email": "drill-operator@example.org", "password": "correct horse"}
+RECOVERY_S = 60
+
+
+class Unavailable(Exception):
+    """The cluster did not recover by itself."""
+
+
+class Lab:
+    def __init__(self, folder: Path, binary: str, flags: Sequence[str], wall_shim: Path) -> None:
+        self.folder, self.binary, self.wall_shim = folder, binary, wall_shim
+        self.members: list[Machine] = []
+        self.guests: list[Machine] = []  # clients reach them, but they are no members
+        self.machines: list[Machine] = []
+        (folder / "memory").mkdir()
+        run("mount", "-t", "tmpfs", "tmpfs", folder / "memory")
+        self.secret, self.backup_key, self.boot_id = (folder / "memory" / name for name in ("secret", "key", "boot"))
+        for key in (self.secret, self.backup_key):
+            run(binary, "secret", key)
+        self.flags = ["--secret-file", str(self.secret), *flags]
+        self.reboot()
+        run("mount", "--bind", self.boot_id, "/proc/sys/kernel/random/boot_id")
+        network.create()
+
+    def found(self, count: int) -> None:
+        self.members = [self.new_machine() for _ in range(count)]
+        self.start(*self.members)
+        self.members[0].signup(OPERATOR["username"], OPERATOR["password"]).close()
+
+    def close(self) -> None:
+        for machine in self.machines:
+            if machine.is_running():
+                machine.kill()
+        run("umount", "--lazy", self.folder / "memory")
+
+    # ---- acting ----
+
+    def new_machine(self) -> Machine:
+        self.machines.append(Machine(len(self.machines) + 1, self.folder, self.binary, self.wall_shim))
+        return self.machines[-1]
+
+    def reboot(self) -> None:
+        """The nodes see another boot id from now on."""
+        self.boot_id.write_text(f"{uuid.uuid4()}\n")
+
+    def launch(self, machine: Machine) -> None:
+        machine.flags = [*self.flags, "--join", ",".join(member.peer_listen for member in self.members)]
+        machine.launch()
+
+    def start(self, *machines: Machine) -> None:
+        for machine in machines:
+            self.launch(machine)
+        self.wait_ready(*machines)
+
+    # ---- looking ----
+
+    def endpoints(self) -> list[Endpoint]:
+        return [*self.members, *self.guests]
+
+    def running(self) -> list[Machine]:
+        return [member for member in self.members if member.is_running()]
+
+    def roles(self, asked: Machine) -> dict[str, str]:
+        """The role of each member, by peer address, as one node sees it. Empty if it does not respond."""
+        with contextlib.suppress(CommandFailed):
+            nodes = json.loads(asked.command("nodes", "-o", "json"))["nodes"]
+            return {node.get("address"): node["role"] for node in nodes}
+        return {}
+
+    def voters(self) -> list[Machine]:
+        """The running voters, those that lead the most partitions first."""
+        running = self.running()
+        roles = self.roles(running[0])
+        voters = [member for member in running if roles.get(member.peer_listen) == "voter"]
+        return sorted(voters, key=lambda voter: -len(voter.leads()))
+
+    def sign_in(self, machine: Machine) -> Client | None:
+        with contextlib.closing(machine.client()) as client, contextlib.suppress(OSError, http.client.HTTPException):
+            response = client.post("/v1/auth/login", {"login": OPERATOR["username"], "password": OPERATOR["password"]})
+            if response.status == 200:
+                return machine.client(response.json["access_token"])
+        return None
+
+    def takes_writes(self, machine: Machine) -> bool:
+        client = self.sign_in(machine)
+        if client:
+            with contextlib.closing(client), contextlib.suppress(OSError, http.client.HTTPException):
+                return client.post("/v1/reminders", {"title": "probe"}).status == 201
+        return False
+
+    # ---- waiting ----
+
+    def wait(self, what: str, condition: Callable[[], T | None], timeout: float = RECOVERY_S) -> T:
+        try:
+            return wait(what, condition, timeout, 0.1)
+        except WaitTimeout as timeout_error:
+            states = (f"{member.name} {' '.join(member.probe('/readyz')[1].split())[:200] or 'does not respond'}"
+                      for member in self.members if not member.is_ready())
+            raise Unavailable("; ".join([str(timeout_error), *states])) from None
+
+    def wait_ready(self, *machines: Machine) -> None:
+        def is_ready(machine: Machine) -> bool:
+            if not machine.is_running():
+                raise Unavailable(f"{machine.name} has exited: {machine.log_tail()[-600:]}")
+            return machine.is_ready()
+        for machine in machines:
+            self.wait(f"{machine.name} is ready", lambda: is_ready(machine))
+
+    def wait_writable(self, machine: Machine) -> None:
+        self.wait(f"{machine.name} takes writes", lambda: self.takes_writes(machine), RECOVERY_S / 2)
+
+    def wait_healthy(self) -> None:
+        """All members are ready, no other node is listed, and the cluster has all its voters."""
+        count = len(self.members)
+        voters = 5 if count >= 5 else 3
+
+        def is_complete() -> bool:
+            roles = self.roles(self.members[0])
+            return (set(roles) == {member.peer_listen for member in self.members}
+                    and list(roles.values()).count("voter") == voters)
+        self.wait_ready(*self.members)
+        self.wait(f"the cluster has {count} members and {voters} voters", is_complete)
+        self.wait_writable(self.members[0])

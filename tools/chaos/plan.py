@@ -1,0 +1,27 @@
+"""The kinds of faults, and their order for a seed."""
+import random
+from collections.abc import Callable, Sequence
+
+from chaos import failures, operations
+from chaos.stage import Stage
+
+FAULTS: dict[str, Callable[[Stage], None]] = {
+    fault.__name__.replace("_", "-"): fault for fault in (
+        failures.kill, failures.pause, failures.partition, failures.clock, failures.power, failures.lose,
+        failures.full_disk, failures.full_cluster, operations.replace, operations.grow, operations.shrink,
+        operations.restore, operations.upgrade, operations.clone)}
+SURVIVED_BY_OLD_RELEASE = ("kill", "pause", "partition", "clock", "power")
+
+
+def draw(seed: int, kinds: Sequence[str], count: int) -> list[str]:
+    """No kind repeats before all have occurred. An upgrade comes once, before any fault that 0.1.0 fails on."""
+    chance, plan = random.Random(seed), list[str]()
+    while len(plan) < count and kinds:
+        plan += chance.sample(kinds, len(kinds))
+        kinds = [kind for kind in kinds if kind != "upgrade"]
+    del plan[count:]
+    if "upgrade" in plan:
+        place = next(at for at, kind in enumerate(plan) if kind not in SURVIVED_BY_OLD_RELEASE)
+        plan.remove("upgrade")
+        plan.insert(place, "upgrade")
+    return plan

@@ -1,0 +1,88 @@
+"""One run: a new cluster under load, the faults of a seed, and a check of all data after each."""
+import os
+import random
+import time
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+from chaos import network, plan
+from chaos.failures import REPLACE_AFTER_S
+from chaos.lab import Lab, Unavailable
+from chaos.machine import CommandFailed
+from chaos.result import Problem, Result, Second, Step, percentile_ms
+from chaos.stage import Stage
+from chaos.system import run
+from chaos.traffic import SERVER_FLAGS, Sample, Traffic
+from harness import WaitTimeout
+
+WARM_UP_S = 1.5  # of load before each fault
+
+
+def node_flags(nodes: int, more: Sequence[str]) -> list[str]:
+    """Small nodes, since all share one machine."""
+    return [*SERVER_FLAGS, "--workers", "1", "--partitions", "4", "--log-segment-mib", "4",
+            "--election-timeout-ms", "1000" if nodes > 5 else "400", "--heartbeat-ms", "100", *more]
+
+
+class Run:
+    def __init__(self, seed: int, nodes: int, faults: Sequence[str], binary: str, first_binary: str,
+                 flags: Sequence[str], folder: Path, wall_shim: Path) -> None:
+        os.environ["BELFRY_REPLACE_AFTER_S"] = str(REPLACE_AFTER_S)  # 0.1.0 would refuse the flag
+        self.faults, self.binary = faults, binary
+        self.result = Result(seed, nodes, run(binary, "version").strip())
+        self.lab = Lab(folder, first_binary, node_flags(nodes, flags), wall_shim)
+        self.traffic = Traffic(self.lab.endpoints, seed, network.DRILL_ADDRESS)
+        self.began = time.monotonic()
+
+    def now(self) -> float:
+        return round(time.monotonic() - self.began, 2)
+
+    def execute(self, on_step: Callable[[Step], None], fail_fast: bool) -> Result:
+        try:
+            self.lab.found(self.result.nodes)
+            self.lab.wait_healthy()
+            self.traffic.setup()
+            self.began = time.monotonic()
+            for number, fault in enumerate(self.faults):
+                step = self.step(number, fault)
+                self.result.steps.append(step)
+                on_step(step)
+                if any(fail_fast or problem.category == "unavailable" for problem in step.problems):
+                    break
+        finally:
+            self.traffic.close()
+            self.lab.close()
+        self.summarize(self.traffic.samples)
+        return self.result
+
+    def step(self, number: int, fault: str) -> Step:
+        stage = Stage(self.lab, self.traffic, random.Random(f"{self.result.seed} {number}"), self.binary)
+        self.traffic.resume()
+        time.sleep(WARM_UP_S)
+        step = Step(fault, self.now(), actions=stage.actions)
+        try:
+            try:
+                plan.FAULTS[fault](stage)
+                self.lab.wait_healthy()
+            finally:
+                step.recovered = self.now()
+                self.traffic.pause()
+            stage.findings += self.traffic.verify(stage.restored)
+        except (Unavailable, CommandFailed, WaitTimeout) as error:
+            step.problems.append(Problem("unavailable", "cluster", str(error)))
+        step.problems += [Problem(found.category, found.kind, found.detail) for found in stage.findings]
+        step.checked = self.now()
+        return step
+
+    def summarize(self, samples: list[Sample]) -> None:
+        by_second: list[list[Sample]] = [[] for _ in range(int(self.result.steps[-1].checked) + 1)]
+        for sample in samples:
+            if 0 <= sample.at - self.began < len(by_second):
+                by_second[int(sample.at - self.began)].append(sample)
+        for second in by_second:
+            latencies = [sample.latency for sample in second if sample.ok]
+            self.result.seconds.append(Second(len(latencies), len(second) - len(latencies),
+                                              percentile_ms(latencies, 0.5), percentile_ms(latencies, 0.99)))
+        latencies = [sample.latency for second in by_second for sample in second if sample.ok]
+        self.result.p50_ms, self.result.p99_ms = percentile_ms(latencies, 0.5), percentile_ms(latencies, 0.99)
+        self.result.acknowledged = dict(sorted(self.traffic.acknowledged.items()))
