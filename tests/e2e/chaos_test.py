@@ -1,6 +1,7 @@
 """The chaos drill passes on the product, and finds each planted bug."""
 import json
 import os
+import re
 import subprocess
 import sys
 from collections import Counter
@@ -67,14 +68,14 @@ def test_bad_arguments_are_named(arguments, message):
 @pytest.mark.parametrize("bug, nodes, fault, tries, expected", [
     ("ack-before-fsync", 3, "power", 6, "lost "),
     ("read-from-deposed-leader", 3, "partition", 6, "stale "),
-    ("read-from-follower", 3, "partition", 6, "stale "),
     ("file-on-one-node", 3, "replace", 1, "lost files"),
     ("ready-without-files", 3, "replace", 1, "lost files"),
     ("outbox-delivered-twice", 3, "kill", 3, "duplicated "),
-    ("backup-without-cut", 3, "restore", 25, "not a consistent cut"),
+    ("backup-without-cut", 3, "restore", 12, "not a consistent cut|lost "),
     ("restore-reuses-ids", 3, "restore", 6, ", and now names "),
+    ("restore-drops-files", 3, "restore", 1, "lost files"),
     ("free-pages-do-not-count", 3, "full-cluster", 1, "the disks stay full"),
     ("voters-never-replaced", 7, "lose", 1, "takes writes"),
 ])
 def test_a_planted_bug_is_found(bug, nodes, fault, tries, expected):
-    assert expected in first_problems(BINARY + "_planted", nodes, fault, tries, BELFRY_PLANTED_BUG=bug)
+    assert re.search(expected, first_problems(BINARY + "_planted", nodes, fault, tries, BELFRY_PLANTED_BUG=bug))

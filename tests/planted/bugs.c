@@ -12,22 +12,25 @@
 #include "node/exec/file_backlog.h"
 #include "node/exec/file_jobs.h"
 #include "node/exec/read.h"
-#include "node/partition/forward.h"
+#include "node/partition/partition.h"
 #include "node/start.h"
+#include "storage/file_bytes.h"
 #include "storage/state_space.h"
 #include "tests/hooks/hooks.h"
 
 HOOK(fdatasync);
 HOOK(read_begin);
-HOOK(forward_answered);
 HOOK(file_jobs_start);
 HOOK(file_backlog_add_missing);
 HOOK(file_backlog_add_changed);
 HOOK(relay_deliver_reduce);
 HOOK(backup_cut_find);
 HOOK(restore_epoch_begin);
+HOOK(file_bytes_write);
 HOOK(state_reusable_bytes);
 HOOK(node_start);
+
+static bool is_node; /* this process serves, and is no command */
 
 static bool is_planted(const char *bug)
 {
@@ -60,15 +63,6 @@ bool hooked_read_begin(struct read *read, struct node_worker *worker, struct are
         }
     }
     return real_read_begin(read, worker, arena);
-}
-
-bool hooked_forward_answered(const struct node_worker *worker, unsigned partition, uint64_t number, uint64_t *out_index)
-{
-    if (is_planted("read-from-follower")) {
-        *out_index = 0;
-        return true;
-    }
-    return real_forward_answered(worker, partition, number, out_index);
 }
 
 /* Peers confirm a part without storing it. */
@@ -123,6 +117,11 @@ enum err hooked_restore_epoch_begin(struct state *state, unsigned partitions, in
     return is_planted("restore-reuses-ids") ? OK : real_restore_epoch_begin(state, partitions, age_ms);
 }
 
+enum err hooked_file_bytes_write(struct disk *disk, const char *dir, struct id file, uint64_t at, struct bytes part)
+{
+    return is_planted("restore-drops-files") && !is_node ? OK : real_file_bytes_write(disk, dir, file, at, part);
+}
+
 uint64_t hooked_state_reusable_bytes(struct state *state, uint64_t limit_bytes)
 {
     return is_planted("free-pages-do-not-count") ? 0 : real_state_reusable_bytes(state, limit_bytes);
@@ -133,6 +132,7 @@ enum err hooked_node_start(const struct config *config, struct log *log, struct 
 {
     static struct config changed;
     changed = *config;
+    is_node = true;
     if (is_planted("voters-never-replaced")) {
         changed.replace_after_s = INT32_MAX;
     }

@@ -13,6 +13,8 @@ from pathlib import Path
 from chaos import campaign, disk, page, plan, system, terminal
 from chaos.lab import Unavailable
 from chaos.runner import Run
+from chaos.workloads.api import Missing
+from harness import WaitTimeout
 
 ROOT = Path(__file__).resolve().parents[2]
 OLD_RELEASE = "a8fdf882"  # 0.1.0
@@ -106,7 +108,7 @@ def main(argv: Sequence[str]) -> int:
         shared += ["--fail-fast"] if options.fail_fast else []
         seeds = range(options.seed, options.seed + options.runs)
         return 0 if campaign.run_all(seeds, options.nodes, options.jobs, shared) else 1
-    except (system.SetupError, Unavailable) as error:
+    except (system.SetupError, Unavailable, Missing, WaitTimeout) as error:
         print(f"tools/drill: {error}", file=sys.stderr)
         return 2
     except KeyboardInterrupt:

@@ -1,6 +1,7 @@
 """Faults that happen to a cluster. Each one ends with its cause removed."""
 import contextlib
 import http.client
+import math
 import signal
 import time
 
@@ -13,6 +14,8 @@ from harness import WaitTimeout, wait
 
 DISK_RESERVE = 64 * MIB  # the default of --disk-reserve-mib
 REPLACE_AFTER_S = 4
+CHECKPOINT_MS = 500
+CHECKPOINTS_S = 5 * CHECKPOINT_MS / 1000  # by then a node has given back the log that it does not need
 
 
 def names(machines: list[Machine]) -> str:
@@ -128,9 +131,17 @@ def full_cluster(stage: Stage) -> None:
         return 0
     lab.wait("a topic is created", lambda: status("PUT", topic, {}) in (200, 201))
     for member in lab.members:
-        member.disk.fill(leave=DISK_RESERVE + 24 * MIB)
+        member.disk.fill(leave=DISK_RESERVE + 16 * MIB)
     batch = {"messages": [{"body": "x" * (60 << 10)}] * 8}
-    lab.wait("the disks are full", lambda: status("POST", topic + "/messages", batch) == 507)
+    refused_since = math.inf
+
+    def stay_full() -> bool:
+        nonlocal refused_since
+        response = status("POST", topic + "/messages", batch)
+        if response in (201, 507):
+            refused_since = min(refused_since, time.monotonic()) if response == 507 else math.inf
+        return time.monotonic() - refused_since > CHECKPOINTS_S
+    lab.wait("the disks are full", stay_full, 120)
     stage.did("published until the disks were full")
     try:
         client = lab.wait("a user signs in on a full disk", lambda: lab.sign_in(entry), 15)

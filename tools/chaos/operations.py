@@ -1,9 +1,11 @@
 """What an operator does to a cluster, by the steps of docs/operations/."""
 import contextlib
 import signal
+import threading
 import time
 from pathlib import Path
 
+from chaos import network
 from chaos.machine import CommandFailed, Machine
 from chaos.stage import Stage
 from chaos.system import run
@@ -59,15 +61,20 @@ def shrink(stage: Stage) -> None:
 
 
 def restore(stage: Stage) -> None:
-    """a backup under load; then all disks are lost, and the backup is restored"""
+    """a backup under load, of a node that lags; then all disks are lost, and the backup is restored"""
     lab = stage.lab
     source, first = stage.chance.choice(lab.members), stage.chance.choice(lab.members)
+    leader = next(voter for voter in lab.voters() if voter is not source)
     backup = lab.folder / "memory" / "backup"
     with stage.traffic.sprint():
-        time.sleep(0.3)
+        network.block(leader.name, [source.host])  # the source lags in that leader's partitions
+        heal = threading.Timer(0.4, network.unblock, [leader.name])
+        heal.start()
+        time.sleep(0.2)
         began = time.monotonic()
         source.command("backup", backup, "--key-file", lab.backup_key)
         stage.restored = began, time.monotonic()
+        heal.join()
     stage.did(f"backed up {source.name}")
     time.sleep(1)  # clients see writes that the backup lacks
     stage.traffic.pause()

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from chaos import network, plan
-from chaos.failures import REPLACE_AFTER_S
+from chaos.failures import CHECKPOINT_MS, REPLACE_AFTER_S
 from chaos.lab import Lab, Unavailable
 from chaos.machine import CommandFailed
 from chaos.result import Problem, Result, Second, Step, percentile_ms
@@ -21,6 +21,7 @@ WARM_UP_S = 1.5  # of load before each fault
 def node_flags(nodes: int, more: Sequence[str]) -> list[str]:
     """Small nodes, since all share one machine."""
     return [*SERVER_FLAGS, "--workers", "1", "--partitions", "4", "--log-segment-mib", "4",
+            "--durable-interval-ms", str(CHECKPOINT_MS),
             "--election-timeout-ms", "1000" if nodes > 5 else "400", "--heartbeat-ms", "100", *more]
 
 

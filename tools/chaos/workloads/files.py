@@ -9,6 +9,7 @@ from chaos.workloads.ledger import Finding, Window
 from harness import settings
 
 INTACT = "intact"
+PERMANENT_FILES = 10
 
 
 def content_of(key: str) -> bytes:
@@ -23,6 +24,18 @@ class Files(Collection):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self.uploaded: dict[str, Item] = {}  # by key; no route lists files, so only acknowledged ones can be read
+        self.permanent: set[str] = set()
+
+    def setup(self) -> None:
+        """Some files are never deleted, so that every fault has old ones to lose."""
+        rng = random.Random(0)
+        for _ in range(PERMANENT_FILES):
+            self.create(self.unique(), rng)
+        self.permanent = set(self.uploaded)
+
+    def delete(self, item: Item) -> None:
+        if item.key not in self.permanent:
+            super().delete(item)
 
     def create(self, key: str, rng: random.Random) -> Item | None:
         user = rng.choice(self.users)

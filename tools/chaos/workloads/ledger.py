@@ -151,7 +151,8 @@ class Ledger:
                     is_outdated = value is None or any(end < window[0] for _, end in register.lifetimes(value))
                     detail = f"{key} is {show(value)}, expected {show(register.expected(window[0]))}"
                     self.report(Finding(undone if is_outdated else unexplained, kind, detail))
-                elif restored:
+                    lifetimes = register.lifetimes(value) if is_outdated else []
+                if restored and lifetimes:
                     evidence = f"{kind}: {key} is {show(value)}"
                     self._cut_after.append((min(start for start, _ in lifetimes), evidence))
                     self._cut_before.append((max(end for _, end in lifetimes), evidence))
