@@ -260,15 +260,16 @@ class Restored(HostsTest):
         self.assertEqual(h1.sign_up("bob"), 201)
 
         at2, at3 = h2.launch(*JOIN), h3.launch(*JOIN)
-        self.wait_says(h2, "which was restored from a backup of this one", at2)
-        self.wait_says(h3, "which was restored from a backup of this one", at3)
+        self.wait_says(h2, "this node is fenced", at2)
+        self.wait_says(h3, "this node is fenced", at3)
+        # The first to be fenced has met h1. The second may learn it from the first, and then names that as its reason.
+        self.assertIn("which was restored from a backup of this one", h2.log_text()[at2:] + h3.log_text()[at3:])
         self.assertEqual(h2.sign_up("eve"), 503)
         self.assertTrue(h1.is_ready())
 
         h1.stop()  # they remember
         h2.stop()
-        h2.launch(*JOIN)
-        self.wait_says(h2, "which was restored from a backup of this one")
+        self.wait_says(h2, "this node is fenced", h2.launch(*JOIN))
         self.assertEqual(h3.sign_up("eve"), 503)
         h1.launch(*JOIN)
         self.wait_ready(h1)
