@@ -21,6 +21,7 @@ def end(stage: Stage, machine: Machine) -> None:
 
 def replace(stage: Stage) -> None:
     """three voters in turn get an empty disk, each as soon as the last is ready"""
+    stage.traffic.upload_files(200)
     for machine in stage.chance.sample(stage.lab.voters(), 3):
         stage.did(f"replaced {machine.name}")
         machine.stop()

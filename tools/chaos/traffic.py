@@ -13,6 +13,7 @@ from chaos.workloads import WORKLOADS
 from chaos.workloads.api import Api, Missing, Sample, User
 from chaos.workloads.base import Context, Workload
 from chaos.workloads.chain import Chain
+from chaos.workloads.files import Files
 from chaos.workloads.ledger import Finding, Ledger, Window
 from chaos.workloads.receiver import Receiver
 from harness import Endpoint, settings
@@ -73,6 +74,12 @@ class Traffic:
             yield
         finally:
             self.sprinting.clear()
+
+    def upload_files(self, count: int) -> None:
+        """Adds so many files that a new node needs some time to copy them."""
+        files = next(workload for workload in self.workloads if isinstance(workload, Files))
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda number: files.create(self.context.unique(), random.Random(number)), range(count)))
 
     def verify(self, restored: Window | None = None) -> list[Finding]:
         """Returns the findings since the last call, and takes what it saw as the new truth.
