@@ -18,6 +18,7 @@
 #include "node/partition/pause.h"
 #include "node/partition/receive.h"
 #include "node/peers/detour.h"
+#include "node/peers/run_reports.h"
 #include "node/time/clocks.h"
 
 /* PEER_PROMISE and PEER_PROMISED are only for nodes without a cluster (node/membership/cluster_join.h). */
@@ -39,4 +40,5 @@ peer_handler *const peer_messages[PEER_MESSAGES] = {
     [PEER_LOG_ASK] = log_searches_on_ask,   [PEER_LOG_FOUND] = log_searches_on_found,
     [PEER_TRAFFIC] = traffic_on_word,       [PEER_CALL_ASK] = call_client_on_ask,
     [PEER_CALL_TELL] = call_client_on_tell, [PEER_PAUSE] = pause_on_message,
+    [PEER_RUNS] = run_reports_on_message,
 };

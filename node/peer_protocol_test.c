@@ -51,7 +51,7 @@ extern const struct field *const peer_table_about,
                                                                                                     *const peer_table_raft_vote_result,
                                                                                                         *const
                                                                                                             peer_table_status;
-extern const struct field *const peer_table_pause;
+extern const struct field *const peer_table_pause, *const peer_table_runs;
 
 /* ---- lines of the description ---- */
 
@@ -393,6 +393,7 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_CALL_ASK, call_ask_body_fields, describe_call_ask),
         ENTRY(PEER_CALL_TELL, call_tell_body_fields, NULL),
         ENTRY(PEER_PAUSE, peer_table_pause, NULL),
+        ENTRY(PEER_RUNS, peer_table_runs, NULL),
     };
     for (const struct entry *entry = entries; entry < entries + ARRAY_LEN(entries); entry++) {
         if (bytes_is(name, entry->name)) {

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/raft_group_progress.h"
 #include "node/admin/availability.h"
 #include "node/admin/metrics_page.h"
 #include "node/admin/pages.h"
@@ -361,6 +362,11 @@ static enum err start_groups(struct node *node, struct recovery *recovery)
 {
     TRY(timekeeper_open(node, recovery->starts));
     node->began_with = recovery->last[0];
+    uint64_t progress = 0;
+    for (unsigned g = 0; g < node->partitions_len; g++) {
+        progress += raft_group_start_progress(&recovery->starts[g]);
+    }
+    runs_note_start(node->runs, node->partitions_len, progress);
     for (unsigned g = 0; g < node->partitions_len; g++) {
         enum err err = partition_open(&node->partitions[g], &recovery->starts[g], &partition_effects);
         if (err != OK) {

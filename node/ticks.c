@@ -23,6 +23,7 @@
 #include "node/partition/forward.h"
 #include "node/partition/propose.h"
 #include "node/peers/peers.h"
+#include "node/peers/run_reports.h"
 
 enum { TICK_MS = 10, SLOW_TICK_MS = 100, SLOW_TICKS_A_SECOND = 10, PASSIVATE_MOST = 20000 };
 enum { STILL_MS = LIMIT_CONTACT_MS / 2 /* without a tick for this long, the node stood still */ };
@@ -35,6 +36,7 @@ static void tick(struct timer *timer)
     }
     worker->ticked_ms = worker->worker.now_ms;
     peers_tick(worker);
+    run_reports_tick(worker);
     /* All leaders send heartbeats at the same moments, so the heartbeats of all groups for one node share a frame. */
     int64_t beat = worker->worker.now_ms * 2 / worker->node->config.heartbeat_ms;
     list_each(link, &worker->partitions)
@@ -107,6 +109,7 @@ static void slow_tick(struct timer *timer)
     if (worker->node->durable != NULL) {
         errands_tick(worker);
         members_tend(worker);
+        run_reports_tend(worker);
         signing_keys_tend(worker);
     }
     if (worker->worker.index == 0) {

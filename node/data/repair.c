@@ -445,6 +445,7 @@ static enum err recover(const char *data, const struct identity *identity)
         TRY(disk_replace(disk_posix(), data, "state.none", BYTES_NONE));
         return commit(data);
     }
+    TRY(forget(data, "run")); /* or members that remember its progress would take it for a copy (node/peers/runs.h) */
     return recover_rest(data, identity);
 }
 

@@ -5,6 +5,7 @@
 
 #include "actors/system/system.h"
 #include "cluster/placement.h"
+#include "cluster/raft_group_progress.h"
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/snapshot.h"
@@ -659,6 +660,7 @@ void members_tend(struct node_worker *worker)
         if (raft_group_forgetful(partition->group) != 0) {
             runs_forgot(node->runs, raft_group_forgetful(partition->group));
         }
+        runs_note_progress(node->runs, partition->number, raft_group_progress(partition->group));
         forget_dropped(partition);
         install_tend(partition);
         if (partition->number == 0) {

@@ -11,7 +11,6 @@
 #include "node/peers/messages.h"
 #include "node/peers/peer_net.h"
 #include "node/peers/protocol_v1.h"
-#include "node/peers/runs.h"
 
 enum { SAY_MS = 1000, BELIEVE_MS = 3000, BACK_MS = 300 };
 
@@ -126,9 +125,6 @@ void detour_on_reached(struct node_worker *worker, const struct link_hello *from
         }
         said.list[said.len++] = (struct reached){(uint64_t)one.replica, (uint64_t)one.run};
     }
-    for (size_t i = 0; i < said.len; i++) {
-        runs_hear(worker->node->runs, said.list[i].replica, said.list[i].run, said.heard_ms);
-    }
     note(worker, &said);
     pass_on(worker, from->workers, &said);
 }
@@ -163,7 +159,6 @@ void detour_tend(struct node_worker *worker)
         if (len < LIMIT_PEERS && peer_dial_replica(dial) != 0 && peer_dial_is_up(dial) &&
             peer_dial_peer(dial)->run_number != 0) {
             now[len++] = (struct reached){peer_dial_replica(dial), peer_dial_peer(dial)->run};
-            runs_hear(worker->node->runs, now[len - 1].replica, now[len - 1].run, now_ms);
         }
     }
     struct bytes list = bytes_of(now, len * sizeof *now);
@@ -238,7 +233,7 @@ bool detour_send(struct node_worker *worker, uint64_t replica, uint8_t type, str
     struct peer_dial *dial = find(worker, replica, &run);
     const struct peer_dial *straight = peer_net_find(worker->peers, replica);
     struct buf hello = {0}, packed = {0}, old_form = {0};
-    if (dial == NULL) {
+    if (dial == NULL || !messages_may_pass(worker->node, type, replica, run)) {
         return false;
     }
     protocol_v1_downgrade(peers_protocol(worker->node->peers, replica), &type, &body, &old_form);

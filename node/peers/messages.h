@@ -54,6 +54,7 @@ enum peer_message {
     PEER_CALL_ASK = 56,  /* what a client wants in a call (node/calls/call_client.h) */
     PEER_CALL_TELL = 57, /* a text for that client */
     PEER_PAUSE = 58,     /* propose nothing for a moment (node/partition/pause.h) */
+    PEER_RUNS = 59,      /* my progress, and the new runs that I believe (node/peers/run_reports.h) */
     PEER_MESSAGES
 };
 
@@ -61,6 +62,9 @@ enum peer_message {
  * borrowed. */
 typedef void peer_handler(struct node_worker *worker, const struct link_hello *from, struct bytes body);
 
+/* Whether a message of this type may go to or come from that run of a node. Those by which a node votes or counts as
+ * holding data need a trusted run (node/peers/runs.h). */
+bool messages_may_pass(struct node *node, uint8_t type, uint64_t replica, uint64_t run);
 /* Calls the function for the message's type. Drops the message if it comes from another cluster, if nobody handles the
  * type, or if this node takes no part in the cluster. */
 void messages_take(struct node_worker *worker, const struct link_hello *from, uint8_t type, struct bytes body);

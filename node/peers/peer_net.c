@@ -416,6 +416,10 @@ static enum err incoming_met(void *ctx, const struct link_hello *peer, char *why
     struct incoming *incoming = ctx;
     TRY(incoming->net->handler.met(incoming->net->handler.ctx, peer, false, why));
     incoming->met = true;
+    struct peer_dial *back = peer_net_find(incoming->net, replica_of(peer->node));
+    if (back != NULL && back->state == DIAL_RESTS) {
+        back->next_ms = 0; /* the peer is up, so the pause is over */
+    }
     return OK;
 }
 

@@ -220,8 +220,13 @@ bool peers_send(struct node_worker *worker, uint64_t replica, uint8_t type, stru
     if (runs_is_copy(worker->node->runs)) {
         return false;
     }
-    return (!peers_reach_straight(worker, replica) && detour_send(worker, replica, type, body)) ||
-           peer_net_send(worker->peers, peer_net_find(worker->peers, replica), type, body);
+    if (!peers_reach_straight(worker, replica) && detour_send(worker, replica, type, body)) {
+        return true;
+    }
+    struct peer_dial *dial = peer_net_find(worker->peers, replica);
+    return dial != NULL && peer_dial_is_up(dial) &&
+           messages_may_pass(worker->node, type, replica, peer_dial_peer(dial)->run) &&
+           peer_net_send(worker->peers, dial, type, body);
 }
 
 bool peers_reach(struct node_worker *worker, uint64_t replica)

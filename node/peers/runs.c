@@ -12,15 +12,45 @@
 #define COPY_WORDS "another process has run as that node since: a copied data directory, or one set back"
 #define TWICE_WORDS "another process runs as that node just now"
 
-enum { BELIEVE_MS = 3000, ASK_MS = 300, HOLDS_MS = 10000, FILE_MAX = 4096 };
+enum {
+    BELIEVE_MS = 3000,   /* a claim without news for this long has lapsed */
+    FIRSTHAND_MS = 1000, /* a claim is passed on for this long after its run was last heard */
+    ASK_MS = 300,
+    HOLDS_MS = 10000,
+    FILE_MAX = 4096,
+    /* In calls of runs_tick, so that a stall of this process counts against nobody. */
+    SILENT_TICKS = 50, /* a run that is silent for this long is gone, although its link is up */
+    RIVAL_TICKS = 10,  /* a run that is heard this often after a second one has appeared proves that one a copy */
+    WAIT_TICKS = 10    /* how long a claim waits for a witness that does not answer */
+};
+
+/* The run that this node believes, of a node whose newest run is not in the system partition yet. */
+struct claim {
+    struct link_hello hello; /* run 0: there is no claim */
+    int64_t news_ms, heard_ms;
+    bool is_firsthand; /* heard_ms is valid */
+    bool has_start;    /* `start` is known, or the run's release does not send it */
+    uint64_t start;
+    bool is_confirmed;
+    unsigned ticks;
+    uint64_t agreed[LIMIT_PEERS]; /* the nodes that have named this run */
+    size_t agreed_len;
+};
 
 struct record {
     uint64_t replica;
     uint64_t run, number; /* as the system partition has them; 0: none */
     uint64_t holds;       /* also from there: entries of that partition that the node has */
-    uint64_t claimed;     /* the run that came first and is not there yet; 0: none */
-    int64_t claimed_ms;   /* the time of the last news about `claimed` */
     uint64_t forgot;      /* the run that lacks entries that the node had acknowledged; 0: none */
+    uint64_t copy;        /* the run that this node has found to be a copy; 0: none */
+    struct claim claim;
+    bool is_asked;                   /* another node has named `run`, and may wait for this one to agree */
+    uint64_t progress, progress_run; /* the newest progress that a trusted run has reported, and that run */
+    uint64_t linked;                 /* the run to which the first worker has a link; 0: none */
+    bool linked_reports;             /* its release sends reports */
+    unsigned silent_ticks;           /* since its last report */
+    uint64_t rival;                  /* a run that was refused because the trusted one lives; 0: none */
+    unsigned rival_ticks;
 };
 
 struct runs {
@@ -29,6 +59,10 @@ struct runs {
     size_t len;
     atomic_uint changes;
     atomic_bool copy;
+    bool has_news;      /* for runs_reports */
+    uint64_t start;     /* this node's progress when it started */
+    uint64_t *progress; /* by partition */
+    unsigned partitions;
     struct link_hello own; /* does not change after runs_begin */
     int64_t asked_ms;      /* this and the rest are for the system partition's worker */
     int64_t held_ms;       /* the last time at which `held` was read */
@@ -46,6 +80,7 @@ void runs_free(struct runs *runs)
 {
     if (runs != NULL) {
         (void)pthread_mutex_destroy(&runs->lock);
+        free(runs->progress);
         free(runs);
     }
 }
@@ -60,7 +95,7 @@ static struct record *record_of(struct runs *runs, uint64_t replica)
         if (runs->list[i].replica == replica) {
             return &runs->list[i];
         }
-        oldest = runs->list[i].claimed_ms < oldest->claimed_ms ? &runs->list[i] : oldest;
+        oldest = runs->list[i].claim.news_ms < oldest->claim.news_ms ? &runs->list[i] : oldest;
     }
     struct record *record = runs->len < LIMIT_PEERS ? &runs->list[runs->len++] : oldest;
     *record = (struct record){.replica = replica};
@@ -76,20 +111,6 @@ static bool names(const struct link_hello *hello, uint64_t run)
     return named;
 }
 
-void runs_learn(struct runs *runs, uint64_t replica, uint64_t run, uint64_t number, uint64_t holds)
-{
-    CHECK(pthread_mutex_lock(&runs->lock) == 0);
-    struct record *record = record_of(runs, replica);
-    record->holds = holds;
-    if (record->run != run) {
-        record->run = run;
-        record->number = number;
-        record->claimed = record->claimed == run ? 0 : record->claimed;
-        atomic_fetch_add(&runs->changes, 1);
-    }
-    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
-}
-
 /* The peer's run may follow one that this node has not heard of. Then this node accepts it, and the log decides
  * soon. */
 static bool is_successor(const struct record *record, const struct link_hello *peer)
@@ -98,23 +119,115 @@ static bool is_successor(const struct record *record, const struct link_hello *p
            (peer->begins_at >= record->holds && (names(peer, record->run) || peer->run_number > record->number + 1));
 }
 
+static void drop_claim(struct record *record)
+{
+    record->claim = (struct claim){.news_ms = record->claim.news_ms};
+}
+
+void runs_learn(struct runs *runs, uint64_t replica, uint64_t run, uint64_t number, uint64_t holds)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    struct record *record = record_of(runs, replica);
+    record->holds = holds;
+    if (record->run != run) {
+        record->run = run;
+        record->number = number;
+        if (record->claim.hello.run == run || !is_successor(record, &record->claim.hello)) {
+            drop_claim(record);
+        }
+        atomic_fetch_add(&runs->changes, 1);
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+}
+
+static bool has_claim(const struct record *record, int64_t now_ms)
+{
+    return record->claim.hello.run != 0 && now_ms - record->claim.news_ms < BELIEVE_MS;
+}
+
+static bool is_trusted(const struct record *record, uint64_t run, int64_t now_ms)
+{
+    const struct claim *claim = &record->claim;
+    if (run == record->forgot) {
+        return false;
+    }
+    if (run == claim->hello.run) {
+        return claim->is_confirmed;
+    }
+    return run == record->run && !(claim->is_confirmed && has_claim(record, now_ms));
+}
+
+/* Whether a trusted run other than this one is alive. */
+static bool is_occupied(const struct record *record, uint64_t run, int64_t now_ms)
+{
+    return record->linked != 0 && record->linked != run && record->silent_ticks < SILENT_TICKS &&
+           is_trusted(record, record->linked, now_ms);
+}
+
+static bool is_copy(const struct record *record, const struct link_hello *peer)
+{
+    return record->forgot == peer->run ||
+           (record->run != peer->run && (record->copy == peer->run || !is_successor(record, peer)));
+}
+
+static void condemn(struct runs *runs, struct record *record, uint64_t run)
+{
+    record->copy = run;
+    if (record->claim.hello.run == run) {
+        drop_claim(record);
+    }
+    atomic_fetch_add(&runs->changes, 1);
+}
+
+static void set_claim(struct runs *runs, struct record *record, const struct link_hello *peer, int64_t now_ms)
+{
+    if (record->claim.hello.run != 0) {
+        atomic_fetch_add(&runs->changes, 1);
+    }
+    /* A node without a run in the log has only just joined or been founded, and nobody waits to confirm it. */
+    record->claim = (struct claim){.hello = *peer,
+                                   .news_ms = now_ms,
+                                   .has_start = peer->protocol < RUNS_REPORT_PROTOCOL,
+                                   .start = RUNS_START_UNKNOWN,
+                                   .is_confirmed = record->run == 0};
+    runs->has_news = true;
+}
+
+/* Returns NULL, or why the run is refused. */
+static const char *meet(struct runs *runs, struct record *record, const struct link_hello *peer, int64_t now_ms)
+{
+    struct claim *claim = &record->claim;
+    if (is_copy(record, peer)) {
+        return COPY_WORDS;
+    }
+    if (peer->run == record->run) {
+        return NULL;
+    }
+    if (is_occupied(record, peer->run, now_ms)) {
+        if (record->rival != peer->run) {
+            record->rival = peer->run;
+            record->rival_ticks = 0;
+        }
+        return TWICE_WORDS;
+    }
+    if (peer->run != claim->hello.run) {
+        if (has_claim(record, now_ms) && !names(peer, claim->hello.run)) {
+            return TWICE_WORDS;
+        }
+        set_claim(runs, record, peer, now_ms);
+    }
+    claim->news_ms = claim->heard_ms = now_ms;
+    claim->is_firsthand = true;
+    return NULL;
+}
+
 enum err runs_meet(struct runs *runs, const struct link_hello *peer, int64_t now_ms, char *why)
 {
-    const char *words = NULL;
     if (peer->run_number == 0) {
         return OK; /* it only asks a question, and belongs to no group */
     }
     CHECK(pthread_mutex_lock(&runs->lock) == 0);
-    struct record *record = record_of(runs, replica_of(peer->node));
-    bool claimed = record->claimed != 0 && now_ms - record->claimed_ms < BELIEVE_MS;
-    if (record->forgot == peer->run || (record->run != peer->run && !is_successor(record, peer))) {
-        words = COPY_WORDS;
-    } else if (record->run != peer->run && claimed && !names(peer, record->claimed)) {
-        words = TWICE_WORDS;
-    } else {
-        record->claimed = record->run == peer->run ? 0 : peer->run;
-        record->claimed_ms = now_ms;
-    }
+    const char *words = meet(runs, record_of(runs, replica_of(peer->node)), peer, now_ms);
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);
     if (words != NULL) {
         (void)snprintf(why, LINK_REASON_BYTES, "%s", words);
@@ -122,11 +235,19 @@ enum err runs_meet(struct runs *runs, const struct link_hello *peer, int64_t now
     return words == NULL ? OK : ERR_FORBIDDEN;
 }
 
+bool runs_trusts(struct runs *runs, uint64_t replica, uint64_t run, int64_t now_ms)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    bool trusted = is_trusted(record_of(runs, replica), run, now_ms);
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+    return trusted;
+}
+
 void runs_forgot(struct runs *runs, uint64_t replica)
 {
     CHECK(pthread_mutex_lock(&runs->lock) == 0);
     struct record *record = record_of(runs, replica);
-    uint64_t run = record->claimed != 0 ? record->claimed : record->run;
+    uint64_t run = record->claim.is_confirmed ? record->claim.hello.run : record->run;
     if (record->forgot != run) {
         record->forgot = run;
         atomic_fetch_add(&runs->changes, 1);
@@ -134,19 +255,218 @@ void runs_forgot(struct runs *runs, uint64_t replica)
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);
 }
 
-void runs_hear(struct runs *runs, uint64_t replica, uint64_t run, int64_t now_ms)
+/* ---- confirming a claim ---- */
+
+/* Condemns an unconfirmed run that started with less than an earlier run of the node had synced. */
+static void check_start(struct runs *runs, struct record *record)
+{
+    const struct claim *claim = &record->claim;
+    if (claim->has_start && !claim->is_confirmed && claim->hello.run != record->progress_run &&
+        claim->start < record->progress) {
+        condemn(runs, record, claim->hello.run);
+    }
+}
+
+static void note_start(struct runs *runs, struct record *record, uint64_t start)
+{
+    runs->has_news = runs->has_news || !record->claim.has_start;
+    record->claim.has_start = true;
+    record->claim.start = start;
+    check_start(runs, record);
+}
+
+void runs_hear_self(struct runs *runs, const struct link_hello *peer, struct run_progress progress, int64_t now_ms)
 {
     CHECK(pthread_mutex_lock(&runs->lock) == 0);
-    struct record *record = record_of(runs, replica);
-    bool claimed = record->claimed != 0 && now_ms - record->claimed_ms < BELIEVE_MS;
-    if (run != record->run && (!claimed || run <= record->claimed)) {
-        if (run != record->claimed) {
-            atomic_fetch_add(&runs->changes, 1);
-        }
-        record->claimed = run;
-        record->claimed_ms = now_ms;
+    struct record *record = record_of(runs, replica_of(peer->node));
+    if (record->linked == peer->run) {
+        record->silent_ticks = 0;
+    }
+    if (meet(runs, record, peer, now_ms) == NULL && record->claim.hello.run == peer->run) {
+        note_start(runs, record, progress.start);
+    }
+    if (is_trusted(record, peer->run, now_ms) &&
+        (record->progress_run != peer->run || progress.now > record->progress)) {
+        record->progress = progress.now;
+        record->progress_run = peer->run;
+        check_start(runs, record);
     }
     CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+}
+
+/* Whether this node gives up its claim for the one that another node reports. Of two runs of which neither follows the
+ * other, all nodes prefer a confirmed one, and then the lower number; so no two nodes can change in opposite ways. */
+static bool yields(const struct record *record, const struct run_report *report, int64_t now_ms)
+{
+    const struct claim *claim = &record->claim;
+    if (is_copy(record, &report->hello) || is_occupied(record, report->run, now_ms)) {
+        return false;
+    }
+    if (!has_claim(record, now_ms) || names(&report->hello, claim->hello.run)) {
+        return true;
+    }
+    return !claim->is_confirmed && !names(&claim->hello, report->run) &&
+           (report->is_confirmed || report->run < claim->hello.run);
+}
+
+static bool has_agreed(const struct claim *claim, uint64_t replica)
+{
+    for (size_t i = 0; i < claim->agreed_len; i++) {
+        if (claim->agreed[i] == replica) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void runs_hear(struct runs *runs, uint64_t from, const struct run_report *report, int64_t now_ms)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    struct record *record = record_of(runs, report->replica);
+    struct claim *claim = &record->claim;
+    if (report->run == record->run) {
+        record->is_asked = record->is_asked || !report->is_confirmed;
+        runs->has_news = runs->has_news || !report->is_confirmed;
+    } else if (report->is_firsthand && report->run != claim->hello.run && yields(record, report, now_ms)) {
+        set_claim(runs, record, &report->hello, now_ms);
+    }
+    if (report->run == claim->hello.run && !has_agreed(claim, from) && claim->agreed_len < LIMIT_PEERS) {
+        claim->agreed[claim->agreed_len++] = from;
+    }
+    if (report->run == claim->hello.run && report->is_firsthand) {
+        claim->news_ms = now_ms;
+        note_start(runs, record, report->start);
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+}
+
+void runs_link(struct runs *runs, const struct run_link *links, size_t len, int64_t now_ms)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    for (size_t i = 0; i < runs->len; i++) {
+        struct record *record = &runs->list[i];
+        struct run_link link = {0};
+        for (size_t k = 0; k < len; k++) {
+            if (links[k].replica == record->replica) {
+                link = links[k];
+            }
+        }
+        if (link.run != 0 && link.run == record->claim.hello.run && !link.reports) {
+            record->claim.news_ms = record->claim.heard_ms = now_ms; /* its link is its only sign of life */
+        }
+        if (record->linked != link.run) {
+            record->linked = link.run;
+            record->linked_reports = link.reports;
+            record->silent_ticks = 0;
+            record->rival = 0;
+            runs->has_news = true; /* a node that has just come within reach has missed the reports so far */
+        }
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+}
+
+void runs_tick(struct runs *runs)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    for (size_t i = 0; i < runs->len; i++) {
+        struct record *record = &runs->list[i];
+        record->claim.ticks++;
+        if (record->linked_reports && record->rival != 0 && record->silent_ticks == 0 &&
+            ++record->rival_ticks == RIVAL_TICKS) {
+            condemn(runs, record, record->rival);
+        }
+        record->silent_ticks += record->linked_reports && record->silent_ticks < SILENT_TICKS;
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+}
+
+/* Whether this node would trust the claim, if the witnesses agreed. */
+static bool is_credible(const struct record *record, int64_t now_ms)
+{
+    return has_claim(record, now_ms) && record->claim.has_start &&
+           !is_occupied(record, record->claim.hello.run, now_ms);
+}
+
+static bool is_answering(const struct runs *runs, uint64_t replica)
+{
+    for (size_t i = 0; i < runs->len; i++) {
+        if (runs->list[i].replica == replica) {
+            return runs->list[i].linked_reports && runs->list[i].silent_ticks < WAIT_TICKS;
+        }
+    }
+    return false;
+}
+
+void runs_confirm(struct runs *runs, const uint64_t *witnesses, size_t len, int64_t now_ms)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    for (size_t i = 0; i < runs->len; i++) {
+        struct record *record = &runs->list[i];
+        struct claim *claim = &record->claim;
+        bool confirms = !claim->is_confirmed && is_credible(record, now_ms);
+        for (size_t k = 0; k < len && confirms; k++) {
+            confirms = witnesses[k] == record->replica || has_agreed(claim, witnesses[k]) ||
+                       (claim->ticks >= WAIT_TICKS && !is_answering(runs, witnesses[k]));
+        }
+        claim->is_confirmed = claim->is_confirmed || confirms;
+        runs->has_news = runs->has_news || confirms;
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+}
+
+bool runs_reports(struct runs *runs, int64_t now_ms, void (*each)(void *ctx, const struct run_report *report),
+                  void *ctx)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    for (size_t i = 0; i < runs->len; i++) {
+        struct record *record = &runs->list[i];
+        const struct claim *claim = &record->claim;
+        if (is_credible(record, now_ms)) {
+            bool is_firsthand = claim->is_firsthand && now_ms - claim->heard_ms < FIRSTHAND_MS;
+            each(ctx, &(struct run_report){.replica = record->replica,
+                                           .run = claim->hello.run,
+                                           .is_confirmed = claim->is_confirmed,
+                                           .is_firsthand = is_firsthand,
+                                           .hello = claim->hello,
+                                           .start = claim->start});
+        } else if (record->is_asked) {
+            each(ctx, &(struct run_report){.replica = record->replica, .run = record->run, .is_confirmed = true});
+        }
+        record->is_asked = false;
+    }
+    bool had_news = runs->has_news;
+    runs->has_news = false;
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+    return had_news;
+}
+
+/* ---- this node's progress ---- */
+
+void runs_note_start(struct runs *runs, unsigned partitions, uint64_t start)
+{
+    runs->progress = mem_zalloc(partitions * sizeof *runs->progress);
+    runs->partitions = partitions;
+    runs->start = start;
+}
+
+void runs_note_progress(struct runs *runs, unsigned partition, uint64_t progress)
+{
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    if (progress > runs->progress[partition]) {
+        runs->progress[partition] = progress;
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+}
+
+struct run_progress runs_progress(struct runs *runs)
+{
+    struct run_progress progress = {.start = runs->start};
+    CHECK(pthread_mutex_lock(&runs->lock) == 0);
+    for (unsigned p = 0; p < runs->partitions; p++) {
+        progress.now += runs->progress[p];
+    }
+    CHECK(pthread_mutex_unlock(&runs->lock) == 0);
+    return progress;
 }
 
 unsigned runs_changes(const struct runs *runs)
@@ -243,6 +563,9 @@ enum err runs_begin(struct node *node, struct link_hello *hello)
         hello->runs_before_len = 0;
     } else if (err != OK && err != ERR_NOT_FOUND) {
         return err;
+    }
+    if (err == ERR_NOT_FOUND) {
+        runs->start = RUNS_START_UNKNOWN; /* a new directory, or one whose losses the operator has accepted */
     }
     const struct record *own = record_of(runs, node->replica); /* no other thread runs yet */
     follow(hello, own->run);

@@ -10,10 +10,14 @@
  * seconds each node says which entries of the system partition it has, and a node that comes back with fewer is refused
  * too. A snapshot younger than twice that time is noticed by leaders that have led since (raft_group_forgetful).
  *
- * Until a new run is in the log, members believe the run that came first, and tell each other (node/peers/detour.h). Of
- * two runs that start at the same time they believe the one with the lower number. Until they have told each other,
- * each run may vote and acknowledge entries at another member. If the run that gets into the log lacks entries that
- * the other one has acknowledged, a leader finds it forgetful, and so both are refused. */
+ * A new run that is not in the log yet is a claim. A node believes one claim for each other node, and exchanges no Raft
+ * messages with it (runs_trusts) until the claim is confirmed. For that, all of this must hold:
+ * - No earlier run of the node is alive. If one stays alive for a second, the new run is refused for good.
+ * - The run started with at least the progress that an earlier run reported (cluster/raft_group_progress.h). A restart
+ *   always does, because only synced progress is reported.
+ * - Every witness, that is every other node within reach, has named the same run (node/peers/run_reports.h). So of two
+ *   runs that start at once, nodes that reach each other confirm the same one.
+ * docs/operations/copied-directories.md names the limits. */
 #ifndef BELFRY_RUNS_H
 #define BELFRY_RUNS_H
 
@@ -35,12 +39,56 @@ void runs_learn(struct runs *runs, uint64_t replica, uint64_t run, uint64_t numb
 enum err runs_meet(struct runs *runs, const struct link_hello *peer, int64_t now_ms, char *why) MUST_USE;
 /* The present run of that node lacks entries that the node had acknowledged. It is refused from now on. Any thread. */
 void runs_forgot(struct runs *runs, uint64_t replica);
-/* Another member has a link to that run of a node. */
-void runs_hear(struct runs *runs, uint64_t replica, uint64_t run, int64_t now_ms);
+/* Whether this node exchanges Raft messages with that run. Any thread. */
+bool runs_trusts(struct runs *runs, uint64_t replica, uint64_t run, int64_t now_ms);
 /* A number that rises whenever a node that was welcome may no longer be. */
 unsigned runs_changes(const struct runs *runs);
 
+/* ---- confirming a claim, for node/peers/run_reports.c ---- */
+
+enum { RUNS_REPORT_PROTOCOL = 2 }; /* the first peer protocol with reports */
+#define RUNS_START_UNKNOWN UINT64_MAX
+
+/* Sums of raft_group_progress over all partitions: at the start of a run, and now. */
+struct run_progress {
+    uint64_t start, now;
+};
+/* The run that a node believes of another node. */
+struct run_report {
+    uint64_t replica, run;
+    bool is_confirmed;
+    bool is_firsthand; /* the reporter hears that run itself; only then the members below count */
+    struct link_hello hello;
+    uint64_t start;
+};
+/* A link of the first worker that is up. */
+struct run_link {
+    uint64_t replica, run;
+    bool reports;
+};
+
+/* A peer reports its own progress. */
+void runs_hear_self(struct runs *runs, const struct link_hello *peer, struct run_progress progress, int64_t now_ms);
+/* The node `from` reports on a third node. */
+void runs_hear(struct runs *runs, uint64_t from, const struct run_report *report, int64_t now_ms);
+/* Replaces the list of links. */
+void runs_link(struct runs *runs, const struct run_link *links, size_t len, int64_t now_ms);
+/* Call this every 100 ms. */
+void runs_tick(struct runs *runs);
+/* Confirms the claims that all these witnesses have named. It waits about a second for one that does not answer. */
+void runs_confirm(struct runs *runs, const uint64_t *witnesses, size_t len, int64_t now_ms);
+/* Calls `each`, under the lock, for every report that this node has to make. Returns true if there is news since the
+ * last call. */
+bool runs_reports(struct runs *runs, int64_t now_ms, void (*each)(void *ctx, const struct run_report *report),
+                  void *ctx);
+struct run_progress runs_progress(struct runs *runs);
+
 /* ---- of this node ---- */
+
+/* `start` is the sum of raft_group_start_progress over all partitions. Call this before runs_begin. */
+void runs_note_start(struct runs *runs, unsigned partitions, uint64_t start);
+/* Notes a partition's raft_group_progress. Any thread. */
+void runs_note_progress(struct runs *runs, unsigned partition, uint64_t progress);
 
 /* Draws the number of this process's run, and writes it into the file `run` of the data directory. Needs the state.
  * Call this before the node says anything to others. Errors: ERR_IO, ERR_DISK_FULL, ERR_CORRUPT. */

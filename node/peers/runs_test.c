@@ -6,12 +6,12 @@
 #include "tests/support/model_rows.h"
 #include "tests/support/test.h"
 
-enum { REPLICA = 7 };
+enum { REPLICA = 7, ONE = 1, TWO = 2, SECOND_TICKS = 10 };
 
 /* A process of the node: its run, the number of runs that it counts, and the runs before it. */
 static struct link_hello process(uint64_t run, uint64_t number, uint64_t before, uint64_t earlier)
 {
-    struct link_hello hello = {.run = run, .run_number = number, .runs_before = {before, earlier}};
+    struct link_hello hello = {.run = run, .run_number = number, .runs_before = {before, earlier}, .protocol = 2};
     uint64_t replica = REPLICA;
     hello.runs_before_len = (before != 0 ? 1U : 0U) + (earlier != 0 ? 1U : 0U);
     memcpy(hello.node.b + 8, &replica, sizeof replica);
@@ -58,31 +58,156 @@ static void test_a_directory_that_was_set_back_within_a_run_holds_too_little(voi
     assert_true(is_welcome(runs, restarted, 0));
     assert_true(is_welcome(runs, process(50, 5, 40, 0), 60000)); /* that run itself: it had fewer at its start */
     assert_true(is_welcome(runs, restarted, 120000));
+    runs_hear_self(runs, &restarted, (struct run_progress){0}, 120000);
+    runs_confirm(runs, NULL, 0, 120000);
     runs_forgot(runs, REPLICA); /* it was set back by less; a leader notices that */
     assert_false(is_welcome(runs, restarted, 120001));
     runs_free(runs);
 }
 
-/* Two copies of one directory start at the same time, and each finds another member first. */
-static void test_of_two_that_start_at_once_all_believe_the_same(void **state)
+struct listener {
+    struct runs *runs;
+    uint64_t from;
+};
+
+static void pass_report(void *ctx, const struct run_report *report)
+{
+    const struct listener *listener = ctx;
+    runs_hear(listener->runs, listener->from, report, 0);
+}
+
+static void tell(struct runs *runs, uint64_t replica, struct runs *to)
+{
+    (void)runs_reports(runs, 0, pass_report, &(struct listener){to, replica});
+}
+
+static void confirm(struct runs *runs, uint64_t witness)
+{
+    runs_confirm(runs, &witness, 1, 0);
+}
+
+static void hear(struct runs *runs, struct link_hello hello, uint64_t start, uint64_t now)
+{
+    runs_hear_self(runs, &hello, (struct run_progress){start, now}, 0);
+}
+
+static bool trusts(struct runs *runs, uint64_t run)
+{
+    return runs_trusts(runs, REPLICA, run, 0);
+}
+
+/* A member whose log has run 50 of the node. */
+static struct runs *member(void)
+{
+    struct runs *runs = runs_new();
+    runs_learn(runs, REPLICA, 50, 5, 0);
+    return runs;
+}
+
+/* Two copies of one directory start at the same time, and each finds another member first. Tries every order of the
+ * first steps of both members. */
+static void test_of_two_that_start_at_once_only_one_is_ever_trusted(void **state)
 {
     (void)state;
-    struct runs *one = runs_new(), *two = runs_new();
+    enum { STEPS = 6 };
     struct link_hello a = process(60, 6, 50, 0), b = process(61, 6, 50, 0);
-    runs_learn(one, REPLICA, 50, 5, 0);
-    runs_learn(two, REPLICA, 50, 5, 0);
-    assert_true(is_welcome(one, a, 0));
-    assert_false(is_welcome(one, b, 0));
-    assert_true(is_welcome(two, b, 0));
-    unsigned before = runs_changes(two);
-    runs_hear(one, REPLICA, b.run, 1); /* they tell each other */
-    runs_hear(two, REPLICA, a.run, 1);
-    assert_int_not_equal(runs_changes(two), before);
-    assert_true(is_welcome(one, a, 2) && is_welcome(two, a, 2));
-    assert_false(is_welcome(one, b, 2) || is_welcome(two, b, 2));
-    assert_true(is_welcome(two, b, 60000)); /* no news of the other run for long, and it was never written down */
+    for (unsigned order = 0; order < 1U << 2 * STEPS; order++) {
+        struct runs *one = member(), *two = member();
+        hear(one, a, 0, 0);
+        hear(two, b, 0, 0);
+        assert_false(is_welcome(one, b, 0) || trusts(one, a.run));
+        for (unsigned step = 0; step < STEPS + 8; step++) {
+            switch (step < STEPS ? order >> 2 * step & 3 : step % 4) {
+            case 0: tell(one, ONE, two); break;
+            case 1: tell(two, TWO, one); break;
+            case 2: confirm(one, TWO); break;
+            default: confirm(two, ONE); break;
+            }
+            assert_false(trusts(one, b.run) || trusts(two, b.run));
+        }
+        assert_true(trusts(one, a.run) && trusts(two, a.run));
+        assert_false(is_welcome(two, b, 0));
+        assert_true(is_welcome(two, b, 60000)); /* no news of the other run for long, and it was never written down */
+        runs_free(one);
+        runs_free(two);
+    }
+}
+
+static void test_a_confirmed_run_is_not_given_up_for_a_lower_one(void **state)
+{
+    (void)state;
+    struct runs *one = member(), *two = member();
+    hear(one, process(61, 6, 50, 0), 0, 0);
+    runs_confirm(one, NULL, 0, 0); /* the other member is down */
+    hear(two, process(60, 6, 50, 0), 0, 0);
+    tell(two, TWO, one);
+    tell(one, ONE, two);
+    confirm(two, ONE);
+    assert_true(trusts(one, 61) && trusts(two, 61));
+    assert_false(trusts(one, 60) || trusts(two, 60));
     runs_free(one);
     runs_free(two);
+}
+
+static void test_a_new_run_is_refused_while_the_last_one_lives(void **state)
+{
+    (void)state;
+    struct link_hello original = process(50, 5, 40, 0), next = process(60, 6, 50, 40);
+    for (int lives = 0; lives < 2; lives++) {
+        struct runs *runs = member();
+        runs_link(runs, &(struct run_link){REPLICA, 50, true}, 1, 0);
+        for (int tick = 0; tick < 2 * SECOND_TICKS; tick++) {
+            assert_false(is_welcome(runs, next, 0));
+            if (lives) {
+                hear(runs, original, 0, 0);
+            }
+            runs_tick(runs);
+        }
+        assert_true(trusts(runs, 50));
+        runs_link(runs, NULL, 0, 0); /* after a power failure the link breaks late */
+        assert_int_equal(is_welcome(runs, next, 0), !lives);
+        runs_free(runs);
+    }
+}
+
+static void test_a_run_that_starts_with_less_progress_is_never_trusted(void **state)
+{
+    (void)state;
+    struct runs *knows = member(), *restarted = member();
+    struct link_hello stale = process(60, 6, 50, 40), whole = process(61, 6, 50, 40);
+    hear(knows, process(50, 5, 40, 0), 0, 100);
+    hear(restarted, stale, 99, 0);
+    tell(restarted, TWO, knows);
+    tell(knows, ONE, restarted);
+    confirm(restarted, ONE);
+    assert_false(trusts(restarted, stale.run) || is_welcome(knows, stale, 0));
+    hear(knows, whole, 100, 0);
+    runs_confirm(knows, NULL, 0, 0);
+    assert_true(trusts(knows, whole.run));
+    runs_free(knows);
+    runs_free(restarted);
+}
+
+static void test_a_restart_waits_only_for_witnesses_that_answer(void **state)
+{
+    (void)state;
+    struct runs *runs = member(), *ahead = member();
+    hear(runs, process(60, 6, 50, 40), 0, 0);
+    for (int tick = 0; tick < SECOND_TICKS; tick++) {
+        confirm(runs, TWO);
+        assert_false(trusts(runs, 60));
+        runs_tick(runs);
+    }
+    confirm(runs, TWO);
+    assert_true(trusts(runs, 60));
+    hear(runs, process(70, 7, 60, 50), 0, 0);
+    runs_learn(ahead, REPLICA, 70, 7, 0); /* a witness that has the run in its log agrees too */
+    tell(runs, ONE, ahead);
+    tell(ahead, TWO, runs);
+    confirm(runs, TWO);
+    assert_true(trusts(runs, 70));
+    runs_free(runs);
+    runs_free(ahead);
 }
 
 static enum err hold(struct model_rows *rows, uint64_t replica, int64_t run, int64_t before, int64_t holds)
@@ -129,7 +254,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_copy_is_told_from_a_restart),
         cmocka_unit_test(test_a_directory_that_was_set_back_within_a_run_holds_too_little),
-        cmocka_unit_test(test_of_two_that_start_at_once_all_believe_the_same),
+        cmocka_unit_test(test_of_two_that_start_at_once_only_one_is_ever_trusted),
+        cmocka_unit_test(test_a_confirmed_run_is_not_given_up_for_a_lower_one),
+        cmocka_unit_test(test_a_new_run_is_refused_while_the_last_one_lives),
+        cmocka_unit_test(test_a_run_that_starts_with_less_progress_is_never_trusted),
+        cmocka_unit_test(test_a_restart_waits_only_for_witnesses_that_answer),
         cmocka_unit_test(test_the_log_takes_successors_alone)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

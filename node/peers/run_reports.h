@@ -1,0 +1,16 @@
+/* Exchanges PEER_RUNS, by which nodes confirm a new run of another node (runs.h). Ten times a second, and at once when
+ * it has news, a node reports its own progress and the claims that it believes. Only the first worker takes part. */
+#ifndef BELFRY_RUN_REPORTS_H
+#define BELFRY_RUN_REPORTS_H
+
+#include "cluster/link.h"
+#include "node/core/node.h"
+
+/* Confirms claims and sends news. Call this every 10 to 20 ms. */
+void run_reports_tick(struct node_worker *worker);
+/* Call this every 100 ms, after the members' addresses were noted. */
+void run_reports_tend(struct node_worker *worker);
+/* Handles PEER_RUNS. */
+void run_reports_on_message(struct node_worker *worker, const struct link_hello *from, struct bytes body);
+
+#endif
