@@ -9,6 +9,7 @@
 #include "node/base/limits.h"
 #include "node/base/random.h"
 #include "storage/record.h"
+#include "storage/segment_hold.h"
 #include "storage/segment_read.h"
 #include "storage/segment_scan.h"
 
@@ -20,7 +21,8 @@ struct segments {
     pthread_mutex_t making;    /* held while the next file is made */
     pthread_mutex_t dropping;  /* held while files are dropped; taken after making, before mutex; over: */
     uint64_t *released;        /* per group: entries up to this one are not needed; NULL: not said yet */
-    pthread_mutex_t mutex;     /* over list, list_len, ready */
+    pthread_mutex_t mutex;     /* over held, list, list_len, ready */
+    uint64_t *held;            /* per group: see segments_hold */
     struct segment_file *list; /* oldest first; the last one is written to */
     size_t list_len, list_cap;
     bool ready;      /* the file of the next number is prepared */
@@ -176,11 +178,11 @@ static enum err flush(struct segments *log)
 /* ---- dropping ---- */
 
 /* Of what nobody needs so much is kept: other replicas may ask for it. Room for new data comes first. */
-static uint64_t bytes_to_keep(struct segments *log)
+static uint64_t bytes_to_keep(struct segments *log, bool held)
 {
     const struct segments_options *options = &log->options;
     struct disk *disk = options->disk;
-    uint64_t capacity, space, keep = options->keep_bytes;
+    uint64_t capacity, space, keep = held ? UINT64_MAX : options->keep_bytes;
     if (keep == 0 || disk->capacity(disk, log->dir, &capacity) != OK || disk->space(disk, log->dir, &space) != OK ||
         space < options->reserve_bytes + LIMIT_DISK_SPARE_BYTES + options->segment_bytes) {
         return 0;
@@ -188,14 +190,16 @@ static uint64_t bytes_to_keep(struct segments *log)
     return keep < capacity / KEEP_PART ? keep : capacity / KEEP_PART;
 }
 
-/* The oldest segment's number when nobody needs it any more, else 0; and how much log is newer. */
-static uint64_t droppable(struct segments *log, uint64_t *out_newer)
+/* The oldest segment's number when nobody needs it any more, else 0; how much log is newer; and whether it is held. */
+static uint64_t droppable(struct segments *log, uint64_t *out_newer, bool *out_held)
 {
     CHECK(pthread_mutex_lock(&log->mutex) == 0);
     bool drop = log->list_len > 1 && log->released != NULL;
     uint64_t number = log->list_len == 0 ? 0 : log->list[0].number;
+    *out_held = false;
     for (unsigned group = 0; drop && group < log->options.groups; group++) {
         drop = log->list[0].last[group] <= log->released[group];
+        *out_held = *out_held || log->list[0].last[group] > log->held[group];
     }
     *out_newer = 0;
     for (size_t i = 1; i < log->list_len; i++) {
@@ -225,8 +229,9 @@ static enum err drop_oldest(struct segments *log, uint64_t number)
 static enum err drop(struct segments *log, bool all)
 {
     uint64_t newer;
-    for (uint64_t number = droppable(log, &newer); number != 0; number = droppable(log, &newer)) {
-        if (!all && newer < bytes_to_keep(log)) {
+    bool held;
+    for (uint64_t number = droppable(log, &newer, &held); number != 0; number = droppable(log, &newer, &held)) {
+        if (!all && newer < bytes_to_keep(log, held)) {
             return OK;
         }
         TRY(drop_oldest(log, number));
@@ -244,6 +249,14 @@ enum err segments_drop(struct segments *log, const uint64_t *keep_after)
     enum err err = drop(log, false);
     CHECK(pthread_mutex_unlock(&log->dropping) == 0);
     return err;
+}
+
+void segments_hold(struct segments *log, uint16_t group, uint64_t index)
+{
+    CHECK(group < log->options.groups);
+    CHECK(pthread_mutex_lock(&log->mutex) == 0);
+    log->held[group] = index;
+    CHECK(pthread_mutex_unlock(&log->mutex) == 0);
 }
 
 /* The disk is full: true when something was dropped that nobody needs. */
@@ -540,6 +553,10 @@ enum err segments_continue(const struct segments_options *options, struct segmen
     CHECK(pthread_mutex_init(&log->making, NULL) == 0);
     CHECK(pthread_mutex_init(&log->dropping, NULL) == 0);
     (void)snprintf(log->dir, sizeof log->dir, "%s", options->dir);
+    log->held = mem_alloc(size);
+    for (unsigned group = 0; group < options->groups; group++) {
+        log->held[group] = SEGMENTS_HOLD_NOTHING;
+    }
     log->last_index = mem_zalloc(size);
     log->last_term = mem_zalloc(size);
     log->hard_term = mem_zalloc(size);
@@ -587,6 +604,7 @@ void segments_close(struct segments *log)
     free(log->list);
     segment_index_free(log->index);
     free(log->released);
+    free(log->held);
     free(log->last_index);
     free(log->last_term);
     free(log->hard_term);

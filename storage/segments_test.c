@@ -2,6 +2,7 @@
  * damaged is never taken for a shorter log. */
 #include "node/base/limits.h"
 #include "storage/record.h"
+#include "storage/segment_hold.h"
 #include "storage/segments.h"
 #include "tests/support/test.h"
 #include "tests/support/torn_disk.h"
@@ -450,6 +451,35 @@ static void test_what_is_not_needed_is_kept_as_long_as_there_is_room(void **stat
     torn_disk_close(&disk);
 }
 
+static void test_a_hold_keeps_entries_up_to_a_bound(void **state)
+{
+    (void)state;
+    struct random random;
+    struct torn_disk disk;
+    uint64_t keep_after[GROUPS];
+    random_init_seed(&random, test_seed(__func__));
+    for (int ending = 0; ending < 3; ending++) {
+        struct segments *log = open_released(&disk, &random, 0, keep_after);
+        size_t before = segments_count(log);
+        uint64_t held = keep_after[0] / 3;
+        segments_hold(log, 0, held);
+        assert_int_equal(segments_drop(log, keep_after), OK);
+        assert_in_range(segments_first(log, 0), 2, held + 1);
+        assert_in_range(segments_count(log), 5, before - 1);
+        if (ending == 0) {
+            segments_hold(log, 0, SEGMENTS_HOLD_NOTHING);
+        } else if (ending == 1) {
+            disk.space = RESERVE;
+        } else {
+            disk.capacity = 20L * SEGMENT;
+        }
+        assert_int_equal(segments_drop(log, NULL), OK);
+        assert_in_range(segments_count(log), ending == 2 ? 3 : 1, ending == 2 ? 4 : 1);
+        segments_close(log);
+        torn_disk_close(&disk);
+    }
+}
+
 static enum err (*torn_remove)(struct disk *disk, const char *path);
 
 static enum err remove_and_gain(struct disk *base, const char *path)
@@ -498,6 +528,7 @@ int main(void)
         cmocka_unit_test(test_dropping_keeps_what_is_needed),
         cmocka_unit_test(test_a_log_that_begins_anew_needs_nothing_older),
         cmocka_unit_test(test_what_is_not_needed_is_kept_as_long_as_there_is_room),
+        cmocka_unit_test(test_a_hold_keeps_entries_up_to_a_bound),
         cmocka_unit_test(test_a_full_disk_takes_what_is_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

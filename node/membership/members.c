@@ -13,6 +13,7 @@
 #include "node/membership/statuses.h"
 #include "node/partition/forward.h"
 #include "node/partition/install.h"
+#include "node/partition/install_send.h"
 #include "node/peers/peer_net.h"
 #include "node/peers/peers.h"
 #include "node/peers/runs.h"
@@ -496,7 +497,7 @@ static void spread_leaders(struct look_at *at, const struct raft_group_members *
     uint64_t list[ID_PARTITION_MAX + 1];
     struct placement_leaders leaders = {members, list, node->partitions_len, node->replica, is_there, at};
     int64_t now_ms = clock_boot_ms(node->clock), last_ms = atomic_load(&node->members->handed_over_ms);
-    if (!list_leaders(node, list) || placement_lead(&leaders) == 0) {
+    if (install_is_sending(partition) || !list_leaders(node, list) || placement_lead(&leaders) == 0) {
         partition->uneven_ms = 0;
         return;
     }

@@ -3,13 +3,15 @@
 #include <stdlib.h>
 
 #include "node/peers/peers.h"
+#include "storage/segment_hold.h"
 
 enum {
     WINDOW = 8, /* chunks that may be on their way */
     CHUNK_BYTES = 256 * 1024,
     AGAIN_MS = 1000, /* chunks without an answer by then are sent again */
     GIVE_UP_MS = 20000,
-    SENDERS_MAX = 2 /* for each partition at a time */
+    STUCK_MS = 600000, /* a replica that has all rows, and takes no entry for this long, holds the log no longer */
+    SENDERS_MAX = 2    /* for each partition at a time */
 };
 
 struct install_sender {
@@ -27,17 +29,49 @@ struct install_sender {
     struct buf chunks[WINDOW]; /* made and not acknowledged: acked ... made - 1 */
     uint64_t acked, made;
     int64_t heard_ms, sent_ms;
+    uint64_t holds_after; /* the replica will need the entries after this one; SEGMENTS_HOLD_NOTHING: they are gone */
+    bool is_sent;         /* all rows are staged; the sender only holds the log until the replica has caught up */
+    bool is_forgotten;    /* since then the receiver has said that it knows no such install */
+    int64_t advanced_ms;  /* when that began, or the replica last took entries */
 };
 
-static void sender_free(struct install_sender *sender)
+static void release_snapshot(struct install_sender *sender)
 {
-    list_remove(&sender->link);
     state_reader_free(sender->reader);
+    sender->reader = NULL;
     buf_free(&sender->configuration);
     for (unsigned i = 0; i < WINDOW; i++) {
         buf_free(&sender->chunks[i]);
     }
+}
+
+static void sender_free(struct install_sender *sender)
+{
+    list_remove(&sender->link);
+    release_snapshot(sender);
     free(sender);
+}
+
+static void hold_log(struct partition *partition)
+{
+    uint64_t index = SEGMENTS_HOLD_NOTHING;
+    list_each(link, &partition->senders)
+    {
+        const struct install_sender *sender = container_of(link, struct install_sender, link);
+        if (sender->holds_after < index) {
+            index = sender->holds_after;
+        }
+    }
+    /* One entry more: the engine needs the term of the entry before those that it sends. */
+    segments_hold(partition->node->segments, (uint16_t)partition->number,
+                  index == SEGMENTS_HOLD_NOTHING || index == 0 ? index : index - 1);
+}
+
+/* Whether the replica has yet to switch to the snapshot. The engine asks for another one all that time. */
+static bool is_installing(const struct install_sender *sender)
+{
+    return !sender->is_sent || (!sender->is_forgotten && raft_group_match_index(sender->partition->group, sender->to) <
+                                                             sender->head.metadata.applied_index);
 }
 
 static enum err read_head(struct install_sender *sender)
@@ -151,6 +185,8 @@ static void begin(struct partition *partition, uint64_t to, uint64_t term, uint6
         err = ERR_OUTDATED;
     }
     if (err == OK) {
+        sender->holds_after = sender->head.metadata.applied_index;
+        hold_log(partition);
         log_text(node->log, LOG_INFO, "sending a snapshot to a replica", "partition %u: to %016llx, as of entry %llu",
                  partition->number, (unsigned long long)sender->to,
                  (unsigned long long)sender->head.metadata.applied_index);
@@ -167,9 +203,9 @@ void install_send(struct partition *partition, const struct raft_group_message *
     unsigned senders = 0;
     list_each(link, &partition->senders)
     {
-        senders++;
+        senders += !container_of(link, struct install_sender, link)->is_sent;
     }
-    if (sender != NULL && sender->term != message->term) {
+    if (sender != NULL && (sender->term != message->term || !is_installing(sender))) {
         sender_free(sender);
         sender = NULL;
     }
@@ -185,6 +221,10 @@ void install_staged(struct partition *partition, uint64_t from, const struct ins
     if (sender == NULL || sender->id != (uint64_t)message->id || next > sender->made) {
         return;
     }
+    if (sender->is_sent) {
+        sender->is_forgotten = sender->is_forgotten || next == 0;
+        return;
+    }
     if (next == 0) { /* the receiver was restarted, and knows nothing of this install */
         uint64_t term = sender->term, at_least = sender->at_least;
         sender_free(sender);
@@ -196,10 +236,57 @@ void install_staged(struct partition *partition, uint64_t from, const struct ins
     }
     sender->heard_ms = clock_boot_ms(partition->node->clock);
     sender->acked = next;
-    bool done = sender->read_all && sender->acked == sender->made;
-    if (done || pump(sender) != OK) {
+    if (sender->read_all && sender->acked == sender->made) {
+        release_snapshot(sender);
+        sender->is_sent = true;
+        sender->advanced_ms = sender->sent_ms = sender->heard_ms;
+    } else if (pump(sender) != OK) {
         sender_free(sender);
     }
+}
+
+/* Ends a hold that the log could not keep: the rest is of no use to the replica. */
+static void check_hold(struct install_sender *sender)
+{
+    struct partition *partition = sender->partition;
+    if (segments_first(partition->node->segments, (uint16_t)partition->number) - 1 > sender->holds_after) {
+        sender->holds_after = SEGMENTS_HOLD_NOTHING;
+        log_text(partition->node->log, LOG_WARN, "no room to keep the log during a snapshot install",
+                 "partition %u: replica %016llx will need another snapshot; add disk space or reduce writes",
+                 partition->number, (unsigned long long)sender->to);
+    }
+}
+
+/* Sends a chunk past the last one. A receiver that has failed or was restarted answers that it knows no such install.
+ */
+static void probe(struct install_sender *sender)
+{
+    struct install_chunk message = {
+        .partition = sender->partition->number, .id = (int64_t)sender->id, .number = (int64_t)sender->made};
+    struct buf packed = {0};
+    install_chunk_pack(&packed, &message, NULL);
+    (void)peers_send(sender->partition->home, sender->to, PEER_ROWS, buf_bytes(&packed));
+    buf_free(&packed);
+}
+
+/* Moves the hold along with a replica that has all rows. Returns false if it needs no hold any more. */
+static bool follow_replica(struct install_sender *sender, int64_t now_ms)
+{
+    struct partition *partition = sender->partition;
+    uint64_t match = raft_group_match_index(partition->group, sender->to);
+    if (match > sender->holds_after) {
+        sender->holds_after = match;
+        sender->advanced_ms = now_ms;
+    }
+    if (peers_reach(partition->home, sender->to)) {
+        sender->heard_ms = now_ms;
+    }
+    if (is_installing(sender) && now_ms - sender->sent_ms > AGAIN_MS) {
+        sender->sent_ms = now_ms;
+        probe(sender);
+    }
+    return sender->holds_after != SEGMENTS_HOLD_NOTHING && match < atomic_load(&partition->applied) &&
+           now_ms - sender->advanced_ms < STUCK_MS;
 }
 
 /* If the connection broke or the receiver was busy, sends again from the first chunk that it lacks. */
@@ -211,15 +298,30 @@ void install_tend_senders(struct partition *partition)
         struct install_sender *sender = container_of(link, struct install_sender, link);
         bool leads = raft_group_is_leader(partition->group) && raft_group_term(partition->group) == sender->term;
         next = link->next;
-        if (!leads || now_ms - sender->heard_ms > GIVE_UP_MS) {
+        if (!leads || (sender->is_sent && !follow_replica(sender, now_ms)) || now_ms - sender->heard_ms > GIVE_UP_MS) {
             sender_free(sender);
-        } else if (now_ms - sender->heard_ms > AGAIN_MS && now_ms - sender->sent_ms > AGAIN_MS) {
+            continue;
+        }
+        check_hold(sender);
+        if (now_ms - sender->heard_ms > AGAIN_MS && now_ms - sender->sent_ms > AGAIN_MS) {
             sender->sent_ms = now_ms;
             for (uint64_t number = sender->acked; number < sender->made; number++) {
                 send_chunk(sender, number);
             }
         }
     }
+    hold_log(partition);
+}
+
+bool install_is_sending(const struct partition *partition)
+{
+    list_each(link, &partition->senders)
+    {
+        if (is_installing(container_of(link, struct install_sender, link))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void install_close_senders(struct partition *partition)

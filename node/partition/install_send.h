@@ -11,6 +11,8 @@ void install_send(struct partition *partition, const struct raft_group_message *
 /* Handles PEER_STAGED. */
 void install_staged(struct partition *partition, uint64_t from, const struct install_chunk *message);
 void install_tend_senders(struct partition *partition);
+/* Whether a replica is getting a snapshot, and has yet to switch to it. A new leader would begin again. */
+bool install_is_sending(const struct partition *partition);
 /* Ends all senders, because they read the state. Call this before the state is closed. */
 void install_close_senders(struct partition *partition);
 

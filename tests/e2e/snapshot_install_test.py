@@ -1,0 +1,109 @@
+"""A snapshot install keeps the log that its receiver needs afterwards, however much is written meanwhile."""
+import contextlib
+import re
+import select
+import socket
+import threading
+
+import pytest
+
+from harness import Node, free_ports, wait
+
+pytestmark = pytest.mark.release
+FLAGS = ("--partitions", "1", "--workers", "1", "--log-segment-mib", "4", "--log-keep-mib", "0",
+         "--durable-interval-ms", "100")
+MIB = 1 << 20
+
+
+class Valve(threading.Thread):
+    """Stands before a peer port. After `limit` bytes it buffers what comes, until `opened` is set."""
+
+    def __init__(self, port, target, limit):
+        super().__init__()
+        self.listener, self.target, self.limit = socket.create_server(("127.0.0.1", port)), target, limit
+        self.partners, self.buffered, self.opened, self.closing = {}, [], False, False
+        self.start()
+
+    def accept(self):
+        client, _ = self.listener.accept()
+        try:
+            server = socket.create_connection(("127.0.0.1", self.target))
+        except ConnectionError:
+            client.close()
+            return
+        self.partners.update({client: server, server: client})
+
+    def relay(self, end):
+        with contextlib.suppress(ConnectionError):
+            if data := end.recv(MIB):
+                self.buffered.append((self.partners[end], data))
+                return
+        self.partners.pop(self.partners[end]).close()
+        self.partners.pop(end).close()
+
+    def run(self):
+        while not self.closing:
+            for end in select.select([self.listener, *self.partners], [], [], 0.02)[0]:
+                if end is self.listener:
+                    self.accept()
+                elif end in self.partners:
+                    self.relay(end)
+            while self.buffered and (self.opened or self.limit > 0):
+                end, data = self.buffered.pop(0)
+                self.limit -= len(data)
+                with contextlib.suppress(OSError):
+                    end.sendall(data)
+
+    def close(self):
+        self.closing = True
+        self.join()
+        for end in (self.listener, *self.partners):
+            end.close()
+
+
+def metric(node, name):
+    return float(re.search(rf"^{name} (\S+)$", node.probe("/metrics")[1], re.M)[1])
+
+
+def write_and_truncate(node, user, mib):
+    """Writes that much, and waits until the node has dropped what it may drop of its log."""
+    for _ in range(mib * MIB // 60000):
+        assert user.post("/v1/reminders", {"title": "large", "content": "x" * 60000}).status == 201
+    points = metric(node, "belfry_durable_points_total")
+
+    def has_checkpointed():
+        assert user.post("/v1/reminders", {"title": "small"}).status == 201
+        return metric(node, "belfry_durable_points_total") >= points + 5
+    wait("five more checkpoints", has_checkpointed)
+
+
+def installs(node):
+    return len(re.findall(r"partition 1: to [0-9a-f]{16}, as of entry", node.log_text()))
+
+
+def test_replica_catches_up_with_one_snapshot_although_the_log_moves_on():
+    leader_port, valve_port, replica_port = free_ports(3)
+    with contextlib.ExitStack() as stack:
+        leader = stack.enter_context(contextlib.closing(Node(*FLAGS)))
+        leader.peer_listen = f"127.0.0.1:{leader_port}"
+        leader.flags += ["--join", leader.peer_listen]
+        user = leader.start().signup("ada")
+        write_and_truncate(leader, user, 6)
+        wait("the first segment is dropped", lambda: metric(leader, "belfry_log_segments") == 1)
+
+        valve = stack.enter_context(contextlib.closing(Valve(valve_port, replica_port, limit=MIB)))
+        replica = Node(*leader.flags, "--advertise", f"127.0.0.1:{valve_port}")
+        stack.enter_context(contextlib.closing(replica))
+        replica.peer_listen = f"127.0.0.1:{replica_port}"
+        replica.launch()
+        wait("the install is under way", lambda: valve.limit <= 0)
+        write_and_truncate(leader, user, 9)
+        assert metric(leader, "belfry_log_segments") >= 3
+        valve.opened = True
+
+        def is_released():
+            assert user.post("/v1/reminders", {"title": "steady"}).status == 201
+            return metric(leader, "belfry_log_segments") == 1
+        wait("the replica has caught up, and the log is dropped", is_released)
+        assert installs(leader) == 1
+        wait("the replica is ready", replica.wait_until_ready(0, 30).is_ready)
