@@ -8,7 +8,7 @@ from harness import Cluster, Node, free_ports
 
 pytestmark = pytest.mark.release
 ORIGINAL, COPY = 2, 3
-REPORT_INTERVAL_S = 0.1
+REPORT_INTERVAL_S = 0.4  # a node reports its progress every 100 ms, and proposes its run every 300 ms
 
 
 @pytest.fixture
@@ -52,6 +52,12 @@ def write(cluster, i, user):
     cluster.wait(f"node {i} takes a write", lambda: client.post("/v1/reminders", {"title": "kept"}).status == 201)
 
 
+def let_it_report(cluster, user):
+    due = time.monotonic() + REPORT_INTERVAL_S
+    cluster.wait("the original's next report is due", lambda: time.monotonic() > due)
+    write(cluster, ORIGINAL, user)  # its only worker has run, and so has sent the report
+
+
 def test_stale_copy_is_refused_after_its_original_has_gone_on_and_stopped(cluster):
     user = cluster.signup(ORIGINAL, "ada")
     original = cluster.nodes[ORIGINAL]
@@ -60,9 +66,7 @@ def test_stale_copy_is_refused_after_its_original_has_gone_on_and_stopped(cluste
     original.go_on()
     write(cluster, ORIGINAL, user)
     cluster.wait("the original has it", lambda: cluster.at(ORIGINAL, user).get("/v1/reminders").status == 200)
-    reported = time.monotonic() + 3 * REPORT_INTERVAL_S
-    cluster.wait("its next progress report is due", lambda: time.monotonic() > reported)
-    write(cluster, ORIGINAL, user)  # its only worker has run, and so has sent the report
+    let_it_report(cluster, user)
     cluster.kill(ORIGINAL)
     cluster.launch(COPY)
     expect_refusal(cluster, COPY)
@@ -87,6 +91,7 @@ def test_copy_of_a_running_node_is_refused(cluster):
 
 def test_one_of_copy_and_original_takes_part_when_all_nodes_start_at_once(cluster):
     user = cluster.signup(0, "ada")
+    let_it_report(cluster, user)
     for i in range(3):
         write(cluster, i, user)
     cluster.stop_all()

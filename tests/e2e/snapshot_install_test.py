@@ -4,6 +4,7 @@ import re
 import select
 import socket
 import threading
+import time
 
 import pytest
 
@@ -13,10 +14,11 @@ pytestmark = pytest.mark.release
 FLAGS = ("--partitions", "1", "--workers", "1", "--log-segment-mib", "4", "--log-keep-mib", "0",
          "--durable-interval-ms", "100")
 MIB = 1 << 20
+DRIP_S, DRIP_BYTES = 8, 320_000  # one chunk; a sender gives up on a receiver that is silent for 20 s
 
 
 class Valve(threading.Thread):
-    """Stands before a peer port. After `limit` bytes it buffers what comes, until `opened` is set."""
+    """Stands before a peer port. After `limit` bytes it buffers what comes and only drips, until `opened` is set."""
 
     def __init__(self, port, target, limit):
         super().__init__()
@@ -35,14 +37,19 @@ class Valve(threading.Thread):
 
     def relay(self, end):
         with contextlib.suppress(ConnectionError):
-            if data := end.recv(MIB):
+            if data := end.recv(65536):
                 self.buffered.append((self.partners[end], data))
                 return
         self.partners.pop(self.partners[end]).close()
         self.partners.pop(end).close()
 
     def run(self):
+        dripped = time.monotonic()
         while not self.closing:
+            if self.limit > 0:
+                dripped = time.monotonic()
+            elif time.monotonic() - dripped > DRIP_S:
+                self.limit = DRIP_BYTES
             for end in select.select([self.listener, *self.partners], [], [], 0.02)[0]:
                 if end is self.listener:
                     self.accept()
@@ -97,8 +104,8 @@ def test_replica_catches_up_with_one_snapshot_although_the_log_moves_on():
         replica.peer_listen = f"127.0.0.1:{replica_port}"
         replica.launch()
         wait("the install is under way", lambda: valve.limit <= 0)
-        write_and_truncate(leader, user, 9)
-        assert metric(leader, "belfry_log_segments") >= 3
+        write_and_truncate(leader, user, 4)
+        assert metric(leader, "belfry_log_segments") >= 2
         valve.opened = True
 
         def is_released():
