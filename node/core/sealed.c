@@ -30,6 +30,26 @@ static void id_text(struct seal_id id, char out[ID_TEXT])
     (void)sodium_bin2hex(out, ID_TEXT, id.b, sizeof id.b);
 }
 
+/* The seals of a cluster without a secret: their key is in belfry's source. The caller frees them. */
+static struct seals *public_seals_new(void)
+{
+    const struct secrets none = {0};
+    return seals_new(&none, &none);
+}
+
+/* Like seals_open, but also opens what the cluster sealed while it had no secret. */
+static enum err open_even_if_public(const struct node *node, const struct seal_place *place, struct bytes sealed,
+                                    struct buf *out)
+{
+    enum err err = seals_open(node->seals, place, sealed, out);
+    if (err == ERR_FORBIDDEN) {
+        struct seals *public = public_seals_new();
+        err = seals_open(public, place, sealed, out);
+        seals_free(public);
+    }
+    return err;
+}
+
 /* ---- which secrets ---- */
 
 static bool is_loopback(const char *address)
@@ -73,11 +93,38 @@ void sealed_explain_own(const char *data, enum err err, char *why, size_t why_ca
     (void)snprintf(why, why_cap, "the secret %.300s cannot be created or read: %s", path, reason);
 }
 
-static bool is_alone(const struct node *node)
+static bool is_alone(const struct node *node, struct identity *out)
 {
-    struct identity identity;
-    return node->config.join[0] == 0 && identity_read(disk_posix(), node->config.data, "identity", &identity) == OK &&
-           identity.founders.len == 1;
+    return node->config.join[0] == 0 && identity_read(disk_posix(), node->config.data, "identity", out) == OK &&
+           out->founders.len == 1;
+}
+
+/* A restore writes DIR/secret if the backup has a secret. If it has none, the restored cluster gets none either, so
+ * that the other nodes can join with their usual settings. */
+static bool may_make_own(const struct node *node, const struct identity *identity)
+{
+    return id_is_none(identity->continues) || node->config.lost_secret[0] != 0;
+}
+
+static bool has_secret(const struct secrets *secrets, const uint8_t *secret)
+{
+    for (unsigned i = 0; i < secrets->len; i++) {
+        if (sodium_memcmp(secrets->list[i], secret, SECRET_BYTES) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* DIR/secret is not replicated, so other nodes cannot open what only it opens. */
+static void warn_if_unshared(const struct node *node, const struct secrets *own)
+{
+    if (node->config.join[0] != 0 && own->len > 0 && !has_secret(&node->secrets, own->list[0])) {
+        log_text(node->log, LOG_WARN, "the secret in the data directory is not in --secret-file",
+                 "nodes without %.200s/" SEALED_OWN_SECRET " cannot use the tokens, webhooks and second factors that "
+                 "it encrypted: add its lines to the end of every node's --secret-file",
+                 node->config.data);
+    }
 }
 
 /* Writes a file that is whole as soon as it has its name, and that survives a power failure. Only then is anything
@@ -114,14 +161,15 @@ enum err sealed_open(struct node *node, char *why, size_t why_cap)
 {
     const char *data = node->config.data;
     struct secrets own = {0};
+    struct identity identity;
     char path[PATH_MAX];
     TRY(sealed_read_given(&node->config, &node->secrets, why, why_cap));
     disk_path(data, SEALED_OWN_SECRET, path);
     (void)snprintf(why, why_cap, "the secret %.300s cannot be created or read", path);
     TRY(link_given(&node->config));
-    bool go_by_own = node->secrets.len == 0 && is_alone(node);
+    bool go_by_own = node->secrets.len == 0 && is_alone(node, &identity);
     enum err err = sealed_read_own(data, &own);
-    if (err == ERR_NOT_FOUND && go_by_own) {
+    if (err == ERR_NOT_FOUND && go_by_own && may_make_own(node, &identity)) {
         TRY(make_own(data, path));
         err = sealed_read_own(data, &own);
     }
@@ -137,6 +185,7 @@ enum err sealed_open(struct node *node, char *why, size_t why_cap)
                  "anyone who can reach %s can join, and anyone who copies %s can sign tokens", node->config.peer_listen,
                  data);
     }
+    warn_if_unshared(node, &own);
     node->seals = seals_new(&node->secrets, &own);
     sodium_memzero(&own, sizeof own);
     return OK;
@@ -159,7 +208,17 @@ void sealed_seal(const struct node *node, const struct sealed_secret *place, str
 bool sealed_open_secret(const struct node *node, const struct sealed_secret *sealed, struct buf *out)
 {
     struct seal_place place = place_in(sealed);
-    return seals_open(node->seals, &place, sealed->value, out) == OK;
+    return open_even_if_public(node, &place, sealed->value, out) == OK;
+}
+
+void sealed_log_unopened(const struct node *node, const char *message, const struct sealed_secret *sealed)
+{
+    char id[ID_TEXT];
+    id_text(seals_id(sealed->value), id);
+    log_text(node->log, LOG_ERROR, message,
+             "it was encrypted with the secret %s, which this node does not have: add that secret to the end of "
+             "--secret-file (after a restore it is in the restored DIR/secret); if it is lost, set this up again",
+             id);
 }
 
 bool sealed_reseal(const struct node *node, const struct sealed_secret *old, struct buf *out)
@@ -188,15 +247,19 @@ enum err sealed_add_key(struct node *node, struct bytes packed)
     char id[ID_TEXT];
     TRY(field_unpack(signing_key_fields, packed, &key));
     struct seal_place place = place_of(key.kid);
-    enum err err = seals_open(node->seals, &place, key.secret, &secret);
+    /* Anybody may know a key that was sealed without a secret, and --secret-file is there to lock them out. */
+    enum err err = node->config.secret_file[0] != 0 ? seals_open(node->seals, &place, key.secret, &secret)
+                                                    : open_even_if_public(node, &place, key.secret, &secret);
     if (err == OK && secret.len == crypto_sign_SECRETKEYBYTES) {
         keyring_add(node->keyring, key.kid, buf_bytes(&secret), key.created_at);
+        atomic_store(&node->unopened, 0); /* keys arrive oldest first, and only the newest counts */
         if (seals_is_current(node->seals, key.secret)) {
             atomic_store(&node->key_is_current, true);
         }
     } else if (err == ERR_FORBIDDEN) {
         id_text(seals_id(key.secret), id);
         atomic_store(&node->unopened, number_of(seals_id(key.secret)));
+        atomic_store(&node->key_is_current, false); /* a new key follows, so --lost-secret is needed only once */
         log_text(node->log, LOG_INFO, "signing key ignored",
                  "it was encrypted with the secret %s, which is not configured", id);
         err = OK;
@@ -210,19 +273,23 @@ enum err sealed_add_key(struct node *node, struct bytes packed)
 
 enum err sealed_check(struct node *node, char *why, size_t why_cap)
 {
-    const struct secrets none = {0};
     struct seal_id unopened;
     char missing[ID_TEXT], given[ID_TEXT];
     uint64_t number = atomic_load(&node->unopened);
-    if (number == 0 || keyring_can_sign(node->keyring)) {
+    if (number == 0) {
         return OK;
     }
     memcpy(unopened.b, &number, sizeof unopened.b);
     id_text(unopened, missing);
     id_text(seals_current(node->seals), given);
-    struct seals *open = seals_new(&none, &none); /* a key that was tried without a secret is good with one, too */
-    bool meant = number == number_of(seals_current(open)) || strcmp(node->config.lost_secret, missing) == 0;
-    seals_free(open);
+    struct seals *public = public_seals_new();
+    bool had_none = number == number_of(seals_current(public));
+    seals_free(public);
+    if (had_none) {
+        log_text(node->log, LOG_WARN, "access tokens from before --secret-file are invalid",
+                 "their signing key was stored unprotected: clients must refresh them or sign in again");
+    }
+    bool meant = had_none || strcmp(node->config.lost_secret, missing) == 0;
     (void)snprintf(why, why_cap,
                    "the secrets in %.100s were encrypted with the secret %s, but %s is configured: start with the "
                    "previous --secret-file; if the cluster's secret was rotated, put the old line after the new one; "

@@ -3,7 +3,8 @@
  * --secret-file names the secrets. A cluster of one node that was started with neither --secret-file nor --join makes a
  * secret for itself, DIR/secret, and uses it as if it had been given. If there is a --secret-file too, DIR/secret still
  * opens whatever it sealed. With --join and no secret, which is allowed only on loopback, nothing is protected from
- * somebody who copies the disk. */
+ * somebody who copies the disk. The same holds for a restored backup of such a cluster. Secrets in rows that were
+ * sealed without a secret always open, and are sealed again once there is one. */
 #ifndef BELFRY_SEALED_H
 #define BELFRY_SEALED_H
 
@@ -27,10 +28,12 @@ void sealed_explain_own(const char *data, enum err err, char *why, size_t why_ca
 /* Sets node->secrets and node->seals. The node must know its identity before. Errors: those of sealed_read_given,
  * ERR_IO. */
 enum err sealed_open(struct node *node, char *why, size_t why_cap) MUST_USE;
-/* Seals a secret for its row (actors/procedure.h). Any thread, also the three that follow. */
+/* Seals a secret for its row (actors/procedure.h). Any thread, also the four that follow. */
 void sealed_seal(const struct node *node, const struct sealed_secret *place, struct bytes secret, struct buf *out);
 /* Appends the secret, which the caller must wipe (buf_wipe). Returns false if it cannot be opened. */
 bool sealed_open_secret(const struct node *node, const struct sealed_secret *sealed, struct buf *out) MUST_USE;
+/* Logs an error for a secret that cannot be opened, with what the operator can do. */
+void sealed_log_unopened(const struct node *node, const char *message, const struct sealed_secret *sealed);
 /* Returns false if the secret is sealed with the newest key, or cannot be opened. */
 bool sealed_reseal(const struct node *node, const struct sealed_secret *old, struct buf *out) MUST_USE;
 /* Appends a signing key in the form of the rows of TABLE_KEYS. Any thread. */
@@ -38,8 +41,8 @@ void sealed_seal_key(const struct node *node, struct bytes kid, struct bytes sec
 /* Adds a row of TABLE_KEYS to the keyring. Skips a key whose secret is gone; it signs and verifies nothing any more.
  * Any thread. Errors: ERR_CORRUPT. */
 enum err sealed_add_key(struct node *node, struct bytes packed) MUST_USE;
-/* Call this at the start, when the stored keys were read. ERR_FORBIDDEN: no key can be opened, so the secret is not the
- * one from before, and --lost-secret does not say that this is meant. */
+/* Call this at the start, when the stored keys were read. ERR_FORBIDDEN: the newest key cannot be opened, so the secret
+ * is not the one from before, and --lost-secret does not say that this is meant. */
 enum err sealed_check(struct node *node, char *why, size_t why_cap) MUST_USE;
 
 #endif

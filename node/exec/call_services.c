@@ -242,8 +242,7 @@ bool service_find_code(struct procedure *procedure, const struct sealed_secret *
     bool found = opened && totp_find(buf_bytes(&text), code, procedure->wall_ms, out_step);
     buf_wipe(&text);
     if (!opened) {
-        log_text(node->log, LOG_ERROR, "cannot verify a second factor",
-                 "it was encrypted with a secret that this node does not have");
+        sealed_log_unopened(node, "cannot verify a second factor", secret);
     }
     return found;
 }

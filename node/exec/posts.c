@@ -138,6 +138,9 @@ static bool send_one(struct node_worker *worker, struct posts *posts, size_t at)
     buf_add_bytes(&post->http.body, message->body);
     if (!sealed_open_secret(worker->node, &message->secret, &post->secret)) {
         message->why = "the webhook's secret was sealed with a key that this node does not have";
+        if (at == 0) { /* the posts of a list belong to one webhook */
+            sealed_log_unopened(worker->node, "cannot sign with a webhook's secret", &message->secret);
+        }
     } else if (!http_client_send(worker->node->http_client, &post->http)) {
         message->unsent = true;
     } else {
