@@ -222,3 +222,9 @@ def test_clean_markdown_passes(repo):
         f"    {wide}",
     ]))
     assert repo.run("tools/lint-docs") == (0, "")
+
+
+def test_lint_checks_markdown(repo):
+    repo.write("docs/page.md", "[a](gone.md)\n")
+    status, output = repo.run("tools/lint", "docs/page.md")
+    assert status == 1 and "docs/page.md:1: broken link gone.md" in output, output

@@ -94,6 +94,7 @@ def plan(selected: list[str], exempt: set[str]) -> list[Job]:
             *clang_jobs([path for path in selected if languages[path] == "c"], new("c")),
             Job("flake8", ["flake8", "--jobs=1", *new("python")], new("python")),
             eslint_job(new("javascript")),
+            docs_job(selected),
             Job("shellcheck", ["shellcheck", "--external-sources", "--format=gcc", *new("shell")], new("shell"))]
     return [job for job in jobs if job.paths]
 
