@@ -1,6 +1,5 @@
 """What an operator does to a cluster, by the steps of docs/operations/."""
 import contextlib
-import signal
 import threading
 import time
 from pathlib import Path
@@ -113,12 +112,13 @@ def clone(stage: Stage) -> None:
     run("cp", "--archive", original.data, copy.data)
     Path(copy.data, "belfry.sock").unlink(missing_ok=True)
     stage.did(f"started a copy of {original.name} " + ("at the same moment" if at_once else "beside it"))
-    lab.launch(copy)
     if at_once:
         lab.launch(original)
     else:
-        original.send_signal(signal.SIGCONT)
+        original.go_on()
+    lab.launch(copy)
     lab.guests.append(copy)
+    lab.wait("the original or its copy is ready", lambda: original.is_ready() or copy.is_ready())
     active = watch_twins(original, copy)
     lab.guests.remove(copy)
     if len(active) == 2:
@@ -133,7 +133,7 @@ def clone(stage: Stage) -> None:
 def watch_twins(*twins: Machine) -> set[Machine]:
     """Returns those that were ready or led a partition within a few seconds."""
     active: set[Machine] = set()
-    deadline = time.monotonic() + 4
+    deadline = time.monotonic() + 3
     while time.monotonic() < deadline:
         active.update(twin for twin in twins if twin.is_ready() or twin.leads())
         time.sleep(0.1)
