@@ -1,6 +1,7 @@
 """Many runs of the drill, each in a process of its own, and their totals."""
 import concurrent.futures
 import json
+import signal
 import subprocess
 import sys
 from collections import Counter
@@ -8,16 +9,19 @@ from collections.abc import Sequence
 
 from chaos import terminal
 from chaos.result import CATEGORIES
+from chaos.system import ENDS_WITH_PARENT
 
 
 def run_all(seeds: range, sizes: Sequence[int], jobs: int, arguments: Sequence[str]) -> bool:
     """Seeds take the cluster sizes in turn. Returns whether all runs passed."""
     def run_one(seed: int) -> tuple[str, subprocess.CompletedProcess[str]]:
         nodes = sizes[(seed - seeds.start) % len(sizes)]
-        command = [sys.executable, sys.argv[0], "chaos", str(nodes), "--seed", str(seed), "--json", *arguments]
+        command = [*ENDS_WITH_PARENT, sys.executable, sys.argv[0], "chaos", str(nodes), "--seed", str(seed), "--json",
+                   *arguments]
         return f"seed {seed}, {nodes} nodes", subprocess.run(command, capture_output=True, text=True)
 
     totals, faults, failed, writes = Counter(dict.fromkeys(CATEGORIES, 0)), Counter[str](), 0, 0
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # or the pool would go on with the remaining seeds
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         for name, done in pool.map(run_one, seeds):
             failed += done.returncode != 0

@@ -5,7 +5,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-PROGRAMS = {"ip": "iproute2", "unshare": "util-linux", "nsenter": "util-linux", "mkfs.ext4": "e2fsprogs"}
+PROGRAMS = {"ip": "iproute2", "unshare": "util-linux", "nsenter": "util-linux", "setpriv": "util-linux",
+            "mkfs.ext4": "e2fsprogs"}
+ENDS_WITH_PARENT = ("setpriv", "--pdeathsig", "KILL")
 INSIDE = "BELFRY_CHAOS_NAMESPACES"
 
 
@@ -33,5 +35,6 @@ def enter_namespaces(*more_arguments: str) -> None:
     if os.environ.pop(INSIDE, None):
         return
     require_tools()
-    os.execvpe("unshare", ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
-                           sys.executable, *sys.argv, *more_arguments], {**os.environ, INSIDE: "1"})
+    command = [*ENDS_WITH_PARENT, "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
+               sys.executable, *sys.argv, *more_arguments]
+    sys.exit(subprocess.call(command, env={**os.environ, INSIDE: "1"}))  # no exec: unshare ignores SIGTERM

@@ -188,13 +188,13 @@ class Api:
             raise Missing(f"{method} {path} at {result}")
         return None if result.status == 204 else result.json
 
-    def items(self, user: User | None, path: str) -> list[Any]:
-        """All pages of a list."""
+    def items(self, user: User | None, path: str, cursor: str = "cursor") -> list[Any]:
+        """All pages of a list. `cursor` names the parameter that takes `next_cursor`."""
         path += ("&" if "?" in path else "?") + "limit=200"
         page = self.require(user, "GET", path)
         items = list(page["items"])
         while page.get("next_cursor"):
-            page = self.require(user, "GET", f"{path}&cursor={urllib.parse.quote(page['next_cursor'])}")
+            page = self.require(user, "GET", f"{path}&{cursor}={urllib.parse.quote(page['next_cursor'])}")
             items += page["items"]
         return items
 

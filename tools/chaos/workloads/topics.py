@@ -22,7 +22,7 @@ class Publisher(Workload):
             self.ledger.check_id(self.kind, f"{result.json['ids'][0]} of {topic}", key)
 
     def bodies(self, topic: str) -> list[str]:
-        messages = self.api.items(self.users[0], f"/topics/{topic}/messages")
+        messages = self.api.items(self.users[0], f"/topics/{topic}/messages", cursor="from")
         for message in messages:
             self.ledger.check_id(self.kind, f"{message['id']} of {topic}", message["body"])
         return [message["body"] for message in messages]
