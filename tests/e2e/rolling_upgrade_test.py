@@ -146,7 +146,8 @@ class RollingUpgrade(unittest.TestCase):
         self.check_writes()
         self.cluster.stop_all()
         for node in self.nodes:
-            self.assertNotRegex(node.log_text(), "damage|begins anew|is corrupt|corruption detected|a corrupt |CHECK failed")
+            self.assertNotRegex(node.log_text(),
+                                "damage|begins anew|is corrupt|corruption detected|a corrupt |CHECK failed")
             self.assertRegex(operate(node, "verify"), "^whole\n")
 
     def check_live_events(self):
