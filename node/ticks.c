@@ -59,7 +59,7 @@ static void look_at_disk(struct node *node)
     atomic_store(&node->disk_low, low);
     if (low != was) {
         log_text(node->log, low ? LOG_WARN : LOG_INFO,
-                 low ? "the disk is full: only deletions are accepted" : "disk space is available again", "%s",
+                 low ? "the disk is full: new data is refused" : "disk space is available again", "%s",
                  node->config.data);
     }
 }

@@ -101,7 +101,7 @@ static enum err check(struct command_context *ctx, const struct follow_in *in, s
         return reply_invalid(reply, "/username", "oneself", "You cannot follow yourself");
     }
     TRY(contact_blocks(ctx->rows, ctx->caller.account, in->account, &blocked));
-    TRY(blocked ? ERR_CONFLICT : OK);
+    TRY(blocked ? context_limit(ctx, ERR_CONFLICT, "You have blocked this user: unblock them first") : OK);
     TRY(follow_counts_load(ctx->rows, ctx->caller.account, &counts));
     if (counts.following >= LIMIT_FOLLOWS) {
         return context_limit(ctx, ERR_LIMIT_REACHED, "An account can follow at most %d users", LIMIT_FOLLOWS);

@@ -156,7 +156,9 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
     topic_complete(&topic, &queue.topic);
     if (topic.partitions != queue.topic.partitions ||
         (!topic.retain_acked && (queue.state.groups > 1 || topic.partitions > 1))) {
-        return ERR_CONFLICT;
+        return context_limit(ctx, ERR_CONFLICT,
+                             "A topic's partitions cannot change, and retain_acked can be false only with one "
+                             "partition and one group");
     }
     if (!from_home) {
         FIELD_SET(topic_fields, &topic, struct topic, owner, queue.topic.owner);

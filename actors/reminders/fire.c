@@ -205,7 +205,7 @@ enum err reminder_snooze(struct command_context *ctx, const void *raw, struct re
     bool has_until = FIELD_HAS(reminder_snooze_in, in, struct reminder_snooze, until);
     int64_t until = has_until ? in->until : ctx->wall_ms + in->for_ms;
     if (!REMINDER_HAS(&before, due_at) || before.completed) {
-        return ERR_CONFLICT; /* it never rings */
+        return context_limit(ctx, ERR_CONFLICT, "Only an open reminder with a due date can be snoozed");
     }
     if (until <= ctx->wall_ms || until > ctx->wall_ms + LIMIT_SNOOZE_MS) {
         return reply_invalid(reply, has_until ? "/until" : "/for_ms", "out_of_range",

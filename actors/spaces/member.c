@@ -237,7 +237,12 @@ enum err member_go(struct command_context *ctx, struct standing *who, const stru
 {
     if (member->owner) { /* somebody must stay who can manage it */
         enum err err = member_inherit(ctx, who->space, member->id);
-        TRY(err == ERR_NOT_FOUND ? ERR_CONFLICT : err);
+        if (err == ERR_NOT_FOUND) {
+            return context_limit(ctx, ERR_CONFLICT,
+                                 "The owner can leave only if another member is an administrator: appoint one, or "
+                                 "delete the community");
+        }
+        TRY(err);
     }
     TRY(restrictions_keep(ctx->rows, who->space, member));
     TRY(member_erase(ctx->rows, who->space, member));

@@ -214,7 +214,9 @@ enum err role_delete(struct command_context *ctx, const void *raw, struct reply 
     struct id_pair key = id_pair(in->id, in->role);
     (void)reply;
     TRY(find_below(ctx, in, &who, &role));
-    TRY(id_eq(in->role, in->id) ? ERR_CONFLICT : OK); /* everybody has to have some role */
+    if (id_eq(in->role, in->id)) {
+        return context_limit(ctx, ERR_CONFLICT, "The role that all members have cannot be deleted");
+    }
     TRY(guard_command(ctx, guard_role_delete, in));
     TRY(rows_del(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key)));
     TRY(spaces_erase_later(ctx->rows, in->id, in->role, ERASE_ROLE));

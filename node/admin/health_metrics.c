@@ -58,7 +58,7 @@ static void write_machine(struct node *node, struct buf *out)
     if (disk_posix()->space(disk_posix(), node->config.data, &room) == OK) {
         metrics_single(out, "belfry_disk_free_bytes", "gauge", "Free space on the disk of the data directory.",
                        (double)room);
-        metrics_single(out, "belfry_disk_reserve_bytes", "gauge", "With less free space, only deletions are accepted.",
+        metrics_single(out, "belfry_disk_reserve_bytes", "gauge", "With less free space, new data is refused.",
                        (double)(node->config.disk_reserve_mib << 20));
     }
     int64_t ends = atomic_load(&node->certificate_ends_s);

@@ -106,9 +106,9 @@ static void check_storage(struct node *node, struct readiness *out)
     check(out, log == OK || log == ERR_DISK_FULL, "log",
           "a write or sync of the log failed: read-only, check the disk and restart the node");
     check(out, !node_disk_is_low(node), "disk",
-          "disk_full: only deletions are accepted until space is freed; writes resume automatically");
+          "disk_full: new data is refused until space is freed; writes resume automatically");
     check(out, !atomic_load(&node->state_full), "quota",
-          "disk_full: --state-quota-mib is reached, only deletions are accepted");
+          "disk_full: --state-quota-mib is reached, new data is refused");
     check(out, !durable_failed(node->durable), "durable points",
           "a checkpoint failed to sync the state: check the disk and restart the node");
 }

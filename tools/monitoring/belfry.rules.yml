@@ -127,7 +127,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full."
-          description: "Free some space: below --disk-reserve-mib the node accepts only deletions."
+          description: "Free some space: below --disk-reserve-mib the node refuses new data."
       - alert: BelfryFiles
         expr: "process_open_fds{job=\"belfry\"} > 0.8 * process_max_fds"
         for: 1m
