@@ -17,6 +17,8 @@ struct rows_ops {
                         struct bytes *out_value);
     enum err (*put)(struct rows *rows, uint8_t table, struct bytes key, struct bytes value);
     enum err (*del)(struct rows *rows, uint8_t table, struct bytes key);
+    /* Only of rows that another node holds. */
+    void (*hint)(struct rows *rows, uint8_t probe, struct bytes args, bool forces);
 };
 
 struct rows {
@@ -41,6 +43,29 @@ static inline enum err MUST_USE rows_seek_lt(struct rows *rows, uint8_t table, s
                                              struct bytes *out_key, struct bytes *out_value)
 {
     return rows->ops->seek_lt(rows, table, before, out_key, out_value);
+}
+
+/* Whether another node holds these rows, so that reading one may cost a round trip (docs/internals/remote-rows.md). */
+static inline bool rows_are_remote(const struct rows *rows)
+{
+    return rows->ops->hint != NULL;
+}
+
+/* Names the reads that follow: if a row must be fetched from another node, everything that this probe reads there
+ * (actors/probes.h) comes in the same round trip. It never changes a result. The arguments are copied. */
+static inline void rows_hint(struct rows *rows, uint8_t probe, struct bytes args)
+{
+    if (rows_are_remote(rows)) {
+        rows->ops->hint(rows, probe, args, false);
+    }
+}
+
+/* As rows_hint, and fetches the probe's rows now, although only a later step reads them. */
+static inline void rows_prefetch(struct rows *rows, uint8_t probe, struct bytes args)
+{
+    if (rows_are_remote(rows)) {
+        rows->ops->hint(rows, probe, args, true);
+    }
 }
 
 /* Only reducers write. Errors: ERR_DISK_FULL, ERR_IO, ERR_CORRUPT. */

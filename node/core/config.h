@@ -50,6 +50,9 @@ struct config {
         backup_keep, verify_backups, disk_reserve_mib, log_segment_mib, log_keep_mib, log_history_mib, log_history_days,
         actor_idle_ms, signing_key_every_s;
     int64_t scrub_interval_s, scrub_rate_mib;
+    char copies[CONFIG_TEXT], zone[CONFIG_TEXT]; /* copies: 3, 5 or all */
+    int64_t move_rate_mib;
+    bool gateway; /* this node holds no data partition */
     bool print_config, example_config, check_config, found;
     unsigned said[CONFIG_SETTINGS]; /* the place where each was set last (config.c) */
 };

@@ -141,11 +141,11 @@ peer_handler *modules_find_handler(uint8_t type)
     return handlers[type];
 }
 
-service_handler *modules_find_service(uint32_t id)
+const struct module_service *modules_find_service(uint32_t id)
 {
     for (size_t i = 0; i < services_len; i++) {
         if (services[i].id == id) {
-            return services[i].serve;
+            return &services[i];
         }
     }
     return NULL;

@@ -23,6 +23,7 @@ typedef void service_handler(struct call *call, void *request);
 struct module_service {
     uint32_t id;
     service_handler *serve;
+    bool pure; /* it only computes a result, so a step that runs again may ask again */
 };
 
 enum { READINESS_CHECKS = 32 };
@@ -115,7 +116,7 @@ void modules_stopped(struct node *node);
 void modules_tick(struct node_worker *worker);
 /* NULL: no module handles the type. */
 peer_handler *modules_find_handler(uint8_t type);
-service_handler *modules_find_service(uint32_t id);
+const struct module_service *modules_find_service(uint32_t id);
 
 /* Calls a hook of every module that has it. */
 struct module *const *modules_list(void);

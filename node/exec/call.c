@@ -426,9 +426,9 @@ void call_finish_early(struct call *call)
 
 static void service_ask(struct procedure *procedure, uint32_t service, void *request)
 {
-    service_handler *serve = modules_find_service(service);
-    CHECK(serve != NULL);
-    serve(call_of(procedure), request);
+    const struct module_service *found = modules_find_service(service);
+    CHECK(found != NULL);
+    found->serve(call_of(procedure), request);
 }
 
 static size_t job_index(const struct call *call, void (*abandon)(void *job))

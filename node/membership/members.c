@@ -47,11 +47,7 @@ struct members {
     bool fresh;                     /* `list` was up to date at the last look */
     bool retired;                   /* the state says that this node was removed */
     bool told;                      /* other nodes say so; this one does not get the log any more */
-    struct {
-        uint64_t replicas[RAFT_GROUP_MEMBERS_MAX];
-        uint8_t roles[RAFT_GROUP_MEMBERS_MAX];
-        unsigned len;
-    } * groups; /* the members of every partition, as this node knows them */
+    struct holders *groups;         /* the members of every partition, as this node knows them */
     struct joining joining[JOINING_MAX];
     unsigned joining_len;
     int64_t asked_ms, retired_ms, told_ms;
@@ -106,6 +102,20 @@ void members_seen(struct members *members, struct raft_group_members *out)
     lock(members);
     *out = members->seen;
     unlock(members);
+}
+
+void members_of_partition(struct node *node, unsigned partition, struct holders *out)
+{
+    lock(node->members);
+    *out = node->members->groups[partition];
+    unlock(node->members);
+}
+
+void members_note_partition(struct node *node, unsigned partition, const struct holders *holders)
+{
+    lock(node->members);
+    node->members->groups[partition] = *holders;
+    unlock(node->members);
 }
 
 unsigned members_missing(struct node *node, bool heard, struct buf *out)

@@ -32,6 +32,15 @@ void members_seen(struct members *members, struct raft_group_members *out);
  * those that other nodes reach, so that their messages come by way of these; else only of those that are lost. Any
  * thread. */
 unsigned members_missing(struct node *node, bool heard, struct buf *out);
+/* The members of a partition's Raft group: the nodes that hold it, or are being given it. */
+struct holders {
+    uint64_t replicas[RAFT_GROUP_MEMBERS_MAX];
+    uint8_t roles[RAFT_GROUP_MEMBERS_MAX]; /* enum raft_group_role */
+    unsigned len;
+};
+/* As this node knows them: from its own replica, or else from the leader's announcements. Any thread. */
+void members_of_partition(struct node *node, unsigned partition, struct holders *out);
+void members_note_partition(struct node *node, unsigned partition, const struct holders *holders);
 /* Whether the replica is a voter of every partition, as far as this node knows. Any thread. */
 bool members_votes_everywhere(struct node *node, uint64_t replica);
 /* Whether this node is a learner although the cluster is short of voters, or is a voter of only some partitions so far.

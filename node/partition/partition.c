@@ -1,5 +1,6 @@
 #include "node/partition/partition.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -286,6 +287,14 @@ static void publish_leader(struct partition *partition)
         if (&node->workers[w] != partition->home) {
             worker_wake(&node->workers[w].worker);
         }
+    }
+}
+
+void partition_set_remote(struct partition *partition, bool remote)
+{
+    CHECK(partition->number != 0);
+    if (atomic_exchange(&partition->remote, remote) != remote) {
+        atomic_fetch_add(&partition->node->partitions[0].remotes, remote ? 1 : UINT_MAX);
     }
 }
 

@@ -74,6 +74,11 @@ struct partition {
     atomic_uint_fast64_t leader_replica; /* the node that probably leads; 0: none */
     atomic_uint_fast64_t transferee;     /* the node that this one told to take over, until it leads; 0: none */
     atomic_bool leader;
+    /* Reads go to the leader, because this node has no replica, or one that is still being filled. Never set for the
+     * system partition. `term` and `leader_replica` stay current while it is set. */
+    atomic_bool remote;
+    atomic_uint remotes;       /* of the system partition only: how many partitions are remote */
+    atomic_uint_fast64_t seen; /* the highest applied index of any rows that this node has fetched from the leader */
     bool stopped; /* stopped before an entry that this binary does not know, as if it were down (node/core/upgrade.h) */
 };
 
@@ -141,6 +146,16 @@ void partition_send_entries(struct partition *partition, struct raft_group_messa
 void partition_log_damaged(struct partition *partition);
 /* A newer version wrote the entry at `index`, or the state there. The replica stops until a newer binary runs. */
 void partition_stop(struct partition *partition, unsigned version, uint64_t index);
+/* On the home worker. Set it before any row of the replica is erased. */
+void partition_set_remote(struct partition *partition, bool remote);
+static inline bool partition_is_remote(const struct partition *partition)
+{
+    return atomic_load_explicit(&partition->remote, memory_order_acquire);
+}
+static inline bool partitions_any_remote(const struct node *node)
+{
+    return atomic_load_explicit(&node->partitions[0].remotes, memory_order_acquire) > 0;
+}
 /* Updates the published numbers. */
 void partition_publish(struct partition *partition);
 /* The index up to which a linearizable read must see the state. With several replicas it is the present commit index. A

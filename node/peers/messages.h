@@ -55,6 +55,11 @@ enum peer_message {
     PEER_CALL_TELL = 57, /* a text for that client */
     PEER_PAUSE = 58,     /* propose nothing for a moment (node/partition/pause.h) */
     PEER_RUNS = 59,      /* my progress, and the new runs that I believe (node/peers/run_reports.h) */
+    PEER_LEADERS = 60,   /* the partitions that I lead, and their members */
+    PEER_FETCH = 61,     /* send me these rows (node/exec/fetch.h) */
+    PEER_FETCHED = 62,   /* here they are, or the reply to a query */
+    PEER_SUBSCRIBE = 63, /* the ids that I watch in partitions that I do not hold (node/exec/remote_watch.h) */
+    PEER_TOUCHED = 64,   /* commits have touched these */
 };
 
 /* Whether a message of this type may go to or come from that run of a node. Those by which a node votes or counts as
