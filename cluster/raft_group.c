@@ -259,6 +259,11 @@ static void init_raft(struct raft_group *group)
     raft_set_election_timeout(raft, options->election_ms);
     raft_set_heartbeat_timeout(raft, options->heartbeat_ms);
     raft_set_pre_vote(raft, true);
+    /* G19: if the log is compacted after the engine has asked for a snapshot, it ignores that replica's refusals, and
+     * asks again only after this time-out (30 s by default). The driver ignores requests while it is sending one. */
+    if (GUARD(19)) {
+        raft_set_install_snapshot_timeout(raft, options->election_ms);
+    }
     raft_set_max_inflight_entries(raft, LIMIT_INFLIGHT_ENTRIES);
 }
 

@@ -256,6 +256,20 @@ static void answer_old_term(struct raft_group *group, const struct raft_group_me
     raft_group_send(group, &answer);
 }
 
+/* G20: a leader that has missed our replies goes back to entries that we have compacted away or got in a snapshot. The
+ * engine would refuse them for ever, or take those from index 1 on for new ones. They are committed, so the message is
+ * treated as a heartbeat at our snapshot. */
+static void skip_compacted(const struct raft_group *group, struct raft_group_message *message)
+{
+    const struct raft_trail *trail = &group->raft.trail;
+    if (GUARD(20) && trail->offset > 0 && message->index <= trail->offset && message->index < trail->snapshot.index) {
+        free_entries(message, 0);
+        message->entries_len = 0;
+        message->index = trail->snapshot.index;
+        message->index_term = trail->snapshot.term;
+    }
+}
+
 static enum err receive_append(struct raft_group *group, struct raft_group_message *message)
 {
     size_t first = 0;
@@ -269,6 +283,7 @@ static enum err receive_append(struct raft_group *group, struct raft_group_messa
         return OK;
     }
     raft_group_note_leader(group, message);
+    skip_compacted(group, message);
     enum err err;
     group->refused = false;
     do {

@@ -529,6 +529,56 @@ static void test_g16_log_is_shortened_again(void **state)
     expect_guarded(16, offers_what_is_gone);
 }
 
+/* ---- G19: the snapshot for C is lost, and the log is compacted once more ---- */
+
+static bool asks_for_one_snapshot(struct hand *hand)
+{
+    uint64_t a = hand_found(hand, 3), c = next_id(next_id(a, 3), 3);
+    hand_isolate(hand, c, true);
+    assert_true(hand_submit(hand, a, 20));
+    hand_run(hand, 2 * HAND_ELECTION_MS);
+    raft_group_forget(hand_group(hand, a), 10, hand->now_ns);
+    assert_true(hand_submit(hand, a, 5));
+    hand->keeps = is_install;
+    hand_isolate(hand, c, false);
+    for (unsigned ms = 0; hand_kept(hand) == 0; ms++) {
+        assert_true(ms < HAND_ELECTION_MS);
+        hand_run(hand, 1);
+    }
+    raft_group_forget(hand_group(hand, a), 15, hand->now_ns);
+    hand_run(hand, 3 * HAND_ELECTION_MS);
+    return hand_kept(hand) == 1;
+}
+
+static void test_g19_lost_snapshot_is_requested_again(void **state)
+{
+    (void)state;
+    expect_guarded(19, asks_for_one_snapshot);
+}
+
+/* ---- G20: C's replies are lost, and it compacts what the leader then sends again ---- */
+
+static bool refuses_what_it_compacted(struct hand *hand)
+{
+    uint64_t a = hand_found(hand, 3), c = next_id(next_id(a, 3), 3);
+    assert_true(hand_submit(hand, a, 5));
+    hand_run(hand, HAND_ELECTION_MS);
+    hand->cut[c][a] = true;
+    assert_true(hand_submit(hand, a, 20));
+    hand_run(hand, 3 * HAND_ELECTION_MS);
+    uint64_t last = raft_group_last_index(hand_group(hand, a));
+    raft_group_forget(hand_group(hand, c), last - 1, hand->now_ns);
+    hand->cut[c][a] = false;
+    hand_run(hand, 2 * HAND_ELECTION_MS);
+    return raft_group_match_index(hand_group(hand, a), c) < last;
+}
+
+static void test_g20_compacted_entries_are_acknowledged(void **state)
+{
+    (void)state;
+    expect_guarded(20, refuses_what_it_compacted);
+}
+
 /* ---- a learner that is blank is not promoted: it would refuse its vote for ever ---- */
 
 static void test_blank_learner_is_not_promoted(void **state)
@@ -642,6 +692,8 @@ int main(void)
         cmocka_unit_test(test_g15_late_answer_does_not_end_the_pipeline),
         cmocka_unit_test(test_g16_log_is_shortened_again),
         cmocka_unit_test(test_g17_overtaken_transfer_is_dropped),
+        cmocka_unit_test(test_g19_lost_snapshot_is_requested_again),
+        cmocka_unit_test(test_g20_compacted_entries_are_acknowledged),
         cmocka_unit_test(test_no_lease_while_the_heir_is_silent),
         cmocka_unit_test(test_blank_learner_is_not_promoted),
         cmocka_unit_test(test_two_dead_voters_are_demoted),
