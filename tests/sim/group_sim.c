@@ -63,11 +63,12 @@ static uint64_t run_once(uint64_t seed, bool verbose, struct sim_stats *sum)
 static void print_stats(const struct sim_stats *sum, uint64_t runs)
 {
     printf("group_sim: %llu runs hold: %llu events, %llu messages, %llu faults, %llu crashes, %llu changes, "
+           "%llu installs, "
            "%llu leaders, %llu commits, %llu acknowledged, %llu lease and %llu index reads; settled within %lld ms\n",
            (unsigned long long)runs, (unsigned long long)sum->events, (unsigned long long)sum->messages,
            (unsigned long long)sum->faults, (unsigned long long)sum->crashes, (unsigned long long)sum->changes,
-           (unsigned long long)sum->leaders, (unsigned long long)sum->commits, (unsigned long long)sum->acks,
-           (unsigned long long)sum->lease_reads, (unsigned long long)sum->index_reads,
+           (unsigned long long)sum->installs, (unsigned long long)sum->leaders, (unsigned long long)sum->commits,
+           (unsigned long long)sum->acks, (unsigned long long)sum->lease_reads, (unsigned long long)sum->index_reads,
            (long long)(sum->settle_ns_max / SIM_MS));
 }
 

@@ -44,17 +44,20 @@ void queue_close(struct sim_queue *queue);
 
 /* ---- disks ---- */
 
-/* A log from index 1 on; payloads live in the run's arena. */
+/* A log from index 1 on; payloads live in the run's arena. Entries up to `base` are compacted away, or were replaced by
+ * a snapshot: only the checks read them. */
 struct sim_log {
     struct raft_group_entry *list;
     size_t len, cap;
     uint64_t change; /* index of the newest membership, or 0 */
+    uint64_t base;
 };
 
 struct disk_write {
     uint64_t number;
     uint64_t term, vote;           /* of a hard state */
-    struct raft_group_entry entry; /* index 0: it is a hard state */
+    struct raft_group_entry entry; /* index 0: it is a hard state, or a restart */
+    uint64_t restart;              /* the log restarts after this index; 0: it does not */
     const uint8_t *borrowed;       /* the group's payload, to be readable until the write is synced */
 };
 
@@ -70,10 +73,26 @@ struct sim_disk {
 
 void disk_write_hard_state(struct replica *replica, struct raft_group *group, uint64_t term, uint64_t vote);
 void disk_write_entry(struct replica *replica, struct raft_group *group, const struct raft_group_entry *entry);
+void disk_write_restart(struct replica *replica, struct raft_group *group, uint64_t index);
+int64_t disk_delay_ns(struct replica *replica); /* of one sync */
 /* What a power loss leaves: any prefix of what was not synced yet. */
 void disk_crash(struct replica *replica);
 void disk_close(struct sim_disk *disk);
 void log_put(struct sim_log *log, const struct raft_group_entry *entry);
+/* Makes it an empty log that continues after this committed index. */
+void log_restart(const struct sim *sim, struct sim_log *log, uint64_t index);
+
+/* ---- snapshots ---- */
+
+struct sim_install {
+    enum { INSTALL_NONE, INSTALL_STAGED, INSTALL_SWITCHING, INSTALL_RESTARTING } phase;
+    struct raft_group_message snapshot;
+};
+
+void install_begin(struct sim *sim); /* logs are compacted from now on */
+void install_send(struct replica *from, const struct raft_group_message *request);
+void install_tick(struct replica *replica);
+void install_recover(struct replica *replica); /* before a start: completes an install that a crash interrupted */
 
 /* ---- replicas ---- */
 
@@ -117,6 +136,9 @@ struct replica {
     struct applying *applying;
     size_t applying_len, applying_cap;
     bool apply_scheduled;
+    uint64_t installed; /* index of the newest snapshot that became the state */
+    struct sim_install install;
+    int64_t sending_until_ns[SIM_IDS + 1]; /* a snapshot, by receiver */
     /* clients that wait at this node */
     struct submission *submissions;
     size_t submissions_len, submissions_cap;
@@ -143,7 +165,8 @@ struct sim_plan {
     unsigned drop_permille, double_permille, late_permille, miss_permille;
     unsigned delay_us_max, disk_us_max, apply_us_max;
     unsigned submit_ms_mean, read_ms_mean, batch_max;
-    unsigned fault_ms_mean, change_ms_mean; /* 0: none */
+    unsigned fault_ms_mean, change_ms_mean, compact_ms_mean; /* 0: none */
+    unsigned install_ms_max;
     unsigned fault_weights[FAULT_KINDS];
     int64_t chaos_ns;
 };
@@ -155,6 +178,7 @@ struct committed {
 
 struct sim_stats {
     uint64_t events, messages, commits, acks, lease_reads, index_reads, leaders, crashes, faults, changes;
+    uint64_t installs;
     int64_t settle_ns_max;
 };
 
@@ -224,6 +248,9 @@ void net_send(struct replica *from, struct raft_group *group, const struct raft_
 /* Between clients' reads at one replica and another: the event's arg is the sender, it takes the data. */
 void net_send_read(struct replica *from, struct replica *to, void (*run)(struct sim *, struct sim_event *),
                    const struct read_wait *read);
+/* A snapshot takes that much longer than a message. The event's data is a copy of it. */
+void net_send_snapshot(struct sim *sim, const struct raft_group_message *snapshot, int64_t takes_ns,
+                       void (*run)(struct sim *, struct sim_event *));
 void net_heal(struct sim *sim);
 
 /* ---- checks ---- */

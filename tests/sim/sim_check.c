@@ -146,6 +146,10 @@ void check_replica(struct replica *replica)
     if (replica->state != REPLICA_UP) {
         return;
     }
+    if (replica->install.phase > INSTALL_STAGED) { /* the group has given up the log that is still on disk */
+        CHECK(!raft_group_is_leader(replica->group));
+        return;
+    }
     uint64_t term = raft_group_term(replica->group);
     if (term < replica->term_seen || raft_group_last_index(replica->group) != replica->disk.written.len) {
         sim_fail(sim, "replica %llu: term %llu after %llu, last %llu and wrote %zu", (unsigned long long)replica->id,
@@ -206,7 +210,7 @@ void check_visible(struct sim *sim, uint64_t index)
 void check_end(struct sim *sim)
 {
     for (uint64_t id = 1; id <= SIM_IDS; id++) {
-        if (sim->replicas[id].state == REPLICA_UP) {
+        if (sim->replicas[id].state == REPLICA_UP && sim->replicas[id].install.phase <= INSTALL_STAGED) {
             check_members(&sim->replicas[id]);
         }
     }

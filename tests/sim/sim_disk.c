@@ -18,12 +18,25 @@ void log_put(struct sim_log *log, const struct raft_group_entry *entry)
     }
 }
 
+void log_restart(const struct sim *sim, struct sim_log *log, uint64_t index)
+{
+    log->len = log->change = 0;
+    for (uint64_t at = 1; at <= index; at++) {
+        log_put(log, check_committed(sim, at));
+    }
+    log->base = index;
+}
+
 static void start_sync(struct replica *replica);
 
 /* The group's payload must still be what it was when it was handed over. */
 static void take_synced(struct replica *replica, const struct disk_write *write, bool raft_group_lives)
 {
     struct sim_disk *disk = &replica->disk;
+    if (write->restart > 0) {
+        log_restart(replica->sim, &disk->synced, write->restart);
+        return;
+    }
     if (write->entry.index == 0) {
         if (write->term < disk->term || (write->term == disk->term && disk->vote != 0 && disk->vote != write->vote)) {
             sim_fail(replica->sim, "replica %llu: term %llu vote %llu after term %llu vote %llu",
@@ -65,8 +78,16 @@ static void on_synced(struct sim *sim, struct sim_event *event)
     sim_trace(sim, "%llu synced to write %llu: term %llu vote %llu, last %zu", (unsigned long long)replica->id,
               (unsigned long long)number, (unsigned long long)disk->term, (unsigned long long)disk->vote,
               disk->synced.len);
+    if (replica->install.phase == INSTALL_RESTARTING && disk->pending_len == 0) {
+        replica->install.phase = INSTALL_NONE;
+    }
     raft_group_synced(replica->group, number, replica_clock_ns(replica));
     start_sync(replica);
+}
+
+int64_t disk_delay_ns(struct replica *replica)
+{
+    return sim_between(replica->sim, 20, replica->sim->plan.disk_us_max) * SIM_US * replica->disk_slow;
 }
 
 static void start_sync(struct replica *replica)
@@ -77,8 +98,7 @@ static void start_sync(struct replica *replica)
         return;
     }
     disk->syncing = disk->pending_len;
-    int64_t delay_ns = sim_between(sim, 20, sim->plan.disk_us_max) * SIM_US * replica->disk_slow;
-    sim_at(sim, delay_ns, on_synced, replica, 0, NULL);
+    sim_at(sim, disk_delay_ns(replica), on_synced, replica, 0, NULL);
 }
 
 static void add_pending(struct replica *replica, struct raft_group *group, struct disk_write write)
@@ -123,6 +143,12 @@ void disk_write_entry(struct replica *replica, struct raft_group *group, const s
     add_pending(replica, group, write);
 }
 
+void disk_write_restart(struct replica *replica, struct raft_group *group, uint64_t index)
+{
+    log_restart(replica->sim, &replica->disk.written, index);
+    add_pending(replica, group, (struct disk_write){.restart = index});
+}
+
 void disk_crash(struct replica *replica)
 {
     struct sim_disk *disk = &replica->disk;
@@ -134,6 +160,7 @@ void disk_crash(struct replica *replica)
     disk->number = 0;
     disk->written.len = 0;
     disk->written.change = 0;
+    disk->written.base = disk->synced.base;
     for (size_t i = 0; i < disk->synced.len; i++) {
         log_put(&disk->written, &disk->synced.list[i]);
     }

@@ -54,8 +54,8 @@ static void deliver(struct sim *sim, struct sim_event *event)
     }
 }
 
-/* What the group keeps no more is loaded from the log. */
-static void fetch_entries(struct replica *from, const struct raft_group *group, struct packet *packet)
+/* What the group keeps no more is loaded from the log. Returns false if it was compacted away. */
+static bool fetch_entries(struct replica *from, const struct raft_group *group, struct packet *packet)
 {
     const struct sim_log *log = &from->disk.written;
     uint64_t first = packet->message.index + 1, len = packet->message.entries_len;
@@ -73,18 +73,23 @@ static void fetch_entries(struct replica *from, const struct raft_group *group, 
         }
         packet->entries[i] = *entry; /* its payload outlives the message */
     }
+    return kept || first > log->base;
 }
 
 void net_send(struct replica *from, struct raft_group *group, const struct raft_group_message *message)
 {
     struct sim *sim = from->sim;
-    if (message->from != from->id || message->to == 0 || message->to > SIM_IDS || message->to == from->id ||
-        message->type == RAFT_GROUP_INSTALL) {
+    if (message->from != from->id || message->to == 0 || message->to > SIM_IDS || message->to == from->id) {
         sim_fail(sim, "replica %llu sends type %u from %llu to %llu", (unsigned long long)from->id, message->type,
                  (unsigned long long)message->from, (unsigned long long)message->to);
     }
     check_send(from, message);
-    if (is_lost(sim, message->from, message->to)) {
+    /* The second case is G18, of node/partition/effects.c. */
+    if (message->type == RAFT_GROUP_INSTALL ||
+        (message->type == RAFT_GROUP_APPEND && message->index == 0 && from->disk.written.base > 0)) {
+        install_send(from, message);
+    }
+    if (message->type == RAFT_GROUP_INSTALL || is_lost(sim, message->from, message->to)) {
         return;
     }
     unsigned copies = !sim->calm && sim_chance(sim, sim->plan.double_permille) ? 2 : 1;
@@ -93,8 +98,9 @@ void net_send(struct replica *from, struct raft_group *group, const struct raft_
     struct packet *packet = mem_alloc(size);
     packet->message = *message;
     packet->message.entries_len = len;
-    if (len > 0) {
-        fetch_entries(from, group, packet);
+    if (len > 0 && !fetch_entries(from, group, packet)) {
+        free(packet);
+        return;
     }
     struct replica *to = &sim->replicas[message->to];
     for (unsigned i = 0; i < copies; i++) {
@@ -112,6 +118,15 @@ void net_send_read(struct replica *from, struct replica *to, void (*run)(struct 
     struct sim *sim = from->sim;
     if (to != from && !is_lost(sim, from->id, to->id)) {
         sim_at(sim, delay_ns(sim), run, to, from->id, mem_copy(read, sizeof *read));
+    }
+}
+
+void net_send_snapshot(struct sim *sim, const struct raft_group_message *snapshot, int64_t takes_ns,
+                       void (*run)(struct sim *, struct sim_event *))
+{
+    if (!is_lost(sim, snapshot->from, snapshot->to)) {
+        sim_at(sim, takes_ns + delay_ns(sim), run, &sim->replicas[snapshot->to], 0,
+               mem_copy(snapshot, sizeof *snapshot));
     }
 }
 

@@ -96,14 +96,11 @@ static void on_apply(void *ctx, struct raft_group *group, const struct raft_grou
     schedule_apply(replica);
 }
 
-/* No snapshots are taken here yet. */
 static void on_restart(void *ctx, struct raft_group *group, uint64_t index, uint64_t term)
 {
-    (void)ctx;
-    (void)group;
-    (void)index;
-    (void)term;
-    CHECK(false);
+    struct replica *replica = ctx;
+    CHECK(index == replica->installed && term == check_committed(replica->sim, index)->term);
+    disk_write_restart(replica, group, index);
 }
 
 static const struct raft_group_ops replica_ops = {on_hard_state, on_append, on_apply, on_role, on_restart, on_send};
@@ -127,7 +124,7 @@ static size_t fill_runs(struct replica *replica, struct raft_group_run *runs)
 {
     size_t len = 0;
     const struct raft_group_entry *list = replica->disk.synced.list;
-    for (uint64_t index = 1; index <= replica->applied; index++) {
+    for (uint64_t index = replica->disk.synced.base + 1; index <= replica->applied; index++) {
         bool last = index == replica->applied || list[index].term != list[index - 1].term;
         if (last || sim_chance(replica->sim, 5)) {
             runs[len++] = (struct raft_group_run){list[index - 1].term, index};
@@ -142,7 +139,7 @@ static struct raft_group_start start_of(struct replica *replica)
     size_t applied = (size_t)replica->applied, len = disk->synced.len - applied;
     struct raft_group_start start = {.term = disk->term, .vote = disk->vote, .applied_index = applied};
     if (disk->synced.len > 0) {
-        start.first_index = 1;
+        start.first_index = disk->synced.base + 1;
         start.runs = mem_alloc((applied + 1) * sizeof *start.runs);
         start.runs_len = fill_runs(replica, start.runs);
         start.entries_len = len;
@@ -179,6 +176,7 @@ static void on_tick(struct sim *sim, struct sim_event *event)
     struct replica *replica = event->replica;
     raft_group_miss(replica->group, misses_leader(replica));
     raft_group_tick(replica->group, replica_clock_ns(replica));
+    install_tick(replica);
     sim_at(sim, replica->tick_ns + sim_between(sim, 0, SIM_MS), on_tick, replica, 0, NULL);
 }
 
@@ -191,6 +189,7 @@ void replica_start(struct replica *replica)
     }
     replica->state = REPLICA_UP;
     replica->incarnation++;
+    install_recover(replica);
     replica->handed = replica->durable = replica->applied;
     replica->commit_seen = replica->applied;
     replica->term_seen = replica->disk.term;

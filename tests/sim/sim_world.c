@@ -176,6 +176,8 @@ void sim_draw_plan(struct sim *sim)
     plan->batch_max = (unsigned)sim_between(sim, 1, 63);
     plan->fault_ms_mean = (unsigned)sim_between(sim, 100, sim_chance(sim, 500) ? 500 : 3000);
     plan->change_ms_mean = sim_chance(sim, 600) || plan->founders == 1 ? (unsigned)sim_between(sim, 50, 2000) : 0;
+    plan->compact_ms_mean = sim_chance(sim, 600) ? (unsigned)sim_between(sim, 20, 2000) : 0;
+    plan->install_ms_max = (unsigned)sim_between(sim, 1, sim_chance(sim, 300) ? 1000 : 50);
     plan->chaos_ns = 20 * SIM_S;
     for (unsigned i = 0; i < FAULT_KINDS; i++) {
         plan->fault_weights[i] = (unsigned)sim_below(sim, 4);
@@ -199,6 +201,9 @@ void sim_begin(struct sim *sim)
     }
     if (sim->plan.change_ms_mean > 0) {
         operator_begin(sim);
+    }
+    if (sim->plan.compact_ms_mean > 0) {
+        install_begin(sim);
     }
 }
 
