@@ -43,3 +43,15 @@ def test_scripts():
 @pytest.mark.speed
 def test_messaging():
     run_load("messaging", POSTS=20000, WALLS=600, FOLLOWS=400, ROUNDS=1, SECONDS_EACH=1)
+
+
+@pytest.mark.soak
+def test_scale(tmp_path):
+    plot = tmp_path / "scale.svg"
+    done = subprocess.run([sys.executable, BENCH / "run", "scale", "--binary", BINARY, "--plot", plot, "--nodes=1,3",
+                           "--seconds=1", "--connections=4", "--data-set=0.15", "--flags=--partitions 2",
+                           "--works=messages,bytes"], capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr + done.stdout
+    for work in "messages", "state and files":
+        assert done.stdout.count("| " + work) == 2
+    assert plot.read_text().count("<polyline") == 2
