@@ -50,6 +50,7 @@ static void hand_over(struct raft_group *group)
     while (group->handed < upto) {
         const struct raft_group_entry *entry = raft_group_entries_find(&group->entries, ++group->handed);
         CHECK(entry != NULL);
+        group->handed_term = entry->term;
         group->options.ops->apply(group->options.ctx, group, entry);
     }
 }
@@ -277,6 +278,7 @@ static struct raft_group *new_group(const struct raft_group_options *options, co
     /* A vote asked of a node that has just started could break a lease it granted before. */
     group->quarantine_ends_ns = now_ns + (int64_t)options->election_ms * 1000000;
     group->handed = group->applied = start->applied_index;
+    group->handed_term = start->applied_term;
     group->persisted = start->applied_index + start->entries_len;
     raft_group_entries_init(&group->entries, start->applied_index, options->keep_bytes);
     for (size_t i = 0; i < start->entries_len; i++) {
@@ -394,6 +396,7 @@ static void finish_install(struct raft_group *group)
     group->installing = false;
     group->restart_number = 0;
     group->handed = group->applied = group->persisted = index;
+    group->handed_term = group->install.term;
     raft_group_entries_reset(&group->entries, index);
     CHECK(raft_group_step(group, &event) == 0);
 }

@@ -36,6 +36,7 @@ struct raft_group {
     struct raft raft;
     struct raft_group_entries entries;
     uint64_t handed;    /* entries up to here were handed to apply */
+    uint64_t handed_term;
     uint64_t persisted; /* synced in our log */
     uint64_t applied;   /* in our state */
     int64_t now_ns;     /* of the event under way */

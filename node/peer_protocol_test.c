@@ -53,6 +53,7 @@ extern const struct field *const peer_table_about,
                                                                                                         *const
                                                                                                             peer_table_status;
 extern const struct field *const peer_table_pause, *const peer_table_runs;
+extern const struct field *const peer_table_leaders;
 
 /* ---- lines of the description ---- */
 
@@ -395,6 +396,7 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_CALL_TELL, call_tell_body_fields, NULL),
         ENTRY(PEER_PAUSE, peer_table_pause, NULL),
         ENTRY(PEER_RUNS, peer_table_runs, NULL),
+        ENTRY(PEER_LEADERS, peer_table_leaders, NULL),
     };
     for (const struct entry *entry = entries; entry < entries + ARRAY_LEN(entries); entry++) {
         if (bytes_is(name, entry->name)) {

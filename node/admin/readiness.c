@@ -7,17 +7,29 @@
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
 #include "node/membership/timekeeper.h"
-#include "node/partition/partition.h"
+#include "node/partition/holding.h"
 #include "node/peers/peers.h"
 #include "node/peers/runs.h"
 
+/* A node that joins a small cluster is about to get every partition, and is not ready before that, within bounds. */
+static bool awaits_replicas(const struct node *node)
+{
+    enum { AWAIT_MS = 30000 };
+    return !node->config.gateway && holding_cluster_size(node) <= HOLDING_SMALL_NODES &&
+           clock_boot_ms(node->clock) - node->boot_ms < AWAIT_MS;
+}
+
+/* A partition that is read from its leader does not count: its outage would make every node unready. */
 bool readiness_is_led(struct node *node)
 {
-    unsigned led = 0;
     for (unsigned p = 0; p < node->partitions_len; p++) {
-        led += atomic_load(&node->partitions[p].leader_replica) != 0;
+        const struct partition *partition = &node->partitions[p];
+        bool is_led = atomic_load(&partition->leader_replica) != 0 && !partition_is_outside(partition);
+        if (!is_led && (!partition_is_remote(partition) || awaits_replicas(node))) {
+            return false;
+        }
     }
-    return led == node->partitions_len;
+    return true;
 }
 
 bool readiness_has_applied(struct node *node)
@@ -25,7 +37,7 @@ bool readiness_has_applied(struct node *node)
     for (unsigned p = 0; p < node->partitions_len; p++) {
         struct partition *partition = &node->partitions[p];
         uint64_t commit = atomic_load(&partition->commit), applied = atomic_load(&partition->applied);
-        if (commit > applied && commit - applied > 2 * LIMIT_INFLIGHT_ENTRIES) {
+        if (!partition_is_remote(partition) && commit > applied && commit - applied > 2 * LIMIT_INFLIGHT_ENTRIES) {
             return false;
         }
     }

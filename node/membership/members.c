@@ -12,6 +12,7 @@
 #include "node/membership/member_versions.h"
 #include "node/membership/statuses.h"
 #include "node/partition/forward.h"
+#include "node/partition/holding.h"
 #include "node/partition/install.h"
 #include "node/partition/install_send.h"
 #include "node/peers/peer_net.h"
@@ -393,7 +394,7 @@ static void publish_system(struct node *node, struct partition *system, struct r
 static void publish_group(struct node *node, const struct partition *partition)
 {
     struct raft_group_members current;
-    raft_group_members(partition->group, &current);
+    holding_members(partition, &current);
     lock(node->members);
     node->members->groups[partition->number].len = current.len;
     for (unsigned i = 0; i < current.len; i++) {

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "cluster/raft_group_position.h"
 #include "node/core/identity.h"
 #include "node/partition/forward.h"
 #include "node/partition/partition.h"
@@ -96,12 +97,27 @@ static size_t listeners(struct commit_notices *commit_notices, int64_t now_ms, u
     return len;
 }
 
+static void notify(struct node_worker *worker, uint64_t replica, struct partition *const *changed, size_t len)
+{
+    struct buf body = {0};
+    for (size_t i = 0; i < len; i++) {
+        if (raft_group_has_member(changed[i]->group, replica)) {
+            forward_add_index(&body, changed[i], changed[i]->announced);
+        }
+    }
+    if (body.len > 0) {
+        (void)peers_send(worker, replica, PEER_INDEX, buf_bytes(&body));
+    }
+    buf_free(&body);
+}
+
 void commit_notices_turn_end(struct node_worker *worker)
 {
     struct commit_notices *commit_notices = commit_notices_of(worker->node);
     int64_t now_ms = clock_boot_ms(worker->node->clock);
     uint64_t to[LIMIT_PEERS];
-    struct buf body = {0};
+    struct partition *changed[ID_PARTITION_MAX + 1];
+    size_t changed_len = 0;
     if (LIKELY(atomic_load_explicit(&commit_notices->until_ms, memory_order_relaxed) < now_ms)) {
         return;
     }
@@ -110,15 +126,14 @@ void commit_notices_turn_end(struct node_worker *worker)
         struct partition *partition = container_of(link, struct partition, link);
         uint64_t commit = atomic_load_explicit(&partition->commit, memory_order_relaxed);
         if (commit > partition->announced && atomic_load_explicit(&partition->leader, memory_order_relaxed)) {
-            forward_add_index(&body, partition, commit);
+            changed[changed_len++] = partition;
         }
         partition->announced = commit;
     }
-    size_t len = body.len == 0 ? 0 : listeners(commit_notices, now_ms, to);
+    size_t len = changed_len == 0 ? 0 : listeners(commit_notices, now_ms, to);
     for (size_t i = 0; i < len; i++) {
-        (void)peers_send(worker, to[i], PEER_INDEX, buf_bytes(&body));
+        notify(worker, to[i], changed, changed_len);
     }
-    buf_free(&body);
 }
 
 static const struct module_message messages[] = {{PEER_WATCH, commit_notices_on_watch}, {0}};

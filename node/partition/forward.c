@@ -9,6 +9,7 @@
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/upgrade.h"
+#include "node/partition/announcements.h"
 #include "node/partition/command.h"
 #include "node/partition/propose.h"
 #include "node/partition/receive.h"
@@ -46,6 +47,7 @@ struct answer_message {
     struct id location;
     struct bytes pointer, code, detail; /* the error in a field */
     int64_t index;
+    int64_t leader, term; /* with ERR_NOT_LEADER: the leader that the sender knows, if any */
 };
 static const struct field answer_message_fields[] = {FIELD_INT(1, answer_message, ticket, 0, INT64_MAX, 0),
                                                      FIELD_INT(2, answer_message, err, 0, INT64_MAX, 0),
@@ -60,6 +62,8 @@ static const struct field answer_message_fields[] = {FIELD_INT(1, answer_message
                                                      FIELD_BLOB(11, answer_message, code, 0),
                                                      FIELD_BLOB(12, answer_message, detail, 0),
                                                      FIELD_INT(13, answer_message, index, 0, INT64_MAX, 0),
+                                                     FIELD_INT(14, answer_message, leader, INT64_MIN, INT64_MAX, 0),
+                                                     FIELD_INT(15, answer_message, term, 0, INT64_MAX, 0),
                                                      FIELDS_END};
 FIELDS_FOR_PEERS(answer, answer_message_fields);
 
@@ -273,6 +277,7 @@ static void take_answer(struct node_worker *worker, uint64_t by, struct bytes bo
     }
     if (is_worth_a_retry((enum err)answer.err)) {
         submission->target = 0; /* the next tick tries again */
+        announcements_hint(submission->partition, worker, (uint64_t)answer.leader, (uint64_t)answer.term);
         return;
     }
     if (answer.err == OK && answer.has_outcome) {
@@ -308,6 +313,15 @@ static void pack_outcome(struct answer_message *answer, const struct outcome *ou
     answer->detail = bytes_str(reply->detail);
 }
 
+static void name_leader(struct answer_message *answer, const struct partition *partition)
+{
+    uint64_t term = atomic_load(&partition->term), leader = atomic_load(&partition->leader_replica);
+    if (leader != 0 && leader != partition->node->replica) {
+        FIELD_SET(answer_message_fields, answer, struct answer_message, leader, (int64_t)leader);
+        FIELD_SET(answer_message_fields, answer, struct answer_message, term, (int64_t)term);
+    }
+}
+
 static void send_answer(struct submission *submission)
 {
     struct answer_message answer = {
@@ -315,6 +329,8 @@ static void send_answer(struct submission *submission)
     struct buf body = {0};
     if (submission->outcome != NULL) {
         pack_outcome(&answer, submission->outcome);
+    } else if (submission->err == ERR_NOT_LEADER) {
+        name_leader(&answer, submission->partition);
     }
     field_pack(&body, answer_message_fields, &answer);
     (void)peers_send(submission->from, submission->origin, PEER_ANSWER, buf_bytes(&body));

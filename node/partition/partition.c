@@ -9,6 +9,7 @@
 #include "node/core/damage.h"
 #include "node/core/upgrade.h"
 #include "node/partition/command.h"
+#include "node/partition/holding.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
 
@@ -188,6 +189,7 @@ void partition_init(struct partition *partition, struct node *node, unsigned num
     list_init(&partition->senders);
     list_add_tail(&home->partitions, &partition->link);
     partition->proposals = mem_zalloc(PARTITION_PROPOSALS * sizeof(struct submission *));
+    partition->holding = mem_zalloc(sizeof *partition->holding);
     atomic_init(&partition->lease_end_ns, INT64_MIN);
     atomic_init(&partition->confirmed_ns, INT64_MIN);
     atomic_init(&partition->contact_ns, INT64_MIN / 2); /* half, so that a time can be subtracted */
@@ -235,6 +237,7 @@ void partition_close(struct partition *partition)
     }
     raft_group_close(partition->group);
     free(partition->proposals);
+    free(partition->holding);
 }
 
 uint64_t partition_carried_out(const struct partition *partition)
@@ -277,10 +280,9 @@ static void publish_contact(struct partition *partition)
 }
 
 /* What has waited for a leader goes on at once, also on other workers (forward_turn_begin). */
-static void publish_leader(struct partition *partition)
+static void publish_leader(struct partition *partition, uint64_t leader)
 {
     struct node *node = partition->node;
-    uint64_t leader = raft_group_leader(partition->group);
     bool known = leader == 0 || leader == atomic_load_explicit(&partition->leader_replica, memory_order_relaxed);
     atomic_store_explicit(&partition->leader_replica, leader, memory_order_relaxed);
     for (unsigned w = 0; w < node->workers_len && !known; w++) {
@@ -307,13 +309,17 @@ void partition_publish(struct partition *partition)
         return;
     }
     publish_contact(partition);
-    atomic_store_explicit(&partition->term, raft_group_term(partition->group), memory_order_relaxed);
-    atomic_store_explicit(&partition->known, raft_group_known_commit(partition->group), memory_order_relaxed);
+    holding_update(partition);
+    uint64_t leader = raft_group_leader(partition->group), term = raft_group_term(partition->group);
+    uint64_t known = raft_group_known_commit(partition->group), heard = partition->holding->heard.committed.index;
+    holding_choose_leader(partition, &leader, &term);
+    atomic_store_explicit(&partition->term, term, memory_order_relaxed);
+    atomic_store_explicit(&partition->known, heard > known ? heard : known, memory_order_relaxed);
     atomic_store_explicit(&partition->last, raft_group_last_index(partition->group), memory_order_relaxed);
     atomic_store_explicit(&partition->commit, raft_group_commit_index(partition->group), memory_order_release);
     atomic_store_explicit(&partition->lease_end_ns, raft_group_lease_end_ns(partition->group), memory_order_release);
     atomic_store_explicit(&partition->confirmed_ns, raft_group_confirmed_ns(partition->group), memory_order_release);
-    publish_leader(partition);
+    publish_leader(partition, leader);
 }
 
 uint64_t partition_read_index(struct partition *partition)
@@ -369,6 +375,9 @@ int64_t partitions_behind_ms(const struct node *node)
     int64_t longest_ms = 0;
     for (unsigned p = 0; p < node->partitions_len && longest_ms >= 0; p++) {
         const struct partition *partition = &node->partitions[p];
+        if (partition_is_outside(partition)) {
+            continue;
+        }
         bool sole = atomic_load(&partition->contact_ns) == INT64_MAX;
         int64_t ms =
             sole && partition_carried_out(partition) < partition->at_start ? -1 : partition_behind_ms(partition);
@@ -380,6 +389,9 @@ int64_t partitions_behind_ms(const struct node *node)
 int64_t partition_lag(const struct partition *partition)
 {
     enum { BELIEVE_MS = 3000 };
+    if (partition_is_outside(partition)) {
+        return 0;
+    }
     uint64_t applied = atomic_load(&partition->applied), known = atomic_load(&partition->known);
     int64_t behind_ms = partition_behind_ms(partition);
     if (known > applied && behind_ms >= 0) {

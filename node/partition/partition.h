@@ -13,6 +13,7 @@
 
 struct alarms;
 struct errands;
+struct holding;
 struct install_receiver;
 
 enum { PARTITION_PROPOSALS = LIMIT_INFLIGHT_ENTRIES + 64 };
@@ -52,6 +53,7 @@ struct partition {
     unsigned loads;                    /* reads of old entries that are under way */
     struct list senders;               /* they send the state to replicas (node/partition/install.h) */
     struct install_receiver *receiver; /* gets the state from the leader; NULL: no install */
+    struct holding *holding;           /* whether this node holds it (node/partition/holding.h) */
     uint64_t mark;                     /* when so many entries are applied, contact_ns becomes mark_ns */
     int64_t mark_ns;
     uint64_t announced; /* commit index at the end of the last turn (node/partition/commit_notices.h) */
@@ -77,6 +79,7 @@ struct partition {
     /* Reads go to the leader, because this node has no replica, or one that is still being filled. Never set for the
      * system partition. `term` and `leader_replica` stay current while it is set. */
     atomic_bool remote;
+    atomic_bool outside;       /* remote, and no member of the group either: it may have no rows at all */
     atomic_uint remotes;       /* of the system partition only: how many partitions are remote */
     atomic_uint_fast64_t seen; /* the highest applied index of any rows that this node has fetched from the leader */
     bool stopped; /* stopped before an entry that this binary does not know, as if it were down (node/core/upgrade.h) */
@@ -152,6 +155,10 @@ static inline bool partition_is_remote(const struct partition *partition)
 {
     return atomic_load_explicit(&partition->remote, memory_order_acquire);
 }
+static inline bool partition_is_outside(const struct partition *partition)
+{
+    return atomic_load_explicit(&partition->outside, memory_order_relaxed);
+}
 static inline bool partitions_any_remote(const struct node *node)
 {
     return atomic_load_explicit(&node->partitions[0].remotes, memory_order_acquire) > 0;
@@ -172,8 +179,8 @@ bool partition_is_led_here(struct partition *partition);
 /* Whether this node has applied everything that the system partition had committed a second ago. */
 bool partition_is_in_contact(const struct node *node);
 /* How long ago this node had last applied everything that was committed then; -1: never since the start.
- * partitions_behind_ms gives the longest such time of all partitions; -1 also while a sole replica applies its log
- * again. */
+ * partitions_behind_ms gives the longest such time of the partitions that are not `outside`; -1 also while a sole
+ * replica applies its log again. */
 int64_t partition_behind_ms(const struct partition *partition);
 int64_t partitions_behind_ms(const struct node *node);
 /* Whether this node is the only member of its cluster. Only before the workers run. */
@@ -181,7 +188,7 @@ bool partitions_are_alone(const struct node *node);
 /* The last entry whose outcome is known here, even if readers cannot see it yet. */
 uint64_t partition_carried_out(const struct partition *partition);
 /* The number of entries that are committed and not applied here; -1: unknown, because this node has heard no leader
- * lately. */
+ * lately. 0 for a partition that is `outside`. */
 int64_t partition_lag(const struct partition *partition);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "node/core/damage.h"
 #include "node/core/upgrade.h"
+#include "node/partition/announcements.h"
 #include "node/partition/command.h"
 #include "node/partition/pause.h"
 #include "node/peers/peers.h"
@@ -190,6 +191,7 @@ void partition_turn_end(struct partition *partition, struct list *batches)
         list_add_tail(batches, &partition->building->link);
         partition->building = NULL;
     }
+    announcements_turn_end(partition);
 }
 
 /* Neither this node nor any other one that it reaches has a link to the leader's node: that has died, or is cut off. */
@@ -199,9 +201,23 @@ static bool misses_leader(struct partition *partition)
     return leader != 0 && leader != partition->node->replica && !peers_reach(partition->home, leader);
 }
 
+/* A node outside the group never stands for election. Its replica only has to forget a silent leader. */
+static void tick_outside(struct partition *partition)
+{
+    raft_group_defer(partition->group, UINT32_MAX);
+    if (raft_group_leader(partition->group) != 0) {
+        raft_group_tick(partition->group, clock_boot_ns(partition->node->clock));
+    }
+    partition_publish(partition);
+}
+
 void partition_tick(struct partition *partition)
 {
     if (partition->stopped) {
+        return;
+    }
+    if (partition_is_outside(partition)) {
+        tick_outside(partition);
         return;
     }
     bool defers =

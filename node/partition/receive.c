@@ -89,7 +89,7 @@ static void run_commit_notice(struct worker *worker, struct worker_message *mess
 
 void partition_note_commit(struct partition *partition, struct node_worker *worker, uint64_t term, uint64_t index)
 {
-    if (atomic_load_explicit(&partition->commit, memory_order_relaxed) >= index) {
+    if (atomic_load_explicit(&partition->commit, memory_order_relaxed) >= index || partition_is_outside(partition)) {
         return;
     }
     if (partition->home == worker) {

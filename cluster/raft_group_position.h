@@ -1,0 +1,26 @@
+/* Where a replica stands in its group: whether it is a member, and how far its log reaches. */
+#ifndef BELFRY_CLUSTER_RAFT_GROUP_POSITION_H
+#define BELFRY_CLUSTER_RAFT_GROUP_POSITION_H
+
+#include "cluster/raft_group.h"
+
+/* Names a log entry. */
+struct raft_group_position {
+    uint64_t term, index;
+};
+
+/* These look at the membership in force here, committed or not. */
+unsigned raft_group_size(const struct raft_group *group);
+bool raft_group_has_member(const struct raft_group *group, uint64_t replica);
+bool raft_group_has_voter(const struct raft_group *group, uint64_t replica);
+
+/* The newest entry that is committed and synced here. */
+struct raft_group_position raft_group_committed(const struct raft_group *group);
+/* The index of the membership in force, if raft_group_committed has reached it; else 0. */
+uint64_t raft_group_settled_index(const struct raft_group *group);
+/* Whether this log is more up to date than one that ends there (the Raft paper, section 5.4.1). */
+bool raft_group_is_beyond(const struct raft_group *group, struct raft_group_position position);
+/* Whether no write, apply or install of this replica is under way, so that the group may be closed. */
+bool raft_group_is_at_rest(const struct raft_group *group);
+
+#endif
