@@ -26,6 +26,7 @@ struct install_sender {
     uint8_t from[LIMIT_KEY_BYTES + 1];
     size_t from_len;
     bool read_all;
+    uint64_t rows, bytes;      /* put into chunks so far */
     struct buf chunks[WINDOW]; /* made and not acknowledged: acked ... made - 1 */
     uint64_t acked, made;
     int64_t heard_ms, sent_ms;
@@ -34,6 +35,8 @@ struct install_sender {
     bool is_forgotten;    /* since then the receiver has said that it knows no such install */
     int64_t advanced_ms;  /* when that began, or the replica last took entries */
 };
+
+static atomic_uint_fast64_t sent_bytes;
 
 static void release_snapshot(struct install_sender *sender)
 {
@@ -102,6 +105,9 @@ static enum err add_row(struct install_sender *sender, struct rows *rows, struct
     }
     TRY(err);
     install_row_add(chunk, sender->table, key, value);
+    sender->rows++;
+    sender->bytes += key.len + value.len;
+    atomic_fetch_add_explicit(&sent_bytes, key.len + value.len, memory_order_relaxed);
     memcpy(sender->from, key.ptr, key.len);
     sender->from[key.len] = 0; /* directly behind this key */
     sender->from_len = key.len + 1;
@@ -322,6 +328,28 @@ bool install_is_sending(const struct partition *partition)
         }
     }
     return false;
+}
+
+unsigned install_list_progress(const struct partition *partition, struct install_progress out[RAFT_GROUP_MEMBERS_MAX])
+{
+    unsigned len = 0;
+    list_each(link, &partition->senders)
+    {
+        const struct install_sender *sender = container_of(link, struct install_sender, link);
+        if (is_installing(sender) && len < RAFT_GROUP_MEMBERS_MAX) {
+            out[len] = (struct install_progress){.to = sender->to, .rows = sender->rows, .bytes = sender->bytes};
+            for (unsigned table = 1; table < STATE_TABLES; table++) {
+                out[len].rows_total += sender->head.metadata.counts[table];
+            }
+            len++;
+        }
+    }
+    return len;
+}
+
+uint64_t install_sent_bytes(void)
+{
+    return atomic_load_explicit(&sent_bytes, memory_order_relaxed);
 }
 
 void install_close_senders(struct partition *partition)
