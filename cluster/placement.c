@@ -76,13 +76,35 @@ static bool add_one(const struct placement *placement, struct raft_group_members
     return false;
 }
 
-/* How little a voter would be missed: 0 if it is healthy. */
-static unsigned dispensability(const struct placement *placement, uint64_t replica)
+static bool is_barred(const struct placement *placement, unsigned index)
 {
-    if (!placement->follows_roles && placement->is_lost(placement->ctx, replica)) {
-        return 2;
+    return (placement->barred >> index & 1) != 0;
+}
+
+/* How many voters are in that member's zone. */
+static unsigned crowd(const struct placement *placement, unsigned index)
+{
+    unsigned voters = 0;
+    for (unsigned i = 0; i < placement->current->len && placement->zones != NULL; i++) {
+        voters +=
+            placement->current->list[i].role == RAFT_GROUP_VOTER && placement->zones[i] == placement->zones[index];
     }
-    return placement->is_ready(placement->ctx, replica) ? 0 : 1;
+    return voters;
+}
+
+enum dispensability { VOTER_HEALTHY, VOTER_UNREADY, VOTER_BARRED, VOTER_LOST };
+
+/* How little a voter would be missed. */
+static enum dispensability dispensability(const struct placement *placement, unsigned index)
+{
+    uint64_t replica = placement->current->list[index].replica;
+    if (!placement->follows_roles && placement->is_lost(placement->ctx, replica)) {
+        return VOTER_LOST;
+    }
+    if (is_barred(placement, index)) {
+        return VOTER_BARRED;
+    }
+    return placement->is_ready(placement->ctx, replica) ? VOTER_HEALTHY : VOTER_UNREADY;
 }
 
 static bool is_wanted_as(const struct placement *placement, uint64_t replica, uint8_t role)
@@ -91,68 +113,120 @@ static bool is_wanted_as(const struct placement *placement, uint64_t replica, ui
     return wanted != NULL && wanted->role == role;
 }
 
-/* Takes the vote of the voter that would be missed least, never the leader's. */
-static bool demote_one(const struct placement *placement, struct raft_group_members *out)
+/* Returns the index of the voter that would be missed least, never the leader's; or -1. */
+static int find_dispensable(const struct placement *placement)
 {
-    struct raft_group_member *chosen = NULL;
-    for (unsigned i = 0; i < out->len; i++) {
-        struct raft_group_member *member = &out->list[i];
-        if (member->role == RAFT_GROUP_VOTER && member->replica != placement->self &&
-            (!placement->follows_roles || is_wanted_as(placement, member->replica, RAFT_GROUP_LEARNER)) &&
-            (chosen == NULL ||
-             dispensability(placement, member->replica) > dispensability(placement, chosen->replica))) {
-            chosen = member;
-        }
-    }
-    if (chosen != NULL) {
-        chosen->role = RAFT_GROUP_LEARNER;
-    }
-    return chosen != NULL;
-}
-
-static bool promote_one(const struct placement *placement, struct raft_group_members *out)
-{
-    for (unsigned i = 0; i < out->len; i++) {
-        struct raft_group_member *member = &out->list[i];
-        if (member->role == RAFT_GROUP_LEARNER && placement->is_ready(placement->ctx, member->replica) &&
-            (placement->follows_roles ? is_wanted_as(placement, member->replica, RAFT_GROUP_VOTER)
-                                      : placement->holds_all(placement->ctx, member->replica))) {
-            member->role = RAFT_GROUP_VOTER;
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool has_lost_voter(const struct placement *placement)
-{
+    int chosen = -1;
+    unsigned most = 0;
     for (unsigned i = 0; i < placement->current->len; i++) {
         const struct raft_group_member *member = &placement->current->list[i];
-        if (member->role == RAFT_GROUP_VOTER && member->replica != placement->self &&
-            placement->is_lost(placement->ctx, member->replica)) {
-            return true;
+        if (member->role != RAFT_GROUP_VOTER || member->replica == placement->self ||
+            (placement->follows_roles && is_wanted_as(placement, member->replica, RAFT_GROUP_VOTER))) {
+            continue;
+        }
+        unsigned rank = dispensability(placement, i) * RAFT_GROUP_MEMBERS_MAX + crowd(placement, i);
+        if (chosen < 0 || rank > most) {
+            chosen = (int)i;
+            most = rank;
         }
     }
-    return false;
+    return chosen;
 }
 
-/* By number: one more, or one less. A lost voter is replaced in two steps, and the promotion comes first, so that the
- * group never survives fewer failures than before. */
-static bool change_role(const struct placement *placement, struct raft_group_members *out)
+/* Returns the index of a learner that may have a vote, from the zone with the fewest voters; or -1. */
+static int find_promotable(const struct placement *placement)
 {
-    unsigned voters = count_voters(placement->current), target = placement_voters(placement->current->len);
-    *out = *placement->current;
-    if (voters > target) {
-        return demote_one(placement, out);
+    int chosen = -1;
+    for (unsigned i = 0; i < placement->current->len; i++) {
+        const struct raft_group_member *member = &placement->current->list[i];
+        if (member->role == RAFT_GROUP_LEARNER && !is_barred(placement, i) &&
+            (chosen < 0 || crowd(placement, i) < crowd(placement, (unsigned)chosen)) &&
+            placement->is_ready(placement->ctx, member->replica) &&
+            (placement->follows_roles ? is_wanted_as(placement, member->replica, RAFT_GROUP_VOTER)
+                                      : placement->holds_all(placement->ctx, member->replica))) {
+            chosen = (int)i;
+        }
     }
-    return (voters < target || has_lost_voter(placement)) && promote_one(placement, out);
+    return chosen;
+}
+
+static bool set_role(struct raft_group_members *out, int index, uint8_t role)
+{
+    if (index >= 0) {
+        out->list[index].role = role;
+    }
+    return index >= 0;
+}
+
+/* The number of voters that are ready, without that one. */
+static unsigned count_ready_without(const struct placement *placement, uint64_t replica)
+{
+    unsigned ready = 0;
+    for (unsigned i = 0; i < placement->current->len; i++) {
+        const struct raft_group_member *member = &placement->current->list[i];
+        ready += member->role == RAFT_GROUP_VOTER && member->replica != replica &&
+                 (member->replica == placement->self || placement->is_ready(placement->ctx, member->replica));
+    }
+    return ready;
+}
+
+static bool keeps_majority_without(const struct placement *placement, uint64_t replica)
+{
+    return count_ready_without(placement, replica) > (count_voters(placement->current) - 1) / 2;
+}
+
+static bool is_self_barred(const struct placement *placement)
+{
+    const struct raft_group_member *self = raft_group_members_find(placement->current, placement->self);
+    return self != NULL && is_barred(placement, (unsigned)(self - placement->current->list));
+}
+
+/* Whether a voter shall make room for that learner: it is lost, barred, or in a zone that has too many voters. */
+static bool is_replacement_due(const struct placement *placement, unsigned learner)
+{
+    int voter = find_dispensable(placement);
+    if (voter < 0) {
+        return false;
+    }
+    enum dispensability how = dispensability(placement, (unsigned)voter);
+    return how >= VOTER_BARRED ||
+           (how == VOTER_HEALTHY && crowd(placement, (unsigned)voter) >= crowd(placement, learner) + 2);
+}
+
+/* By number: one more, or one less. A voter is replaced in two steps, and the promotion comes first, so that the group
+ * never survives fewer failures than before. */
+static enum placement_step change_role(const struct placement *placement, struct raft_group_members *out)
+{
+    const struct raft_group_members *current = placement->current;
+    unsigned eligible = current->len - (unsigned)__builtin_popcountll(placement->barred);
+    unsigned voters = count_voters(current), target = placement_voters(eligible), barred_voters = 0;
+    *out = *current;
+    for (unsigned i = 0; i < current->len; i++) {
+        barred_voters += current->list[i].role == RAFT_GROUP_VOTER && is_barred(placement, i);
+    }
+    int voter = voters > target && voters > 2 ? find_dispensable(placement) : -1;
+    enum dispensability how = voter < 0 ? VOTER_HEALTHY : dispensability(placement, (unsigned)voter);
+    if (voter >= 0 && (barred_voters == 0 || how == VOTER_LOST ||
+                       (how == VOTER_BARRED && keeps_majority_without(placement, current->list[voter].replica)))) {
+        out->list[voter].role = RAFT_GROUP_LEARNER;
+        return PLACEMENT_CHANGE;
+    }
+    int learner = find_promotable(placement);
+    if (learner >= 0 &&
+        (voters - barred_voters < target || (voters == target && is_replacement_due(placement, (unsigned)learner)))) {
+        out->list[learner].role = RAFT_GROUP_VOTER;
+        return PLACEMENT_CHANGE;
+    }
+    return is_self_barred(placement) && voters > barred_voters ? PLACEMENT_HAND_OVER : PLACEMENT_NOTHING;
 }
 
 /* As in wanted: all groups have the same voters in the end, so that any node may lead any of them. */
 static enum placement_step follow_role(const struct placement *placement, struct raft_group_members *out)
 {
     *out = *placement->current;
-    if (promote_one(placement, out) || (count_voters(out) > placement_voters(out->len) && demote_one(placement, out))) {
+    if (set_role(out, find_promotable(placement), RAFT_GROUP_VOTER) ||
+        (count_voters(out) > placement_voters(out->len) &&
+         set_role(out, find_dispensable(placement), RAFT_GROUP_LEARNER))) {
         return PLACEMENT_CHANGE;
     }
     return is_wanted_as(placement, placement->self, RAFT_GROUP_LEARNER) ? PLACEMENT_HAND_OVER : PLACEMENT_NOTHING;
@@ -170,7 +244,67 @@ enum placement_step placement_next(const struct placement *placement, struct raf
     if (placement->follows_roles) {
         return follow_role(placement, out);
     }
-    return change_role(placement, out) ? PLACEMENT_CHANGE : PLACEMENT_NOTHING;
+    return change_role(placement, out);
+}
+
+/* ---- moves ---- */
+
+/* Whether the group can do without that voter. A live one stays until as many others are live as it shall have. */
+static bool can_spare(const struct placement *placement, uint64_t replica)
+{
+    unsigned voters = count_voters(placement->current), target = count_voters(placement->wanted);
+    bool is_live = replica == placement->self || placement->is_ready(placement->ctx, replica);
+    return voters > target && voters > 2 && keeps_majority_without(placement, replica) &&
+           (!is_live || count_ready_without(placement, replica) >= target);
+}
+
+static bool remove_learner(const struct placement *placement, struct raft_group_members *out)
+{
+    for (unsigned i = 0; i < placement->current->len; i++) {
+        const struct raft_group_member *member = &placement->current->list[i];
+        if (member->role == RAFT_GROUP_LEARNER && raft_group_members_find(placement->wanted, member->replica) == NULL) {
+            without(placement->current, i, out);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool advance_holder(const struct placement *placement, const struct raft_group_member *holder,
+                           struct raft_group_members *out)
+{
+    const struct raft_group_member *member = raft_group_members_find(out, holder->replica);
+    if (member == NULL && out->len < RAFT_GROUP_MEMBERS_MAX && placement->may_add(placement->ctx, holder->replica)) {
+        out->list[out->len] = *holder;
+        out->list[out->len++].role = RAFT_GROUP_LEARNER;
+        return true;
+    }
+    return member != NULL && member->role == RAFT_GROUP_LEARNER && holder->role == RAFT_GROUP_VOTER &&
+           placement->is_ready(placement->ctx, holder->replica) &&
+           placement->holds_all(placement->ctx, holder->replica) &&
+           set_role(out, (int)(member - out->list), RAFT_GROUP_VOTER);
+}
+
+enum placement_step placement_move(const struct placement *placement, struct raft_group_members *out)
+{
+    int voter = find_dispensable(placement);
+    *out = *placement->current;
+    if (voter >= 0 && can_spare(placement, out->list[voter].replica)) {
+        out->list[voter].role = RAFT_GROUP_LEARNER;
+        return PLACEMENT_CHANGE;
+    }
+    for (unsigned i = 0; i < placement->wanted->len; i++) {
+        if (advance_holder(placement, &placement->wanted->list[i], out)) {
+            return PLACEMENT_CHANGE;
+        }
+    }
+    if (remove_learner(placement, out)) {
+        return PLACEMENT_CHANGE;
+    }
+    /* The leader goes last, because a new leader begins the installs again. */
+    bool is_done = count_ready_without(placement, placement->self) >= count_voters(placement->wanted);
+    return is_done && !is_wanted_as(placement, placement->self, RAFT_GROUP_VOTER) ? PLACEMENT_HAND_OVER
+                                                                                  : PLACEMENT_NOTHING;
 }
 
 /* ---- leaders ---- */

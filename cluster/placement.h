@@ -23,11 +23,20 @@ struct placement {
      * that has been silent for so long that a learner shall take its vote. */
     bool (*holds_all)(void *ctx, uint64_t replica);
     bool (*is_lost)(void *ctx, uint64_t replica);
+    /* Only for the system group, by index into `current`. barred: a bit for each member that shall have no vote. zones:
+     * NULL, or a number below RAFT_GROUP_MEMBERS_MAX for each member's zone; the voters are spread over them. */
+    uint64_t barred;
+    const uint8_t *zones;
+    /* Only for placement_move, which also asks holds_all: whether that node may be added now. */
+    bool (*may_add)(void *ctx, uint64_t replica);
     void *ctx;
 };
 /* PLACEMENT_CHANGE: *out is the next membership, one change away. PLACEMENT_HAND_OVER: another must lead
  * first. */
 enum placement_step placement_next(const struct placement *placement, struct raft_group_members *out);
+/* The same for a data group of a cluster that has had sets (cluster/layout.h). A voter loses its vote only after
+ * another has got one, so the group never has fewer live voters than before, or than `wanted` has voters. */
+enum placement_step placement_move(const struct placement *placement, struct raft_group_members *out);
 
 /* Who leads what, for one of the groups this node leads. */
 struct placement_leaders {

@@ -363,6 +363,7 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_JOIN, peer_table_join, NULL),
         ENTRY(PEER_PROMISE, peer_table_promise, describe_promise),
         ENTRY(PEER_PROMISED, peer_table_promise, NULL),
+        ENTRY(PEER_GATEWAY, NULL, describe_empty),
         ENTRY(PEER_STATUS, peer_table_status, NULL),
         ENTRY(PEER_ORDER, peer_table_order, describe_order),
         ENTRY(PEER_ROWS, peer_table_install_chunk, describe_rows),

@@ -5,6 +5,7 @@
 #include "node/exec/alarms.h"
 #include "node/exec/errands.h"
 #include "node/exec/watch.h"
+#include "node/membership/group_leader.h"
 #include "node/membership/members.h"
 #include "node/membership/peer_addresses.h"
 #include "node/membership/precedence.h"
@@ -80,6 +81,7 @@ static void slow_tick(struct timer *timer)
     if (worker->node->durable != NULL) {
         errands_tick(worker);
         members_tend(worker);
+        group_leader_tend(worker);
         run_reports_tend(worker);
     }
     if (worker->worker.index == 0) {

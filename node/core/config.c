@@ -158,7 +158,19 @@ static const struct flag flags[] = {
            "a follower starts an election after this long without contact to a leader"),
     NUMBER("heartbeat-ms", heartbeat_ms, 10, 10000, 50, "interval between a leader's heartbeats"),
     NUMBER("replace-after-s", replace_after_s, 1, 31536000, 10,
-           "a healthy learner replaces a voter that is unreachable for this long"),
+           "a node that is unreachable for this long loses its vote to a healthy learner; from six nodes on its "
+           "partitions move to other nodes, also if it drains for this long"),
+    CHECKED("copies", copies, "",
+            "nodes that hold each partition once a new cluster has six nodes: 3, 5 or all; default: 3; belfry copies "
+            "changes it later",
+            setting_copies),
+    CHECKED("zone", zone, "",
+            "NAME of this node's failure domain, such as a rack; a partition's copies are spread over zones; default: "
+            "the host name",
+            setting_zone),
+    SWITCH("gateway", gateway, "serve clients without holding data partitions or a vote; needs --join"),
+    NUMBER("move-rate-mib", move_rate_mib, 1, 65536, 64,
+           "MiB per second that a node sends at most when it copies partitions to other nodes"),
     CHECKED("balance", balance, "weighted_response_time",
             "load balancing of password hashing: round_robin, least_connections or weighted_response_time",
             setting_balance),
@@ -721,6 +733,9 @@ static void check_together(const struct config *config, struct buf *refused)
         config_refuse(config, refused, "media-server-secret-file", "needs --media-server-url");
     }
     check_identities(config, refused);
+    if (config->gateway && (config->join[0] == 0 || config->found)) {
+        config_refuse(config, refused, "gateway", "needs --join, and cannot bootstrap a cluster: it holds no data");
+    }
     if (config->backup_dir[0] != 0 && config->backup_key_file[0] == 0) {
         config_refuse(config, refused, "backup-dir", "needs --backup-key-file: backups are encrypted");
     }

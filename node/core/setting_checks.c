@@ -5,6 +5,7 @@
 
 #include "actors/shared/mail_text.h"
 #include "actors/shared/quota.h"
+#include "cluster/layout.h"
 #include "node/base/host_port.h"
 #include "node/base/log.h"
 #include "node/base/net_address.h"
@@ -111,6 +112,20 @@ bool setting_balance(const char *value, struct buf *why)
     enum balance_policy policy;
     buf_printf(why, "'%s' is not round_robin, least_connections or weighted_response_time", value);
     return balance_policy_find(value, &policy);
+}
+
+bool setting_copies(const char *value, struct buf *why)
+{
+    buf_printf(why, "'%s' is not 3, 5 or all", value);
+    return value[0] == 0 || strcmp(value, "3") == 0 || strcmp(value, "5") == 0 || strcmp(value, "all") == 0;
+}
+
+bool setting_zone(const char *value, struct buf *why)
+{
+    size_t len = strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_/:");
+    buf_printf(why, "'%s' is not a name of up to %d letters, digits and characters of .-_/:", value,
+               LAYOUT_ZONE_BYTES - 1);
+    return value[len] == 0 && len < LAYOUT_ZONE_BYTES;
 }
 
 bool setting_limits(const char *value, struct buf *why)

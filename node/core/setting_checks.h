@@ -14,6 +14,8 @@ bool setting_origins(const char *value, struct buf *why) MUST_USE;
 bool setting_origins_all_match(const char *value, struct buf *why);
 bool setting_balance(const char *value, struct buf *why) MUST_USE;
 bool setting_s3_addressing(const char *value, struct buf *why) MUST_USE;
+bool setting_copies(const char *value, struct buf *why) MUST_USE;
+bool setting_zone(const char *value, struct buf *why) MUST_USE;
 bool setting_limits(const char *value, struct buf *why) MUST_USE;
 bool setting_signup(const char *value, struct buf *why) MUST_USE;
 bool signup_mode_find(const char *value, enum signup_mode *out) MUST_USE;

@@ -55,6 +55,8 @@ struct cluster_join {
     bool asking;             /* this node is the founder, and has given its own promise */
     uint64_t promised[LIMIT_PEERS];
     unsigned promised_len;
+    uint64_t gateways[LIMIT_PEERS]; /* nodes that have said that they are gateways */
+    unsigned gateways_len;
     int64_t asked_ms, looked_ms, said_ms;
     int64_t met_ms;   /* since when the node reaches a member of a cluster; 0: it reaches none */
     int64_t unled_ms; /* when the node last met a cluster without a leader */
@@ -173,10 +175,37 @@ static void on_promised(struct cluster_join *join, const struct link_hello *from
     join->promised[join->promised_len++] = replica;
 }
 
+static bool is_gateway(const struct cluster_join *join, uint64_t replica)
+{
+    for (unsigned i = 0; i < join->gateways_len; i++) {
+        if (join->gateways[i] == replica) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void say_gateway(struct cluster_join *join, int64_t now_ms)
+{
+    if (now_ms - join->asked_ms < ASK_MS) {
+        return;
+    }
+    join->asked_ms = now_ms;
+    peer_net_each(link, &join->net)
+    {
+        struct peer_dial *dial = peer_dial_of(link);
+        if (peer_dial_is_up(dial) && id_is_none(peer_dial_peer(dial)->cluster)) {
+            (void)peer_net_send(&join->net, dial, PEER_GATEWAY, BYTES_NONE);
+        }
+    }
+}
+
 static void on_message(void *ctx, const struct link_hello *from, uint8_t type, struct bytes body)
 {
     struct cluster_join *join = ctx;
-    if (!join->done && type == PEER_PROMISE) {
+    if (type == PEER_GATEWAY && join->gateways_len < LIMIT_PEERS && !is_gateway(join, replica_of(from->node))) {
+        join->gateways[join->gateways_len++] = replica_of(from->node);
+    } else if (!join->done && type == PEER_PROMISE && !join->config->gateway) {
         on_promise(join, from, body);
     } else if (!join->done && type == PEER_PROMISED) {
         on_promised(join, from, body);
@@ -275,7 +304,7 @@ static bool join_member(struct cluster_join *join, int64_t now_ms)
 static bool gather_founders(const struct cluster_join *join, struct raft_group_members *out)
 {
     *out = (struct raft_group_members){0};
-    unsigned up = 0;
+    unsigned up = 0, gateways = 0;
     peer_net_each(link, &join->net)
     {
         const struct peer_dial *dial = peer_dial_of(link);
@@ -284,7 +313,9 @@ static bool gather_founders(const struct cluster_join *join, struct raft_group_m
         }
         uint64_t replica = replica_of(peer_dial_peer(dial)->node);
         up++;
-        if (raft_group_members_find(out, replica) == NULL) {
+        if (is_gateway(join, replica)) {
+            gateways++;
+        } else if (raft_group_members_find(out, replica) == NULL) {
             struct raft_group_member *member = &out->list[out->len++];
             member->replica = replica;
             (void)snprintf(member->address, sizeof member->address, "%s", peer_dial_address(dial));
@@ -292,7 +323,7 @@ static bool gather_founders(const struct cluster_join *join, struct raft_group_m
     }
     placement_found(out);
     bool self = raft_group_members_find(out, replica_of(join->identity->node)) != NULL;
-    return self && up == out->len && (up == join->addresses || join->config->found);
+    return self && up == out->len + gateways && (up == join->addresses || join->config->found);
 }
 
 static bool same_replicas(const struct raft_group_members *a, const struct raft_group_members *b)
@@ -389,6 +420,8 @@ static void say_why(void *ctx, struct buf *out)
     }
     if (find_twins(join, &a, &b)) {
         buf_printf(out, "%s and %s in --join are the same node: list each node once", a, b);
+    } else if (join->config->gateway) {
+        buf_add_lit(out, "this node is a gateway: it waits for nodes without --gateway to bootstrap the cluster");
     } else if (self == 0) {
         buf_add_lit(out, "all nodes in --join are reachable and have no cluster yet: to bootstrap one with them, add "
                          "this node to --join, with the same list on all nodes");
@@ -449,7 +482,10 @@ static void on_check(struct timer *timer)
         return;
     }
     bool unled = join->unled_ms != 0 && now_ms - join->unled_ms < UNLED_MS;
-    if (!unled && gather_founders(join, &founders) && founders.list[0].replica == replica_of(join->identity->node)) {
+    if (join->config->gateway) {
+        say_gateway(join, now_ms);
+    } else if (!unled && gather_founders(join, &founders) &&
+               founders.list[0].replica == replica_of(join->identity->node)) {
         found(join, &founders, now_ms);
     }
     if (!join->done) {

@@ -6,6 +6,8 @@
  *   and asks all others to promise, in writing, to belong to this cluster only. When all have promised, it writes its
  *   identity, and the cluster is founded. The others meet it as a member, and keep their promise.
  *
+ * A gateway is no founder. It tells the others so, and joins the cluster that they found.
+ *
  * Otherwise the node waits, without limit, and says in its log and over HTTP for which nodes
  * (node/membership/waiting_room.h). A node that belongs to a cluster never uses this code again. With --found, the
  * nodes that answer count as all. */

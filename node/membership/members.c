@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "actors/system/system.h"
-#include "cluster/placement.h"
 #include "cluster/raft_group_progress.h"
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
@@ -18,21 +17,13 @@
 #include "node/peers/peer_net.h"
 #include "node/peers/peers.h"
 #include "node/peers/runs.h"
-#include "node/time/clocks.h"
 
 enum {
     JOINING_MAX = 16,
-    JOINING_MS = 3000,  /* after this time without a new request a node no longer wants to join */
-    ASK_MS = 300,       /* between such requests */
-    RETIRE_MS = 1000,   /* between attempts to retire a node whose place is taken */
-    TELL_MS = 500,      /* between messages to a removed node that does not know it yet */
-    HAND_OVER_MS = 200, /* between two leaderships that are handed over to spread them */
-    SETTLE_MS = 3000,   /* for so long after the start leaders stay where they are */
-    UNEVEN_MS = 1000,   /* uneven for so long, leaders are spread: a node that leads nothing may be about to stop */
-    REFUSED_MS = 1000,  /* a node that did not take over is asked again only then */
-    UNLEASED_MS = 3000, /* a leader without a lease hands over after this time */
-    LISTEN_MS = 1000,   /* after a pause of its own, a node has heard all others within this time */
-    NEARLY = 64         /* entries that a learner may lack when it becomes a voter */
+    JOINING_MS = 3000, /* after this time without a new request a node no longer wants to join */
+    ASK_MS = 300,      /* between such requests */
+    RETIRE_MS = 1000,  /* between attempts to retire a node whose place is taken */
+    TELL_MS = 500      /* between messages to a removed node that does not know it yet */
 };
 
 struct joining {
@@ -52,9 +43,7 @@ struct members {
     struct joining joining[JOINING_MAX];
     unsigned joining_len;
     int64_t asked_ms, retired_ms, told_ms;
-    int64_t first_tend_ms; /* the start of this run, without the time that reading the data took */
     struct member_versions versions;
-    atomic_int_fast64_t handed_over_ms;
 };
 
 /* The body of PEER_JOIN. */
@@ -333,10 +322,9 @@ static bool is_held_elsewhere(struct node *node, uint64_t replica)
     return false;
 }
 
-/* The wanted members of the system group, for its leader: the present ones, without those that are retired, and with
- * those that want to join. */
-static void wanted_in_system(struct node_worker *worker, struct rows *rows, const struct raft_group_members *current,
-                             struct raft_group_members *out)
+/* The present members, without those that are retired, and with those that want to join. */
+void members_wanted_in_system(struct node_worker *worker, struct rows *rows, const struct raft_group_members *current,
+                              struct raft_group_members *out)
 {
     struct node *node = worker->node;
     *out = (struct raft_group_members){0};
@@ -353,9 +341,7 @@ static void wanted_in_system(struct node_worker *worker, struct rows *rows, cons
     add_joining(worker, rows, out);
 }
 
-/* The wanted members of the other groups: those of the system group without those that are retired. Returns false if
- * these are not known well enough. */
-static bool wanted_elsewhere(struct members *members, struct rows *rows, struct raft_group_members *out)
+bool members_wanted_elsewhere(struct members *members, struct rows *rows, struct raft_group_members *out)
 {
     *out = (struct raft_group_members){0};
     lock(members);
@@ -407,210 +393,7 @@ static void publish_group(struct node *node, const struct partition *partition)
     }
 }
 
-/* ---- changes ---- */
-
-struct look_at {
-    struct node_worker *worker;
-    struct partition *partition;
-};
-
-static bool is_ready(void *ctx, uint64_t replica)
-{
-    const struct look_at *at = ctx;
-    uint64_t match = raft_group_match_index(at->partition->group, replica);
-    struct node *node = at->worker->node;
-    return peers_reach(at->worker, replica) && clocks_agree_at(node, replica) &&
-           match + NEARLY >= raft_group_last_index(at->partition->group);
-}
-
-/* A node of release 0.1.0 says nothing of its files, and is taken to have them. */
-static bool holds_all(void *ctx, uint64_t replica)
-{
-    const struct look_at *at = ctx;
-    struct node *node = at->worker->node;
-    struct status status;
-    return statuses_hears(node, replica) && statuses_find(node, replica, &status) && !status.files.is_pending &&
-           !status.draining;
-}
-
-/* Silence counts only while this node runs and listens. */
-static bool is_lost(void *ctx, uint64_t replica)
-{
-    const struct look_at *at = ctx;
-    struct node *node = at->worker->node;
-    struct status status;
-    int64_t now_ms = clock_boot_ms(node->clock);
-    int64_t heard_ms = statuses_find(node, replica, &status) ? status.heard_ms : node->members->first_tend_ms;
-    return now_ms - heard_ms >= node->config.replace_after_s * 1000 && !statuses_hears(node, replica) &&
-           now_ms - clocks_went_on_ms(node) >= LISTEN_MS;
-}
-
-/* Whether the node can take over. A node that has just started cannot (cluster/README.md), and no write would succeed
- * meanwhile. A node that stops cannot either (partition_tick). */
-static bool is_there(void *ctx, uint64_t replica)
-{
-    const struct look_at *at = ctx;
-    struct node *node = at->worker->node;
-    return peers_reach_since(at->worker, replica, node->config.election_timeout_ms) &&
-           !statuses_is_draining(node->statuses, replica);
-}
-
-static bool can_lead(void *ctx, uint64_t replica)
-{
-    const struct look_at *at = ctx;
-    const struct partition *partition = at->partition;
-    bool refused =
-        partition->refused == replica && clock_boot_ms(at->worker->node->clock) - partition->refused_ms < REFUSED_MS;
-    return !refused && is_there(ctx, replica) && is_ready(ctx, replica);
-}
-
-/* to 0: no node can take over now. */
-static void hand_over(struct partition *partition, uint64_t to)
-{
-    if (to == 0) {
-        return;
-    }
-    atomic_store(&partition->lease_end_ns, INT64_MIN); /* before the other node hears of it */
-    atomic_store(&partition->transferee, to);
-    enum err err = raft_group_transfer(partition->group, to, clock_boot_ns(partition->node->clock));
-    if (err != OK) {
-        log_text(partition->node->log, LOG_DEBUG, "leadership transfer failed", "partition %u: %s", partition->number,
-                 err_code(err));
-    }
-    partition_publish(partition);
-}
-
-/* Lists the leader of each partition, or the node that was told to take over. Returns false if a partition has none. */
-static bool list_leaders(const struct node *node, uint64_t *out)
-{
-    bool all = true;
-    for (unsigned p = 0; p < node->partitions_len; p++) {
-        uint64_t transferee = atomic_load(&node->partitions[p].transferee);
-        out[p] = transferee != 0 ? transferee : atomic_load(&node->partitions[p].leader_replica);
-        all = all && out[p] != 0;
-    }
-    return all;
-}
-
-static uint64_t find_transferee(struct look_at *at, const struct raft_group_members *members)
-{
-    struct node *node = at->worker->node;
-    uint64_t leaders[ID_PARTITION_MAX + 1];
-    (void)list_leaders(node, leaders);
-    return placement_transferee(
-        &(struct placement_leaders){members, leaders, node->partitions_len, node->replica, can_lead, at});
-}
-
-static void spread_leaders(struct look_at *at, const struct raft_group_members *members)
-{
-    struct node *node = at->worker->node;
-    struct partition *partition = at->partition;
-    uint64_t list[ID_PARTITION_MAX + 1];
-    struct placement_leaders leaders = {members, list, node->partitions_len, node->replica, is_there, at};
-    int64_t now_ms = clock_boot_ms(node->clock), last_ms = atomic_load(&node->members->handed_over_ms);
-    if (install_is_sending(partition) || !list_leaders(node, list) || placement_lead(&leaders) == 0) {
-        partition->uneven_ms = 0;
-        return;
-    }
-    partition->uneven_ms = partition->uneven_ms == 0 ? now_ms : partition->uneven_ms;
-    if (now_ms - node->boot_ms < SETTLE_MS || now_ms - partition->uneven_ms < UNEVEN_MS ||
-        now_ms - last_ms < HAND_OVER_MS) {
-        return;
-    }
-    leaders.can_lead = can_lead;
-    uint64_t to = placement_lead(&leaders);
-    if (to != 0 && atomic_compare_exchange_strong(&node->members->handed_over_ms, &last_ms, now_ms)) {
-        hand_over(partition, to);
-    }
-}
-
-/* If a node dies just when it is told to take over, the old leader has no lease for the rest of the term
- * (cluster/raft_group_lease.c), and each read waits for a heartbeat. The next leader has a lease again. */
-static bool is_lease_lost(struct partition *partition, int64_t now_ms)
-{
-    bool lacks = raft_group_lease_end_ns(partition->group) == INT64_MIN &&
-                 raft_group_confirmed_ns(partition->group) != INT64_MIN;
-    if (!lacks || partition->unleased_ms == 0) {
-        partition->unleased_ms = lacks ? now_ms : 0;
-        return false;
-    }
-    bool lost = now_ms - partition->unleased_ms >= UNLEASED_MS;
-    partition->unleased_ms = lost ? now_ms : partition->unleased_ms;
-    return lost;
-}
-
-/* Brings the members' addresses up to date. A restored backup has one node without an address (node/backup/archive.h),
- * and other nodes may have moved. A leader that starts again needs the addresses to know whose place a new node
- * takes. */
-static void note_addresses(struct node *node, struct raft_group_members *members)
-{
-    for (unsigned i = 0; i < members->len; i++) {
-        struct raft_group_member *member = &members->list[i];
-        if (member->replica == node->replica) {
-            (void)snprintf(member->address, sizeof member->address, "%s", peers_own_address(node));
-        } else {
-            (void)peers_address(node->peers, member->replica, member->address);
-        }
-    }
-}
-
-static void log_role_change(const struct partition *partition, const struct raft_group_members *current,
-                            const struct raft_group_members *next)
-{
-    for (unsigned i = 0; i < next->len && partition->number == 0; i++) {
-        const struct raft_group_member *member = &next->list[i];
-        const struct raft_group_member *before = raft_group_members_find(current, member->replica);
-        if (before != NULL && before->role != member->role) {
-            log_text(partition->node->log, LOG_INFO,
-                     member->role == RAFT_GROUP_VOTER ? "promoting a learner to voter" : "demoting a voter to learner",
-                     "%s", member->address);
-        }
-    }
-}
-
-static void tend_group(struct look_at *at, struct rows *rows)
-{
-    struct partition *partition = at->partition;
-    struct node *node = at->worker->node;
-    struct raft_group_members current, wanted, next;
-    if (raft_group_is_handing_over(partition->group)) {
-        return;
-    }
-    raft_group_members(partition->group, &current);
-    if (atomic_load(&node->draining)) {
-        hand_over(partition, find_transferee(at, &current));
-        return;
-    }
-    bool known = true;
-    if (partition->number == 0) {
-        wanted_in_system(at->worker, rows, &current, &wanted);
-    } else {
-        known = wanted_elsewhere(node->members, rows, &wanted);
-    }
-    struct placement placement = {.current = &current,
-                                  .wanted = &wanted,
-                                  .self = node->replica,
-                                  .follows_roles = partition->number != 0,
-                                  .is_ready = is_ready,
-                                  .holds_all = holds_all,
-                                  .is_lost = is_lost,
-                                  .ctx = at};
-    enum placement_step step =
-        known && !raft_group_is_changing(partition->group) ? placement_next(&placement, &next) : PLACEMENT_NOTHING;
-    if (step == PLACEMENT_CHANGE) {
-        note_addresses(node, &next);
-        if (raft_group_change(partition->group, &next, clock_boot_ns(node->clock)) == OK) {
-            log_text(node->log, LOG_INFO, "changing membership", "partition %u: %u members", partition->number,
-                     next.len);
-            log_role_change(partition, &current, &next);
-        }
-        partition_publish(partition);
-    } else if (step == PLACEMENT_HAND_OVER || is_lease_lost(partition, clock_boot_ms(node->clock))) {
-        hand_over(partition, find_transferee(at, &current));
-    } else {
-        spread_leaders(at, &current);
-    }
-}
+/* ---- the tick ---- */
 
 static bool is_member(const struct partition *partition, uint64_t replica)
 {
@@ -625,19 +408,6 @@ static void forget_dropped(struct partition *partition)
     uint64_t first = segments_first(partition->node->segments, (uint16_t)partition->number);
     if (first > 1) {
         raft_group_forget(partition->group, first - 1, clock_boot_ns(partition->node->clock));
-    }
-}
-
-/* Forgets the node that was told to take over, if it has done so or will not. */
-static void forget_transferee(struct partition *partition, int64_t now_ms)
-{
-    uint64_t transferee = atomic_load(&partition->transferee);
-    bool leads = raft_group_is_leader(partition->group);
-    if (transferee != 0 &&
-        (leads ? !raft_group_is_handing_over(partition->group) : atomic_load(&partition->leader_replica) != 0)) {
-        partition->refused = leads ? transferee : 0;
-        partition->refused_ms = now_ms;
-        atomic_store(&partition->transferee, 0);
     }
 }
 
@@ -667,7 +437,6 @@ void members_tend(struct node_worker *worker)
     list_each(link, &worker->partitions)
     {
         struct partition *partition = container_of(link, struct partition, link);
-        struct look_at at = {worker, partition};
         publish_group(node, partition);
         if (raft_group_forgetful(partition->group) != 0) {
             runs_forgot(node->runs, raft_group_forgetful(partition->group));
@@ -676,9 +445,6 @@ void members_tend(struct node_worker *worker)
         forget_dropped(partition);
         install_tend(partition);
         if (partition->number == 0) {
-            if (node->members->first_tend_ms == 0) {
-                node->members->first_tend_ms = now_ms;
-            }
             publish_system(node, partition, rows);
             tell_removed(worker, rows);
             bool member = is_member(partition, node->replica);
@@ -690,69 +456,7 @@ void members_tend(struct node_worker *worker)
                 ask_to_join(worker);
             }
         }
-        forget_transferee(partition, now_ms);
-        if (raft_group_is_leader(partition->group) && !partition->stopped && !atomic_load(&node->stopping)) {
-            tend_group(&at, rows);
-        } else {
-            partition->uneven_ms = partition->unleased_ms = 0;
-        }
     }
-}
-
-bool members_votes_everywhere(struct node *node, uint64_t replica)
-{
-    struct members *members = node->members;
-    unsigned votes = 0;
-    lock(members);
-    for (unsigned p = 0; p < node->partitions_len; p++) {
-        for (unsigned i = 0; i < members->groups[p].len; i++) {
-            votes += members->groups[p].replicas[i] == replica && members->groups[p].roles[i] == RAFT_GROUP_VOTER;
-        }
-    }
-    unlock(members);
-    return votes == node->partitions_len;
-}
-
-bool members_awaits_vote(struct node *node)
-{
-    struct raft_group_members system;
-    unsigned other_voters = 0;
-    bool votes = false;
-    members_seen(node->members, &system);
-    for (unsigned i = 0; i < system.len; i++) {
-        bool is_self = system.list[i].replica == node->replica, is_voter = system.list[i].role == RAFT_GROUP_VOTER;
-        other_voters += is_voter && !is_self;
-        votes = votes || (is_voter && is_self);
-    }
-    return (votes || other_voters < placement_voters(system.len)) && !members_votes_everywhere(node, node->replica);
-}
-
-unsigned members_failures_tolerated(struct node *node)
-{
-    struct members *members = node->members;
-    struct raft_group_members live;
-    unsigned len = 0;
-    members_seen(members, &live);
-    for (unsigned i = 0; i < live.len; i++) {
-        if (live.list[i].replica == node->replica || statuses_hears(node, live.list[i].replica)) {
-            live.list[len++] = live.list[i];
-        }
-    }
-    live.len = len;
-    unsigned least = len;
-    lock(members);
-    for (unsigned p = 0; p < node->partitions_len; p++) {
-        unsigned voters = 0, up = 0;
-        for (unsigned i = 0; i < members->groups[p].len; i++) {
-            bool votes = members->groups[p].roles[i] == RAFT_GROUP_VOTER;
-            voters += votes;
-            up += votes && raft_group_members_find(&live, members->groups[p].replicas[i]) != NULL;
-        }
-        unsigned quorum = voters / 2 + 1, spare = up > quorum ? up - quorum : 0;
-        least = spare < least ? spare : least;
-    }
-    unlock(members);
-    return least;
 }
 
 bool members_is_retired(struct members *members)

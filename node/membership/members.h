@@ -1,12 +1,7 @@
 /* The members of the cluster. They are the members of the system partition's group. Each leader of another group makes
- * its group follow that one (cluster/placement.h). A node that wants to join sends PEER_JOIN to every node that it
- * reaches. If a member at the same address cannot be reached, the new node takes its place. A node that was removed is
- * never taken in again.
- *
- * A learner becomes a voter only when it holds all data, files included. It takes the vote of a voter that has been
- * silent for --replace-after-s; that node stays a member, as a learner.
- *
- * The leaderships are spread evenly over the voters. A node that drains leads nothing. */
+ * its group follow that one and the layout (group_leader.h). A node that wants to join sends PEER_JOIN to every node
+ * that it reaches. If a member at the same address cannot be reached, the new node takes its place. A node that was
+ * removed is never taken in again. */
 #ifndef BELFRY_MEMBERS_H
 #define BELFRY_MEMBERS_H
 
@@ -20,6 +15,12 @@ void members_free(struct members *members);
 
 /* Call this about every 100 ms on each worker, for the groups whose home it is. */
 void members_tend(struct node_worker *worker);
+/* For the leader of the system group, which has the members `current`: those that it shall have. */
+void members_wanted_in_system(struct node_worker *worker, struct rows *rows, const struct raft_group_members *current,
+                              struct raft_group_members *out);
+/* For the leaders of other groups: the members of the system group, without those that are retired. Returns false if
+ * these are not known well enough. */
+bool members_wanted_elsewhere(struct members *members, struct rows *rows, struct raft_group_members *out);
 /* Handles PEER_JOIN: the sender wants to join. Returns false if the message is malformed. *out_address points into the
  * body. Any thread. */
 bool members_take_join(struct node *node, const struct link_hello *from, struct bytes body, struct bytes *out_address);
@@ -41,14 +42,18 @@ struct holders {
 /* As this node knows them: from its own replica, or else from the leader's announcements. Any thread. */
 void members_of_partition(struct node *node, unsigned partition, struct holders *out);
 void members_note_partition(struct node *node, unsigned partition, const struct holders *holders);
-/* Whether the replica is a voter of every partition, as far as this node knows. Any thread. */
+/* Whether the replica is a voter of every partition, as far as this node knows. With sets: of every data partition that
+ * the layout gives it, and of one partition at least. Any thread. */
 bool members_votes_everywhere(struct node *node, uint64_t replica);
 /* Whether this node is a learner although the cluster is short of voters, or is a voter of only some partitions so far.
- * Any thread. */
+ * With sets: whether it has no place in the layout yet, or no vote in a partition of its own that is short of live
+ * voters. Any thread. */
 bool members_awaits_vote(struct node *node);
 /* How many more nodes may fail at the same moment while every partition keeps a majority of its voters, by what this
  * node hears of the others. Any thread. */
 unsigned members_failures_tolerated(struct node *node);
+/* Whether every partition keeps a majority if all nodes of any one zone fail now. Any thread. */
+bool members_survive_zone_loss(struct node *node);
 /* Whether that node was removed, as far as this node has heard. A removed node is never taken in again. */
 bool members_was_removed(struct node_worker *worker, uint64_t replica);
 /* The number of nodes in the cluster, as far as this node knows; 0: not known yet. A node that is not a member may get

@@ -1,9 +1,12 @@
 #include "node/membership/statuses.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "actors/versions.h"
@@ -11,14 +14,26 @@
 #include "node/codec/field_peers.h"
 #include "node/core/disk_reserve.h"
 #include "node/core/identity.h"
+#include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
+#include "node/time/clocks.h"
 
 enum {
     TELL_EVERY = 5, /* calls of statuses_tend */
+    MEASURE_EVERY = 20,
+    LISTEN_MS = 1000, /* after a pause of its own, a node has heard all others within this time */
     FRESH_MS = 3000,
     UNLINKED_MS = 1500 /* if the link to the node is broken, which is probably down */
+};
+
+#define NOT_HELD UINT64_MAX /* in the place of a partition's number of rows */
+
+/* Only for the first worker. */
+struct sizes {
+    uint64_t disk_bytes, state_bytes;
+    uint64_t *rows; /* by partition */
 };
 
 struct statuses {
@@ -29,10 +44,17 @@ struct statuses {
     unsigned calls;
     int64_t cpu_ns, cpu_at_ns; /* of this process, at the last look */
     double cpu_percent;
-    struct file_status files; /* this node's */
+    struct file_status files;     /* this node's */
+    char zone[LAYOUT_ZONE_BYTES]; /* this node's */
+    struct sizes sizes;
+    atomic_bool has_sharded;                   /* as in the layout */
+    bool is_spared[LAYOUT_PARTITIONS_MAX + 1]; /* the layout gives the partition to other nodes */
+    atomic_int_fast64_t first_tend_ms;         /* the start of this run, without the time that reading the data took */
+    size_t reached;                            /* how many nodes got the last status */
 };
 
-/* The body of PEER_STATUS. `applied` has 8 bytes for each partition. */
+/* The body of PEER_STATUS. `applied` has 8 bytes for each partition. So has `rows`, or it is empty, and the node holds
+ * all partitions. */
 struct status_message {
     struct fieldset set;
     int64_t started_ms, cpu_permille, memory_bytes;
@@ -41,18 +63,28 @@ struct status_message {
     int64_t free_bytes;
     int64_t files_missing, files_lost;
     bool files_pending;
+    struct bytes zone;
+    bool gateway;
+    int64_t disk_bytes, state_bytes;
+    struct bytes rows;
 };
-static const struct field status_fields[] = {FIELD_INT(1, status_message, started_ms, 0, INT64_MAX, 0),
-                                             FIELD_INT(2, status_message, cpu_permille, 0, INT32_MAX, 0),
-                                             FIELD_INT(3, status_message, memory_bytes, 0, INT64_MAX, 0),
-                                             FIELD_BOOL(4, status_message, draining, 0),
-                                             FIELD_BLOB(5, status_message, applied, 0),
-                                             FIELD_BOOL(6, status_message, ready, 0),
-                                             FIELD_INT(7, status_message, free_bytes, 0, INT64_MAX, 0),
-                                             FIELD_INT(8, status_message, files_missing, 0, INT64_MAX, 0),
-                                             FIELD_INT(9, status_message, files_lost, 0, INT64_MAX, 0),
-                                             FIELD_BOOL(10, status_message, files_pending, 0),
-                                             FIELDS_END};
+static const struct field status_fields[] = {
+    FIELD_INT(1, status_message, started_ms, 0, INT64_MAX, 0),
+    FIELD_INT(2, status_message, cpu_permille, 0, INT32_MAX, 0),
+    FIELD_INT(3, status_message, memory_bytes, 0, INT64_MAX, 0),
+    FIELD_BOOL(4, status_message, draining, 0),
+    FIELD_BLOB(5, status_message, applied, 0),
+    FIELD_BOOL(6, status_message, ready, 0),
+    FIELD_INT(7, status_message, free_bytes, 0, INT64_MAX, 0),
+    FIELD_INT(8, status_message, files_missing, 0, INT64_MAX, 0),
+    FIELD_INT(9, status_message, files_lost, 0, INT64_MAX, 0),
+    FIELD_BOOL(10, status_message, files_pending, 0),
+    FIELD_STRING(11, status_message, zone, 0, LAYOUT_ZONE_BYTES - 1, FIELD_IN_BYTES),
+    FIELD_BOOL(12, status_message, gateway, 0),
+    FIELD_INT(13, status_message, disk_bytes, 0, INT64_MAX, 0),
+    FIELD_INT(14, status_message, state_bytes, 0, INT64_MAX, 0),
+    FIELD_BLOB(15, status_message, rows, 0),
+    FIELDS_END};
 FIELDS_FOR_PEERS(status, status_fields);
 
 /* The body of PEER_ORDER. */
@@ -69,6 +101,8 @@ struct statuses *statuses_new(unsigned partitions)
 {
     struct statuses *statuses = mem_zalloc(sizeof *statuses);
     statuses->partitions = partitions;
+    statuses->sizes.rows = mem_zalloc(partitions * sizeof *statuses->sizes.rows);
+    (void)gethostname(statuses->zone, sizeof statuses->zone - 1);
     CHECK(pthread_mutex_init(&statuses->mutex, NULL) == 0);
     return statuses;
 }
@@ -78,6 +112,7 @@ void statuses_free(struct statuses *statuses)
     for (unsigned i = 0; i < statuses->len; i++) {
         free(statuses->list[i].applied);
     }
+    free(statuses->sizes.rows);
     (void)pthread_mutex_destroy(&statuses->mutex);
     free(statuses);
 }
@@ -129,9 +164,37 @@ static struct status *status_of(struct statuses *statuses, uint64_t replica)
     uint64_t *applied = status->applied;
     *status = (struct status){.replica = replica, .applied = applied};
     if (applied == NULL) {
-        status->applied = mem_zalloc(statuses->partitions * sizeof *status->applied);
+        status->applied = mem_zalloc(2 * (size_t)statuses->partitions * sizeof *status->applied);
     }
+    status->rows = status->applied + statuses->partitions;
     return status;
+}
+
+static const char *own_zone(const struct node *node)
+{
+    return node->config.zone[0] != 0 ? node->config.zone : node->statuses->zone;
+}
+
+static void measure_sizes(struct node_worker *worker, struct sizes *sizes)
+{
+    struct node *node = worker->node;
+    struct statvfs disk;
+    struct stat file;
+    char path[PATH_MAX];
+    disk_path(node->config.data, "state/data.mdb", path);
+    sizes->disk_bytes = statvfs(node->config.data, &disk) == 0 ? (uint64_t)disk.f_blocks * disk.f_frsize : 0;
+    sizes->state_bytes = stat(path, &file) == 0 ? (uint64_t)file.st_size : 0;
+    if (snapshot_renew(worker) != OK) {
+        return;
+    }
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        struct state_partition metadata;
+        bool is_known = state_reader_partition(worker->reader, p, &metadata) == OK;
+        sizes->rows[p] = 0;
+        for (unsigned table = 0; table < STATE_TABLES && is_known; table++) {
+            sizes->rows[p] += metadata.counts[table];
+        }
+    }
 }
 
 static void note_self(struct node *node, struct status *self, uint64_t memory_bytes, int64_t now_ns)
@@ -148,6 +211,10 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     self->ready = atomic_load(&node->ready);
     self->reports_files = true;
     self->files = node->statuses->files;
+    (void)snprintf(self->zone, sizeof self->zone, "%.*s", LAYOUT_ZONE_BYTES - 1, own_zone(node));
+    self->is_gateway = node->config.gateway;
+    self->disk_bytes = node->statuses->sizes.disk_bytes;
+    self->state_bytes = node->statuses->sizes.state_bytes;
     for (unsigned p = 0; p < node->partitions_len; p++) {
         self->applied[p] = atomic_load(&node->partitions[p].applied);
     }
@@ -157,8 +224,12 @@ static void pack_self(struct node *node, struct buf *out)
 {
     struct statuses *statuses = node->statuses;
     uint64_t memory_bytes = own_memory();
+    size_t rows_len = atomic_load(&statuses->has_sharded) || node->config.gateway ? node->partitions_len : 0;
     CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
     struct status *self = status_of(statuses, node->replica);
+    for (unsigned p = 0; p < rows_len; p++) {
+        self->rows[p] = p > 0 && (node->config.gateway || statuses->is_spared[p]) ? NOT_HELD : statuses->sizes.rows[p];
+    }
     note_self(node, self, memory_bytes, clock_boot_ns(node->clock));
     struct status_message message = {.set.has = field_bit(ARRAY_LEN(status_fields) - 1) - 1,
                                      .started_ms = self->started_ms,
@@ -170,7 +241,12 @@ static void pack_self(struct node *node, struct buf *out)
                                      .free_bytes = (int64_t)self->free_bytes,
                                      .files_missing = (int64_t)self->files.missing,
                                      .files_lost = (int64_t)self->files.lost,
-                                     .files_pending = self->files.is_pending};
+                                     .files_pending = self->files.is_pending,
+                                     .zone = bytes_str(self->zone),
+                                     .gateway = self->is_gateway,
+                                     .disk_bytes = (int64_t)self->disk_bytes,
+                                     .state_bytes = (int64_t)self->state_bytes,
+                                     .rows = bytes_of(self->rows, rows_len * sizeof *self->rows)};
     field_pack(out, status_fields, &message);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
 }
@@ -180,12 +256,21 @@ void statuses_tend(struct node_worker *worker)
     struct buf body = {0};
     struct node *node = worker->node;
     struct status last;
+    uint64_t up[LIMIT_PEERS];
+    size_t reached = peers_list_up(worker, up);
+    if (node->statuses->calls % MEASURE_EVERY == 0 && atomic_load(&node->statuses->has_sharded)) {
+        measure_sizes(worker, &node->statuses->sizes);
+    }
+    if (atomic_load(&node->statuses->first_tend_ms) == 0) {
+        atomic_store(&node->statuses->first_tend_ms, clock_boot_ms(node->clock));
+    }
     (void)statuses_find(node, node->replica, &last);
     bool told = last.draining == atomic_load(&node->draining) && last.ready == atomic_load(&node->ready) &&
                 last.files.is_pending == statuses_own_files(node->statuses).is_pending;
-    if (node->statuses->calls++ % TELL_EVERY != 0 && told) {
+    if (node->statuses->calls++ % TELL_EVERY != 0 && told && reached == node->statuses->reached) {
         return;
     }
+    node->statuses->reached = reached;
     pack_self(node, &body);
     peers_broadcast(worker, PEER_STATUS, buf_bytes(&body));
     buf_free(&body);
@@ -216,6 +301,15 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
                                          .lost = (uint64_t)message.files_lost,
                                          .is_pending = message.files_pending};
     memcpy(status->applied, message.applied.ptr, message.applied.len);
+    (void)snprintf(status->zone, sizeof status->zone, "%.*s", (int)message.zone.len,
+                   message.zone.len > 0 ? (const char *)message.zone.ptr : "");
+    status->is_gateway = message.gateway;
+    status->disk_bytes = (uint64_t)message.disk_bytes;
+    status->state_bytes = (uint64_t)message.state_bytes;
+    memset(status->rows, 0, message.applied.len);
+    if (message.rows.len == message.applied.len) {
+        memcpy(status->rows, message.rows.ptr, message.rows.len);
+    }
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
 }
 
@@ -232,6 +326,62 @@ struct file_status statuses_own_files(struct statuses *statuses)
     struct file_status files = statuses->files;
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
     return files;
+}
+
+void statuses_set_layout(struct node *node, const struct layout *layout)
+{
+    CHECK(pthread_mutex_lock(&node->statuses->mutex) == 0);
+    for (unsigned p = 1; p <= LAYOUT_PARTITIONS_MAX; p++) {
+        node->statuses->is_spared[p] = layout->sets > 0 && !layout_holds(layout, p, node->replica);
+    }
+    CHECK(pthread_mutex_unlock(&node->statuses->mutex) == 0);
+    atomic_store(&node->statuses->has_sharded, layout->has_sharded);
+}
+
+bool statuses_has_files(struct node *node, uint64_t replica, unsigned partition)
+{
+    struct status status;
+    (void)partition;
+    return statuses_find(node, replica, &status) && !status.files.is_pending;
+}
+
+/* The caller holds the lock. */
+static const struct status *find_locked(const struct statuses *statuses, uint64_t replica)
+{
+    for (unsigned i = 0; i < statuses->len; i++) {
+        if (statuses->list[i].replica == replica) {
+            return &statuses->list[i];
+        }
+    }
+    return NULL;
+}
+
+bool statuses_find_replica(struct node *node, uint64_t replica, unsigned partition, struct replica_status *out)
+{
+    CHECK(pthread_mutex_lock(&node->statuses->mutex) == 0);
+    const struct status *status = find_locked(node->statuses, replica);
+    bool holds = status != NULL && status->rows[partition] != NOT_HELD;
+    *out = holds ? (struct replica_status){status->applied[partition], status->rows[partition]}
+                 : (struct replica_status){0};
+    CHECK(pthread_mutex_unlock(&node->statuses->mutex) == 0);
+    return holds;
+}
+
+bool statuses_place(struct node *node, uint64_t replica, char out_zone[LAYOUT_ZONE_BYTES], bool *out_is_gateway)
+{
+    if (replica == node->replica) {
+        (void)snprintf(out_zone, LAYOUT_ZONE_BYTES, "%.*s", LAYOUT_ZONE_BYTES - 1, own_zone(node));
+        *out_is_gateway = node->config.gateway;
+        return true;
+    }
+    CHECK(pthread_mutex_lock(&node->statuses->mutex) == 0);
+    const struct status *status = find_locked(node->statuses, replica);
+    if (status != NULL) {
+        memcpy(out_zone, status->zone, LAYOUT_ZONE_BYTES);
+        *out_is_gateway = status->is_gateway;
+    }
+    CHECK(pthread_mutex_unlock(&node->statuses->mutex) == 0);
+    return status != NULL;
 }
 
 /* ---- what operators say ---- */
@@ -260,7 +410,8 @@ bool statuses_anyone_stays(struct node *node)
     CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
     for (unsigned i = 0; i < statuses->len; i++) {
         const struct status *status = &statuses->list[i];
-        stays = stays || (status->replica != node->replica && !status->draining && is_fresh(status, now_ms));
+        stays = stays || (status->replica != node->replica && !status->draining && !status->is_gateway &&
+                          is_fresh(status, now_ms));
     }
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
     return stays;
@@ -300,10 +451,13 @@ void statuses_order(struct node_worker *worker, struct id node, enum node_order 
 
 /* ---- for people ---- */
 
-static uint64_t lag_of(const struct node *node, const uint64_t *applied)
+static uint64_t lag_of(const struct node *node, const uint64_t *applied, const uint64_t *rows)
 {
     uint64_t most = 0;
     for (unsigned p = 0; p < node->partitions_len; p++) {
+        if (rows != NULL && rows[p] == NOT_HELD) {
+            continue;
+        }
         uint64_t commit = atomic_load(&node->partitions[p].known), there = applied == NULL ? 0 : applied[p];
         most = commit > there && commit - there > most ? commit - there : most;
     }
@@ -320,9 +474,9 @@ bool statuses_find(struct node *node, uint64_t replica, struct status *out)
             *out = statuses->list[i];
         }
     }
-    out->lag = lag_of(node, out->applied);
+    out->lag = lag_of(node, out->applied, out->rows);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
-    out->applied = NULL;
+    out->applied = out->rows = NULL;
     return out->replica != 0;
 }
 
@@ -336,4 +490,15 @@ bool statuses_hears(struct node *node, uint64_t replica)
         most_ms = unlinked[i] == replica ? UNLINKED_MS : most_ms;
     }
     return statuses_find(node, replica, &status) && clock_boot_ms(node->clock) - status.heard_ms < most_ms;
+}
+
+/* Silence counts only while this node runs and listens. */
+bool statuses_is_lost(struct node *node, uint64_t replica)
+{
+    struct status status;
+    int64_t now_ms = clock_boot_ms(node->clock);
+    int64_t heard_ms =
+        statuses_find(node, replica, &status) ? status.heard_ms : atomic_load(&node->statuses->first_tend_ms);
+    return heard_ms != 0 && now_ms - heard_ms >= node->config.replace_after_s * 1000 &&
+           !statuses_hears(node, replica) && now_ms - clocks_went_on_ms(node) >= LISTEN_MS;
 }

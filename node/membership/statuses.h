@@ -3,6 +3,7 @@
 #ifndef BELFRY_STATUSES_H
 #define BELFRY_STATUSES_H
 
+#include "cluster/layout.h"
 #include "cluster/link.h"
 #include "node/core/node.h"
 
@@ -24,8 +25,19 @@ struct status {
     bool draining, ready;
     bool reports_files; /* false for release 0.1.0; then `files` is all zero */
     struct file_status files;
-    uint64_t *applied; /* by partition; only for the owner */
-    uint64_t lag;      /* committed entries that the node has not applied, for the partition with most of them */
+    char zone[LAYOUT_ZONE_BYTES]; /* empty for release 0.1.0 */
+    bool is_gateway;
+    uint64_t disk_bytes, state_bytes; /* sizes of its disk and its state file; 0 until the layout has had sets */
+    uint64_t *applied, *rows;         /* by partition; only for the owner */
+    /* Committed entries that the node has not applied, for the partition with most of them. Only the partitions that
+     * the layout gives it count. */
+    uint64_t lag;
+};
+
+/* What a node says of its replica of a partition. */
+struct replica_status {
+    uint64_t applied;
+    uint64_t rows; /* a few seconds old; 0 until the layout has had sets */
 };
 
 struct statuses;
@@ -37,11 +49,22 @@ void statuses_tend(struct node_worker *worker);
 /* The last status of that node, which may be this one. Returns false if nothing was heard of it; then only `lag` is
  * set. */
 bool statuses_find(struct node *node, uint64_t replica, struct status *out);
+/* Returns false if nothing was heard of that node, or if it says that the layout does not give it the partition. */
+bool statuses_find_replica(struct node *node, uint64_t replica, unsigned partition, struct replica_status *out);
+/* That node's zone, and whether it is a gateway. Returns false, and changes neither, if nothing was heard of it. */
+bool statuses_place(struct node *node, uint64_t replica, char out_zone[LAYOUT_ZONE_BYTES], bool *out_is_gateway);
+/* Whether that node has the bytes of the partition's files. A leader asks before it gives a learner a vote, which may
+ * be a moment after it has added the learner. */
+bool statuses_has_files(struct node *node, uint64_t replica, unsigned partition);
+/* This node has read a new layout. */
+void statuses_set_layout(struct node *node, const struct layout *layout);
 /* This node's own files. */
 void statuses_set_files(struct statuses *statuses, struct file_status files);
 struct file_status statuses_own_files(struct statuses *statuses);
 /* Whether that node has said something lately, be it by way of other nodes. Any thread. */
 bool statuses_hears(struct node *node, uint64_t replica);
+/* Whether that node has been silent for --replace-after-s. */
+bool statuses_is_lost(struct node *node, uint64_t replica);
 /* Whether that node drains; and whether any other node does not. */
 bool statuses_is_draining(struct statuses *statuses, uint64_t replica);
 bool statuses_anyone_stays(struct node *node);

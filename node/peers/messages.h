@@ -60,6 +60,7 @@ enum peer_message {
     PEER_FETCHED = 62,   /* here they are, or the reply to a query */
     PEER_SUBSCRIBE = 63, /* the ids that I watch in partitions that I do not hold (node/exec/remote_watch.h) */
     PEER_TOUCHED = 64,   /* commits have touched these */
+    PEER_GATEWAY = 65,   /* founding: I am a gateway, leave me out (node/membership/cluster_join.h) */
 };
 
 /* Whether a message of this type may go to or come from that run of a node. Those by which a node votes or counts as

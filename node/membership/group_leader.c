@@ -1,0 +1,313 @@
+/* Changes the members of the groups that this node leads, and hands leaderships over. */
+#include "node/membership/group_leader.h"
+
+#include <stdio.h>
+
+#include "cluster/placement.h"
+#include "node/core/module.h"
+#include "node/core/snapshot.h"
+#include "node/membership/layout_state.h"
+#include "node/membership/members.h"
+#include "node/membership/moves.h"
+#include "node/membership/statuses.h"
+#include "node/partition/install_send.h"
+#include "node/peers/peers.h"
+#include "node/time/clocks.h"
+
+enum {
+    HAND_OVER_MS = 200, /* between two leaderships that are handed over to spread them */
+    SETTLE_MS = 3000,   /* for so long after the start leaders stay where they are */
+    UNEVEN_MS = 1000,   /* uneven for so long, leaders are spread: a node that leads nothing may be about to stop */
+    REFUSED_MS = 1000,  /* a node that did not take over is asked again only then */
+    UNLEASED_MS = 3000, /* a leader without a lease hands over after this time */
+    NEARLY = 64         /* entries that a learner may lack when it becomes a voter */
+};
+
+/* Its state is the time at which this node last handed a leadership over to spread them. */
+struct module group_leader_module = {.size = sizeof(atomic_int_fast64_t)};
+
+struct look_at {
+    struct node_worker *worker;
+    struct partition *partition;
+};
+
+static bool is_ready(void *ctx, uint64_t replica)
+{
+    const struct look_at *at = ctx;
+    uint64_t match = raft_group_match_index(at->partition->group, replica);
+    struct node *node = at->worker->node;
+    return peers_reach(at->worker, replica) && clocks_agree_at(node, replica) &&
+           match + NEARLY >= raft_group_last_index(at->partition->group);
+}
+
+/* A node of release 0.1.0 says nothing of its files, and is taken to have them. */
+static bool holds_all(void *ctx, uint64_t replica)
+{
+    const struct look_at *at = ctx;
+    struct node *node = at->worker->node;
+    struct status status;
+    if (!statuses_hears(node, replica) || !statuses_find(node, replica, &status)) {
+        return false;
+    }
+    if (at->partition->number != 0) {
+        return statuses_has_files(node, replica, at->partition->number);
+    }
+    return (layout_is_sharded(node) || !status.files.is_pending) && !status.draining;
+}
+
+static bool may_add(void *ctx, uint64_t replica)
+{
+    const struct look_at *at = ctx;
+    return statuses_hears(at->worker->node, replica) && moves_may_begin(at->worker->node, at->partition->number);
+}
+
+static bool is_lost(void *ctx, uint64_t replica)
+{
+    const struct look_at *at = ctx;
+    return statuses_is_lost(at->worker->node, replica);
+}
+
+/* Whether the node can take over. A node that has just started cannot (cluster/README.md), and no write would succeed
+ * meanwhile. A node that stops cannot either (partition_tick). */
+static bool is_there(void *ctx, uint64_t replica)
+{
+    const struct look_at *at = ctx;
+    struct node *node = at->worker->node;
+    return peers_reach_since(at->worker, replica, node->config.election_timeout_ms) &&
+           !statuses_is_draining(node->statuses, replica);
+}
+
+/* Only a node that stops hands a partition to one that is about to lose it. */
+static bool is_lasting(const struct look_at *at, uint64_t replica)
+{
+    struct node *node = at->worker->node;
+    struct layout_node described;
+    (void)layout_describe(node, replica, &described);
+    return !described.is_gateway && !described.is_leaving && layout_wants(node, at->partition->number, replica);
+}
+
+static bool can_stand_in(void *ctx, uint64_t replica)
+{
+    const struct look_at *at = ctx;
+    const struct partition *partition = at->partition;
+    bool refused =
+        partition->refused == replica && clock_boot_ms(at->worker->node->clock) - partition->refused_ms < REFUSED_MS;
+    return !refused && is_there(ctx, replica) && is_ready(ctx, replica);
+}
+
+static bool can_lead(void *ctx, uint64_t replica)
+{
+    return can_stand_in(ctx, replica) && is_lasting(ctx, replica);
+}
+
+/* to 0: no node can take over now. */
+static void hand_over(struct partition *partition, uint64_t to)
+{
+    if (to == 0) {
+        return;
+    }
+    atomic_store(&partition->lease_end_ns, INT64_MIN); /* before the other node hears of it */
+    atomic_store(&partition->transferee, to);
+    enum err err = raft_group_transfer(partition->group, to, clock_boot_ns(partition->node->clock));
+    if (err != OK) {
+        log_text(partition->node->log, LOG_DEBUG, "leadership transfer failed", "partition %u: %s", partition->number,
+                 err_code(err));
+    }
+    partition_publish(partition);
+}
+
+/* Lists the leader of each partition, or the node that was told to take over. Returns false if a partition has none.
+ * With sets only data partitions count, and one set does not wait for another. */
+static bool list_leaders(const struct node *node, uint64_t *out)
+{
+    bool all = true;
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        uint64_t transferee = atomic_load(&node->partitions[p].transferee);
+        out[p] = transferee != 0 ? transferee : atomic_load(&node->partitions[p].leader_replica);
+        all = all && out[p] != 0;
+    }
+    if (layout_is_sharded(node)) {
+        out[0] = 0;
+        return true;
+    }
+    return all;
+}
+
+static uint64_t find_transferee(struct look_at *at, const struct raft_group_members *members)
+{
+    struct node *node = at->worker->node;
+    uint64_t leaders[ID_PARTITION_MAX + 1];
+    (void)list_leaders(node, leaders);
+    struct placement_leaders choice = {members, leaders, node->partitions_len, node->replica, can_lead, at};
+    uint64_t to = placement_transferee(&choice);
+    choice.can_lead = can_stand_in;
+    return to == 0 && atomic_load(&node->leaving) ? placement_transferee(&choice) : to;
+}
+
+static void spread_leaders(struct look_at *at, const struct raft_group_members *members)
+{
+    struct node *node = at->worker->node;
+    struct partition *partition = at->partition;
+    uint64_t list[ID_PARTITION_MAX + 1];
+    struct placement_leaders leaders = {members, list, node->partitions_len, node->replica, is_there, at};
+    atomic_int_fast64_t *handed_over_ms = module_state(node, &group_leader_module);
+    int64_t now_ms = clock_boot_ms(node->clock), last_ms = atomic_load(handed_over_ms);
+    bool stays = install_is_sending(partition) || (partition->number == 0 && layout_is_sharded(node));
+    if (stays || !list_leaders(node, list) || placement_lead(&leaders) == 0) {
+        partition->uneven_ms = 0;
+        return;
+    }
+    partition->uneven_ms = partition->uneven_ms == 0 ? now_ms : partition->uneven_ms;
+    if (now_ms - node->boot_ms < SETTLE_MS || now_ms - partition->uneven_ms < UNEVEN_MS ||
+        now_ms - last_ms < HAND_OVER_MS) {
+        return;
+    }
+    leaders.can_lead = can_lead;
+    uint64_t to = placement_lead(&leaders);
+    if (to != 0 && atomic_compare_exchange_strong(handed_over_ms, &last_ms, now_ms)) {
+        hand_over(partition, to);
+    }
+}
+
+/* If a node dies just when it is told to take over, the old leader has no lease for the rest of the term
+ * (cluster/raft_group_lease.c), and each read waits for a heartbeat. The next leader has a lease again. */
+static bool is_lease_lost(struct partition *partition, int64_t now_ms)
+{
+    bool lacks = raft_group_lease_end_ns(partition->group) == INT64_MIN &&
+                 raft_group_confirmed_ns(partition->group) != INT64_MIN;
+    if (!lacks || partition->unleased_ms == 0) {
+        partition->unleased_ms = lacks ? now_ms : 0;
+        return false;
+    }
+    bool lost = now_ms - partition->unleased_ms >= UNLEASED_MS;
+    partition->unleased_ms = lost ? now_ms : partition->unleased_ms;
+    return lost;
+}
+
+/* Brings the members' addresses up to date. A restored backup has one node without an address (node/backup/archive.h),
+ * and other nodes may have moved. A leader that starts again needs the addresses to know whose place a new node
+ * takes. */
+static void note_addresses(struct node *node, struct raft_group_members *members)
+{
+    for (unsigned i = 0; i < members->len; i++) {
+        struct raft_group_member *member = &members->list[i];
+        if (member->replica == node->replica) {
+            (void)snprintf(member->address, sizeof member->address, "%s", peers_own_address(node));
+        } else {
+            (void)peers_address(node->peers, member->replica, member->address);
+        }
+    }
+}
+
+static void log_role_change(const struct partition *partition, const struct raft_group_members *current,
+                            const struct raft_group_members *next)
+{
+    for (unsigned i = 0; i < next->len && partition->number == 0; i++) {
+        const struct raft_group_member *member = &next->list[i];
+        const struct raft_group_member *before = raft_group_members_find(current, member->replica);
+        if (before != NULL && before->role != member->role) {
+            log_text(partition->node->log, LOG_INFO,
+                     member->role == RAFT_GROUP_VOTER ? "promoting a learner to voter" : "demoting a voter to learner",
+                     "%s", member->address);
+        }
+    }
+}
+
+static enum placement_step next_step(struct look_at *at, struct rows *rows, const struct raft_group_members *current,
+                                     struct raft_group_members *next)
+{
+    struct node *node = at->worker->node;
+    struct raft_group_members wanted;
+    uint8_t zones[RAFT_GROUP_MEMBERS_MAX];
+    unsigned number = at->partition->number;
+    struct placement placement = {.current = current,
+                                  .wanted = &wanted,
+                                  .self = node->replica,
+                                  .follows_roles = number != 0,
+                                  .is_ready = is_ready,
+                                  .holds_all = holds_all,
+                                  .is_lost = is_lost,
+                                  .may_add = may_add,
+                                  .ctx = at};
+    if (number == 0) {
+        members_wanted_in_system(at->worker, rows, current, &wanted);
+        placement.barred = moves_barred(node, current);
+        if (current->len - (unsigned)__builtin_popcountll(placement.barred) >= LAYOUT_NODES_MIN) {
+            moves_number_zones(node, current, zones);
+            placement.zones = zones;
+        }
+    } else if (!members_wanted_elsewhere(node->members, rows, &wanted) ||
+               !moves_wanted(node, number, current, &wanted)) {
+        return PLACEMENT_NOTHING;
+    }
+    if (raft_group_is_changing(at->partition->group)) {
+        return PLACEMENT_NOTHING;
+    }
+    return number != 0 && layout_has_sharded(node) ? placement_move(&placement, next)
+                                                   : placement_next(&placement, next);
+}
+
+static void tend_group(struct look_at *at, struct rows *rows)
+{
+    struct partition *partition = at->partition;
+    struct node *node = at->worker->node;
+    struct raft_group_members current, next;
+    if (raft_group_is_handing_over(partition->group)) {
+        return;
+    }
+    raft_group_members(partition->group, &current);
+    if (atomic_load(&node->draining)) {
+        uint64_t to = find_transferee(at, &current);
+        hand_over(partition, to);
+        /* If all of a set drain, their partitions must still move. */
+        if (to != 0 || !layout_has_sharded(node) || atomic_load(&node->leaving)) {
+            return;
+        }
+    }
+    enum placement_step step = next_step(at, rows, &current, &next);
+    if (step == PLACEMENT_CHANGE) {
+        note_addresses(node, &next);
+        if (raft_group_change(partition->group, &next, clock_boot_ns(node->clock)) == OK) {
+            log_text(node->log, LOG_INFO, "changing membership", "partition %u: %u members", partition->number,
+                     next.len);
+            log_role_change(partition, &current, &next);
+        }
+        partition_publish(partition);
+    } else if (step == PLACEMENT_HAND_OVER || is_lease_lost(partition, clock_boot_ms(node->clock))) {
+        hand_over(partition, find_transferee(at, &current));
+    } else {
+        spread_leaders(at, &current);
+    }
+}
+
+/* Forgets the node that was told to take over, if it has done so or will not. */
+static void forget_transferee(struct partition *partition, int64_t now_ms)
+{
+    uint64_t transferee = atomic_load(&partition->transferee);
+    bool leads = raft_group_is_leader(partition->group);
+    if (transferee != 0 &&
+        (leads ? !raft_group_is_handing_over(partition->group) : atomic_load(&partition->leader_replica) != 0)) {
+        partition->refused = leads ? transferee : 0;
+        partition->refused_ms = now_ms;
+        atomic_store(&partition->transferee, 0);
+    }
+}
+
+void group_leader_tend(struct node_worker *worker)
+{
+    struct node *node = worker->node;
+    int64_t now_ms = clock_boot_ms(node->clock);
+    if (list_empty(&worker->partitions) || snapshot_renew(worker) != OK) {
+        return;
+    }
+    list_each(link, &worker->partitions)
+    {
+        struct partition *partition = container_of(link, struct partition, link);
+        forget_transferee(partition, now_ms);
+        if (raft_group_is_leader(partition->group) && !partition->stopped && !atomic_load(&node->stopping)) {
+            tend_group(&(struct look_at){worker, partition}, snapshot_rows(worker, 0));
+        } else {
+            partition->uneven_ms = partition->unleased_ms = 0;
+        }
+    }
+}

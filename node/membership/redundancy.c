@@ -1,0 +1,149 @@
+/* Counts votes: which nodes have theirs, and which failures the cluster survives. members.h declares the functions. */
+#include "cluster/placement.h"
+#include "node/membership/layout_state.h"
+#include "node/membership/members.h"
+#include "node/membership/moves.h"
+#include "node/membership/statuses.h"
+#include "node/partition/partition.h"
+
+static bool votes_in(struct node *node, unsigned partition, uint64_t replica)
+{
+    struct holders holders;
+    members_of_partition(node, partition, &holders);
+    for (unsigned i = 0; i < holders.len; i++) {
+        if (holders.replicas[i] == replica) {
+            return holders.roles[i] == RAFT_GROUP_VOTER;
+        }
+    }
+    return false;
+}
+
+bool members_votes_everywhere(struct node *node, uint64_t replica)
+{
+    bool is_sharded = layout_is_sharded(node), votes = votes_in(node, 0, replica);
+    for (unsigned p = 1; p < node->partitions_len && (votes || is_sharded); p++) {
+        if (votes_in(node, p, replica)) {
+            votes = true;
+        } else if (!is_sharded || layout_wants(node, p, replica)) {
+            return false;
+        }
+    }
+    return votes;
+}
+
+/* ---- failures ---- */
+
+struct live_nodes {
+    struct layout_node list[RAFT_GROUP_MEMBERS_MAX];
+    unsigned len;
+};
+
+static void list_live(struct node *node, struct live_nodes *out)
+{
+    struct raft_group_members members;
+    members_seen(node->members, &members);
+    out->len = 0;
+    for (unsigned i = 0; i < members.len; i++) {
+        uint64_t replica = members.list[i].replica;
+        if (replica == node->replica || statuses_hears(node, replica)) {
+            (void)layout_describe(node, replica, &out->list[out->len++]);
+        }
+    }
+}
+
+struct tally {
+    unsigned live, quorum;
+};
+
+/* Voters in the zone `without` count as lost, unless it is NULL. */
+static struct tally count_votes(struct node *node, unsigned partition, const struct live_nodes *live,
+                                const char *without)
+{
+    struct holders holders;
+    unsigned voters = 0, up = 0;
+    members_of_partition(node, partition, &holders);
+    for (unsigned i = 0; i < holders.len; i++) {
+        if (holders.roles[i] != RAFT_GROUP_VOTER) {
+            continue;
+        }
+        voters++;
+        for (unsigned n = 0; n < live->len; n++) {
+            up += live->list[n].replica == holders.replicas[i] &&
+                  (without == NULL || strcmp(live->list[n].zone, without) != 0);
+        }
+    }
+    return (struct tally){.live = up, .quorum = voters / 2 + 1};
+}
+
+unsigned members_failures_tolerated(struct node *node)
+{
+    struct live_nodes live;
+    list_live(node, &live);
+    unsigned least = live.len;
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        struct tally tally = count_votes(node, p, &live, NULL);
+        unsigned spare = tally.live > tally.quorum ? tally.live - tally.quorum : 0;
+        least = spare < least ? spare : least;
+    }
+    return least;
+}
+
+bool members_survive_zone_loss(struct node *node)
+{
+    struct live_nodes live;
+    list_live(node, &live);
+    for (unsigned n = 0; n < live.len; n++) {
+        for (unsigned p = 0; p < node->partitions_len; p++) {
+            struct tally tally = count_votes(node, p, &live, live.list[n].zone);
+            if (tally.live < tally.quorum) {
+                return false;
+            }
+        }
+    }
+    return live.len > 0;
+}
+
+/* ---- votes that are due ---- */
+
+/* A partition that only moves has all its voters meanwhile, and one without a leader cannot promote anybody. */
+static bool awaits_vote_in_sets(struct node *node)
+{
+    struct layout layout;
+    struct live_nodes live;
+    layout_get(node, &layout);
+    if (layout_find(&layout, node->replica) < 0) {
+        return true;
+    }
+    list_live(node, &live);
+    for (unsigned p = 1; p < node->partitions_len; p++) {
+        if (layout_holds(&layout, p, node->replica) && !votes_in(node, p, node->replica) &&
+            atomic_load(&node->partitions[p].leader_replica) != 0 &&
+            count_votes(node, p, &live, NULL).live < layout.copies) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool members_awaits_vote(struct node *node)
+{
+    struct raft_group_members system;
+    unsigned other_voters = 0, eligible = 0;
+    bool votes = false;
+    if (node->config.gateway) {
+        return false;
+    }
+    if (layout_is_sharded(node)) {
+        return awaits_vote_in_sets(node);
+    }
+    members_seen(node->members, &system);
+    uint64_t barred = moves_barred(node, &system);
+    for (unsigned i = 0; i < system.len; i++) {
+        bool is_self = system.list[i].replica == node->replica, is_voter = system.list[i].role == RAFT_GROUP_VOTER;
+        eligible += (barred >> i & 1) == 0;
+        other_voters += is_voter && !is_self;
+        votes = votes || (is_voter && is_self);
+    }
+    return moves_await_sets(node) ||
+           ((votes || other_voters < placement_voters(eligible)) && !members_votes_everywhere(node, node->replica));
+}
