@@ -2,6 +2,7 @@
 #ifndef BELFRY_ACTORS_EVENTS_STREAM_H
 #define BELFRY_ACTORS_EVENTS_STREAM_H
 
+#include "actors/hint.h"
 #include "actors/kind.h"
 
 /* Behind which event the stream begins; empty: from now on. */
@@ -12,5 +13,6 @@ struct events_stream_in {
 extern const struct field events_stream_fields[];
 enum err events_stream(struct query_context *ctx, const void *in, uint64_t *cursor, size_t room,
                        struct buf *out) MUST_USE;
+enum err probe_events(const struct probe *probe, const struct hint *hint);
 
 #endif

@@ -120,6 +120,7 @@ static enum err collect(struct page *page, struct facade_ids *out,
 {
     struct reply unused = {0};
     *out = (struct facade_ids){page->ctx, arena_alloc(page->ctx->arena, page->limit * sizeof(struct id)), 0};
+    page_hint(page);
     enum err err = page_fill(page, NULL, want, out, &unused);
     reply_close(&unused);
     return err;

@@ -19,17 +19,25 @@ static enum err begin(struct procedure *p)
 }
 
 /* Only what comes with the key counts, so nobody else can use up what the webhook may post. */
-static enum err send(struct procedure *p)
+static enum err admit(struct procedure *p)
 {
     static const struct bucket_rate rate = {LIMIT_WEBHOOK_POSTS, 60 * 1000000000LL};
     const struct by_webhook_in *in = p->in;
-    struct message_post *post = &((struct by_webhook_state *)p->state)->post;
+    struct by_webhook_state *st = p->state;
     struct channel_webhook webhook;
-    struct bytes text, mentions;
     TRY(channel_webhook_find(procedure_rows(p, id_partition(in->id)), in->id, &webhook));
     TRY(channel_webhook_has_key(&webhook, in->key) ? OK : ERR_NOT_FOUND);
-    TRY(procedure_limit(p, in->id, &rate));
-    (void)mentions_resolve(p, webhook.channel, in->text, &text, &mentions); /* who is not found is nobody */
+    st->channel = webhook.channel;
+    return procedure_limit(p, in->id, &rate);
+}
+
+static enum err send(struct procedure *p)
+{
+    const struct by_webhook_in *in = p->in;
+    struct by_webhook_state *st = p->state;
+    struct message_post *post = &st->post;
+    struct bytes text, mentions;
+    (void)mentions_resolve(p, st->channel, in->text, &text, &mentions); /* who is not found is nobody */
     POST_SET(post, text, text);
     POST_SET(post, mentions, mentions);
     POST_SET(post, webhook, in->id);
@@ -37,7 +45,7 @@ static enum err send(struct procedure *p)
         POST_SET(post, nonce, in->nonce);
     }
     message_find_called(p, post);
-    message_send(p, webhook.channel, post);
+    message_send(p, st->channel, post);
     return OK;
 }
 
@@ -56,4 +64,4 @@ static enum err answer(struct procedure *p)
 }
 
 const struct step message_by_webhook_steps[] = {
-    {"begin", begin, false}, {"send", send, false}, {"answer", answer, true}, {0}};
+    {"begin", begin, false}, {"admit", admit, false}, {"send", send, false}, {"answer", answer, true}, {0}};

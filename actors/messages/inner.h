@@ -79,7 +79,9 @@ struct send_state {
     struct direct_member self, other; /* if it goes to a conversation of two, */
     bool direct;                      /* which this says */
     struct script_run run;
-    bool runs; /* the step before asked for the run */
+    bool runs;      /* the step before asked for the run */
+    bool no_direct; /* the channel is known to be a wall or a community's */
+    bool fresh;     /* all partitions have been read behind a barrier */
 };
 extern const struct step message_send_steps[];
 enum err message_post_reduce(struct command_context *ctx, const void *in, struct reply *reply);
@@ -117,6 +119,7 @@ struct by_webhook_in {
 extern const struct field message_by_webhook_in_fields[];
 struct by_webhook_state {
     struct message_post post;
+    struct id channel;
 };
 extern const struct step message_by_webhook_steps[];
 

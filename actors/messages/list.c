@@ -3,6 +3,7 @@
 #include "actors/auth/limits.h"
 #include "actors/events/cursor.h"
 #include "actors/events/events.h"
+#include "actors/hint.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/live.h"
 #include "node/base/text.h"
@@ -227,12 +228,30 @@ static enum err posts_wall(struct procedure *p)
     return OK;
 }
 
+/* With remote rows: the page and the caller's blocks come in one round trip. */
+static void fetch_posts(struct procedure *p, struct rows *rows)
+{
+    const struct posts_state *st = p->state;
+    struct procedure_context ctx;
+    struct blocks blocks;
+    struct buf input = {0};
+    field_pack(&input, message_posts_in_fields, p->in);
+    HINT(rows, PROBE_WALL, .id = st->wall, .input = buf_bytes(&input));
+    buf_free(&input);
+    enum err err = blocks_open(procedure_context(&ctx, p), &blocks);
+    (void)err; /* the page meets it again */
+}
+
 static enum err posts_answer(struct procedure *p)
 {
     const struct posts_state *st = p->state;
     struct procedure_context ctx;
     struct channel_access access;
-    TRY(channel_access(procedure_rows(p, id_partition(st->wall)), st->wall, &p->caller, &access));
+    struct rows *rows = procedure_rows(p, id_partition(st->wall));
+    if (rows_are_remote(rows)) {
+        fetch_posts(p, rows);
+    }
+    TRY(channel_access(rows, st->wall, &p->caller, &access));
     return read_page(procedure_context(&ctx, p), &access, p->in, p->reply);
 }
 

@@ -6,6 +6,7 @@
 #include "actors/events/cursor.h"
 #include "actors/events/events.h"
 #include "actors/events/stream.h"
+#include "actors/hint.h"
 #include "actors/messages/lost_position.h"
 #include "node/base/event_list.h"
 #include "node/base/memo.h"
@@ -84,9 +85,10 @@ struct channel_place {
     bool known;
 };
 struct place {
-    struct blocks blocks; /* of this snapshot */
-    uint64_t events;      /* in the account's log */
-    int64_t said_ms;      /* when the client was given a cursor */
+    struct blocks blocks;   /* of this snapshot */
+    uint64_t blocks_filter; /* takes its place if the account's rows are remote */
+    uint64_t events;        /* in the account's log */
+    int64_t said_ms;        /* when the client was given a cursor */
     uint32_t partitions_len, channels_len;
     struct id *at;                  /* for each partition */
     struct channel_place *channels; /* as they were asked for */
@@ -148,10 +150,13 @@ static enum err begin_partitions(struct query_context *ctx, struct channel_place
         struct channel_place *channel = &channels[i];
         unsigned partition = id_partition(channel->channel);
         const struct id *resumed = find_partition((struct id *)given, given_len, partition);
+        struct rows *rows = ctx->rows(ctx, partition);
         if (resumed != NULL) {
             channel->from = *resumed;
-        } else if (id_is_none(channel->from)) {
-            TRY(message_log_newest(ctx->rows(ctx, partition), partition, &channel->from));
+        }
+        HINT(rows, PROBE_LOG_END, .from = channel->from);
+        if (id_is_none(channel->from)) {
+            TRY(message_log_newest(rows, partition, &channel->from));
         }
         struct id *found = find_partition(at, *at_len, partition);
         if (found == NULL) {
@@ -220,8 +225,11 @@ static enum err add_own(struct query_context *ctx, struct place *place, size_t r
 {
     struct buf own = {0};
     uint64_t behind = place->events;
-    enum err err =
-        events_write(ctx->rows(ctx, id_partition(ctx->caller.account)), ctx->caller.account, &behind, room, &own);
+    struct rows *rows = ctx->rows(ctx, id_partition(ctx->caller.account));
+    if (behind > 0) { /* else the stream may be opening, and has yet to fetch where the log ends */
+        HINT(rows, PROBE_EVENTS, .account = ctx->caller.account, .number = (int64_t)behind, .limit = (int64_t)room);
+    }
+    enum err err = events_write(rows, ctx->caller.account, &behind, room, &own);
     struct bytes rest = buf_bytes(&own);
     struct listed_event event;
     while (err == OK && event_list_next(&rest, &event)) {
@@ -241,11 +249,6 @@ static enum err add_own(struct query_context *ctx, struct place *place, size_t r
 
 /* ---- the news of a partition ---- */
 
-/* A row of the log. */
-struct news {
-    struct id change, channel, message;
-};
-
 enum { NEWS_READ = 256 /* rows in one answer of the memo */, NEWS_ROUNDS = 4 /* of them, in a turn */ };
 
 struct news_key {
@@ -253,7 +256,7 @@ struct news_key {
     struct id behind;
 };
 
-static enum err read_news(struct rows *rows, struct id behind, struct buf *out)
+enum err message_read_news(struct rows *rows, struct id behind, struct buf *out)
 {
     struct bytes key, value;
     for (int i = 0; i < NEWS_READ; i++) {
@@ -281,7 +284,7 @@ static enum err find_news(struct query_context *ctx, struct rows *rows, struct i
     if (memo_find(ctx->stream->memo, id_pair_bytes(&key), out)) {
         return OK;
     }
-    enum err err = read_news(rows, behind, &news);
+    enum err err = message_read_news(rows, behind, &news);
     if (err == OK) {
         memo_add(ctx->stream->memo, id_pair_bytes(&key), buf_bytes(&news));
         CHECK(memo_find(ctx->stream->memo, id_pair_bytes(&key), out));
@@ -292,6 +295,17 @@ static enum err find_news(struct query_context *ctx, struct rows *rows, struct i
 
 /* ---- rights ---- */
 
+/* With remote rows the memo gets the number from rows that all listeners share, not from one listener's permissions. */
+static enum err tell_rights_number(struct query_context *ctx, struct rows *rows, struct id channel, struct bytes key,
+                                   struct bytes *out)
+{
+    uint64_t number;
+    TRY(channel_rights_number(rows, channel, &number));
+    memo_add(ctx->stream->memo, key, bytes_of(&number, sizeof number));
+    CHECK(memo_find(ctx->stream->memo, key, out));
+    return OK;
+}
+
 /* What the caller may do in the channel, in this snapshot. It is looked up anew when the space's number has risen; the
  * first one who looks in a snapshot tells the others which number it is. */
 static enum err find_rights(struct query_context *ctx, struct rows *rows, struct channel_place *channel)
@@ -300,6 +314,15 @@ static enum err find_rights(struct query_context *ctx, struct rows *rows, struct
     struct channel_access access;
     struct bytes rose;
     bool told = memo_find(ctx->stream->memo, id_pair_bytes(&key), &rose);
+    if (!told && rows_are_remote(rows)) {
+        enum err err = tell_rights_number(ctx, rows, channel->channel, id_pair_bytes(&key), &rose);
+        told = err == OK;
+        if (!told && channel->known) { /* the number was missed, or the channel is gone */
+            channel->rights = 0;
+            channel->rights_rose = UINT64_MAX;
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+    }
     if (told && channel->known && memcmp(rose.ptr, &channel->rights_rose, sizeof channel->rights_rose) == 0) {
         return OK;
     }
@@ -381,6 +404,14 @@ static enum err find_text(struct query_context *ctx, struct rows *rows, const st
     return err;
 }
 
+static enum err is_blocked(struct query_context *ctx, const struct place *place, struct id author, bool *out)
+{
+    struct id account = ctx->caller.account;
+    return place->blocks_filter != 0 && blocks_filter_has(place->blocks_filter, author)
+               ? contact_blocks(ctx->rows(ctx, id_partition(account)), account, author, out)
+               : blocks_has(&place->blocks, author, out);
+}
+
 static enum err add_news(struct query_context *ctx, struct rows *rows, struct place *place,
                          struct channel_place *channel, const struct news *news, struct buf *out)
 {
@@ -404,7 +435,7 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
         TRY(find_text(ctx, rows, news, true, &text));
         memcpy(&head, text.ptr, sizeof head);
     }
-    TRY(blocks_has(&place->blocks, head.author, &blocked));
+    TRY(is_blocked(ctx, place, head.author, &blocked));
     if (head.type != 0 && !blocked && (!head.only_author || own)) {
         const char *type = head.type == 'c' ? created : head.type == 'h' ? changed : deleted;
         size_t event = begin_event(ctx, place, type, out);
@@ -458,12 +489,30 @@ static enum err check_gap(struct query_context *ctx, struct rows *rows, struct p
     return OK;
 }
 
+/* The log comes with the messages of the channels that woke the stream. A hint names one channel and no listener, so
+ * all listeners of the channel give the same. */
+static void hint_news(const struct query_context *ctx, const struct place *place, struct rows *rows, struct id at)
+{
+    if (id_ms(at) == 0) {
+        return; /* the stream may be opening, and has yet to fetch where the log ends */
+    }
+    for (size_t i = 0; i < place->channels_len; i++) {
+        struct id channel = place->channels[i].channel;
+        if (id_partition(channel) == id_partition(at) && (ctx->stream->woken >> (i + 1) % 64 & 1) != 0) {
+            HINT(rows, PROBE_NEWS, .id = channel, .from = at);
+        }
+    }
+}
+
 static enum err read_partition(struct query_context *ctx, struct place *place, struct id *at, size_t room,
                                struct buf *out)
 {
     struct rows *rows = ctx->rows(ctx, id_partition(*at));
     for (int round = 0; round < NEWS_ROUNDS; round++) {
         struct bytes list;
+        if (rows_are_remote(rows)) {
+            hint_news(ctx, place, rows, *at);
+        }
         TRY(find_news(ctx, rows, *at, &list));
         if (list.len == 0) {
             return OK;
@@ -512,7 +561,14 @@ static uint64_t woken_partitions(const struct query_context *ctx, const struct p
 static enum err renew_blocks(struct query_context *ctx, struct place *place)
 {
     bool looks = (ctx->stream->woken & 1) != 0 || place->blocks.rows != NULL;
-    return looks ? blocks_open(ctx, &place->blocks) : OK;
+    if (!looks) {
+        return OK;
+    }
+    struct rows *rows = ctx->rows(ctx, id_partition(ctx->caller.account));
+    place->blocks.rows = NULL;
+    place->blocks_filter = 0;
+    return rows_are_remote(rows) ? blocks_filter_load(rows, ctx->caller.account, &place->blocks_filter)
+                                 : blocks_open(ctx, &place->blocks);
 }
 
 enum err message_live_stream(struct query_context *ctx, const void *raw, uint64_t *cursor, size_t room, struct buf *out)

@@ -14,6 +14,13 @@ enum err message_log_newest(struct rows *rows, unsigned partition, struct id *ou
 /* The last one that was dropped for its age; none: none was. */
 enum err message_log_dropped(struct rows *rows, struct id *out) MUST_USE;
 
+/* A row of the log. */
+struct news {
+    struct id change, channel, message;
+};
+/* Appends the next rows of the log behind that id, as struct news. */
+enum err message_read_news(struct rows *rows, struct id behind, struct buf *out) MUST_USE;
+
 void position_add(struct buf *out, struct id at);
 /* The greatest id of that number. Errors: ERR_INVALID_CURSOR. */
 enum err position_parse(struct bytes text, unsigned partitions, struct id *out) MUST_USE;

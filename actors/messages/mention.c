@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "actors/auth/auth.h"
+#include "actors/hint.h"
 #include "actors/messages/inner.h"
 
 enum {
@@ -33,8 +34,10 @@ static enum err find_account(struct procedure *p, struct id id, struct mention *
     struct account account;
     bool blocked;
     TRY(id_is_placed(id, p->partitions) ? OK : ERR_NOT_FOUND);
-    TRY(account_find(procedure_rows(p, id_partition(id)), id, &account));
+    struct rows *rows = procedure_rows(p, id_partition(id));
+    HINT(rows, PROBE_SCRIPT, .account = id, .number = SCRIPT_MENTION);
     TRY(contact_blocks(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, id, &blocked));
+    TRY(account_find(rows, id, &account));
     TRY(blocked ? ERR_NOT_FOUND : OK);
     FIELD_SET(mention_fields, out, struct mention, id, id);
     FIELD_SET(mention_fields, out, struct mention, username, account.username);
@@ -185,6 +188,8 @@ static void load_roles(struct scan *scan, struct id channel)
     struct procedure *p = scan->p;
     struct rows *rows = procedure_rows(p, id_partition(channel));
     struct channel_access access;
+    HINT(rows, PROBE_ROLES, .id = channel);
+    HINT(rows, PROBE_CHANNEL_ACCESS, .id = channel, .account = p->caller.account);
     if (roles_of_channel(rows, p->arena, channel, &scan->roles, &scan->roles_len) != OK) {
         scan->roles_len = 0;
     }

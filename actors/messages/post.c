@@ -3,6 +3,7 @@
 #include "actors/auth/limits.h"
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
+#include "actors/hint.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
 #include "actors/services/typing.h"
@@ -306,7 +307,7 @@ enum err message_caller_name(struct procedure *p, struct bytes *out)
     return OK;
 }
 
-enum { SEND_INCOMING = 4 };
+enum { SEND_BEGIN = 0, SEND_INCOMING = 4 };
 
 /* Does the writer block whom he answers? ERR_NOT_FOUND: this node has no such message, or not yet. */
 static enum err look_up_answered(struct procedure *p)
@@ -372,15 +373,69 @@ static enum err take_files(struct procedure *p)
     return OK;
 }
 
+/* With remote rows: reads whether the channel is a conversation of two, and prefetches its members' scripts. It reads
+ * no permissions, which only the reducer decides on. ERR_NOT_FOUND: these rows do not have the channel. */
+static enum err fetch_channel(struct procedure *p, struct rows *rows)
+{
+    struct send_state *st = p->state;
+    struct id channel = channel_of(p);
+    struct bytes value;
+    st->no_direct = id_eq(channel, p->caller.account);
+    if (st->no_direct) {
+        return OK;
+    }
+    HINT(rows, PROBE_CONVERSATION, .id = channel);
+    st->no_direct = rows_get(rows, TABLE_CHANNEL, id_bytes(&channel), &value) == OK;
+    if (st->no_direct) {
+        return OK;
+    }
+    TRY(rows_get(rows, TABLE_SPACE_STATE, id_bytes(&channel), &value));
+    if (direct_find_pair(rows, p->arena, channel, p->caller.account, &st->self, &st->other) == OK) {
+        struct rows *own = procedure_rows(p, id_partition(st->self.account));
+        struct rows *other = procedure_rows(p, id_partition(st->other.account));
+        PREFETCH(own, PROBE_SCRIPT, .account = st->self.account, .number = SCRIPT_OUTGOING);
+        PREFETCH(other, PROBE_SCRIPT, .account = st->other.account, .number = SCRIPT_INCOMING);
+    }
+    return OK;
+}
+
+/* With remote rows: reads now what the later steps read, so that all misses share their round trips. */
+static void fetch_names(struct procedure *p)
+{
+    const struct send_state *st = p->state;
+    struct account account;
+    struct bytes text, mentions;
+    (void)mentions_resolve(p, channel_of(p), st->text, &text, &mentions);
+    enum err err = account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account);
+    (void)err; /* the later steps meet these errors again */
+    err = look_up_answered(p);
+    (void)err;
+}
+
 /* A conversation that this node does not know may have begun a moment ago, and its first message is the one that a
  * program should see. */
 static void find_channel(struct procedure *p)
 {
     struct channel_access access;
     unsigned partition = id_partition(channel_of(p));
-    if (channel_access(procedure_rows(p, partition), channel_of(p), &p->caller, &access) == ERR_NOT_FOUND) {
+    struct rows *rows = procedure_rows(p, partition);
+    bool remote = rows_are_remote(rows) || rows_are_remote(procedure_rows(p, id_partition(p->caller.account)));
+    enum err err = remote ? fetch_channel(p, rows) : channel_access(rows, channel_of(p), &p->caller, &access);
+    if (remote) {
+        fetch_names(p);
+    }
+    if (err == ERR_NOT_FOUND) {
         procedure_read(p, partition);
     }
+}
+
+/* Roles and unknown names must be read behind a barrier. With remote rows it comes first, or they are fetched twice. */
+static bool needs_barrier_first(struct procedure *p)
+{
+    const struct send_state *st = p->state;
+    struct procedure_context context;
+    return !st->fresh && memchr(st->text.ptr, '@', st->text.len) != NULL &&
+           query_has_remote_rows(procedure_context(&context, p));
 }
 
 static enum err send_begin(struct procedure *p)
@@ -398,6 +453,12 @@ static enum err send_begin(struct procedure *p)
     if (!id_is_placed(channel_of(p), p->partitions)) {
         return ERR_NOT_FOUND;
     }
+    if (needs_barrier_first(p)) {
+        st->fresh = true;
+        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+        procedure_goto(p, SEND_BEGIN);
+        return OK;
+    }
     find_channel(p);
     return OK;
 }
@@ -409,10 +470,11 @@ static enum err send_outgoing(struct procedure *p)
 
 static enum err send_look_up(struct procedure *p)
 {
+    const struct send_state *st = p->state;
     message_take_program(p);
     if (look_up(p) == OK) { /* names never change, so any snapshot will do */
         procedure_goto(p, SEND_INCOMING);
-    } else {
+    } else if (!st->fresh) {
         procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     }
     return OK;

@@ -1,6 +1,7 @@
 /* People's own programs see the direct messages of a conversation of two: that of the writer may rewrite a message, and
  * that of the other one may drop it and answer it. They run on the entry node, before the message's command. What they
  * want done stands in that command, so it is done when the message is written, and once. */
+#include "actors/hint.h"
 #include "actors/messages/inner.h"
 
 const struct field message_program_fields[] = {
@@ -15,9 +16,16 @@ enum err message_ask_program(struct procedure *p, struct id channel, enum script
     struct buf message = {0};
     bool out = event == SCRIPT_OUTGOING;
     st->runs = false;
+    if (st->no_direct) {
+        return OK;
+    }
     enum err err = direct_find_pair(procedure_rows(p, id_partition(channel)), p->arena, channel, p->caller.account,
                                     &st->self, &st->other);
     st->direct = err == OK;
+    if (st->direct && !out) {
+        HINT(procedure_rows(p, id_partition(st->other.account)), PROBE_SCRIPT, .account = st->other.account,
+             .number = event);
+    }
     err = err == OK ? script_find(p, out ? st->self.account : st->other.account, event, &st->run) : err;
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;

@@ -2,6 +2,7 @@
 #include "actors/auth/auth.h"
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
+#include "actors/hint.h"
 #include "actors/messages/limits.h"
 #include "actors/messages/live.h"
 #include "actors/messages/search.h"
@@ -528,12 +529,24 @@ static enum err read_all(struct procedure *p)
     return OK;
 }
 
+enum err probe_space_export(const struct probe *probe, const struct hint *hint)
+{
+    struct probe_context context;
+    struct reply reply = {0};
+    const struct move_export_in in = {.id = hint->id, .cursor = hint->input};
+    enum err err = move_export_page(probe_context(&context, probe), &in, &reply);
+    reply_close(&reply);
+    return err;
+}
+
 /* Each page is in the audit: a cursor can be made up. */
 static enum err answer(struct procedure *p)
 {
     const struct move_export_in *in = p->in;
     struct procedure_context context;
     char name[ID_TEXT_BYTES];
+    struct rows *rows = procedure_rows(p, id_partition(in->id));
+    HINT(rows, PROBE_SPACE_EXPORT, .id = in->id, .input = in->cursor);
     TRY(move_export_page(procedure_context(&context, p), in, p->reply));
     id_format(in->id, name);
     p->services->audit(p, "space_exported", BYTES_NONE, bytes_of(name, sizeof name));

@@ -14,4 +14,8 @@ enum {
     TABLE_MOVE_SERIAL = 141 /* one row: how many imports have begun in this partition */
 };
 
+struct probe; /* actors/hint.h */
+struct hint;
+enum err probe_space_export(const struct probe *probe, const struct hint *hint);
+
 #endif

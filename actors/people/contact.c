@@ -131,6 +131,7 @@ static enum err contacts_list(struct procedure *p)
     struct page page;
     TRY(page_open(&page, procedure_context(&ctx, p), in.limit, in.cursor));
     page_add(&page, id_partition(p->caller.account), TABLE_CONTACT, id_bytes(&p->caller.account));
+    page_hint(&page);
     return page_fill(&page, contact_fields, want, &in, p->reply);
 }
 

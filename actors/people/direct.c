@@ -72,8 +72,8 @@ static enum err add_member(struct procedure *p, struct bytes username, struct id
     TRY(name.len == 0 ? ERR_NOT_FOUND : OK);
     TRY(name_find(procedure_rows(p, partition_of_name(name, p->partitions)), name, &id));
     struct rows *rows = procedure_rows(p, id_partition(id));
-    TRY(account_find(rows, id, &account));
     TRY(contact_blocks(rows, id, p->caller.account, &blocked));
+    TRY(account_find(rows, id, &account));
     for (size_t i = 0; i < *len; i++) {
         blocked = blocked || id_eq(ids[i], id);
     }
@@ -96,8 +96,9 @@ static enum err begin_group(struct procedure *p, const struct bytes *names, size
     enum err err = account_find(procedure_rows(p, address.partition), p->caller.account, &me);
     TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
     add_talker(&members, me.id, me.username);
-    for (size_t i = 0; i < names_len && err == OK; i++) {
-        err = add_member(p, names[i], ids, &len, &members);
+    for (size_t i = 0; i < names_len; i++) { /* all of them, so that their misses share a round trip */
+        enum err added = add_member(p, names[i], ids, &len, &members);
+        err = err == OK ? added : err;
     }
     FIELD_SET(group_in_fields, &st->group, struct group_in, members, arena_copy(p->arena, buf_bytes(&members)));
     buf_free(&members);

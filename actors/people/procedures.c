@@ -140,6 +140,7 @@ static enum err list(struct procedure *p, uint8_t table)
     TRY(found(p, &account, &rows));
     TRY(page_open(&page, procedure_context(&ctx, p), in->limit, in->cursor));
     page_add(&page, id_partition(account.id), table, id_bytes(&account.id));
+    page_hint(&page);
     return page_fill(&page, follow_fields, page_want_all, NULL, p->reply);
 }
 

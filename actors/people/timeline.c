@@ -1,5 +1,6 @@
 /* The home timeline: one's own posts and those of everybody whom one follows. Nothing is copied when somebody posts;
  * the walls are merged when the list is read. */
+#include "actors/hint.h"
 #include "actors/messages/messages.h"
 #include "actors/people/inner.h"
 #include "actors/people/limits.h"
@@ -11,6 +12,7 @@ static enum err add_walls(struct page *page, struct rows *rows, const struct id 
     struct walk walk = walk_of(rows, TABLE_FOLLOW, id_bytes(me));
     struct bytes rest, value;
     enum err err;
+    HINT(rows, PROBE_PREFIX, .table = TABLE_FOLLOW, .id = *me, .limit = LIMIT_FOLLOWS);
     messages_add_wall(page, me);
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct id wall;
@@ -72,6 +74,7 @@ static enum err look_at_public(struct page *page, struct chosen *chosen, unsigne
 {
     page->budget = &rows;
     messages_add_public(page);
+    page_hint(page);
     TRY(page_fill(page, message_fields, want_followed, chosen, reply));
     *out_done = reply->cursor.len == 0 || chosen->taken == limit;
     if (*out_done) {
@@ -84,12 +87,12 @@ static enum err look_at_public(struct page *page, struct chosen *chosen, unsigne
 
 /* Who follows many finds a page soon among what everybody wrote last, unless they write seldom: then *page goes on by
  * wall, because to look at a post costs about as much as to begin a wall. The first tenth tells how often they write.
- */
+ * With remote rows the walls follow at once: they take one round trip, and a longer scan takes several. */
 static enum err fill_from_public(struct page *page, struct chosen *chosen, struct reply *reply, bool *out_done)
 {
     unsigned limit = page->limit, tenth = LIMIT_SCAN_ROWS / 10;
     TRY(look_at_public(page, chosen, limit, tenth, reply, out_done));
-    return *out_done || chosen->taken * 10 < limit
+    return *out_done || chosen->taken * 10 < limit || query_has_remote_rows(page->ctx)
                ? OK
                : look_at_public(page, chosen, limit, LIMIT_SCAN_ROWS - tenth, reply, out_done);
 }
@@ -110,6 +113,9 @@ enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limi
         return OK;
     }
     TRY(add_walls(&page, chosen.rows, &chosen.me));
+    if (query_has_remote_rows(ctx)) {
+        page_hint(&page);
+    }
     return page_fill(&page, message_fields, want_of_wall, &chosen, reply);
 }
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "actors/hint.h"
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
 
@@ -128,7 +129,11 @@ static enum err look_at_topic(struct survey *survey, unsigned home, struct bytes
     survey->published = 0;
     for (unsigned shard = 0; shard < shards; shard++) {
         unsigned partition = (home - 1 + shard) % survey->ctx->partitions + 1;
-        enum err err = look_at_shard(survey, survey->ctx->rows(survey->ctx, partition), name);
+        struct rows *rows = survey->ctx->rows(survey->ctx, partition);
+        if (shard > 0) { /* the rows of the home partition have come with the query */
+            HINT(rows, PROBE_GROUP_STATS, .topic = name);
+        }
+        enum err err = look_at_shard(survey, rows, name);
         TRY(err == ERR_NOT_FOUND ? OK : err); /* it is being made, or deleted */
     }
     for (size_t i = 0; i < survey->groups_len; i++) {

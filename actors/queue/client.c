@@ -17,7 +17,7 @@ static enum err load_settings(struct procedure *p)
 }
 
 /* The partition that holds the topic's settings. */
-static enum err find_home(struct procedure *p)
+enum err client_find_home(struct procedure *p)
 {
     struct client *st = p->state;
     if (!topic_name_is_good(topic_name(p))) {
@@ -30,7 +30,7 @@ static enum err find_home(struct procedure *p)
 enum err client_find(struct procedure *p)
 {
     struct client *st = p->state;
-    TRY(find_home(p));
+    TRY(client_find_home(p));
     enum err err = load_settings(p);
     if (err == ERR_NOT_FOUND) {
         procedure_read(p, st->home); /* it may be new */
@@ -41,10 +41,9 @@ enum err client_find(struct procedure *p)
 
 /* This replica may not know yet that there is a topic, or that somebody may use it: only behind a barrier it refuses.
  */
-static enum err find_for(struct procedure *p, enum topic_use use)
+enum err client_load_for(struct procedure *p, enum topic_use use)
 {
     struct client *st = p->state;
-    TRY(find_home(p));
     enum err err = load_settings(p);
     err = err == OK ? client_may(p, use) : err;
     if (!st->asked && (err == ERR_NOT_FOUND || err == ERR_FORBIDDEN)) {
@@ -54,6 +53,12 @@ static enum err find_for(struct procedure *p, enum topic_use use)
         return OK;
     }
     return err;
+}
+
+static enum err find_for(struct procedure *p, enum topic_use use)
+{
+    TRY(client_find_home(p));
+    return client_load_for(p, use);
 }
 
 enum err client_find_to_publish(struct procedure *p)
@@ -74,7 +79,7 @@ enum err client_find_to_manage(struct procedure *p)
 enum err client_find_fresh(struct procedure *p)
 {
     struct client *st = p->state;
-    TRY(find_home(p));
+    TRY(client_find_home(p));
     procedure_read(p, st->home);
     return OK;
 }
@@ -89,6 +94,17 @@ unsigned client_partition(const struct procedure *p, unsigned shard)
 {
     const struct client *st = p->state;
     return (st->home - 1 + shard) % p->partitions + 1;
+}
+
+bool client_is_spread(struct procedure *p)
+{
+    const struct client *st = p->state;
+    for (unsigned shard = 0; shard < st->shards && st->shards > 1; shard++) {
+        if (rows_are_remote(procedure_rows(p, client_partition(p, shard)))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 struct address client_address(const struct procedure *p, unsigned shard)

@@ -147,6 +147,9 @@ struct client {
     int64_t until_ms; /* a receive waits up to then; by s->now_ms */
     unsigned tries;
     bool woken;       /* a receive has waited */
+    bool watches;     /* a receive has watched its remote topic before it read the settings */
+    bool read_all;    /* all partitions were read behind one barrier, because some shards are remote */
+    unsigned fetched; /* the shards before this one were prefetched */
     struct buf items; /* arena memory */
     struct bytes item;
     struct put_topic put;
@@ -181,7 +184,7 @@ struct settle_state {
 struct queue_group_list {
     struct client client;
     struct queue_group_out *groups;
-    size_t len;
+    size_t len, cap;
     unsigned looks; /* at pending messages, for busy keys */
 };
 
@@ -209,6 +212,12 @@ struct oldest_message {
 };
 enum err queue_group_oldest(struct rows *rows, uint64_t tid, uint32_t gid, const struct queue_group_state *group,
                             const struct topic_state *topic, struct oldest_message *out) MUST_USE;
+/* The message that holds the key for which the group's oldest parked message waits. *looks counts the rows that a
+ * request reads for that. ERR_NOT_FOUND: none was found. */
+enum err queue_group_busy(struct rows *rows, uint64_t tid, uint32_t gid, unsigned *looks,
+                          struct queue_message *out) MUST_USE;
+/* A cursor of dead letters among those that came back from their next topic, which are listed behind the others. */
+#define DEAD_CURSOR_RETURNED (1ULL << 63)
 
 /* The steps every procedure begins with: the topic's settings are in the client's state, or ERR_NOT_FOUND. */
 enum err client_find(struct procedure *p);
@@ -219,6 +228,11 @@ enum err client_found(struct procedure *p);
 enum err client_find_to_publish(struct procedure *p);
 enum err client_find_to_consume(struct procedure *p);
 enum err client_find_to_manage(struct procedure *p);
+/* The two halves of those, for steps that give hints in between. */
+enum err client_find_home(struct procedure *p) MUST_USE;
+enum err client_load_for(struct procedure *p, enum topic_use use) MUST_USE;
+/* Whether the topic has several shards, and another node holds one of them. */
+bool client_is_spread(struct procedure *p);
 /* The partition of one of its shards. */
 unsigned client_partition(const struct procedure *p, unsigned shard);
 struct address client_address(const struct procedure *p, unsigned shard);

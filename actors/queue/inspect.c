@@ -1,6 +1,8 @@
 /* Looking: topics, groups, messages, dead letters. */
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "actors/hint.h"
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
 #include "actors/system/past_dates.h"
@@ -22,9 +24,44 @@ static enum err inspect_found(struct procedure *p)
 
 static enum err inspect_read(struct procedure *p)
 {
-    const struct client *st = p->state;
-    procedure_read(p, client_partition(p, st->shard));
+    struct client *st = p->state;
+    if (!st->read_all) {
+        st->read_all = client_is_spread(p); /* so that several shards can be fetched at once */
+        procedure_read(p, st->read_all ? PROCEDURE_ALL_PARTITIONS : client_partition(p, st->shard));
+    }
     return OK;
+}
+
+/* With remote rows: gives the hint for the shard at hand, and prefetches up to `ahead` shards, this one included. */
+static void hint_shards(struct procedure *p, enum probe_id probe, struct hint hint, unsigned ahead)
+{
+    struct client *st = p->state;
+    unsigned end = st->shard + 1;
+    if (st->read_all && st->fetched <= st->shard) {
+        end = st->fetched = MIN(st->shard + ahead, st->shards);
+    }
+    for (unsigned shard = st->shard; shard < end; shard++) {
+        struct rows *rows = procedure_rows(p, client_partition(p, shard));
+        struct hint of_shard = hint;
+        of_shard.topic = ((const struct topic_in *)p->in)->topic;
+        of_shard.number = shard == st->shard ? hint.number : 0;
+        if (rows_are_remote(rows)) {
+            hint_give(rows, probe, shard > st->shard, &of_shard);
+        }
+    }
+}
+
+static void hint_stats(struct procedure *p, enum probe_id probe, struct bytes group)
+{
+    hint_shards(p, probe, (struct hint){.group = group}, ID_PARTITION_MAX);
+}
+
+/* Most pages end in their first shard. After it, each round trip brings several times as many shards as before. */
+static void hint_page(struct procedure *p, struct bytes group, size_t limit)
+{
+    const struct client *st = p->state;
+    struct hint hint = {.group = group, .number = (int64_t)st->at, .limit = (int64_t)limit - st->count};
+    hint_shards(p, PROBE_BROWSE, hint, 1 + 3 * st->fetched);
 }
 
 static struct rows *shard_rows(struct procedure *p)
@@ -113,6 +150,7 @@ static enum err topic_inspect(struct procedure *p)
     struct client *st = p->state;
     struct topic_state state;
     uint64_t tid;
+    hint_stats(p, PROBE_GROUP, BYTES_NONE);
     TRY(open_shard(p, &tid, &state));
     add_numbers(&st->out, &state);
     if (!next_shard(p)) {
@@ -262,17 +300,14 @@ enum err queue_group_oldest(struct rows *rows, uint64_t tid, uint32_t gid, const
 
 enum { BUSY_LOOKS = 1000 /* of one request */ };
 
-/* The oldest of those that wait for a key, of the first pending ones: the key, and the message that has it. */
-static enum err add_busy(struct procedure *p, uint64_t tid, uint32_t gid, struct queue_group_out *out)
+enum err queue_group_busy(struct rows *rows, uint64_t tid, uint32_t gid, unsigned *looks, struct queue_message *out)
 {
-    struct queue_group_list *st = p->state;
-    struct walk walk = queue_rows(shard_rows(p), TABLE_QUEUE_GROUP, queue_group_key(tid, gid, ROW_PENDING));
+    struct walk walk = queue_rows(rows, TABLE_QUEUE_GROUP, queue_group_key(tid, gid, ROW_PENDING));
     struct pending pending = {0};
-    struct queue_message message;
     struct bytes rest, value;
     enum err err = OK;
-    while (pending.state != PENDING_PARKED && err == OK && st->looks < BUSY_LOOKS) {
-        st->looks++;
+    while (pending.state != PENDING_PARKED && err == OK && *looks < BUSY_LOOKS) {
+        ++*looks;
         err = walk_next(&walk, &rest, &value);
         if (err == OK) {
             TRY(value.len == sizeof pending ? OK : ERR_CORRUPT);
@@ -281,19 +316,26 @@ static enum err add_busy(struct procedure *p, uint64_t tid, uint32_t gid, struct
     }
     struct queue_key hold = queue_group_key(tid, gid, ROW_HOLD), key = queue_message_key(tid, 0);
     key_u64_add(&hold, pending.key_hash);
-    err = pending.state == PENDING_PARKED ? rows_get(shard_rows(p), TABLE_QUEUE_GROUP, key_of(&hold), &value)
-                                          : ERR_NOT_FOUND;
+    err = pending.state == PENDING_PARKED ? rows_get(rows, TABLE_QUEUE_GROUP, key_of(&hold), &value) : ERR_NOT_FOUND;
     if (err == OK && value.len == sizeof(uint64_t)) {
         uint64_t number;
         memcpy(&number, value.ptr, sizeof number);
         key = queue_message_key(tid, number);
-        err = rows_get(shard_rows(p), TABLE_QUEUE_MESSAGE, key_of(&key), &value);
+        err = rows_get(rows, TABLE_QUEUE_MESSAGE, key_of(&key), &value);
     }
+    return err == OK ? queue_message_read(value, out) : err;
+}
+
+/* The oldest of those that wait for a key, of the first pending ones: the key, and the message that has it. */
+static enum err add_busy(struct procedure *p, uint64_t tid, uint32_t gid, struct queue_group_out *out)
+{
+    struct queue_group_list *st = p->state;
+    struct queue_message message;
+    enum err err = queue_group_busy(shard_rows(p), tid, gid, &st->looks, &message);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
     struct buf id = {0};
-    TRY(queue_message_read(value, &message));
     queue_message_id_add(&id, client_partition(p, st->client.shard), message.id);
     OUT(busy_key, arena_copy(p->arena, message.key));
     OUT(busy_id, arena_copy(p->arena, buf_bytes(&id)));
@@ -340,6 +382,24 @@ static enum err add_group(struct procedure *p, uint64_t tid, uint32_t gid, const
     return OK;
 }
 
+/* Makes room for the groups of the shard at hand. A step over remote rows may run again, so it adds to a copy of the
+ * sums: only the state itself is rolled back. */
+static void make_room(struct procedure *p, size_t of_shard)
+{
+    struct queue_group_list *st = p->state;
+    if (st->client.read_all || rows_are_remote(shard_rows(p))) {
+        struct queue_group_out *copy = arena_zalloc(p->arena, (st->len + of_shard) * sizeof *copy);
+        if (st->len > 0) {
+            memcpy(copy, st->groups, st->len * sizeof *copy);
+        }
+        st->groups = copy;
+        st->cap = st->len + of_shard;
+    } else if (st->groups == NULL) {
+        st->cap = of_shard * st->client.shards;
+        st->groups = arena_zalloc(p->arena, st->cap * sizeof *st->groups);
+    }
+}
+
 static enum err queue_groups_inspect(struct procedure *p)
 {
     struct queue_group_list *st = p->state;
@@ -347,10 +407,9 @@ static enum err queue_groups_inspect(struct procedure *p)
     struct queue_key key;
     struct bytes found, value;
     uint64_t tid;
+    hint_stats(p, PROBE_GROUP_STATS, BYTES_NONE);
     TRY(open_shard(p, &tid, &state));
-    if (st->groups == NULL) {
-        st->groups = arena_zalloc(p->arena, (size_t)LIMIT_QUEUE_GROUPS * st->client.shards * sizeof *st->groups);
-    }
+    make_room(p, LIMIT_QUEUE_GROUPS);
     key = queue_key(tid, ROW_GROUP_NAME);
     const size_t prefix = key.len;
     enum err err;
@@ -363,7 +422,7 @@ static enum err queue_groups_inspect(struct procedure *p)
             at++;
         }
         st->len += at == st->len;
-        TRY(st->len <= (size_t)LIMIT_QUEUE_GROUPS * st->client.shards ? OK : ERR_CORRUPT);
+        TRY(st->len <= st->cap ? OK : ERR_CORRUPT);
         TRY(add_group(p, tid, gid, &state, &st->groups[at]));
         key.len = prefix;
         key_bytes_add(&key, name);
@@ -398,10 +457,9 @@ static enum err queue_group_inspect(struct procedure *p)
     struct topic_state state;
     uint64_t tid;
     uint32_t gid;
+    hint_stats(p, PROBE_GROUP_STATS, in->group);
     TRY(open_shard(p, &tid, &state));
-    if (st->groups == NULL) {
-        st->groups = arena_zalloc(p->arena, sizeof *st->groups);
-    }
+    make_room(p, 1);
     enum err err = queue_group_find_gid(shard_rows(p), tid, in->group, &gid);
     if (err == OK) {
         st->len = 1;
@@ -488,6 +546,7 @@ static enum err browse_inspect(struct procedure *p)
     struct client *st = p->state;
     struct topic_state state;
     uint64_t tid;
+    hint_page(p, BYTES_NONE, limit_of(in->limit));
     TRY(open_shard(p, &tid, &state));
     for (;;) {
         struct queue_key key = queue_message_key(tid, st->at);
@@ -586,9 +645,6 @@ static enum err add_dead(struct procedure *p, uint64_t tid, uint64_t number, str
     return OK;
 }
 
-/* A cursor among those that came back, which are shown behind the others. */
-#define RETURNED (1ULL << 63)
-
 static enum err dead_rows(struct procedure *p, uint64_t tid, uint32_t gid, size_t limit, bool returned, bool *out_ended)
 {
     struct client *st = p->state;
@@ -597,17 +653,17 @@ static enum err dead_rows(struct procedure *p, uint64_t tid, uint32_t gid, size_
         struct queue_key key = queue_group_key(tid, gid, returned ? ROW_RETURNED : ROW_DEAD);
         const size_t prefix = key.len;
         struct bytes found, value;
-        key_u64_add(&key, st->at & ~RETURNED);
+        key_u64_add(&key, st->at & ~DEAD_CURSOR_RETURNED);
         enum err err = queue_seek_ge(shard_rows(p), TABLE_QUEUE_GROUP, &key, prefix, &found, &value);
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
-        st->at = key_read_u64(found.ptr + prefix) | (returned ? RETURNED : 0);
+        st->at = key_read_u64(found.ptr + prefix) | (returned ? DEAD_CURSOR_RETURNED : 0);
         *out_ended = page_ends(p, limit, st->at);
         if (*out_ended) {
             return OK;
         }
-        TRY(add_dead(p, tid, st->at++ & ~RETURNED, value));
+        TRY(add_dead(p, tid, st->at++ & ~DEAD_CURSOR_RETURNED, value));
     }
 }
 
@@ -615,9 +671,9 @@ static enum err dead_of_group(struct procedure *p, uint64_t tid, uint32_t gid, s
 {
     struct client *st = p->state;
     *out_ended = false;
-    if (st->at < RETURNED) {
+    if (st->at < DEAD_CURSOR_RETURNED) {
         TRY(dead_rows(p, tid, gid, limit, false, out_ended));
-        st->at = *out_ended ? st->at : RETURNED;
+        st->at = *out_ended ? st->at : DEAD_CURSOR_RETURNED;
     }
     return *out_ended ? OK : dead_rows(p, tid, gid, limit, true, out_ended);
 }
@@ -630,6 +686,7 @@ static enum err dead_inspect(struct procedure *p)
     uint64_t tid;
     uint32_t gid;
     bool ended = false;
+    hint_page(p, in->group, limit_of(in->limit));
     TRY(open_shard(p, &tid, &state));
     enum err err = queue_group_find_gid(shard_rows(p), tid, in->group, &gid);
     if (err == OK) {

@@ -1,5 +1,6 @@
 /* Messages as JSON, written straight from their rows. */
 #include "actors/queue/client.h"
+#include "actors/queue/probes.h"
 #include "actors/system/past_dates.h"
 #include "node/base/event_list.h"
 #include "node/base/json_out.h"
@@ -120,6 +121,9 @@ enum err client_deliver(struct procedure *p, struct rows *rows, const struct rec
     struct topic topic;
     struct delivery delivery;
     bool events = form == DELIVER_EVENTS;
+    if (rows_are_remote(rows)) {
+        delivery_fetch(rows, p->arena, st->topic.name, received);
+    }
     TRY(topic_find(rows, st->topic.name, &topic));
     enum err err =
         delivery_find(rows, p->arena, (uint64_t)topic.tid, received->gid, received->smallest, received->id, &delivery);

@@ -90,6 +90,7 @@ static enum err resolve(struct procedure *p, const char *pointer, struct bytes n
     struct bytes *list;
     struct buf ids = {0};
     size_t len;
+    bool found = true;
     TRY(field_strings(names, p->arena, &list, &len));
     if (len > LIMIT_TOPIC_USERS) {
         return reply_invalid(p->reply, pointer, "too_many", "A list can have at most 100 users");
@@ -101,15 +102,19 @@ static enum err resolve(struct procedure *p, const char *pointer, struct bytes n
             continue;
         }
         enum err err = find_user(p, list[i], &account);
+        if (err == ERR_NOT_FOUND) {
+            found = false; /* go on, so that all misses share a round trip */
+            continue;
+        }
         if (err != OK) {
             buf_free(&ids);
-            return err == ERR_NOT_FOUND ? no_such_user(p, pointer) : err;
+            return err;
         }
         buf_add_bytes(&ids, id_bytes(&account));
     }
     *out_ids = arena_copy(p->arena, buf_bytes(&ids));
     buf_free(&ids);
-    return OK;
+    return found ? OK : no_such_user(p, pointer);
 }
 
 static enum err put_resolve(struct procedure *p)

@@ -1,9 +1,37 @@
 /* Receiving: the procedure that looks for messages, sends DO_RECEIVE, and waits. */
+#include "actors/hint.h"
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
 
-enum { RECEIVE_CHECK = 2, RECEIVE_ASK = 4, RECEIVE_NEXT = 7, RECEIVE_ANSWER = 8, RECEIVE_WAIT = 9, TRIES_MAX = 1000 };
+enum {
+    RECEIVE_FIND = 0,
+    RECEIVE_CHECK = 2,
+    RECEIVE_ASK = 4,
+    RECEIVE_NEXT = 7,
+    RECEIVE_ANSWER = 8,
+    RECEIVE_WAIT = 9,
+    TRIES_MAX = 1000
+};
 #define RECEIVE_HAS(member) FIELD_HAS(receive_in_fields, in, struct receive_in, member)
+
+/* With remote rows one fetch brings the settings and the group's counters. A receive that may wait must look behind its
+ * watch and a barrier, so both come first. */
+static enum err receive_find(struct procedure *p)
+{
+    const struct receive_in *in = p->in;
+    struct client *st = p->state;
+    TRY(client_find_home(p));
+    struct rows *rows = procedure_rows(p, st->home);
+    if (rows_are_remote(rows) && in->wait_ms > 0 && !st->watches) {
+        st->watches = st->asked = true;
+        procedure_watch(p, topic_watch_id(in->topic));
+        procedure_read(p, st->home);
+        procedure_goto(p, RECEIVE_FIND);
+        return OK;
+    }
+    HINT(rows, PROBE_GROUP, .topic = in->topic, .group = in->group);
+    return client_load_for(p, USE_CONSUME);
+}
 
 static enum err receive_begin(struct procedure *p)
 {
@@ -22,8 +50,10 @@ static enum err receive_begin(struct procedure *p)
     buf_free(&item);
     st->until_ms = p->now_ms + in->wait_ms;
     st->shard = st->first = client_some_shard(p);
-    if (in->wait_ms > 0) {
+    if (in->wait_ms > 0 && !st->watches) {
         procedure_watch(p, topic_watch_id(in->topic));
+    }
+    if (in->wait_ms > 0) {
         procedure_stand_in_line(p, in->group);
     }
     return OK;
@@ -31,12 +61,13 @@ static enum err receive_begin(struct procedure *p)
 
 /* The group, as this replica knows it. ERR_NOT_FOUND. */
 static enum err look_at_group(struct procedure *p, unsigned shard, struct bytes topic, struct bytes group,
-                              uint64_t *out_tid, uint32_t *out_gid, struct topic_state *out_topic,
+                              uint64_t consumer, uint64_t *out_tid, uint32_t *out_gid, struct topic_state *out_topic,
                               struct queue_group_state *out)
 {
     struct rows *rows = procedure_rows(p, client_partition(p, shard));
     struct topic settings;
     struct bytes name;
+    HINT(rows, PROBE_GROUP, .topic = topic, .group = group, .number = (int64_t)consumer);
     TRY(topic_find(rows, topic, &settings));
     *out_tid = (uint64_t)settings.tid;
     TRY(topic_state_find(rows, *out_tid, out_topic, &name));
@@ -50,7 +81,7 @@ enum err client_may_have(struct procedure *p, unsigned shard, struct bytes topic
     struct queue_group_state found;
     uint64_t tid;
     uint32_t gid;
-    enum err err = look_at_group(p, shard, topic, group, &tid, &gid, &state, &found);
+    enum err err = look_at_group(p, shard, topic, group, 0, &tid, &gid, &state, &found);
     *out = err != OK || (found.paused_until <= p->now_ms && (found.ready > 0 || found.passed < state.available));
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -62,7 +93,7 @@ enum err client_flying(struct procedure *p, unsigned shard, struct bytes topic, 
     struct queue_group_state found;
     uint64_t tid;
     uint32_t gid;
-    enum err err = look_at_group(p, shard, topic, group, &tid, &gid, &state, &found);
+    enum err err = look_at_group(p, shard, topic, group, consumer, &tid, &gid, &state, &found);
     *out = 0;
     if (err == OK) {
         err = consumer_flying(procedure_rows(p, client_partition(p, shard)), tid, gid, consumer, out);
@@ -77,18 +108,49 @@ static enum err may_have(struct procedure *p, bool *out)
     return client_may_have(p, st->shard, in->topic, in->group, out);
 }
 
+/* Looks at all shards in one round trip, and asks the first that may have messages. */
+static enum err check_spread(struct procedure *p)
+{
+    const struct receive_in *in = p->in;
+    struct client *st = p->state;
+    bool found = false;
+    for (unsigned i = 0; i < st->shards; i++) {
+        unsigned shard = (st->first + i) % st->shards;
+        bool may;
+        TRY(client_may_have(p, shard, in->topic, in->group, &may));
+        st->shard = found ? st->shard : shard;
+        found = found || may;
+    }
+    if (found) {
+        st->first = st->shard;
+        procedure_goto(p, RECEIVE_ASK);
+    } else if (st->woken || st->read_all) {
+        procedure_goto(p, RECEIVE_NEXT); /* from the last shard */
+    } else {
+        st->shard = st->first;
+        st->read_all = true;
+        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+        procedure_goto(p, RECEIVE_CHECK);
+    }
+    return OK;
+}
+
 /* Commands that would find nothing are not made; but who says so must know. */
 static enum err receive_check(struct procedure *p)
 {
     const struct client *st = p->state;
     bool may;
+    if (st->shards > 1 && st->shard == st->first && client_is_spread(p)) {
+        return check_spread(p);
+    }
     TRY(may_have(p, &may));
     if (may) {
         procedure_goto(p, RECEIVE_ASK);
         return OK;
     }
-    if (st->woken) {
-        procedure_goto(p, RECEIVE_NEXT); /* it was woken: what this replica knows will do */
+    if (st->woken || (st->watches && st->shard == 0)) {
+        procedure_goto(p,
+                       RECEIVE_NEXT); /* it was woken, or has read behind a barrier: what this replica knows will do */
         return OK;
     }
     procedure_read(p, client_partition(p, st->shard));
@@ -182,6 +244,9 @@ static enum err receive_waited(struct procedure *p)
     struct client *st = p->state;
     st->woken = true;
     procedure_goto(p, (p->woken || p->foretold != 0) && !p->draining ? RECEIVE_CHECK : RECEIVE_ANSWER);
+    if (p->woken && !p->draining && st->watches && st->shards == 1) {
+        procedure_goto(p, RECEIVE_ASK); /* to look at remote rows first would cost a round trip more */
+    }
     for (unsigned shard = 0; shard < st->shards && p->foretold != 0 && !p->draining; shard++) {
         if (client_partition(p, shard) == p->foretold) { /* no replica shows the message yet */
             st->shard = st->first = shard;
@@ -191,15 +256,9 @@ static enum err receive_waited(struct procedure *p)
     return OK;
 }
 
-const struct step receive_steps[] = {{"find", client_find_to_consume, false},
-                                     {"begin", receive_begin, false},
-                                     {"look", receive_check, false},
-                                     {"look_again", receive_check_again, false},
-                                     {"ask", receive_ask, false},
-                                     {"got", receive_got, true},
-                                     {"deliver", receive_deliver, false},
-                                     {"next", receive_next, false},
-                                     {"answer", receive_answer, false},
-                                     {"wait", receive_wait, false},
-                                     {"waited", receive_waited, false},
-                                     {0}};
+const struct step receive_steps[] = {{"find", receive_find, false},       {"begin", receive_begin, false},
+                                     {"look", receive_check, false},      {"look_again", receive_check_again, false},
+                                     {"ask", receive_ask, false},         {"got", receive_got, true},
+                                     {"deliver", receive_deliver, false}, {"next", receive_next, false},
+                                     {"answer", receive_answer, false},   {"wait", receive_wait, false},
+                                     {"waited", receive_waited, false},   {0}};

@@ -1,5 +1,6 @@
 /* GET …/stream: deliveries as events. As many messages are on their way as the client gives credit for;
  * acknowledging them (POST …/ack) makes room for the next. */
+#include "actors/hint.h"
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
 #include "actors/shared/coalesced.h"
@@ -10,7 +11,25 @@ bool subscribe_watches(const void *in, size_t n, struct id *out)
     return n == 0;
 }
 
-enum { SUBSCRIBE_CHECK = 2, LEFT_SEND = 2, LEFT_WAIT = 4, LEFT_ROUNDS = 2, LEFT_AGAIN_MS = 1000 };
+enum { SUBSCRIBE_FIND = 0, SUBSCRIBE_CHECK = 2, LEFT_SEND = 2, LEFT_WAIT = 4, LEFT_ROUNDS = 2, LEFT_AGAIN_MS = 1000 };
+
+/* Remote rows are read behind a barrier: a shared view may lack what this subscriber has just received, and it would
+ * get more than its credit. */
+static enum err subscribe_find(struct procedure *p)
+{
+    const struct subscribe_in *in = p->in;
+    struct client *st = p->state;
+    TRY(client_find_home(p));
+    struct rows *rows = procedure_rows(p, st->home);
+    if (rows_are_remote(rows) && !st->asked) {
+        st->asked = true;
+        procedure_read(p, st->home);
+        procedure_goto(p, SUBSCRIBE_FIND);
+        return OK;
+    }
+    HINT(rows, PROBE_GROUP, .topic = in->topic, .group = in->group, .number = (int64_t)p->stream);
+    return client_load_for(p, USE_CONSUME);
+}
 
 static enum err subscribe_begin(struct procedure *p)
 {
@@ -21,6 +40,9 @@ static enum err subscribe_begin(struct procedure *p)
     }
     TRY(id_is_none(p->caller.account) ? ERR_UNAUTHORIZED : OK);
     st->first = client_some_shard(p);
+    if (p->stream != 0 && st->shards > 1 && client_is_spread(p)) {
+        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+    }
     return p->stream == 0 ? procedure_done(p) : OK;
 }
 
@@ -95,9 +117,9 @@ static enum err subscribe_deliver(struct procedure *p)
     return client_deliver(p, procedure_rows(p, partition), &st->received, partition, DELIVER_EVENTS, &p->reply->body);
 }
 
-const struct step subscribe_steps[] = {{"find", client_find_to_consume, false}, {"begin", subscribe_begin, false},
-                                       {"look", subscribe_check, false},        {"got", subscribe_got, false},
-                                       {"deliver", subscribe_deliver, false},   {0}};
+const struct step subscribe_steps[] = {{"find", subscribe_find, false},       {"begin", subscribe_begin, false},
+                                       {"look", subscribe_check, false},      {"got", subscribe_got, false},
+                                       {"deliver", subscribe_deliver, false}, {0}};
 
 /* ---- the client is gone ---- */
 

@@ -1,6 +1,7 @@
 /* The errand of a webhook: takes messages for its group, sends them to its server, and settles them by its answers. One
  * run sends what one receive gives. The topic's home partition runs it. */
 #include "actors/queue/limits.h"
+#include "actors/queue/probes.h"
 #include "actors/queue/webhook.h"
 #include "actors/shared/coalesced.h"
 #include "node/base/json_out.h"
@@ -255,6 +256,9 @@ static enum err send(struct procedure *p)
     struct rows *rows = procedure_rows(p, client_partition(p, this_shard(client)));
     struct topic topic;
     struct delivery delivery;
+    if (rows_are_remote(rows)) {
+        delivery_fetch(rows, p->arena, run->in.topic, &client->received);
+    }
     TRY(topic_find(rows, run->in.topic, &topic));
     enum err err = delivery_find(rows, p->arena, (uint64_t)topic.tid, client->received.gid, client->received.smallest,
                                  client->received.id, &delivery);

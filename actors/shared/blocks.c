@@ -1,6 +1,13 @@
 #include "actors/shared/blocks.h"
 
+#include "actors/hint.h"
+#include "node/base/map.h"
 #include "node/base/walk.h"
+
+enum {
+    BLOCKS_FETCHED = 1000, /* from remote rows at once; further ones are looked up by author */
+    BLOCKS_FILTERED = 60   /* with more, a filter has everybody */
+};
 
 enum err contact_blocks(struct rows *rows, struct id account, struct id other, bool *out)
 {
@@ -23,6 +30,9 @@ enum err blocks_open(struct query_context *ctx, struct blocks *out)
     struct walk walk = walk_of(rows, TABLE_BLOCKED, id_bytes(&out->account));
     enum err err = walk_next(&walk, &rest, &value);
     out->rows = err == OK ? rows : NULL;
+    if (err == OK) {
+        HINT(rows, PROBE_PREFIX, .table = TABLE_BLOCKED, .id = out->account, .limit = BLOCKS_FETCHED);
+    }
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
@@ -30,6 +40,35 @@ enum err blocks_has(const struct blocks *blocks, struct id account, bool *out)
 {
     *out = false;
     return blocks->rows == NULL ? OK : contact_blocks(blocks->rows, blocks->account, account, out);
+}
+
+static uint64_t filter_bit(struct id account)
+{
+    return (uint64_t)1 << map_hash(id_bytes(&account)) % 64;
+}
+
+enum err blocks_filter_load(struct rows *rows, struct id account, uint64_t *out)
+{
+    struct walk walk = walk_of(rows, TABLE_BLOCKED, id_bytes(&account));
+    struct bytes rest, value;
+    *out = 0;
+    for (int i = 0; i < BLOCKS_FILTERED; i++) {
+        struct id other;
+        enum err err = walk_next(&walk, &rest, &value);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        TRY(rest.len == sizeof other.b ? OK : ERR_CORRUPT);
+        memcpy(other.b, rest.ptr, sizeof other.b);
+        *out |= filter_bit(other);
+    }
+    *out = UINT64_MAX;
+    return OK;
+}
+
+bool blocks_filter_has(uint64_t filter, struct id account)
+{
+    return (filter & filter_bit(account)) != 0;
 }
 
 enum err blocks_set(struct command_context *ctx, struct id account, struct id other, bool blocked)

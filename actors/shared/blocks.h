@@ -22,4 +22,10 @@ enum err blocks_open(struct query_context *ctx, struct blocks *out) MUST_USE;
 /* *out: is it to be left out what this account did? */
 enum err blocks_has(const struct blocks *blocks, struct id account, bool *out) MUST_USE;
 
+/* A Bloom filter of the users that an account blocks. A stream keeps it, so that it need not read remote rows for each
+ * message. */
+enum err blocks_filter_load(struct rows *rows, struct id account, uint64_t *out) MUST_USE;
+/* False: the user is not blocked. True: contact_blocks decides. */
+bool blocks_filter_has(uint64_t filter, struct id account);
+
 #endif

@@ -1,5 +1,7 @@
 #include "actors/shared/page.h"
 
+#include <sys/param.h>
+
 #include "node/base/limits.h"
 #include "node/base/text.h"
 
@@ -9,7 +11,7 @@ struct page_source {
     struct bytes prefix;
     struct id at;       /* the newest id not yet taken, */
     struct bytes value; /* and its row's value */
-    bool done;
+    bool done, hinted;
 };
 
 enum err page_open(struct page *page, struct query_context *ctx, int64_t limit, struct bytes cursor)
@@ -66,6 +68,33 @@ void page_add_all(struct page *page, uint8_t table, struct bytes prefix)
     for (unsigned partition = 1; partition <= page->ctx->partitions; partition++) {
         page_add(page, partition, table, prefix);
     }
+}
+
+void page_hint(struct page *page)
+{
+    unsigned share = page->budget == NULL || page->len == 0 ? 0 : 2 * *page->budget / (unsigned)page->len;
+    struct buf prefixes = {0};
+    for (size_t i = 0; i < page->len; i++) {
+        const struct page_source *first = &page->sources[i];
+        struct rows *rows = page->ctx->rows(page->ctx, first->partition);
+        int64_t count = 0;
+        if (first->hinted || !rows_are_remote(rows)) {
+            continue;
+        }
+        prefixes.len = 0;
+        for (size_t j = i; j < page->len; j++) {
+            struct page_source *source = &page->sources[j];
+            if (source->partition == first->partition && source->table == first->table &&
+                source->prefix.len == first->prefix.len) {
+                buf_add_bytes(&prefixes, source->prefix);
+                source->hinted = true;
+                count++;
+            }
+        }
+        HINT(rows, PROBE_PAGE, .table = first->table, .prefixes = buf_bytes(&prefixes), .number = count,
+             .from = page->before, .limit = MAX(page->limit, share));
+    }
+    buf_free(&prefixes);
 }
 
 /* The sources are a heap: none has a newer id than the one at half its place, so the first one has the newest of all.
@@ -132,6 +161,7 @@ enum err page_fill(struct page *page, const struct field *fields,
     unsigned taken = 0, scanned = 0, most = rows_left(page);
     reply->fields = fields;
     struct id id = {{0}};
+    bool incomplete = false;
     if (most > 0) {
         TRY(begin(page));
     }
@@ -148,11 +178,17 @@ enum err page_fill(struct page *page, const struct field *fields,
             reply_item(reply, fields, packed);
             taken++;
         }
-        if (err != OK) {
+        if (err == ERR_NOT_FOUND && rows_are_remote(row.rows)) { /* go on, so that all misses share a round trip */
+            incomplete = true;
+            taken++;
+        } else if (err != OK) {
             return err;
         }
         scanned++;
         TRY(pass(page, id));
+    }
+    if (incomplete) {
+        return ERR_NOT_FOUND;
     }
     if (page->budget != NULL) {
         *page->budget -= scanned;
@@ -169,4 +205,22 @@ bool page_want_all(void *ctx, const struct page_row *row, struct bytes *out_pack
     *out_packed = row->value;
     *out_err = OK;
     return true;
+}
+
+enum err probe_page(const struct probe *probe, const struct hint *hint)
+{
+    struct probe_context context;
+    struct page page = {.ctx = probe_context(&context, probe), .before = hint->from};
+    TRY(hint->number >= 1 && (uint64_t)hint->number <= MAX(hint->prefixes.len, 1) ? OK : ERR_BAD_REQUEST);
+    size_t len = hint->prefixes.len / (size_t)hint->number;
+    TRY(len + sizeof hint->from.b <= LIMIT_KEY_BYTES ? OK : ERR_BAD_REQUEST);
+    for (size_t i = 0; i < (size_t)hint->number; i++) {
+        page_add(&page, probe->partition, (uint8_t)hint->table,
+                 len == 0 ? BYTES_NONE : bytes_of(hint->prefixes.ptr + i * len, len));
+    }
+    TRY(begin(&page));
+    for (int64_t i = 0; i < MIN(hint->limit, LIMIT_SCAN_ROWS) && page.len > 0; i++) {
+        TRY(pass(&page, page.sources[0].at));
+    }
+    return OK;
 }

@@ -4,6 +4,7 @@
 #ifndef BELFRY_ACTORS_PAGE_H
 #define BELFRY_ACTORS_PAGE_H
 
+#include "actors/hint.h"
 #include "actors/kind.h"
 
 struct page_source;
@@ -23,6 +24,10 @@ enum err page_open(struct page *page, struct query_context *ctx, int64_t limit, 
 void page_add(struct page *page, unsigned partition, uint8_t table, struct bytes prefix);
 /* Adds it for every data partition. */
 void page_add_all(struct page *page, uint8_t table, struct bytes prefix);
+/* With remote rows: lets each partition's leader merge its indexes, so that the page's rows come in one round trip and
+ * many indexes cost little more than one row each. Call it after the last page_add. A query needs it only for indexes
+ * that it learns of in another partition. */
+void page_hint(struct page *page);
 
 /* A row of an index. What it points to is good as long as the query. */
 struct page_row {
@@ -37,5 +42,7 @@ enum err page_fill(struct page *page, const struct field *fields,
                    void *ctx, struct reply *reply) MUST_USE;
 /* A `want` that takes every row's value as the record. */
 bool page_want_all(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err);
+
+enum err probe_page(const struct probe *probe, const struct hint *hint);
 
 #endif

@@ -1,5 +1,6 @@
 /* Who may do what where: the one place that says it. */
 #include "actors/auth/auth.h"
+#include "actors/hint.h"
 #include "actors/spaces/record.h"
 #include "node/base/walk.h"
 
@@ -258,12 +259,41 @@ enum err channel_access(struct rows *rows, struct id id, const struct caller *ca
 {
     struct channel channel = {0};
     *out = (struct channel_access){.channel = id};
+    HINT(rows, PROBE_CHANNEL_ACCESS, .id = id, .account = caller->account);
     enum err err = record_load(rows, NULL, TABLE_CHANNEL, id_bytes(&id), channel_fields, &channel);
     if (err == OK) {
         return member_access(rows, &channel, caller, out);
     }
     err = err == ERR_NOT_FOUND ? direct_access(rows, caller, out) : err;
     return err == ERR_NOT_FOUND ? wall_access(rows, caller, out) : err;
+}
+
+enum err probe_channel_access(const struct probe *probe, const struct hint *hint)
+{
+    struct channel_access access;
+    return channel_access(probe->rows, hint->id, &(struct caller){.account = hint->account}, &access);
+}
+
+enum err channel_rights_number(struct rows *rows, struct id id, uint64_t *out)
+{
+    struct channel channel = {.space = id}; /* a conversation is its own space */
+    struct space_state state = {0};
+    struct account owner;
+    HINT(rows, PROBE_RIGHTS_NUMBER, .id = id);
+    enum err err = record_load(rows, NULL, TABLE_CHANNEL, id_bytes(&id), channel_fields, &channel);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    err = record_load(rows, NULL, TABLE_SPACE_STATE, id_bytes(&channel.space), space_state_fields, &state);
+    *out = (uint64_t)state.rights_rose;
+    if (err == ERR_NOT_FOUND) {
+        return account_find(rows, id, &owner); /* a wall */
+    }
+    return err == OK && state.closed ? ERR_NOT_FOUND : err;
+}
+
+enum err probe_rights_number(const struct probe *probe, const struct hint *hint)
+{
+    uint64_t number;
+    return channel_rights_number(probe->rows, hint->id, &number);
 }
 
 enum err space_access(struct rows *rows, struct id space, const struct caller *caller, struct channel_access *out,

@@ -74,6 +74,12 @@ struct channel_access {
  * reads it, its owner writes. ERR_NOT_FOUND: there is none, or the caller may not view it; nobody learns which. */
 enum err channel_access(struct rows *rows, struct id channel, const struct caller *caller,
                         struct channel_access *out) MUST_USE;
+/* The `rights_rose` of a channel, from rows that are the same for all callers. ERR_NOT_FOUND: there is no channel. */
+enum err channel_rights_number(struct rows *rows, struct id channel, uint64_t *out) MUST_USE;
+struct probe; /* actors/hint.h */
+struct hint;
+enum err probe_channel_access(const struct probe *probe, const struct hint *hint);
+enum err probe_rights_number(const struct probe *probe, const struct hint *hint);
 /* All channels of a community that the caller may view, at most LIMIT_SPACE_CHANNELS; folders are left out. Errors:
  * ERR_NOT_FOUND, ERR_FORBIDDEN (it is public, and the caller is no member). */
 enum err space_access(struct rows *rows, struct id space, const struct caller *caller, struct channel_access *out,

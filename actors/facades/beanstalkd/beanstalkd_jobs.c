@@ -1,6 +1,8 @@
 /* Putting and reserving, and what all procedures share. */
 #include "actors/facades/beanstalkd/beanstalkd_procedure.h"
 #include "actors/facades/limits.h"
+#include "actors/hint.h"
+#include "actors/queue/probes.h"
 
 enum { DUE_MS = 500, DUE_LOOK_MS = 10, DUE_LOOKS = 1000 };
 /* beanstalkd's second, and what the clock of the node that leased the job may be ahead of this one's. */
@@ -51,6 +53,7 @@ enum err tube_shard_find(struct query_context *ctx, struct bytes name, unsigned 
     uint32_t gid;
     out->partition = (partition_of_name(name, ctx->partitions) - 1 + shard) % ctx->partitions + 1;
     out->rows = ctx->rows(ctx, out->partition);
+    HINT(out->rows, PROBE_GROUP, .topic = name, .group = bytes_str(tube_group));
     TRY(topic_find(out->rows, name, &out->topic));
     TRY(topic_allows(&out->topic, &caller, USE_CONSUME) ? OK : ERR_NOT_FOUND);
     out->tid = (uint64_t)out->topic.tid;
@@ -106,6 +109,9 @@ enum err tube_deliver(struct procedure *p, unsigned partition, const struct rece
     struct delivery delivery;
     struct queue_message message;
     struct bytes name, row;
+    if (rows_are_remote(rows)) {
+        delivery_fetch(rows, p->arena, in->topic, received);
+    }
     TRY(topic_find(rows, in->topic, &topic));
     TRY(topic_state_find(rows, (uint64_t)topic.tid, &state, &name));
     TRY(delivery_find(rows, p->arena, (uint64_t)topic.tid, received->gid, received->smallest, received->id, &delivery));
@@ -142,6 +148,8 @@ static enum err put_begin(struct procedure *p)
     st->client.item = arena_copy(p->arena, buf_bytes(&item));
     buf_free(&item);
     tube_set_topic(p, tube_text(&tube_input(p)->session->used));
+    struct rows *rows = procedure_rows(p, st->client.home);
+    HINT(rows, PROBE_GROUP, .topic = tube_input(p)->topic);
     return client_find(p);
 }
 

@@ -156,6 +156,7 @@ static enum err fill_public(struct query_context *ctx, unsigned limit, struct by
         TRY(page_open(&page, ctx, limit - taken, cursor));
         page.budget = &budget;
         messages_add_public(&page);
+        page_hint(&page);
         TRY(page_fill(&page, message_fields, want_public, &taken, out));
         if (out->cursor.len == 0 || taken == limit || budget == 0) {
             return OK;
@@ -187,6 +188,7 @@ static enum err posts_query(struct query_context *ctx, const void *raw, struct r
     }
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     messages_add_wall(&page, &in->who);
+    page_hint(&page);
     return page_fill(&page, message_fields, messages_want_post, NULL, reply);
 }
 

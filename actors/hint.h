@@ -1,0 +1,72 @@
+/* Hints: a step, query or stream names the probe that reads what it is about to read (probes.h). For rows that this
+ * node holds, a hint costs one comparison. */
+#ifndef BELFRY_ACTORS_HINT_H
+#define BELFRY_ACTORS_HINT_H
+
+#include "actors/context.h"
+
+/* Numbers are never reused. Each line names the arguments. */
+enum probe_id {
+    PROBE_NONE,
+    PROBE_PREFIX,         /* table, id, limit: the first rows whose keys begin with the id */
+    PROBE_PAGE,           /* table, prefixes, number (how many), from, limit: indexes, merged newest first */
+    PROBE_CHANNEL_ACCESS, /* id, account */
+    PROBE_RIGHTS_NUMBER,  /* id */
+    PROBE_ROLES,          /* id: those of a channel's community */
+    PROBE_CONVERSATION,   /* id: whether the channel is a conversation of two, and their members */
+    PROBE_SCRIPT,         /* account, number (the event): what a message needs of a user and their script */
+    PROBE_WALL,           /* id, input: a page of posts */
+    PROBE_NEWS,           /* id, from: the partition's log, with the messages of one channel */
+    PROBE_LOG_END,        /* from (optional): what a stream needs to begin there */
+    PROBE_EVENTS,         /* account, number (the cursor), limit (bytes) */
+    PROBE_GROUP,          /* topic, group (optional), number (a consumer, optional): their counters */
+    PROBE_DELIVERY,       /* topic, gid, smallest, number (the delivery): with its messages */
+    PROBE_GROUP_STATS,    /* topic, group (else all of them) */
+    PROBE_BROWSE,         /* topic, group (for its dead letters), number (from), limit */
+    PROBE_SPACE_EXPORT    /* id, input (the cursor) */
+};
+
+/* The arguments of all probes. Zero means absent. */
+struct hint {
+    struct fieldset set;
+    struct id id, account, from;
+    struct bytes topic, group, prefixes, input;
+    int64_t table, number, limit, gid, smallest;
+};
+
+/* What a probe reads: one partition, on its leader. */
+struct probe {
+    struct rows *rows;
+    struct arena *arena;
+    unsigned partition, partitions;
+    int64_t now_ms;
+    struct bytes args;
+};
+
+/* As rows_hint and rows_prefetch (node/base/rows.h), with designated initialisers of struct hint. */
+#define HINT(rows, probe, ...) HINT_IF_REMOTE(rows, probe, false, __VA_ARGS__)
+#define PREFETCH(rows, probe, ...) HINT_IF_REMOTE(rows, probe, true, __VA_ARGS__)
+#define HINT_IF_REMOTE(rows, probe, forces, ...)                         \
+    do {                                                                 \
+        if (UNLIKELY(rows_are_remote(rows))) {                           \
+            hint_give(rows, probe, forces, &(struct hint){__VA_ARGS__}); \
+        }                                                                \
+    } while (0)
+void hint_give(struct rows *rows, enum probe_id probe, bool forces, struct hint *hint);
+/* Strings point into packed. Errors: ERR_CORRUPT. */
+enum err hint_unpack(struct bytes packed, struct hint *out) MUST_USE;
+
+/* Lets a probe call the code of queries. The caller is anonymous, and the other partitions look empty. */
+struct probe_context {
+    struct query_context ctx;
+    const struct probe *probe;
+    struct rows empty;
+};
+struct query_context *probe_context(struct probe_context *out, const struct probe *probe);
+
+/* Whether another node holds any data partition. The query must be allowed to read all of them. */
+bool query_has_remote_rows(struct query_context *ctx);
+
+enum err probe_prefix(const struct probe *probe, const struct hint *hint);
+
+#endif
