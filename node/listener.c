@@ -9,29 +9,34 @@
 #include "node/core/sealed.h"
 #include "node/core/upgrade.h"
 #include "node/data/rejoin.h"
+#include "node/exec/remote_watch.h"
 #include "node/exec/wait.h"
 #include "node/exec/watch.h"
 #include "node/membership/members.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
 
-static void take_notice(struct node *node, const struct notice *notice)
+static void take_notice(struct partition *partition, const struct notice *notice)
 {
+    struct node *node = partition->node;
     switch ((enum notice_topic)notice->topic) {
     case NOTICE_REVOKED: revocations_add(node->revocations, notice->payload, stamp_now(node).now_ms); return;
     case NOTICE_KEYS: CHECK(sealed_add_key(node, notice->payload) == OK); return;
     case NOTICE_DATES: clocks_notice(node, notice->payload); return;
     case NOTICE_MEMBERS: upgrade_notice(node, notice->payload); return;
-    case NOTICE_TOUCHED: watch_notice(node, notice->payload); return;
+    case NOTICE_TOUCHED:
+        watch_notice(node, notice->payload);
+        remote_watch_notice(node, partition->number, notice->payload);
+        return;
     case NOTICE_NONE: return;
     }
 }
 
-static void carried_out(struct node *node, const struct outcome *outcome)
+static void carried_out(struct partition *partition, const struct outcome *outcome)
 {
-    metrics_command(node->metrics, outcome->kind, outcome->op, outcome->err);
+    metrics_command(partition->node->metrics, outcome->kind, outcome->op, outcome->err);
     for (size_t i = 0; i < outcome->notices_len; i++) {
-        take_notice(node, &outcome->notices[i]);
+        take_notice(partition, &outcome->notices[i]);
     }
 }
 
@@ -61,7 +66,13 @@ static bool brings(struct partition *partition, struct id id, bool busy)
     return waits_foretell(partition->home, id, partition->number, busy);
 }
 
-const struct partition_listener node_listener = {carried_out, watch_shown, replaced, brings, damaged};
+static void shown(struct node *node)
+{
+    watch_shown(node);
+    remote_watch_shown(node);
+}
+
+const struct partition_listener node_listener = {carried_out, shown, replaced, brings, damaged};
 
 void listener_shown(void *ctx, struct state *state, bool committed)
 {
@@ -74,7 +85,7 @@ void listener_shown(void *ctx, struct state *state, bool committed)
     if (committed) {
         atomic_store_explicit(&node->state_full, state_is_full(state), memory_order_relaxed);
     }
-    watch_shown(node);
+    shown(node);
     atomic_thread_fence(memory_order_seq_cst); /* a read that waits does these steps in the other order */
     for (unsigned w = 0; w < node->workers_len; w++) {
         if (atomic_load(&node->workers[w].reads_wait)) {

@@ -4,6 +4,10 @@
 #include <sodium.h>
 
 #include "cluster/wire.h"
+#include "node/exec/fetch.h"
+#include "node/exec/remote_watch.h"
+#include "node/exec/view.h"
+#include "node/exec/watch.h"
 #include "node/logs/history.h"
 #include "node/membership/statuses.h"
 #include "node/modules.h"
@@ -54,6 +58,7 @@ extern const struct field *const peer_table_about,
                                                                                                             peer_table_status;
 extern const struct field *const peer_table_pause, *const peer_table_runs;
 extern const struct field *const peer_table_leaders;
+extern const struct field *const peer_table_query, *const peer_table_query_reply;
 
 /* ---- lines of the description ---- */
 
@@ -326,6 +331,35 @@ static void describe_call_ask(struct buf *out)
     ADD_CONSTANT(out, CALL_ANSWER);
 }
 
+static void describe_fetch(struct buf *out)
+{
+    struct buf questions = {0};
+    add_table(out, "query", peer_table_query);
+    for (unsigned type = QUESTION_GET; type <= QUESTION_QUERY; type++) {
+        question_add(&questions, &(struct question){(uint8_t)type, 20, 2, BYTES_LIT("key")});
+    }
+    add_example(out, "questions", &questions);
+    ADD_CONSTANT(out, QUESTION_SEEK_GE);
+    ADD_CONSTANT(out, QUESTION_SEEK_LT);
+    ADD_CONSTANT(out, QUESTION_PROBE);
+}
+
+static void describe_fetched(struct buf *out)
+{
+    struct buf records = {0};
+    add_table(out, "query reply", peer_table_query_reply);
+    view_record_add(&records, VIEW_ROW, BYTES_LIT("\24key\0"), BYTES_LIT("value"));
+    view_record_add(&records, VIEW_RANGE, BYTES_LIT("\24a"), BYTES_LIT("\25"));
+    add_example(out, "records", &records);
+}
+
+static void describe_subscribe(struct buf *out)
+{
+    static struct node node = {.cluster_id = {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}}};
+    ADD_CONSTANT(out, WATCH_SLOTS);
+    buf_printf(out, "  hash of an id: %08x\n", watch_hash(&node, BYTES_LIT("0123456789abcdef")));
+}
+
 static void describe_empty(struct buf *out)
 {
     buf_add_lit(out, "  no body\n");
@@ -398,6 +432,10 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_PAUSE, peer_table_pause, NULL),
         ENTRY(PEER_RUNS, peer_table_runs, NULL),
         ENTRY(PEER_LEADERS, peer_table_leaders, NULL),
+        ENTRY(PEER_FETCH, fetch_request_fields, describe_fetch),
+        ENTRY(PEER_FETCHED, fetch_response_fields, describe_fetched),
+        ENTRY(PEER_SUBSCRIBE, subscribe_body_fields, describe_subscribe),
+        ENTRY(PEER_TOUCHED, touched_body_fields, NULL),
     };
     for (const struct entry *entry = entries; entry < entries + ARRAY_LEN(entries); entry++) {
         if (bytes_is(name, entry->name)) {

@@ -4,6 +4,8 @@
 #include "node/admin/readiness.h"
 #include "node/exec/alarms.h"
 #include "node/exec/errands.h"
+#include "node/exec/fetch.h"
+#include "node/exec/remote_watch.h"
 #include "node/exec/watch.h"
 #include "node/membership/group_leader.h"
 #include "node/membership/members.h"
@@ -41,7 +43,11 @@ static void tick(struct timer *timer)
     alarms_tick(worker);
     worker->beat = beat;
     forward_tick(worker);
+    fetches_tick(worker);
     watches_tick(worker);
+    if (worker->worker.index == 0) {
+        remote_watch_tick(worker);
+    }
     worker_timer(&worker->worker, &worker->tick, TICK_MS);
 }
 

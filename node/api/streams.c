@@ -3,14 +3,18 @@
 #include <stdlib.h>
 
 #include "node/api/stream_hub.h"
+#include "node/api/stream_views.h"
 #include "node/base/event_list.h"
 #include "node/base/json_out.h"
 #include "node/base/memo.h"
 #include "node/core/damage.h"
 #include "node/core/revocations.h"
+#include "node/core/snapshot.h"
 #include "node/exec/call.h"
+#include "node/exec/fetch.h"
 #include "node/exec/query.h"
 #include "node/partition/partition.h"
+#include "node/peers/peer_net.h"
 #include "node/time/stamp.h"
 
 enum { CHECK_MS = 500, TURN_NS = 500 * 1000 /* for all streams in a turn, so commands never wait longer */ };
@@ -27,7 +31,10 @@ struct streams {
     struct timer check; /* set while there are streams */
     struct arena arena; /* for a single read */
     struct buf out;
-    struct memo memo; /* of the snapshot */
+    struct memo memo; /* of the snapshot, and of the views with this stamp */
+    uint64_t memo_stamp;
+    struct stream_views views;
+    struct buf place; /* of the source that reads, as it was before */
     bool draining;
     unsigned len;
     unsigned looks;             /* that look_again may still do in this check */
@@ -59,7 +66,9 @@ struct stream_source {
     uint64_t cursor;  /* behind the last event that was written; with steps: a number that names the stream */
     struct buf place; /* the operation's own (struct stream_memory) */
     uint64_t woken;   /* the same */
-    int64_t asked_ms; /* with op->every_ms: the last time */
+    struct view_reader reader;
+    uint64_t woken_later; /* since it took its views, which may not show why */
+    int64_t asked_ms;     /* with op->every_ms: the last time */
     struct source_steps *steps;
     bool calling, again; /* again: a commit touched an id while the steps ran */
     size_t watches_len;
@@ -118,10 +127,16 @@ static void on_woken(struct watch *watch)
 {
     struct stream_source *source = container_of(watch - watch->number, struct stream_source, watches);
     source->woken |= 1ULL << watch->number % 64;
+    source->woken_later |= 1ULL << watch->number % 64;
     source->again = source->calling;
     if (!source->calling) {
         wake(source);
     }
+}
+
+static void on_rows(struct view_reader *reader)
+{
+    wake(container_of(reader, struct stream_source, reader));
 }
 
 static void set_count(struct streams *streams, int by)
@@ -204,6 +219,8 @@ struct stream_source *stream_add(struct stream *stream, const struct kind *kind,
     source->cursor = cursor;
     source->watches_len = watches;
     source->woken = UINT64_MAX;
+    source->reader.retry = on_rows;
+    stream_views_renew(&stream->worker->streams->views); /* they are older than its watches */
     keep_input(op, in, &source->in);
     if (op->steps != NULL) {
         source->cursor = random_u64(&stream->worker->worker.random) >> 1 | 1;
@@ -284,6 +301,7 @@ static void source_free(struct stream_source *source, bool gone)
         watch_remove(source->stream->worker, &source->watches[n]);
     }
     steps_free(source->steps, source->calling);
+    stream_views_leave(&source->reader);
     list_remove(&source->news);
     source->stream->casual -= is_casual(source);
     if (gone && source->op->left != 0) {
@@ -377,24 +395,59 @@ static void fail(struct stream_source *source, enum err err)
     stream->failed(stream, source->tag, reason);
 }
 
+/* Reads into streams->out. If a remote row is missing, the source stays as it was, and source->reader waits. */
+static enum err read_events(struct stream_source *source, struct stream_memory *memory, size_t room)
+{
+    struct node_worker *worker = source->stream->worker;
+    struct streams *streams = worker->streams;
+    struct caller caller = caller_of(source->stream);
+    uint64_t cursor = source->cursor, stamp = 0;
+    TRY(snapshot_renew(worker));
+    if (source->reader.generation == NULL) {
+        source->woken_later = 0;
+    }
+    if (source->reader.generation != NULL || fetches_are_possible(worker)) {
+        stamp = stream_views_begin(worker, &streams->views, &source->reader);
+        streams->place.len = 0;
+        buf_add_bytes(&streams->place, buf_bytes(&source->place));
+    }
+    if (stamp != streams->memo_stamp) {
+        streams->memo_stamp = stamp;
+        memo_clear(&streams->memo);
+    }
+    enum err err = query_stream(worker, source->op, &caller, source->in.value, &streams->arena, &source->cursor, memory,
+                                (struct remote_rows){stream_views_rows, &source->reader}, room, &streams->out);
+    if (stamp == 0 || !stream_views_end(&source->reader)) {
+        return err;
+    }
+    source->cursor = cursor;
+    source->place.len = streams->out.len = 0;
+    buf_add_bytes(&source->place, buf_bytes(&streams->place));
+    memo_clear(&streams->memo);
+    return OK;
+}
+
 /* Writes new events, as many as may wait for the client. */
 static enum err read_on(struct stream_source *source)
 {
     struct stream *stream = source->stream;
     struct streams *streams = stream->worker->streams;
-    struct caller caller = caller_of(stream);
     size_t room = LIMIT_STREAM_BYTES - conn_pending(stream->conn);
+    if (source->reader.waits) {
+        return OK;
+    }
     streams->out.len = 0;
     struct stream_memory memory = {.place = &source->place, .memo = &streams->memo, .woken = source->woken};
-    enum err err = query_stream(stream->worker, source->op, &caller, source->in.value, &streams->arena, &source->cursor,
-                                &memory, room, &streams->out);
+    enum err err = read_events(source, &memory, room);
     if (err == OK && streams->out.len > 0) {
         write_events(source, buf_bytes(&streams->out));
     }
-    if (streams->out.len >= room || memory.more) {
-        has_news(source);
-    } else {
-        source->woken = 0;
+    if (!source->reader.waits) {
+        bool has_more = streams->out.len >= room || memory.more;
+        source->woken = has_more ? source->woken : source->woken_later;
+        if (has_more || source->woken != 0) {
+            has_news(source);
+        }
     }
     arena_reset(&streams->arena);
     if (streams->out.cap > 2 * LIMIT_STREAM_BYTES) {
@@ -572,6 +625,9 @@ void streams_turn_end(struct node_worker *worker)
 {
     run_ready(worker);
     run_casual(worker);
+    if (stream_views_flush(&worker->streams->views)) {
+        peer_net_flush(worker->peers);
+    }
 }
 
 static void note_taken(struct stream *stream, int64_t now_ms)
@@ -699,6 +755,9 @@ void streams_free(struct streams *streams)
     if (streams != NULL) {
         CHECK(streams->len == 0);
         arena_close(&streams->arena);
+        stream_views_renew(&streams->views);
+        (void)stream_views_flush(&streams->views);
+        buf_free(&streams->place);
         buf_free(&streams->out);
         memo_close(&streams->memo);
         free(streams);

@@ -11,6 +11,8 @@
 #include "node/api/streams.h"
 #include "node/core/damage.h"
 #include "node/core/revocations.h"
+#include "node/exec/fetch.h"
+#include "node/partition/partition.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
 
@@ -30,6 +32,7 @@ struct channel {
 static struct {
     struct node node;
     struct node_worker worker;
+    struct partition system;
     struct turn_hook hook;
     struct channel channels[CHANNELS];
     int64_t now_ns;
@@ -213,12 +216,14 @@ static int begin(void **state)
     node->workers_len = 1;
     node->damage = damage_new(1);
     node->revocations = revocations_new();
-    modules_create(node, (struct module *[]){&clocks_module, &stream_hub_module, &watch_module, NULL});
+    modules_create(node, (struct module *[]){&clocks_module, &stream_hub_module, &watch_module, &fetch_module, NULL});
+    node->partitions = &fixture.system;
     worker_init(&worker->worker, 0, node->clock, NULL);
     worker->node = node;
     worker->commit_notices_said_ms = INT64_MAX / 2; /* there are no other nodes that need notices */
     worker->watches = watches_new();
     worker->streams = streams_new(worker);
+    modules_worker_create(worker);
     for (unsigned i = 0; i < CHANNELS; i++) {
         fixture.channels[i] = (struct channel){.id = id_make(1, 0, i + 1)};
     }
@@ -240,6 +245,7 @@ static int end(void **state)
     (void)uv_run(&worker->worker.loop, UV_RUN_DEFAULT);
     worker_close(&worker->worker);
     streams_free(worker->streams);
+    modules_worker_destroy(worker);
     watches_free(worker->watches);
     modules_destroy(&fixture.node);
     revocations_free(fixture.node.revocations);

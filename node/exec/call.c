@@ -10,6 +10,9 @@
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/exec/audit.h"
+#include "node/exec/call_remote.h"
+#include "node/exec/fetch.h"
+#include "node/exec/fetch_server.h"
 #include "node/exec/long_queries.h"
 #include "node/exec/query.h"
 #include "node/exec/watch.h"
@@ -22,6 +25,25 @@ static void run_query(struct call *call);
 
 /* ---- the end ---- */
 
+void call_abandon_long_query(struct call *call)
+{
+    if (call->long_query != NULL) {
+        long_query_abandon(call->long_query);
+        call->long_query = NULL;
+    }
+}
+
+void call_abandon_jobs(struct call *call)
+{
+    for (size_t i = 0; i < CALL_JOBS; i++) {
+        struct call_job held = call->jobs[i];
+        call->jobs[i] = (struct call_job){0};
+        if (held.abandon != NULL) {
+            held.abandon(held.job);
+        }
+    }
+}
+
 static void detach(struct call *call)
 {
     call->under_way = false;
@@ -31,17 +53,8 @@ static void detach(struct call *call)
         call->submission->data = NULL; /* so its answer is dropped */
         call->submission = NULL;
     }
-    if (call->long_query != NULL) {
-        long_query_abandon(call->long_query);
-        call->long_query = NULL;
-    }
-    for (size_t i = 0; i < CALL_JOBS; i++) {
-        struct call_job held = call->jobs[i];
-        call->jobs[i] = (struct call_job){0};
-        if (held.abandon != NULL) {
-            held.abandon(held.job);
-        }
-    }
+    call_abandon_long_query(call);
+    call_abandon_jobs(call);
     if (call->inner != NULL) {
         call_abandon(call->inner);
         call->inner = NULL;
@@ -54,18 +67,21 @@ static void detach(struct call *call)
     reply_close(&call->procedure.answer);
 }
 
-static void finish(struct call *call, enum err err)
+void call_finish(struct call *call, enum err err)
 {
     CHECK(call->under_way);
     detach(call);
     call->err = err == ERR_CORRUPT && damage_any(call->worker->node->damage) ? ERR_QUARANTINED : err;
+    struct call_remote *remote = call_remote_detach(call);
     call->done(call);
+    call_remote_free(remote);
 }
 
 void call_abandon(struct call *call)
 {
     if (call->under_way) {
         detach(call);
+        call_remote_free(call_remote_detach(call));
         reply_close(&call->reply);
     }
 }
@@ -73,7 +89,7 @@ void call_abandon(struct call *call)
 static void on_deadline(struct timer *timer)
 {
     struct call *call = container_of(timer, struct call, deadline);
-    finish(call, call->reading ? ERR_NO_QUORUM : ERR_TIMEOUT);
+    call_finish(call, call->reading ? ERR_NO_QUORUM : ERR_TIMEOUT);
 }
 
 static void set_deadline(struct call *call, int64_t ms)
@@ -87,7 +103,9 @@ static void set_deadline(struct call *call, int64_t ms)
 static bool begin_read(struct call *call)
 {
     bool as_it_is = call->local && call->read.index == 0;
+    call->read.skips = false;
     if (as_it_is || read_begin(&call->read, call->worker, call->arena)) {
+        call_remote_after_read(call);
         return true;
     }
     call->reading = true;
@@ -100,7 +118,17 @@ static bool begin_read(struct call *call)
     call->reading = false; /* it became fresh meanwhile, and nothing would wake it again */
     list_remove(&call->waiting);
     timers_clear(&call->worker->worker.timers, &call->deadline);
+    call_remote_after_read(call);
     return true;
+}
+
+void call_continue(struct call *call)
+{
+    if (call->op->steps != NULL) {
+        run_procedure(call);
+    } else {
+        run_query(call);
+    }
 }
 
 void call_run_readers(struct node_worker *worker)
@@ -118,13 +146,10 @@ void call_run_readers(struct node_worker *worker)
         }
         call->reading = false;
         timers_clear(&worker->worker.timers, &call->deadline);
-        if (call->op->steps != NULL) {
-            run_procedure(call);
-        } else {
-            run_query(call);
-        }
+        call_remote_after_read(call);
+        call_continue(call);
     }
-    if (list_empty(&worker->read_waiters)) {
+    if (!fetch_server_run(worker) && list_empty(&worker->read_waiters)) {
         atomic_store(&worker->reads_wait, false);
     }
 }
@@ -142,13 +167,14 @@ static void long_query_done(void *data, enum err err, struct reply reply)
         call->procedure.err = err;
         run_procedure(call);
     } else {
-        finish(call, err);
+        call_finish(call, err);
     }
 }
 
 /* Gives the query to a reader thread. Returns false if too many wait for one. */
-static bool start_long_query(struct call *call, const struct op *op, const struct caller *caller, const void *in)
+static bool start_long_query(struct call *call, const struct op *op, const void *in, struct views *views)
 {
+    const struct caller *caller = call->op->steps != NULL ? &call->procedure.caller : &call->caller;
     struct node_worker *worker = call->worker;
     struct stamp now = stamp_now(worker->node);
     struct long_ask ask = {.worker = &worker->worker,
@@ -161,33 +187,52 @@ static bool start_long_query(struct call *call, const struct op *op, const struc
                            .last = call->read.last,
                            .in = in,
                            .done = long_query_done,
-                           .data = call};
+                           .data = call,
+                           .views = views,
+                           .missed = call_long_query_missed};
     call->long_query = long_query_start(long_queries_of(worker->node), &ask);
     return call->long_query != NULL;
+}
+
+void call_repeat_long_query(struct call *call, const struct op *op, const void *in, struct views *views)
+{
+    if (start_long_query(call, op, in, views)) {
+        set_deadline(call, LIMIT_LONG_QUERY_MS);
+    } else {
+        call_finish(call, ERR_OVERLOADED);
+    }
 }
 
 static void service_query(struct procedure *procedure, const struct op *op, const void *in)
 {
     struct call *call = call_of(procedure);
     CHECK(call->long_query == NULL && op->type == OP_QUERY && (op->flags & OP_LONG) != 0);
-    call->refused = start_long_query(call, op, &procedure->caller, in) ? OK : ERR_OVERLOADED;
+    call->refused = start_long_query(call, op, in, call_long_views(call, op)) ? OK : ERR_OVERLOADED;
 }
 
 static void run_query(struct call *call)
 {
     if ((call->op->flags & OP_LONG) != 0) {
-        if (start_long_query(call, call->op, &call->caller, call->in)) {
-            set_deadline(call, LIMIT_LONG_QUERY_MS);
-        } else {
-            finish(call, ERR_OVERLOADED);
-        }
+        call_repeat_long_query(call, call->op, call->in, call_long_views(call, call->op));
         return;
     }
     const struct read *read = &call->read;
-    finish(call, call->op->type == OP_QUERY ? query_run(call->worker, call->op, &call->caller, call->in, call->arena,
-                                                        read->first, read->last, &call->reply)
-                                            : query_stream_first(call->worker, call->op, &call->caller, call->in,
-                                                                 call->arena, &call->cursor, &call->reply));
+    struct remote_rows remote = {call_remote_rows, call};
+    call_query_begin(call);
+    enum err err = call->op->type == OP_QUERY ? query_run(call->worker, call->op, &call->caller, call->in, call->arena,
+                                                          read->first, read->last, remote, &call->reply)
+                                              : query_stream_first(call->worker, call->op, &call->caller, call->in,
+                                                                   call->arena, &call->cursor, remote, &call->reply);
+    if (!call_query_end(call)) {
+        call_finish(call, err);
+    }
+}
+
+void call_start_query_here(struct call *call)
+{
+    if (begin_read(call)) {
+        run_query(call);
+    }
 }
 
 /* If the node has damage: the reason why this read is refused, or OK. */
@@ -219,21 +264,30 @@ static void start_query(struct call *call)
     }
     err = err == OK ? refusal(call) : err;
     if (err != OK) {
-        finish(call, err);
-    } else if (begin_read(call)) {
-        run_query(call);
+        call_finish(call, err);
+    } else if (!call_query_travels(call)) {
+        call_start_query_here(call);
     }
 }
 
 /* ---- commands ---- */
 
+static void count_round_trip(const struct call *call, uint64_t by)
+{
+    if (by != 0 && by != call->worker->node->replica) {
+        fetches_count_round_trip(call->worker->node);
+    }
+}
+
 static void command_done(struct submission *submission)
 {
     struct call *call = submission->data;
+    views_note_change(submission->partition->node, submission->partition->number);
     if (call == NULL) {
         submission_free(submission);
         return;
     }
+    count_round_trip(call, submission->by);
     call->submission = NULL;
     call->by = call->hashed ? call->by : submission->by;
     timers_clear(&call->worker->worker.timers, &call->deadline);
@@ -282,7 +336,7 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
                               .session = caller->session,
                               .role = (int64_t)caller->role};
     CHECK(call->submission == NULL);
-    if (!is_known(call, kind_op(kind_find(kind), op), in) || !call_is_met(call)) {
+    if (call_has_missed(call) || !is_known(call, kind_op(kind_find(kind), op), in) || !call_is_met(call)) {
         return;
     }
     if (as != AS_PART) {
@@ -319,6 +373,7 @@ static void coalesced_done(struct coalesced_ask *coalesced, enum err err, struct
                            uint64_t by)
 {
     struct call *call = container_of(coalesced, struct call, coalesced);
+    count_round_trip(call, by);
     call->coalescing = false;
     call->by = call->hashed ? call->by : by;
     timers_clear(&call->worker->worker.timers, &call->deadline);
@@ -335,6 +390,10 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8
     struct call *call = call_of(procedure);
     const struct op *op = kind_op(kind_find(kind_id), op_tag);
     struct coalescer_key key = {address.partition, kind_id, op_tag, address.key};
+    if (call_has_missed(call)) {
+        return;
+    }
+    call->coalesced_partition = address.partition;
     CHECK(op != NULL && op->type == OP_COMMAND && op->in == coalesced_fields && !call->coalescing &&
           address.partition < call->worker->node->partitions_len);
     call->coalesced =
@@ -354,7 +413,11 @@ static void service_report_wake(struct procedure *procedure, struct id id, bool 
 
 static void service_watch(struct procedure *procedure, struct id id)
 {
-    wait_watch(&call_of(procedure)->wait, id, procedure->arena);
+    struct call *call = call_of(procedure);
+    if (!call_step_is_repeated(call) || !wait_watch_again(&call->wait, id)) {
+        wait_watch(&call->wait, id, procedure->arena);
+        call_remote_forget(call, 1, procedure->partitions); /* older rows may lack what the watch has not heard of */
+    }
 }
 
 static void service_stand_in_line(struct procedure *procedure, struct bytes line)
@@ -392,7 +455,7 @@ static bool begin_wait(struct call *call)
     bool again = call->procedure.draining;
     note_wait(call);
     if (call->procedure.draining && again) {
-        finish(call, ERR_SHUTTING_DOWN);
+        call_finish(call, ERR_SHUTTING_DOWN);
         return true;
     }
     if (call->procedure.draining || call->procedure.woken || call->wait_ms <= 0) {
@@ -424,11 +487,21 @@ void call_finish_early(struct call *call)
 
 /* ---- modules ---- */
 
+/* For what cannot be undone. */
+static bool may_act(struct call *call)
+{
+    bool may = !call_has_missed(call);
+    call->has_acted = call->has_acted || may;
+    return may;
+}
+
 static void service_ask(struct procedure *procedure, uint32_t service, void *request)
 {
     const struct module_service *found = modules_find_service(service);
     CHECK(found != NULL);
-    found->serve(call_of(procedure), request);
+    if (found->pure || may_act(call_of(procedure))) {
+        found->serve(call_of(procedure), request);
+    }
 }
 
 static size_t job_index(const struct call *call, void (*abandon)(void *job))
@@ -488,13 +561,18 @@ void call_resume(struct call *call, enum err err)
 
 static struct rows *service_rows(struct procedure *procedure, unsigned partition)
 {
-    return snapshot_rows(call_of(procedure)->worker, partition);
+    struct call *call = call_of(procedure);
+    struct rows *remote = call->may_miss ? call_remote_rows(call, partition) : NULL;
+    return remote != NULL ? remote : snapshot_rows(call->worker, partition);
 }
 
 static void service_applied(struct procedure *procedure, unsigned partition, uint64_t index)
 {
     struct call *call = call_of(procedure);
     bool all = partition == PROCEDURE_ALL_PARTITIONS;
+    if (call_has_missed(call)) {
+        return;
+    }
     CHECK(all || partition < call->worker->node->partitions_len);
     call->read.first = all ? 1 : partition;
     call->read.last = all ? call->worker->node->data_partitions : partition;
@@ -514,9 +592,11 @@ static void service_random(struct procedure *procedure, void *to, size_t len)
 
 static void service_audit(struct procedure *procedure, const char *action, struct bytes user, struct bytes detail)
 {
-    const struct call *call = call_of(procedure);
+    struct call *call = call_of(procedure);
     struct audit_source by = {call->caller.account, call->remote, call->request_text};
-    audit_write(call->worker->node->log, &by, action, user, detail);
+    if (may_act(call)) {
+        audit_write(call->worker->node->log, &by, action, user, detail);
+    }
 }
 
 static struct bytes service_traceparent(const struct call *call)
@@ -531,7 +611,9 @@ static struct bytes service_traceparent(const struct call *call)
 
 static void service_delivered(struct procedure *procedure, int64_t waited_ms)
 {
-    metrics_took(call_of(procedure)->worker->node->metrics, TIME_DELIVERY, waited_ms * 1000000);
+    if (may_act(call_of(procedure))) {
+        metrics_took(call_of(procedure)->worker->node->metrics, TIME_DELIVERY, waited_ms * 1000000);
+    }
 }
 
 static void inner_done(struct call *inner)
@@ -569,6 +651,7 @@ static void service_operate(struct procedure *procedure, const struct kind *kind
     inner->trace = call->trace;
     inner->tracestate = call->tracestate;
     inner->local = call->local;
+    inner->uncached = call->uncached || call->has_barrier;
     inner->facade = call->facade;
     inner->claims = call->claims;
     inner->outer = procedure;
@@ -598,11 +681,14 @@ static const struct procedure_services services = {.rows = service_rows,
 static bool begins_waiting(struct call *call)
 {
     if (call->submission != NULL) {
+        unsigned partition = call->submission->partition->number;
+        call_remote_forget(call, partition, partition);
         set_deadline(call, LIMIT_COMMIT_MS);
         forward_submit(call->submission);
         return true;
     }
     if (call->awaits) {
+        call_remote_forget(call, 1, 0);
         if (call->await_ms > 0) {
             set_deadline(call, call->await_ms);
         }
@@ -613,22 +699,25 @@ static bool begins_waiting(struct call *call)
         return true;
     }
     if (call->inner != NULL) {
+        call_remote_forget(call, 1, call->procedure.partitions);
         call_start(call->inner); /* this call may have ended when it returns */
         return true;
     }
     if (call->coalescing) {
+        call_remote_forget(call, call->coalesced_partition, call->coalesced_partition);
         set_deadline(call, LIMIT_COMMIT_MS);
         return true;
     }
     if (call->waits_next) {
         call->waits_next = false;
+        call_remote_forget(call, 1, call->procedure.partitions);
         return begin_wait(call);
     }
     if (call->reading) {
         call->reading = false;
         enum err refused = refusal(call);
         if (refused != OK) {
-            finish(call, refused);
+            call_finish(call, refused);
             return true;
         }
         return !begin_read(call);
@@ -642,23 +731,28 @@ static void run_procedure(struct call *call)
     for (;;) {
         const struct step *step = &procedure->steps[procedure->next];
         if (step->name == NULL || procedure->done) {
-            finish(call, procedure->err);
+            call_finish(call, procedure->err);
             return;
         }
         if (procedure->err != OK && !step->catches) {
-            finish(call, procedure->err);
+            call_finish(call, procedure->err);
             return;
         }
-        procedure->next++;
+        struct step_copy copy;
         enum err err = snapshot_renew(call->worker);
+        bool copied = err == OK && call_step_begin(call, &copy);
+        procedure->next++;
         if (err == OK) {
             struct stamp now = stamp_now(call->worker->node);
             procedure->now_ms = now.now_ms;
             procedure->wall_ms = now.wall_ms;
             err = step->run(procedure);
         }
+        if (copied && call_step_end(call, &copy)) {
+            return;
+        }
         if (err != OK) {
-            finish(call, err);
+            call_finish(call, err);
             return;
         }
         procedure->err = call->refused;
@@ -678,17 +772,19 @@ void call_start(struct call *call)
         call->sent = (struct preconditions){0};
     }
     call->under_way = true;
-    call->awaits = false;
+    call->awaits = call->has_barrier = false;
+    call->uncached = call->uncached || call->op->type == OP_STREAM; /* a touch of its watches brings it here */
+    call->remote_reads = NULL;
     call->deadline.fire = on_deadline;
     list_init(&call->waiting);
     call->wait.worker = call->worker;
     call->wait.over = wait_over;
     if (precedence_why(node) != NULL) {
-        finish(call, ERR_OTHER_CLUSTER);
+        call_finish(call, ERR_OTHER_CLUSTER);
         return;
     }
     if (!is_known(call, call->op, call->in)) {
-        finish(call, call->refused);
+        call_finish(call, call->refused);
         return;
     }
     if (call->op->steps == NULL) {
@@ -696,14 +792,16 @@ void call_start(struct call *call)
         return;
     }
     if (damage_any(node->damage) && (node->state == NULL || !call->local)) {
-        finish(call, call->op->method == METHOD_GET ? ERR_QUARANTINED : ERR_READ_ONLY);
+        call_finish(call, call->op->method == METHOD_GET ? ERR_QUARANTINED : ERR_READ_ONLY);
         return;
     }
+    call->state = arena_zalloc(call->arena, call->op->state_size + 1);
+    call->state_copy = NULL;
     call->procedure = (struct procedure){.arena = call->arena,
                                          .caller = call->caller,
                                          .partitions = node->data_partitions,
                                          .in = call->in,
-                                         .state = arena_zalloc(call->arena, call->op->state_size + 1),
+                                         .state = call->state,
                                          .remote = call->remote,
                                          .page = call->page,
                                          .conditional = preconditions_any(&call->sent),

@@ -10,6 +10,7 @@
 #include "node/exec/wait.h"
 #include "node/http/etag.h"
 
+struct call_remote;
 struct long_query;
 
 /* Work that a module does for a call. */
@@ -36,6 +37,7 @@ struct call {
     struct bytes tracestate;          /* goes with it */
     struct preconditions sent;        /* conditions of a change; the owner itself checks those of a read */
     bool local;                       /* read this replica as it is, without asking whether it is up to date */
+    bool stays;                       /* a query that another node has sent here: it travels no further */
     struct bytes idem_key, idem_body; /* digests; empty: no Idempotency-Key */
     void (*done)(struct call *call);
     /* The result. */
@@ -60,6 +62,7 @@ struct call {
     bool waits_next; /* the step asked for a wait */
     bool left;       /* the client has closed its side; the owner may set this before */
     struct coalesced_ask coalesced;
+    unsigned coalesced_partition;
     bool coalescing;
     struct submission *submission;
     struct call_job jobs[CALL_JOBS];
@@ -71,6 +74,13 @@ struct call {
     bool hashed;                   /* `by` is the node that computed the hash */
     bool unmet;                    /* `sent` is not met, so the call may change nothing */
     enum err refused;              /* why the step cannot have what it asked for */
+    /* For partitions that other nodes hold (call_remote.h). */
+    struct call_remote *remote_reads; /* NULL: there were none so far */
+    void *state, *state_copy;
+    bool may_miss;    /* this step can be undone */
+    bool has_acted;   /* it has done something that cannot be */
+    bool has_barrier; /* a read, a watch or a command has asked for fresh rows */
+    bool uncached;    /* all its remote rows must be fresh */
 };
 
 void call_start(struct call *call);

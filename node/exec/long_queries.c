@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/exec/query.h"
+#include "node/exec/views.h"
 
 struct long_query {
     struct job job;
@@ -78,7 +79,9 @@ static struct rows *context_rows(struct query_context *ctx, unsigned partition)
 {
     const struct reader_context *ours = container_of(ctx, struct reader_context, ctx);
     CHECK(query_may_read(ctx, ours->query->ask.first, ours->query->ask.last, partition));
-    return &ours->partitions[partition].rows;
+    struct views *views = ours->query->ask.views;
+    struct rows *remote = views == NULL ? NULL : views_rows(views, partition);
+    return remote != NULL ? remote : &ours->partitions[partition].rows;
 }
 
 static enum err run(struct state_reader *reader, struct long_query *query)
@@ -91,6 +94,9 @@ static enum err run(struct state_reader *reader, struct long_query *query)
     ctx.partitions = arena_alloc(&query->arena, (ask->partitions + 1) * sizeof *ctx.partitions);
     for (unsigned p = 1; p <= ask->partitions; p++) {
         ctx.partitions[p] = (struct guarded_rows){{&guarded_ops}, state_reader_rows(reader, p), query};
+    }
+    if (ask->views != NULL) {
+        views_begin(ask->views);
     }
     enum err err = ask->op->query(&ctx.ctx, query->in, &query->reply);
     state_reader_reset(reader); /* LMDB cannot reuse the pages that an open snapshot shows */
@@ -130,9 +136,14 @@ static void on_ended(struct job *job)
     struct long_query *query = container_of(job, struct long_query, job);
     if (atomic_load_explicit(&query->given_up, memory_order_relaxed)) {
         reply_close(&query->reply);
+    } else if (query->ask.views != NULL && query->err != ERR_SHUTTING_DOWN && views_missed(query->ask.views)) {
+        reply_close(&query->reply);
+        query->ask.missed(query->ask.data, query->ask.op, query->in, query->ask.views);
+        query->ask.views = NULL;
     } else {
         query->ask.done(query->ask.data, query->err, query->reply);
     }
+    views_free(query->ask.views);
     arena_close(&query->arena);
     free(query);
 }
@@ -171,6 +182,7 @@ struct long_query *long_query_start(struct long_queries *queries, const struct l
     query->ask = *ask;
     copy_input(query);
     if (!job_submit(queries->queue, &query->job)) {
+        views_free(ask->views);
         arena_close(&query->arena);
         free(query);
         return NULL;

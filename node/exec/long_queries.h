@@ -14,6 +14,7 @@
 
 struct long_queries;
 struct long_query;
+struct views;
 
 struct long_ask {
     struct worker *worker; /* asks; `done` runs there */
@@ -26,6 +27,10 @@ struct long_ask {
     /* Called once, unless the query is abandoned. It owns the reply. ERR_SHUTTING_DOWN: the node stops. */
     void (*done)(void *data, enum err err, struct reply reply);
     void *data;
+    /* Of the partitions that other nodes hold (views.h); the query takes them. NULL: all partitions are local. If it
+     * misses a row, `missed` is called in place of `done`, and gets them back. */
+    struct views *views;
+    void (*missed)(void *data, const struct op *op, const void *in, struct views *views);
 };
 
 /* Errors: ERR_IO. */

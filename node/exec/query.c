@@ -10,37 +10,42 @@ struct worker_context {
     struct query_context ctx;
     struct node_worker *worker;
     unsigned first, last;
+    struct remote_rows remote;
 };
 
 static struct rows *context_rows(struct query_context *ctx, unsigned partition)
 {
     const struct worker_context *ours = container_of(ctx, struct worker_context, ctx);
     CHECK(query_may_read(ctx, ours->first, ours->last, partition));
-    return snapshot_rows(ours->worker, partition);
+    struct rows *remote = ours->remote.find(ours->remote.data, partition);
+    return remote != NULL ? remote : snapshot_rows(ours->worker, partition);
 }
 
 static struct worker_context context_of(struct node_worker *worker, const struct caller *caller, struct arena *arena,
-                                        unsigned first, unsigned last)
+                                        unsigned first, unsigned last, struct remote_rows remote)
 {
     const struct node *node = worker->node;
     struct stamp now = stamp_now(node);
-    return (struct worker_context){
-        {arena, *caller, now.now_ms, now.wall_ms, node->data_partitions, context_rows, NULL}, worker, first, last};
+    return (struct worker_context){{arena, *caller, now.now_ms, now.wall_ms, node->data_partitions, context_rows, NULL},
+                                   worker,
+                                   first,
+                                   last,
+                                   remote};
 }
 
 enum err query_run(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,
-                   struct arena *arena, unsigned first, unsigned last, struct reply *reply)
+                   struct arena *arena, unsigned first, unsigned last, struct remote_rows remote, struct reply *reply)
 {
-    struct worker_context ctx = context_of(worker, caller, arena, first, last);
+    struct worker_context ctx = context_of(worker, caller, arena, first, last, remote);
     TRY(snapshot_renew(worker));
     return op->query(&ctx.ctx, in, reply);
 }
 
 enum err query_stream(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,
-                      struct arena *arena, uint64_t *cursor, struct stream_memory *memory, size_t room, struct buf *out)
+                      struct arena *arena, uint64_t *cursor, struct stream_memory *memory, struct remote_rows remote,
+                      size_t room, struct buf *out)
 {
-    struct worker_context ctx = context_of(worker, caller, arena, 1, worker->node->data_partitions);
-    TRY(snapshot_renew(worker));
+    struct worker_context ctx = context_of(worker, caller, arena, 1, worker->node->data_partitions, remote);
     if (memory->memo->of != worker->reader_seq || memory->memo->held > LIMIT_MEMO_BYTES) {
         memo_clear(memory->memo);
         memory->memo->of = worker->reader_seq;
@@ -52,12 +57,15 @@ enum err query_stream(struct node_worker *worker, const struct op *op, const str
 }
 
 enum err query_stream_first(struct node_worker *worker, const struct op *op, const struct caller *caller,
-                            const void *in, struct arena *arena, uint64_t *cursor, struct reply *reply)
+                            const void *in, struct arena *arena, uint64_t *cursor, struct remote_rows remote,
+                            struct reply *reply)
 {
+    TRY(snapshot_renew(worker));
     struct memo *memo = mem_zalloc(sizeof *memo);
     struct stream_memory memory = {.place = &reply->cursor, .memo = memo, .woken = UINT64_MAX, .first_reply = reply};
     *cursor = STREAM_BEGIN;
-    enum err err = query_stream(worker, op, caller, in, arena, cursor, &memory, LIMIT_STREAM_BYTES, &reply->body);
+    enum err err =
+        query_stream(worker, op, caller, in, arena, cursor, &memory, remote, LIMIT_STREAM_BYTES, &reply->body);
     memo_close(memo);
     free(memo);
     return err;

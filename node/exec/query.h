@@ -4,17 +4,25 @@
 
 #include "node/core/node.h"
 
+/* Gives the rows of a partition that another node holds, or NULL for one that is read locally. */
+struct remote_rows {
+    struct rows *(*find)(void *data, unsigned partition);
+    void *data;
+};
+
 /* first, last: the partitions that the query may read. They must be up to date. */
 enum err query_run(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,
-                   struct arena *arena, unsigned first, unsigned last, struct reply *reply) MUST_USE;
-/* Reads the new events of a stream from the newest snapshot (op->stream). Between the reads the caller keeps the cursor
+                   struct arena *arena, unsigned first, unsigned last, struct remote_rows remote,
+                   struct reply *reply) MUST_USE;
+/* Reads the new events of a stream from the open snapshot (op->stream). Between the reads the caller keeps the cursor
  * and memory->place. */
 enum err query_stream(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,
-                      struct arena *arena, uint64_t *cursor, struct stream_memory *memory, size_t room,
-                      struct buf *out) MUST_USE;
+                      struct arena *arena, uint64_t *cursor, struct stream_memory *memory, struct remote_rows remote,
+                      size_t room, struct buf *out) MUST_USE;
 /* The first events of a stream, and its place in reply->cursor. */
 enum err query_stream_first(struct node_worker *worker, const struct op *op, const struct caller *caller,
-                            const void *in, struct arena *arena, uint64_t *cursor, struct reply *reply) MUST_USE;
+                            const void *in, struct arena *arena, uint64_t *cursor, struct remote_rows remote,
+                            struct reply *reply) MUST_USE;
 
 /* May a query read this partition that was made sure to have all that is committed from `first` to `last`? Also that of
  * the caller's account, as it stands here: whom he blocks is there (actors/shared/blocks.h). */

@@ -6,7 +6,9 @@
 static void sample(struct node_worker *worker, unsigned partition, struct read_point *point)
 {
     struct partition *from = &worker->node->partitions[partition];
-    if (atomic_load_explicit(&from->leader, memory_order_relaxed)) {
+    if (partition_is_remote(from)) {
+        *point = (struct read_point){.skipped = true};
+    } else if (atomic_load_explicit(&from->leader, memory_order_relaxed)) {
         uint64_t term = atomic_load_explicit(&from->term, memory_order_acquire);
         *point = (struct read_point){.index = partition_read_index(from), .term = term};
     } else {
@@ -17,10 +19,17 @@ static void sample(struct node_worker *worker, unsigned partition, struct read_p
 static bool is_applied(struct node_worker *worker, unsigned p, struct read_point *point, int64_t began_ns)
 {
     struct partition *partition = &worker->node->partitions[p];
+    point->skipped = point->skipped || partition_is_remote(partition);
+    if (point->skipped) {
+        return true;
+    }
     bool leader = atomic_load_explicit(&partition->leader, memory_order_relaxed);
     bool same = atomic_load_explicit(&partition->term, memory_order_acquire) == point->term;
     if (leader != (point->ask == 0) || (leader && (!same || point->index == UINT64_MAX))) {
         sample(worker, p, point); /* this node began or ended to lead: an index of a later moment is good too */
+    }
+    if (point->skipped) {
+        return true;
     }
     if (point->ask == 0 ? !partition_is_confirmed(partition, began_ns)
                         : !forward_answered(worker, p, point->ask, &point->index)) {
@@ -33,14 +42,21 @@ bool read_is_fresh(struct read *read, struct node_worker *worker)
 {
     if (read->index != 0) {
         const struct partition *partition = &worker->node->partitions[read->first];
-        return atomic_load_explicit(&partition->applied, memory_order_acquire) >= read->index;
+        read->skips = partition_is_remote(partition);
+        return read->skips || atomic_load_explicit(&partition->applied, memory_order_acquire) >= read->index;
     }
     for (unsigned p = read->first; p <= read->last; p++) {
         if (!is_applied(worker, p, &read->points[p - read->first], read->began_ns)) {
             return false;
         }
+        read->skips = read->skips || read->points[p - read->first].skipped;
     }
     return true;
+}
+
+bool read_has_skipped(const struct read *read, unsigned partition)
+{
+    return read->skips && (read->index != 0 ? partition == read->first : read->points[partition - read->first].skipped);
 }
 
 /* The entry is committed on the partition's leader. This node would hear of that only with the next heartbeat, but the
@@ -66,6 +82,7 @@ static struct read_point *points_of(struct read *read, const struct node_worker 
 
 bool read_begin(struct read *read, struct node_worker *worker, struct arena *arena)
 {
+    read->skips = false;
     if (read->index == 0) {
         read->began_ns = clock_boot_ns(worker->node->clock);
         read->points = points_of(read, worker, arena);

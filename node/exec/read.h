@@ -10,12 +10,14 @@ struct read_point {
     uint64_t ask; /* 0: this node leads, and `index` is what was committed; else number of the question to the leader */
     uint64_t index;
     uint64_t term; /* the term in which this node took `index`; it is not good for another term */
+    bool skipped;
 };
 
 struct read {
     /* Set before read_begin. */
     unsigned first, last; /* the partitions */
     uint64_t index;       /* the read needs only this entry of the first partition; 0: it must be fresh */
+    bool skips;           /* the result: it has skipped a partition */
     /* For read.c only. */
     int64_t began_ns;
     struct read_point one, *points, *many; /* `many` is arena memory for all partitions */
@@ -26,5 +28,8 @@ struct read {
 bool read_begin(struct read *read, struct node_worker *worker, struct arena *arena);
 /* Whether this node has applied it by now. */
 bool read_is_fresh(struct read *read, struct node_worker *worker);
+/* Whether the partition was remote, so that the read has not waited for it: its rows must come from the leader, even if
+ * it has become local since. */
+bool read_has_skipped(const struct read *read, unsigned partition);
 
 #endif

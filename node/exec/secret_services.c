@@ -37,10 +37,10 @@ static void serve_find_code(struct call *call, void *request)
     }
 }
 
-static const struct module_service services[] = {{SERVICE_SEAL, serve_seal},
-                                                 {SERVICE_RESEAL, serve_reseal},
-                                                 {SERVICE_DERIVE, serve_derive},
-                                                 {SERVICE_FIND_CODE, serve_find_code},
+static const struct module_service services[] = {{SERVICE_SEAL, serve_seal, .pure = true},
+                                                 {SERVICE_RESEAL, serve_reseal, .pure = true},
+                                                 {SERVICE_DERIVE, serve_derive, .pure = true},
+                                                 {SERVICE_FIND_CODE, serve_find_code, .pure = true},
                                                  {0}};
 
 struct module secret_services_module = {.services = services};

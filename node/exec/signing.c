@@ -84,10 +84,10 @@ static void serve_verify_facade(struct call *call, void *request)
     asked->err = verify_facade(call->worker->node, asked->claims.facade, asked->token, &asked->caller, &asked->id);
 }
 
-static const struct module_service services[] = {{SERVICE_STAMP, serve_stamp},
-                                                 {SERVICE_SIGN, serve_sign},
-                                                 {SERVICE_SIGN_FACADE, serve_sign_facade},
-                                                 {SERVICE_VERIFY_FACADE, serve_verify_facade},
+static const struct module_service services[] = {{SERVICE_STAMP, serve_stamp, .pure = true},
+                                                 {SERVICE_SIGN, serve_sign, .pure = true},
+                                                 {SERVICE_SIGN_FACADE, serve_sign_facade, .pure = true},
+                                                 {SERVICE_VERIFY_FACADE, serve_verify_facade, .pure = true},
                                                  {0}};
 
 struct module tokens_module = {.services = services};

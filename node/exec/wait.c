@@ -51,6 +51,22 @@ void wait_watch(struct wait *wait, struct id id, struct arena *arena)
     wait->touched = wait->touched || !snapshot_is_newest(wait->worker);
 }
 
+bool wait_watch_again(struct wait *wait, struct id id)
+{
+    struct watched **place = &wait->watched;
+    while (*place != NULL && !id_eq((*place)->id, id)) {
+        place = &(*place)->next;
+    }
+    struct watched *found = *place;
+    if (found != NULL) {
+        *place = found->next;
+        found->next = wait->watched;
+        wait->watched = found;
+        wait->watched_len++;
+    }
+    return found != NULL;
+}
+
 void wait_stand_in_line(struct wait *wait, struct bytes line)
 {
     wait->watched->line = line;

@@ -25,6 +25,8 @@ struct wait {
 
 /* Watches one more id, until wait_close. At most LIMIT_WATCHES. */
 void wait_watch(struct wait *wait, struct id id, struct arena *arena);
+/* For a step that runs again: if the id is watched already, it counts as the one watched last, and true is returned. */
+bool wait_watch_again(struct wait *wait, struct id id);
 /* For the id that was watched last (procedure_stand_in_line). */
 void wait_stand_in_line(struct wait *wait, struct bytes line);
 void wait_begin(struct wait *wait, int64_t ms);

@@ -1,11 +1,13 @@
 #include "node/exec/watch.h"
 
 #include <stdlib.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
-#include "node/base/map.h"
+#include "node/base/endian.h"
 #include "node/partition/commit_notices.h"
 
-enum { HASHES = 4096, WORDS = HASHES / 64 };
+enum { HASHES = WATCH_SLOTS, WORDS = HASHES / 64 };
 
 struct watches {
     struct list hashes[HASHES]; /* lists of struct watch */
@@ -17,6 +19,8 @@ struct watches {
     /* The state writer writes these, and the worker takes them. */
     atomic_uint_fast64_t touched[WORDS];
     atomic_bool any;
+    atomic_uint_fast64_t added[WORDS]; /* for watch_take_new_slots */
+    uint64_t remote_wakes;
 };
 
 /* For the state writer only. */
@@ -30,9 +34,14 @@ static struct watch_marks *watch_marks_of(const struct node *node)
     return module_state(node, &watch_module);
 }
 
-static unsigned hash_of(struct bytes id)
+uint32_t watch_hash(const struct node *node, struct bytes id)
 {
-    return (unsigned)(map_hash(id) % HASHES);
+    return (uint32_t)XXH3_64bits_withSeed(id.ptr, id.len, get_le(node->cluster_id.b + 8, 8));
+}
+
+static unsigned hash_of(const struct node *node, struct bytes id)
+{
+    return watch_hash(node, id) % HASHES;
 }
 
 /* ---- commits ---- */
@@ -42,7 +51,7 @@ void watch_notice(struct node *node, struct bytes ids)
     struct watch_marks *marks = watch_marks_of(node);
     CHECK(ids.len % sizeof(struct id) == 0);
     for (size_t at = 0; at < ids.len; at += sizeof(struct id)) {
-        unsigned hash = hash_of(bytes_of(ids.ptr + at, sizeof(struct id)));
+        unsigned hash = hash_of(node, bytes_of(ids.ptr + at, sizeof(struct id)));
         marks->bits[hash / 64] |= 1ULL << hash % 64;
         marks->any = true;
     }
@@ -95,7 +104,7 @@ void watch_shown(struct node *node)
 void watch_touch(struct node *node, struct id id)
 {
     uint64_t marks[WORDS] = {0};
-    unsigned hash = hash_of(id_bytes(&id));
+    unsigned hash = hash_of(node, id_bytes(&id));
     marks[hash / 64] = 1ULL << hash % 64;
     atomic_thread_fence(memory_order_seq_cst);
     for (unsigned w = 0; w < node->workers_len; w++) {
@@ -126,9 +135,11 @@ static void set_count(struct watches *watches, unsigned hash, int by)
 void watch_add(struct node_worker *worker, struct watch *watch, struct id id)
 {
     struct watches *watches = worker->watches;
-    watch->hash = hash_of(id_bytes(&id));
-    list_add_tail(&watches->hashes[watch->hash], &watch->link);
-    set_count(watches, watch->hash, 1);
+    watch->hash = watch_hash(worker->node, id_bytes(&id));
+    unsigned slot = watch->hash % HASHES;
+    list_add_tail(&watches->hashes[slot], &watch->link);
+    set_count(watches, slot, 1);
+    atomic_fetch_or_explicit(&watches->added[slot / 64], 1ULL << slot % 64, memory_order_relaxed);
     /* Later commits wake the watch. Earlier ones are seen by the caller, who looks at the state after this. */
     atomic_thread_fence(memory_order_seq_cst);
     commit_notices_want(worker);
@@ -144,7 +155,7 @@ void watches_tick(struct node_worker *worker)
 void watch_remove(struct node_worker *worker, struct watch *watch)
 {
     list_remove(&watch->link);
-    set_count(worker->watches, watch->hash, -1);
+    set_count(worker->watches, watch->hash % HASHES, -1);
 }
 
 /* If several procedures ask within this time, the first one may get the thing. */
@@ -153,7 +164,7 @@ enum { TOGETHER_MS = 20 };
 void watch_report_wake(struct node_worker *worker, struct id id, bool got)
 {
     struct watches *watches = worker->watches;
-    unsigned hash = hash_of(id_bytes(&id));
+    unsigned hash = hash_of(worker->node, id_bytes(&id));
     int64_t now_ms = clock_boot_ms(worker->node->clock);
     watches->in_vain[hash] = !got;
     if (got) {
@@ -166,23 +177,24 @@ void watch_report_wake(struct node_worker *worker, struct id id, bool got)
 
 bool watch_backs_off(const struct node_worker *worker, const struct watch *watch)
 {
-    return worker->watches->backoff[watch->hash];
+    return worker->watches->backoff[watch->hash % HASHES];
 }
 
 bool watch_asked_in_vain(const struct node_worker *worker, struct id id)
 {
-    return worker->watches->in_vain[hash_of(id_bytes(&id))];
+    return worker->watches->in_vain[hash_of(worker->node, id_bytes(&id))];
 }
 
 struct list *watches_of(struct node_worker *worker, struct id id)
 {
-    return &worker->watches->hashes[hash_of(id_bytes(&id))];
+    return &worker->watches->hashes[hash_of(worker->node, id_bytes(&id))];
 }
 
 struct node_worker *watch_other_worker(struct node_worker *worker, struct id id)
 {
     struct node *node = worker->node;
-    unsigned hash = hash_of(id_bytes(&id)), first = (unsigned)(random_u64(&worker->worker.random) % node->workers_len);
+    unsigned hash = hash_of(worker->node, id_bytes(&id)),
+             first = (unsigned)(random_u64(&worker->worker.random) % node->workers_len);
     for (unsigned n = 0; n < node->workers_len; n++) {
         struct node_worker *other = &node->workers[(first + n) % node->workers_len];
         if (other != worker && atomic_load_explicit(&other->watches->here[hash], memory_order_relaxed) > 0) {
@@ -208,6 +220,95 @@ void watches_turn_end(struct node_worker *worker)
             }
         }
     }
+}
+
+/* ---- partitions that other nodes hold ---- */
+
+void watch_list_slots(struct node *node, struct watch_slots *out)
+{
+    for (unsigned w = 0; w < node->workers_len; w++) {
+        for (unsigned slot = 0; slot < HASHES; slot++) {
+            bool used = atomic_load_explicit(&node->workers[w].watches->here[slot], memory_order_relaxed) > 0;
+            out->bits[slot / 8] |= (uint8_t)(used << slot % 8);
+        }
+    }
+}
+
+void watch_take_new_slots(struct node *node, struct watch_slots *out)
+{
+    for (unsigned w = 0; w < node->workers_len; w++) {
+        for (size_t word = 0; word < WORDS; word++) {
+            atomic_uint_fast64_t *added = &node->workers[w].watches->added[word];
+            if (atomic_load_explicit(added, memory_order_relaxed) != 0) {
+                put_le(out->bits + word * 8, 8, get_le(out->bits + word * 8, 8) | atomic_exchange(added, 0));
+            }
+        }
+    }
+}
+
+struct remote_wake {
+    struct worker_message message;
+    struct watch_slots slots;
+    size_t len;
+    uint8_t hashes[];
+};
+
+static void wake_slot(struct watches *watches, unsigned slot, const uint32_t *hash)
+{
+    list_each(link, &watches->hashes[slot])
+    {
+        struct watch *watch = container_of(link, struct watch, link);
+        if (hash == NULL || watch->hash == *hash) {
+            watch->woken(watch);
+        }
+    }
+}
+
+static void wake_remote(struct watches *watches, struct bytes hashes, const struct watch_slots *slots)
+{
+    watches->remote_wakes++;
+    for (size_t at = 0; at + sizeof(uint32_t) <= hashes.len; at += sizeof(uint32_t)) {
+        uint32_t hash = (uint32_t)get_le(hashes.ptr + at, sizeof hash);
+        wake_slot(watches, hash % HASHES, &hash);
+    }
+    for (size_t word = 0; word < WORDS; word++) {
+        for (uint64_t bits = get_le(slots->bits + word * 8, 8); bits != 0; bits &= bits - 1) {
+            wake_slot(watches, (unsigned)word * 64 + (unsigned)__builtin_ctzll(bits), NULL);
+        }
+    }
+}
+
+static void run_remote_wake(struct worker *base, struct worker_message *message)
+{
+    struct remote_wake *wake = container_of(message, struct remote_wake, message);
+    wake_remote(node_worker_of(base)->watches, bytes_of(wake->hashes, wake->len), &wake->slots);
+    free(wake);
+}
+
+void watch_wake_remote(struct node_worker *worker, struct bytes hashes, const struct watch_slots *slots)
+{
+    struct watch_slots all;
+    if (slots == NULL) {
+        memset(all.bits, 0xff, sizeof all.bits);
+        slots = &all;
+    }
+    wake_remote(worker->watches, hashes, slots);
+    for (unsigned w = 0; w < worker->node->workers_len; w++) {
+        struct node_worker *other = &worker->node->workers[w];
+        if (other != worker && atomic_load(&other->watches->count) > 0) {
+            struct remote_wake *wake = mem_alloc(sizeof *wake + hashes.len);
+            *wake = (struct remote_wake){{.run = run_remote_wake}, *slots, hashes.len};
+            if (hashes.len > 0) {
+                memcpy(wake->hashes, hashes.ptr, hashes.len);
+            }
+            worker_post(&other->worker, &wake->message);
+        }
+    }
+}
+
+uint64_t watch_remote_wakes(const struct node_worker *worker)
+{
+    return worker->watches->remote_wakes;
 }
 
 struct watches *watches_new(void)

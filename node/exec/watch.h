@@ -14,7 +14,7 @@ struct watches; /* each worker has one */
 
 struct watch {
     struct list link;
-    unsigned hash;   /* of the id */
+    uint32_t hash;   /* of the id (watch_hash) */
     unsigned number; /* the owner's, for example which of its watches it is */
     /* Called at the end of a turn. Must not add or remove watches. */
     void (*woken)(struct watch *watch);
@@ -54,6 +54,22 @@ void watch_shown(struct node *node);
 void watch_touch(struct node *node, struct id id);
 /* Any thread: the rows of a partition were replaced. */
 void watch_wake_all(struct node *node);
+
+/* ---- for remote_watch.h ---- */
+enum { WATCH_SLOTS = 4096 };
+struct watch_slots {
+    uint8_t bits[WATCH_SLOTS / 8];
+};
+/* The same on all nodes of a cluster. An id's slot is its hash modulo WATCH_SLOTS. */
+uint32_t watch_hash(const struct node *node, struct bytes id);
+/* Any thread. They add to the set: the slots that have watches now; those that got one since the last call. */
+void watch_list_slots(struct node *node, struct watch_slots *out);
+void watch_take_new_slots(struct node *node, struct watch_slots *out);
+/* Wakes, on all workers, the watches with these hashes (4 bytes each, little endian) and those in these slots. NULL: in
+ * all slots. */
+void watch_wake_remote(struct node_worker *worker, struct bytes hashes, const struct watch_slots *slots);
+/* How often that has happened on this worker. */
+uint64_t watch_remote_wakes(const struct node_worker *worker);
 
 extern struct module watch_module;
 

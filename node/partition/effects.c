@@ -123,7 +123,7 @@ static void on_outcomes(struct apply_batch *batch)
         apply->outcomes[i] = outcome;
         batch->entries[i].outcome = NULL;
         if (outcome != NULL) {
-            node->listener->carried_out(node, outcome);
+            node->listener->carried_out(apply->partition, outcome);
         }
     }
     atomic_store_explicit(&apply->partition->answered, batch->entries[batch->len - 1].index, memory_order_release);

@@ -22,7 +22,7 @@ enum { PARTITION_PROPOSALS = LIMIT_INFLIGHT_ENTRIES + 64 };
 struct partition_listener {
     /* On the state writer's thread: the outcome of a command; and `shown` when readers can see what the outcomes so far
      * have changed. */
-    void (*carried_out)(struct node *node, const struct outcome *outcome);
+    void (*carried_out)(struct partition *partition, const struct outcome *outcome);
     void (*shown)(struct node *node);
     /* On the home worker: the partition's rows were replaced by those of another replica. */
     void (*replaced)(struct partition *partition);

@@ -275,6 +275,6 @@ static void serve_sources(struct call *call, void *request)
 }
 
 static const struct module_service services[] = {
-    {SERVICE_IDENTIFY, serve_identify}, {SERVICE_IDENTITY_SOURCES, serve_sources}, {0}};
+    {SERVICE_IDENTIFY, serve_identify}, {SERVICE_IDENTITY_SOURCES, serve_sources, .pure = true}, {0}};
 
 struct module identities_module = {.start = identities_open, .stopped = identities_close, .services = services};

@@ -153,6 +153,7 @@ static void serve_sender(struct call *call, void *request)
     *(const struct mail_sender **)request = mailer == NULL ? NULL : &mailer->sender;
 }
 
-static const struct module_service services[] = {{SERVICE_MAIL, serve_mail}, {SERVICE_MAIL_SENDER, serve_sender}, {0}};
+static const struct module_service services[] = {
+    {SERVICE_MAIL, serve_mail}, {SERVICE_MAIL_SENDER, serve_sender, .pure = true}, {0}};
 
 struct module mail_module = {.start = mailer_open, .stopped = mailer_close, .tick = mailer_tick, .services = services};

@@ -163,7 +163,8 @@ static void serve_present(struct call *call, void *request)
 
 static const struct module_message messages[] = {
     {PEER_PRESENT, presence_on_present}, {PEER_TYPING, presence_on_typing}, {0}};
-static const struct module_service services[] = {{SERVICE_TYPING, serve_typing}, {SERVICE_PRESENT, serve_present}, {0}};
+static const struct module_service services[] = {
+    {SERVICE_TYPING, serve_typing}, {SERVICE_PRESENT, serve_present, .pure = true}, {0}};
 
 struct module presence_module = {.create = presence_new,
                                  .destroy = presence_free,

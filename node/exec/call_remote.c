@@ -1,0 +1,351 @@
+/* Undoing and repeating steps and queries that have missed remote rows, and queries that travel. */
+#include "node/exec/call_remote.h"
+
+#include <stdlib.h>
+
+#include "node/exec/fetch.h"
+#include "node/exec/query_wire.h"
+#include "node/partition/partition.h"
+
+struct call_remote {
+    struct call *call;
+    struct views *views;
+    int64_t give_up_ms; /* of the step or query that is being repeated; 0: none is */
+    /* A long query that waits for rows. */
+    struct views *long_views;
+    const struct op *long_op;
+    void *long_in;
+    /* A query that travels. */
+    struct fetch fetch;
+    struct buf query;
+};
+
+/* ---- views ---- */
+
+static void on_rows(void *data, enum err err)
+{
+    struct call *call = data;
+    if (err != OK) {
+        call_finish(call, err);
+    } else if (!views_are_fetching(call->remote_reads->views)) {
+        call_continue(call);
+    }
+}
+
+static struct call_remote *remote_of(struct call *call)
+{
+    if (call->remote_reads == NULL) {
+        call->remote_reads = mem_zalloc(sizeof *call->remote_reads);
+        call->remote_reads->call = call;
+    }
+    return call->remote_reads;
+}
+
+/* An operation that a facade calls may have an input that its field table does not describe. It is still good enough
+ * for a probe, which decides nothing. */
+static void add_query_probe(struct call *call, struct views *views)
+{
+    struct buf packed = {0};
+    if (query_can_be_packed(call->kind, call->op) && fetches_are_possible(call->worker)) {
+        query_pack(&packed, &(struct wire_query){call->kind, call->op, call->caller, call->in});
+        views_set_query(views, packed, call->read.first, call->read.last);
+    }
+}
+
+static struct views *views_of(struct call *call)
+{
+    struct call_remote *remote = remote_of(call);
+    if (remote->views == NULL) {
+        struct views_options options = {
+            .stale = call->local, .cached = !call->uncached, .arrived = on_rows, .data = call};
+        remote->views = views_new(call->worker, &options);
+        add_query_probe(call, remote->views);
+    }
+    return remote->views;
+}
+
+static struct views *existing_views(const struct call *call)
+{
+    return call->remote_reads == NULL ? NULL : call->remote_reads->views;
+}
+
+struct rows *call_remote_rows(void *data, unsigned partition)
+{
+    struct call *call = data;
+    bool is_local = existing_views(call) == NULL && !views_are_needed(call->worker->node, partition);
+    return is_local ? NULL : views_rows(views_of(call), partition);
+}
+
+bool call_remote_has_missed(const struct call *call)
+{
+    return existing_views(call) != NULL && views_missed(existing_views(call));
+}
+
+struct call_remote *call_remote_detach(struct call *call)
+{
+    struct call_remote *remote = call->remote_reads;
+    call->remote_reads = NULL;
+    return remote;
+}
+
+void call_remote_free(struct call_remote *remote)
+{
+    if (remote != NULL) {
+        fetch_cancel(&remote->fetch);
+        views_free(remote->views);
+        views_free(remote->long_views);
+        buf_free(&remote->query);
+        free(remote);
+    }
+}
+
+static void mark_skipped(const struct read *read, struct views *views)
+{
+    for (unsigned p = read->first; p <= read->last; p++) {
+        views_set_remote(views, p, read_has_skipped(read, p));
+    }
+}
+
+void call_remote_after_read(struct call *call)
+{
+    call->has_barrier = true;
+    if (call->read.skips || call->remote_reads != NULL || fetches_are_possible(call->worker)) {
+        views_forget(views_of(call), call->read.first, call->read.last, true);
+        mark_skipped(&call->read, views_of(call));
+    }
+}
+
+void call_remote_forget(struct call *call, unsigned first, unsigned last)
+{
+    call->has_barrier = call->has_barrier || first <= last;
+    if (call->remote_reads != NULL || (first <= last && fetches_are_possible(call->worker))) {
+        views_forget(views_of(call), 0, ID_PARTITION_MAX, false);
+        views_forget(views_of(call), first, last, first <= last);
+    }
+}
+
+static void fetch_misses(struct call *call, struct views *views)
+{
+    struct call_remote *remote = call->remote_reads;
+    int64_t now_ms = call->worker->worker.now_ms;
+    remote->give_up_ms = remote->give_up_ms != 0 ? remote->give_up_ms : now_ms + LIMIT_LONG_QUERY_MS;
+    if (now_ms >= remote->give_up_ms) {
+        call_finish(call, ERR_TIMEOUT);
+        return;
+    }
+    fetches_count_round_trip(call->worker->node);
+    views_fetch(views);
+    CHECK(views_are_fetching(views));
+}
+
+/* ---- steps ---- */
+
+enum { REPLY_BUFS = 5 };
+
+static struct buf *buf_of(struct reply *reply, size_t number)
+{
+    struct buf *all[REPLY_BUFS] = {&reply->body, &reply->cursor, &reply->position, &reply->headers, &reply->record_key};
+    return all[number];
+}
+
+static void copy_reply(struct reply *out, struct reply *from)
+{
+    *out = *from;
+    for (size_t i = 0; i < REPLY_BUFS; i++) {
+        *buf_of(out, i) = (struct buf){0};
+        if (buf_of(from, i)->len > 0) {
+            buf_add_bytes(buf_of(out, i), buf_bytes(buf_of(from, i)));
+        }
+    }
+}
+
+/* In place where that is possible, because the state may point into a buffer that the step has left alone. */
+static void restore_reply(struct reply *reply, struct reply *copy)
+{
+    struct reply changed = *reply;
+    *reply = *copy;
+    for (size_t i = 0; i < REPLY_BUFS; i++) {
+        struct buf *buf = buf_of(reply, i);
+        *buf = *buf_of(&changed, i);
+        buf->len = 0;
+        if (buf_of(copy, i)->len > 0) {
+            buf_add_bytes(buf, buf_bytes(buf_of(copy, i)));
+        }
+    }
+}
+
+bool call_step_begin(struct call *call, struct step_copy *out)
+{
+    call->may_miss = call->remote_reads != NULL || fetches_are_possible(call->worker);
+    if (LIKELY(!call->may_miss)) {
+        return false;
+    }
+    if (existing_views(call) != NULL) {
+        views_begin(existing_views(call));
+    }
+    if (call->state_copy == NULL) {
+        call->state_copy = arena_alloc(call->arena, call->op->state_size + 1);
+    }
+    memcpy(call->state_copy, call->state, call->op->state_size);
+    out->procedure = call->procedure;
+    copy_reply(&out->reply, &call->reply);
+    copy_reply(&out->answer, &call->procedure.answer);
+    out->watched_len = call->wait.watched_len;
+    call->has_acted = false;
+    return true;
+}
+
+/* Nothing that a step asks for begins before it returns, except the work of modules. Its watches stay. */
+static void withdraw_requests(struct call *call)
+{
+    if (call->submission != NULL) {
+        submission_free(call->submission);
+        call->submission = NULL;
+    }
+    if (call->coalescing) {
+        coalescer_drop(&call->coalesced);
+        call->coalescing = false;
+    }
+    call_abandon_long_query(call);
+    call->inner = NULL;
+    call->reading = call->waits_next = false;
+    call->refused = OK;
+    if (call->awaits) {
+        call_abandon_jobs(call);
+        call->awaits = false;
+    }
+}
+
+static void undo_step(struct call *call, struct step_copy *copy)
+{
+    struct reply answer = call->procedure.answer;
+    if (call->has_acted) {
+        log_text(call->worker->node->log, LOG_WARN, "a step acted before it read", "operation %s, step %s",
+                 call->op->name, copy->procedure.steps[copy->procedure.next].name);
+    }
+    withdraw_requests(call);
+    restore_reply(&call->reply, &copy->reply);
+    restore_reply(&answer, &copy->answer);
+    call->procedure = copy->procedure;
+    call->procedure.answer = answer;
+    memcpy(call->state, call->state_copy, call->op->state_size);
+    call->wait.watched_len = copy->watched_len;
+}
+
+bool call_step_end(struct call *call, struct step_copy *copy)
+{
+    bool missed = call_has_missed(call);
+    if (missed) {
+        undo_step(call, copy);
+    } else if (call->remote_reads != NULL) {
+        call->remote_reads->give_up_ms = 0;
+    }
+    reply_close(&copy->reply);
+    reply_close(&copy->answer);
+    if (missed) {
+        fetch_misses(call, existing_views(call));
+    }
+    return missed;
+}
+
+bool call_step_is_repeated(const struct call *call)
+{
+    return call->remote_reads != NULL && call->remote_reads->give_up_ms != 0;
+}
+
+/* ---- queries ---- */
+
+void call_query_begin(struct call *call)
+{
+    if (existing_views(call) != NULL) {
+        views_begin(existing_views(call));
+    }
+}
+
+bool call_query_end(struct call *call)
+{
+    if (LIKELY(!call_has_missed(call))) {
+        return false;
+    }
+    reply_close(&call->reply);
+    fetch_misses(call, existing_views(call));
+    return true;
+}
+
+static void on_query_reply(struct fetch *fetch, const struct fetch_response *response)
+{
+    struct call *call = container_of(fetch, struct call_remote, fetch)->call;
+    if (response == NULL) {
+        call_finish(call, ERR_NO_QUORUM);
+    } else if (response->answer.len == 0) {
+        call_start_query_here(call);
+    } else {
+        call->by = fetch->target;
+        call_finish(call, query_reply_unpack(response->answer, call->op, call->arena, &call->reply));
+    }
+}
+
+bool call_query_travels(struct call *call)
+{
+    const struct op *op = call->op;
+    if (LIKELY(!partition_is_remote(&call->worker->node->partitions[call->read.first])) ||
+        call->read.first != call->read.last || call->stays || call->outer != NULL || call->facade != NULL ||
+        op->out == NULL || !query_can_be_packed(call->kind, op)) {
+        return false;
+    }
+    struct call_remote *remote = remote_of(call);
+    query_pack(&remote->query, &(struct wire_query){call->kind, op, call->caller, call->in});
+    remote->fetch = (struct fetch){
+        .request = {.partition = call->read.first, .stale = call->local, .query = buf_bytes(&remote->query)},
+        .is_long = (op->flags & OP_LONG) != 0,
+        .done = on_query_reply};
+    fetches_count_round_trip(call->worker->node);
+    fetch_start(call->worker, &remote->fetch);
+    return true;
+}
+
+/* ---- long queries ---- */
+
+static void on_long_rows(void *data, enum err err)
+{
+    struct call *call = data;
+    struct call_remote *remote = call->remote_reads;
+    struct views *views = remote->long_views;
+    if (err != OK) {
+        call_finish(call, err);
+    } else if (!views_are_fetching(views)) {
+        remote->long_views = NULL;
+        call_repeat_long_query(call, remote->long_op, remote->long_in, views);
+    }
+}
+
+struct views *call_long_views(struct call *call, const struct op *op)
+{
+    struct views_options options = {.stale = call->local, .arrived = on_long_rows, .data = call};
+    struct views *views = views_new(call->worker, &options);
+    if (call->read.skips) {
+        mark_skipped(&call->read, views);
+    }
+    if (op == call->op) {
+        add_query_probe(call, views);
+    }
+    return views;
+}
+
+void call_long_query_missed(void *data, const struct op *op, const void *in, struct views *views)
+{
+    struct call *call = data;
+    struct call_remote *remote = remote_of(call);
+    struct buf packed = {0};
+    call->long_query = NULL;
+    timers_clear(&call->worker->worker.timers, &call->deadline);
+    remote->long_views = views;
+    remote->long_op = op;
+    remote->long_in = arena_zalloc(call->arena, op->in_size + sizeof(struct fieldset));
+    if (op->in != NULL) {
+        field_pack(&packed, op->in, in);
+        CHECK(field_unpack(op->in, arena_copy(call->arena, buf_bytes(&packed)), remote->long_in) == OK);
+        buf_free(&packed);
+    }
+    fetch_misses(call, views);
+}
