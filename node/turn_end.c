@@ -4,6 +4,7 @@
 #include "node/api/streams.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call.h"
+#include "node/exec/fetch_server.h"
 #include "node/exec/watch.h"
 #include "node/partition/commit_notices.h"
 #include "node/partition/forward.h"
@@ -35,14 +36,24 @@ static bool gather_commands(struct node_worker *worker)
     return has_time && !list_empty(&worker->woken);
 }
 
+static void run_readers(struct node_worker *worker)
+{
+    /* Set while we look, so that what is applied in between wakes us once more. */
+    atomic_store(&worker->reads_wait, true);
+    call_run_readers(worker);
+    if (!fetch_server_run(worker) && list_empty(&worker->read_waiters)) {
+        atomic_store(&worker->reads_wait, false);
+    }
+}
+
 static void turn_end(struct worker *base, struct turn_hook *hook)
 {
     struct node_worker *worker = node_worker_of(base);
     (void)hook;
-    /* Also true if the last read was given up, because call_run_readers then resets reads_wait. */
+    /* Also true if the last read was given up, because run_readers then resets reads_wait. */
     bool reads = !list_empty(&worker->read_waiters) || atomic_load_explicit(&worker->reads_wait, memory_order_relaxed);
     if (reads && !atomic_load(&worker->node->stopping)) {
-        call_run_readers(worker);
+        run_readers(worker);
     }
     forward_turn_begin(worker);
     watches_turn_end(worker);

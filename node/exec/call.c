@@ -12,7 +12,6 @@
 #include "node/exec/audit.h"
 #include "node/exec/call_remote.h"
 #include "node/exec/fetch.h"
-#include "node/exec/fetch_server.h"
 #include "node/exec/long_queries.h"
 #include "node/exec/query.h"
 #include "node/exec/watch.h"
@@ -25,7 +24,7 @@ static void run_query(struct call *call);
 
 /* ---- the end ---- */
 
-void call_abandon_long_query(struct call *call)
+static void abandon_long_query(struct call *call)
 {
     if (call->long_query != NULL) {
         long_query_abandon(call->long_query);
@@ -33,7 +32,7 @@ void call_abandon_long_query(struct call *call)
     }
 }
 
-void call_abandon_jobs(struct call *call)
+static void abandon_jobs(struct call *call)
 {
     for (size_t i = 0; i < CALL_JOBS; i++) {
         struct call_job held = call->jobs[i];
@@ -53,8 +52,8 @@ static void detach(struct call *call)
         call->submission->data = NULL; /* so its answer is dropped */
         call->submission = NULL;
     }
-    call_abandon_long_query(call);
-    call_abandon_jobs(call);
+    abandon_long_query(call);
+    abandon_jobs(call);
     if (call->inner != NULL) {
         call_abandon(call->inner);
         call->inner = NULL;
@@ -67,7 +66,7 @@ static void detach(struct call *call)
     reply_close(&call->procedure.answer);
 }
 
-void call_finish(struct call *call, enum err err)
+static void finish(struct call *call, enum err err)
 {
     CHECK(call->under_way);
     detach(call);
@@ -89,7 +88,7 @@ void call_abandon(struct call *call)
 static void on_deadline(struct timer *timer)
 {
     struct call *call = container_of(timer, struct call, deadline);
-    call_finish(call, call->reading ? ERR_NO_QUORUM : ERR_TIMEOUT);
+    finish(call, call->reading ? ERR_NO_QUORUM : ERR_TIMEOUT);
 }
 
 static void set_deadline(struct call *call, int64_t ms)
@@ -122,7 +121,7 @@ static bool begin_read(struct call *call)
     return true;
 }
 
-void call_continue(struct call *call)
+static void run_again(struct call *call)
 {
     if (call->op->steps != NULL) {
         run_procedure(call);
@@ -135,8 +134,6 @@ void call_run_readers(struct node_worker *worker)
 {
     struct list again;
     list_init(&again);
-    /* Set while we look, so that what is applied in between wakes us once more. */
-    atomic_store(&worker->reads_wait, true);
     list_splice(&again, &worker->read_waiters);
     for (struct list *link = list_pop(&again); link != NULL; link = list_pop(&again)) {
         struct call *call = container_of(link, struct call, waiting);
@@ -147,10 +144,7 @@ void call_run_readers(struct node_worker *worker)
         call->reading = false;
         timers_clear(&worker->worker.timers, &call->deadline);
         call_remote_after_read(call);
-        call_continue(call);
-    }
-    if (!fetch_server_run(worker) && list_empty(&worker->read_waiters)) {
-        atomic_store(&worker->reads_wait, false);
+        run_again(call);
     }
 }
 
@@ -167,7 +161,7 @@ static void long_query_done(void *data, enum err err, struct reply reply)
         call->procedure.err = err;
         run_procedure(call);
     } else {
-        call_finish(call, err);
+        finish(call, err);
     }
 }
 
@@ -194,12 +188,12 @@ static bool start_long_query(struct call *call, const struct op *op, const void 
     return call->long_query != NULL;
 }
 
-void call_repeat_long_query(struct call *call, const struct op *op, const void *in, struct views *views)
+static void run_long_query(struct call *call, const struct op *op, const void *in, struct views *views)
 {
     if (start_long_query(call, op, in, views)) {
         set_deadline(call, LIMIT_LONG_QUERY_MS);
     } else {
-        call_finish(call, ERR_OVERLOADED);
+        finish(call, ERR_OVERLOADED);
     }
 }
 
@@ -213,7 +207,7 @@ static void service_query(struct procedure *procedure, const struct op *op, cons
 static void run_query(struct call *call)
 {
     if ((call->op->flags & OP_LONG) != 0) {
-        call_repeat_long_query(call, call->op, call->in, call_long_views(call, call->op));
+        run_long_query(call, call->op, call->in, call_long_views(call, call->op));
         return;
     }
     const struct read *read = &call->read;
@@ -224,11 +218,11 @@ static void run_query(struct call *call)
                                               : query_stream_first(call->worker, call->op, &call->caller, call->in,
                                                                    call->arena, &call->cursor, remote, &call->reply);
     if (!call_query_end(call)) {
-        call_finish(call, err);
+        finish(call, err);
     }
 }
 
-void call_start_query_here(struct call *call)
+static void start_query_here(struct call *call)
 {
     if (begin_read(call)) {
         run_query(call);
@@ -264,9 +258,9 @@ static void start_query(struct call *call)
     }
     err = err == OK ? refusal(call) : err;
     if (err != OK) {
-        call_finish(call, err);
+        finish(call, err);
     } else if (!call_query_travels(call)) {
-        call_start_query_here(call);
+        start_query_here(call);
     }
 }
 
@@ -455,7 +449,7 @@ static bool begin_wait(struct call *call)
     bool again = call->procedure.draining;
     note_wait(call);
     if (call->procedure.draining && again) {
-        call_finish(call, ERR_SHUTTING_DOWN);
+        finish(call, ERR_SHUTTING_DOWN);
         return true;
     }
     if (call->procedure.draining || call->procedure.woken || call->wait_ms <= 0) {
@@ -717,7 +711,7 @@ static bool begins_waiting(struct call *call)
         call->reading = false;
         enum err refused = refusal(call);
         if (refused != OK) {
-            call_finish(call, refused);
+            finish(call, refused);
             return true;
         }
         return !begin_read(call);
@@ -731,11 +725,11 @@ static void run_procedure(struct call *call)
     for (;;) {
         const struct step *step = &procedure->steps[procedure->next];
         if (step->name == NULL || procedure->done) {
-            call_finish(call, procedure->err);
+            finish(call, procedure->err);
             return;
         }
         if (procedure->err != OK && !step->catches) {
-            call_finish(call, procedure->err);
+            finish(call, procedure->err);
             return;
         }
         struct step_copy copy;
@@ -752,7 +746,7 @@ static void run_procedure(struct call *call)
             return;
         }
         if (err != OK) {
-            call_finish(call, err);
+            finish(call, err);
             return;
         }
         procedure->err = call->refused;
@@ -762,6 +756,29 @@ static void run_procedure(struct call *call)
         }
     }
 }
+
+/* Nothing that a step asks for begins before it returns, except the work of modules. Its watches stay. */
+static void withdraw_requests(struct call *call)
+{
+    if (call->submission != NULL) {
+        submission_free(call->submission);
+        call->submission = NULL;
+    }
+    if (call->coalescing) {
+        coalescer_drop(&call->coalesced);
+        call->coalescing = false;
+    }
+    abandon_long_query(call);
+    call->inner = NULL;
+    call->reading = call->waits_next = false;
+    call->refused = OK;
+    if (call->awaits) {
+        abandon_jobs(call);
+        call->awaits = false;
+    }
+}
+
+static const struct call_engine engine = {run_again, finish, withdraw_requests, start_query_here, run_long_query};
 
 void call_start(struct call *call)
 {
@@ -774,17 +791,18 @@ void call_start(struct call *call)
     call->under_way = true;
     call->awaits = call->has_barrier = false;
     call->uncached = call->uncached || call->op->type == OP_STREAM; /* a touch of its watches brings it here */
+    call->engine = &engine;
     call->remote_reads = NULL;
     call->deadline.fire = on_deadline;
     list_init(&call->waiting);
     call->wait.worker = call->worker;
     call->wait.over = wait_over;
     if (precedence_why(node) != NULL) {
-        call_finish(call, ERR_OTHER_CLUSTER);
+        finish(call, ERR_OTHER_CLUSTER);
         return;
     }
     if (!is_known(call, call->op, call->in)) {
-        call_finish(call, call->refused);
+        finish(call, call->refused);
         return;
     }
     if (call->op->steps == NULL) {
@@ -792,7 +810,7 @@ void call_start(struct call *call)
         return;
     }
     if (damage_any(node->damage) && (node->state == NULL || !call->local)) {
-        call_finish(call, call->op->method == METHOD_GET ? ERR_QUARANTINED : ERR_READ_ONLY);
+        finish(call, call->op->method == METHOD_GET ? ERR_QUARANTINED : ERR_READ_ONLY);
         return;
     }
     call->state = arena_zalloc(call->arena, call->op->state_size + 1);

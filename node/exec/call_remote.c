@@ -26,9 +26,9 @@ static void on_rows(void *data, enum err err)
 {
     struct call *call = data;
     if (err != OK) {
-        call_finish(call, err);
+        call->engine->finish(call, err);
     } else if (!views_are_fetching(call->remote_reads->views)) {
-        call_continue(call);
+        call->engine->run(call);
     }
 }
 
@@ -130,7 +130,7 @@ static void fetch_misses(struct call *call, struct views *views)
     int64_t now_ms = call->worker->worker.now_ms;
     remote->give_up_ms = remote->give_up_ms != 0 ? remote->give_up_ms : now_ms + LIMIT_LONG_QUERY_MS;
     if (now_ms >= remote->give_up_ms) {
-        call_finish(call, ERR_TIMEOUT);
+        call->engine->finish(call, ERR_TIMEOUT);
         return;
     }
     fetches_count_round_trip(call->worker->node);
@@ -195,27 +195,6 @@ bool call_step_begin(struct call *call, struct step_copy *out)
     return true;
 }
 
-/* Nothing that a step asks for begins before it returns, except the work of modules. Its watches stay. */
-static void withdraw_requests(struct call *call)
-{
-    if (call->submission != NULL) {
-        submission_free(call->submission);
-        call->submission = NULL;
-    }
-    if (call->coalescing) {
-        coalescer_drop(&call->coalesced);
-        call->coalescing = false;
-    }
-    call_abandon_long_query(call);
-    call->inner = NULL;
-    call->reading = call->waits_next = false;
-    call->refused = OK;
-    if (call->awaits) {
-        call_abandon_jobs(call);
-        call->awaits = false;
-    }
-}
-
 static void undo_step(struct call *call, struct step_copy *copy)
 {
     struct reply answer = call->procedure.answer;
@@ -223,7 +202,7 @@ static void undo_step(struct call *call, struct step_copy *copy)
         log_text(call->worker->node->log, LOG_WARN, "a step acted before it read", "operation %s, step %s",
                  call->op->name, copy->procedure.steps[copy->procedure.next].name);
     }
-    withdraw_requests(call);
+    call->engine->withdraw(call);
     restore_reply(&call->reply, &copy->reply);
     restore_reply(&answer, &copy->answer);
     call->procedure = copy->procedure;
@@ -276,12 +255,12 @@ static void on_query_reply(struct fetch *fetch, const struct fetch_response *res
 {
     struct call *call = container_of(fetch, struct call_remote, fetch)->call;
     if (response == NULL) {
-        call_finish(call, ERR_NO_QUORUM);
+        call->engine->finish(call, ERR_NO_QUORUM);
     } else if (response->answer.len == 0) {
-        call_start_query_here(call);
+        call->engine->start_query_here(call);
     } else {
         call->by = fetch->target;
-        call_finish(call, query_reply_unpack(response->answer, call->op, call->arena, &call->reply));
+        call->engine->finish(call, query_reply_unpack(response->answer, call->op, call->arena, &call->reply));
     }
 }
 
@@ -312,10 +291,10 @@ static void on_long_rows(void *data, enum err err)
     struct call_remote *remote = call->remote_reads;
     struct views *views = remote->long_views;
     if (err != OK) {
-        call_finish(call, err);
+        call->engine->finish(call, err);
     } else if (!views_are_fetching(views)) {
         remote->long_views = NULL;
-        call_repeat_long_query(call, remote->long_op, remote->long_in, views);
+        call->engine->start_long_query(call, remote->long_op, remote->long_in, views);
     }
 }
 

@@ -3,17 +3,8 @@
 #ifndef BELFRY_CALL_REMOTE_H
 #define BELFRY_CALL_REMOTE_H
 
-#include "node/exec/call.h"
+#include "node/exec/call_state.h"
 #include "node/exec/views.h"
-
-/* call.c has these. call_continue runs the step or the query. */
-void call_continue(struct call *call);
-void call_finish(struct call *call, enum err err);
-void call_abandon_jobs(struct call *call);
-void call_abandon_long_query(struct call *call);
-void call_start_query_here(struct call *call);
-/* Hands a long query to a reader thread again. Takes the views. */
-void call_repeat_long_query(struct call *call, const struct op *op, const void *in, struct views *views);
 
 /* NULL: the partition is read locally. `data` is the call. */
 struct rows *call_remote_rows(void *data, unsigned partition);

@@ -1,0 +1,96 @@
+/* The state of a call (call.h). */
+#ifndef BELFRY_CALL_STATE_H
+#define BELFRY_CALL_STATE_H
+
+#include "node/core/node.h"
+#include "node/exec/coalescer.h"
+#include "node/exec/read.h"
+#include "node/exec/wait.h"
+#include "node/http/etag.h"
+
+struct call;
+struct call_remote;
+struct long_query;
+struct views;
+
+/* Work that a module does for a call. */
+struct call_job {
+    void *job;
+    void (*abandon)(void *job); /* the call has ended first */
+};
+enum { CALL_JOBS = 2 }; /* one that the step awaits, and one that lasts over several steps */
+
+/* How call_remote.h hands a call back to call.c. */
+struct call_engine {
+    void (*run)(struct call *call); /* the step or the query, again */
+    void (*finish)(struct call *call, enum err err);
+    void (*withdraw)(struct call *call); /* what the step has asked for */
+    void (*start_query_here)(struct call *call);
+    void (*start_long_query)(struct call *call, const struct op *op, const void *in, struct views *views);
+};
+
+struct call {
+    /* Set by the owner before call_start. The memory that these fields name must live until `done`. */
+    struct node_worker *worker;
+    const struct kind *kind;
+    const struct op *op;
+    struct caller caller;
+    struct arena *arena;
+    const void *in;
+    struct bytes remote;
+    const struct own_page *page;      /* NULL: none */
+    struct bytes request_text;        /* for the audit */
+    const char *facade;               /* whose client asks; NULL: one of /v1 */
+    const struct claims *claims;      /* of the caller's token, if a facade's client asks and has one; else NULL */
+    const struct trace *trace;        /* NULL: the call is in no trace */
+    struct bytes tracestate;          /* goes with it */
+    struct preconditions sent;        /* conditions of a change; the owner itself checks those of a read */
+    bool local;                       /* read this replica as it is, without asking whether it is up to date */
+    bool stays;                       /* a query that another node has sent here: it travels no further */
+    struct bytes idem_key, idem_body; /* digests; empty: no Idempotency-Key */
+    void (*done)(struct call *call);
+    /* The result. */
+    enum err err;
+    struct reply reply; /* of a stream: reply.cursor is the operation's own place (struct stream_memory) */
+    uint64_t cursor;    /* of a stream: the place behind the events in `reply` */
+    bool replayed;
+    unsigned retry_after_s; /* ERR_RATE_LIMITED: the client may try again after this time */
+    uint64_t by;            /* the replica that did the work; 0: this one */
+    const struct op *newer; /* ERR_UPGRADING: the operation that not all members know, and the version that it needs */
+    unsigned needed;
+    bool mail_given; /* a mail server was given a text: only this call learns what became of it */
+    /* For call.c only. */
+    bool under_way;
+    struct procedure procedure;
+    struct timer deadline;
+    struct read read;
+    bool reading;
+    struct list waiting; /* in worker->read_waiters */
+    struct wait wait;
+    int64_t wait_ms;
+    bool waits_next; /* the step asked for a wait */
+    bool left;       /* the client has closed its side; the owner may set this before */
+    struct coalesced_ask coalesced;
+    unsigned coalesced_partition;
+    bool coalescing;
+    struct submission *submission;
+    struct call_job jobs[CALL_JOBS];
+    bool awaits;                   /* the next step waits for call_resume */
+    int64_t await_ms;              /* at most so long; 0: the job ends in time by itself */
+    struct long_query *long_query; /* the query, while it is with a reader thread */
+    struct call *inner;            /* an operation that the step asked for; of arena memory */
+    struct procedure *outer;       /* of an inner one: who asked */
+    bool hashed;                   /* `by` is the node that computed the hash */
+    bool unmet;                    /* `sent` is not met, so the call may change nothing */
+    enum err refused;              /* why the step cannot have what it asked for */
+    /* For partitions that other nodes hold (call_remote.h). */
+    const struct call_engine *engine;
+    struct call_remote *remote_reads; /* NULL: there were none so far */
+    void *state, *state_copy;
+    bool may_miss;    /* this step can be undone */
+    bool has_acted;   /* it has done something that cannot be */
+    bool has_barrier; /* a read, a watch or a command has asked for fresh rows */
+    bool uncached;    /* all its remote rows must be fresh */
+};
+
+#endif
