@@ -39,14 +39,14 @@ def cpu_seconds(pid: int) -> float:
 
 
 def are_leaders_spread(page: Any) -> bool:
-    """Whether no leader leads two partitions more than another holder. Releases without `holders` store everything on
-    every node. Partition 0 may count as a leadership or not."""
+    """Whether no leader leads two partitions more than another voter. In releases without `voters` all
+    partitions have the same. Partition 0 may count as a leadership or not."""
     voters = [node["id"] for node in page["nodes"] if node["role"] == "voter"]
 
     def is_even(partitions: list[Any]) -> bool:
         leads = collections.Counter(partition["leader"] for partition in partitions)
-        return all(leads[partition["leader"]] - leads[holder] < 2
-                   for partition in page["partitions"][1:] for holder in partition.get("holders", voters))
+        return all(leads[partition["leader"]] - leads[voter] < 2
+                   for partition in page["partitions"][1:] for voter in partition.get("voters", voters))
     return all(partition["leader"] for partition in page["partitions"]) and (
         is_even(page["partitions"]) or is_even(page["partitions"][1:]))
 

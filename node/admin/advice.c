@@ -1,9 +1,11 @@
 #include "node/admin/advice.h"
 
 #include "node/admin/readiness.h"
+#include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
+#include "node/partition/partition.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
 
@@ -50,6 +52,27 @@ static bool fails(const struct readiness *found, const char *check)
     return false;
 }
 
+/* Also of those that this node does not hold, which do not count for its readiness. */
+static bool have_all_leaders(const struct node *node)
+{
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        if (atomic_load(&node->partitions[p].leader_replica) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool say_leaderless(struct node *node, struct buf *out)
+{
+    bool any = !have_all_leaders(node);
+    if (any) {
+        buf_add_lit(out, "A partition of other nodes has no leader: wait a moment; if it persists, `belfry nodes` "
+                         "shows which, and the logs of its nodes say why.");
+    }
+    return any;
+}
+
 /* Nodes out of reach: how many more may be lost? */
 static bool say_missing(struct node *node, bool led, struct buf *out)
 {
@@ -57,7 +80,10 @@ static bool say_missing(struct node *node, bool led, struct buf *out)
     unsigned lost = members_missing(node, false, &missing);
     if (lost > 0) {
         buf_printf(out, "Unreachable: %.*s. ", (int)missing.len, (const char *)missing.ptr);
-        if (!led) {
+        if (!led && (layout_is_sharded(node) || node->config.gateway)) {
+            buf_add_lit(out, "Some partitions have no majority: start these nodes, or repair the network to them. If "
+                             "they are permanently lost, restore a backup: this node does not hold all data.");
+        } else if (!led) {
             buf_add_lit(
                 out,
                 "Writes need a majority: start these nodes, or repair the network to them. If they are permanently "
@@ -143,7 +169,8 @@ bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
     readiness_now(node, &found);
-    return say_first(faults, &found, out) || say_missing(node, !fails(&found, "leaders"), out) ||
-           say_first(states, &found, out) || say_files(node, out) || say_unlinked(node, out) || say_soon(node, out) ||
-           say_lost_files(node, out);
+    return say_first(faults, &found, out) ||
+           say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
+           say_first(states, &found, out) || say_leaderless(node, out) || say_files(node, out) ||
+           say_unlinked(node, out) || say_soon(node, out) || say_lost_files(node, out);
 }

@@ -10,6 +10,7 @@
 #include "node/core/identity.h"
 #include "node/loop/job_pool.h"
 #include "node/membership/members.h"
+#include "node/partition/partition.h"
 #include "node/peers/peers.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
@@ -147,6 +148,12 @@ static const char *what_fails(struct node *node)
     for (unsigned i = 0; i < found.len; i++) {
         if (!found.checks[i].good && strcmp(found.checks[i].name, "serving") != 0) {
             return found.checks[i].name;
+        }
+    }
+    /* A node stays ready without the leader of a partition that it does not hold, but some writes fail. */
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        if (atomic_load(&node->partitions[p].leader_replica) == 0) {
+            return "leaders";
         }
     }
     return NULL;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/admin/advice.h"
+#include "node/admin/move_list.h"
 #include "node/backup/backups.h"
 #include "node/base/when.h"
 #include "node/codec/field.h"
@@ -89,6 +90,9 @@ int cluster_undrain(struct node *node, const struct http_request *request, struc
 static const char *const roles[] = {"voter", "learner", NULL};
 enum { STATE_LOST, STATE_OUTDATED, STATE_DRAINING, STATE_UNREADY, STATE_UP };
 static const char *const states[] = {"lost", "outdated", "draining", "unready", "up", NULL};
+enum { PLACED_ALL, PLACED_SET, PLACED_SPARE, PLACED_GATEWAY, PLACED_LEAVING };
+static const char *const placements[] = {"all", "set", "spare", "gateway", "leaving", NULL};
+static const char *const copies_names[] = {"3", "5", "all", NULL};
 
 struct node_out {
     struct fieldset set;
@@ -102,6 +106,10 @@ struct node_out {
     int64_t since, cpu_percent, memory_bytes, disk_free_bytes;
     bool draining;
     int64_t files_missing, files_lost; /* missing: its release does not say */
+    int placement;
+    int64_t holds;
+    int64_t in_set;    /* missing: it belongs to none */
+    struct bytes zone; /* missing: not known */
 };
 static const struct field node_out_fields[] = {FIELD_STRING(1, node_out, id, 0, 0, FIELD_REQUIRED),
                                                FIELD_BOOL(2, node_out, self, FIELD_REQUIRED),
@@ -119,12 +127,21 @@ static const struct field node_out_fields[] = {FIELD_STRING(1, node_out, id, 0, 
                                                FIELD_INT(14, node_out, disk_free_bytes, 0, INT64_MAX, 0),
                                                FIELD_INT(15, node_out, files_missing, 0, INT64_MAX, 0),
                                                FIELD_INT(16, node_out, files_lost, 0, INT64_MAX, 0),
+                                               FIELD_ENUM(17, node_out, placement, placements, FIELD_REQUIRED),
+                                               FIELD_INT(18, node_out, holds, 0, INT64_MAX, FIELD_REQUIRED),
+                                               FIELD_INT(19, node_out, in_set, 1, INT64_MAX, 0),
+                                               FIELD_STRING(20, node_out, zone, 0, 0, 0),
                                                FIELDS_NAMED("Node")};
 
 struct partition_out {
     struct fieldset set;
     int64_t partition, term, commit, applied;
     struct bytes leader; /* null: none is known */
+    bool held;           /* by this node; if not, `applied` says nothing */
+    struct bytes voters, learners;
+    int64_t copies;
+    bool under_replicated;
+    int64_t in_set; /* missing: the layout has no sets, or it is the system partition */
 };
 static const struct field partition_out_fields[] = {
     FIELD_INT(1, partition_out, partition, 0, INT64_MAX, FIELD_REQUIRED),
@@ -132,6 +149,12 @@ static const struct field partition_out_fields[] = {
     FIELD_INT(3, partition_out, commit, 0, INT64_MAX, FIELD_REQUIRED),
     FIELD_INT(4, partition_out, applied, 0, INT64_MAX, FIELD_REQUIRED),
     FIELD_STRING(5, partition_out, leader, 0, 0, FIELD_REQUIRED | FIELD_NULLABLE),
+    FIELD_BOOL(6, partition_out, held, FIELD_REQUIRED),
+    FIELD_STRINGS(7, partition_out, voters, FIELD_REQUIRED),
+    FIELD_STRINGS(8, partition_out, learners, FIELD_REQUIRED),
+    FIELD_INT(9, partition_out, copies, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_BOOL(10, partition_out, under_replicated, FIELD_REQUIRED),
+    FIELD_INT(11, partition_out, in_set, 1, INT64_MAX, 0),
     FIELDS_NAMED("Partition")};
 
 struct cluster_out {
@@ -143,6 +166,11 @@ struct cluster_out {
     bool makes_backups;      /* the asked node has a place for them */
     struct bytes public_url; /* missing: the asked node has none */
     int64_t failures_tolerated;
+    bool zone_loss_tolerated;
+    int copies;
+    int64_t sets;
+    bool settled;
+    struct bytes moves;
 };
 const struct field cluster_out_fields[] = {
     FIELD_ID(1, cluster_out, cluster, FIELD_REQUIRED),
@@ -155,6 +183,12 @@ const struct field cluster_out_fields[] = {
     FIELD_BOOL(7, cluster_out, makes_backups, FIELD_REQUIRED),
     FIELD_STRING(8, cluster_out, public_url, 0, 0, 0),
     FIELD_INT(9, cluster_out, failures_tolerated, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_BOOL(10, cluster_out, zone_loss_tolerated, FIELD_REQUIRED),
+    FIELD_ENUM(11, cluster_out, copies, copies_names, FIELD_REQUIRED),
+    FIELD_INT(12, cluster_out, sets, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_BOOL(13, cluster_out, settled, FIELD_REQUIRED),
+    FIELD_OBJECTS(14, cluster_out, moves, move_out_fields, struct move_out, 0, ID_PARTITION_MAX *LIMIT_PEERS,
+                  FIELD_REQUIRED),
     FIELDS_NAMED("Cluster")};
 
 struct node_view {
@@ -171,14 +205,13 @@ struct node_view {
 static void view_node(struct node *node, const struct raft_group_member *member, struct node_view *out)
 {
     *out = (struct node_view){.role = members_votes_everywhere(node, member->replica) ? 0 : 1};
-    if (!peers_name(node->peers, member->replica, out->id)) {
-        (void)snprintf(out->id, sizeof out->id, "replica %016llx", (unsigned long long)member->replica);
-    }
+    move_list_name(node, member->replica, out->id);
     out->heard = statuses_find(node, member->replica, &out->status);
     out->lag_known = out->heard;
     for (unsigned p = 0; p < node->partitions_len; p++) {
         out->leads += atomic_load(&node->partitions[p].leader_replica) == member->replica;
-        out->lag_known = out->lag_known && partition_lag(&node->partitions[p]) >= 0;
+        out->lag_known =
+            out->lag_known && (partition_is_remote(&node->partitions[p]) || partition_lag(&node->partitions[p]) >= 0);
     }
     struct id id;
     char release[PEER_RELEASE_BYTES];
@@ -197,9 +230,28 @@ static int state_of(const struct node_view *view)
                                    : STATE_UP;
 }
 
-static void node_add(struct node *node, const struct raft_group_member *member, const struct node_view *view,
+static void set_placement(const struct census *census, const struct census_node *counted, struct node_out *out)
+{
+    const struct layout_node *described = &counted->described;
+    int placement = described->is_gateway      ? PLACED_GATEWAY
+                    : described->is_leaving    ? PLACED_LEAVING
+                    : census->layout.sets == 0 ? PLACED_ALL
+                    : described->set == 0      ? PLACED_SPARE
+                                               : PLACED_SET;
+    FIELD_SET(node_out_fields, out, struct node_out, placement, placement);
+    FIELD_SET(node_out_fields, out, struct node_out, holds, counted->holds);
+    if (placement == PLACED_SET) {
+        FIELD_SET(node_out_fields, out, struct node_out, in_set, described->set);
+    }
+    if (described->zone[0] != 0) {
+        FIELD_SET(node_out_fields, out, struct node_out, zone, bytes_str(described->zone));
+    }
+}
+
+static void node_add(struct node *node, const struct census *census, unsigned index, const struct node_view *view,
                      struct buf *nodes)
 {
+    const struct raft_group_member *member = &census->members.list[index];
     const struct status *status = view->heard ? &view->status : NULL;
     struct node_out out = {.id = bytes_str(view->id),
                            .self = member->replica == node->replica,
@@ -230,32 +282,67 @@ static void node_add(struct node *node, const struct raft_group_member *member, 
     if (!view->lag_known) {
         FIELD_CLEAR(node_out_fields, &out, struct node_out, lag);
     }
+    set_placement(census, &census->nodes[index], &out);
     field_objects_add(nodes, node_out_fields, &out);
 }
 
-static void partition_add(const struct node *node, unsigned number, struct buf *partitions)
+static void list_holders(struct node *node, const struct holders *holders, uint8_t role, struct buf *strings)
 {
+    uint32_t count = 0;
+    for (unsigned i = 0; i < holders->len; i++) {
+        count += holders->roles[i] == role;
+    }
+    field_strings_begin(strings, count);
+    for (unsigned i = 0; i < holders->len; i++) {
+        char name[ID_TEXT_BYTES + 1];
+        if (holders->roles[i] == role) {
+            move_list_name(node, holders->replicas[i], name);
+            field_strings_add(strings, bytes_str(name));
+        }
+    }
+}
+
+static void partition_add(struct node *node, const struct census *census, unsigned number, struct buf *partitions)
+{
+    const struct census_partition *counted = &census->partitions[number];
+    struct buf voters = {0}, learners = {0};
+    list_holders(node, &counted->holders, RAFT_GROUP_VOTER, &voters);
+    list_holders(node, &counted->holders, RAFT_GROUP_LEARNER, &learners);
     char name[ID_TEXT_BYTES + 1] = "";
     const struct partition *partition = &node->partitions[number];
     uint64_t leader = atomic_load(&partition->leader_replica);
+    bool held = !partition_is_remote(partition);
     struct partition_out out = {.partition = number,
                                 .term = (int64_t)atomic_load(&partition->term),
-                                .commit = (int64_t)atomic_load(&partition->commit),
-                                .applied = (int64_t)partition_carried_out(partition)};
-    out.set.has = field_bit(field_index(partition_out_fields, offsetof(struct partition_out, leader))) - 1;
+                                .commit = (int64_t)atomic_load(held ? &partition->commit : &partition->known),
+                                .applied = (int64_t)partition_carried_out(partition),
+                                .held = held,
+                                .voters = buf_bytes(&voters),
+                                .learners = buf_bytes(&learners),
+                                .copies = counted->copies,
+                                .under_replicated = counted->is_under_replicated};
+    out.set.has = field_bit(field_index(partition_out_fields, offsetof(struct partition_out, in_set))) - 1;
+    FIELD_CLEAR(partition_out_fields, &out, struct partition_out, leader);
+    if (number > 0 && census->layout.sets > 0) {
+        FIELD_SET(partition_out_fields, &out, struct partition_out, in_set, census->layout.set_of[number]);
+    }
     if (leader != 0 && peers_name(node->peers, leader, name)) {
         FIELD_SET(partition_out_fields, &out, struct partition_out, leader, bytes_str(name));
     }
     field_objects_add(partitions, partition_out_fields, &out);
+    buf_free(&voters);
+    buf_free(&learners);
 }
 
-static void write_json(struct node *node, struct bytes nodes, struct bytes advice, struct page_out *out)
+static void write_json(struct node *node, const struct census *census, struct bytes nodes, struct bytes advice,
+                       struct page_out *out)
 {
-    struct buf partitions = {0};
+    struct buf partitions = {0}, moves = {0};
     int64_t behind_ms = partitions_behind_ms(node); /* first, so that it holds for the applied indexes too */
     for (unsigned p = 0; p < node->partitions_len; p++) {
-        partition_add(node, p, &partitions);
+        partition_add(node, census, p, &partitions);
     }
+    move_list_write(node, census, &moves);
     struct cluster_out answer = {.set.has = field_bit(ARRAY_LEN(cluster_out_fields) - 1) - 1,
                                  .cluster = node->cluster_id,
                                  .node = node->id,
@@ -264,6 +351,13 @@ static void write_json(struct node *node, struct bytes nodes, struct bytes advic
                                  .behind_ms = behind_ms,
                                  .advice = advice,
                                  .failures_tolerated = members_failures_tolerated(node),
+                                 .zone_loss_tolerated = members_survive_zone_loss(node),
+                                 .copies = census->layout.copies == 3   ? 0
+                                           : census->layout.copies == 5 ? 1
+                                                                        : 2,
+                                 .sets = census->layout.sets,
+                                 .settled = census->is_settled,
+                                 .moves = buf_bytes(&moves),
                                  .makes_backups = backups_of(node) != NULL,
                                  .public_url = public_url_origin(node->config.public_url)};
     if (answer.behind_ms < 0) {
@@ -277,6 +371,7 @@ static void write_json(struct node *node, struct bytes nodes, struct bytes advic
     }
     page_answer(out, cluster_out_fields, &answer);
     buf_free(&partitions);
+    buf_free(&moves);
 }
 
 struct cluster_in {
@@ -330,18 +425,20 @@ int cluster_page(struct node *node, const struct http_request *request, struct p
 {
     struct raft_group_members members;
     struct buf nodes = {0}, advice = {0};
-    members_seen(node->members, &members);
     if (wants_table(request->query)) {
+        members_seen(node->members, &members);
         write_table(node, &members, out);
         return 200;
     }
-    for (unsigned i = 0; i < members.len; i++) {
+    struct census *census = census_take(node);
+    for (unsigned i = 0; i < census->members.len; i++) {
         struct node_view view;
-        view_node(node, &members.list[i], &view);
-        node_add(node, &members.list[i], &view, &nodes);
+        view_node(node, &census->members.list[i], &view);
+        node_add(node, census, i, &view, &nodes);
     }
     (void)advice_write(node, &advice);
-    write_json(node, buf_bytes(&nodes), buf_bytes(&advice), out);
+    write_json(node, census, buf_bytes(&nodes), buf_bytes(&advice), out);
+    census_free(census);
     buf_free(&nodes);
     buf_free(&advice);
     return 200;

@@ -6,6 +6,7 @@
 
 #include "node/admin/clock_page.h"
 #include "node/admin/health_metrics.h"
+#include "node/admin/layout_metrics.h"
 #include "node/api/streams.h"
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
@@ -18,9 +19,21 @@ static uint64_t load(const atomic_uint_fast64_t *counter)
     return atomic_load_explicit(counter, memory_order_relaxed);
 }
 
+static void write_counts(const char *name, const uint64_t counts[STATE_TABLES], struct buf *out)
+{
+    for (size_t k = 0; kinds[k] != NULL; k++) {
+        for (const struct table *table = kinds[k]->tables; table->id != 0; table++) {
+            if (table->record) {
+                buf_printf(out, "%s{kind=\"%s\"} %llu\n", name, table->name, (unsigned long long)counts[table->id]);
+            }
+        }
+    }
+}
+
+/* A partition that is being filled or erased has only some of its rows, so it does not count. */
 static void write_records(struct node *node, struct buf *out)
 {
-    uint64_t counts[STATE_TABLES] = {0};
+    uint64_t counts[STATE_TABLES] = {0}, led[STATE_TABLES] = {0};
     struct state_reader *reader;
     if (node->state == NULL || state_reader_new(node->state, &reader) != OK) {
         return;
@@ -28,21 +41,22 @@ static void write_records(struct node *node, struct buf *out)
     bool good = state_reader_renew(reader) == OK;
     for (unsigned p = 0; p < node->partitions_len && good; p++) {
         struct state_partition metadata;
+        if (partition_is_remote(&node->partitions[p])) {
+            continue;
+        }
+        bool leads = atomic_load(&node->partitions[p].leader);
         good = state_reader_partition(reader, p, &metadata) == OK;
         for (unsigned t = 0; t < STATE_TABLES && good; t++) {
             counts[t] += metadata.counts[t];
+            led[t] += leads ? metadata.counts[t] : 0;
         }
     }
     state_reader_free(reader);
-    metrics_head(out, "belfry_records", "gauge", "Stored records, by kind.");
-    for (size_t k = 0; kinds[k] != NULL; k++) {
-        for (const struct table *table = kinds[k]->tables; table->id != 0; table++) {
-            if (table->record) {
-                buf_printf(out, "belfry_records{kind=\"%s\"} %llu\n", table->name,
-                           (unsigned long long)counts[table->id]);
-            }
-        }
-    }
+    metrics_head(out, "belfry_records", "gauge", "Records in the partitions that this node holds, by kind.");
+    write_counts("belfry_records", counts, out);
+    metrics_head(out, "belfry_records_led", "gauge",
+                 "Records in the partitions that this node leads; the sum over all nodes is the cluster's.");
+    write_counts("belfry_records_led", led, out);
 }
 
 static long resident_bytes(void)
@@ -108,12 +122,15 @@ static void write_storage(struct node *node, struct buf *out)
                    checkpoints);
 }
 
-/* Writes the lag. A node that hears no leader does not know it, and writes NaN. */
+/* Writes the lag of the partitions that it holds. A node that hears no leader does not know it, and writes NaN. */
 static void write_lag(struct node *node, struct buf *out)
 {
     metrics_head(out, "belfry_partition_lag_entries", "gauge",
                  "Committed log entries not yet applied here; NaN without contact to a leader.");
     for (unsigned p = 0; p < node->partitions_len; p++) {
+        if (partition_is_remote(&node->partitions[p])) {
+            continue;
+        }
         int64_t lag = partition_lag(&node->partitions[p]);
         buf_printf(out, "belfry_partition_lag_entries{partition=\"%u\"} ", p);
         if (lag < 0) {
@@ -126,6 +143,9 @@ static void write_lag(struct node *node, struct buf *out)
         out, "belfry_partition_behind_seconds", "gauge",
         "Time since this node was last known to have applied all committed entries; +Inf: not since the start.");
     for (unsigned p = 0; p < node->partitions_len; p++) {
+        if (partition_is_remote(&node->partitions[p])) {
+            continue;
+        }
         int64_t behind_ms = partition_behind_ms(&node->partitions[p]);
         buf_printf(out, "belfry_partition_behind_seconds{partition=\"%u\"} ", p);
         if (behind_ms < 0) {
@@ -193,6 +213,7 @@ void metrics_write(struct node *node, struct buf *out)
     metrics_single(out, "belfry_corrupt", "gauge", "1 when stored data is corrupt: the node is read-only.", corrupt);
     metrics_single(out, "belfry_damaged", "gauge", "Deprecated: use belfry_corrupt.", corrupt);
     write_partitions(node, out);
+    layout_metrics(node, out);
     write_workers(node, out);
     clock_metrics(node, out);
     health_metrics(node, out);

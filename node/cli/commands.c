@@ -68,7 +68,12 @@ static const struct command commands[] = {
      "  LAG    log entries not yet applied, in its most lagging partition; ?: unknown\n"
      "  STATE  up; unready: run belfry status on that node; draining: drained by an operator, leads nothing;\n"
      "         outdated: its release is too old for the cluster; lost: unreachable\n"
-     "  MIB    private memory, without mapped files (which top includes)",
+     "  MIB    private memory, without mapped files (which top includes)\n"
+     "  From six nodes on, or with a gateway, there are three more columns, and moves of partitions are listed:\n"
+     "  ZONE   its --zone\n"
+     "  PLACE  set N: it holds that set's partitions; spare: ready to replace a node; all: it holds every partition;\n"
+     "         gateway: it never holds data; leaving: removed, and handing over its partitions\n"
+     "  HOLDS  number of data partitions that it holds",
      SHOWN, operator_nodes},
     {"availability", "", "list outages: periods in which the cluster accepted no writes", "availability", NULL, SHOWN,
      operator_availability},

@@ -6,6 +6,7 @@
 
 #include "node/admin/clock_page.h"
 #include "node/cli/operator.h"
+#include "node/cli/operator_layout.h"
 #include "node/cli/operator_table.h"
 #include "node/outbound/json_members.h"
 
@@ -81,6 +82,10 @@ static void print_redundancy(const json_t *cluster)
     if (tolerated != NULL) {
         (void)printf("Node failures that the cluster survives right now: %lld\n", json_integer_value(tolerated));
     }
+    if (operator_layout_matters(cluster)) {
+        operator_layout_print_summary(cluster);
+    }
+    operator_layout_print_moves(cluster);
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
         json_int_t missing = json_integer_value(json_object_get(node, "files_missing"));
@@ -100,23 +105,24 @@ static void print_redundancy(const json_t *cluster)
 
 static void print_nodes(const json_t *cluster)
 {
-    static const struct column columns[] = {{"NODE", "id"},
-                                            {"ADDRESS", "address"},
-                                            {"ROLE", "role"},
-                                            {"LEADS", "leads"},
-                                            {"LAG", "lag"},
-                                            {"STATE", "state"},
-                                            {"CPU%", "cpu_percent"},
-                                            {"MIB", "mib"},
-                                            {"SINCE", "since"},
-                                            {"VERSION", "version"},
-                                            {0}};
+    enum { LAYOUT_COLUMNS = 3 }; /* the last ones */
+    struct column columns[] = {{"NODE", "id"},          {"ADDRESS", "address"},
+                               {"ROLE", "role"},        {"LEADS", "leads"},
+                               {"LAG", "lag"},          {"STATE", "state"},
+                               {"CPU%", "cpu_percent"}, {"MIB", "mib"},
+                               {"SINCE", "since"},      {"VERSION", "version"},
+                               {"ZONE", "zone"},        {"PLACE", "place"},
+                               {"HOLDS", "holds"},      {0}};
+    if (!operator_layout_matters(cluster)) {
+        columns[ARRAY_LEN(columns) - 1 - LAYOUT_COLUMNS] = (struct column){0};
+    }
     struct listing listing = {.columns = columns};
     json_t *nodes = json_object_get(cluster, "nodes");
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         json_t *node = json_array_get(nodes, i);
         json_int_t bytes = json_integer_value(json_object_get(node, "memory_bytes"));
         (void)json_object_set_new(node, "mib", json_integer((bytes + (1 << 19)) >> 20));
+        operator_layout_label_node(node);
         if (json_object_get(node, "lag") == NULL) {
             (void)json_object_set_new(node, "lag", json_string("?"));
         }

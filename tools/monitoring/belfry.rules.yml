@@ -8,7 +8,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is down."
-          description: "Check its log. The cluster stays available while a majority of its nodes is up."
+          description: "Check its log. A partition stays available while a majority of its voters is up."
       - alert: BelfryNotReady
         expr: "belfry_ready == 0"
         for: 1m
@@ -35,8 +35,22 @@ groups:
         for: 5m
         labels: {severity: warn}
         annotations:
-          summary: "{{ $labels.instance }} reports that one more node failure stops the cluster."
+          summary: "{{ $labels.instance }} reports that one more node failure stops a partition."
           description: "belfry nodes shows which node is missing. Start that node, or add one."
+      - alert: BelfryUnderReplicated
+        expr: "min(belfry_partitions_under_replicated and belfry_sets > 0) > 0"
+        for: 15m
+        labels: {severity: warn}
+        annotations:
+          summary: "{{ $value }} partitions have too few copies."
+          description: "belfry nodes shows them, and the moves that restore them. Start the lost nodes, or add nodes."
+      - alert: BelfryMovesStalled
+        expr: "min(sum by (instance) (belfry_moves)) > 0 unless sum(rate(belfry_snapshot_sent_bytes_total[5m])) > 0 unless sum(changes(belfry_partitions_held[5m])) > 0"
+        for: 30m
+        labels: {severity: warn}
+        annotations:
+          summary: "Partitions are waiting to move, and none has made progress for 30 minutes."
+          description: "belfry nodes lists the moves. Check that their nodes are up, have disk space, and miss no files."
       - alert: BelfryFileCopiesMissing
         expr: "belfry_files_missing > 0"
         for: 5m

@@ -61,6 +61,31 @@ tests:
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [
           {labels: '{alertname="BelfryNoFailureTolerated"}', value: 1}, {labels: '{alertname="BelfryFileCopiesMissing"}', value: 1},
           {labels: '{alertname="BelfryFilesLost"}', value: 1}]}
+  - name: a lost node's copies do not come back
+    interval: 1m
+    input_series:
+      - {series: 'belfry_sets{instance="a"}', values: '2x60'}
+      - {series: 'belfry_partitions_under_replicated{instance="a"}', values: '8x60'}
+      - {series: 'belfry_moves{instance="a", state="waiting"}', values: '7x60'}
+      - {series: 'belfry_moves{instance="a", state="copying"}', values: '1x60'}
+      - {series: 'belfry_snapshot_sent_bytes_total{instance="a"}', values: '500x60'}
+      - {series: 'belfry_partitions_held{instance="a"}', values: '8x60'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 50m, exp_samples: [
+          {labels: '{alertname="BelfryUnderReplicated"}', value: 1}, {labels: '{alertname="BelfryMovesStalled"}', value: 1}]}
+  - name: a long move makes progress, first by a snapshot, then partition by partition; node b is cut off
+    interval: 1m
+    input_series:
+      - {series: 'belfry_sets{instance="a"}', values: '2x120'}
+      - {series: 'belfry_sets{instance="b"}', values: '2x120'}
+      - {series: 'belfry_partitions_under_replicated{instance="a"}', values: '0x120'}
+      - {series: 'belfry_partitions_under_replicated{instance="b"}', values: '17x120'}
+      - {series: 'belfry_moves{instance="a", state="copying"}', values: '3x120'}
+      - {series: 'belfry_snapshot_sent_bytes_total{instance="a"}', values: '0+1000x60 60000x59'}
+      - {series: 'belfry_partitions_held{instance="a"}', values: '100x60 99-1x59'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 55m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 115m, exp_samples: []}
   - name: the scrub finds a corrupt file on one node; an old finding on another one is no news
     interval: 2m
     input_series:

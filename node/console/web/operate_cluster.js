@@ -3,6 +3,7 @@ import { html, useEffect, useRef, useState } from "./preact.js"
 import { call } from "./api.js"
 import { inFull, past } from "./dates.js"
 import { Chart } from "./operate_chart.js"
+import { Layout, hasLayout } from "./operate_layout.js"
 import { Lines, bySort } from "./operate_logs.js"
 import { Dot, Table, bytes, count, nameOf, span, useFresh } from "./operate_parts.js"
 import { Backlogs } from "./operate_queues.js"
@@ -33,23 +34,23 @@ const order = (node, again) => {
 
 const clockIn = ahead => ahead === undefined ? "" : Math.abs(ahead) < 100 ? say("right") : say(ahead > 0 ? "ahead" : "behind", { span: span(Math.abs(ahead)) })
 
-function Node({ node, n, ahead, again }) {
+function Node({ node, n, ahead, again, isLaidOut }) {
   const number = (value, show = count, extra = "") => html`<td class=${"number" + extra}>${value === undefined ? "?" : show(value)}</td>`
   return html`<tr>
     <th scope="row"><${Dot} n=${n} /><bdi title=${node.id}>${nameOf(node)}</bdi></th>
-    <td><span class=${"state " + (node.state === "up" ? "good" : "bad")}>${say("state_" + node.state)}</span>${node.role === "learner" ? " " + say("learner") : ""}</td>
+    <td><span class=${"state " + (node.state === "up" ? "good" : "bad")}>${say("state_" + node.state)}</span>${node.role === "learner" && !isLaidOut ? " " + say("learner") : ""}</td>
     ${number(node.leads)}${number(node.lag, count, " extra")}${number(node.cpu_percent, percent => count(percent) + " %", " extra")}
     ${number(node.memory_bytes, bytes, " extra")}${number(node.disk_free_bytes, bytes, " extra")}<td class="number extra">${clockIn(ahead)}</td>
     <td class="extra"><time title=${node.since && inFull(new Date(node.since))}>${node.since && past(new Date(node.since))}</time></td><td class="extra">${node.version}</td>
     <td><${Menu} icon="more" label=${say("moreAbout", { name: nameOf(node) })} actions=${order(node, again)} /></td></tr>`
 }
 
-function Nodes({ nodes, again }) {
+function Nodes({ nodes, again, isLaidOut }) {
   const [clock] = useFresh("/cluster/clock", 3 * LOOK_MS)
   const number = (text, extra = " extra") => [text, "number" + extra], ahead = id => clock?.nodes.find(one => one.id === id)?.ahead_ms
   return html`<${Table} label=${say("nodes")} heads=${[[say("node")], [say("state")], number(say("leads"), ""), number(say("lag")),
     number(say("cpu")), number(say("memory")), number(say("diskFree")), number(say("clock")), [say("runsSince"), "extra"], [say("version"), "extra"], null]}>
-    ${nodes.map((node, n) => html`<${Node} key=${node.id} node=${node} n=${n} ahead=${ahead(node.id)} again=${again} />`)}<//>`
+    ${nodes.map((node, n) => html`<${Node} key=${node.id} node=${node} n=${n} ahead=${ahead(node.id)} again=${again} isLaidOut=${isLaidOut} />`)}<//>`
 }
 
 // ---- the last hour ----
@@ -150,7 +151,8 @@ function Banner({ cluster: { advice, nodes } }) {
 export function Cluster() {
   const [cluster, problem, again] = useFresh("/cluster", LOOK_MS)
   if (!cluster) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
-  return html`<${Banner} cluster=${cluster} /><${Nodes} nodes=${cluster.nodes} again=${again} /><${Traffic} nodes=${cluster.nodes} />
+  return html`<${Banner} cluster=${cluster} /><${Nodes} nodes=${cluster.nodes} again=${again} isLaidOut=${hasLayout(cluster)} />
+    <${Layout} cluster=${cluster} /><${Traffic} nodes=${cluster.nodes} />
     <div class="cards"><div><section class="card"><h2><a href=${to("operate", "queues")}>${say("longestWaits")}</a></h2><${Backlogs} limit=${5} /></section>
       <${Availability} /></div><div><${Failures} /><${Mails} />
       ${cluster.makes_backups ? html`<${Backup} />` : html`<section class="card"><h2>${say("backup")}</h2><p>${say("noBackups")}</p></section>`}</div></div>`

@@ -1,0 +1,130 @@
+/* Describes the layout in sentences. A node of release 0.1.0 sends none of these members, and then nothing is printed.
+ */
+#include "node/cli/operator_layout.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/layout.h"
+#include "node/outbound/json_members.h"
+
+static long long number(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
+}
+
+static bool member_is(const json_t *object, const char *name, const char *text)
+{
+    return strcmp(member_string_or_empty(object, name), text) == 0;
+}
+
+bool operator_layout_matters(const json_t *cluster)
+{
+    const json_t *nodes = json_object_get(cluster, "nodes");
+    bool matters = json_array_size(nodes) >= LAYOUT_NODES_MIN || number(cluster, "sets") > 0;
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        matters = matters || !member_is(json_array_get(nodes, i), "placement", "all");
+    }
+    return matters && json_object_get(cluster, "sets") != NULL;
+}
+
+void operator_layout_label_node(json_t *node)
+{
+    const char *placement = member_string_or_empty(node, "placement");
+    bool is_in_set = strcmp(placement, "set") == 0;
+    (void)json_object_set_new(node, "place",
+                              is_in_set ? json_sprintf("set %lld", number(node, "in_set")) : json_string(placement));
+}
+
+/* Prints nothing if no partition has the flag. */
+static void print_partitions(const json_t *cluster, const char *title, bool (*is_listed)(const json_t *partition))
+{
+    const json_t *partitions = json_object_get(cluster, "partitions");
+    bool any = false;
+    for (size_t i = 0; i < json_array_size(partitions); i++) {
+        if (is_listed(json_array_get(partitions, i))) {
+            (void)printf("%s %zu", any ? "," : title, i);
+            any = true;
+        }
+    }
+    if (any) {
+        (void)putchar('\n');
+    }
+}
+
+static bool is_leaderless(const json_t *partition)
+{
+    return !json_is_string(json_object_get(partition, "leader"));
+}
+
+static bool is_under_replicated(const json_t *partition)
+{
+    return json_is_true(json_object_get(partition, "under_replicated"));
+}
+
+void operator_layout_print_summary(const json_t *cluster)
+{
+    long long sets = number(cluster, "sets");
+    (void)printf("The cluster %s the loss of any one zone right now.\n",
+                 json_is_true(json_object_get(cluster, "zone_loss_tolerated")) ? "survives" : "does not survive");
+    if (sets > 0) {
+        const char *copies = member_string_or_empty(cluster, "copies");
+        (void)printf("Each partition has %s copies, on %lld set%s of nodes; a set survives %s.\n", copies, sets,
+                     sets == 1 ? "" : "s", strcmp(copies, "5") == 0 ? "two failures" : "one failure");
+    } else {
+        (void)puts("Every node that is not a gateway holds every partition.");
+    }
+    print_partitions(cluster, "Partitions without a leader:", is_leaderless);
+    print_partitions(cluster, "Under-replicated partitions:", is_under_replicated);
+}
+
+/* The address of the node that a member of the move names, or else its id. */
+static const char *address_of(const json_t *cluster, const json_t *move, const char *member)
+{
+    const json_t *nodes = json_object_get(cluster, "nodes");
+    const char *id = member_string_or_empty(move, member);
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+        if (member_is(node, "id", id) && !member_is(node, "address", "")) {
+            return member_string_or_empty(node, "address");
+        }
+    }
+    return id;
+}
+
+static void print_move(const json_t *cluster, const json_t *move)
+{
+    const char *from = address_of(cluster, move, "from"), *to = address_of(cluster, move, "to");
+    (void)printf("  partition %lld ", number(move, "partition"));
+    if (member_is(move, "state", "releasing")) {
+        (void)printf("leaves %s: its other copies are complete\n", from);
+        return;
+    }
+    (void)printf("to %s", to);
+    if (from[0] != 0) {
+        (void)printf(", in place of %s", from);
+    }
+    if (member_is(move, "state", "copying")) {
+        (void)printf(": copying, %lld %% (%.1f MiB)\n", number(move, "percent"),
+                     (double)number(move, "bytes") / (1 << 20));
+    } else {
+        (void)printf(": catching up on log and files, %lld %% of the log\n", number(move, "percent"));
+    }
+}
+
+void operator_layout_print_moves(const json_t *cluster)
+{
+    const json_t *moves = json_object_get(cluster, "moves");
+    size_t waiting = 0;
+    for (size_t i = 0; i < json_array_size(moves); i++) {
+        waiting += member_is(json_array_get(moves, i), "state", "waiting");
+    }
+    if (json_array_size(moves) > 0) {
+        (void)printf("Moves of copies: %zu under way, %zu waiting\n", json_array_size(moves) - waiting, waiting);
+    }
+    for (size_t i = 0; i < json_array_size(moves); i++) {
+        if (!member_is(json_array_get(moves, i), "state", "waiting")) {
+            print_move(cluster, json_array_get(moves, i));
+        }
+    }
+}
