@@ -12,6 +12,7 @@ enum {
     LAYOUT_NODES_MIN = 6,        /* fewer nodes hold everything; gateways do not count */
     LAYOUT_NODES_MAX = 64,       /* so a set of nodes is a uint64_t, with a bit for each index into `nodes` */
     LAYOUT_PARTITIONS_MAX = 256, /* data partitions; their numbers begin with 1 */
+    LAYOUT_SETS_MAX = LAYOUT_NODES_MAX / 3,
     LAYOUT_ZONE_BYTES = 65,
     LAYOUT_COPIES_ALL = 0
 };

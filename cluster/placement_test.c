@@ -238,6 +238,109 @@ static void test_all_groups_replace_two_voters_that_are_lost_together(void **sta
     assert_int_equal(voter_bits(&data), voter_bits(&system));
 }
 
+/* ---- gateways, zones and moves ---- */
+
+static bool may_add(void *ctx, uint64_t replica)
+{
+    return is_up(ctx, replica);
+}
+
+/* Makes all steps that are due, starting with replica 1 as the leader. `wanted` has bits by replica; 0 stands for the
+ * system group. No step may leave fewer live voters than before, or than `least`. Returns the voters. */
+static unsigned play(struct raft_group_members *members, struct placement placement, unsigned wanted,
+                     struct health health, unsigned least)
+{
+    struct raft_group_members holders = {0}, next;
+    for (unsigned replica = 1; replica < 32; replica++) {
+        holders.list[holders.len] = (struct raft_group_member){.replica = replica, .role = RAFT_GROUP_VOTER};
+        holders.len += wanted >> replica & 1;
+    }
+    placement = (struct placement){.current = members,
+                                   .wanted = wanted != 0 ? &holders : members,
+                                   .self = 1,
+                                   .follows_roles = wanted != 0,
+                                   .is_ready = is_up,
+                                   .holds_all = holds_all,
+                                   .is_lost = is_lost,
+                                   .barred = placement.barred,
+                                   .zones = placement.zones,
+                                   .may_add = may_add,
+                                   .ctx = &health};
+    for (int steps = 0; steps < 30; steps++) {
+        enum placement_step step = wanted != 0 ? placement_move(&placement, &next) : placement_next(&placement, &next);
+        unsigned live = voter_bits(members) & ~health.down;
+        unsigned heirs = live & (wanted != 0 ? wanted : ~(unsigned)(placement.barred << 1));
+        if (step == PLACEMENT_NOTHING || (step == PLACEMENT_HAND_OVER && heirs == 0)) {
+            return voter_bits(members);
+        }
+        if (step == PLACEMENT_HAND_OVER) {
+            placement.self = (uint64_t)__builtin_ctz(heirs);
+            continue;
+        }
+        int left = __builtin_popcount(voter_bits(&next) & ~health.down);
+        assert_true(left >= __builtin_popcount(live) || left >= (int)least);
+        assert_true((voter_bits(&next) >> placement.self & 1) != 0);
+        *members = next;
+    }
+    fail();
+    return 0;
+}
+
+static void test_a_move_promotes_before_it_demotes(void **state)
+{
+    (void)state;
+    struct raft_group_members members;
+    const struct placement plain = {0};
+    found(&members, 3, 0);
+    assert_int_equal(play(&members, plain, 0x70, (struct health){.lacks_files = 0x70}, 3), 0x0E);
+    assert_int_equal(members.len, 6);
+    assert_int_equal(play(&members, plain, 0x70, (struct health){0}, 3), 0x70);
+    assert_int_equal(members.len, 3);
+
+    found(&members, 5, 4); /* as nine nodes are founded */
+    assert_int_equal(play(&members, plain, 0x1C0, (struct health){0}, 3), 0x1C0);
+    assert_int_equal(members.len, 3);
+
+    found(&members, 3, 0); /* a lost voter is replaced */
+    assert_int_equal(play(&members, plain, 0x16, (struct health){.down = 0x08}, 3), 0x16);
+    assert_int_equal(members.len, 3);
+}
+
+static void test_a_move_never_takes_the_second_node_of_a_set(void **state)
+{
+    (void)state;
+    struct raft_group_members members;
+    const struct placement plain = {0};
+    found(&members, 3, 0); /* 2 shall go while 3 is down */
+    assert_int_equal(play(&members, plain, 0x1A, (struct health){.down = 0x08}, 3), 0x1E);
+    assert_int_equal(play(&members, plain, 0x1A, (struct health){0}, 3), 0x1A);
+}
+
+static void test_gateways_and_leaving_nodes_get_no_vote(void **state)
+{
+    (void)state;
+    struct raft_group_members members;
+    found(&members, 1, 2);
+    assert_int_equal(play(&members, (struct placement){.barred = 0x6}, 0, (struct health){0}, 1), 0x02);
+    found(&members, 5, 1); /* three voters leave, the leader among them */
+    assert_int_equal(play(&members, (struct placement){.barred = 0x7}, 0, (struct health){0}, 3), 0x70);
+    found(&members, 5, 0); /* the majority needs the two that leave */
+    assert_int_equal(play(&members, (struct placement){.barred = 0x6}, 0, (struct health){.down = 0x30}, 3), 0x3E);
+}
+
+static void test_the_five_voters_are_spread_over_zones(void **state)
+{
+    (void)state;
+    static const uint8_t zones[] = {0, 0, 0, 1, 1, 1, 2, 2, 2};
+    struct raft_group_members members;
+    found(&members, 5, 4);
+    unsigned voters = play(&members, (struct placement){.zones = zones}, 0, (struct health){0}, 5);
+    assert_int_equal(__builtin_popcount(voters), 5);
+    for (unsigned zone = 0; zone < 3; zone++) {
+        assert_in_range(__builtin_popcount(voters >> (1 + 3 * zone) & 7), 1, 2);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +352,10 @@ int main(void)
         cmocka_unit_test(test_a_learner_that_lacks_files_gets_no_vote),
         cmocka_unit_test(test_only_a_lost_voter_is_replaced_and_only_by_a_healthy_learner),
         cmocka_unit_test(test_all_groups_replace_two_voters_that_are_lost_together),
+        cmocka_unit_test(test_a_move_promotes_before_it_demotes),
+        cmocka_unit_test(test_a_move_never_takes_the_second_node_of_a_set),
+        cmocka_unit_test(test_gateways_and_leaving_nodes_get_no_vote),
+        cmocka_unit_test(test_the_five_voters_are_spread_over_zones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

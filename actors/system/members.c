@@ -9,9 +9,12 @@ const struct field system_member_fields[] = {FIELD_ID(1, system_member, node, FI
                                              FIELDS_END};
 
 const struct field system_members_fields[] = {
-    FIELD_INT(1, system_members, version, 0, UINT8_MAX, 0), FIELD_STRING(2, system_members, release, 0, 32, 0),
+    FIELD_INT(1, system_members, version, 0, UINT8_MAX, 0),
+    FIELD_STRING(2, system_members, release, 0, 32, 0),
     FIELD_OBJECTS(3, system_members, members, system_member_fields, struct system_member, 0, LIMIT_PEERS, 0),
-    FIELD_BOOL(4, system_members, held, 0), FIELDS_END};
+    FIELD_BOOL(4, system_members, held, 0),
+    {FIELD_AT(TYPE_INT, 5, system_members, first_version, 0), .max = UINT8_MAX, .since = 2},
+    FIELDS_END};
 
 static const struct bytes row_key = {(const uint8_t *)"members", 7};
 
@@ -46,10 +49,13 @@ static enum err write_row(struct command_context *ctx, struct system_members *ro
     struct buf packed = {0};
     struct system_member lowest = system_members_lowest(row->members);
     if (lowest.version > row->version && !row->held) {
+        if (row->version == 0 && lowest.version > 1) {
+            FIELD_SET(system_members_fields, row, struct system_members, first_version, lowest.version);
+        }
         row->version = lowest.version;
         row->release = lowest.release;
     }
-    row->set.has = field_bit(4) - 1;
+    row->set.has |= field_bit(4) - 1;
     field_pack(&packed, system_members_fields, row);
     enum err err = rows_put(ctx->rows, TABLE_VERSION, row_key, buf_bytes(&packed));
     if (err == OK) {

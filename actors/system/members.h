@@ -20,10 +20,11 @@ extern const struct field system_member_fields[];
 /* The row. The input of SYSTEM_MEMBERS has the members alone, that of SYSTEM_HOLD `held`. */
 struct system_members {
     struct fieldset set;
-    int64_t version;      /* the cluster's */
-    struct bytes release; /* of a member that had this version when it became the cluster's */
-    struct bytes members; /* struct system_member, packed */
-    bool held;            /* an operator keeps the version as it is */
+    int64_t version;       /* the cluster's */
+    struct bytes release;  /* of a member that had this version when it became the cluster's */
+    struct bytes members;  /* struct system_member, packed */
+    bool held;             /* an operator keeps the version as it is */
+    int64_t first_version; /* the version that the cluster was founded with; missing for version 1 */
 };
 extern const struct field system_members_fields[];
 enum err system_members_reduce(struct command_context *ctx, const void *in, struct reply *reply);

@@ -1,5 +1,6 @@
 #include "actors/system/system.h"
 
+#include "actors/system/layout.h"
 #include "actors/system/members.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
@@ -164,6 +165,9 @@ static enum err retire_reduce(struct command_context *ctx, const void *raw, stru
         err = rows_del(ctx->rows, TABLE_RUNS, in->replica);
         err = err == ERR_NOT_FOUND ? OK : err;
     }
+    if (err == OK) {
+        err = system_forget_leaving(ctx->rows, in->replica);
+    }
     buf_free(&at);
     reply->status = 204;
     return err;
@@ -208,12 +212,44 @@ struct node_in {
 };
 static const struct field node_in_fields[] = {FIELD_ID(1, node_in, id, FIELD_REQUIRED | FIELD_QUERY), FIELDS_END};
 
+struct removal {
+    struct retire retire;
+    struct system_place place;
+};
+
+static bool is_placed(const struct system_layout *layout, struct bytes replica)
+{
+    struct bytes nodes = layout->nodes, item;
+    while (layout->has_sharded && field_objects_next(&nodes, &item)) {
+        struct system_layout_node node = {0};
+        if (field_unpack(system_layout_node_fields, item, &node) == OK && bytes_eq(node.replica, replica)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum err remove_node_read(struct procedure *p)
+{
+    procedure_read(p, 0);
+    return OK;
+}
+
+/* Where nodes hold different partitions, a node is retired only after it has handed over its own. */
 static enum err remove_node(struct procedure *p)
 {
     const struct node_in *in = p->in;
-    struct retire *retire = p->state;
-    FIELD_SET(retire_fields, retire, struct retire, replica, system_replica(&in->id));
-    procedure_command(p, KIND_SYSTEM, SYSTEM_RETIRE, system_address, retire, true);
+    struct removal *removal = p->state;
+    struct system_layout layout;
+    enum err err = system_layout_read(procedure_rows(p, 0), &layout);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (is_placed(&layout, system_replica(&in->id))) {
+        FIELD_SET(system_place_fields, &removal->place, struct system_place, leaving, system_replica(&in->id));
+        procedure_command(p, KIND_SYSTEM, SYSTEM_PLACE, system_address, &removal->place, true);
+    } else {
+        FIELD_SET(retire_fields, &removal->retire, struct retire, replica, system_replica(&in->id));
+        procedure_command(p, KIND_SYSTEM, SYSTEM_RETIRE, system_address, &removal->retire, true);
+    }
     return OK;
 }
 
@@ -228,13 +264,17 @@ static enum err remove_node_answer(struct procedure *p)
 }
 
 static const struct step remove_node_steps[] = {
-    {"command", remove_node, false}, {"answer", remove_node_answer, false}, {0}};
+    {"read", remove_node_read, false}, {"command", remove_node, false}, {"answer", remove_node_answer, false}, {0}};
 
-static const struct table tables[] = {
-    {TABLE_REVOKED, "revocations", true}, {TABLE_REVOKED_TIME, "revocations_by_time", false},
-    {TABLE_KEYS, "signing_keys", true},   {TABLE_RETIRED, "retired_nodes", true},
-    {TABLE_DATES, "dates", false},        {TABLE_VERSION, "cluster_version", false},
-    {TABLE_RUNS, "runs", false},          {0}};
+static const struct table tables[] = {{TABLE_REVOKED, "revocations", true},
+                                      {TABLE_REVOKED_TIME, "revocations_by_time", false},
+                                      {TABLE_KEYS, "signing_keys", true},
+                                      {TABLE_RETIRED, "retired_nodes", true},
+                                      {TABLE_DATES, "dates", false},
+                                      {TABLE_VERSION, "cluster_version", false},
+                                      {TABLE_RUNS, "runs", false},
+                                      {TABLE_LAYOUT, "layout", false},
+                                      {0}};
 
 static const struct op ops[] = {
     {SYSTEM_REVOKE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "revoke", .in = revoke_fields,
@@ -247,11 +287,23 @@ static const struct op ops[] = {
      .reduce = tick_reduce},
     {SYSTEM_REMOVE_NODE, OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN, .success = 204, .name = "remove_node",
      .method = METHOD_DELETE, .path = "/v1/cluster/nodes/{id}", .summary = "Remove a node from the cluster permanently",
-     .in = node_in_fields, .in_size = sizeof(struct node_in), .state_size = sizeof(struct retire),
+     .in = node_in_fields, .in_size = sizeof(struct node_in), .state_size = sizeof(struct removal),
      .steps = remove_node_steps},
     {SYSTEM_RUN, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "run", .in = run_fields, .in_size = sizeof(struct run_in),
      .reduce = system_run_reduce},
     SYSTEM_MEMBERS_OPS,
+    {SYSTEM_LAYOUT, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "layout", .in = system_layout_fields,
+     .in_size = sizeof(struct system_layout), .reduce = system_layout_reduce, .since = SYSTEM_LAYOUT_SINCE},
+    {SYSTEM_PLACE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "place", .in = system_place_fields,
+     .in_size = sizeof(struct system_place), .reduce = system_place_reduce, .since = SYSTEM_LAYOUT_SINCE},
+    {SYSTEM_GET_COPIES, OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN, .success = 200, .name = "get_copies",
+     .method = METHOD_GET, .path = "/v1/cluster/copies", .summary = "Get how many nodes hold each partition",
+     .out = system_copies_fields, .steps = system_get_copies_steps},
+    {SYSTEM_PUT_COPIES, OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN, .success = 200, .name = "set_copies",
+     .method = METHOD_PUT, .path = "/v1/cluster/copies",
+     .summary = "Set how many nodes hold each partition, from six nodes on", .in = system_copies_fields,
+     .in_size = sizeof(struct system_copies), .out = system_copies_fields, .state_size = sizeof(struct system_place),
+     .steps = system_put_copies_steps, .since = SYSTEM_LAYOUT_SINCE},
     {0}};
 
 const struct kind system_kind = {.id = KIND_SYSTEM, .name = "system", .tables = tables, .ops = ops};

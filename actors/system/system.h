@@ -16,7 +16,8 @@ enum {
     TABLE_RETIRED = 13,
     TABLE_DATES = 14,
     TABLE_VERSION = 16,
-    TABLE_RUNS = 18
+    TABLE_RUNS = 18,
+    TABLE_LAYOUT = 19
 };
 enum {
     SYSTEM_REVOKE = 1,

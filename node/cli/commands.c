@@ -1,6 +1,7 @@
 /* The operator's commands. A row with a method and a path is one request of the API. */
 #include "node/cli/operator.h"
 #include "node/cli/operator_compact.h"
+#include "node/cli/operator_copies.h"
 #include "node/cli/operator_queue_compat.h"
 #include "node/cli/operator_scrub.h"
 #include "node/cli/operator_table.h"
@@ -94,13 +95,19 @@ static const struct command commands[] = {
      "  The exit status is 1 if the pass found corruption, even if all of it was repaired.",
      SHOWN, operator_scrub},
     {"drain", "NODE", "transfer a node's leaderships to the other nodes", "drain h2",
-     "Use it before maintenance, for example. The node keeps serving requests.\n  " NODE_NAMES, SHOWN | WITH(OFF),
-     operator_drain},
+     "Use it before maintenance, for example. The node keeps serving requests. From six nodes on, its\n"
+     "  partitions move to other nodes once it has drained for --replace-after-s.\n  " NODE_NAMES,
+     SHOWN | WITH(OFF), operator_drain},
     {"remove", "NODE", "remove a node from the cluster permanently", "remove h2",
      "The node cannot rejoin with its current data. Stop it when belfry nodes no longer shows it, and delete its data\n"
-     "  directory.\n"
+     "  directory. From six nodes on it hands over its partitions first, which takes as long as copying them.\n"
      "  " NODE_NAMES,
      ASKED, operator_remove},
+    {"copies", "[3|5|all]", "show or set how many nodes hold each partition", "copies 5",
+     "It applies from six nodes on; fewer nodes hold everything. With 3 a partition survives the failure of one of "
+     "its\n"
+     "  nodes, with 5 that of two. With all, more nodes add no write capacity. Data moves while the cluster serves.",
+     ASKED, operator_copies},
     {"clock", "", "show the cluster's date and each node's clock skew", "clock", NULL, SHOWN, operator_clock,
      .method = "GET"},
     {"clock set", "", "set the cluster's date from the nodes' wall clocks", "clock set",

@@ -36,6 +36,17 @@ void layout_get(const struct node *node, struct layout *out)
     unlock(node);
 }
 
+void layout_set(struct node *node, const struct layout *layout)
+{
+    struct layout_state *state = state_of(node);
+    (void)lock(node);
+    state->layout = *layout;
+    atomic_store(&state->has_sharded, layout->has_sharded);
+    atomic_store(&state->is_sharded, layout->sets > 0);
+    unlock(node);
+    statuses_set_layout(node, layout);
+}
+
 bool layout_is_sharded(const struct node *node)
 {
     return atomic_load(&state_of(node)->is_sharded);

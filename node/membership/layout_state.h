@@ -8,6 +8,8 @@
 
 /* Epoch 0, with LAYOUT_COPIES_ALL and no nodes, while the cluster has none or this node has not read it. */
 void layout_get(const struct node *node, struct layout *out);
+/* For layout_keeper.c, which reads the row. */
+void layout_set(struct node *node, const struct layout *layout);
 /* Whether the layout has sets, so that nodes hold only some partitions. */
 bool layout_is_sharded(const struct node *node);
 /* Whether it has ever had sets. Partitions may still be on their way back to all nodes then. */

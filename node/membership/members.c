@@ -8,6 +8,7 @@
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/snapshot.h"
+#include "node/membership/layout_state.h"
 #include "node/membership/member_versions.h"
 #include "node/membership/statuses.h"
 #include "node/partition/forward.h"
@@ -292,6 +293,9 @@ static void add_joining(struct node_worker *worker, struct rows *rows, struct ra
             continue; /* an older binary, or its version is not known yet */
         }
         uint64_t place = place_taken(worker, wanted, joining);
+        if (place != 0 && layout_has_sharded(worker->node) && is_retired(rows, place)) {
+            place = 0; /* the old node stays a member until the new one has taken its partitions */
+        }
         gone = place != 0 ? place : gone;
         if (place == 0 && raft_group_members_find(wanted, joining->replica) == NULL &&
             wanted->len < RAFT_GROUP_MEMBERS_MAX) {
@@ -339,6 +343,18 @@ void members_wanted_in_system(struct node_worker *worker, struct rows *rows, con
     }
     unlock(node->members);
     add_joining(worker, rows, out);
+}
+
+void members_unretired(struct members *members, struct rows *rows, struct raft_group_members *out)
+{
+    unsigned len = 0;
+    members_seen(members, out);
+    for (unsigned i = 0; i < out->len; i++) {
+        if (!is_retired(rows, out->list[i].replica)) {
+            out->list[len++] = out->list[i];
+        }
+    }
+    out->len = len;
 }
 
 bool members_wanted_elsewhere(struct members *members, struct rows *rows, struct raft_group_members *out)

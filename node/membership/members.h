@@ -21,6 +21,8 @@ void members_wanted_in_system(struct node_worker *worker, struct rows *rows, con
 /* For the leaders of other groups: the members of the system group, without those that are retired. Returns false if
  * these are not known well enough. */
 bool members_wanted_elsewhere(struct members *members, struct rows *rows, struct raft_group_members *out);
+/* As members_seen, without those that `rows`, of the system partition, name as retired. */
+void members_unretired(struct members *members, struct rows *rows, struct raft_group_members *out);
 /* Handles PEER_JOIN: the sender wants to join. Returns false if the message is malformed. *out_address points into the
  * body. Any thread. */
 bool members_take_join(struct node *node, const struct link_hello *from, struct bytes body, struct bytes *out_address);
