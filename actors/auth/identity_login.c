@@ -147,8 +147,8 @@ static enum err judge(struct procedure *p, const struct account *account)
     struct identity_state *st = p->state;
     enum err barred = OK;
     TRY(account->disabled ? ERR_ACCOUNT_DISABLED : OK);
-    TRY(account->second_factor && st->code.len > 0 ? limit_codes(p, account->id) : OK);
     TRY(second_factor_judge(p, account, st->code, &st->login.session.code, &barred));
+    TRY(account->second_factor && st->code.len > 0 ? limit_codes(p, account->id) : OK);
     st->login.session.set.has |= field_bit(field_index(new_session_fields, offsetof(struct new_session, code)));
     return barred;
 }
@@ -192,9 +192,9 @@ static enum err enter_open(struct procedure *p)
         procedure_chain(p, move_steps);
         return err;
     }
-    TRY(judge(p, &account));
-    FIELD_SET(new_session_fields, &st->login.session, struct new_session, identity, st->row.id);
     TRY(identity_email_is_due(p, &account, &st->adopts_email));
+    TRY(judge(p, &account)); /* counts an attempt, so it follows all other reads */
+    FIELD_SET(new_session_fields, &st->login.session, struct new_session, identity, st->row.id);
     bool has_admins = st->provider == PROVIDER_OIDC ? procedure_identities(p)->oidc_has_admins
                                                     : procedure_identities(p)->ldap_has_admins;
     int role = st->ask.admin == IDENTITY_ADMIN_YES ? 1 : 0;

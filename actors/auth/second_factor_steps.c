@@ -42,11 +42,11 @@ static enum err verify(struct procedure *p)
 {
     const struct factor_in *in = p->in;
     struct factor_state *st = p->state;
-    struct account account;
-    TRY(change_verify(p, in->password, &account));
+    struct account account = {0};
+    TRY(account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account));
     TRY(second_factor_judge(p, &account, in->code, &st->change.code, &st->shared.job.barred));
     st->change.set.has |= field_bit(field_index(factor_change_fields, offsetof(struct factor_change, code)));
-    return OK;
+    return change_verify(p, in->password, &account);
 }
 
 static enum err verified(struct procedure *p)

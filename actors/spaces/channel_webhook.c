@@ -226,19 +226,18 @@ static enum err list_answer(struct procedure *p)
     struct rows *rows = procedure_rows(p, id_partition(channel));
     struct walk walk = walk_of(rows, TABLE_CHANNEL_WEBHOOKS, id_bytes(&channel));
     struct bytes rest, value;
-    struct buf packed = {0};
     enum err err;
     TRY(check_manager(rows, channel, &p->caller, &space));
     p->reply->fields = channel_webhook_fields;
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct channel_webhook webhook = {0};
+        struct buf packed = {0};
         TRY(record_load(rows, NULL, TABLE_CHANNEL_WEBHOOK, rest, channel_webhook_fields, &webhook));
         add_address(p, &webhook);
-        packed.len = 0;
         field_pack(&packed, channel_webhook_fields, &webhook);
         reply_item(p->reply, channel_webhook_fields, buf_bytes(&packed));
+        buf_free(&packed);
     }
-    buf_free(&packed);
     return err == ERR_NOT_FOUND ? OK : err;
 }
 

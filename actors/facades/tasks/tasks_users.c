@@ -239,14 +239,14 @@ static enum err signup_answer(struct procedure *p)
     struct account account = {0};
     TRY(field_unpack(auth_created_fields, buf_bytes(&p->answer.body), &created));
     TRY(field_unpack(account_fields, created.account, &account));
-    p->services->audit(p, "signup", account.username, BYTES_LIT("tasks"));
     struct buf *out = facade_json(p->reply, 200);
     json_out_open(out, NULL, '{');
     struct procedure_context ctx;
     TRY(tasks_add_user(procedure_context(&ctx, p), NULL, out, "user", &account, TASKS_NONE, 0));
-    TRY(add_token(p, out, &account, procedure_stamp(p, account.id)));
+    enum err err = add_token(p, out, &account, procedure_stamp(p, account.id));
     buf_add_char(out, '}');
-    return OK;
+    p->services->audit(p, "signup", account.username, BYTES_LIT("tasks"));
+    return err;
 }
 
 const struct step tasks_signup_steps[] = {{"begin", signup_begin, false},
