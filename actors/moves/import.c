@@ -181,8 +181,9 @@ static enum err send(struct procedure *p, enum moves_op op)
     struct bytes item;
     enum err err = OK;
     *in = *(const struct move_in *)p->in;
-    for (struct bytes rest = in->people; err == OK && field_objects_next(&rest, &item);) {
-        err = add_match(p, item, &people);
+    for (struct bytes rest = in->people; field_objects_next(&rest, &item);) {
+        enum err found = add_match(p, item, &people); /* goes on after an error: remote rows share a round trip */
+        err = err == OK ? found : err;
     }
     in->people = arena_copy(p->arena, buf_bytes(&people));
     buf_free(&people);
