@@ -13,6 +13,7 @@ import pytest
 SEED = os.environ.setdefault("SEED", "1")  # before any suite reads it
 
 import belfry  # noqa: E402
+import gateway_mode  # noqa: E402
 import harness.node  # noqa: E402
 from markers import MARKERS, SLOWEST  # noqa: E402
 
@@ -21,6 +22,9 @@ FAILURE_LOGS = Path(os.environ.get("BELFRY_FAILURE_LOGS") or Path(belfry.BINARY)
 DISK_TMP = tempfile.gettempdir()
 MEMORY_TMP = os.environ.get("BELFRY_MEMORY_TMP", DISK_TMP)  # tools/testing/isolate mounts it
 FUNCTIONAL_ELECTION_TIMEOUT_MS = 2000
+
+if gateway_mode.ENABLED:
+    gateway_mode.install()  # before any suite imports Node or Cluster
 
 
 # ---- markers ----
@@ -31,6 +35,8 @@ def suite_of(item):
 
 def is_selected(item, selector):
     suite, cls, test = (selector.split(".") + [None, None])[:3]
+    if cls and cls.startswith("test_"):  # a function outside any class
+        cls, test = None, cls
     return (suite == suite_of(item) and cls in (None, getattr(item.cls, "__name__", None))
             and item.name.startswith(test or ""))
 
@@ -51,9 +57,23 @@ def apply_markers(items, all_collected):
             item.add_marker(marker)
 
 
+def select_for_gateway(config, items, all_collected):
+    left_out = {item for item in items if suite_of(item) not in gateway_mode.SUITES}
+    for selector in " ".join(gateway_mode.LEFT_OUT.values()).split():
+        selected = {item for item in items if is_selected(item, selector)}
+        if all_collected and not selected:
+            raise pytest.UsageError(f"gateway_mode.py: {selector} selects no test")
+        left_out |= selected
+    config.hook.pytest_deselected(items=list(left_out))
+    items[:] = [item for item in items if item not in left_out]
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
-    apply_markers(items, all(os.path.isdir(arg) for arg in config.args))
+    all_collected = all(os.path.isdir(arg) for arg in config.args)
+    apply_markers(items, all_collected)
+    if gateway_mode.ENABLED:
+        select_for_gateway(config, items, all_collected)
     for item in items:
         if not item.get_closest_marker("release"):
             item.add_marker("asan")
@@ -64,7 +84,7 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_report_header():
-    return f"binary {belfry.BINARY}, SEED={SEED}"
+    return f"binary {belfry.BINARY}, SEED={SEED}" + (", at a gateway" if gateway_mode.ENABLED else "")
 
 
 # ---- each test's environment ----

@@ -220,6 +220,14 @@ static void wait_until_quiescent(struct settle *settle)
     }
 }
 
+static const char *role_of(struct partition *partition)
+{
+    if (atomic_load(&partition->outside)) {
+        return "outside";
+    }
+    return atomic_load(&partition->leader) ? "leader" : "follower";
+}
+
 /* On the first worker. A quiescent node reports its indexes, so that the client can compare those of a cluster. */
 static void respond(struct worker *worker, struct worker_message *message)
 {
@@ -230,7 +238,7 @@ static void respond(struct worker *worker, struct worker_message *message)
     list_remove(&settle->link);
     for (unsigned p = 0; quiescent && p < settle->node->partitions_len; p++) {
         buf_printf(&settle->busy, "%llu %s\n", (unsigned long long)settle->indexes[p],
-                   atomic_load(&settle->node->partitions[p].leader) ? "leader" : "follower");
+                   role_of(&settle->node->partitions[p]));
     }
     if (settle->conn != NULL) {
         hook_respond(settle->conn, quiescent ? 200 : 504, buf_bytes(&settle->busy));

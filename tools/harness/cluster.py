@@ -21,11 +21,12 @@ T = TypeVar("T")
 
 class Cluster:
     """Methods name a node by its index in `nodes`."""
+    storage: Node | None = None  # the node that holds the data, if `nodes` are gateways (gateway.py)
 
     def __init__(self, count: int = 3, *flags: str, start: bool = True) -> None:
         ports = free_ports(2 * count)
         peers = [f"127.0.0.1:{port}" for port in ports[count:]]
-        self.nodes = [Node("--join", ",".join(peers), *flags) for _ in peers]
+        self.nodes = [self.new_node("--join", ",".join(peers), *flags) for _ in peers]
         for node, port, peer in zip(self.nodes, ports, peers):
             node.port, node.listen, node.peer_listen = port, f"127.0.0.1:{port}", peer
         if start:
@@ -34,6 +35,9 @@ class Cluster:
             except BaseException:
                 self.close()
                 raise
+
+    def new_node(self, *flags: str) -> Node:
+        return Node(*flags)
 
     def __enter__(self) -> "Cluster":
         return self

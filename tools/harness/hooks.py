@@ -58,7 +58,7 @@ def settle(target: Target, timeout: float = 20) -> None:
     nodes = _running(target)
     if not nodes:
         raise HookError("settle: no node is running")
-    if isinstance(target, Node):
+    if isinstance(target, Node) and target.storage is None:
         _settle_node(nodes[0], deadline)
         return
     previous = None
@@ -74,18 +74,18 @@ def settle(target: Target, timeout: float = 20) -> None:
         previous = current
 
 
-def _settle_node(node: Node, deadline: float) -> list[tuple[int, bool]]:
-    """For each partition: the node's last entry, and whether it is the leader."""
+def _settle_node(node: Node, deadline: float) -> list[tuple[int, str]]:
+    """For each partition: the node's last entry, and its role: leader, follower, or outside the group."""
     left = max(0.0, deadline - time.monotonic())
     lines = _post(node, f"/test/settle?timeout_ms={round(left * 1000)}", left).splitlines()
-    return [(int(index), role == "leader") for index, role in map(str.split, lines)]
+    return [(int(index), role) for index, role in map(str.split, lines)]
 
 
-def _disagreements(reports: list[list[tuple[int, bool]]]) -> list[str]:
+def _disagreements(reports: list[list[tuple[int, str]]]) -> list[str]:
     found = []
     for partition, replicas in enumerate(zip(*reports)):
-        indexes = [index for index, _ in replicas]
-        leaders = sum(leads for _, leads in replicas)
+        indexes = [index for index, role in replicas if role != "outside"]
+        leaders = sum(role == "leader" for _, role in replicas)
         if leaders != 1:
             found.append(f"partition {partition}: {leaders} leaders")
         if len(set(indexes)) > 1:
@@ -94,7 +94,8 @@ def _disagreements(reports: list[list[tuple[int, bool]]]) -> list[str]:
 
 
 def _nodes(target: Target) -> Sequence[Node]:
-    return target.nodes if isinstance(target, Cluster) else [target]
+    nodes = target.nodes if isinstance(target, Cluster) else [target]
+    return [target.storage, *nodes] if target.storage else nodes
 
 
 def _running(target: Target) -> list[Node]:

@@ -18,6 +18,7 @@ before_log_deleted: list[Callable[[str], None]] = []
 
 class Node(Endpoint):
     """Start, kill and stop it at will: its data stays until close()."""
+    storage: "Node | None" = None  # the node that holds the data, if this one is a gateway (gateway.py)
 
     def __init__(self, *flags: str, binary: str | None = None) -> None:
         super().__init__("127.0.0.1", 0)
@@ -104,6 +105,11 @@ class Node(Endpoint):
         shutil.rmtree(self.dir, ignore_errors=True)
 
     # ---- looking at it ----
+
+    @property
+    def holder(self) -> "Node":
+        """The node that stores this node's data: itself, unless it is a gateway."""
+        return self.storage or self
 
     def log_text(self, offset: int = 0) -> str:
         with open(self.log_path, "rb") as log:

@@ -1,0 +1,123 @@
+"""A Node and a Cluster whose processes are gateways: they hold no data partition, so every read is remote.
+
+One ordinary node, `storage`, stands behind them. It gets their settings, except for their listeners, since it runs the
+background jobs. Clients never reach it.
+"""
+import contextlib
+import http.client
+import re
+import socket
+from collections.abc import Sequence
+
+from harness import settings
+from harness.cluster import Cluster
+from harness.node import Node
+from harness.ports import free_ports
+
+_GATEWAY_ONLY_FLAGS = {"--listen", "--admin-listen", "--join", "--log-file", "--web-root", "--call-address"}
+_ACTED_BEFORE_READ = "a step acted before it read"
+
+
+def _without(flags: Sequence[str], names: set[str]) -> list[str]:
+    """Drops these flags and their values."""
+    return [flag for before, flag in zip(["", *flags], flags) if flag not in names and before not in names]
+
+
+def _peer_address() -> str:
+    return f"127.0.0.1:{free_ports(1)[0]}"
+
+
+def _new_storage() -> Node:
+    storage = Node()
+    storage.peer_listen = _peer_address()
+    return storage
+
+
+class GatewayNode(Node):
+    """Alone, it starts and stops its storage node with itself, and both write to one log."""
+    storage: Node
+
+    def __init__(self, *flags: str, binary: str | None = None, shared_storage: Node | None = None) -> None:
+        super().__init__(*_without(flags, {"--join"}), binary=binary)
+        self.peer_listen = _peer_address()
+        self.owns_storage = shared_storage is None
+        self.storage = shared_storage or _new_storage()
+        if self.owns_storage:
+            self.storage.log_path = self.log_path
+
+    def launch(self, *flags: str) -> int:
+        all_flags = [*self.flags, *flags]
+        self._stop_own_storage()
+        if not self.storage.is_running():
+            self.storage.binary, self.storage.prefix = self.binary, self.prefix
+            self.storage.hashing_flags = self.hashing_flags
+            self.storage.start(*_without(all_flags, _GATEWAY_ONLY_FLAGS))
+        secret = [] if "--secret-file" in all_flags else ["--secret-file", f"{self.storage.data}/secret"]
+        return super().launch(*flags, *secret, "--gateway", "--join", f"{self.storage.peer_listen},{self.peer_listen}")
+
+    def kill(self) -> None:
+        super().kill()
+        if self.owns_storage and self.storage.is_running():
+            self.storage.kill()
+
+    def stop(self) -> None:
+        held = self.held_partitions()
+        super().stop()
+        self._stop_own_storage()
+        if held:
+            raise AssertionError(f"the gateway holds {held} data partitions")
+
+    def close(self) -> None:
+        with contextlib.ExitStack() as cleanups:
+            cleanups.callback(super().close)
+            if self.owns_storage:
+                cleanups.callback(self.storage.close)
+            if self.is_running():
+                self.stop()
+            if self.process is not None:
+                self._check_log()
+
+    def runners(self) -> list[int]:
+        return super().runners() + self.storage.runners()
+
+    def held_partitions(self) -> int:
+        """The number of data partitions, from /metrics on the operator's socket: no listener setting affects that."""
+        with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
+            connection.sock = socket.socket(socket.AF_UNIX)
+            connection.sock.settimeout(30 * settings.SLOW)
+            connection.sock.connect(f"{self.data}/belfry.sock")
+            connection.request("GET", "/metrics")
+            metrics = connection.getresponse().read().decode()
+        held = re.search(r"^belfry_partitions_held (\d+)$", metrics, re.M)
+        if held is None:
+            raise AssertionError("/metrics does not say how many partitions the gateway holds")
+        return int(held[1])
+
+    def _stop_own_storage(self) -> None:
+        if self.owns_storage and self.storage.is_running():
+            self.storage.stop()
+
+    def _check_log(self) -> None:
+        lines = [line for line in self.log_text().splitlines() if _ACTED_BEFORE_READ in line]
+        if lines:
+            raise AssertionError("\n".join(lines[:10]))
+
+
+class GatewayCluster(Cluster):
+    """`nodes` are gateways. Their storage node runs from the first launch until close()."""
+    storage: Node
+
+    def __init__(self, count: int = 3, *flags: str, start: bool = True) -> None:
+        self.storage = _new_storage()
+        super().__init__(count, *flags, start=start)
+
+    def new_node(self, *flags: str) -> Node:
+        return GatewayNode(*flags, shared_storage=self.storage)
+
+    def close(self) -> None:
+        with contextlib.ExitStack() as cleanups:
+            cleanups.callback(self.storage.close)
+            for node in self.nodes:
+                cleanups.callback(node.close)
+                if node.is_running():
+                    node.go_on()
