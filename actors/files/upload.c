@@ -1,5 +1,5 @@
 /* A file comes, in one request or in several. It counts against its owner's quota before any of its bytes is written,
- * and its bytes lie on a majority of the nodes before a command names them. */
+ * and its bytes lie on a majority of its partition's voters before a command names them. */
 #include "actors/files/inner.h"
 #include "actors/files/jpeg.h"
 #include "actors/shared/quota.h"
@@ -324,10 +324,20 @@ static enum err end(struct procedure *p)
     return st->failed;
 }
 
-const struct step file_upload_steps[] = {
-    {"begin", begin, false},       {"look", look, false},      {"reserve", reserve, false},
-    {"reserved", reserved, false}, {"keep", keep_first, true}, {"add", add, false},
-    {"release", release, true},    {"end", end, true},         {0}};
+static enum err confirm(struct procedure *p)
+{
+    const struct upload_state *st = p->state;
+    if (st->parts_len > 0) {
+        procedure_confirm_kept(p);
+    }
+    return OK;
+}
+
+const struct step file_upload_steps[] = {{"begin", begin, false},     {"look", look, false},
+                                         {"reserve", reserve, false}, {"reserved", reserved, false},
+                                         {"keep", keep_first, true},  {"add", add, false},
+                                         {"release", release, true},  {"end", end, true},
+                                         {"confirm", confirm, false}, {0}};
 
 /* ---- more of it ---- */
 
@@ -370,6 +380,10 @@ static enum err append(struct procedure *p)
     return OK;
 }
 
-const struct step file_go_on_steps[] = {
-    {"begin", go_on_begin, false}, {"look", go_on_look, false},         {"keep", keep, false},
-    {"append", append, false},     {"answer", procedure_answer, false}, {0}};
+const struct step file_go_on_steps[] = {{"begin", go_on_begin, false},
+                                        {"look", go_on_look, false},
+                                        {"keep", keep, false},
+                                        {"append", append, false},
+                                        {"answer", procedure_answer, false},
+                                        {"confirm", confirm, false},
+                                        {0}};

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "actors/reminders/reminders.h"
+#include "node/exec/row_task.h"
 #include "node/membership/timekeeper.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
@@ -63,6 +64,12 @@ int clock_page(struct node *node, const struct http_request *request, struct pag
 struct passed_set {
     struct worker_message message;
     struct clock_walls walls;
+    /* First the reminders are counted that become due when the dates move forward. */
+    struct row_task count;
+    struct node *node;
+    struct page_wait *wait;
+    int64_t after_ms, until_ms;
+    unsigned due;
 };
 
 static void run_set(struct worker *base, struct worker_message *message)
@@ -72,22 +79,34 @@ static void run_set(struct worker *base, struct worker_message *message)
     free(passed);
 }
 
-/* Counts the reminders that become due when the dates move forward. -1: the state cannot be read. */
-static int64_t count_due(struct node *node, int64_t from_offset_ms, int64_t to_offset_ms)
+static enum err count_due(struct row_task *task, struct procedure *p)
 {
-    struct state_reader *reader;
-    int64_t now_ms = stamp_now(node).now_ms;
-    int64_t due = 0;
-    if (state_reader_new(node->state, &reader) != OK) {
-        return -1;
+    struct passed_set *passed = container_of(task, struct passed_set, count);
+    passed->due = 0;
+    for (unsigned partition = 1; partition <= p->partitions; partition++) {
+        passed->due += reminders_count_due(procedure_rows(p, partition), passed->after_ms, passed->until_ms,
+                                           DUE_MOST - passed->due);
     }
-    bool good = state_reader_renew(reader) == OK;
-    for (unsigned p = 1; p < node->partitions_len && good; p++) {
-        due += reminders_count_due(state_reader_rows(reader, p), now_ms + from_offset_ms, now_ms + to_offset_ms,
-                                   DUE_MOST - (unsigned)due);
-    }
-    state_reader_free(reader);
-    return good ? due : -1;
+    return OK;
+}
+
+/* The dates are set also if the client has gone, or if the reminders cannot be counted. */
+static void pass_on(void *work)
+{
+    struct passed_set *passed = work;
+    row_task_abandon(&passed->count);
+    worker_post(&passed->node->workers[0].worker, &passed->message);
+}
+
+static void on_counted(struct row_task *task, enum err err)
+{
+    struct passed_set *passed = container_of(task, struct passed_set, count);
+    struct page_wait *wait = passed->wait;
+    struct page_out out = {0};
+    show(passed->node, &passed->walls, err == OK ? (int64_t)passed->due : -1, &out);
+    pass_on(passed);
+    wait->done(wait, buf_bytes(&out.body));
+    buf_free(&out.body);
 }
 
 int clock_set_page(struct node *node, const struct http_request *request, struct page_out *out)
@@ -103,14 +122,22 @@ int clock_set_page(struct node *node, const struct http_request *request, struct
         return 409;
     }
     passed->walls.dates.lost_ms = passed->walls.lost_ms; /* the dates are known now, whatever time was lost */
-    int64_t due = count_due(node, before_ms, passed->walls.dates.offset_ms);
     log_text(node->log, LOG_WARN, "cluster date set from the wall clocks by an operator", "dates move %s by %.1f s",
              passed->walls.dates.offset_ms < before_ms ? "back" : "forward",
              (double)llabs(passed->walls.dates.offset_ms - before_ms) / 1000);
-    show(node, &passed->walls, due, out);
     out->action = "clock_set";
-    worker_post(&node->workers[0].worker, &passed->message);
-    return 202;
+    out->wait->give_up = pass_on;
+    out->wait->work = passed;
+    out->wait->status = 202;
+    int64_t now_ms = stamp_now(node).now_ms;
+    passed->node = node;
+    passed->wait = out->wait;
+    passed->after_ms = now_ms + before_ms;
+    passed->until_ms = now_ms + passed->walls.dates.offset_ms;
+    passed->count.read = count_due;
+    passed->count.done = on_counted;
+    row_task_start(&passed->count, out->worker);
+    return 0;
 }
 
 /* ---- /metrics ---- */

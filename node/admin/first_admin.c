@@ -6,12 +6,19 @@
 #include "node/base/text.h"
 #include "node/core/public_url.h"
 #include "node/core/sealed.h"
-#include "node/core/snapshot.h"
 #include "node/crypto/seal.h"
+#include "node/exec/row_task.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
 
-enum { GOOD_MS = 3600 * 1000 };
+enum { GOOD_MS = 3600 * 1000, RETRY_MS = 5000 };
+
+/* The search for an administrator in all partitions. It belongs to the first worker. */
+struct admin_search {
+    struct row_task task;
+    struct node_worker *worker;
+    bool is_found, is_stopped;
+};
 
 /* ---- the link ---- */
 
@@ -65,29 +72,53 @@ static bool add_link(struct node_worker *worker, struct buf *out)
     return true;
 }
 
-static bool has_admin(struct node_worker *worker)
+static enum err find_admin(struct row_task *task, struct procedure *p)
 {
-    bool found = snapshot_renew(worker) != OK;
-    for (unsigned p = 1; p < worker->node->partitions_len && !found; p++) {
-        found = first_admin_find(snapshot_rows(worker, p), &found) != OK || found;
+    struct admin_search *search = container_of(task, struct admin_search, task);
+    search->is_found = false;
+    for (unsigned partition = 1; partition <= p->partitions && !search->is_found; partition++) {
+        TRY(first_admin_find(procedure_rows(p, partition), &search->is_found));
     }
-    return found;
+    return OK;
+}
+
+static void on_searched(struct row_task *task, enum err err)
+{
+    const struct admin_search *search = container_of(task, struct admin_search, task);
+    struct node_worker *worker = search->worker;
+    struct buf link = {0};
+    worker->admin_due_ms = worker->worker.now_ms + (err == OK ? GOOD_MS : RETRY_MS);
+    if (err == OK && !search->is_found && add_link(worker, &link)) {
+        log_text(worker->node->log, LOG_WARN,
+                 "no administrator yet: create one with this link (single use, valid for an hour)", "%.*s",
+                 (int)link.len, (const char *)link.ptr);
+    }
+    buf_free(&link);
 }
 
 void first_admin_tend(struct node_worker *worker)
 {
-    struct node *node = worker->node;
-    struct buf link = {0};
-    if (worker->worker.now_ms < worker->admin_due_ms || worker->reader == NULL || !atomic_load(&node->ready)) {
+    struct admin_search *search = module_state(worker->node, &first_admin_module);
+    if (worker->worker.now_ms < worker->admin_due_ms || worker->reader == NULL || !atomic_load(&worker->node->ready) ||
+        search->task.is_running || search->is_stopped) {
         return;
     }
-    worker->admin_due_ms = worker->worker.now_ms + GOOD_MS;
-    if (!has_admin(worker) && add_link(worker, &link)) {
-        log_text(node->log, LOG_WARN, "no administrator yet: create one with this link (single use, valid for an hour)",
-                 "%.*s", (int)link.len, (const char *)link.ptr);
-    }
-    buf_free(&link);
+    search->worker = worker;
+    search->task.read = find_admin;
+    search->task.done = on_searched;
+    row_task_start(&search->task, worker);
 }
+
+static void stop_search(struct node_worker *worker)
+{
+    struct admin_search *search = module_state(worker->node, &first_admin_module);
+    if (worker->worker.index == 0) {
+        row_task_abandon(&search->task);
+        search->is_stopped = true;
+    }
+}
+
+struct module first_admin_module = {.size = sizeof(struct admin_search), .worker_stop = stop_search};
 
 /* ---- the page ---- */
 

@@ -4,10 +4,13 @@
 #define BELFRY_ADMIN_FIRST_ADMIN_H
 
 #include "node/api/page.h"
+#include "node/core/module.h"
 
 /* Call this every second, on the first worker. */
 void first_admin_tend(struct node_worker *worker);
 /* GET /administrator: the page to which the link leads. */
 int first_admin_page(struct node *node, const struct http_request *request, struct page_out *out);
+
+extern struct module first_admin_module;
 
 #endif

@@ -12,6 +12,7 @@ struct page_wait {
     void (*done)(struct page_wait *wait, struct bytes body);
     void (*give_up)(void *work);
     void *work;
+    int status; /* of the response; 0: 200 */
 };
 
 /* For page_out.kept_s: nothing else will ever be at this address. */

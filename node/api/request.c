@@ -394,7 +394,7 @@ static void page_done(struct page_wait *wait, struct bytes body)
     struct request *request = container_of(wait, struct request, page_wait);
     wait->give_up = NULL;
     buf_add_bytes(&request->body, body);
-    request->status = 200;
+    request->status = wait->status != 0 ? wait->status : 200;
     flow_resume(&request->flow, &request->worker->resumed, OK);
 }
 

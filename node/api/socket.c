@@ -54,6 +54,7 @@ struct socket_call {
     struct id channel; /* in which the client types, or wants to be */
     struct call_devices devices;
     char seat[CALL_TEXT];
+    struct call_entry entry; /* with a `done` once socket->voice has it */
 };
 
 struct socket_source {
@@ -177,10 +178,20 @@ static void on_stop(void *self)
     }
 }
 
+static void call_free(struct socket_call *call);
+
+/* The socket is closing, so calls that wait to enter a channel get no answer. */
 static void leave_voice(struct socket *socket)
 {
     call_client_free(socket->voice);
     socket->voice = NULL;
+    for (struct list *link = socket->calls.next, *next; link != &socket->calls; link = next) {
+        struct socket_call *call = container_of(link, struct socket_call, link);
+        next = link->next;
+        if (call->entry.done != NULL) {
+            call_free(call);
+        }
+    }
 }
 
 static void on_ended(struct stream *stream)
@@ -291,25 +302,35 @@ static void call_end(struct socket_call *call)
     }
 }
 
+static void on_entered(struct call_entry *entry)
+{
+    struct socket_call *call = container_of(entry, struct socket_call, entry);
+    if (entry->err == OK) {
+        say_ok(call->socket, call->id);
+    } else {
+        refuse(call->socket, call->id, entry->err, call_client_limit, &(struct field_errors){0});
+    }
+    call_end(call);
+}
+
 /* The request for the channel has counted for the rate limits, and has waited until this node knows the newest rights.
- */
-static void enter_voice(const struct socket_call *call)
+ * Ends the call, now or later. */
+static void enter_voice(struct socket_call *call)
 {
     struct socket *socket = call->socket;
     const struct claims *claims = &socket->stream.claims;
-    struct caller caller = {claims->account, claims->session, claims->role};
-    enum err err = socket->stream.open ? OK : ERR_UNAUTHORIZED;
-    if (err == OK && socket->voice == NULL) {
+    call->entry = (struct call_entry){.caller = {claims->account, claims->session, claims->role},
+                                      .channel = call->channel,
+                                      .ref = bytes_str(call->seat),
+                                      .speaks = call->type == MESSAGE_SPEAK,
+                                      .devices = call->devices,
+                                      .done = on_entered,
+                                      .err = ERR_UNAUTHORIZED};
+    if (socket->stream.open && socket->voice == NULL) {
         socket->voice = call_client_new(socket->worker, socket->websocket, false);
     }
-    if (err == OK) {
-        err = call_client_enter(socket->voice, &caller, call->channel, bytes_str(call->seat),
-                                call->type == MESSAGE_SPEAK ? &call->devices : NULL);
-    }
-    if (err == OK) {
-        say_ok(socket, call->id);
-    } else {
-        refuse(socket, call->id, err, call_client_limit, &(struct field_errors){0});
+    if (!socket->stream.open || call_client_enter(socket->voice, &call->entry)) {
+        on_entered(&call->entry);
     }
 }
 
@@ -323,7 +344,6 @@ static void on_answered(struct inner_request *inner, const struct http_reply *re
         socket_text_refused(&out, call->id, reply);
     } else if (call->type == MESSAGE_WATCH || call->type == MESSAGE_SPEAK) {
         enter_voice(call);
-        call_end(call);
         return;
     } else { /* a subscription that is taken is answered by on_streams */
         set_typing(call->socket, call->channel);
@@ -538,6 +558,7 @@ static void on_gone(void *self)
 {
     struct socket *socket = self;
     timers_clear(&socket->worker->worker.timers, &socket->sign_in);
+    leave_voice(socket);
     while (!list_empty(&socket->calls)) {
         struct socket_call *call = container_of(socket->calls.next, struct socket_call, link);
         inner_request_abandon(&call->inner);
@@ -545,7 +566,6 @@ static void on_gone(void *self)
     }
     set_typing(socket, (struct id){{0}});
     set_state(socket, PRESENCE_OFFLINE);
-    leave_voice(socket);
     stream_close(&socket->stream);
     sources_free(socket);
     buf_free(&socket->token);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "cluster/placement.h"
+#include "cluster/raft_group_position.h"
 #include "node/core/module.h"
 #include "node/core/snapshot.h"
 #include "node/membership/layout_state.h"
@@ -50,7 +51,8 @@ static bool holds_all(void *ctx, uint64_t replica)
         return false;
     }
     if (at->partition->number != 0) {
-        return statuses_has_files(node, replica, at->partition->number);
+        uint64_t index = raft_group_settled_index(at->partition->group);
+        return index != 0 && statuses_has_files(node, replica, at->partition->number, index);
     }
     return (layout_is_sharded(node) || !status.files.is_pending) && !status.draining;
 }

@@ -46,6 +46,8 @@ struct statuses {
     double cpu_percent;
     struct file_status files;     /* this node's */
     char zone[LAYOUT_ZONE_BYTES]; /* this node's */
+    uint64_t *verified;           /* this node's, by partition; only for the first worker */
+    bool is_verified_new;         /* since the last status */
     struct sizes sizes;
     atomic_bool has_sharded;                   /* as in the layout */
     bool is_spared[LAYOUT_PARTITIONS_MAX + 1]; /* the layout gives the partition to other nodes */
@@ -53,8 +55,8 @@ struct statuses {
     size_t reached;                            /* how many nodes got the last status */
 };
 
-/* The body of PEER_STATUS. `applied` has 8 bytes for each partition. So has `rows`, or it is empty, and the node holds
- * all partitions. */
+/* The body of PEER_STATUS. `applied` and `verified` have 8 bytes for each partition. So has `rows`, or it is empty, and
+ * the node holds all partitions. */
 struct status_message {
     struct fieldset set;
     int64_t started_ms, cpu_permille, memory_bytes;
@@ -66,7 +68,7 @@ struct status_message {
     struct bytes zone;
     bool gateway;
     int64_t disk_bytes, state_bytes;
-    struct bytes rows;
+    struct bytes rows, verified;
 };
 static const struct field status_fields[] = {
     FIELD_INT(1, status_message, started_ms, 0, INT64_MAX, 0),
@@ -84,6 +86,7 @@ static const struct field status_fields[] = {
     FIELD_INT(13, status_message, disk_bytes, 0, INT64_MAX, 0),
     FIELD_INT(14, status_message, state_bytes, 0, INT64_MAX, 0),
     FIELD_BLOB(15, status_message, rows, 0),
+    FIELD_BLOB(16, status_message, verified, 0),
     FIELDS_END};
 FIELDS_FOR_PEERS(status, status_fields);
 
@@ -102,6 +105,7 @@ struct statuses *statuses_new(unsigned partitions)
     struct statuses *statuses = mem_zalloc(sizeof *statuses);
     statuses->partitions = partitions;
     statuses->sizes.rows = mem_zalloc(partitions * sizeof *statuses->sizes.rows);
+    statuses->verified = mem_zalloc(partitions * sizeof *statuses->verified);
     (void)gethostname(statuses->zone, sizeof statuses->zone - 1);
     CHECK(pthread_mutex_init(&statuses->mutex, NULL) == 0);
     return statuses;
@@ -113,6 +117,7 @@ void statuses_free(struct statuses *statuses)
         free(statuses->list[i].applied);
     }
     free(statuses->sizes.rows);
+    free(statuses->verified);
     (void)pthread_mutex_destroy(&statuses->mutex);
     free(statuses);
 }
@@ -164,9 +169,10 @@ static struct status *status_of(struct statuses *statuses, uint64_t replica)
     uint64_t *applied = status->applied;
     *status = (struct status){.replica = replica, .applied = applied};
     if (applied == NULL) {
-        status->applied = mem_zalloc(2 * (size_t)statuses->partitions * sizeof *status->applied);
+        status->applied = mem_zalloc(3 * (size_t)statuses->partitions * sizeof *status->applied);
     }
     status->rows = status->applied + statuses->partitions;
+    status->verified = status->rows + statuses->partitions;
     return status;
 }
 
@@ -217,7 +223,9 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     self->state_bytes = node->statuses->sizes.state_bytes;
     for (unsigned p = 0; p < node->partitions_len; p++) {
         self->applied[p] = atomic_load(&node->partitions[p].applied);
+        self->verified[p] = node->statuses->verified[p];
     }
+    node->statuses->is_verified_new = false;
 }
 
 static void pack_self(struct node *node, struct buf *out)
@@ -246,7 +254,9 @@ static void pack_self(struct node *node, struct buf *out)
                                      .gateway = self->is_gateway,
                                      .disk_bytes = (int64_t)self->disk_bytes,
                                      .state_bytes = (int64_t)self->state_bytes,
-                                     .rows = bytes_of(self->rows, rows_len * sizeof *self->rows)};
+                                     .rows = bytes_of(self->rows, rows_len * sizeof *self->rows),
+                                     .verified =
+                                         bytes_of(self->verified, statuses->partitions * sizeof *self->verified)};
     field_pack(out, status_fields, &message);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
 }
@@ -266,7 +276,8 @@ void statuses_tend(struct node_worker *worker)
     }
     (void)statuses_find(node, node->replica, &last);
     bool told = last.draining == atomic_load(&node->draining) && last.ready == atomic_load(&node->ready) &&
-                last.files.is_pending == statuses_own_files(node->statuses).is_pending;
+                last.files.is_pending == statuses_own_files(node->statuses).is_pending &&
+                !node->statuses->is_verified_new;
     if (node->statuses->calls++ % TELL_EVERY != 0 && told && reached == node->statuses->reached) {
         return;
     }
@@ -310,6 +321,10 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     if (message.rows.len == message.applied.len) {
         memcpy(status->rows, message.rows.ptr, message.rows.len);
     }
+    memset(status->verified, 0, message.applied.len);
+    if (message.verified.len == message.applied.len) {
+        memcpy(status->verified, message.verified.ptr, message.verified.len);
+    }
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
 }
 
@@ -338,13 +353,6 @@ void statuses_set_layout(struct node *node, const struct layout *layout)
     atomic_store(&node->statuses->has_sharded, layout->has_sharded);
 }
 
-bool statuses_has_files(struct node *node, uint64_t replica, unsigned partition)
-{
-    struct status status;
-    (void)partition;
-    return statuses_find(node, replica, &status) && !status.files.is_pending;
-}
-
 /* The caller holds the lock. */
 static const struct status *find_locked(const struct statuses *statuses, uint64_t replica)
 {
@@ -354,6 +362,25 @@ static const struct status *find_locked(const struct statuses *statuses, uint64_
         }
     }
     return NULL;
+}
+
+void statuses_set_verified(struct statuses *statuses, const uint64_t *indexes)
+{
+    size_t size = statuses->partitions * sizeof *indexes;
+    if (memcmp(statuses->verified, indexes, size) != 0) {
+        memcpy(statuses->verified, indexes, size);
+        statuses->is_verified_new = true;
+    }
+}
+
+bool statuses_has_files(struct node *node, uint64_t replica, unsigned partition, uint64_t membership_index)
+{
+    CHECK(pthread_mutex_lock(&node->statuses->mutex) == 0);
+    const struct status *status = find_locked(node->statuses, replica);
+    uint64_t verified = status == NULL ? 0 : status->verified[partition];
+    bool has = (verified != 0 && verified >= membership_index) || (status != NULL && !status->reports_files);
+    CHECK(pthread_mutex_unlock(&node->statuses->mutex) == 0);
+    return has && statuses_hears(node, replica);
 }
 
 bool statuses_find_replica(struct node *node, uint64_t replica, unsigned partition, struct replica_status *out)
@@ -476,7 +503,7 @@ bool statuses_find(struct node *node, uint64_t replica, struct status *out)
     }
     out->lag = lag_of(node, out->applied, out->rows);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
-    out->applied = out->rows = NULL;
+    out->applied = out->rows = out->verified = NULL;
     return out->replica != 0;
 }
 

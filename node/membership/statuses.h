@@ -27,8 +27,8 @@ struct status {
     struct file_status files;
     char zone[LAYOUT_ZONE_BYTES]; /* empty for release 0.1.0 */
     bool is_gateway;
-    uint64_t disk_bytes, state_bytes; /* sizes of its disk and its state file; 0 until the layout has had sets */
-    uint64_t *applied, *rows;         /* by partition; only for the owner */
+    uint64_t disk_bytes, state_bytes;    /* sizes of its disk and its state file; 0 until the layout has had sets */
+    uint64_t *applied, *rows, *verified; /* by partition; only for the owner */
     /* Committed entries that the node has not applied, for the partition with most of them. Only the partitions that
      * the layout gives it count. */
     uint64_t lag;
@@ -53,9 +53,13 @@ bool statuses_find(struct node *node, uint64_t replica, struct status *out);
 bool statuses_find_replica(struct node *node, uint64_t replica, unsigned partition, struct replica_status *out);
 /* That node's zone, and whether it is a gateway. Returns false, and changes neither, if nothing was heard of it. */
 bool statuses_place(struct node *node, uint64_t replica, char out_zone[LAYOUT_ZONE_BYTES], bool *out_is_gateway);
-/* Whether that node has the bytes of the partition's files. A leader asks before it gives a learner a vote, which may
- * be a moment after it has added the learner. */
-bool statuses_has_files(struct node *node, uint64_t replica, unsigned partition);
+/* Whether that node has lately said that it has all files of the partition, and has checked this after it applied the
+ * membership with that log index or a later one; 0: any. So a report from before it became a member does not count. A
+ * node of release 0.1.0 says nothing, and is taken to have them. */
+bool statuses_has_files(struct node *node, uint64_t replica, unsigned partition, uint64_t membership_index);
+/* For each partition, the index of the membership for which this node has verified its files; 0: it lacks some. On
+ * the first worker. */
+void statuses_set_verified(struct statuses *statuses, const uint64_t *indexes);
 /* This node has read a new layout. */
 void statuses_set_layout(struct node *node, const struct layout *layout);
 /* This node's own files. */

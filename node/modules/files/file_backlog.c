@@ -15,6 +15,7 @@ enum {
     FETCH_SLOTS = 16,                            /* leaves most of LIMIT_FILE_JOBS to clients */
     VERIFY_SLOTS = 2,                            /* for files that seem whole, and for erasing */
     FETCH_BYTES_MAX = 4 * LIMIT_FILE_PART_BYTES, /* in flight: Raft's messages share the links */
+    MOVE_BURST_NS = 200000000,                   /* of --move-rate-mib that may be saved up: more than a tick */
     RETRY_MS = 500,                              /* plus 1 ms for each missing file */
     LOST_RETRY_MS = 5000,                        /* plus 10 ms for each lost one: an operator may bring a copy back */
     RETRY_MS_MAX = 30000,
@@ -42,15 +43,18 @@ struct slot {
     struct buf parts;
     size_t part, weight; /* weight: the most bytes that it has in flight */
     struct file_read *read;
-    enum err err; /* the outcome of the parts so far */
+    enum err err;                 /* the outcome of the parts so far */
+    bool is_throttled, is_paused; /* paused: the next part waits for --move-rate-mib */
 };
 
 struct file_backlog {
     struct node_worker *worker;
+    const struct file_partitions *partitions;
     struct map entries;
-    struct list to_fetch, to_verify, retries, lost;
+    struct list to_fetch, to_move, to_verify, retries, lost;
     struct slot slots[FETCH_SLOTS + VERIFY_SLOTS];
-    struct file_backlog_counts counts;
+    struct file_backlog_counts counts, *by_partition; /* the latter without `queued` */
+    int64_t move_ns;                                  /* when the next part of a move may be fetched */
     size_t fetch_bytes;
     int64_t paused_until_ms, logged_ms;
     size_t unlogged; /* new losses */
@@ -70,12 +74,31 @@ static bool is_missing(enum entry_state state)
     return state == ENTRY_MISSING || state == ENTRY_UNREACHABLE;
 }
 
+/* 0: the id names none. */
+static unsigned partition_of(const struct file_backlog *backlog, struct id file)
+{
+    return id_is_placed(file, backlog->worker->node->data_partitions) ? id_partition(file) : 0;
+}
+
 static struct file_backlog_counts share_of(const struct entry *entry)
 {
     return (struct file_backlog_counts){.missing = is_missing(entry->state),
                                         .overdue = entry->is_overdue,
                                         .unreachable = entry->is_overdue && entry->state == ENTRY_UNREACHABLE,
                                         .lost = entry->state == ENTRY_LOST};
+}
+
+static void recount(struct file_backlog *backlog, struct id file, struct file_backlog_counts before,
+                    struct file_backlog_counts after)
+{
+    struct file_backlog_counts *both[] = {&backlog->counts, &backlog->by_partition[partition_of(backlog, file)]};
+    for (size_t i = 0; i < ARRAY_LEN(both); i++) {
+        both[i]->entries += after.entries - before.entries;
+        both[i]->missing += after.missing - before.missing;
+        both[i]->overdue += after.overdue - before.overdue;
+        both[i]->unreachable += after.unreachable - before.unreachable;
+        both[i]->lost += after.lost - before.lost;
+    }
 }
 
 static void set_state(struct file_backlog *backlog, struct entry *entry, enum entry_state state, bool is_overdue)
@@ -87,10 +110,7 @@ static void set_state(struct file_backlog *backlog, struct entry *entry, enum en
     entry->state = state;
     entry->is_overdue = is_overdue && is_missing(state);
     struct file_backlog_counts after = share_of(entry);
-    backlog->counts.missing += after.missing - before.missing;
-    backlog->counts.overdue += after.overdue - before.overdue;
-    backlog->counts.unreachable += after.unreachable - before.unreachable;
-    backlog->counts.lost += after.lost - before.lost;
+    recount(backlog, entry->file, before, after);
     if (after.lost != before.lost) {
         file_losses_set(files_losses(backlog->worker->node), entry->file, state == ENTRY_LOST);
     }
@@ -104,6 +124,15 @@ static void enqueue(struct file_backlog *backlog, struct entry *entry, struct li
     list_add_tail(queue, &entry->link);
 }
 
+static struct list *queue_for(struct file_backlog *backlog, const struct entry *entry)
+{
+    if (entry->state == ENTRY_CHANGED) {
+        return &backlog->to_verify;
+    }
+    bool moves = file_partitions_is_moving_in(backlog->partitions, partition_of(backlog, entry->file));
+    return moves ? &backlog->to_move : &backlog->to_fetch;
+}
+
 static struct entry *find_or_add(struct file_backlog *backlog, struct id file)
 {
     uint64_t hash = map_hash(id_bytes(&file));
@@ -113,6 +142,7 @@ static struct entry *find_or_add(struct file_backlog *backlog, struct id file)
         entry->file = file;
         list_init(&entry->link);
         map_add(&backlog->entries, hash, entry);
+        recount(backlog, file, (struct file_backlog_counts){0}, (struct file_backlog_counts){.entries = 1});
     }
     return entry;
 }
@@ -127,7 +157,7 @@ void file_backlog_add_missing(struct file_backlog *backlog, struct id file)
     if (entry->is_active) {
         entry->has_changed = true;
     } else {
-        enqueue(backlog, entry, &backlog->to_fetch);
+        enqueue(backlog, entry, queue_for(backlog, entry));
     }
 }
 
@@ -146,23 +176,42 @@ bool file_backlog_has(const struct file_backlog *backlog, struct id file)
     return map_find(&backlog->entries, map_hash(id_bytes(&file)), &file) != NULL;
 }
 
-void file_backlog_mark_overdue(struct file_backlog *backlog, int64_t until_ms)
+void file_backlog_drop(struct file_backlog *backlog, unsigned partition)
 {
     size_t at = 0;
-    while (backlog->counts.overdue < backlog->counts.missing) {
+    for (struct entry *entry = map_next(&backlog->entries, &at); entry != NULL;
+         entry = map_next(&backlog->entries, &at)) {
+        if (partition_of(backlog, entry->file) != partition) {
+            continue;
+        }
+        set_state(backlog, entry, ENTRY_CHANGED, false);
+        if (entry->is_active) {
+            entry->has_changed = true;
+        } else {
+            enqueue(backlog, entry, &backlog->to_verify); /* the attempt ends at once */
+        }
+    }
+}
+
+void file_backlog_mark_overdue(struct file_backlog *backlog, unsigned partition, int64_t until_ms)
+{
+    const struct file_backlog_counts *counts = partition == 0 ? &backlog->counts : &backlog->by_partition[partition];
+    size_t at = 0;
+    while (counts->overdue < counts->missing) {
         struct entry *entry = map_next(&backlog->entries, &at);
         if (entry == NULL) {
             return;
         }
-        if (is_missing(entry->state) && entry->since_ms <= until_ms) {
+        bool is_meant = partition == 0 || partition_of(backlog, entry->file) == partition;
+        if (is_meant && is_missing(entry->state) && entry->since_ms <= until_ms) {
             set_state(backlog, entry, entry->state, true);
         }
     }
 }
 
-struct file_backlog_counts file_backlog_counts(const struct file_backlog *backlog)
+struct file_backlog_counts file_backlog_counts(const struct file_backlog *backlog, unsigned partition)
 {
-    return backlog->counts;
+    return partition == 0 ? backlog->counts : backlog->by_partition[partition];
 }
 
 /* ---- the end of an attempt ---- */
@@ -212,11 +261,12 @@ static void finish(struct slot *slot, enum err err)
     slot->entry = NULL;
     entry->is_active = false;
     if (entry->has_changed) {
-        enqueue(backlog, entry, entry->state == ENTRY_CHANGED ? &backlog->to_verify : &backlog->to_fetch);
+        enqueue(backlog, entry, queue_for(backlog, entry));
     } else if (err != OK) {
         retry_later(backlog, entry, err);
     } else {
         set_state(backlog, entry, ENTRY_CHANGED, false);
+        recount(backlog, entry->file, (struct file_backlog_counts){.entries = 1}, (struct file_backlog_counts){0});
         map_remove(&backlog->entries, map_hash(id_bytes(&entry->file)), entry);
         free(entry);
     }
@@ -226,11 +276,37 @@ static void finish(struct slot *slot, enum err err)
 
 static void on_part(void *data, enum err err, struct bytes bytes);
 
+/* Returns false if the part must wait. All moves to this node share the rate. */
+static bool take_move_budget(struct file_backlog *backlog, struct bytes parts, size_t index)
+{
+    const struct node *node = backlog->worker->node;
+    int64_t now_ns = clock_boot_ns(node->clock), rate_mib = node->config.move_rate_mib;
+    struct stored_part part;
+    if (rate_mib <= 0) {
+        return true;
+    }
+    if (backlog->move_ns > now_ns) {
+        return false;
+    }
+    if (backlog->move_ns < now_ns - MOVE_BURST_NS) {
+        backlog->move_ns = now_ns - MOVE_BURST_NS;
+    }
+    memcpy(&part, parts.ptr + index * sizeof part, sizeof part);
+    backlog->move_ns += (int64_t)part.len * 1000000000 / (rate_mib << 20);
+    return true;
+}
+
 static void fetch_next_part(struct slot *slot)
 {
     struct stored_file file = {.id = slot->entry->file, .parts = buf_bytes(&slot->parts)};
-    if (slot->part == file.parts.len / sizeof(struct stored_part)) {
-        finish(slot, slot->err);
+    bool has_left = slot->backlog->partitions->list[id_partition(file.id)].phase == FILE_PHASE_ABSENT;
+    slot->is_paused = false;
+    if (has_left || slot->part == file.parts.len / sizeof(struct stored_part)) {
+        finish(slot, has_left ? OK : slot->err);
+        return;
+    }
+    if (slot->is_throttled && !take_move_budget(slot->backlog, file.parts, slot->part)) {
+        slot->is_paused = true;
         return;
     }
     slot->read = files_fetch(slot->backlog->worker, &file, slot->part++, on_part, slot);
@@ -264,14 +340,6 @@ static void on_erased(struct file_job *job)
     file_backlog_run(slot->backlog);
 }
 
-static enum err find_row(struct node_worker *worker, struct id id, struct file *out)
-{
-    if (!id_is_placed(id, worker->node->data_partitions)) {
-        return ERR_NOT_FOUND;
-    }
-    return file_find(snapshot_rows(worker, id_partition(id)), id, out);
-}
-
 /* Returns false if the attempt has ended at once without success. */
 static bool start(struct slot *slot, struct list *queue)
 {
@@ -282,12 +350,17 @@ static bool start(struct slot *slot, struct list *queue)
     entry->is_queued = entry->has_changed = false;
     entry->is_active = true;
     slot->entry = entry;
-    enum err err = find_row(backlog->worker, entry->file, &file);
-    if (err == OK) {
+    slot->is_throttled = queue == &backlog->to_move;
+    enum file_verdict verdict = file_partitions_find(backlog->partitions, entry->file, &file);
+    if (verdict == FILE_ELSEWHERE) {
+        finish(slot, OK);
+        return true;
+    }
+    if (verdict == FILE_WANTED) {
         slot->parts.len = slot->part = 0;
         slot->err = OK;
         buf_add_bytes(&slot->parts, file.parts);
-        if (queue == &backlog->to_fetch) {
+        if (queue != &backlog->to_verify) {
             slot->weight = file.size < LIMIT_FILE_PART_BYTES ? (size_t)file.size : LIMIT_FILE_PART_BYTES;
             backlog->fetch_bytes += slot->weight;
         }
@@ -296,7 +369,7 @@ static bool start(struct slot *slot, struct list *queue)
     }
     struct file_job erase = {
         .worker = backlog->worker, .work = FILE_ERASE, .file = entry->file, .then = on_erased, .data = slot};
-    if (err != ERR_NOT_FOUND || file_jobs_start(&erase) == NULL) {
+    if (verdict != FILE_UNWANTED || file_jobs_start(&erase) == NULL) {
         finish(slot, ERR_OVERLOADED);
     }
     return slot->entry != NULL;
@@ -311,7 +384,7 @@ static void enqueue_due(struct file_backlog *backlog, struct list *waiting)
         if (entry->retry_ms > backlog->worker->worker.now_ms) {
             return;
         }
-        enqueue(backlog, entry, entry->state == ENTRY_CHANGED ? &backlog->to_verify : &backlog->to_fetch);
+        enqueue(backlog, entry, queue_for(backlog, entry));
     }
 }
 
@@ -329,9 +402,21 @@ static void log_losses(struct file_backlog *backlog)
     backlog->logged_ms = now_ms;
 }
 
-static bool may_fetch(const struct file_backlog *backlog)
+/* Returns the queue from which that slot takes its next file, or NULL. Moves may pause, so they get only half of the
+ * slots and bytes. */
+static struct list *next_queue(struct file_backlog *backlog, size_t slot)
 {
-    return backlog->fetch_bytes < FETCH_BYTES_MAX && backlog->worker->worker.now_ms >= backlog->paused_until_ms;
+    if (slot < VERIFY_SLOTS) {
+        return list_empty(&backlog->to_verify) ? NULL : &backlog->to_verify;
+    }
+    if (backlog->fetch_bytes >= FETCH_BYTES_MAX || backlog->worker->worker.now_ms < backlog->paused_until_ms) {
+        return NULL;
+    }
+    if (!list_empty(&backlog->to_fetch)) {
+        return &backlog->to_fetch;
+    }
+    bool may_move = slot < VERIFY_SLOTS + FETCH_SLOTS / 2 && backlog->fetch_bytes < FETCH_BYTES_MAX / 2;
+    return may_move && !list_empty(&backlog->to_move) ? &backlog->to_move : NULL;
 }
 
 void file_backlog_run(struct file_backlog *backlog)
@@ -339,13 +424,20 @@ void file_backlog_run(struct file_backlog *backlog)
     log_losses(backlog);
     enqueue_due(backlog, &backlog->retries);
     enqueue_due(backlog, &backlog->lost);
+    for (size_t i = 0; i < ARRAY_LEN(backlog->slots) && !backlog->stopped; i++) {
+        if (backlog->slots[i].is_paused) {
+            fetch_next_part(&backlog->slots[i]);
+        }
+    }
     if (backlog->stopped || backlog->counts.queued == 0 || snapshot_renew(backlog->worker) != OK) {
         return;
     }
     for (size_t i = 0; i < ARRAY_LEN(backlog->slots); i++) {
-        bool fetches = i >= VERIFY_SLOTS;
-        struct list *queue = fetches ? &backlog->to_fetch : &backlog->to_verify;
-        while (backlog->slots[i].entry == NULL && !list_empty(queue) && (!fetches || may_fetch(backlog))) {
+        while (backlog->slots[i].entry == NULL) {
+            struct list *queue = next_queue(backlog, i);
+            if (queue == NULL) {
+                break;
+            }
             if (!start(&backlog->slots[i], queue)) {
                 return;
             }
@@ -353,12 +445,15 @@ void file_backlog_run(struct file_backlog *backlog)
     }
 }
 
-struct file_backlog *file_backlog_new(struct node_worker *worker)
+struct file_backlog *file_backlog_new(const struct file_partitions *partitions)
 {
     struct file_backlog *backlog = mem_zalloc(sizeof *backlog);
-    backlog->worker = worker;
+    backlog->worker = partitions->worker;
+    backlog->partitions = partitions;
+    backlog->by_partition = mem_zalloc(backlog->worker->node->partitions_len * sizeof *backlog->by_partition);
     map_init(&backlog->entries, is_entry_of);
     list_init(&backlog->to_fetch);
+    list_init(&backlog->to_move);
     list_init(&backlog->to_verify);
     list_init(&backlog->retries);
     list_init(&backlog->lost);
@@ -389,5 +484,6 @@ void file_backlog_free(struct file_backlog *backlog)
     for (size_t i = 0; i < ARRAY_LEN(backlog->slots); i++) {
         buf_free(&backlog->slots[i].parts);
     }
+    free(backlog->by_partition);
     free(backlog);
 }

@@ -23,13 +23,19 @@ static struct file_jobs *jobs_of(const struct node *node)
     return module_state(node, &file_jobs_module);
 }
 
-static enum err write_part(struct file_job *job, const char *dir)
+static enum err hash_part(struct file_job *job)
 {
     struct digest digest = digest_of(id_bytes(&job->file), buf_bytes(&job->bytes));
     if (job->is_known && memcmp(&digest, &job->digest, sizeof digest) != 0) {
         return ERR_CORRUPT;
     }
     job->digest = digest;
+    return OK;
+}
+
+static enum err write_part(struct file_job *job, const char *dir)
+{
+    TRY(hash_part(job));
     return file_bytes_write(disk_posix(), dir, job->file, job->at, buf_bytes(&job->bytes));
 }
 
@@ -76,6 +82,7 @@ static void work(struct job *io)
     switch (job->work) {
     case FILE_WRITE: job->err = write_part(job, dir); return;
     case FILE_READ: job->err = read_part(job, dir); return;
+    case FILE_HASH: job->err = hash_part(job); return;
     case FILE_ERASE: job->err = file_bytes_erase(disk_posix(), dir, job->file); return;
     case FILE_LIST: job->err = file_bytes_list(disk_posix(), dir, &job->bytes); return;
     case FILE_PROBE: probe_files(job, dir); return;

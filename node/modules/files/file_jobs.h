@@ -9,6 +9,7 @@
 enum file_work {
     FILE_WRITE, /* a part, synced */
     FILE_READ,  /* len bytes */
+    FILE_HASH,  /* like FILE_WRITE, but only for the digest */
     FILE_ERASE,
     FILE_LIST, /* the ids of all files */
     FILE_PROBE /* takes an array of struct file_probe, and returns the ids of the files that lack bytes */

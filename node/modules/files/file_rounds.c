@@ -7,9 +7,9 @@
 #include "node/base/walk.h"
 #include "node/core/metrics.h"
 #include "node/core/snapshot.h"
-#include "node/membership/members.h"
 #include "node/membership/statuses.h"
 #include "node/modules/files/file_backlog.h"
+#include "node/modules/files/file_holders.h"
 #include "node/modules/files/file_jobs.h"
 #include "node/modules/files/file_losses.h"
 #include "node/modules/files/files.h"
@@ -25,36 +25,24 @@ enum {
     PATIENCE = 3    /* times --replace-after-s: how long a voter stays unready for nodes that it cannot ask */
 };
 
-/* The way to holding all files. Each phase has a fixed goal, so that new uploads cannot keep it from ending. */
-enum phase {
-    PHASE_CONTACT,  /* hears from each partition's leader what is committed */
-    PHASE_APPLY,    /* applies that much */
-    PHASE_SEARCH,   /* compares the rows with the disk */
-    PHASE_FETCH,    /* fetches what the search has found missing */
-    PHASE_COMPLETE, /* follows the log */
-};
-
 struct file_rounds {
     struct node_worker *worker;
+    struct file_partitions *partitions;
     struct file_backlog *backlog;
-    atomic_bool anew;
-    uint64_t seen;     /* shown_seq when the log was last read to its end */
-    struct id *places; /* in each partition's log */
+    uint64_t seen; /* shown_seq when the logs were last read to their ends */
     bool stopped;
     bool busy;          /* the disk is being probed for a batch */
     bool has_more;      /* another batch follows at once */
-    bool is_last_batch; /* of PHASE_SEARCH */
-    enum phase phase;
-    int64_t phase_ms;   /* when it began */
-    uint64_t *goals;    /* of PHASE_APPLY, by partition */
     int64_t contact_ms; /* the last tick at which the node was in contact with the cluster */
     int64_t marked_ms;
-    bool ready, installed; /* installed: a partition's state was replaced since the last PHASE_COMPLETE */
+    bool ready;
+    uint64_t *reported; /* by partition, for statuses_set_verified */
     /* The round: first the rows, then the names on the disk. */
-    int64_t next_ms;    /* the next one begins */
-    unsigned partition; /* whose rows are next; 0: none */
-    struct id row;      /* the last one that was looked at there */
-    bool lists;         /* the names are still to be listed */
+    int64_t next_ms;     /* the next one begins */
+    unsigned partition;  /* whose rows are being scanned; 0: none */
+    enum file_scan scan; /* and which of them */
+    struct id row;       /* the last one that was looked at there */
+    bool lists;          /* the names are still to be listed */
     struct buf names;
     size_t name; /* the next one of them */
 };
@@ -65,13 +53,6 @@ static struct file_rounds *rounds_of(const struct node *node)
 }
 
 static void go_on(struct file_rounds *rounds);
-
-static void enter(struct file_rounds *rounds, enum phase phase)
-{
-    rounds->phase = phase;
-    rounds->is_last_batch = false;
-    rounds->phase_ms = rounds->worker->worker.now_ms;
-}
 
 /* ---- comparing rows with the disk ---- */
 
@@ -94,15 +75,17 @@ static void take_missing(struct file_rounds *rounds, struct bytes ids)
     struct id id;
     for (size_t at = 0; at + sizeof id <= ids.len; at += sizeof id) {
         memcpy(id.b, ids.ptr + at, sizeof id.b);
-        file_backlog_add_missing(rounds->backlog, id);
+        bool is_placed = id_is_placed(id, rounds->worker->node->data_partitions);
+        if (is_placed && rounds->partitions->list[id_partition(id)].phase != FILE_PHASE_ABSENT) {
+            file_backlog_add_missing(rounds->backlog, id);
+        }
     }
 }
 
 /* Returns false at the end of that partition's log. */
-static bool follow_log(struct file_rounds *rounds, unsigned partition, struct buf *probes)
+static bool follow_log(struct file_rounds *rounds, struct rows *rows, struct id *place, struct buf *probes)
 {
-    struct rows *rows = snapshot_rows(rounds->worker, partition);
-    struct id *place = &rounds->places[partition], id;
+    struct id id;
     struct bytes key, value;
     struct file file;
     uint8_t behind[sizeof place->b + 1] = {0};
@@ -120,12 +103,23 @@ static bool follow_log(struct file_rounds *rounds, unsigned partition, struct bu
     return true;
 }
 
+static struct rows *rows_of(struct file_rounds *rounds, unsigned partition)
+{
+    bool was_here = rounds->partitions->list[partition].phase != FILE_PHASE_ABSENT;
+    struct rows *rows = file_partitions_look(rounds->partitions, partition);
+    if (was_here && rounds->partitions->list[partition].phase == FILE_PHASE_ABSENT) {
+        file_backlog_drop(rounds->backlog, partition);
+    }
+    return rows;
+}
+
 /* Returns true if all logs were read to their ends. */
 static bool follow_logs(struct file_rounds *rounds, uint64_t shown_seq, struct buf *probes)
 {
     unsigned left = BATCH;
-    for (unsigned p = 1; p <= rounds->worker->node->data_partitions && shown_seq != rounds->seen; p++) {
-        while (follow_log(rounds, p, probes)) {
+    for (unsigned p = 1; p <= rounds->worker->node->data_partitions; p++) {
+        struct rows *rows = rows_of(rounds, p);
+        while (rows != NULL && follow_log(rounds, rows, &rounds->partitions->list[p].place, probes)) {
             if (--left == 0) {
                 return false;
             }
@@ -135,9 +129,10 @@ static bool follow_logs(struct file_rounds *rounds, uint64_t shown_seq, struct b
     return true;
 }
 
-static void look_at_row(struct file_rounds *rounds, struct buf *probes)
+/* Returns false at the end of the scan. */
+static bool look_at_row(struct file_rounds *rounds, struct rows *rows, struct buf *probes)
 {
-    struct walk walk = walk_of(snapshot_rows(rounds->worker, rounds->partition), TABLE_FILE, BYTES_NONE);
+    struct walk walk = walk_of(rows, rounds->scan == FILE_SCAN_ALL ? TABLE_FILE : TABLE_FILE_LOOSE, BYTES_NONE);
     struct bytes key, packed;
     struct file file = {0};
     walk_begin(&walk, id_bytes(&rounds->row));
@@ -145,13 +140,46 @@ static void look_at_row(struct file_rounds *rounds, struct buf *probes)
     if (err == OK && bytes_eq(key, id_bytes(&rounds->row))) {
         err = walk_next(&walk, &key, &packed);
     }
-    if (err != OK || field_unpack(file_fields, packed, &file) != OK) {
-        rounds->row = (struct id){{0}};
-        rounds->partition = rounds->partition < rounds->worker->node->data_partitions ? rounds->partition + 1 : 0;
-        return;
+    if (err != OK || key.len != sizeof rounds->row.b) {
+        return false;
     }
-    rounds->row = file.id;
-    add_probe(probes, &file);
+    memcpy(rounds->row.b, key.ptr, key.len);
+    err =
+        rounds->scan == FILE_SCAN_ALL ? field_unpack(file_fields, packed, &file) : file_find(rows, rounds->row, &file);
+    if (err == OK) {
+        add_probe(probes, &file);
+    }
+    return true;
+}
+
+/* Returns false if no scan is under way or due. Before FILE_PHASE_SEARCH files would be overlooked. */
+static bool choose_scan(struct file_rounds *rounds)
+{
+    for (unsigned p = 1; p <= rounds->worker->node->data_partitions && rounds->partition == 0; p++) {
+        struct file_partition *files = &rounds->partitions->list[p];
+        if (files->phase >= FILE_PHASE_SEARCH && files->scan_due != FILE_SCAN_NONE) {
+            rounds->partition = p;
+            rounds->scan = files->scan_due;
+            rounds->row = (struct id){{0}};
+            rounds->lists = rounds->lists || files->scan_due == FILE_SCAN_ALL;
+            files->scan_due = FILE_SCAN_NONE;
+        }
+    }
+    return rounds->partition != 0;
+}
+
+static void scan_rows(struct file_rounds *rounds, struct buf *probes)
+{
+    int left = BATCH;
+    while (left > 0 && choose_scan(rounds)) {
+        struct rows *rows = rows_of(rounds, rounds->partition);
+        while (rows != NULL && left > 0 && look_at_row(rounds, rows, probes)) {
+            left--;
+        }
+        if (left > 0) {
+            rounds->partition = 0;
+        }
+    }
 }
 
 /* ---- orphans ---- */
@@ -165,14 +193,30 @@ static void listed(struct file_job *job)
     job->bytes = (struct buf){0};
 }
 
-/* Bytes that no row names, and that no command will name any more. */
+/* Bytes that no row names, and that no command will name any more; or those of a partition that is released. */
 static bool is_orphan(struct file_rounds *rounds, struct id id)
 {
+    struct node *node = rounds->worker->node;
     struct file file;
-    unsigned partition = id_partition(id);
-    bool placed = id_is_placed(id, rounds->worker->node->data_partitions);
-    return id_ms(id) + LIMIT_FILE_ORPHAN_MS < stamp_now(rounds->worker->node).now_ms &&
-           (!placed || file_find(snapshot_rows(rounds->worker, partition), id, &file) == ERR_NOT_FOUND);
+    if (id_is_placed(id, node->data_partitions)) {
+        const struct file_partition *files = &rounds->partitions->list[id_partition(id)];
+        if (files->phase < FILE_PHASE_SEARCH && !files->is_released) {
+            return false;
+        }
+    }
+    return id_ms(id) + LIMIT_FILE_ORPHAN_MS < stamp_now(node).now_ms &&
+           file_partitions_find(rounds->partitions, id, &file) == FILE_UNWANTED;
+}
+
+/* The names are listed once for all partitions that are catching up. */
+static bool is_list_due(const struct file_rounds *rounds)
+{
+    bool is_due = rounds->lists && rounds->partition == 0;
+    for (unsigned p = 0; p <= rounds->worker->node->data_partitions && is_due; p++) {
+        enum file_phase phase = rounds->partitions->list[p].phase;
+        is_due = phase == FILE_PHASE_ABSENT || phase >= FILE_PHASE_FETCH;
+    }
+    return is_due;
 }
 
 static void look_for_orphans(struct file_rounds *rounds)
@@ -189,14 +233,18 @@ static void look_for_orphans(struct file_rounds *rounds)
 
 /* ---- phases ---- */
 
-/* A node that was away may have missed uploads; after a long time the log no longer names them. */
+/* A node that was away may have missed uploads. */
 static void notice_absence(struct file_rounds *rounds)
 {
     struct node *node = rounds->worker->node;
     int64_t now_ms = rounds->worker->worker.now_ms, away_ms = now_ms - rounds->contact_ms;
     bool is_sole_voter = members_count(node->members) <= 1 || atomic_load(&node->partitions[0].contact_ns) == INT64_MAX;
     if (away_ms > AWAY_MS && !is_sole_voter) {
-        enter(rounds, PHASE_CONTACT);
+        for (unsigned p = 0; p < node->partitions_len; p++) {
+            if (rounds->partitions->list[p].phase != FILE_PHASE_ABSENT) {
+                file_partitions_enter(rounds->partitions, p, FILE_PHASE_CONTACT);
+            }
+        }
         rounds->ready = false;
         if (away_ms > LIMIT_FILE_LOG_MS / 2) {
             rounds->next_ms = now_ms;
@@ -209,52 +257,58 @@ static void notice_absence(struct file_rounds *rounds)
 
 static void catch_up(struct file_rounds *rounds)
 {
-    struct node *node = rounds->worker->node;
-    int64_t behind_ms = partitions_behind_ms(node);
-    if (rounds->phase == PHASE_CONTACT && behind_ms >= 0 &&
-        behind_ms <= rounds->worker->worker.now_ms - rounds->phase_ms) {
-        for (unsigned p = 1; p <= node->data_partitions; p++) {
-            rounds->goals[p] = atomic_load(&node->partitions[p].known);
+    for (unsigned p = 0; p < rounds->worker->node->partitions_len; p++) {
+        const struct file_partition *files = &rounds->partitions->list[p];
+        bool was_here = files->phase != FILE_PHASE_ABSENT;
+        file_partitions_tend(rounds->partitions, p, file_backlog_counts(rounds->backlog, p).entries == 0);
+        if (was_here && files->phase == FILE_PHASE_ABSENT) {
+            file_backlog_drop(rounds->backlog, p);
         }
-        enter(rounds, PHASE_APPLY);
-    }
-    bool applied = rounds->phase == PHASE_APPLY;
-    for (unsigned p = 1; p <= node->data_partitions && applied; p++) {
-        applied = atomic_load(&node->partitions[p].applied) >= rounds->goals[p];
-    }
-    if (applied) {
-        enter(rounds, PHASE_SEARCH);
     }
 }
 
 /* After a restart of all nodes, one lost file and one dead node must not keep the whole cluster out of service. */
-static bool has_waited_enough(const struct file_rounds *rounds, struct file_backlog_counts counts)
+static bool has_waited_enough(const struct file_rounds *rounds, unsigned partition, struct file_backlog_counts counts)
 {
     struct node *node = rounds->worker->node;
-    return rounds->phase == PHASE_FETCH && counts.overdue == counts.unreachable &&
-           rounds->worker->worker.now_ms - rounds->phase_ms >= PATIENCE * 1000 * node->config.replace_after_s &&
-           members_votes_everywhere(node, node->replica);
+    const struct file_partition *files = &rounds->partitions->list[partition];
+    struct holders holders;
+    if (files->phase != FILE_PHASE_FETCH || counts.overdue != counts.unreachable ||
+        rounds->worker->worker.now_ms - files->phase_ms < PATIENCE * 1000 * node->config.replace_after_s) {
+        return false;
+    }
+    members_of_partition(node, partition, &holders);
+    return file_holders_has_voter(&holders, node->replica);
 }
 
 static void publish(struct file_rounds *rounds)
 {
-    struct file_backlog_counts counts = file_backlog_counts(rounds->backlog);
-    if (rounds->phase == PHASE_FETCH && counts.overdue == 0) {
-        enter(rounds, PHASE_COMPLETE);
+    struct node *node = rounds->worker->node;
+    bool is_enough = rounds->partitions->list[0].phase == FILE_PHASE_COMPLETE;
+    struct file_status status = {.is_pending = !is_enough};
+    for (unsigned p = 1; p <= node->data_partitions; p++) {
+        struct file_partition *files = &rounds->partitions->list[p];
+        struct file_backlog_counts counts = file_backlog_counts(rounds->backlog, p);
+        if (files->phase == FILE_PHASE_FETCH && counts.overdue == 0) {
+            file_partitions_enter(rounds->partitions, p, FILE_PHASE_COMPLETE);
+        }
+        bool complete = files->phase == FILE_PHASE_COMPLETE, has_all = complete && counts.overdue == 0;
+        rounds->reported[p] = has_all ? files->searched : 0;
+        status.missing += complete ? counts.overdue : counts.missing;
+        status.lost += counts.lost;
+        if (complete || has_waited_enough(rounds, p, counts)) {
+            files->is_replaced = false;
+        } else if (file_partitions_is_required(rounds->partitions, p)) {
+            is_enough = false;
+            rounds->ready = rounds->ready && !(files->is_replaced && counts.overdue > 0);
+        }
+        status.is_pending = status.is_pending || (!has_all && file_partitions_is_required(rounds->partitions, p));
     }
-    bool complete = rounds->phase == PHASE_COMPLETE;
-    if (complete || has_waited_enough(rounds, counts)) {
-        /* Whoever waits for readiness takes the next node away at once, so this node's vote must count by then. */
-        rounds->ready = rounds->ready || !members_awaits_vote(rounds->worker->node);
-        rounds->installed = false;
-    } else if (rounds->installed && counts.overdue > 0) {
-        rounds->ready = false;
-    }
-    statuses_set_files(rounds->worker->node->statuses,
-                       (struct file_status){.missing = complete ? counts.overdue : counts.missing,
-                                            .lost = counts.lost,
-                                            .is_pending = !complete || counts.overdue > 0,
-                                            .is_ready = rounds->ready});
+    /* Whoever waits for readiness takes the next node away at once, so this node's vote must count by then. */
+    rounds->ready = rounds->ready || (is_enough && !members_awaits_vote(node));
+    status.is_ready = rounds->ready;
+    statuses_set_files(node->statuses, status);
+    statuses_set_verified(node->statuses, rounds->reported);
 }
 
 /* ---- what is next ---- */
@@ -262,27 +316,39 @@ static void publish(struct file_rounds *rounds)
 static void begin_round_if_due(struct file_rounds *rounds)
 {
     int64_t now_ms = rounds->worker->worker.now_ms;
-    if (rounds->phase < PHASE_SEARCH) {
-        return; /* the rows are not all here: files would be overlooked, or taken for orphans */
-    }
-    if (atomic_exchange(&rounds->anew, false)) {
-        enter(rounds, PHASE_SEARCH);
-        rounds->installed = true;
-        rounds->next_ms = now_ms;
-    }
     if (now_ms >= rounds->next_ms) {
         rounds->next_ms = now_ms + LIMIT_FILE_ROUND_MS;
-        rounds->partition = 1;
-        rounds->row = (struct id){{0}};
         rounds->lists = true;
+        for (unsigned p = 1; p <= rounds->worker->node->data_partitions; p++) {
+            rounds->partitions->list[p].scan_due = FILE_SCAN_ALL;
+        }
     }
 }
 
-static void end_search(struct file_rounds *rounds)
+/* Whether somebody waits for the partition's rows to be compared with the disk. */
+static bool is_searching(const struct file_partition *files)
 {
-    if (rounds->phase == PHASE_SEARCH && !atomic_load(&rounds->anew)) {
-        file_backlog_mark_overdue(rounds->backlog, INT64_MAX);
-        enter(rounds, PHASE_FETCH);
+    return files->phase == FILE_PHASE_SEARCH ||
+           (files->phase > FILE_PHASE_SEARCH && files->searched != files->configuration);
+}
+
+static void end_searches(struct file_rounds *rounds)
+{
+    bool any = false;
+    for (unsigned p = 1; p <= rounds->worker->node->data_partitions; p++) {
+        struct file_partition *files = &rounds->partitions->list[p];
+        if (!files->is_last_batch) {
+            continue;
+        }
+        any = true;
+        files->is_last_batch = false;
+        files->searched = files->configuration;
+        file_backlog_mark_overdue(rounds->backlog, p, INT64_MAX);
+        if (files->phase == FILE_PHASE_SEARCH) {
+            file_partitions_enter(rounds->partitions, p, FILE_PHASE_FETCH);
+        }
+    }
+    if (any) {
         publish(rounds);
     }
 }
@@ -292,13 +358,20 @@ static void probed(struct file_job *job)
     struct file_rounds *rounds = job->data;
     rounds->busy = false;
     take_missing(rounds, buf_bytes(&job->bytes));
-    if (rounds->is_last_batch) {
-        end_search(rounds);
-    }
+    end_searches(rounds);
     if (rounds->has_more) {
         go_on(rounds);
     }
     file_backlog_run(rounds->backlog);
+}
+
+static bool has_work(struct file_rounds *rounds, uint64_t shown_seq)
+{
+    bool any = shown_seq != rounds->seen || choose_scan(rounds) || rounds->name < rounds->names.len;
+    for (unsigned p = 1; p <= rounds->worker->node->data_partitions && !any; p++) {
+        any = is_searching(&rounds->partitions->list[p]);
+    }
+    return any;
 }
 
 /* Takes the next batch of the logs and of the round. */
@@ -306,36 +379,28 @@ static void go_on(struct file_rounds *rounds)
 {
     struct node_worker *worker = rounds->worker;
     struct file_job job = {.worker = worker, .work = FILE_PROBE, .then = probed, .data = rounds};
-    if (rounds->busy || rounds->stopped || file_backlog_counts(rounds->backlog).queued >= QUEUED_MAX) {
+    if (rounds->busy || rounds->stopped || file_backlog_counts(rounds->backlog, 0).queued >= QUEUED_MAX) {
         return;
     }
     begin_round_if_due(rounds);
     uint64_t shown_seq = atomic_load(&worker->node->shown_seq);
-    bool searches = rounds->phase >= PHASE_SEARCH;
-    bool resting = shown_seq == rounds->seen && rounds->phase != PHASE_SEARCH && rounds->partition == 0 &&
-                   !rounds->lists && rounds->name == rounds->names.len;
-    if (resting || snapshot_renew(worker) != OK) {
+    if (!has_work(rounds, shown_seq) || snapshot_renew(worker) != OK) {
         return;
     }
     bool at_end = follow_logs(rounds, shown_seq, &job.bytes);
-    for (int i = 0; i < BATCH && searches && rounds->partition != 0; i++) {
-        look_at_row(rounds, &job.bytes);
+    scan_rows(rounds, &job.bytes);
+    rounds->has_more = !at_end || choose_scan(rounds);
+    for (unsigned p = 1; p <= worker->node->data_partitions; p++) {
+        struct file_partition *files = &rounds->partitions->list[p];
+        files->is_last_batch =
+            at_end && is_searching(files) && files->scan_due == FILE_SCAN_NONE && rounds->partition != p;
     }
-    rounds->has_more = !at_end || (searches && rounds->partition != 0);
-    rounds->is_last_batch = rounds->phase == PHASE_SEARCH && !rounds->has_more;
-    if (searches) {
-        look_for_orphans(rounds);
-    }
+    look_for_orphans(rounds);
     if (job.bytes.len > 0 || rounds->has_more) {
         rounds->busy = file_jobs_start(&job) != NULL;
         CHECK(rounds->busy);
-    } else if (rounds->is_last_batch) {
-        end_search(rounds);
-    }
-    if (rounds->lists && rounds->phase >= PHASE_FETCH && rounds->partition == 0) {
-        rounds->lists =
-            file_jobs_start(&(struct file_job){.worker = worker, .work = FILE_LIST, .then = listed, .data = rounds}) ==
-            NULL;
+    } else {
+        end_searches(rounds);
     }
 }
 
@@ -348,10 +413,15 @@ static void file_rounds_tick(struct node_worker *worker)
     notice_absence(rounds);
     catch_up(rounds);
     go_on(rounds);
+    if (!rounds->stopped && is_list_due(rounds)) {
+        struct file_job job = {.worker = worker, .work = FILE_LIST, .then = listed, .data = rounds};
+        rounds->lists = file_jobs_start(&job) == NULL;
+    }
     file_backlog_run(rounds->backlog);
     if (worker->worker.now_ms - rounds->marked_ms >= MARK_EVERY_MS) {
         rounds->marked_ms = worker->worker.now_ms;
-        file_backlog_mark_overdue(rounds->backlog, worker->worker.now_ms - OVERDUE_MS);
+        file_backlog_mark_overdue(rounds->backlog, 0, worker->worker.now_ms - OVERDUE_MS);
+        rounds->lists = file_partitions_release(rounds->partitions) || rounds->lists;
     }
     publish(rounds);
 }
@@ -365,18 +435,14 @@ static void file_rounds_stop(struct node_worker *worker)
     }
 }
 
-static void file_rounds_restart(struct node *node)
-{
-    atomic_store(&rounds_of(node)->anew, true);
-}
-
 enum file_copy file_rounds_copy(struct node *node, struct id file, uint64_t shown_seq)
 {
     const struct file_rounds *rounds = rounds_of(node);
-    if (file_backlog_has(rounds->backlog, file)) {
+    enum file_phase phase = rounds->partitions->list[id_partition(file)].phase;
+    if (phase == FILE_PHASE_ABSENT || file_backlog_has(rounds->backlog, file)) {
         return FILE_COPY_PENDING;
     }
-    bool has_caught_up = rounds->phase >= PHASE_FETCH && !atomic_load(&rounds->anew) && rounds->seen >= shown_seq;
+    bool has_caught_up = phase >= FILE_PHASE_FETCH && rounds->seen >= shown_seq;
     return has_caught_up ? FILE_COPY_SETTLED : FILE_COPY_UNKNOWN;
 }
 
@@ -389,10 +455,10 @@ static void file_rounds_open(struct node *node)
 {
     struct file_rounds *rounds = rounds_of(node);
     rounds->worker = &node->workers[0];
-    rounds->backlog = file_backlog_new(rounds->worker);
-    rounds->places = mem_zalloc((node->data_partitions + 1) * sizeof *rounds->places);
-    rounds->goals = mem_zalloc((node->data_partitions + 1) * sizeof *rounds->goals);
-    rounds->phase_ms = rounds->contact_ms = clock_boot_ms(node->clock);
+    rounds->partitions = file_partitions_new(rounds->worker);
+    rounds->backlog = file_backlog_new(rounds->partitions);
+    rounds->reported = mem_zalloc(node->partitions_len * sizeof *rounds->reported);
+    rounds->contact_ms = clock_boot_ms(node->clock);
     rounds->ready = partitions_are_alone(node); /* it has nobody to fetch from */
     publish(rounds);
 }
@@ -402,8 +468,8 @@ static void file_rounds_free(void *state)
     struct file_rounds *rounds = state;
     file_backlog_free(rounds->backlog);
     buf_free(&rounds->names);
-    free(rounds->goals);
-    free(rounds->places);
+    free(rounds->reported);
+    free(rounds->partitions);
     free(rounds);
 }
 
@@ -431,6 +497,5 @@ struct module file_rounds_module = {.size = sizeof(struct file_rounds),
                                     .worker_stop = file_rounds_stop,
                                     .tick = file_rounds_tick,
                                     .needs_storage = true,
-                                    .state_replaced = file_rounds_restart,
                                     .metrics = write_files,
                                     .readiness = check_files};

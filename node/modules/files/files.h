@@ -1,7 +1,7 @@
-/* The bytes of people's files. They lie in the folder `files` of each node's data directory, and not in the log, where
- * they would push out what replicas need that lag behind. A part is on the disks of a majority of the voters before a
- * command names it. A node that lacks a part gets it from another node, and each part is compared with its digest when
- * it is read.
+/* The bytes of uploaded files. They lie in the folder `files` of the nodes that hold the file's partition, and not in
+ * the log, where they would push out what replicas need that lag behind. A part is on the disks of a majority of that
+ * partition's voters before a command names it (node/modules/files/file_keep.h). A node that lacks a part gets it from
+ * another node, and stores it only if it is a holder. Each part is compared with its digest when it is read.
  *
  * Other threads read and write the disk (node/modules/files/file_jobs.h). All functions run on a worker. */
 #ifndef BELFRY_EXEC_FILES_H
@@ -17,7 +17,7 @@ struct file_losses *files_losses(const struct node *node);
 struct file_read;
 
 /* Reads one part of a file, from this node's disk or from another node. `done` is called once, on this worker; the
- * bytes are borrowed. Errors: ERR_FILE_LOST: every member has said that it lacks the part; ERR_FILE_UNAVAILABLE: no
+ * bytes are borrowed. Errors: ERR_FILE_LOST: every holder has said that it lacks the part; ERR_FILE_UNAVAILABLE: no
  * node that answered has it. NULL: this node has too much to do. */
 struct file_read *files_read(struct node_worker *worker, const struct stored_file *file, size_t part,
                              void (*done)(void *data, enum err err, struct bytes bytes), void *data);

@@ -11,6 +11,7 @@
 #include "node/base/walk.h"
 #include "node/modules/files/file_losses.h"
 #include "node/modules/files/files.h"
+#include "node/partition/partition.h"
 #include "storage/uncached.h"
 
 enum {
@@ -25,6 +26,13 @@ struct scrubbed_file {
 };
 
 /* ---- rows ---- */
+
+/* Errors: ERR_NOT_FOUND if this node does not hold the partition. */
+static enum err open_snapshot(struct scrub *scrub, unsigned partition)
+{
+    TRY(state_reader_renew(scrub->reader));
+    return partition_is_remote(&scrub->node->partitions[partition]) ? ERR_NOT_FOUND : OK;
+}
 
 static enum err find_next(struct rows *rows, const struct scrub_key *after, struct file *out)
 {
@@ -45,7 +53,7 @@ static enum err load_next(struct scrub *scrub, const struct scrub_position *posi
 {
     struct file file = {0};
     char dir[PATH_MAX];
-    enum err err = state_reader_renew(scrub->reader);
+    enum err err = open_snapshot(scrub, position->partition);
     if (err == OK) {
         err = find_next(state_reader_rows(scrub->reader, position->partition), &position->key, &file);
     }
@@ -66,7 +74,7 @@ static enum err load_next(struct scrub *scrub, const struct scrub_position *posi
 static enum err check_row(struct scrub *scrub, struct id id, unsigned partition)
 {
     struct file file;
-    enum err err = state_reader_renew(scrub->reader);
+    enum err err = open_snapshot(scrub, partition);
     if (err == OK) {
         err = file_find(state_reader_rows(scrub->reader, partition), id, &file);
     }

@@ -4,18 +4,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "actors/auth/auth.h"
-#include "actors/spaces/spaces.h"
 #include "node/base/map.h"
-#include "node/core/snapshot.h"
+#include "node/modules/voice/call_access.h"
 #include "node/modules/voice/call_wire.h"
 #include "node/modules/voice/room.h"
 #include "node/peers/peers.h"
 
 enum {
-    STAYS_MAX = 200,            /* channels of one socket */
-    CHANNEL_STAYS = 2,          /* of one socket in one channel: each is told of every change there */
-    UNSENT_BYTES = 1024 * 1024, /* a client that takes less than it is told is disconnected */
+    STAYS_MAX = 200,             /* channels of one socket */
+    CHANNEL_STAYS = 2,           /* of one socket in one channel: each is told of every change there */
+    UNSENT_BYTES = 1024 * 1024,  /* a client that takes less than it is told is disconnected */
+    ENTRIES_MAX = 2 * STAYS_MAX, /* of one socket that wait for remote rows */
     LOOK_MS = 1000
 };
 
@@ -42,8 +41,11 @@ struct call_client {
     uint64_t number;
     bool phoenix;
     struct caller caller;
-    struct buf stays;  /* of struct stay */
-    struct timer look; /* set while there are any */
+    struct buf stays;    /* of struct stay */
+    struct timer look;   /* set while there are any */
+    struct list entries; /* of struct call_entry: they wait for remote rows */
+    unsigned entries_len;
+    struct call_access *entering, *looking; /* the checks of the first entry, and of remote stays; NULL: none runs */
     int64_t second;
     size_t spent; /* of SECOND_BUDGET, in that second */
 };
@@ -245,14 +247,45 @@ static void call_client_on_tell(struct node_worker *worker, const struct link_he
 
 /* ---- what the client wants ---- */
 
-/* A voice channel that he may view. */
-static enum err check(struct node_worker *worker, const struct caller *caller, struct id channel)
+static void expel(struct call_client *client, struct stay *stay)
 {
-    struct channel_access access;
-    TRY(id_is_placed(channel, worker->node->data_partitions) ? OK : ERR_NOT_FOUND);
-    TRY(snapshot_renew(worker));
-    TRY(channel_access(snapshot_rows(worker, id_partition(channel)), channel, caller, &access));
-    return access.type == CHANNEL_VOICE ? OK : ERR_NOT_FOUND;
+    struct id channel = stay->ask.place.channel;
+    struct buf text = {0};
+    leave(client, stay);
+    if (!client->phoenix) {
+        room_text_ended(&text, channel, "not_found", BYTES_NONE);
+        websocket_send(client->websocket, buf_bytes(&text), true);
+    }
+    buf_free(&text);
+}
+
+/* If the rows cannot be read, the client stays, and the next look tries again. */
+static void on_looked(struct row_task *task, enum err err)
+{
+    struct call_access *access = container_of(task, struct call_access, task);
+    struct call_client *client = access->data;
+    for (size_t v = 0; err == OK && call_access_verdict(access, v) != NULL; v++) {
+        const struct channel_verdict *verdict = call_access_verdict(access, v);
+        for (size_t i = stays_len(client); i > 0 && verdict->err == ERR_NOT_FOUND; i--) {
+            if (id_eq(stay_at(client, i - 1)->ask.place.channel, verdict->channel)) {
+                expel(client, stay_at(client, i - 1));
+            }
+        }
+    }
+    call_access_free(access);
+    client->looking = NULL;
+    flush(client);
+}
+
+/* Remote channels are checked together, unless the last look at them is still under way. */
+static void look_remotely(struct call_client *client, struct id channel)
+{
+    if (client->looking == NULL) {
+        client->looking = call_access_new(&client->caller, on_looked, client);
+    }
+    if (!client->looking->task.is_running) {
+        call_access_add(client->looking, channel);
+    }
 }
 
 static void look_at(struct call_client *client, struct stay *stay)
@@ -260,14 +293,12 @@ static void look_at(struct call_client *client, struct stay *stay)
     struct node_worker *worker = client->worker;
     struct id channel = stay->ask.place.channel;
     uint64_t home = home_of(worker, channel);
-    if (check(worker, &client->caller, channel) == ERR_NOT_FOUND) {
-        struct buf text = {0};
-        leave(client, stay);
-        if (!client->phoenix) {
-            room_text_ended(&text, channel, "not_found", BYTES_NONE);
-            websocket_send(client->websocket, buf_bytes(&text), true);
-        }
-        buf_free(&text);
+    enum err err = call_access_channel(worker, &client->caller, channel);
+    if (err == ERR_NO_QUORUM) {
+        look_remotely(client, channel);
+    }
+    if (err == ERR_NOT_FOUND) {
+        expel(client, stay);
     } else if (home != stay->home) {
         say_leave(client, stay);
         stay->home = home;
@@ -283,6 +314,9 @@ static void on_look(struct timer *timer)
     struct call_client *client = container_of(timer, struct call_client, look);
     for (size_t i = stays_len(client); i > 0; i--) {
         look_at(client, stay_at(client, i - 1));
+    }
+    if (client->looking != NULL && !client->looking->task.is_running) {
+        call_access_start(client->looking, client->worker, false);
     }
     if (stays_len(client) > 0) {
         worker_timer(&client->worker->worker, timer, LOOK_MS);
@@ -314,12 +348,10 @@ static bool has_room(const struct call_client *client, struct id channel)
     return there < CHANNEL_STAYS && stays_len(client) < STAYS_MAX;
 }
 
-/* In the snapshot of check. */
-static enum err add_stay(struct call_client *client, struct id channel, struct bytes ref)
+static enum err add_stay(struct call_client *client, struct id channel, struct bytes ref, const char *username)
 {
     struct node_worker *worker = client->worker;
     struct id me = client->caller.account;
-    struct account account = {0};
     struct stay stay = {.ask.place = {.channel = channel,
                                       .account = me,
                                       .replica = worker->node->replica,
@@ -327,9 +359,7 @@ static enum err add_stay(struct call_client *client, struct id channel, struct b
                                       .phoenix = client->phoenix},
                         .home = home_of(worker, channel)};
     TRY(ref.len >= CALL_TEXT ? ERR_BAD_REQUEST : has_room(client, channel) ? OK : ERR_LIMIT_REACHED);
-    enum err err = account_find(snapshot_rows(worker, id_partition(me)), me, &account);
-    TRY(err == ERR_NOT_FOUND ? ERR_OVERLOADED : err); /* a new account that this node has not heard of yet */
-    (void)snprintf(stay.ask.username, CALL_NAME, "%.*s", (int)account.username.len, (const char *)account.username.ptr);
+    (void)snprintf(stay.ask.username, CALL_NAME, "%s", username);
     if (ref.len > 0) {
         memcpy(stay.ask.place.join_ref, ref.ptr, ref.len);
     }
@@ -341,22 +371,85 @@ static enum err add_stay(struct call_client *client, struct id channel, struct b
     return OK;
 }
 
-enum err call_client_enter(struct call_client *client, const struct caller *caller, struct id channel, struct bytes ref,
-                           const struct call_devices *devices)
+/* The user may view the channel. */
+static enum err admit(struct call_client *client, const struct call_entry *entry, const char *username)
 {
-    struct stay *stay = find(client, channel, ref);
-    TRY(spend(client, devices == NULL ? 1 : SPEAK_COST));
-    TRY(check(client->worker, caller, channel));
-    client->caller = *caller;
+    struct stay *stay = find(client, entry->channel, entry->ref);
+    client->caller = entry->caller;
     if (stay == NULL) {
-        TRY(add_stay(client, channel, ref));
+        TRY(add_stay(client, entry->channel, entry->ref, username));
         stay = stay_at(client, stays_len(client) - 1);
     }
-    stay->ask.wish = devices == NULL ? CALL_WATCH : CALL_SPEAK;
-    stay->ask.devices = devices == NULL ? (struct call_devices){0} : *devices;
+    stay->ask.wish = entry->speaks ? CALL_SPEAK : CALL_WATCH;
+    stay->ask.devices = entry->speaks ? entry->devices : (struct call_devices){0};
     stay->unsaid = true;
     say_stay(client, stay);
     return OK;
+}
+
+/* Errors also: ERR_NO_QUORUM if it takes remote rows. A client that is there already is checked by the next look. */
+static enum err enter_at_once(struct call_client *client, const struct call_entry *entry)
+{
+    char username[CALL_NAME] = "";
+    enum err err = call_access_channel(client->worker, &entry->caller, entry->channel);
+    if (find(client, entry->channel, entry->ref) != NULL) {
+        TRY(err == ERR_NO_QUORUM ? OK : err);
+    } else {
+        TRY(err);
+        TRY(call_access_username(client->worker, entry->caller.account, username));
+    }
+    return admit(client, entry, username);
+}
+
+static void on_checked(struct row_task *task, enum err err);
+
+static void check_first_entry(struct call_client *client)
+{
+    const struct call_entry *entry = container_of(client->entries.next, struct call_entry, link);
+    client->entering = call_access_new(&entry->caller, on_checked, client);
+    call_access_add(client->entering, entry->channel);
+    call_access_start(client->entering, client->worker, true);
+}
+
+static void on_checked(struct row_task *task, enum err err)
+{
+    struct call_access *access = container_of(task, struct call_access, task);
+    struct call_client *client = access->data;
+    struct call_entry *entry = container_of(list_pop(&client->entries), struct call_entry, link);
+    entry->err = err == OK ? call_access_verdict(access, 0)->err : err;
+    if (entry->err == OK && !entry->has_left) {
+        entry->err = admit(client, entry, access->username);
+    }
+    call_access_free(access);
+    client->entering = NULL;
+    if (--client->entries_len > 0) {
+        check_first_entry(client);
+    }
+    entry->done(entry);
+}
+
+static enum err may_enter(struct call_client *client, const struct call_entry *entry)
+{
+    TRY(spend(client, entry->speaks ? SPEAK_COST : 1));
+    TRY(id_is_placed(entry->channel, client->worker->node->data_partitions) ? OK : ERR_NOT_FOUND);
+    return client->entries_len < ENTRIES_MAX ? OK : ERR_RATE_LIMITED;
+}
+
+bool call_client_enter(struct call_client *client, struct call_entry *entry)
+{
+    entry->err = may_enter(client, entry);
+    if (entry->err == OK) {
+        entry->err = client->entries_len > 0 ? ERR_NO_QUORUM : enter_at_once(client, entry);
+    }
+    if (entry->err != ERR_NO_QUORUM) {
+        return true;
+    }
+    entry->has_left = false;
+    list_add_tail(&client->entries, &entry->link);
+    if (client->entries_len++ == 0) {
+        check_first_entry(client);
+    }
+    return false;
 }
 
 const struct call_ask *call_client_find(const struct call_client *client, struct id channel, struct bytes ref)
@@ -368,9 +461,17 @@ const struct call_ask *call_client_find(const struct call_client *client, struct
 enum err call_client_leave(struct call_client *client, struct id channel, struct bytes ref)
 {
     struct stay *stay = find(client, channel, ref);
-    TRY(stay == NULL ? ERR_NOT_FOUND : OK);
-    leave(client, stay);
-    return OK;
+    bool was_there = stay != NULL;
+    for (struct list *link = client->entries.next; link != &client->entries; link = link->next) {
+        struct call_entry *entry = container_of(link, struct call_entry, link);
+        if (!entry->has_left && id_eq(entry->channel, channel) && (!client->phoenix || bytes_eq(entry->ref, ref))) {
+            entry->has_left = was_there = true;
+        }
+    }
+    if (stay != NULL) {
+        leave(client, stay);
+    }
+    return was_there ? OK : ERR_NOT_FOUND;
 }
 
 enum err call_client_answer(struct call_client *client, struct id channel, struct bytes ref, int64_t link,
@@ -394,6 +495,7 @@ struct call_client *call_client_new(struct node_worker *worker, struct websocket
                                    .number = ++all->last << 8 | worker->worker.index,
                                    .phoenix = phoenix,
                                    .look.fire = on_look};
+    list_init(&client->entries);
     map_add(&all->clients, hash_of(&client->number), client);
     return client;
 }
@@ -407,6 +509,8 @@ void call_client_free(struct call_client *client)
         leave(client, stay_at(client, 0));
     }
     timers_clear(&client->worker->worker.timers, &client->look);
+    call_access_free(client->entering);
+    call_access_free(client->looking);
     map_remove(&clients_of(client->worker)->clients, hash_of(&client->number), client);
     buf_free(&client->stays);
     free(client);

@@ -19,12 +19,28 @@ struct call_client *call_client_new(struct node_worker *worker, struct websocket
 void call_client_free(struct call_client *client);
 size_t call_client_held(const struct call_client *client);
 
-/* From now on the client is in the channel, and speaks with these devices; NULL: it looks on. ref: of the client's
- * choice. Beep's client has a place for each; others have one in a channel, which keeps its first ref. Errors:
- * ERR_NOT_FOUND: no voice channel that he may view; ERR_LIMIT_REACHED; ERR_BAD_REQUEST: the ref is too long;
- * ERR_RATE_LIMITED: the socket has asked enough in this second; ERR_OVERLOADED: this node is behind. */
-enum err call_client_enter(struct call_client *client, const struct caller *caller, struct id channel, struct bytes ref,
-                           const struct call_devices *devices) MUST_USE;
+/* A request to be in a channel. */
+struct call_entry {
+    struct caller caller;
+    struct id channel;
+    /* Of the client's choice. Beep's client has a place for each; others have one in a channel, with the first ref. */
+    struct bytes ref;
+    bool speaks; /* with these devices; else the client looks on */
+    struct call_devices devices;
+    void (*done)(struct call_entry *entry); /* it may free the entry and the client */
+    /* The result. ERR_NOT_FOUND: no voice channel that the user may view; ERR_LIMIT_REACHED; ERR_BAD_REQUEST: the ref
+     * is too long; ERR_RATE_LIMITED: the socket has asked enough in this second; ERR_OVERLOADED: this node is behind;
+     * ERR_NO_QUORUM and others: the permissions cannot be read. */
+    enum err err;
+    /* For call_client.c only. */
+    struct list link;
+    bool has_left; /* the client has left the channel meanwhile */
+};
+
+/* From now on the client is in the channel. Returns true if entry->err is set. Otherwise the permissions must come from
+ * another node: the entry must live until `done`, which is called unless the client is freed first. Entries take
+ * effect in the order of these calls. */
+bool call_client_enter(struct call_client *client, struct call_entry *entry) MUST_USE;
 /* The detail of that ERR_LIMIT_REACHED. */
 extern const char call_client_limit[];
 /* What it has said last about a channel. NULL: it is not there. */

@@ -16,6 +16,18 @@ struct call_socket {
     struct buf token;
     struct caller caller; /* as is_allowed has found */
     struct timer verify;
+    struct list requests; /* of struct call_request */
+    size_t held;          /* bytes of these */
+};
+
+/* A message that enters a channel or changes the devices. It may have to wait for remote rows. */
+struct call_request {
+    struct list link;
+    struct call_socket *socket;
+    struct call_entry entry;
+    struct phoenix_message message; /* only what the reply needs; it points into `text` */
+    size_t size;
+    uint8_t text[];
 };
 
 /* ---- what clients say ---- */
@@ -36,18 +48,73 @@ static bool is_allowed(struct call_socket *socket)
            OK;
 }
 
-static bool join(struct call_socket *socket, const struct phoenix_message *message, struct id channel)
+static void request_free(struct call_request *request)
+{
+    list_remove(&request->link);
+    request->socket->held -= request->size;
+    free(request);
+}
+
+static void on_entered(struct call_entry *entry)
+{
+    struct call_request *request = container_of(entry, struct call_request, entry);
+    struct call_socket *socket = request->socket;
+    reply(socket, &request->message, entry->err == OK);
+    request_free(request);
+    (void)conn_flush(websocket_conn(socket->websocket));
+}
+
+/* Copies the text to *room, and moves that on. A null in the message has no pointer, and stays so. */
+static struct bytes keep_text(uint8_t **room, struct bytes text)
+{
+    if (text.ptr == NULL) {
+        return text;
+    }
+    memcpy(*room, text.ptr, text.len);
+    *room += text.len;
+    return bytes_of(*room - text.len, text.len);
+}
+
+/* Replies to the message, now or later. devices: NULL for an onlooker. */
+static void enter(struct call_socket *socket, const struct phoenix_message *message, struct id channel,
+                  const struct call_devices *devices)
+{
+    size_t size = sizeof(struct call_request) + message->join_ref.len + message->ref.len + message->topic.len;
+    struct call_request *request = mem_zalloc(size);
+    uint8_t *room = request->text;
+    request->socket = socket;
+    request->size = size;
+    request->message.join_ref = keep_text(&room, message->join_ref);
+    request->message.ref = keep_text(&room, message->ref);
+    request->message.topic = keep_text(&room, message->topic);
+    request->entry = (struct call_entry){.caller = socket->caller,
+                                         .channel = channel,
+                                         .ref = request->message.join_ref,
+                                         .speaks = devices != NULL,
+                                         .devices = devices != NULL ? *devices : (struct call_devices){0},
+                                         .done = on_entered};
+    list_add_tail(&socket->requests, &request->link);
+    socket->held += size;
+    if (call_client_enter(socket->client, &request->entry)) {
+        reply(socket, message, request->entry.err == OK);
+        request_free(request);
+    }
+}
+
+static void join(struct call_socket *socket, const struct phoenix_message *message, struct id channel)
 {
     const struct form *form = &message->payload;
     struct call_devices devices = {.audio = !bytes_is(form_text(form, "isVoiceMuted"), "true"),
                                    .video = bytes_is(form_text(form, "isCamera"), "true")};
-    return call_client_find(socket->client, channel, message->join_ref) == NULL &&
-           call_client_enter(socket->client, &socket->caller, channel, message->join_ref,
-                             bytes_is(form_text(form, "in"), "true") ? &devices : NULL) == OK;
+    if (is_allowed(socket) && call_client_find(socket->client, channel, message->join_ref) == NULL) {
+        enter(socket, message, channel, bytes_is(form_text(form, "in"), "true") ? &devices : NULL);
+    } else {
+        reply(socket, message, false);
+    }
 }
 
-/* False: it is refused. Nothing is done for ice_candidate: the client's address is found when it asks. */
-static bool change(struct call_socket *socket, const struct phoenix_message *message, const struct call_ask *last)
+/* Nothing is done for ice_candidate: the client's address is found when it asks. */
+static void change(struct call_socket *socket, const struct phoenix_message *message, const struct call_ask *last)
 {
     const struct form *form = &message->payload;
     struct id channel = last->place.channel;
@@ -55,10 +122,12 @@ static bool change(struct call_socket *socket, const struct phoenix_message *mes
         struct call_devices devices = last->devices;
         bool *device = bytes_is(form_text(form, "device"), "video") ? &devices.video : &devices.audio;
         *device = bytes_is(form_text(form, "event"), "true");
-        return call_client_enter(socket->client, &socket->caller, channel, message->join_ref, &devices) == OK;
+        enter(socket, message, channel, &devices);
+        return;
     }
-    return !bytes_is(message->event, "sdp_answer") ||
-           call_client_answer(socket->client, channel, message->join_ref, 0, form_text(form, "body")) == OK;
+    reply(socket, message,
+          !bytes_is(message->event, "sdp_answer") ||
+              call_client_answer(socket->client, channel, message->join_ref, 0, form_text(form, "body")) == OK);
 }
 
 static void handle(struct call_socket *socket, const struct phoenix_message *message)
@@ -77,8 +146,7 @@ static void handle(struct call_socket *socket, const struct phoenix_message *mes
         return;
     }
     if (bytes_is(message->event, "phx_join")) {
-        bool joined = is_allowed(socket) && join(socket, message, channel);
-        reply(socket, message, joined);
+        join(socket, message, channel);
         return;
     }
     if (bytes_is(message->event, "phx_leave")) {
@@ -87,7 +155,11 @@ static void handle(struct call_socket *socket, const struct phoenix_message *mes
         return;
     }
     const struct call_ask *last = call_client_find(socket->client, channel, message->join_ref);
-    reply(socket, message, last != NULL && change(socket, message, last));
+    if (last == NULL) {
+        reply(socket, message, false);
+    } else {
+        change(socket, message, last);
+    }
 }
 
 static void on_message(void *self, struct bytes text, bool is_text)
@@ -128,6 +200,7 @@ static void *on_open(struct websocket *websocket, void *ctx)
     socket->worker = begin->worker;
     socket->client = call_client_new(begin->worker, websocket, true);
     buf_add_bytes(&socket->token, begin->token);
+    list_init(&socket->requests);
     socket->verify.fire = on_verify;
     worker_timer(&socket->worker->worker, &socket->verify, VERIFY_MS);
     return socket;
@@ -143,13 +216,17 @@ static void on_gone(void *self)
     struct call_socket *socket = self;
     timers_clear(&socket->worker->worker.timers, &socket->verify);
     call_client_free(socket->client);
+    while (!list_empty(&socket->requests)) {
+        request_free(container_of(socket->requests.next, struct call_request, link));
+    }
     buf_free(&socket->token);
     free(socket);
 }
 
 static size_t on_held(const void *self)
 {
-    return call_client_held(((const struct call_socket *)self)->client);
+    const struct call_socket *socket = self;
+    return socket->held + call_client_held(socket->client);
 }
 
 static const struct websocket_handler handler = {.open = on_open,
