@@ -33,6 +33,10 @@ file(GLOB BELFRY_SIM CONFIGURE_DEPENDS sim/sim_*.c)
 belfry_program(group_sim sim/group_sim.c ${BELFRY_SIM} $<TARGET_OBJECTS:group_guards>)
 add_test(NAME group_sim COMMAND group_sim --runs 50)
 set_tests_properties(group_sim PROPERTIES TIMEOUT 240)
+add_test(NAME group_sim_finds_a_forgotten_vote COMMAND group_sim --plant forget-vote --runs 500)
+add_test(NAME group_sim_finds_a_late_drop COMMAND group_sim --plant trust-old-news --runs 500)
+set_tests_properties(group_sim_finds_a_forgotten_vote PROPERTIES TIMEOUT 240 PASS_REGULAR_EXPRESSION "vote 0 after term")
+set_tests_properties(group_sim_finds_a_late_drop PROPERTIES TIMEOUT 240 PASS_REGULAR_EXPRESSION "loses committed entries")
 target_sources(tests_sim_guards_test PRIVATE sim/hand.c $<TARGET_OBJECTS:group_guards>)
 
 # Records and fails what a node writes, for the power-loss tests.

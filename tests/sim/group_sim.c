@@ -1,6 +1,7 @@
 /* Looks for faults in a group of replicas by random runs in virtual time (sim.h).
  *   group_sim [--seed N] [--runs N] [--verbose]     runs N, N + 1, ...; the first one twice, to the same end
  *   group_sim --without G --runs N                  without guard G, 0: the quarantine; is it found out?
+ *   group_sim --plant BUG --runs N                  the same for a bug in moves: forget-vote or trust-old-news
  *   group_sim --failover KILLS [--seed N]           how long a group is without a leader */
 #include <signal.h>
 #include <stdio.h>
@@ -63,13 +64,21 @@ static uint64_t run_once(uint64_t seed, bool verbose, struct sim_stats *sum)
 static void print_stats(const struct sim_stats *sum, uint64_t runs)
 {
     printf("group_sim: %llu runs hold: %llu events, %llu messages, %llu faults, %llu crashes, %llu changes, "
-           "%llu installs, "
+           "%llu installs, %llu drops, "
            "%llu leaders, %llu commits, %llu acknowledged, %llu lease and %llu index reads; settled within %lld ms\n",
            (unsigned long long)runs, (unsigned long long)sum->events, (unsigned long long)sum->messages,
            (unsigned long long)sum->faults, (unsigned long long)sum->crashes, (unsigned long long)sum->changes,
-           (unsigned long long)sum->installs, (unsigned long long)sum->leaders, (unsigned long long)sum->commits,
-           (unsigned long long)sum->acks, (unsigned long long)sum->lease_reads, (unsigned long long)sum->index_reads,
-           (long long)(sum->settle_ns_max / SIM_MS));
+           (unsigned long long)sum->installs, (unsigned long long)sum->drops, (unsigned long long)sum->leaders,
+           (unsigned long long)sum->commits, (unsigned long long)sum->acks, (unsigned long long)sum->lease_reads,
+           (unsigned long long)sum->index_reads, (long long)(sum->settle_ns_max / SIM_MS));
+}
+
+static enum sim_bug bug_named(const char *name)
+{
+    if (strcmp(name, "forget-vote") == 0) {
+        return BUG_DROP_FORGETS_VOTE;
+    }
+    return strcmp(name, "trust-old-news") == 0 ? BUG_DROP_TRUSTS_OLD_NEWS : BUG_NONE;
 }
 
 int main(int argc, char **argv)
@@ -87,11 +96,13 @@ int main(int argc, char **argv)
             runs = strtoull(argv[++i], NULL, 10);
         } else if (strcmp(argv[i], "--without") == 0 && has_value) {
             raft_group_without |= 1U << strtoul(argv[++i], NULL, 10);
+        } else if (strcmp(argv[i], "--plant") == 0 && has_value && bug_named(argv[i + 1]) != BUG_NONE) {
+            sim_planted = bug_named(argv[++i]);
         } else if (strcmp(argv[i], "--failover") == 0 && has_value) {
             kills = (unsigned)strtoul(argv[++i], NULL, 10);
         } else {
-            fprintf(stderr,
-                    "usage: group_sim [--seed N] [--runs N] [--verbose] [--without GUARD] [--failover KILLS]\n");
+            fprintf(stderr, "usage: group_sim [--seed N] [--runs N] [--verbose] [--without GUARD] [--failover KILLS]\n"
+                            "                 [--plant forget-vote|trust-old-news]\n");
             return 2;
         }
     }

@@ -1,13 +1,13 @@
-/* One Raft group of one to five replicas in virtual time: disks, network, state machines, clients and
+/* One Raft group of one to seven replicas in virtual time: disks, network, state machines, clients and
  * an operator are made up here, one thread, nothing real. A run is its seed and repeats exactly.
  *
  * The world is a queue of events. An event of a replica waits while that replica is paused and dies
  * with its incarnation; after each one the replica is checked against all the world knows (sim_check.c).
- * Ids of replicas are 1 ... SIM_IDS; they are never used twice. */
+ * Ids of replicas are 1 ... SIM_IDS; the operator never uses one twice, but moves do. */
 #ifndef BELFRY_TESTS_SIM_SIM_H
 #define BELFRY_TESTS_SIM_SIM_H
 
-#include "cluster/raft_group.h"
+#include "cluster/raft_group_position.h"
 #include "node/base/arena.h"
 #include "node/base/random.h"
 
@@ -74,7 +74,8 @@ struct sim_disk {
 void disk_write_hard_state(struct replica *replica, struct raft_group *group, uint64_t term, uint64_t vote);
 void disk_write_entry(struct replica *replica, struct raft_group *group, const struct raft_group_entry *entry);
 void disk_write_restart(struct replica *replica, struct raft_group *group, uint64_t index);
-int64_t disk_delay_ns(struct replica *replica); /* of one sync */
+void disk_put_hard_state(struct replica *replica, uint64_t term, uint64_t vote); /* synced at once */
+int64_t disk_delay_ns(struct replica *replica);                                  /* of one sync */
 /* What a power loss leaves: any prefix of what was not synced yet. */
 void disk_crash(struct replica *replica);
 void disk_close(struct sim_disk *disk);
@@ -93,6 +94,35 @@ void install_begin(struct sim *sim); /* logs are compacted from now on */
 void install_send(struct replica *from, const struct raft_group_message *request);
 void install_tick(struct replica *replica);
 void install_recover(struct replica *replica); /* before a start: completes an install that a crash interrupted */
+
+/* ---- moves ---- */
+
+struct sim_announcement {
+    struct raft_group_position committed;
+    bool is_member, is_settled; /* the receiver is; the membership is the one in force at `committed` */
+};
+
+struct sim_drop {
+    struct raft_group_position eviction; /* a committed entry at which the replica was no member; index 0: none */
+    struct raft_group_position at;       /* of the newest drop */
+    bool is_under_way;
+    bool is_tombstone; /* the state is; a crash does not change that */
+};
+
+/* Bugs that `group_sim --plant` puts into the simulated node, to show that the checks find them. */
+enum sim_bug { BUG_NONE, BUG_DROP_FORGETS_VOTE, BUG_DROP_TRUSTS_OLD_NEWS };
+extern enum sim_bug sim_planted;
+
+void moves_begin(struct sim *sim);
+void moves_tick(struct replica *replica);
+bool moves_wants(unsigned layout, uint64_t id);
+/* The layout's holders are the voters, and all others have dropped their replicas. */
+bool moves_are_over(const struct replica *leader);
+void drop_announce(struct replica *leader, struct replica *to);
+bool drop_is_outside(const struct replica *replica); /* of its group: it stands for no election */
+void drop_tick(struct replica *replica);
+/* Returns true if the replica waits for a snapshot, and does not take this message. */
+bool drop_intercepts(struct replica *replica, const struct raft_group_message *message);
 
 /* ---- replicas ---- */
 
@@ -138,6 +168,8 @@ struct replica {
     bool apply_scheduled;
     uint64_t installed; /* index of the newest snapshot that became the state */
     struct sim_install install;
+    struct sim_drop drop;
+    unsigned layout;                       /* its copy of the world's */
     int64_t sending_until_ns[SIM_IDS + 1]; /* a snapshot, by receiver */
     /* clients that wait at this node */
     struct submission *submissions;
@@ -153,6 +185,7 @@ int64_t replica_clock_ns(const struct replica *replica);
 bool replica_runs(const struct replica *replica); /* up and not paused */
 void replica_found(struct replica *replica, const struct raft_group_members *members);
 void replica_start(struct replica *replica);
+void replica_reopen(struct replica *replica); /* its group, with what is on disk now */
 void replica_crash(struct replica *replica);
 void replica_pause(struct replica *replica, int64_t for_ns);
 void replica_close(struct replica *replica);
@@ -167,6 +200,8 @@ struct sim_plan {
     unsigned submit_ms_mean, read_ms_mean, batch_max;
     unsigned fault_ms_mean, change_ms_mean, compact_ms_mean; /* 0: none */
     unsigned install_ms_max;
+    unsigned move_ms_mean;   /* between layouts; 0: there are none */
+    bool empty_replicas_ask; /* for a snapshot, instead of replaying the log */
     unsigned fault_weights[FAULT_KINDS];
     int64_t chaos_ns;
 };
@@ -178,7 +213,7 @@ struct committed {
 
 struct sim_stats {
     uint64_t events, messages, commits, acks, lease_reads, index_reads, leaders, crashes, faults, changes;
-    uint64_t installs;
+    uint64_t installs, drops;
     int64_t settle_ns_max;
 };
 
@@ -193,6 +228,7 @@ struct sim {
     struct sim_plan plan;
     struct replica replicas[SIM_IDS + 1]; /* by id */
     bool cut[SIM_IDS + 1][SIM_IDS + 1];   /* from, to */
+    unsigned layout;                      /* a bit for each replica that shall hold the group */
     int64_t chaos_ends_ns;
     bool calm;  /* the faults are over */
     bool quiet; /* so are the clients' submissions */
@@ -245,9 +281,9 @@ struct raft_group_member sim_member(uint64_t replica, enum raft_group_role role)
 /* ---- the network ---- */
 
 void net_send(struct replica *from, struct raft_group *group, const struct raft_group_message *message);
-/* Between clients' reads at one replica and another: the event's arg is the sender, it takes the data. */
-void net_send_read(struct replica *from, struct replica *to, void (*run)(struct sim *, struct sim_event *),
-                   const struct read_wait *read);
+/* A message that is not the group's. The event's arg is the sender, its data a copy. */
+void net_send_event(struct replica *from, struct replica *to, void (*run)(struct sim *, struct sim_event *),
+                    const void *data, size_t size);
 /* A snapshot takes that much longer than a message. The event's data is a copy of it. */
 void net_send_snapshot(struct sim *sim, const struct raft_group_message *snapshot, int64_t takes_ns,
                        void (*run)(struct sim *, struct sim_event *));
@@ -258,6 +294,8 @@ void net_heal(struct sim *sim);
 /* After every event of a replica. */
 void check_replica(struct replica *replica);
 void check_send(struct replica *replica, const struct raft_group_message *message);
+/* The replica is about to give up its log, for a tombstone at this index. */
+void check_drop(struct replica *replica, uint64_t index);
 /* A client has seen the state at index. */
 void check_visible(struct sim *sim, uint64_t index);
 /* When all is settled. */

@@ -140,13 +140,19 @@ static void check_members(struct replica *replica)
     replica->change_seen = change;
 }
 
+/* Not while it gives the log up, for a snapshot or a tombstone. */
+static bool has_log(const struct replica *replica)
+{
+    return replica->install.phase <= INSTALL_STAGED && !replica->drop.is_under_way && !replica->drop.is_tombstone;
+}
+
 void check_replica(struct replica *replica)
 {
     struct sim *sim = replica->sim;
     if (replica->state != REPLICA_UP) {
         return;
     }
-    if (replica->install.phase > INSTALL_STAGED) { /* the group has given up the log that is still on disk */
+    if (!has_log(replica)) {
         CHECK(!raft_group_is_leader(replica->group));
         return;
     }
@@ -194,6 +200,25 @@ void check_send(struct replica *replica, const struct raft_group_message *messag
     }
 }
 
+/* A replica gives up no entry that a majority may count on: the tombstone stands for all committed ones that it has. */
+void check_drop(struct replica *replica, uint64_t index)
+{
+    struct sim *sim = replica->sim;
+    const struct sim_log *log = &replica->disk.synced;
+    struct raft_group_members members;
+    const struct raft_group_entry *next = check_committed(sim, index + 1);
+    CHECK(check_committed(sim, index) != NULL);
+    CHECK(raft_group_members_decode(check_newest_change(sim, index)->payload, &members) == OK);
+    if (raft_group_members_find(&members, replica->id) != NULL) {
+        sim_fail(sim, "replica %llu is dropped at entry %llu, where it is a member", (unsigned long long)replica->id,
+                 (unsigned long long)index);
+    }
+    if (next != NULL && index < log->len && is_same_entry(next, &log->list[index])) {
+        sim_fail(sim, "replica %llu is dropped at entry %llu, and loses committed entries after it",
+                 (unsigned long long)replica->id, (unsigned long long)index);
+    }
+}
+
 void check_visible(struct sim *sim, uint64_t index)
 {
     if (index <= sim->visible) {
@@ -210,7 +235,7 @@ void check_visible(struct sim *sim, uint64_t index)
 void check_end(struct sim *sim)
 {
     for (uint64_t id = 1; id <= SIM_IDS; id++) {
-        if (sim->replicas[id].state == REPLICA_UP && sim->replicas[id].install.phase <= INSTALL_STAGED) {
+        if (sim->replicas[id].state == REPLICA_UP && has_log(&sim->replicas[id])) {
             check_members(&sim->replicas[id]);
         }
     }

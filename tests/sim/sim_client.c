@@ -136,7 +136,7 @@ static void on_answer(struct sim *sim, struct sim_event *event)
     struct read_wait *read = event->data;
     if (event->replica->state == REPLICA_UP) {
         sim->stats.index_reads++;
-        if (sim_chance(sim, 700)) {
+        if (!event->replica->drop.is_under_way && sim_chance(sim, 700)) {
             raft_group_note_commit(event->replica->group, read->term, read->index, replica_clock_ns(event->replica));
         }
         wait_for(event->replica, *read);
@@ -156,7 +156,7 @@ static bool still_waits(struct replica *replica, struct read_wait *read)
         read->confirmed = true;
         check_read(replica, read);
         if (read->by != replica) {
-            net_send_read(replica, read->by, on_answer, read);
+            net_send_event(replica, read->by, on_answer, read, sizeof *read);
             return false;
         }
     }
@@ -197,7 +197,7 @@ static void begin_read(struct replica *replica, struct read_wait read, bool by_l
         sim->stats.lease_reads++;
         check_read(replica, &read);
         if (read.by != replica) {
-            net_send_read(replica, read.by, on_answer, &read);
+            net_send_event(replica, read.by, on_answer, &read, sizeof read);
             return;
         }
     }
@@ -222,7 +222,7 @@ static void on_read(struct sim *sim, struct sim_event *event)
         if (raft_group_is_leader(replica->group)) {
             begin_read(replica, read, sim_chance(sim, 500));
         } else if (leader > 0 && leader <= SIM_IDS) {
-            net_send_read(replica, &sim->replicas[leader], on_question, &read);
+            net_send_event(replica, &sim->replicas[leader], on_question, &read, sizeof read);
         }
         check_replica(replica);
     }

@@ -27,6 +27,18 @@ void log_restart(const struct sim *sim, struct sim_log *log, uint64_t index)
     log->base = index;
 }
 
+void disk_put_hard_state(struct replica *replica, uint64_t term, uint64_t vote)
+{
+    struct sim_disk *disk = &replica->disk;
+    if (term < disk->term || (term == disk->term && disk->vote != 0 && disk->vote != vote)) {
+        sim_fail(replica->sim, "replica %llu: term %llu vote %llu after term %llu vote %llu",
+                 (unsigned long long)replica->id, (unsigned long long)term, (unsigned long long)vote,
+                 (unsigned long long)disk->term, (unsigned long long)disk->vote);
+    }
+    disk->term = term;
+    disk->vote = vote;
+}
+
 static void start_sync(struct replica *replica);
 
 /* The group's payload must still be what it was when it was handed over. */
@@ -38,13 +50,7 @@ static void take_synced(struct replica *replica, const struct disk_write *write,
         return;
     }
     if (write->entry.index == 0) {
-        if (write->term < disk->term || (write->term == disk->term && disk->vote != 0 && disk->vote != write->vote)) {
-            sim_fail(replica->sim, "replica %llu: term %llu vote %llu after term %llu vote %llu",
-                     (unsigned long long)replica->id, (unsigned long long)write->term, (unsigned long long)write->vote,
-                     (unsigned long long)disk->term, (unsigned long long)disk->vote);
-        }
-        disk->term = write->term;
-        disk->vote = write->vote;
+        disk_put_hard_state(replica, write->term, write->vote);
         return;
     }
     struct bytes borrowed = {write->borrowed, write->entry.payload.len};

@@ -8,7 +8,8 @@ static void on_compact(struct sim *sim, struct sim_event *event)
 {
     (void)event;
     struct replica *replica = sim_chance(sim, 400) ? sim_leader(sim) : sim_pick(sim, REPLICA_UP);
-    if (replica != NULL && replica_runs(replica) && replica->install.phase == INSTALL_NONE) {
+    if (replica != NULL && replica_runs(replica) && replica->install.phase == INSTALL_NONE &&
+        !replica->drop.is_under_way) {
         struct sim_disk *disk = &replica->disk;
         replica->durable = replica->applied; /* a checkpoint */
         int64_t least = (int64_t)(sim_chance(sim, 300) ? replica->durable : disk->synced.base);
@@ -33,7 +34,7 @@ static void on_staged(struct sim *sim, struct sim_event *event)
     const struct raft_group_message *snapshot = event->data;
     struct replica *replica = event->replica;
     if (replica->state == REPLICA_UP && !sim->cut[snapshot->from][snapshot->to] &&
-        replica->install.phase <= INSTALL_STAGED) {
+        replica->install.phase <= INSTALL_STAGED && !replica->drop.is_under_way) {
         replica->install = (struct sim_install){INSTALL_STAGED, *snapshot};
         install_tick(replica);
     }
@@ -77,6 +78,7 @@ static void on_switch(struct sim *sim, struct sim_event *event)
                  (unsigned long long)index, (unsigned long long)replica->applied);
     }
     replica->installed = replica->handed = replica->applied = replica->durable = replica->commit_seen = index;
+    replica->drop.is_tombstone = false;
     replica->submissions_len = 0;
     sim->stats.installs++;
     sim_at(sim, disk_delay_ns(replica), on_checkpoint, replica, 0, NULL);

@@ -29,7 +29,7 @@ static void deliver(struct sim *sim, struct sim_event *event)
     struct packet *packet = event->data;
     struct replica *to = event->replica;
     struct raft_group_message message = packet->message;
-    if (to->state != REPLICA_UP || sim->cut[message.from][message.to]) {
+    if (to->state != REPLICA_UP || sim->cut[message.from][message.to] || drop_intercepts(to, &message)) {
         return;
     }
     if (message.entries_len > 0) {
@@ -112,12 +112,12 @@ void net_send(struct replica *from, struct raft_group *group, const struct raft_
     }
 }
 
-void net_send_read(struct replica *from, struct replica *to, void (*run)(struct sim *, struct sim_event *),
-                   const struct read_wait *read)
+void net_send_event(struct replica *from, struct replica *to, void (*run)(struct sim *, struct sim_event *),
+                    const void *data, size_t size)
 {
     struct sim *sim = from->sim;
     if (to != from && !is_lost(sim, from->id, to->id)) {
-        sim_at(sim, delay_ns(sim), run, to, from->id, mem_copy(read, sizeof *read));
+        sim_at(sim, delay_ns(sim), run, to, from->id, mem_copy(data, size));
     }
 }
 

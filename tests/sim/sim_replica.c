@@ -150,7 +150,15 @@ static struct raft_group_start start_of(struct replica *replica)
             start.entries[i].payload = bytes_of(mem_copy(payload.ptr, payload.len), payload.len);
         }
     }
-    if (applied > 0) {
+    if (replica->drop.is_tombstone) {
+        struct raft_group_members other = {.len = 1,
+                                           .list[0] = sim_member(replica->id % SIM_IDS + 1, RAFT_GROUP_VOTER)};
+        struct bytes encoded = raft_group_members_encode(&other);
+        start.applied_term = replica->drop.at.term;
+        start.configuration = arena_copy(&replica->sim->arena, encoded);
+        start.configuration_index = applied;
+        free((void *)(uintptr_t)encoded.ptr);
+    } else if (applied > 0) {
         start.applied_term = disk->synced.list[applied - 1].term;
         size_t at = applied;
         while (disk->synced.list[at - 1].kind != ENTRY_CHANGE) {
@@ -175,21 +183,20 @@ static void on_tick(struct sim *sim, struct sim_event *event)
 {
     struct replica *replica = event->replica;
     raft_group_miss(replica->group, misses_leader(replica));
+    raft_group_defer(replica->group, sim->plan.move_ms_mean > 0 && drop_is_outside(replica) ? UINT32_MAX : 0);
     raft_group_tick(replica->group, replica_clock_ns(replica));
     install_tick(replica);
+    if (sim->plan.move_ms_mean > 0) {
+        moves_tick(replica);
+    }
     sim_at(sim, replica->tick_ns + sim_between(sim, 0, SIM_MS), on_tick, replica, 0, NULL);
 }
 
-void replica_start(struct replica *replica)
+void replica_reopen(struct replica *replica)
 {
     struct sim *sim = replica->sim;
-    CHECK(replica->group == NULL);
-    if (replica->state == REPLICA_ABSENT || sim_chance(sim, 300)) { /* the machine booted */
-        replica->clock_offset_ns = sim_between(sim, 0, 1000000 * SIM_S);
-    }
-    replica->state = REPLICA_UP;
-    replica->incarnation++;
-    install_recover(replica);
+    raft_group_close(replica->group);
+    replica->disk.number = 0;
     replica->handed = replica->durable = replica->applied;
     replica->commit_seen = replica->applied;
     replica->term_seen = replica->disk.term;
@@ -212,6 +219,21 @@ void replica_start(struct replica *replica)
     }
     free(start.runs);
     free(start.entries);
+}
+
+void replica_start(struct replica *replica)
+{
+    struct sim *sim = replica->sim;
+    CHECK(replica->group == NULL);
+    if (replica->state == REPLICA_ABSENT || sim_chance(sim, 300)) { /* the machine booted */
+        replica->clock_offset_ns = sim_between(sim, 0, 1000000 * SIM_S);
+    }
+    replica->state = REPLICA_UP;
+    replica->incarnation++;
+    install_recover(replica);
+    replica->drop.is_under_way = false;
+    replica->drop.eviction = (struct raft_group_position){0};
+    replica_reopen(replica);
     sim_at(sim, sim_between(sim, 0, replica->tick_ns), on_tick, replica, 0, NULL);
     check_replica(replica);
 }

@@ -178,6 +178,12 @@ void sim_draw_plan(struct sim *sim)
     plan->change_ms_mean = sim_chance(sim, 600) || plan->founders == 1 ? (unsigned)sim_between(sim, 50, 2000) : 0;
     plan->compact_ms_mean = sim_chance(sim, 600) ? (unsigned)sim_between(sim, 20, 2000) : 0;
     plan->install_ms_max = (unsigned)sim_between(sim, 1, sim_chance(sim, 300) ? 1000 : 50);
+    if (sim_chance(sim, 300)) {
+        plan->founders = sim_chance(sim, 800) ? 3 : 5;
+        plan->change_ms_mean = 0;
+        plan->move_ms_mean = (unsigned)sim_between(sim, 100, sim_chance(sim, 500) ? 500 : 2000);
+        plan->empty_replicas_ask = sim_chance(sim, 700);
+    }
     plan->chaos_ns = 20 * SIM_S;
     for (unsigned i = 0; i < FAULT_KINDS; i++) {
         plan->fault_weights[i] = (unsigned)sim_below(sim, 4);
@@ -205,6 +211,9 @@ void sim_begin(struct sim *sim)
     if (sim->plan.compact_ms_mean > 0) {
         install_begin(sim);
     }
+    if (sim->plan.move_ms_mean > 0) {
+        moves_begin(sim);
+    }
 }
 
 /* All members have all of the leader's log, and have applied it. What an older leader left behind it
@@ -212,7 +221,8 @@ void sim_begin(struct sim *sim)
 static bool is_settled(struct sim *sim)
 {
     struct replica *leader = sim_leader(sim);
-    if (!sim->quiet || leader == NULL || raft_group_is_changing(leader->group)) {
+    if (!sim->quiet || leader == NULL || raft_group_is_changing(leader->group) ||
+        (sim->plan.move_ms_mean > 0 && !moves_are_over(leader))) {
         return false;
     }
     struct raft_group_members members;
