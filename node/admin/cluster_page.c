@@ -11,6 +11,7 @@
 #include "node/core/identity.h"
 #include "node/core/public_url.h"
 #include "node/core/upgrade.h"
+#include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
@@ -461,6 +462,10 @@ int cluster_restart(struct node *node, const struct http_request *request, struc
             out->err = ERR_CONFLICT; /* with two nodes away, the cluster might have no majority */
             return 409;
         }
+    }
+    if (layout_is_sharded(node) && members_failures_tolerated(node) == 0) {
+        out->err = ERR_CONFLICT; /* a set still waits for a replacement */
+        return 409;
     }
     pass_order(node, answer.id, ORDER_RESTART);
     page_answer(out, restarted_fields, &answer);

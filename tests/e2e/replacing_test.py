@@ -222,7 +222,7 @@ def test_a_restart_changes_no_vote():
     pytest.param(9, [2, 2], id="two_pairs_of_nine", marks=pytest.mark.soak)])
 def test_learners_replace_lost_voters(nodes, losses):
     count = 3 if nodes < 5 else 5
-    with Cluster(nodes, *SMALL, "--replace-after-s", "1") as cluster:
+    with Cluster(nodes, *SMALL, "--replace-after-s", "1", "--copies", "all") as cluster:
         amy = cluster.signup(0, "amy")
         for at_once in losses:
             for i in sorted(settled_voters(cluster, count))[:at_once]:
