@@ -60,3 +60,18 @@ bool raft_group_is_at_rest(const struct raft_group *group)
 {
     return !group->installing && !group->leader && group->entries.writes_len == 0 && group->handed == group->applied;
 }
+
+uint64_t raft_group_vote(const struct raft_group *group)
+{
+    return raft_voted_for(&group->raft);
+}
+
+enum err raft_group_reopen(struct raft_group **group, const struct raft_group_start *start, int64_t now_ns)
+{
+    struct raft_group *opened;
+    CHECK(raft_group_is_at_rest(*group));
+    TRY(raft_group_open(&(*group)->options, start, now_ns, &opened));
+    raft_group_close(*group);
+    *group = opened;
+    return OK;
+}

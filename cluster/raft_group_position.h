@@ -22,5 +22,10 @@ uint64_t raft_group_settled_index(const struct raft_group *group);
 bool raft_group_is_beyond(const struct raft_group *group, struct raft_group_position position);
 /* Whether no write, apply or install of this replica is under way, so that the group may be closed. */
 bool raft_group_is_at_rest(const struct raft_group *group);
+/* The replica that this one has voted for in its term; 0: none. */
+uint64_t raft_group_vote(const struct raft_group *group);
+/* Replaces a group that is at rest by one with the same options and another start. Errors: those of raft_group_open;
+ * *group is unchanged then. */
+enum err raft_group_reopen(struct raft_group **group, const struct raft_group_start *start, int64_t now_ns) MUST_USE;
 
 #endif

@@ -15,6 +15,7 @@
 #include "node/membership/members.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
+#include "storage/state_drop.h"
 
 static void take_notice(struct partition *partition, const struct notice *notice)
 {
@@ -80,7 +81,8 @@ void listener_shown(void *ctx, struct state *state, bool committed)
     /* In this order, so that whoever sees an entry as applied also sees that its snapshot is old. */
     atomic_fetch_add_explicit(&node->shown_seq, 1, memory_order_release);
     for (unsigned p = 0; p < node->partitions_len; p++) {
-        atomic_store_explicit(&node->partitions[p].applied, state_applied_index(state, p), memory_order_release);
+        uint64_t applied = state_is_tombstone(state_partition(state, p)) ? 0 : state_applied_index(state, p);
+        atomic_store_explicit(&node->partitions[p].applied, applied, memory_order_release);
     }
     if (committed) {
         atomic_store_explicit(&node->state_full, state_is_full(state), memory_order_relaxed);

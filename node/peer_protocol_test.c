@@ -59,6 +59,7 @@ extern const struct field *const peer_table_about,
 extern const struct field *const peer_table_pause, *const peer_table_runs;
 extern const struct field *const peer_table_leaders;
 extern const struct field *const peer_table_query, *const peer_table_query_reply;
+extern const struct field *const peer_table_snapshot_ask, *const peer_table_absence;
 
 /* ---- lines of the description ---- */
 
@@ -432,6 +433,8 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_PAUSE, peer_table_pause, NULL),
         ENTRY(PEER_RUNS, peer_table_runs, NULL),
         ENTRY(PEER_LEADERS, peer_table_leaders, NULL),
+        ENTRY(PEER_SNAPSHOT_ASK, peer_table_snapshot_ask, NULL),
+        ENTRY(PEER_ABSENCE, peer_table_absence, NULL),
         ENTRY(PEER_FETCH, fetch_request_fields, describe_fetch),
         ENTRY(PEER_FETCHED, fetch_response_fields, describe_fetched),
         ENTRY(PEER_SUBSCRIBE, subscribe_body_fields, describe_subscribe),

@@ -40,6 +40,7 @@
 #include "node/modules/beanstalkd/beanstalkd_server.h"
 #include "node/net/handover.h"
 #include "node/net/listen.h"
+#include "node/partition/drop.h"
 #include "node/partition/effects.h"
 #include "node/partition/forward.h"
 #include "node/partition/install_send.h"
@@ -52,6 +53,7 @@
 #include "node/tls_reload.h"
 #include "node/turn_end.h"
 #include "storage/compaction.h"
+#include "storage/state_drop.h"
 
 enum { HAND_OVER_MS = 3000, IDLE_MS = 200, DRAIN_MS = 10000 };
 
@@ -79,7 +81,10 @@ static enum err load_configurations(struct node *node, struct recovery *recovery
     for (unsigned g = 0; g < node->partitions_len && err == OK; g++) {
         struct raft_group_start *start = &recovery->starts[g];
         struct bytes encoded;
-        if (start->applied_index > 0) {
+        if (state_is_tombstone(&recovery->books[g])) {
+            start->configuration = drop_configuration(node->replica);
+            start->configuration_index = start->applied_index;
+        } else if (start->applied_index > 0) {
             err = apply_configuration(state_reader_rows(reader, g), &encoded, &start->configuration_index);
             if (err == OK) {
                 start->configuration = bytes_of(mem_copy(encoded.ptr, encoded.len), encoded.len);
@@ -161,6 +166,20 @@ static enum err open_state(struct node *node, bool salvage)
     return state_open(&options, &node->state);
 }
 
+/* A read-only node has no links to leaders. It must not show a partition that it does not hold as an empty one. */
+static void mark_absent_partitions(struct node *node, const struct recovery *recovery)
+{
+    for (unsigned p = 1; p < node->partitions_len && recovery->books[0].version >= STATE_DROP_VERSION; p++) {
+        const struct state_partition *metadata = &recovery->books[p];
+        bool was_never_held = metadata->applied_index == 0 && recovery->last[p] == 0;
+        if (damage_spares(node->damage, p) && (was_never_held || state_is_tombstone(metadata))) {
+            char text[64];
+            (void)snprintf(text, sizeof text, "partition %u: this node holds no copy", p);
+            damage_add(node->damage, DAMAGE_STATE, (int)p, text);
+        }
+    }
+}
+
 /* Something is damaged. The node changes and writes nothing any more, and shows only whole parts. */
 static enum err open_damaged(struct node *node, struct recovery *recovery)
 {
@@ -171,6 +190,7 @@ static enum err open_damaged(struct node *node, struct recovery *recovery)
     if (flock(process_of(node)->lock_fd, LOCK_SH | LOCK_NB) != 0) { /* so that `belfry verify` can read beside us */
         return ERR_CONFLICT;
     }
+    mark_absent_partitions(node, recovery);
     bool whole = false;
     for (unsigned p = 0; p < node->partitions_len; p++) {
         whole = whole || damage_spares(node->damage, p);

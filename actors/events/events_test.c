@@ -6,6 +6,7 @@
 #include "actors/events/relay.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/record.h"
+#include "actors/services/leaders.h"
 #include "node/base/event_list.h"
 #include "node/base/limits.h"
 #include "tests/support/model_rows.h"
@@ -276,6 +277,73 @@ static void test_one_command_tells_a_thousand(void **state)
     world_close(&world);
 }
 
+/* ---- targets without a leader ---- */
+
+static struct {
+    struct world *world;
+    uint64_t chance;
+    unsigned down, target; /* down: a bit for each partition */
+} relay;
+
+static struct rows *relay_rows(struct procedure *p, unsigned partition)
+{
+    (void)p;
+    return &relay.world->rows[partition].rows;
+}
+
+static void relay_random(struct procedure *p, void *to, size_t len)
+{
+    (void)p;
+    memcpy(to, &relay.chance, len);
+}
+
+static void relay_ask(struct procedure *p, uint32_t service, void *raw)
+{
+    struct unreachable_request *request = raw;
+    (void)p;
+    assert_int_equal(service, SERVICE_UNREACHABLE);
+    request->is_unreachable = (relay.down >> request->partition & 1) != 0;
+}
+
+static void relay_command(struct procedure *p, uint8_t kind, uint8_t op, struct address address, const void *in,
+                          bool main)
+{
+    (void)p;
+    (void)in;
+    assert_true(kind == KIND_EVENTS && op == RELAY_DELIVER && !main);
+    relay.target = address.partition;
+}
+
+static void test_the_relay_passes_over_targets_without_a_leader(void **state)
+{
+    static const struct procedure_services services = {
+        .rows = relay_rows, .random = relay_random, .ask = relay_ask, .command = relay_command};
+    static const struct {
+        uint64_t chance;
+        unsigned down, target;
+    } cases[] = {{0, 0, HOME},         {1, 0, AWAY},         {0, 1 << HOME, AWAY},
+                 {1, 1 << HOME, AWAY}, {1, 1 << AWAY, HOME}, {1, 1 << HOME | 1 << AWAY, 0}};
+    struct world world;
+    (void)state;
+    world_open(&world);
+    struct command_context ctx = turn_of(&world, HOME);
+    assert_int_equal(relay_send(&ctx, id_make(1000, HOME, 1), EVENT_REMINDER_FIRED, BYTES_NONE), OK);
+    assert_int_equal(relay_send(&ctx, id_make(1000, AWAY, 1), EVENT_REMINDER_FIRED, BYTES_NONE), OK);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct alarm_in in = {.partition = HOME};
+        struct relay_state relay_state = {0};
+        struct procedure p = {
+            .arena = &world.arena, .partitions = 2, .in = &in, .state = &relay_state, .services = &services};
+        relay.world = &world;
+        relay.chance = cases[i].chance;
+        relay.down = cases[i].down;
+        relay.target = 0;
+        assert_int_equal(relay_steps[1].run(&p), cases[i].target == 0 ? ERR_NO_QUORUM : OK);
+        assert_int_equal(relay.target, cases[i].target);
+    }
+    world_close(&world);
+}
+
 /* ---- parcels ---- */
 
 enum { LETTER = PARCEL_LAST };
@@ -324,6 +392,7 @@ int main(void)
                                        cmocka_unit_test(test_who_was_away_too_long_is_told_of_the_gap),
                                        cmocka_unit_test(test_the_relay_delivers_once_and_in_order),
                                        cmocka_unit_test(test_one_command_tells_a_thousand),
+                                       cmocka_unit_test(test_the_relay_passes_over_targets_without_a_leader),
                                        cmocka_unit_test(test_a_parcel_that_is_refused_holds_nobody_up)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 
 #include "actors/events/limits.h"
 #include "actors/events/log.h"
+#include "actors/services/leaders.h"
 #include "actors/shared/steps.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
@@ -128,6 +129,22 @@ static enum err gather(struct procedure *p, struct rows *rows, struct bytes from
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+/* Finds the first target from that one on which has rows and a leader. Errors: ERR_NOT_FOUND; *out_passed says then
+ * whether targets without a leader have rows. */
+static enum err find_target(struct procedure *p, struct rows *rows, unsigned *target, bool *out_passed)
+{
+    for (;; ++*target) {
+        struct bytes key, value;
+        struct outbox_key from = outbox_key(*target, 0);
+        TRY(rows_seek_ge(rows, TABLE_OUTBOX, key_bytes(&from), &key, &value));
+        *target = key_target(key);
+        if (!procedure_is_unreachable(p, *target)) {
+            return OK;
+        }
+        *out_passed = true;
+    }
+}
+
 static enum err deliver(struct procedure *p)
 {
     const struct alarm_in *in = p->in;
@@ -136,17 +153,23 @@ static enum err deliver(struct procedure *p)
     uint64_t chance;
     p->services->random(p, &chance, sizeof chance);
     /* From any target on: one that takes nothing at the moment does not hold up the others. */
-    struct outbox_key start = outbox_key(1 + (unsigned)(chance % p->partitions), 0);
-    enum err err = gather(p, procedure_rows(p, in->partition), key_bytes(&start), &rows);
-    if (err == OK && rows.len == 0) {
-        err = gather(p, procedure_rows(p, in->partition), BYTES_NONE, &rows);
+    unsigned target = 1 + (unsigned)(chance % p->partitions);
+    struct rows *outbox = procedure_rows(p, in->partition);
+    bool passed = false;
+    enum err err = find_target(p, outbox, &target, &passed);
+    if (err == ERR_NOT_FOUND) {
+        target = 0;
+        err = find_target(p, outbox, &target, &passed);
     }
+    if (err == ERR_NOT_FOUND) {
+        return passed ? ERR_NO_QUORUM : procedure_done(p); /* after an error the alarm pauses */
+    }
+    TRY(err);
+    struct outbox_key start = outbox_key(target, 0);
+    err = gather(p, outbox, key_bytes(&start), &rows);
     struct bytes copy = arena_copy(p->arena, buf_bytes(&rows));
     buf_free(&rows);
     TRY(err);
-    if (copy.len == 0) {
-        return procedure_done(p);
-    }
     FIELD_SET(relay_deliver_fields, &st->deliver, struct relay_deliver, source, (int64_t)in->partition);
     FIELD_SET(relay_deliver_fields, &st->deliver, struct relay_deliver, rows, copy);
     procedure_command(p, KIND_EVENTS, RELAY_DELIVER, (struct address){st->target, BYTES_LIT("inbox")}, &st->deliver,

@@ -8,6 +8,7 @@
 #include "storage/disk.h"
 
 #define REQUEST "state/compact.request"
+#define DUE "state/compact.due"
 
 static struct compact_result result;
 
@@ -33,16 +34,31 @@ static enum err check_room(const struct node *node)
     return compact_available_bytes(node) >= compaction_needed_bytes(node->state) ? OK : ERR_DISK_FULL;
 }
 
-enum err compact_request(const struct node *node)
+static enum err create_empty(const struct node *node, const char *name)
 {
     struct disk *disk = disk_posix();
     struct disk_file *file;
     char path[PATH_MAX];
-    TRY(check_room(node));
-    disk_path(node->config.data, REQUEST, path);
+    disk_path(node->config.data, name, path);
     TRY(disk->open(disk, path, true, &file));
     disk->close(file);
     return OK;
+}
+
+enum err compact_request(const struct node *node)
+{
+    TRY(check_room(node));
+    return create_empty(node, REQUEST);
+}
+
+enum err compact_mark_due(const struct node *node)
+{
+    return create_empty(node, DUE);
+}
+
+bool compact_is_due(const struct node *node)
+{
+    return disk_exists(node->config.data, DUE);
 }
 
 /* The request is removed first, so a compaction that crashes is not repeated by every start. */
@@ -50,7 +66,12 @@ static bool take_request(const struct node *node)
 {
     char path[PATH_MAX];
     disk_path(node->config.data, REQUEST, path);
-    return disk_posix()->remove(disk_posix(), path) == OK;
+    if (disk_posix()->remove(disk_posix(), path) != OK) {
+        return false;
+    }
+    disk_path(node->config.data, DUE, path);
+    (void)disk_posix()->remove(disk_posix(), path);
+    return true;
 }
 
 enum err compact_if_requested(struct node *node, enum err (*reopen)(struct node *node, bool salvage))

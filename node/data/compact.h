@@ -15,6 +15,10 @@ struct compact_result {
 uint64_t compact_available_bytes(const struct node *node);
 /* Asks the next start to compact. Errors: ERR_DISK_FULL (no room for the copy), ERR_IO. */
 enum err compact_request(const struct node *node) MUST_USE;
+/* Notes that partitions have left the file (reclaim.c). The next attempt at compaction removes the mark. Errors:
+ * ERR_DISK_FULL, ERR_IO. */
+enum err compact_mark_due(const struct node *node) MUST_USE;
+bool compact_is_due(const struct node *node);
 /* Compacts if that was requested, and replaces node->state with `reopen`. If the copy fails, that is logged and the
  * start continues with the old file. Errors: those of compaction_commit and `reopen`. */
 enum err compact_if_requested(struct node *node, enum err (*reopen)(struct node *node, bool salvage)) MUST_USE;

@@ -2,9 +2,10 @@
  * it sets its data aside, and comes back as a new member that gets everything from the others. They remove the old
  * member, because its address belongs to another one now.
  *
- * The node does this only if another member of its cluster answers and has a leader. Without a quorum elsewhere its
- * data may still be needed, so it stays as it is, read-only. A node that an operator has removed stays as well, because
- * it must not come back by itself. */
+ * The node does this only if another member of its cluster answers and has a leader, and each partition that the node
+ * holds has a majority without it (node/membership/welcome.c). Without a quorum elsewhere its data may still be needed,
+ * so it stays as it is, read-only. A node that an operator has removed stays as well, because it must not come back by
+ * itself. */
 #ifndef BELFRY_REJOIN_H
 #define BELFRY_REJOIN_H
 

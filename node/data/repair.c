@@ -18,6 +18,7 @@
 #include "node/peers/runs.h"
 #include "storage/compaction.h"
 #include "storage/partition_metadata.h"
+#include "storage/state_drop.h"
 
 enum { SALVAGE_BATCH = 5000 };
 
@@ -81,6 +82,23 @@ static void salvage_row(void *ctx, unsigned partition, uint8_t table, struct byt
     }
 }
 
+/* If the metadata is lost, a tombstone shows as a partition without rows whose log has no entry. Outside a cluster that
+ * can have tombstones, that is a partition which has lost everything. */
+static bool was_dropped(struct salvage *salvage, const struct recovery *old, unsigned partition)
+{
+    struct raft_group_members members;
+    struct bytes encoded;
+    uint64_t index;
+    if (old->books[partition].applied_index > 0) {
+        return state_is_tombstone(&old->books[partition]);
+    }
+    return partition != 0 && old->last[partition] > 0 && old->begin[partition] == old->last[partition] &&
+           partition_metadata_rows(state_partition_edit(salvage->state, partition)) == 0 &&
+           old->books[0].version >= STATE_DROP_VERSION &&
+           apply_configuration(state_rows(salvage->state, 0), &encoded, &index) == OK &&
+           raft_group_members_decode(encoded, &members) == OK && members.len > 1;
+}
+
 /* Replaces what is missing in a partition, as far as possible: its metadata, its configuration, and rows that the kinds
  * can derive from others. */
 static enum err repair_partition(struct salvage *salvage, const struct recovery *old, unsigned partition)
@@ -93,6 +111,10 @@ static enum err repair_partition(struct salvage *salvage, const struct recovery 
     bool known = before->applied_index > 0;
     metadata->applied_index = known ? before->applied_index : old->last[partition];
     metadata->applied_term = known ? before->applied_term : old->last_term[partition];
+    if (was_dropped(salvage, old, partition)) { /* with a configuration, the node would lead an empty partition */
+        *metadata = state_tombstone(metadata->applied_index, metadata->applied_term);
+        return OK;
+    }
     metadata->now_ms = before->now_ms;
     metadata->order_ms = before->order_ms;
     metadata->order_index = before->order_index;

@@ -10,6 +10,7 @@
 #include "node/data/repair_inner.h"
 #include "node/data/volume.h"
 #include "storage/partition_metadata.h"
+#include "storage/state_drop.h"
 
 static const char *const start_names[] = {[DURABLE_FRESH] = "none",
                                           [DURABLE_CLEAN] = "graceful shutdown",
@@ -20,10 +21,11 @@ static void print_partitions(const struct recovery *recovery)
 {
     for (unsigned p = 0; p < recovery->partitions; p++) {
         const struct state_partition *metadata = &recovery->books[p];
-        (void)printf("partition %u: applied %llu, rows %llu, hash %016llx, log to %llu, term %llu, vote %llu\n", p,
+        (void)printf("partition %u: applied %llu, rows %llu, hash %016llx, log to %llu, term %llu, vote %llu%s\n", p,
                      (unsigned long long)metadata->applied_index, (unsigned long long)partition_metadata_rows(metadata),
                      (unsigned long long)metadata->set_hash, (unsigned long long)recovery->last[p],
-                     (unsigned long long)recovery->starts[p].term, (unsigned long long)recovery->starts[p].vote);
+                     (unsigned long long)recovery->starts[p].term, (unsigned long long)recovery->starts[p].vote,
+                     state_is_tombstone(metadata) ? ", moved to other nodes" : "");
     }
 }
 

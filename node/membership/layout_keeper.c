@@ -5,6 +5,7 @@
 #include "actors/system/system.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
+#include "node/membership/absences.h"
 #include "node/membership/layout_row.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
@@ -121,7 +122,7 @@ static enum layout_health health_of(struct node *node, const struct keeper *keep
     if (replica == node->replica || statuses_hears(node, replica)) {
         return LAYOUT_UP;
     }
-    return statuses_is_lost(node, replica) ? LAYOUT_AWAY : LAYOUT_UNSURE;
+    return statuses_is_lost(node, replica) && !absences_excuse(node, replica) ? LAYOUT_AWAY : LAYOUT_UNSURE;
 }
 
 /* Leaves out the members of which nothing is known yet. */

@@ -8,6 +8,7 @@
 #include "node/http/etag.h"
 #include "node/partition/command.h"
 #include "node/partition/dry_rows.h"
+#include "node/partition/full_outbox.h"
 
 _Static_assert((int)TABLE_IDEM_COUNT < (int)TABLE_FIRST && (int)TABLE_LAST < (int)STATE_TABLES, "kinds have the rest");
 
@@ -336,6 +337,18 @@ static enum err run_reducer(struct rows *rows, unsigned partitions, uint16_t gro
     return OK;
 }
 
+static enum err refuse_sender(struct full_outbox *guard, uint64_t index, struct outcome *out)
+{
+    reply_close(&out->reply);
+    out->err = ERR_OVERLOADED;
+    out->notices_len = 0;
+    out->reply =
+        (struct reply){.index = index,
+                       .code = err_code(out->err),
+                       .detail = "Too many messages wait for a partition that is unavailable: try again later"};
+    return full_outbox_undo(guard);
+}
+
 static enum err run_command(struct state *state, unsigned partitions, uint16_t group, const struct apply_entry *entry,
                             const struct command *command, const struct op *op, struct outcome *out)
 {
@@ -350,7 +363,13 @@ static enum err run_command(struct state *state, unsigned partitions, uint16_t g
     }
     const struct state_partition *metadata = state_partition_edit(state, group);
     uint64_t before = metadata->set_hash;
-    TRY(run_reducer(rows, partitions, group, entry, command, op, entry->index - metadata->order_index, out));
+    struct full_outbox guard;
+    full_outbox_init(&guard, rows, &out->arena);
+    TRY(run_reducer(full_outbox_applies(metadata, command) ? &guard.rows : rows, partitions, group, entry, command, op,
+                    entry->index - metadata->order_index, out));
+    if (guard.has_sent) {
+        TRY(refuse_sender(&guard, entry->index, out));
+    }
     if (out->err != OK && metadata->set_hash != before) {
         return ERR_CORRUPT; /* reducers check before they write, so rows that they need are missing */
     }

@@ -3,10 +3,13 @@
 #include "node/partition/apply.h"
 
 #include "actors/auth/ask.h"
+#include "actors/events/relay.h"
+#include "actors/people/people.h"
 #include "actors/versions.h"
 #include "cluster/raft_group.h"
 #include "node/base/limits.h"
 #include "node/partition/command.h"
+#include "node/partition/full_outbox.h"
 #include "tests/support/test.h"
 
 struct world {
@@ -235,6 +238,52 @@ static void test_preconditions_are_part_of_the_entry(void **state)
     }
 }
 
+/* A follow writes rows of its own, and then adds to the outbox. */
+static struct bytes follow(struct id account, uint64_t other, uint8_t version)
+{
+    struct follow_in in = {0};
+    struct buf params = {0};
+    FIELD_SET(follow_in_fields, &in, struct follow_in, account, account_of(other));
+    FIELD_SET(follow_in_fields, &in, struct follow_in, username, BYTES_LIT("other"));
+    field_pack(&params, follow_in_fields, &in);
+    struct bytes payload = command_encode(&(struct command){.key = id_bytes(&account),
+                                                            .account = account,
+                                                            .params = buf_bytes(&params),
+                                                            .version = version,
+                                                            .kind = KIND_PEOPLE,
+                                                            .op = PEOPLE_FOLLOW,
+                                                            .request_id = id_make(NOW, 1, 100 + other),
+                                                            .seed = other});
+    command_stamp(payload, (struct stamp){NOW, test_wall(NOW)}, NOW);
+    buf_free(&params);
+    return payload;
+}
+
+static void claim_outbox_rows(struct world *world, uint64_t rows)
+{
+    assert_int_equal(state_begin(world->state), OK);
+    state_partition_edit(world->state, 1)->counts[TABLE_OUTBOX] = rows;
+    assert_int_equal(state_commit(world->state), OK);
+}
+
+static void test_a_full_outbox_refuses_only_its_senders(void **state)
+{
+    struct world *world = *state;
+    struct id account = account_of(1);
+    uint64_t tag;
+    put_account(world, account, &tag);
+    claim_outbox_rows(world, FULL_OUTBOX_ROWS);
+    expect(world, follow(account, 2, 1), OK, false); /* as release 0.1.0 does */
+    claim_outbox_rows(world, FULL_OUTBOX_ROWS - 1);
+    expect(world, follow(account, 3, 2), OK, false);
+    struct state_partition before = *state_partition(world->state, 1);
+    expect(world, follow(account, 4, 2), ERR_OVERLOADED, false);
+    before.counts[TABLE_REQUESTS]++;
+    assert_memory_equal(state_partition(world->state, 1)->counts, before.counts, sizeof before.counts);
+    expect(world, reserve(account, id_make(NOW, 1, 1), NOW, "", ""), OK, false);
+    assert_int_equal(state_partition(world->state, 1)->counts[TABLE_NAME], 1);
+}
+
 static void test_what_the_log_cannot_hold_is_damage(void **state)
 {
     struct world *world = *state;
@@ -274,6 +323,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_request_id_older_than_the_window_is_refused, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_idempotency_key_lives_for_a_day, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_preconditions_are_part_of_the_entry, open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_a_full_outbox_refuses_only_its_senders, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_what_a_later_release_wrote_is_not_applied, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_what_the_log_cannot_hold_is_damage, open_world, close_world)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,7 @@
 #include "node/core/tracer.h"
 #include "node/core/upgrade.h"
 #include "node/partition/command.h"
+#include "node/partition/drop.h"
 #include "node/partition/install.h"
 #include "node/partition/install_send.h"
 #include "node/partition/log_loader.h"
@@ -222,4 +223,5 @@ void effects_close(struct partition *partition)
         free(container_of(partition->building, struct node_apply, batch));
     }
     install_close(partition);
+    drop_close(partition);
 }

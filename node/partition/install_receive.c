@@ -5,6 +5,7 @@
 
 #include "actors/versions.h"
 #include "node/loop/job_pool.h"
+#include "node/partition/holding.h"
 #include "node/peers/peers.h"
 
 enum { CLEAR_ROWS = 2000, JOBS_MAX = 16 /* more than a sender's window */, GIVE_UP_MS = 20000 };
@@ -140,6 +141,7 @@ static void some_cleared(struct stage_job *job)
         receiver->next = 1;
         say_staged(receiver);
     } else {
+        receiver->partition->holding->has_staged_rows = false;
         receiver_free(receiver);
     }
 }
@@ -204,6 +206,7 @@ static void switched(struct stage_job *job)
         partition_log_damaged(partition);
         return;
     }
+    partition->holding->is_dropped = false;
     partition_note_stamp(partition, receiver->head.metadata.now_ms, receiver->head.metadata.order_ms);
     log_text(partition->node->log, LOG_INFO, "snapshot installed", "partition %u: as of entry %llu", partition->number,
              (unsigned long long)receiver->head.metadata.applied_index);
@@ -302,13 +305,14 @@ static void begin(struct partition *partition, uint64_t from, const struct insta
     buf_add_bytes(&receiver->configuration, head.configuration);
     receiver->head.configuration = buf_bytes(&receiver->configuration);
     partition->receiver = receiver;
+    partition->holding->has_staged_rows = true;
     (void)start_job(receiver, clear_some, some_cleared, BYTES_NONE);
 }
 
 void install_take_rows(struct partition *partition, uint64_t from, const struct install_chunk *chunk)
 {
     struct install_receiver *receiver = partition->receiver;
-    if (partition->stopped) {
+    if (partition->stopped || partition->holding->drop != NULL) {
         return;
     }
     bool same = receiver != NULL && receiver->from == from && receiver->id == (uint64_t)chunk->id;

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "node/partition/holding.h"
+#include "node/partition/move_rate.h"
 #include "node/peers/peers.h"
 #include "storage/segment_hold.h"
 
@@ -10,6 +12,7 @@ enum {
     CHUNK_BYTES = 256 * 1024,
     AGAIN_MS = 1000, /* chunks without an answer by then are sent again */
     GIVE_UP_MS = 20000,
+    STARVED_MS = GIVE_UP_MS / 4, /* a throttled sender sends a chunk at least this often */
     STUCK_MS = 600000, /* a replica that has all rows, and takes no entry for this long, holds the log no longer */
     SENDERS_MAX = 2    /* for each partition at a time */
 };
@@ -29,7 +32,8 @@ struct install_sender {
     uint64_t rows, bytes;      /* put into chunks so far */
     struct buf chunks[WINDOW]; /* made and not acknowledged: acked ... made - 1 */
     uint64_t acked, made;
-    int64_t heard_ms, sent_ms;
+    bool is_throttled; /* it is a move (node/partition/moves.h), and does not repair a voter */
+    int64_t heard_ms, sent_ms, made_ms;
     uint64_t holds_after; /* the replica will need the entries after this one; SEGMENTS_HOLD_NOTHING: they are gone */
     bool is_sent;         /* all rows are staged; the sender only holds the log until the replica has caught up */
     bool is_forgotten;    /* since then the receiver has said that it knows no such install */
@@ -131,6 +135,9 @@ static enum err make_chunk(struct install_sender *sender)
         out->len = 0;
         install_chunk_pack(out, &message, sender->made == 0 ? &sender->head : NULL);
         sender->made++;
+        if (sender->is_throttled) {
+            move_rate_charge(sender->partition->node, out->len);
+        }
     }
     buf_free(&chunk);
     return err;
@@ -141,15 +148,24 @@ static void send_chunk(struct install_sender *sender, uint64_t number)
     (void)peers_send(sender->partition->home, sender->to, PEER_ROWS, buf_bytes(&sender->chunks[number % WINDOW]));
 }
 
-/* Makes and sends as many chunks as the window allows. */
+/* The receiver takes no rows before it has acknowledged the head. */
+static bool may_send_more(const struct install_sender *sender)
+{
+    struct node *node = sender->partition->node;
+    if (sender->read_all || sender->made >= sender->acked + (sender->acked == 0 ? 1 : WINDOW)) {
+        return false;
+    }
+    return !sender->is_throttled || move_rate_allows(node) ||
+           clock_boot_ms(node->clock) - sender->made_ms >= STARVED_MS;
+}
+
+/* Makes and sends as many chunks as the window and the rate allow. */
 static enum err pump(struct install_sender *sender)
 {
-    bool done = sender->made > 1 && sender->read_all;
-    while (!done && sender->made < sender->acked + WINDOW) {
+    while (may_send_more(sender)) {
         TRY(make_chunk(sender));
         send_chunk(sender, sender->made - 1);
-        sender->sent_ms = clock_boot_ms(sender->partition->node->clock);
-        done = sender->read_all;
+        sender->sent_ms = sender->made_ms = clock_boot_ms(sender->partition->node->clock);
     }
     return OK;
 }
@@ -185,6 +201,8 @@ static void begin(struct partition *partition, uint64_t to, uint64_t term, uint6
                                       .id = random_u64(&partition->home->worker.random) >> 2,
                                       .table = 1,
                                       .heard_ms = clock_boot_ms(node->clock)};
+    sender->is_throttled = partition->number != 0 && !raft_group_has_voter(partition->group, to) &&
+                           holding_cluster_size(node) > HOLDING_SMALL_NODES;
     list_add_tail(&partition->senders, &sender->link);
     enum err err = read_head(sender);
     if (err == OK && !can_read(node, to, sender->head.metadata.version)) {
@@ -304,7 +322,9 @@ void install_tend_senders(struct partition *partition)
         struct install_sender *sender = container_of(link, struct install_sender, link);
         bool leads = raft_group_is_leader(partition->group) && raft_group_term(partition->group) == sender->term;
         next = link->next;
-        if (!leads || (sender->is_sent && !follow_replica(sender, now_ms)) || now_ms - sender->heard_ms > GIVE_UP_MS) {
+        if (!leads || !raft_group_has_member(partition->group, sender->to) ||
+            (sender->is_sent && !follow_replica(sender, now_ms)) || now_ms - sender->heard_ms > GIVE_UP_MS ||
+            pump(sender) != OK) {
             sender_free(sender);
             continue;
         }

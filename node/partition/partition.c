@@ -12,6 +12,7 @@
 #include "node/partition/holding.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
+#include "storage/state_drop.h"
 
 void partition_note_stamp(struct partition *partition, int64_t now_ms, int64_t order_ms)
 {
@@ -218,8 +219,12 @@ enum err partition_open(struct partition *partition, const struct raft_group_sta
                                                          : command_beyond(start->entries, start->entries_len, &beyond);
     partition->stopped = version != 0;
     upgrade_learn(node, (unsigned)metadata->version);
-    atomic_store(&partition->applied, start->applied_index);
-    partition->at_start = start->applied_index + start->entries_len;
+    partition->holding->is_dropped = state_is_tombstone(metadata);
+    partition->holding->has_staged_rows = state_has_staged_rows(node->state, partition->number);
+    if (!partition->holding->is_dropped) {
+        atomic_store(&partition->applied, start->applied_index);
+        partition->at_start = start->applied_index + start->entries_len;
+    }
     TRY(raft_group_open(&options, start, clock_boot_ns(node->clock), &partition->group));
     if (partition->stopped) {
         partition_stop(partition, version, beyond);
@@ -315,8 +320,11 @@ void partition_publish(struct partition *partition)
     holding_choose_leader(partition, &leader, &term);
     atomic_store_explicit(&partition->term, term, memory_order_relaxed);
     atomic_store_explicit(&partition->known, heard > known ? heard : known, memory_order_relaxed);
-    atomic_store_explicit(&partition->last, raft_group_last_index(partition->group), memory_order_relaxed);
-    atomic_store_explicit(&partition->commit, raft_group_commit_index(partition->group), memory_order_release);
+    bool is_dropped = partition->holding->is_dropped; /* then these are 0, as `applied` is */
+    atomic_store_explicit(&partition->last, is_dropped ? 0 : raft_group_last_index(partition->group),
+                          memory_order_relaxed);
+    atomic_store_explicit(&partition->commit, is_dropped ? 0 : raft_group_commit_index(partition->group),
+                          memory_order_release);
     atomic_store_explicit(&partition->lease_end_ns, raft_group_lease_end_ns(partition->group), memory_order_release);
     atomic_store_explicit(&partition->confirmed_ns, raft_group_confirmed_ns(partition->group), memory_order_release);
     publish_leader(partition, leader);

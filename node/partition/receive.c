@@ -4,6 +4,7 @@
 
 #include "cluster/wire.h"
 #include "node/partition/command.h"
+#include "node/partition/moves.h"
 
 struct received {
     struct worker_message message;
@@ -25,7 +26,7 @@ static bool is_too_new(struct partition *partition, const struct raft_group_mess
 static void take_message(struct partition *partition, struct raft_group_message *message)
 {
     struct node *node = partition->node;
-    if (partition->group == NULL || is_too_new(partition, message)) {
+    if (partition->group == NULL || is_too_new(partition, message) || moves_intercept(partition, message)) {
         wire_group_free(message);
         return;
     }
