@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "cluster/wire.h"
+#include "node/backup/backup_messages.h"
 #include "node/exec/fetch.h"
 #include "node/exec/remote_watch.h"
 #include "node/exec/view.h"
@@ -431,6 +432,8 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_CALL_ASK, call_ask_body_fields, describe_call_ask),
         ENTRY(PEER_CALL_TELL, call_tell_body_fields, NULL),
         ENTRY(PEER_PAUSE, peer_table_pause, NULL),
+        ENTRY(PEER_BACKUP_ASK, backup_ask_fields, NULL),
+        ENTRY(PEER_BACKUP_ANSWER, backup_answer_fields, NULL),
         ENTRY(PEER_RUNS, peer_table_runs, NULL),
         ENTRY(PEER_LEADERS, peer_table_leaders, NULL),
         ENTRY(PEER_SNAPSHOT_ASK, peer_table_snapshot_ask, NULL),

@@ -178,28 +178,18 @@ static enum err add_files(struct writer *writer, const char *dir)
     return err == ERR_NOT_FOUND ? OK : err; /* no file was ever sent */
 }
 
-static enum err write_rows(struct writer *writer, struct state *state, struct state_reader *reader, const uint8_t *key,
-                           struct backup_manifest *manifest)
+static void begin_stream(struct writer *writer, const uint8_t *key, const struct backup_manifest *manifest)
 {
     uint8_t header[HEADER];
-    TRY(reader == manifest->snapshot ? OK : state_reader_renew(reader));
-    manifest->books = mem_zalloc(manifest->partitions * sizeof *manifest->books);
-    for (unsigned p = 0; p < manifest->partitions; p++) {
-        TRY(state_reader_partition(reader, p, &manifest->books[p]));
-    }
     CHECK(crypto_secretstream_xchacha20poly1305_init_push(&writer->stream, header, key) == 0);
     put(writer, magic, MAGIC);
     put(writer, header, sizeof header);
     add_manifest(writer, manifest);
-    for (unsigned p = 0; p < manifest->partitions; p++) {
-        writer->partition = p;
-        TRY(state_reader_scan(reader, p, add_row, writer));
-    }
-    TRY(is_complete(manifest, writer->seen) ? OK : ERR_CORRUPT);
-    /* Counted first: a file that comes meanwhile must not be taken for one that was copied. */
-    TRY(manifest->count_lacking == NULL ? OK
-                                        : manifest->count_lacking(state, reader, manifest, &manifest->files_lacking));
-    TRY(add_files(writer, manifest->files));
+}
+
+static enum err end_stream(struct writer *writer, const struct backup_manifest *manifest)
+{
+    TRY(manifest->confirm == NULL ? OK : manifest->confirm(manifest->confirm_ctx));
     uint8_t mark = MARK_LACKING;
     if (manifest->files_lacking > 0) {
         add(writer, &mark, sizeof mark);
@@ -211,17 +201,75 @@ static enum err write_rows(struct writer *writer, struct state *state, struct st
     return writer->err;
 }
 
+static enum err write_rows(struct writer *writer, struct state *state, struct state_reader *reader, const uint8_t *key,
+                           struct backup_manifest *manifest)
+{
+    TRY(reader == manifest->snapshot ? OK : state_reader_renew(reader));
+    manifest->books = mem_zalloc(manifest->partitions * sizeof *manifest->books);
+    for (unsigned p = 0; p < manifest->partitions; p++) {
+        TRY(state_reader_partition(reader, p, &manifest->books[p]));
+    }
+    begin_stream(writer, key, manifest);
+    for (unsigned p = 0; p < manifest->partitions; p++) {
+        writer->partition = p;
+        TRY(state_reader_scan(reader, p, add_row, writer));
+    }
+    TRY(is_complete(manifest, writer->seen) ? OK : ERR_CORRUPT);
+    /* Counted first: a file that comes meanwhile must not be taken for one that was copied. */
+    TRY(manifest->count_lacking == NULL ? OK
+                                        : manifest->count_lacking(state, reader, manifest, &manifest->files_lacking));
+    return add_files(writer, manifest->files);
+}
+
+static enum err write_state(struct writer *writer, struct state *state, const uint8_t *key,
+                            struct backup_manifest *manifest)
+{
+    struct state_reader *reader = manifest->snapshot;
+    TRY(reader != NULL ? OK : state_reader_new(state, &reader));
+    enum err err = write_rows(writer, state, reader, key, manifest);
+    if (reader != manifest->snapshot) {
+        state_reader_free(reader);
+    }
+    return err;
+}
+
+static enum err add_fed_row(void *ctx, unsigned partition, uint8_t table, struct bytes key, struct bytes value)
+{
+    struct writer *writer = ctx;
+    if (key.len > ROW_KEY_MAX - ROW_PREFIX_BYTES) {
+        return ERR_CORRUPT;
+    }
+    writer->partition = partition;
+    return add_row(writer, table, key, value);
+}
+
+static enum err add_fed_part(void *ctx, struct id file, uint64_t at, struct bytes part)
+{
+    struct writer *writer = ctx;
+    add_file_part(writer, file, at, part);
+    return writer->err;
+}
+
+static enum err write_feed(struct writer *writer, const uint8_t *key, struct backup_manifest *manifest)
+{
+    const struct backup_feed *feed = manifest->feed;
+    const struct backup_sink sink = {.row = add_fed_row, .file = add_fed_part, .ctx = writer};
+    begin_stream(writer, key, manifest);
+    for (unsigned p = 0; p < manifest->partitions; p++) {
+        TRY(feed->rows(feed->ctx, p, &sink));
+    }
+    TRY(is_complete(manifest, writer->seen) ? OK : ERR_CORRUPT);
+    return feed->files(feed->ctx, &sink, &manifest->files_lacking);
+}
+
 enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct backup_manifest *manifest)
 {
     struct writer writer = {.file = file, .seen = mem_zalloc(manifest->partitions * sizeof *writer.seen)};
-    struct state_reader *reader = manifest->snapshot;
-    enum err err = reader != NULL ? OK : state_reader_new(state, &reader);
-    err = err == OK ? write_rows(&writer, state, reader, key, manifest) : err;
+    enum err err =
+        manifest->feed != NULL ? write_feed(&writer, key, manifest) : write_state(&writer, state, key, manifest);
+    err = err == OK ? end_stream(&writer, manifest) : err;
     if (err == OK && fflush(file) != 0) {
         err = err_of_errno();
-    }
-    if (reader != manifest->snapshot) {
-        state_reader_free(reader);
     }
     buf_free(&writer.plain);
     free(writer.seen);

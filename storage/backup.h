@@ -16,6 +16,18 @@
 
 enum { BACKUP_KEY_BYTES = 32 };
 
+struct backup_sink;
+
+/* Supplies the contents of a backup that no single state holds. Each function passes them to the sink, and returns the
+ * sink's first error, or one of its own. */
+struct backup_feed {
+    /* All rows of the partition, in order. */
+    enum err (*rows)(void *ctx, unsigned partition, const struct backup_sink *sink);
+    /* After the rows: the files that they name. */
+    enum err (*files)(void *ctx, const struct backup_sink *sink, uint64_t *out_lacking);
+    void *ctx;
+};
+
 struct backup_manifest {
     struct id cluster, node;
     int64_t created_ms;
@@ -28,6 +40,11 @@ struct backup_manifest {
     /* To write: counts the files that the rows of this reader name and the folder lacks. NULL: none. */
     enum err (*count_lacking)(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,
                               uint64_t *out);
+    /* To write: replaces the state, `snapshot`, `files` and `count_lacking`. The caller sets `books` then. */
+    const struct backup_feed *feed;
+    /* To write: may be NULL. Runs before the end mark is written; an error leaves the backup unfinished. */
+    enum err (*confirm)(void *ctx);
+    void *confirm_ctx;
     uint64_t files_lacking; /* known when all is written, or read */
     bool is_first_layout;   /* read: commit 173472af made it, so its rows need converting (node/migrate/) */
 };

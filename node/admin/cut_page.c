@@ -1,8 +1,9 @@
-/* Serves the read barrier and the pause that `belfry backup` asks its node for. */
+/* Serves the read barrier, the pause and the relay that `belfry backup` asks its node for. */
 #include "node/admin/cut_page.h"
 
 #include <stdlib.h>
 
+#include "node/backup/backup_relay.h"
 #include "node/core/damage.h"
 #include "node/exec/read.h"
 #include "node/partition/pause.h"
@@ -38,8 +39,12 @@ static void commit_state(struct node *node)
     state_writer_run(node->state_writer, job);
 }
 
-static void write_applied(struct node *node, struct buf *out)
+/* Writes nothing if a partition was remote: the barrier then says nothing about this node's state. */
+static void write_applied(struct node *node, const struct read *read, struct buf *out)
 {
+    if (read->skips) {
+        return;
+    }
     for (unsigned p = 0; p < node->partitions_len; p++) {
         buf_add_u64(out, atomic_load(&node->partitions[p].applied));
         buf_add_char(out, '\n');
@@ -54,7 +59,7 @@ static void poll_barrier(struct timer *timer)
     struct buf body = {0};
     bool stopping = atomic_load(&node->stopping);
     if (!stopping && read_is_fresh(&barrier->read, barrier->worker)) {
-        write_applied(node, &body);
+        write_applied(node, &barrier->read, &body);
     } else if (!stopping && clock_boot_ms(node->clock) < barrier->deadline_ms) {
         worker_timer(&barrier->worker->worker, timer, POLL_MS);
         return;
@@ -92,7 +97,7 @@ int cut_barrier_page(struct node *node, const struct http_request *request, stru
                                 .wait = out->wait,
                                 .deadline_ms = clock_boot_ms(node->clock) + LIMIT_READ_MS};
     if (read_begin(&barrier->read, out->worker, out->arena)) {
-        write_applied(node, &out->body);
+        write_applied(node, &barrier->read, &out->body);
         return 200;
     }
     out->wait->give_up = give_up;
@@ -121,4 +126,30 @@ int cut_pause_page(struct node *node, const struct http_request *request, struct
     }
     pause_cluster(out->worker, in.ms);
     return 200;
+}
+
+static void relay_done(void *data, struct bytes answers)
+{
+    struct page_wait *wait = data;
+    wait->done(wait, answers);
+}
+
+static void relay_give_up(void *work)
+{
+    backup_relay_abandon(work);
+}
+
+int cut_relay_page(struct node *node, const struct http_request *request, struct page_out *out)
+{
+    struct backup_relay *relay = NULL;
+    (void)node;
+    out->type = "application/octet-stream";
+    out->err =
+        out->is_local ? backup_relay_start(out->worker, request->body, relay_done, out->wait, &relay) : ERR_FORBIDDEN;
+    if (out->err != OK) {
+        return err_status(out->err);
+    }
+    out->wait->give_up = relay_give_up;
+    out->wait->work = relay;
+    return 0;
 }

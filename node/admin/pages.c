@@ -128,6 +128,7 @@ const struct page_route page_routes[] = {
      NULL, "get_backup", .out = backups_fields},
     {"/backup/barrier", METHOD_POST, ROLE_ADMIN, cut_barrier_page, "For `belfry backup`: catch up and commit", NULL},
     {"/backup/pause", METHOD_POST, ROLE_ADMIN, cut_pause_page, "For `belfry backup`: pause writes", NULL},
+    {"/backup/relay", METHOD_POST, ROLE_ADMIN, cut_relay_page, "For `belfry backup`: ask other nodes", NULL},
     {"/v1/cluster", METHOD_GET, ROLE_ADMIN, cluster_page,
      "Get nodes and partitions as this node sees them; ?format=table lists the nodes as text", TEXT, "get_cluster",
      .in = cluster_in_fields, .out = cluster_out_fields},

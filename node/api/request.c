@@ -410,6 +410,7 @@ static enum flow_next encode_page(struct request *request)
                            .wait = &request->page_wait,
                            .arena = &request->arena,
                            .errors = &request->errors,
+                           .is_local = conn_is_local(request->base),
                            .type = "application/json",
                            .headers = &request->headers,
                            .body = request->body};

@@ -1,1 +1,1 @@
-belfry_module(USES node/data)
+belfry_module(USES node/data node/exec)

@@ -11,8 +11,10 @@
 
 #include "node/backup/archive_inner.h"
 #include "node/backup/backup_catalog.h"
+#include "node/backup/backup_coverage.h"
 #include "node/backup/backup_files.h"
 #include "node/backup/backup_output.h"
+#include "node/backup/gather.h"
 #include "node/base/clock.h"
 #include "node/base/limits.h"
 #include "node/base/when.h"
@@ -25,7 +27,6 @@
 #include "node/outbound/s3.h"
 #include "storage/backup.h"
 #include "storage/durable.h"
-#include "storage/file_bytes.h"
 #include "storage/partition_metadata.h"
 
 enum { LATE_MS = 5000, COMMIT_WAIT_MS = 10000, LOOK_MS = 20 };
@@ -131,19 +132,25 @@ static void interrupt(int number)
     atomic_store(&interrupted, true);
 }
 
+/* One run of `belfry backup`. */
+struct backup_job {
+    const struct archive_node *node;
+    struct identity identity;
+    struct gather_options options;
+    struct state *state;
+    struct gather *gather; /* NULL: the node holds every partition, and the rows come from `state` */
+    struct backup_cut cut;
+    int64_t behind_ms; /* as catch_up returns it */
+    struct backup_manifest manifest;
+    char files[PATH_MAX];
+    char refusal[BACKUP_WHY_BYTES]; /* why the state is no source; it explains an error better than the output can */
+};
+
 /* About how many bytes the backup will have. */
-static uint64_t expected_bytes(const struct state *state, const char *files)
+static uint64_t expected_bytes(const struct backup_job *job)
 {
-    struct buf ids = {0};
-    uint64_t all = state_file_bytes(state), size;
-    enum err err = file_bytes_list(disk_posix(), files, &ids);
-    for (size_t at = 0; at + sizeof(struct id) <= ids.len && err == OK; at += sizeof(struct id)) {
-        struct id file;
-        memcpy(file.b, ids.ptr + at, sizeof file.b);
-        all += file_bytes_size(disk_posix(), files, file, &size) == OK ? size : 0;
-    }
-    buf_free(&ids);
-    return all;
+    return job->gather != NULL ? gather_expected_bytes(job->gather)
+                               : state_file_bytes(job->state) + backup_files_bytes(job->files);
 }
 
 /* A backup that gets its name here is an operator's: a node chooses the names of its own. */
@@ -178,9 +185,9 @@ static enum err write_backup(const char *path, struct backup_output *output, con
 
 /* Sends the backup to a storage while it is made: nothing of it is on this disk. If a signal ends the process, nothing
  * of it stays in the storage. */
-static enum err send_backup(const struct backup_where *where, const uint8_t *key, struct state *state,
-                            struct backup_manifest *manifest, char *why)
+static enum err send_backup(const struct backup_where *where, const uint8_t *key, struct backup_job *job, char *why)
 {
+    struct backup_manifest *manifest = &job->manifest;
     struct backup_target target;
     struct s3_upload *upload;
     const struct sigaction action = {.sa_handler = interrupt};
@@ -191,10 +198,9 @@ static enum err send_backup(const struct backup_where *where, const uint8_t *key
     }
     const struct backup_label label = manual_label(manifest);
     TRY(backup_target_open(where, &label, &interrupted, &target, why));
-    enum err err =
-        s3_upload_new(target.s3, target.key, expected_bytes(state, manifest->files), target.may_exist, &upload);
+    enum err err = s3_upload_new(target.s3, target.key, expected_bytes(job), target.may_exist, &upload);
     if (err == OK) {
-        err = backup_send(s3_upload_file(upload), key, state, manifest);
+        err = backup_send(s3_upload_file(upload), key, job->state, manifest);
         enum err end = s3_upload_end(upload, err == OK);
         err = err == OK ? end : err;
     }
@@ -244,71 +250,160 @@ static int64_t catch_up(const char *data, archive_behind *ask_behind, struct sta
     return behind_ms;
 }
 
-static int backup(const char *data, archive_behind *ask_behind, cut_post *post, const struct backup_where *where,
-                  struct backup_output *output, const uint8_t *key)
+static enum err check_coverage(struct backup_job *job, struct state_reader *snapshot)
 {
-    struct identity identity;
-    struct state *state;
-    char state_dir[PATH_MAX], files[PATH_MAX], why[BACKUP_WHY_BYTES] = "";
+    unsigned partition = backup_coverage_gap(snapshot, &job->identity);
+    if (partition == 0) {
+        return OK;
+    }
+    (void)snprintf(job->refusal, sizeof job->refusal,
+                   "no backup was made: this data directory does not hold partition %u. Back up a running node of the "
+                   "cluster, which fetches the partitions that it lacks",
+                   partition);
+    return ERR_CONFLICT;
+}
+
+/* For backup_manifest.confirm. A node that gives a partition away erases its files, which no snapshot protects. */
+static enum err confirm_coverage(void *ctx)
+{
+    struct backup_job *job = ctx;
+    struct state_reader *newest;
+    TRY(state_reader_new(job->state, &newest));
+    bool has_gap = state_reader_renew(newest) == OK && backup_coverage_gap(newest, &job->identity) != 0;
+    state_reader_free(newest);
+    if (has_gap || gather_is_needed(&job->options)) {
+        (void)snprintf(job->refusal, sizeof job->refusal,
+                       "no backup was made: a partition moved to other nodes meanwhile. Back up again");
+        return ERR_CONFLICT;
+    }
+    return OK;
+}
+
+/* Takes the rows and files from the node's own directory. job->cut is the result of the search for a cut. */
+static enum err begin_locally(struct backup_job *job)
+{
+    struct backup_manifest *manifest = &job->manifest;
+    if (job->cut.snapshot == NULL) {
+        job->behind_ms = catch_up(job->node->data, job->node->ask_behind, job->state, manifest->partitions);
+    }
+    manifest->files = job->files;
+    manifest->count_lacking = backup_files_lacking;
+    manifest->confirm = confirm_coverage;
+    manifest->confirm_ctx = job;
+    if (job->behind_ms >= 0) { /* else nobody brings the files */
+        backup_files_wait(job->state, manifest);
+    }
+    if (job->cut.snapshot == NULL) {
+        TRY(state_reader_new(job->state, &job->cut.snapshot));
+        TRY(state_reader_renew(job->cut.snapshot));
+    }
+    manifest->snapshot = job->cut.snapshot;
+    return check_coverage(job, manifest->snapshot);
+}
+
+/* Chooses where the backup comes from, and fills in the manifest for that. */
+static enum err begin(struct backup_job *job)
+{
+    if (!gather_is_needed(&job->options)) {
+        job->cut = backup_cut_find(job->node->data, job->node->post, job->state, job->manifest.partitions);
+        if (!gather_is_needed(&job->options)) { /* a partition may have left meanwhile */
+            return begin_locally(job);
+        }
+        backup_cut_close(&job->cut, false);
+    }
+    job->gather = gather_new(&job->options);
+    return gather_begin(job->gather, &job->manifest, &job->cut, &job->behind_ms);
+}
+
+static enum err make(struct backup_job *job, const struct backup_where *where, struct backup_output *output,
+                     const uint8_t *key, char *why)
+{
+    int64_t now_ms = clock_wall_ms(clock_system());
+    job->manifest = (struct backup_manifest){.cluster = job->identity.cluster,
+                                             .node = job->identity.node,
+                                             .created_ms = now_ms,
+                                             .partitions = job->identity.partitions + 1};
+    (void)snprintf(why, BACKUP_WHY_BYTES, "the state cannot be read: no backup was made");
+    TRY(begin(job));
+    job->manifest.complete_ms = job->behind_ms < 0 ? 0 : now_ms - job->behind_ms;
+    (void)snprintf(why, BACKUP_WHY_BYTES,
+                   "the node's secret file cannot be read: encrypted data could not be restored");
+    TRY(gather_secrets(job->node->data, &job->manifest.secrets));
+    return backup_is_remote(where->path) ? send_backup(where, key, job, why)
+                                         : write_backup(where->path, output, key, job->state, &job->manifest, why);
+}
+
+static void print_result(const struct backup_job *job)
+{
+    const struct backup_manifest *manifest = &job->manifest;
+    archive_print_manifest(manifest);
+    if (job->behind_ms > LATE_MS) {
+        (void)fprintf(stderr, "belfry: this backup is %lld s old already: %s\n", (long long)job->behind_ms / 1000,
+                      job->gather != NULL
+                          ? "a partition has had no leader since then"
+                          : "the node has no contact with a leader. If another node is ready, back that one up");
+    }
+    if (manifest->files_lacking > 0) {
+        (void)fprintf(stderr, "belfry: this backup lacks uploaded files (%llu): they are missing or corrupt on %s\n",
+                      (unsigned long long)manifest->files_lacking,
+                      job->gather != NULL ? "all nodes that hold their partitions"
+                                          : "this node. Back up again later, or on another node");
+    }
+}
+
+/* Frees what `make` has left, and replaces `why` if the source knows the cause. */
+static void finish(struct backup_job *job, bool is_made, char *why)
+{
+    const char *cause = job->gather != NULL ? gather_why(job->gather) : job->refusal;
+    if (cause[0] != 0) {
+        (void)snprintf(why, BACKUP_WHY_BYTES, "%s", cause);
+    }
+    backup_cut_close(&job->cut, is_made);
+    state_close(job->state);
+    sodium_memzero(&job->manifest.secrets, sizeof job->manifest.secrets);
+    if (is_made) {
+        print_result(job);
+    }
+    if (job->gather != NULL) {
+        gather_free(job->gather);
+    }
+    free(job->manifest.books);
+}
+
+static int backup(const struct archive_node *node, const struct backup_where *where, struct backup_output *output,
+                  const uint8_t *key)
+{
+    struct backup_job job = {.node = node};
+    const char *data = node->data;
+    char state_dir[PATH_MAX], why[BACKUP_WHY_BYTES] = "";
     if (format_check(data, why, sizeof why) == ERR_CONFLICT) {
         return archive_fail(why, ERR_CONFLICT);
     }
-    enum err err = identity_read(disk_posix(), data, "identity", &identity);
+    enum err err = identity_read(disk_posix(), data, "identity", &job.identity);
     if (err != OK) {
         bool is_denied = volume_check_access(data, why, sizeof why) != OK;
         return archive_fail(is_denied ? why : "the data directory has no readable identity", err);
     }
     bool killed;
-    if (!is_usable(data, identity.partitions + 1, &killed)) {
+    if (!is_usable(data, job.identity.partitions + 1, &killed)) {
         return archive_fail("the system crashed, or the checkpoint is corrupt: start the node first", ERR_CONFLICT);
     }
     disk_path(data, "state", state_dir);
-    disk_path(data, "files", files);
+    disk_path(data, "files", job.files);
     struct state_options options = {
-        .dir = state_dir, .partitions = identity.partitions + 1, .map_bytes = LIMIT_MAP_BYTES, .read_only = true};
-    err = state_open(&options, &state);
+        .dir = state_dir, .partitions = job.identity.partitions + 1, .map_bytes = LIMIT_MAP_BYTES, .read_only = true};
+    err = state_open(&options, &job.state);
     if (err != OK) {
         return archive_fail("the state cannot be opened", err);
     }
-    int64_t now_ms = clock_wall_ms(clock_system());
-    struct backup_cut cut = backup_cut_find(data, post, state, options.partitions);
-    int64_t behind_ms = cut.snapshot != NULL ? 0 : catch_up(data, ask_behind, state, options.partitions);
-    struct backup_manifest manifest = {.cluster = identity.cluster,
-                                       .node = identity.node,
-                                       .created_ms = now_ms,
-                                       .complete_ms = behind_ms < 0 ? 0 : now_ms - behind_ms,
-                                       .partitions = identity.partitions + 1,
-                                       .snapshot = cut.snapshot,
-                                       .files = files,
-                                       .count_lacking = backup_files_lacking};
-    if (behind_ms >= 0) { /* else nobody brings the files */
-        backup_files_wait(state, &manifest);
-    }
-    (void)snprintf(why, sizeof why, "the node's secret file cannot be read: encrypted data could not be restored");
-    err = gather_secrets(data, &manifest.secrets);
-    if (err == OK) {
-        err = backup_is_remote(where->path) ? send_backup(where, key, state, &manifest, why)
-                                            : write_backup(where->path, output, key, state, &manifest, why);
-    }
-    backup_cut_close(&cut, err == OK);
-    state_close(state);
-    sodium_memzero(&manifest.secrets, sizeof manifest.secrets);
-    if (err == OK) {
-        archive_print_manifest(&manifest);
-    }
-    if (err == OK && behind_ms > LATE_MS) {
-        (void)fprintf(stderr,
-                      "belfry: this backup is %lld s old already: the node has no contact with a leader. If another "
-                      "node is ready, back that one up\n",
-                      (long long)behind_ms / 1000);
-    }
-    if (err == OK && manifest.files_lacking > 0) {
-        (void)fprintf(stderr,
-                      "belfry: this backup lacks uploaded files (%llu): they are missing or corrupt on this node. Back "
-                      "up again later, or on another node\n",
-                      (unsigned long long)manifest.files_lacking);
-    }
-    free(manifest.books);
+    job.options = (struct gather_options){.data = data,
+                                          .replica = replica_of(job.identity.node),
+                                          .partitions = options.partitions,
+                                          .post = node->post,
+                                          .transport = node->transport,
+                                          .interrupted = &interrupted};
+    err = make(&job, where, output, key, why);
+    finish(&job, err == OK, why);
     if (err == OK && killed) {
         return archive_fail(
             "this backup may lack the last writes: the node did not shut down gracefully, and has them in its "
@@ -318,8 +413,7 @@ static int backup(const char *data, archive_behind *ask_behind, cut_post *post, 
     return err == OK ? 0 : archive_fail(why, err);
 }
 
-int archive_backup(const char *data, archive_behind *ask_behind, cut_post *post, const struct backup_where *where,
-                   const char *key_file)
+int archive_backup(const struct archive_node *node, const struct backup_where *where, const char *key_file)
 {
     uint8_t key[KEY_FILE_BYTES];
     char why[BACKUP_WHY_BYTES] = "";
@@ -330,7 +424,7 @@ int archive_backup(const char *data, archive_behind *ask_behind, cut_post *post,
     if (err != OK) {
         return archive_fail(why, err);
     }
-    int code = archive_read_key(key_file, key) ? backup(data, ask_behind, post, where, &output, key) : 1;
+    int code = archive_read_key(key_file, key) ? backup(node, where, &output, key) : 1;
     backup_output_close(&output);
     sodium_memzero(key, sizeof key);
     return code;

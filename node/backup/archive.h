@@ -2,6 +2,7 @@
 #ifndef BELFRY_ARCHIVE_H
 #define BELFRY_ARCHIVE_H
 
+#include "node/backup/backup_client.h"
 #include "node/backup/backup_cut.h"
 #include "node/backup/backup_place.h"
 
@@ -9,12 +10,19 @@
  * run. out_applied: the index up to which it has applied each partition; 0 without an answer. */
 typedef int64_t archive_behind(const char *data, unsigned partitions, uint64_t *out_applied);
 
+/* A data directory, and the ways to ask its node. */
+struct archive_node {
+    const char *data;
+    archive_behind *ask_behind;
+    cut_post *post;
+    const struct backup_transport *transport;
+};
+
 /* Backs up a data directory, with or without a node that uses it. The reader is a process of its own and makes nobody
  * wait. The backup includes the node's secrets, because a restored node needs them. To a storage it is sent while it is
  * made. Prints what it made. Returns the exit status: 0 done; 1 not done, or made of a node that was killed, so that it
- * may lack the last writes. */
-int archive_backup(const char *data, archive_behind *ask_behind, cut_post *post, const struct backup_where *where,
-                   const char *key_file);
+ * may lack the last writes. A node that does not hold every partition must run, and fetches the rest (gather.h). */
+int archive_backup(const struct archive_node *node, const struct backup_where *where, const char *key_file);
 /* Reads a whole backup and prints what it holds. Returns 0 if it is whole, and 1 if it is damaged or the key is
  * wrong. */
 int archive_verify(const struct backup_where *where, const char *key_file);

@@ -17,7 +17,6 @@ enum { BARRIER_TRIES = 3, COMMIT_WAIT_MS = 10000, POLL_US = 500, REST_US = 10000
  * single write takes longer than the first ones. */
 static const int pauses_ms[] = {0, 70, 70, 70, 70, 70, 200, 400, PAUSE_MAX_MS, PAUSE_MAX_MS};
 
-enum result { CUT_OK, CUT_BUSY, CUT_NO_NODE, CUT_OLD_NODE, CUT_NO_QUORUM, CUT_NO_COMMIT };
 static const char *const doubts[] = {
     [CUT_BUSY] = "writes did not pause; a node is very slow, or runs an older release",
     [CUT_NO_NODE] = "its node is not running",
@@ -50,7 +49,7 @@ static bool parse_applied(struct search *search, struct bytes text)
 }
 
 /* Afterwards `applied` covers every entry that any node had applied before the call. */
-static enum result pass_barrier(struct search *search)
+static enum cut_result pass_barrier(struct search *search)
 {
     struct buf body = {0};
     int status = search->post(search->data, "/backup/barrier", &body);
@@ -77,7 +76,7 @@ static bool snapshot_covers_applied(const struct search *search)
     return true;
 }
 
-static enum result open_snapshot(struct search *search)
+static enum cut_result open_snapshot(struct search *search)
 {
     int64_t deadline_ms = now_ms() + COMMIT_WAIT_MS;
     do {
@@ -93,9 +92,10 @@ static enum result open_snapshot(struct search *search)
 }
 
 /* Tests one snapshot, and further ones until the deadline. The order is the proof: snapshot, barrier, comparison. */
-static enum result test_snapshots(struct search *search, int64_t deadline_ms)
+static enum cut_result test_snapshots(void *ctx, int64_t deadline_ms)
 {
-    enum result result = pass_barrier(search);
+    struct search *search = ctx;
+    enum cut_result result = pass_barrier(search);
     while (result == CUT_OK) {
         result = open_snapshot(search);
         if (result == CUT_OK) {
@@ -111,23 +111,23 @@ static enum result test_snapshots(struct search *search, int64_t deadline_ms)
     return result;
 }
 
-static void pause_writes(const struct search *search, int ms)
+static void pause_writes(const char *data, cut_post *post, int ms)
 {
     char path[PATH_BYTES];
     struct buf body = {0};
     (void)snprintf(path, sizeof path, "/backup/pause?ms=%d", ms);
-    (void)search->post(search->data, path, &body);
+    (void)post(data, path, &body);
     buf_free(&body);
 }
 
-static enum result attempt(struct search *search, int pause_ms)
+static enum cut_result attempt(const char *data, cut_post *post, cut_test *test, void *ctx, int pause_ms)
 {
     if (pause_ms == 0) {
-        return test_snapshots(search, 0);
+        return test(ctx, 0);
     }
-    pause_writes(search, pause_ms);
-    enum result result = test_snapshots(search, now_ms() + pause_ms);
-    pause_writes(search, 0);
+    pause_writes(data, post, pause_ms);
+    enum cut_result result = test(ctx, now_ms() + pause_ms);
+    pause_writes(data, post, 0);
     if (result == CUT_BUSY) {
         (void)usleep(REST_US); /* the cluster works off its backlog */
     }
@@ -135,12 +135,12 @@ static enum result attempt(struct search *search, int pause_ms)
 }
 
 /* An attempt without a quorum is repeated, and does not lengthen the pause. */
-static enum result find(struct search *search)
+enum cut_result backup_cut_search(const char *data, cut_post *post, cut_test *test, void *ctx)
 {
-    enum result result = CUT_BUSY;
+    enum cut_result result = CUT_BUSY;
     unsigned failed_barriers = 0;
     for (size_t i = 0; i < ARRAY_LEN(pauses_ms) && failed_barriers < BARRIER_TRIES;) {
-        result = attempt(search, pauses_ms[i]);
+        result = attempt(data, post, test, ctx, pauses_ms[i]);
         if (result == CUT_BUSY) {
             i++;
         } else if (result == CUT_NO_QUORUM) {
@@ -170,7 +170,7 @@ struct backup_cut backup_cut_find(const char *data, cut_post *post, struct state
         return (struct backup_cut){.doubt = "its state cannot be read"};
     }
     search.applied = mem_zalloc(partitions * sizeof *search.applied);
-    enum result result = find(&search);
+    enum cut_result result = backup_cut_search(data, post, test_snapshots, &search);
     free(search.applied);
     if (result == CUT_OK) {
         return (struct backup_cut){.snapshot = search.snapshot};

@@ -19,6 +19,12 @@ struct backup_cut {
     const char *doubt;             /* why the newest commit may be no cut; NULL: there is no doubt */
 };
 
+enum cut_result { CUT_OK, CUT_BUSY, CUT_NO_NODE, CUT_OLD_NODE, CUT_NO_QUORUM, CUT_NO_COMMIT };
+/* Tests one snapshot, and further ones while they are CUT_BUSY and the boot clock is before the deadline. */
+typedef enum cut_result cut_test(void *ctx, int64_t deadline_ms);
+/* Repeats the test with ever longer pauses, and returns its last result. */
+enum cut_result backup_cut_search(const char *data, cut_post *post, cut_test *test, void *ctx);
+
 /* Takes about 6 s if the node has no quorum, and 10 s if it cannot commit its state. */
 struct backup_cut backup_cut_find(const char *data, cut_post *post, struct state *state, unsigned partitions);
 /* Ends the snapshot. If a backup was made and there is doubt, warns on standard error. */

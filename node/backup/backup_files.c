@@ -121,3 +121,17 @@ enum err backup_files_lacking(struct state *state, struct state_reader *reader, 
     buf_free(&ids);
     return err;
 }
+
+uint64_t backup_files_bytes(const char *dir)
+{
+    struct buf ids = {0};
+    uint64_t all = 0, size;
+    enum err err = file_bytes_list(disk_posix(), dir, &ids);
+    for (size_t at = 0; at + sizeof(struct id) <= ids.len && err == OK; at += sizeof(struct id)) {
+        struct id file;
+        memcpy(file.b, ids.ptr + at, sizeof file.b);
+        all += file_bytes_size(disk_posix(), dir, file, &size) == OK ? size : 0;
+    }
+    buf_free(&ids);
+    return all;
+}

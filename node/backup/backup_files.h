@@ -10,5 +10,7 @@ void backup_files_wait(struct state *state, const struct backup_manifest *manife
 /* For backup_manifest.count_lacking. A part that is damaged counts like one that is missing. */
 enum err backup_files_lacking(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,
                               uint64_t *out) MUST_USE;
+/* The size of all files in the folder. */
+uint64_t backup_files_bytes(const char *dir);
 
 #endif

@@ -1,16 +1,38 @@
 #include "node/backup/log_tail.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include "actors/versions.h"
+#include "node/backup/backup_coverage.h"
 #include "node/core/identity.h"
 #include "node/data/data_lock.h"
 #include "node/partition/apply.h"
 #include "node/partition/command.h"
 
-static enum err read_log(struct recovery *recovery, const struct backup_manifest *manifest, char *why, size_t cap)
+/* No backup can be made from such a directory alone, and its partitions that kept their quorum move on. */
+static bool lacks_partitions(const char *data, const struct identity *identity)
+{
+    char dir[PATH_MAX];
+    struct state *state;
+    struct state_reader *reader = NULL;
+    disk_path(data, "state", dir);
+    const struct state_options options = {
+        .dir = dir, .partitions = identity->partitions + 1, .map_bytes = LIMIT_MAP_BYTES, .read_only = true};
+    if (state_open(&options, &state) != OK) {
+        return false;
+    }
+    bool lacks = state_reader_new(state, &reader) == OK && state_reader_renew(reader) == OK &&
+                 backup_coverage_gap(reader, identity) != 0;
+    state_reader_free(reader);
+    state_close(state);
+    return lacks;
+}
+
+static enum err read_log(struct recovery *recovery, const struct identity *identity,
+                         const struct backup_manifest *manifest, char *why, size_t cap)
 {
     recovery->partitions = manifest->partitions;
     recovery->damage = damage_new(manifest->partitions);
@@ -23,7 +45,11 @@ static enum err read_log(struct recovery *recovery, const struct backup_manifest
         return ERR_CORRUPT;
     }
     for (unsigned p = 0; p < manifest->partitions; p++) {
-        if (recovery->starts[p].applied_index > manifest->books[p].applied_index) {
+        bool is_ahead = recovery->starts[p].applied_index > manifest->books[p].applied_index;
+        if (is_ahead && lacks_partitions(recovery->data, identity)) {
+            (void)fprintf(stderr, "belfry: partition %u has had writes since the backup; they may not be restored\n",
+                          p);
+        } else if (is_ahead) {
             (void)snprintf(why, cap,
                            "the backup is older than the state in %.200s: make a new backup from that directory",
                            recovery->data);
@@ -46,7 +72,7 @@ enum err log_tail_open(struct log_tail *tail, const char *data, const struct bac
         (void)snprintf(why, cap, "%.200s belongs to another cluster than the backup", data);
         return ERR_CONFLICT;
     }
-    return read_log(&tail->recovery, manifest, why, cap);
+    return read_log(&tail->recovery, &identity, manifest, why, cap);
 }
 
 void log_tail_close(struct log_tail *tail)

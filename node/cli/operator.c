@@ -284,9 +284,8 @@ int operator_backup(struct line *line)
 {
     const char *key = line->options[OPTION_KEY_FILE];
     struct backup_where where;
-    return where_of(line, &where) && has_key(line)
-               ? archive_backup(data_of(line), operator_behind_ms, operator_post, &where, key)
-               : END_USAGE;
+    const struct archive_node node = {data_of(line), operator_behind_ms, operator_post, &operator_transport};
+    return where_of(line, &where) && has_key(line) ? archive_backup(&node, &where, key) : END_USAGE;
 }
 
 /* For the commands that create a state file. */

@@ -4,6 +4,7 @@
 #ifndef BELFRY_OPERATOR_H
 #define BELFRY_OPERATOR_H
 
+#include "node/backup/backup_client.h"
 #include "node/base/id.h"
 #include "node/cli/command.h"
 
@@ -43,6 +44,8 @@ const char *operator_shown_url(const struct line *line);
 int64_t operator_behind_ms(const char *data, unsigned partitions, uint64_t *out_applied);
 /* A cut_post (node/backup/backup_cut.h). */
 int operator_post(const char *data, const char *path, struct buf *out);
+/* For node/backup/backup_client.h. */
+extern const struct backup_transport operator_transport;
 
 /* ---- the sign-in (operator_login.c) ---- */
 

@@ -272,3 +272,24 @@ int operator_post(const char *data, const char *path, struct buf *out)
     operator_close(&line);
     return status;
 }
+
+static void *transport_open(const char *data)
+{
+    struct line *line = mem_zalloc(sizeof *line);
+    line->options[OPTION_DATA] = data;
+    CHECK(operator_open(line) == END_GOOD);
+    return line;
+}
+
+static int transport_post(void *line, const char *path, struct bytes body, struct buf *out)
+{
+    return operator_try(line, "POST", path, body, out);
+}
+
+static void transport_close(void *line)
+{
+    operator_close(line);
+    free(line);
+}
+
+const struct backup_transport operator_transport = {transport_open, transport_post, transport_close};

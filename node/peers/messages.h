@@ -47,20 +47,22 @@ enum peer_message {
     PEER_CALL_ASK_V1 = 50,
     PEER_CALL_TELL_V1 = 51,
     /* Since protocol 2; bodies.h describes them. */
-    PEER_REACHED = 52,      /* the nodes that I reach (node/peers/detour.h) */
-    PEER_TYPING = 53,       /* who types (node/modules/presence/presence.h) */
-    PEER_HEAR = 54,         /* what somebody wants to hear on a stream (node/api/hearing.c) */
-    PEER_TRAFFIC = 55,      /* how many requests I answered (node/admin/traffic.h) */
-    PEER_CALL_ASK = 56,     /* what a client wants in a call (node/modules/voice/call_client.h) */
-    PEER_CALL_TELL = 57,    /* a text for that client */
-    PEER_PAUSE = 58,        /* propose nothing for a moment (node/partition/pause.h) */
-    PEER_RUNS = 59,         /* my progress, and the new runs that I believe (node/peers/run_reports.h) */
-    PEER_LEADERS = 60,      /* the partitions that I lead, and their members */
-    PEER_FETCH = 61,        /* send me these rows (node/exec/fetch.h) */
-    PEER_FETCHED = 62,      /* here they are, or the reply to a query */
-    PEER_SUBSCRIBE = 63,    /* the ids that I watch in partitions that I do not hold (node/exec/remote_watch.h) */
-    PEER_TOUCHED = 64,      /* commits have touched these */
-    PEER_GATEWAY = 65,      /* founding: I am a gateway, leave me out (node/membership/cluster_join.h) */
+    PEER_REACHED = 52,    /* the nodes that I reach (node/peers/detour.h) */
+    PEER_TYPING = 53,     /* who types (node/modules/presence/presence.h) */
+    PEER_HEAR = 54,       /* what somebody wants to hear on a stream (node/api/hearing.c) */
+    PEER_TRAFFIC = 55,    /* how many requests I answered (node/admin/traffic.h) */
+    PEER_CALL_ASK = 56,   /* what a client wants in a call (node/modules/voice/call_client.h) */
+    PEER_CALL_TELL = 57,  /* a text for that client */
+    PEER_PAUSE = 58,      /* propose nothing for a moment (node/partition/pause.h) */
+    PEER_RUNS = 59,       /* my progress, and the new runs that I believe (node/peers/run_reports.h) */
+    PEER_LEADERS = 60,    /* the partitions that I lead, and their members */
+    PEER_FETCH = 61,      /* send me these rows (node/exec/fetch.h) */
+    PEER_FETCHED = 62,    /* here they are, or the reply to a query */
+    PEER_SUBSCRIBE = 63,  /* the ids that I watch in partitions that I do not hold (node/exec/remote_watch.h) */
+    PEER_TOUCHED = 64,    /* commits have touched these */
+    PEER_GATEWAY = 65,    /* founding: I am a gateway, leave me out (node/membership/cluster_join.h) */
+    PEER_BACKUP_ASK = 70, /* for a backup of a sharded cluster (node/backup/backup_messages.h) */
+    PEER_BACKUP_ANSWER = 71,
     PEER_SNAPSHOT_ASK = 80, /* my replica needs a snapshot (node/partition/moves.h) */
     PEER_ABSENCE = 81,      /* I restart, and am silent for a while (node/membership/absences.h) */
 };

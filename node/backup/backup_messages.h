@@ -1,0 +1,80 @@
+/* What a backup asks of the nodes that hold partitions, and their answers: the bodies of PEER_BACKUP_ASK and
+ * PEER_BACKUP_ANSWER. The backup process sends the same bodies to its own node, which relays them (backup_relay.h).
+ * Every request may be repeated. Replica numbers are sent as the int64_t with the same bits. */
+#ifndef BELFRY_BACKUP_MESSAGES_H
+#define BELFRY_BACKUP_MESSAGES_H
+
+#include "node/codec/field.h"
+
+enum {
+    BACKUP_LEASE_MS = 30000,   /* a snapshot that no request has named for this long is closed */
+    BACKUP_WAIT_MS_MAX = 60000 /* for the answers to one request */
+};
+
+/* The numbers are never reused. */
+enum backup_op {
+    BACKUP_SURVEY = 1, /* list the partitions that you hold */
+    BACKUP_SNAPSHOT,   /* do a linearizable read of your `sources`, then open the snapshot of this round */
+    BACKUP_BARRIER,    /* do that read only */
+    BACKUP_ROWS,       /* send the snapshot's rows of `partition`, from `table` and `from` on */
+    BACKUP_RENEW,      /* renew the snapshot's lease */
+    BACKUP_CLOSE,      /* close the snapshot */
+    BACKUP_SIZE,       /* estimate the bytes of your rows and files */
+    BACKUP_FILE        /* send `len` bytes of `file`, from `at` on */
+};
+
+/* The node from which a backup takes a partition. */
+struct backup_assignment {
+    struct fieldset set;
+    int64_t partition, replica;
+};
+
+struct backup_ask {
+    struct fieldset set;
+    int64_t ticket; /* set by the relay */
+    int64_t op;
+    int64_t to;           /* 0: the nodes in `sources`, or without those, all reachable nodes */
+    int64_t wait_ms;      /* how long the relay waits for answers */
+    int64_t backup;       /* random; names the snapshot on each node */
+    int64_t round;        /* rises with each BACKUP_SNAPSHOT, so that a late one replaces no newer snapshot */
+    struct bytes sources; /* of struct backup_assignment */
+    int64_t partition, table;
+    struct bytes from;
+    struct id file;
+    int64_t at, len;
+    int64_t index; /* an entry of the partition at which the file existed */
+};
+
+/* A partition that a node holds. Replicas that are remote, or on a node with corrupt data, are never listed. */
+struct backup_replica {
+    struct fieldset set;
+    int64_t partition, applied;
+    int64_t behind_ms; /* as partition_behind_ms */
+    int64_t voters;    /* of the partition */
+    bool votes, leads;
+    bool is_fresh;         /* the linearizable read succeeded, and `applied` covers it */
+    struct bytes metadata; /* BACKUP_SNAPSHOT: as of the snapshot (storage/partition_metadata.h) */
+};
+
+struct backup_answer {
+    struct fieldset set;
+    int64_t ticket, replica;
+    int64_t err; /* ERR_NOT_FOUND: there is no such snapshot, or the file lacks these bytes */
+    struct bytes address;
+    bool is_partial;       /* some partition is remote on this node, or the cluster is sharded */
+    struct bytes replicas; /* of struct backup_replica */
+    struct bytes bytes;    /* rows (node/partition/install_wire.h), or a part of a file */
+    bool is_last;          /* the partition has no further rows */
+    bool is_deleted;       /* the file was deleted after `index` */
+    int64_t size;
+};
+
+extern const struct field backup_assignment_fields[], backup_ask_fields[], backup_replica_fields[],
+    backup_answer_fields[];
+
+/* Take the next item off a list. They return false at its end, and for a malformed item. */
+bool backup_assignment_next(struct bytes *list, struct backup_assignment *out) MUST_USE;
+bool backup_replica_next(struct bytes *list, struct backup_replica *out) MUST_USE;
+bool backup_answer_next(struct bytes *list, struct backup_answer *out) MUST_USE;
+
+#endif

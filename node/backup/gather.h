@@ -1,0 +1,29 @@
+/* Gathers a backup from several nodes, for a node that does not hold every partition. The result is the same archive
+ * that a node with all partitions writes. docs/internals/backups.md describes the steps.
+ *
+ * All of this runs in the backup process. */
+#ifndef BELFRY_BACKUP_GATHER_H
+#define BELFRY_BACKUP_GATHER_H
+
+#include "node/backup/gather_options.h"
+#include "storage/backup.h"
+
+struct gather;
+
+/* Whether the directory's node runs, and says that it lacks a partition, or that its cluster is sharded. */
+bool gather_is_needed(const struct gather_options *options);
+
+struct gather *gather_new(const struct gather_options *options);
+/* Closes the snapshots on all nodes. */
+void gather_free(struct gather *gather);
+/* Opens snapshots that together hold all partitions, and sets the manifest's `books` and `feed`. They are a consistent
+ * cut unless *out_cut has a doubt. *out_behind_ms: for how long they may lack what was acknowledged before this call;
+ * -1: unknown. Errors: ERR_NO_QUORUM (no reachable node holds some partition). */
+enum err gather_begin(struct gather *gather, struct backup_manifest *manifest, struct backup_cut *out_cut,
+                      int64_t *out_behind_ms) MUST_USE;
+/* About how many bytes the backup will have. */
+uint64_t gather_expected_bytes(struct gather *gather);
+/* Why gather_begin or the feed failed. Empty if they did not, or only because the output did. */
+const char *gather_why(const struct gather *gather);
+
+#endif

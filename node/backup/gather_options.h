@@ -1,0 +1,19 @@
+/* What a gathered backup (gather.h) needs to know of its node. */
+#ifndef BELFRY_BACKUP_GATHER_OPTIONS_H
+#define BELFRY_BACKUP_GATHER_OPTIONS_H
+
+#include <stdatomic.h>
+
+#include "node/backup/backup_client.h"
+#include "node/backup/backup_cut.h"
+
+struct gather_options {
+    const char *data;
+    uint64_t replica;    /* of the directory's node */
+    unsigned partitions; /* the system's included */
+    cut_post *post;
+    const struct backup_transport *transport;
+    const atomic_bool *interrupted; /* ends all retries */
+};
+
+#endif

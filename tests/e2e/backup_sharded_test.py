@@ -1,0 +1,169 @@
+"""Backups of six nodes, of which none holds every partition, and their restore onto another number of nodes."""
+import contextlib
+import itertools
+import json
+import random
+import threading
+from types import SimpleNamespace
+
+import pytest
+from backup_cut_test import DOUBT, administrator, follows, usernames
+from backup_safety_test import belfry, fails, succeeds
+from harness import Cluster, Node, wait
+
+pytestmark = pytest.mark.release
+
+PARTITIONS = 4
+SMALL = ("--partitions", str(PARTITIONS), "--workers", "1", "--limits", "off")
+
+
+def holders(cluster, i):
+    """The nodes that vote in each data partition, as node i sees them. None while a partition has a learner."""
+    view = json.loads(succeeds("nodes", "--data", cluster.nodes[i].data, "-o", "json"))
+    by_address = {node.peer_listen: n for n, node in enumerate(cluster.nodes)}
+    index = {node["id"]: by_address.get(node.get("address")) for node in view["nodes"]}
+    data = view["partitions"][1:]
+    if not any(partition["learners"] for partition in data):
+        return {p: frozenset(map(index.get, partition["voters"])) for p, partition in enumerate(data, 1)}
+
+
+def wait_for_sets(cluster, count):
+    """Waits until the partitions lie on that many disjoint sets of three."""
+    def placed():
+        now = holders(cluster, 0) or {}
+        sets = set(now.values())
+        nodes = sorted(node for members in sets for node in members if node is not None)
+        return len(sets) == count and nodes == list(range(3 * count)) and all(len(each) == 3 for each in sets) and now
+    return wait(f"there are {count} sets", placed, 60, 0.25, cluster.diagnose)
+
+
+def answered(request):
+    """Waits out elections and moves."""
+    return wait("the request is answered", lambda: (response := request()).status not in (503, 504) and [response])[0]
+
+
+class Load:
+    """Sign-ups, follows and uploads. A request that is refused as unavailable may or may not have taken effect."""
+
+    def __init__(self):
+        self.tried, self.names, self.follows, self.files = [], [], set(), {}
+        self.stop = threading.Event()
+
+    def write(self, node, prefix):
+        for n in itertools.takewhile(lambda _: not self.stop.is_set(), itertools.count()):
+            name = f"{prefix}{n}"
+            self.tried.append(name)
+            body = {"username": name, "email": name + "@example.org", "password": "correct horse"}
+            if signup := self.succeeded(node.client().post("/v1/auth/signup", body)):
+                self.act(name, node.client(signup.json["access_token"]))
+
+    def act(self, name, user):
+        for other in random.sample(self.names, min(len(self.names), 8)):
+            if self.succeeded(user.put(f"/v1/users/{other}/follow")):
+                self.follows.add((name, other))
+        content = random.randbytes(3000)
+        if upload := self.succeeded(user.post("/v1/files?name=a.bin", content, raw=True)):
+            self.files[upload.json["id"]] = user.token, content
+        self.names.append(name)
+
+    @staticmethod
+    def succeeded(response):
+        assert response.status < 300 or response.status in (503, 504), response.text
+        return response if response.status < 300 else None
+
+    def acknowledged(self):
+        return SimpleNamespace(names=set(self.names), follows=self.follows.copy(), files=self.files.copy())
+
+    @contextlib.contextmanager
+    def running(self, nodes):
+        writers = [threading.Thread(target=self.write, args=(node, f"w{i}x")) for i, node in enumerate(nodes)]
+        for writer in writers:
+            writer.start()
+        try:
+            yield
+        finally:
+            self.stop.set()
+            for writer in writers:
+                writer.join()
+
+
+@pytest.fixture(scope="module")
+def six(tmp_path_factory):
+    key = str(tmp_path_factory.mktemp("sharded") / "key")
+    succeeds("secret", key)
+    with Cluster(6, *SMALL, "--secret-file", key, "--replace-after-s", "3600") as cluster:
+        placement = wait_for_sets(cluster, 2)
+        cluster.wait_led(PARTITIONS + 1)
+        yield SimpleNamespace(cluster=cluster, key=key, holders=placement, token=administrator(cluster.nodes[0]).token)
+
+
+def backup_words(six, i, file):
+    return "backup", file, "--data", six.cluster.nodes[i].data, "--key-file", six.key
+
+
+def assert_is_cut(node, token, before, tried):
+    """Everything in `before` is there, each name has its account, and each follow has both its rows."""
+    client = node.client(token)
+
+    def disagreements():
+        accounts = usernames(client, "/v1/users") - {"boss"}
+        named = {name for name in tried if client.get(f"/v1/users/{name}/follow").status == 200}
+        following, followers = follows(client, accounts)
+        return (accounts ^ named) | (before.names - accounts) | (following ^ followers) | (before.follows - following)
+
+    # What was under way at the cut is finished by outboxes and alarms.
+    wait("the backup is a cut", lambda: not disagreements(), 30, 0.2, lambda: str(disagreements()))
+    assert_has_files(node, before.files)
+
+
+def assert_has_files(node, files):
+    for file, (token, content) in files.items():
+        assert answered(lambda: node.client(token).get("/v1/files/" + file)).body == content
+
+
+def test_a_backup_under_load_is_restored_onto_three_nodes(six, tmp_path):
+    load, file = Load(), tmp_path / "backup"
+    with load.running([six.cluster.nodes[min(members)] for members in set(six.holders.values())]):
+        wait("all partitions have files", lambda: len({int(id[15:18], 16) for id in list(load.files)}) == PARTITIONS, 60)
+        before = load.acknowledged()
+        done = belfry(*backup_words(six, 5, file))
+    assert (done.returncode, done.stderr) == (0, "")
+    assert succeeds("verify", file, "--key-file", six.key).startswith("whole\n")
+
+    with Cluster(3, *SMALL, "--secret-file", six.key, start=False) as new:
+        first = new.nodes[0]
+        succeeds("restore", file, "--data", first.data, "--key-file", six.key)
+        assert succeeds("verify", "--data", first.data).startswith("whole\n")
+        first.start()
+        assert_is_cut(first, six.token, before, load.tried)
+        new.start()
+        wait_for_sets(new, 1)
+        assert succeeds("copies", "--data", first.data).startswith("copies = 3")
+        new.stop(0)
+        assert_has_files(new.nodes[1], before.files)
+        assert answered(lambda: new.nodes[2].client(six.token).post("/v1/reminders", {"title": "t"})).status == 201
+
+
+def test_a_set_without_quorum_is_saved_and_one_that_is_down_is_named(six, tmp_path):
+    cluster = six.cluster
+    users = [cluster.signup(0, f"late{n}") for n in range(2)]
+    lost = six.holders[int(users[0].user["id"][15:18], 16)]
+    partitions = ", ".join(str(p) for p, members in six.holders.items() if members == lost)
+    at, (survivor, *others) = min(set(range(6)) - lost), sorted(lost)
+    assert cluster.at(survivor, users[0]).get("/v1/reminders").status == 200  # so the survivor has applied the sign-up
+    succeeds(*backup_words(six, at, tmp_path / "good"))
+
+    cluster.kill(others[0])
+    cluster.kill(others[1])
+    done = belfry(*backup_words(six, at, tmp_path / "doubtful"))
+    assert done.returncode == 0 and DOUBT + ": there is no quorum for partitions " in done.stderr, done.stderr
+    cluster.stop(survivor)
+    with contextlib.closing(Node()) as node:
+        succeeds("restore", tmp_path / "doubtful", "--data", node.data, "--key-file", six.key,
+                 "--with-log", cluster.nodes[survivor].data)
+        assert {"late0", "late1"} <= usernames(node.start().client(six.token), "/v1/users")
+
+    assert f"no reachable node holds partitions {partitions}." in fails(*backup_words(six, at, tmp_path / "none"))
+    cluster.stop(at)
+    assert "this data directory does not hold partition" in fails(*backup_words(six, at, tmp_path / "none"))
+    assert not (tmp_path / "none").exists()
