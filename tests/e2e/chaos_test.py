@@ -6,11 +6,13 @@ import subprocess
 import sys
 from collections import Counter
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from belfry import BINARY, SLOW
 from chaos import plan
+from chaos.layout import Layout
 
 pytestmark = [pytest.mark.release, pytest.mark.failover]
 ROOT = Path(__file__).resolve().parents[2]
@@ -56,9 +58,43 @@ def test_plans_spread_the_faults_and_upgrade_early():
     assert plan.draw(1, list(plan.FAULTS), 40).count("upgrade") == 1
 
 
+def layout_of(*groups, learners="", held="a", **more):
+    """Nodes are letters. The first group is the system partition's, and node a was asked."""
+    return Layout({"nodes": [{"id": name, "address": name, "role": "voter"} for name in "abcdef"],
+                   "partitions": [{"voters": list(voters), "learners": list(learners), "leader": voters[0],
+                                   "held": held in voters, "applied": int(held in voters)} for voters in groups],
+                   "copies": "3", "sets": 2, "settled": True, **more})
+
+
+def machines(names):
+    return [SimpleNamespace(peer_listen=name) for name in names]
+
+
+@pytest.mark.parametrize("layout, flaw", [
+    (layout_of("abcde", "abc", "def"), None),
+    (layout_of("abcde", "abcde", "abcde", copies="all", sets=0), None),
+    (layout_of("abcde", "abcde", "abcde", sets=0), "have no sets"),
+    (layout_of("abcd", "abc", "def"), "has 4 voters"),
+    (layout_of("abcde", "abc", "def", settled=False), "moving"),
+    (layout_of("abcde", "abc", "abc"), "disjoint sets"),
+    (layout_of("abcde", "abc", "cde"), "disjoint sets"),
+    (layout_of("abcde", "abc", "de"), "disjoint sets"),
+    (layout_of("abcde", "abc", "def", learners="f"), "disjoint sets"),
+    (layout_of("abcde", "abc", "def", held="d"), "its own partitions")])
+def test_the_drill_judges_a_layout_itself(layout, flaw):
+    found = layout.flaw(machines("abcdef"), machines("a")[0])
+    assert found is None if flaw is None else flaw in found
+
+
+def test_victims_leave_every_partition_a_majority():
+    layout = layout_of("abcde", "abc", "def")
+    assert [layout.survives(machines(names)) for names in ("a", "ad", "ab", "ef")] == [True, True, False, False]
+
+
 @pytest.mark.parametrize("arguments, message", [
     (["2"], "3 to 9 nodes"), (["--only", "flood"], "no fault 'flood'"), (["3", "5"], "need --runs"),
-    (["--binary", "/nonexistent"], "/nonexistent does not exist")])
+    (["--binary", "/nonexistent"], "/nonexistent does not exist"),
+    (["5", "--scenario", "zone"], "begins with 9 nodes")])
 def test_bad_arguments_are_named(arguments, message):
     done = drill(*arguments)
     assert done.returncode == 2 and message in done.stderr
@@ -79,4 +115,12 @@ def test_bad_arguments_are_named(arguments, message):
     ("voters-never-replaced", 7, "lose", 1, "takes writes"),
 ])
 def test_a_planted_bug_is_found(bug, nodes, fault, tries, expected):
-    assert re.search(expected, first_problems(BINARY + "_planted", nodes, fault, tries, BELFRY_PLANTED_BUG=bug))
+    assert re.search(expected, first_problems(BINARY + "_planted", nodes, fault, tries, BELFRY_PLANTED_BUG=bug,
+                                              BELFRY_COPIES="all"))
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("bug, expected", [("voters-never-replaced", "the lost copies are back"),
+                                           ("ready-without-files", "lost files")])
+def test_a_planted_bug_is_found_in_a_sharded_cluster(bug, expected):
+    assert re.search(expected, first_problems(BINARY + "_planted", 9, "lose", 3, BELFRY_PLANTED_BUG=bug))

@@ -21,6 +21,7 @@ def run_all(seeds: range, sizes: Sequence[int], jobs: int, arguments: Sequence[s
         return f"seed {seed}, {nodes} nodes", subprocess.run(command, capture_output=True, text=True)
 
     totals, faults, failed, writes = Counter(dict.fromkeys(CATEGORIES, 0)), Counter[str](), 0, 0
+    figures = Counter[str]()
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # or the pool would go on with the remaining seeds
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         for name, done in pool.map(run_one, seeds):
@@ -31,10 +32,13 @@ def run_all(seeds: range, sizes: Sequence[int], jobs: int, arguments: Sequence[s
             result = json.loads(done.stdout)
             kinds = [step["fault"] for step in result["steps"]]
             totals.update(result["counts"])
+            figures.update(result["figures"])
             faults.update(set(kinds))
             writes += sum(result["acknowledged"].values())
             verdict = f"FAILED\n{done.stderr}" if done.returncode else "passed"
             print(f"{name}: {' '.join(kinds)}: {verdict}", flush=True)
     print(f"\nruns with each fault: {terminal.listed(dict(sorted(faults.items())))}")
+    if figures:
+        print(terminal.listed(figures))
     print(f"{len(seeds) - failed} of {len(seeds)} runs passed; {writes} acknowledged writes; {terminal.listed(totals)}")
     return failed == 0

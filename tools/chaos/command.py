@@ -25,13 +25,17 @@ Needs root. Exit status: 0 passed, 1 a problem was found, 2 the drill could not 
 
 def parse(argv: Sequence[str]) -> argparse.Namespace:
     faults = "\n".join(f"  {name:<14}{fault.__doc__}" for name, fault in plan.FAULTS.items())
-    parser = argparse.ArgumentParser(prog="tools/drill chaos", description=DESCRIPTION, epilog="faults:\n" + faults,
+    scenarios = "\n".join(f"  {name:<14}{scenario.summary}" for name, scenario in plan.SCENARIOS.items())
+    parser = argparse.ArgumentParser(prog="tools/drill chaos", description=DESCRIPTION,
+                                     epilog=f"faults:\n{faults}\n\nscenarios:\n{scenarios}",
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("nodes", nargs="*", type=int, default=[3], help="size of the cluster, 3 to 9 (3); runs take several in turn")
+    add("nodes", nargs="*", type=int, help="size of the cluster, 3 to 9 (3); runs take several in turn")
     add("--seed", type=int, default=random.randrange(1 << 30), help="chooses the faults and their order (random)")
     add("--faults", type=int, default=6, metavar="N", help="number of faults in a run (6)")
     add("--only", default=",".join(plan.FAULTS), metavar="A,B", help="the kinds of faults to choose from (all)")
+    add("--scenario", choices=plan.SCENARIOS, help="its steps, instead of random faults")
+    add("--copies", choices=("3", "5", "all"), help="of each partition, from six nodes on (3)")
     add("--fail-fast", action="store_true", help="end a run after the first fault that shows a problem")
     add("--runs", type=int, default=1, metavar="N", help="number of runs, with consecutive seeds (1)")
     add("--jobs", type=int, default=1, metavar="N", help="runs at the same time (1)")
@@ -41,6 +45,12 @@ def parse(argv: Sequence[str]) -> argparse.Namespace:
     add("--old-binary", metavar="FILE", help="what an upgrade starts from (0.1.0, built from git history)")
     add("--flags", default="", help="more flags for belfry serve, separated by spaces")
     options = parser.parse_args(argv)
+    if options.scenario:
+        scenario = plan.SCENARIOS[options.scenario]
+        if options.nodes not in ([], [scenario.nodes]) or options.copies not in (None, "3"):
+            parser.error(f"--scenario {options.scenario} begins with {scenario.nodes} nodes, and keeps 3 copies")
+        options.nodes = [scenario.nodes]
+    options.nodes = options.nodes or [3]
     unknown = [kind for kind in options.only.split(",") if kind not in plan.FAULTS]
     if unknown:
         parser.error(f"--only: there is no fault {unknown[0]!r}; choose from {', '.join(plan.FAULTS)}")
@@ -70,7 +80,10 @@ def single_run(options: argparse.Namespace) -> bool:
     wall_shim = built("wall_shim", Path(binary).with_name("wall_shim.so"), ROOT / "build/wall_shim.so")
     if options.html and not os.access(Path(options.html).resolve().parent, os.W_OK):
         raise system.SetupError(f"--html: cannot write {options.html}")
-    faults = plan.draw(options.seed, options.only.split(","), options.faults)
+    faults = (list(plan.SCENARIOS[options.scenario].steps) if options.scenario
+              else plan.draw(options.seed, options.only.split(","), options.faults))
+    if options.copies:
+        os.environ["BELFRY_COPIES"] = options.copies  # 0.1.0 would refuse the flag
     if "upgrade" in faults:
         old = options.old_binary or system.run(ROOT / "tools/release-binary", OLD_RELEASE, timeout=900).strip()
         first_binary = os.path.abspath(old)
@@ -104,7 +117,8 @@ def main(argv: Sequence[str]) -> int:
             return 0 if single_run(options) else 1
         system.require_tools()
         shared = [f"--{name.replace('_', '-')}={getattr(options, name)}"
-                  for name in ("faults", "only", "binary", "old_binary", "flags") if getattr(options, name)]
+                  for name in ("faults", "only", "scenario", "copies", "binary", "old_binary", "flags")
+                  if getattr(options, name)]
         shared += ["--fail-fast"] if options.fail_fast else []
         seeds = range(options.seed, options.seed + options.runs)
         return 0 if campaign.run_all(seeds, options.nodes, options.jobs, shared) else 1

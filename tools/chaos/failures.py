@@ -14,6 +14,7 @@ from harness import WaitTimeout, wait
 
 DISK_RESERVE = 64 * MIB  # the default of --disk-reserve-mib
 REPLACE_AFTER_S = 4
+TOPICS = 12  # enough to reach every set
 CHECKPOINT_MS = 500
 CHECKPOINTS_S = 5 * CHECKPOINT_MS / 1000  # by then a node has given back the log that it does not need
 
@@ -23,14 +24,20 @@ def names(machines: list[Machine]) -> str:
 
 
 def minority(stage: Stage) -> list[Machine]:
-    """Voters that the cluster can do without, among them the one that leads the most partitions."""
+    """Voters that every partition can do without, among them the one that leads the most partitions."""
     first, *others = stage.lab.voters()
-    return [first, *stage.chance.sample(others, stage.chance.randrange(len(others) // 2))]
+    layout, victims = stage.lab.layout(), [first]
+    for other in stage.chance.sample(others, len(others)):
+        if layout.survives([*victims, other]):
+            victims.append(other)
+    return victims[:stage.chance.randint(1, len(victims))]
 
 
 def hold(stage: Stage, victims: list[Machine]) -> None:
-    """The other nodes must take writes meanwhile."""
-    stage.lab.wait_writable(next(member for member in stage.lab.members if member not in victims))
+    """The other nodes must lead every partition meanwhile, and take writes."""
+    lab, others = stage.lab, [member for member in stage.lab.members if member not in victims]
+    lab.wait_writable(others[0])
+    lab.wait("the other nodes lead all partitions", lambda: lab.layout(others[0]).is_led_by(others))
     time.sleep(stage.chance.uniform(1.5, 2.5))
 
 
@@ -95,9 +102,33 @@ def power(stage: Stage) -> None:
     stage.lab.start(*stage.chance.sample(members, len(members)))
 
 
+def wait_copies_restored(stage: Stage) -> None:
+    lab, began = stage.lab, time.monotonic()
+    lab.wait("the lost copies are back on other nodes", lambda: lab.layout().has_all_copies_on(lab.running()))
+    stage.did(f"all copies were back after {time.monotonic() - began:.0f} s")
+    stage.count("losses repaired without an operator")
+
+
+def lose_holders(stage: Stage) -> None:
+    """Takes the nodes of one set, up to a third of the cluster. Their copies elsewhere must have all data."""
+    lab = stage.lab
+    holders = lab.holders(stage.chance)
+    lost = stage.chance.sample(holders, min(3, len(lab.members) // 3, len(lab.members) - 5))
+    for machine in lost:
+        stage.did(f"lost {machine.name}")
+        machine.kill()
+        lab.wait_writable(lab.running()[0])
+        wait_copies_restored(stage)
+    stage.verify_now()
+    lab.start(*lost)
+
+
 def lose(stage: Stage) -> None:
     """up to three voters are lost, one at a time; they return in the end"""
     lab, lost = stage.lab, []
+    if lab.layout().is_sharded:
+        lose_holders(stage)
+        return
     voters = len(lab.voters())
     for _ in range(min(3, (len(lab.members) - 1) // 2)):
         lost.append(stage.chance.choice(lab.voters()))
@@ -121,7 +152,8 @@ def full_disk(stage: Stage) -> None:
 
 def full_cluster(stage: Stage) -> None:
     """messages fill all disks; a user signs in and deletes them"""
-    lab, topic = stage.lab, "/v1/topics/drill-ballast"
+    lab = stage.lab
+    topics = [f"/v1/topics/drill-ballast-{number}" for number in range(TOPICS if lab.layout().is_sharded else 1)]
     entry = stage.chance.choice(lab.members)
     client = lab.wait("the operator signs in", lambda: lab.sign_in(entry))
 
@@ -129,7 +161,8 @@ def full_cluster(stage: Stage) -> None:
         with contextlib.suppress(OSError, http.client.HTTPException):
             return client.request(method, path, body).status
         return 0
-    lab.wait("a topic is created", lambda: status("PUT", topic, {}) in (200, 201))
+    for topic in topics:
+        lab.wait("a topic is created", lambda: status("PUT", topic, {}) in (200, 201))
     for member in lab.members:
         member.disk.fill(leave=DISK_RESERVE + 16 * MIB)
     batch = {"messages": [{"body": "x" * (60 << 10)}] * 8}
@@ -137,16 +170,18 @@ def full_cluster(stage: Stage) -> None:
 
     def stay_full() -> bool:
         nonlocal refused_since
-        response = status("POST", topic + "/messages", batch)
-        if response in (201, 507):
-            refused_since = min(refused_since, time.monotonic()) if response == 507 else math.inf
+        for topic in topics:
+            response = status("POST", topic + "/messages", batch)
+            if response in (201, 507):
+                refused_since = min(refused_since, time.monotonic()) if response == 507 else math.inf
         return time.monotonic() - refused_since > CHECKPOINTS_S
     lab.wait("the disks are full", stay_full, 120)
     stage.did("published until the disks were full")
     try:
         client = lab.wait("a user signs in on a full disk", lambda: lab.sign_in(entry), 15)
-        lab.wait("the topic is deleted", lambda: status("DELETE", topic) in (202, 204, 404))
-        stage.did("deleted the topic")
+        for topic in topics:
+            lab.wait("the topic is deleted", lambda: status("DELETE", topic) in (202, 204, 404))
+        stage.did("deleted the messages")
         lab.wait_writable(entry)
     except Unavailable as error:
         raise Unavailable(f"the disks stay full: {error}") from None

@@ -1,14 +1,15 @@
 """The cluster under test, and what an operator can see of it."""
 import contextlib
 import http.client
-import json
+import random
 import uuid
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TypeVar
 
-from chaos import network
-from chaos.machine import CommandFailed, Machine
+from chaos import layout, network
+from chaos.layout import Layout
+from chaos.machine import Machine
 from chaos.system import run
 from harness import Client, Endpoint, WaitTimeout, wait
 
@@ -22,8 +23,9 @@ class Unavailable(Exception):
 
 
 class Lab:
-    def __init__(self, folder: Path, binary: str, flags: Sequence[str], wall_shim: Path) -> None:
-        self.folder, self.binary, self.wall_shim = folder, binary, wall_shim
+    def __init__(self, folder: Path, binary: str, flags: Sequence[str], wall_shim: Path, zones: int | None) -> None:
+        """Machines take the zones in turn. Without a number of zones, each has its own."""
+        self.folder, self.binary, self.wall_shim, self.zones = folder, binary, wall_shim, zones
         self.members: list[Machine] = []
         self.guests: list[Machine] = []  # clients reach them, but they are no members
         self.machines: list[Machine] = []
@@ -51,7 +53,9 @@ class Lab:
     # ---- acting ----
 
     def new_machine(self) -> Machine:
-        self.machines.append(Machine(len(self.machines) + 1, self.folder, self.binary, self.wall_shim))
+        number = len(self.machines) + 1
+        zone = f"zone{number % self.zones if self.zones else number}"
+        self.machines.append(Machine(number, self.folder, self.binary, self.wall_shim, zone))
         return self.machines[-1]
 
     def reboot(self) -> None:
@@ -77,17 +81,24 @@ class Lab:
 
     def roles(self, asked: Machine) -> dict[str, str]:
         """The role of each member, by peer address, as one node sees it. Empty if it does not respond."""
-        with contextlib.suppress(CommandFailed):
-            nodes = json.loads(asked.command("nodes", "-o", "json"))["nodes"]
-            return {node.get("address"): node["role"] for node in nodes}
-        return {}
+        seen = layout.read(asked)
+        return seen.roles if seen else {}
+
+    def layout(self, asked: Machine | None = None) -> Layout:
+        """As that node sees it, or the first one that runs."""
+        machine = asked or self.running()[0]
+        return self.wait(f"{machine.name} describes the cluster", lambda: layout.read(machine))
 
     def voters(self) -> list[Machine]:
         """The running voters, those that lead the most partitions first."""
-        running = self.running()
-        roles = self.roles(running[0])
-        voters = [member for member in running if roles.get(member.peer_listen) == "voter"]
+        roles = self.layout().roles
+        voters = [member for member in self.running() if roles.get(member.peer_listen) == "voter"]
         return sorted(voters, key=lambda voter: -len(voter.leads()))
+
+    def holders(self, chance: random.Random) -> list[Machine]:
+        """The voters of a random data partition."""
+        group = chance.choice(self.layout().groups[1:])
+        return [member for member in self.members if member.peer_listen in group.voters]
 
     def sign_in(self, machine: Machine) -> Client | None:
         with contextlib.closing(machine.client()) as client, contextlib.suppress(OSError, http.client.HTTPException):
@@ -124,15 +135,20 @@ class Lab:
     def wait_writable(self, machine: Machine) -> None:
         self.wait(f"{machine.name} takes writes", lambda: self.takes_writes(machine), RECOVERY_S / 2)
 
-    def wait_healthy(self) -> None:
-        """All members are ready, no other node is listed, and the cluster has all its voters."""
-        count = len(self.members)
-        voters = 5 if count >= 5 else 3
+    def flaw(self) -> str | None:
+        """Why the members' layout is not final, in the view of any of them."""
+        for member in self.members:
+            seen = layout.read(member)
+            flaw = seen.flaw(self.members, member) if seen else "it does not respond"
+            if flaw:
+                return f"{member.name}: {flaw}"
+        return None
 
-        def is_complete() -> bool:
-            roles = self.roles(self.members[0])
-            return (set(roles) == {member.peer_listen for member in self.members}
-                    and list(roles.values()).count("voter") == voters)
+    def wait_healthy(self) -> None:
+        """All members are ready, no other node is listed, and every partition is where it belongs."""
         self.wait_ready(*self.members)
-        self.wait(f"the cluster has {count} members and {voters} voters", is_complete)
+        try:
+            self.wait("the layout is settled", lambda: self.flaw() is None)
+        except Unavailable as error:
+            raise Unavailable(f"{error}; {self.flaw()}") from None
         self.wait_writable(self.members[0])

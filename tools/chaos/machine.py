@@ -16,18 +16,18 @@ class CommandFailed(Exception):
 
 
 class Machine(Node):
-    def __init__(self, number: int, folder: Path, binary: str, wall_shim: Path) -> None:
+    def __init__(self, number: int, folder: Path, binary: str, wall_shim: Path, zone: str) -> None:
         super().__init__(binary=binary)
         Path(self.dir).rmdir()
         self.name, self.host, self.port = f"node{number}", f"10.77.0.{number}", HTTP_PORT
         self.listen, self.peer_listen = f"{self.host}:{HTTP_PORT}", f"{self.host}:{PEER_PORT}"
-        self.probe_timeout = 1
+        self.probe_timeout, self.zone = 1, zone
         self.disk = Disk(folder / "memory" / self.name)
         self.data, self.log_path = str(self.disk.path / "data"), str(folder / f"{self.name}.log")
         self.wall = folder / "memory" / f"{self.name}.wall"
         self.wall.write_bytes(bytes(8))
         self.prefix = [*network.attach(self.name, self.host),
-                       "env", f"LD_PRELOAD={wall_shim}", f"WALL_FILE={self.wall}"]
+                       "env", f"LD_PRELOAD={wall_shim}", f"WALL_FILE={self.wall}", f"BELFRY_ZONE={zone}"]
 
     def client(self, token: str | None = None) -> Client:
         return Client(self.port, token, self.host, timeout=3)

@@ -5,6 +5,7 @@ import time
 from pathlib import Path
 
 from chaos import network
+from chaos.lab import Lab
 from chaos.machine import CommandFailed, Machine
 from chaos.stage import Stage
 from chaos.system import run
@@ -19,9 +20,9 @@ def end(stage: Stage, machine: Machine) -> None:
 
 
 def replace(stage: Stage) -> None:
-    """three voters in turn get an empty disk, each as soon as the last is ready"""
+    """three voters of a partition in turn get an empty disk, each as soon as the last is ready"""
     stage.traffic.upload_files(200)
-    for machine in stage.chance.sample(stage.lab.voters(), 3):
+    for machine in stage.chance.sample(stage.lab.holders(stage.chance), 3):
         stage.did(f"replaced {machine.name}")
         machine.stop()
         machine.erase()
@@ -47,7 +48,10 @@ def shrink(stage: Stage) -> None:
     stage.did(f"removed {leaving.name}")
     if stage.chance.random() < 0.5:
         end(stage, leaving)
+    wait_removed(lab, leaving, staying)
 
+
+def wait_removed(lab: Lab, leaving: Machine, staying: Machine) -> None:
     def is_removed() -> bool:
         roles = lab.roles(staying)
         if leaving.peer_listen in roles:

@@ -40,6 +40,7 @@ class Result:
     version: str
     steps: list[Step] = field(default_factory=list)
     seconds: list[Second] = field(default_factory=list)
+    figures: dict[str, int] = field(default_factory=dict)  # what the faults have counted
     acknowledged: dict[str, int] = field(default_factory=dict)
     p50_ms: float | None = None
     p99_ms: float | None = None

@@ -5,7 +5,7 @@ import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from chaos import network, plan
+from chaos import network, plan, scaling
 from chaos.failures import CHECKPOINT_MS, REPLACE_AFTER_S
 from chaos.lab import Lab, Unavailable
 from chaos.machine import CommandFailed
@@ -18,11 +18,12 @@ from harness import WaitTimeout
 WARM_UP_S = 1.5  # of load before each fault
 
 
-def node_flags(nodes: int, more: Sequence[str]) -> list[str]:
-    """Small nodes, since all share one machine."""
+def node_flags(nodes: int, faults: Sequence[str], more: Sequence[str]) -> list[str]:
+    """Small nodes, since all share one machine. Requests outlast a failover only if the election timeout is short."""
+    is_crowded = (nodes > 5 or "scale-out" in faults) and "zone" not in faults
     return [*SERVER_FLAGS, "--workers", "1", "--partitions", "4", "--log-segment-mib", "4",
             "--durable-interval-ms", str(CHECKPOINT_MS),
-            "--election-timeout-ms", "1000" if nodes > 5 else "400", "--heartbeat-ms", "100", *more]
+            "--election-timeout-ms", "1000" if is_crowded else "400", "--heartbeat-ms", "100", *more]
 
 
 class Run:
@@ -31,7 +32,10 @@ class Run:
         os.environ["BELFRY_REPLACE_AFTER_S"] = str(REPLACE_AFTER_S)  # 0.1.0 would refuse the flag
         self.faults, self.binary = faults, binary
         self.result = Result(seed, nodes, run(binary, "version").strip())
-        self.lab = Lab(folder, first_binary, node_flags(nodes, flags), wall_shim)
+        if "scale-out" in faults:
+            os.environ["BELFRY_MOVE_RATE_MIB"] = str(scaling.MOVE_RATE_MIB)
+        self.lab = Lab(folder, first_binary, node_flags(nodes, faults, flags), wall_shim,
+                       scaling.ZONES if "zone" in faults else None)
         self.traffic = Traffic(self.lab.endpoints, seed, network.DRILL_ADDRESS)
         self.began = time.monotonic()
 
@@ -43,6 +47,8 @@ class Run:
             self.lab.found(self.result.nodes)
             self.lab.wait_healthy()
             self.traffic.setup()
+            if "scale-out" in self.faults:
+                self.traffic.add_ballast(scaling.BALLAST_BYTES)
             self.began = time.monotonic()
             for number, fault in enumerate(self.faults):
                 step = self.step(number, fault)
@@ -63,7 +69,7 @@ class Run:
         step = Step(fault, self.now(), actions=stage.actions)
         try:
             try:
-                plan.FAULTS[fault](stage)
+                plan.STEPS[fault](stage)
                 self.lab.wait_healthy()
             finally:
                 step.recovered = self.now()
@@ -72,6 +78,8 @@ class Run:
         except (Unavailable, CommandFailed, WaitTimeout) as error:
             step.problems.append(Problem("unavailable", "cluster", str(error)))
         step.problems += [Problem(found.category, found.kind, found.detail) for found in stage.findings]
+        for what, number in stage.figures.items():
+            self.result.figures[what] = self.result.figures.get(what, 0) + number
         step.checked = self.now()
         return step
 

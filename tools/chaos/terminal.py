@@ -30,4 +30,5 @@ def requests(result: Result) -> str:
 
 def summary(result: Result) -> str:
     return "\n".join(["", requests(result), f"acknowledged writes: {listed(result.acknowledged)}",
+                      *([listed(result.figures)] if result.figures else []),
                       f"{'passed' if result.passed() else 'FAILED'}: {listed(result.counts())}"])

@@ -16,6 +16,7 @@ from chaos.workloads.chain import Chain
 from chaos.workloads.files import Files
 from chaos.workloads.ledger import Finding, Ledger, Window
 from chaos.workloads.receiver import Receiver
+from chaos.workloads.reminders import Reminders
 from harness import Endpoint, settings
 
 __all__ = ["SERVER_FLAGS", "Finding", "Sample", "Traffic"]
@@ -80,6 +81,11 @@ class Traffic:
         files = next(workload for workload in self.workloads if isinstance(workload, Files))
         with ThreadPoolExecutor(8) as pool:
             list(pool.map(lambda number: files.create(self.context.unique(), random.Random(number)), range(count)))
+
+    def add_ballast(self, size: int) -> None:
+        """Adds that many bytes to each partition, so that a move takes some time. verify() checks them too."""
+        reminders = next(workload for workload in self.workloads if isinstance(workload, Reminders))
+        reminders.add_ballast(size, self.random)
 
     def verify(self, restored: Window | None = None) -> list[Finding]:
         """Returns the findings since the last call, and takes what it saw as the new truth.

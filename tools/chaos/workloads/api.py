@@ -30,6 +30,8 @@ class Sample:
     latency: float
     ok: bool
     write: bool
+    address: Address
+    failure: str  # empty if it is ok
 
 
 @dataclass
@@ -119,7 +121,8 @@ class Api:
         """A request of the load. It is sampled, and never repeated."""
         result = self.attempt(user, method, path, body, at)
         served = result.response is not None and result.status < 500
-        self.samples.append(Sample(result.start, result.end - result.start, served, method != "GET"))
+        self.samples.append(Sample(result.start, result.end - result.start, served, method != "GET", result.address,
+                                   "" if served else f"{method} {path} at {result}"))
         return result
 
     def attempt(self, user: User | None, method: str, path: str, body: Any = None, at: Address | None = None) -> Result:
