@@ -4,6 +4,7 @@
 
 #include "cluster/wire.h"
 #include "node/partition/command.h"
+#include "node/partition/holding.h"
 #include "node/partition/moves.h"
 
 struct received {
@@ -73,7 +74,7 @@ struct commit_notice {
 
 static void take_commit_notice(struct partition *partition, uint64_t term, uint64_t index)
 {
-    if (partition->stopped) {
+    if (partition->stopped || partition->holding->is_dropped) { /* the old log must not be applied to the tombstone */
         return;
     }
     raft_group_note_commit(partition->group, term, index, clock_boot_ns(partition->node->clock));
