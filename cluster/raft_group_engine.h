@@ -36,10 +36,10 @@ struct raft_group {
     struct raft raft;
     struct raft_group_entries entries;
     uint64_t handed;    /* entries up to here were handed to apply */
-    uint64_t handed_term;
     uint64_t persisted; /* synced in our log */
     uint64_t applied;   /* in our state */
     int64_t now_ns;     /* of the event under way */
+    uint64_t handed_term;
     bool leader;
     uint64_t leader_floor; /* entries up to here were in the log when we were elected */
     uint64_t own_index;    /* the first entry of the term we lead in; 0: none yet */

@@ -10,7 +10,7 @@
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
 
-enum { REPEAT_MS = HOLDING_SILENT_MS / 4 };
+enum { REPEAT_MS = HOLDING_SILENT_MS / 4, LOOK_MS = 5 };
 
 #define NUMBER(tag, s, member) FIELD_INT(tag, s, member, 0, INT64_MAX, FIELD_REQUIRED)
 
@@ -43,8 +43,8 @@ FIELDS_FOR_PEERS(leaders, leaders_body_fields);
 /* ---- on the leader ---- */
 
 struct announcer {
-    uint64_t links; /* a digest of the nodes in reach at the last tick */
-    int64_t repeated_ms;
+    uint64_t links; /* a digest of the nodes in reach at the last look */
+    int64_t looked_ms, repeated_ms;
 };
 
 static void broadcast(struct partition *partition, struct leaders_body *message)
@@ -92,12 +92,46 @@ static void step_down(struct partition *partition)
     holding->announced.was_sent = false;
 }
 
+static uint64_t links_digest(struct node_worker *worker)
+{
+    uint64_t up[LIMIT_PEERS], digest = 0;
+    for (size_t len = peers_list_up(worker, up), i = 0; i < len; i++) {
+        digest += up[i]; /* replica numbers are random */
+    }
+    return digest;
+}
+
+static void repeat(struct node_worker *worker)
+{
+    struct announcer *announcer = module_worker_state(worker, &announcements_module);
+    if (worker->worker.now_ms - announcer->looked_ms < LOOK_MS) {
+        return;
+    }
+    announcer->looked_ms = worker->worker.now_ms;
+    uint64_t links = links_digest(worker);
+    if (links == announcer->links && worker->worker.now_ms - announcer->repeated_ms < REPEAT_MS) {
+        return;
+    }
+    announcer->links = links;
+    announcer->repeated_ms = worker->worker.now_ms;
+    list_each(link, &worker->partitions)
+    {
+        struct partition *partition = container_of(link, struct partition, link);
+        if (partition->holding->announced.was_sent && is_leading(partition)) {
+            announce(partition);
+        }
+    }
+}
+
 void announcements_turn_end(struct partition *partition)
 {
     struct holding *holding = partition->holding;
     if (!is_leading(partition)) {
         step_down(partition);
         return;
+    }
+    if (holding->announced.was_sent) {
+        repeat(partition->home);
     }
     uint64_t term = raft_group_term(partition->group), settled_index = raft_group_settled_index(partition->group);
     unsigned cluster_size = holding_cluster_size(partition->node);
@@ -113,33 +147,6 @@ void announcements_turn_end(struct partition *partition)
     holding->announced.settled_index = settled_index;
     holding->announced.cluster_size = cluster_size;
     holding->announced.was_sent = has_outsiders;
-}
-
-static uint64_t links_digest(struct node_worker *worker)
-{
-    uint64_t up[LIMIT_PEERS], digest = 0;
-    for (size_t len = peers_list_up(worker, up), i = 0; i < len; i++) {
-        digest += up[i]; /* replica numbers are random */
-    }
-    return digest;
-}
-
-static void repeat(struct node_worker *worker)
-{
-    struct announcer *announcer = module_worker_state(worker, &announcements_module);
-    uint64_t links = links_digest(worker);
-    if (links == announcer->links && worker->worker.now_ms - announcer->repeated_ms < REPEAT_MS) {
-        return;
-    }
-    announcer->links = links;
-    announcer->repeated_ms = worker->worker.now_ms;
-    list_each(link, &worker->partitions)
-    {
-        struct partition *partition = container_of(link, struct partition, link);
-        if (partition->holding->announced.was_sent && is_leading(partition)) {
-            announce(partition);
-        }
-    }
 }
 
 /* ---- on the other nodes ---- */
@@ -217,5 +224,4 @@ static void on_leaders(struct node_worker *worker, const struct link_hello *from
 
 static const struct module_message messages[] = {{PEER_LEADERS, on_leaders}, {0}};
 
-struct module announcements_module = {
-    .worker_size = sizeof(struct announcer), .worker_tick = repeat, .needs_storage = true, .messages = messages};
+struct module announcements_module = {.worker_size = sizeof(struct announcer), .messages = messages};

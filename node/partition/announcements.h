@@ -1,6 +1,6 @@
 /* PEER_LEADERS: the leader of a data partition tells all nodes its term and the group's members, so that nodes outside
  * the group know where to send commands and reads (holding.h). It does so at once when it is elected, when the members
- * change and when it steps down, within 100 ms when a link comes up, and twice a second otherwise. Nothing is sent
+ * change, when a link comes up and when it steps down, and twice a second otherwise. Nothing is sent
  * while every node is a member. */
 #ifndef BELFRY_PARTITION_ANNOUNCEMENTS_H
 #define BELFRY_PARTITION_ANNOUNCEMENTS_H

@@ -236,9 +236,9 @@ static bool is_due(const struct partition *partition)
     const struct holding *holding = partition->holding;
     const struct raft_group *group = partition->group;
     return holding->is_unwanted && !holding->is_dropped && raft_group_last_index(group) > 0 &&
-           holding_is_evicted(partition) && raft_group_leader(group) == 0 && raft_group_is_at_rest(group) &&
-           partition->loads == 0 && list_empty(&partition->senders) &&
-           clock_boot_ms(partition->node->clock) - holding->remote_ms >= GRACE_MS;
+           holding_is_evicted(partition) && raft_group_committed(group).index <= holding->eviction.index &&
+           raft_group_leader(group) == 0 && raft_group_is_at_rest(group) && partition->loads == 0 &&
+           list_empty(&partition->senders) && clock_boot_ms(partition->node->clock) - holding->remote_ms >= GRACE_MS;
 }
 
 static void tend(struct partition *partition)
