@@ -273,6 +273,18 @@ static void count_round_trip(const struct call *call, uint64_t by)
     }
 }
 
+/* A logout takes effect at the entry node before its response. Nodes that read remotely are mostly learners of the
+ * system partition, and would hear of the commit only with the next heartbeat. */
+static bool waits_for_system(struct call *call, unsigned partition)
+{
+    if (partition != 0 || call->procedure.err != OK || !partitions_any_remote(call->worker->node)) {
+        return false;
+    }
+    call->read.first = call->read.last = 0;
+    call->read.index = call->procedure.answer.index;
+    return !begin_read(call);
+}
+
 static void command_done(struct submission *submission)
 {
     struct call *call = submission->data;
@@ -298,8 +310,11 @@ static void command_done(struct submission *submission)
         call->reply.code = arena_text(call->arena, call->procedure.answer.code);
         call->reply.detail = arena_text(call->arena, call->procedure.answer.detail);
     }
+    unsigned partition = submission->partition->number;
     submission_free(submission);
-    run_procedure(call);
+    if (!waits_for_system(call, partition)) {
+        run_procedure(call);
+    }
 }
 
 /* Whether all members know the operation. If not, it is refused before anything is written. */
