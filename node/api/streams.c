@@ -709,6 +709,7 @@ static void on_check(struct timer *timer)
     struct streams *streams = container_of(timer, struct streams, check);
     struct node_worker *worker = streams->worker;
     streams->looks = streams->len / (LIMIT_STREAM_BEAT_MS / CHECK_MS) + 32;
+    stream_views_renew(&streams->views); /* frees them, even if no stream reads again */
     each(streams, check_stream, stamp_now(worker->node).now_ms);
     if (streams->len > 0) {
         worker_timer(&worker->worker, timer, CHECK_MS);

@@ -11,6 +11,7 @@ enum {
     OWNER_BYTES = sizeof(struct id), /* most keys begin with the id of what they belong to */
     AHEAD_ROWS = 64,
     AHEAD_BYTES = 32 << 10,
+    AHEAD_BYTES_MAX = 512 << 10,
     AHEAD_LEVELS = 5 /* each reads four times as much as the one before */
 };
 
@@ -142,7 +143,8 @@ static void answer_seek(struct recorder *recorder, const struct question *questi
 {
     bool back = question->type == QUESTION_SEEK_LT;
     unsigned level = question->ahead < AHEAD_LEVELS ? question->ahead : AHEAD_LEVELS;
-    size_t scale = level == 0 ? 0 : (size_t)1 << 2 * (level - 1), until = recorder->out->len + scale * AHEAD_BYTES;
+    size_t scale = level == 0 ? 0 : (size_t)1 << 2 * (level - 1);
+    size_t until = recorder->out->len + (scale * AHEAD_BYTES < AHEAD_BYTES_MAX ? scale * AHEAD_BYTES : AHEAD_BYTES_MAX);
     struct bytes owner =
         bytes_of(question->data.ptr, level == 1 && question->data.len >= OWNER_BYTES ? OWNER_BYTES : 0);
     struct bytes from = question->data, key = BYTES_NONE, value = BYTES_NONE;

@@ -93,7 +93,7 @@ class Communities(SpacesTest):
 
     def rows(self):
         """How many records of each sort there are."""
-        lines = self.ada.get("/metrics").text.splitlines()
+        lines = self.node.holder.client().get("/metrics").text.splitlines()
         return [line for line in lines if line.startswith("belfry_records{") and any(word in line for word in ("space", "channels"))]
 
     def test_refusals(self):
