@@ -320,7 +320,7 @@ class FirstAdministrator(NodeTest):
 
     def sign(self, token, later_ms):
         """The token as it would be if it had been made so much later."""
-        with open(os.path.join(self.node.data, "secret")) as f:
+        with open(os.path.join(self.node.holder.data, "secret")) as f:
             secret = bytes.fromhex(f.read().strip())
         until = int.from_bytes(base64.urlsafe_b64decode(token + "=")[:8], "big") + later_ms
         key = hashlib.blake2b(b"belfry.seal.derives", key=secret, digest_size=32).digest()
@@ -328,7 +328,7 @@ class FirstAdministrator(NodeTest):
         return base64.urlsafe_b64encode(until.to_bytes(8, "big") + signed).decode().rstrip("=")
 
     def test_a_link_is_good_once(self):
-        wait_until("the log has a link", lambda: self.SAYS in self.node.log_text())
+        wait_until("the log has a link", lambda: re.search(re.escape(self.SAYS) + ".*:%d/" % self.node.port, self.node.log_text()))
         page, token = re.search(r"http://127.0.0.1:%d(/administrator)#([\w-]+)" % self.node.port, self.node.log_text()).groups()
         self.assertIn("default-src 'none'", raw(self.node.port, b"GET %s HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n" % page.encode())[0].decode())
         for wrong in ("x", token[:-1], token + "A", "B" + token[1:], token[:12] + ("A" if token[12] != "A" else "B") + token[13:]):

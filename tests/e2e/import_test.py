@@ -298,7 +298,7 @@ class Products(ImportTest):
             return [m["text"] for m in own.get("/v1/channels/%s/search?q=%s" % (channels["general"]["id"], word)).json["items"]]
 
         def blocks():
-            return re.search(r'"search_blocks"[^ ]* [1-9]', self.node.client().get("/metrics").text)
+            return re.search(r'"search_blocks"[^ ]* [1-9]', self.node.holder.client().get("/metrics").text)
         db["messages"] += [message(n, "filler %d" % n) for n in range(100, 700, 2)]
         self.assertEqual(self.bring("beep", pg_dump(**db))["message"], {"same": 5, "new": 300})
         wait_until("a block is sealed", blocks)

@@ -234,7 +234,8 @@ def of_binary(binary):
 def ask(binary):
     import http.client
 
-    from belfry import Node, SLOW
+    from belfry import SLOW
+    from harness.node import Node  # never a gateway
     node = Node()
     try:
         node.binary = binary

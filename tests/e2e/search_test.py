@@ -119,7 +119,7 @@ class Blocks(SearchTest):
     FILLER = " x" * 7000  # two such texts fill a block
 
     def count(self, kind):
-        return int(re.search(r'^belfry_records\{kind="%s"\} (\d+)$' % kind, self.node.client().get("/metrics").text, re.M).group(1))
+        return int(re.search(r'^belfry_records\{kind="%s"\} (\d+)$' % kind, self.node.holder.client().get("/metrics").text, re.M).group(1))
 
     def test_what_is_sealed_is_found_like_new_messages(self):
         def found(q):

@@ -13,6 +13,7 @@ from harness import settings
 from harness.cluster import Cluster
 from harness.node import Node
 from harness.ports import free_ports
+from harness.waiting import wait
 
 _GATEWAY_ONLY_FLAGS = {"--listen", "--admin-listen", "--join", "--log-file", "--web-root", "--call-address"}
 _ACTED_BEFORE_READ = "a step acted before it read"
@@ -55,6 +56,13 @@ class GatewayNode(Node):
         secret = [] if "--secret-file" in all_flags else ["--secret-file", f"{self.storage.data}/secret"]
         return super().launch(*flags, *secret, "--gateway", "--join", f"{self.storage.peer_listen},{self.peer_listen}")
 
+    def wait_until_ready(self, offset: int, timeout: float) -> Node:
+        """A node that joins a cluster logs "ready" before it is a member."""
+        super().wait_until_ready(offset, timeout)
+        wait("the gateway is ready and holds no data partition",
+             lambda: self._get("/readyz")[0] == 200 and self.held_partitions() == 0, timeout, 0.02, self.log_tail)
+        return self
+
     def kill(self) -> None:
         super().kill()
         if self.owns_storage and self.storage.is_running():
@@ -81,17 +89,22 @@ class GatewayNode(Node):
         return super().runners() + self.storage.runners()
 
     def held_partitions(self) -> int:
-        """The number of data partitions, from /metrics on the operator's socket: no listener setting affects that."""
-        with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
-            connection.sock = socket.socket(socket.AF_UNIX)
-            connection.sock.settimeout(30 * settings.SLOW)
-            connection.sock.connect(f"{self.data}/belfry.sock")
-            connection.request("GET", "/metrics")
-            metrics = connection.getresponse().read().decode()
+        """The number of data partitions that it holds."""
+        _, metrics = self._get("/metrics")
         held = re.search(r"^belfry_partitions_held (\d+)$", metrics, re.M)
         if held is None:
             raise AssertionError("/metrics does not say how many partitions the gateway holds")
         return int(held[1])
+
+    def _get(self, path: str) -> tuple[int, str]:
+        """Uses the operator's socket, which no listener setting affects."""
+        with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
+            connection.sock = socket.socket(socket.AF_UNIX)
+            connection.sock.settimeout(30 * settings.SLOW)
+            connection.sock.connect(f"{self.data}/belfry.sock")
+            connection.request("GET", path)
+            response = connection.getresponse()
+            return response.status, response.read().decode()
 
     def _stop_own_storage(self) -> None:
         if self.owns_storage and self.storage.is_running():
