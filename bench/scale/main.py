@@ -34,6 +34,7 @@ ALL_WORKS = (*WORKS, "bytes")
 # A node that has used its quota is stalled, which must not start elections.
 QUOTA_FLAGS = ["--election-timeout-ms", "2000", "--heartbeat-ms", "200"]
 WARM_UP_S = 1
+UNCOUNTED_MAX = 0.05
 CHECKPOINT_S = 2.5  # by then every replica has committed its state and written it back
 
 
@@ -92,6 +93,10 @@ def run_load(options: argparse.Namespace, nodes: Nodes, works: Works, work: str)
     result = load.run(nodes, works.requests[work], options.connections, options.seconds)
     progress(f"  {work}: {short(result.rate)}/s; µs per request, by node: " +
              " ".join(short(1e6 * used / result.succeeded) for used in sorted(result.cpu_seconds, reverse=True)))
+    if options.connections * len(nodes.ports) > UNCOUNTED_MAX * result.succeeded:
+        progress("  warning: the requests in flight at the end inflate this figure; raise --seconds")
+    if result.failed:
+        progress("\n".join([f"  {result.failed} requests failed", *nodes.failed_requests()]))
     if result.elections:
         nodes.settle()
     return result

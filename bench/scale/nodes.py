@@ -103,6 +103,11 @@ class Nodes:
     def cpu_seconds(self) -> list[float]:
         return [cpu_seconds(pid) for pid in self.pids()]
 
+    def failed_requests(self) -> list[str]:
+        """The log line of each node's last request that got an error."""
+        found = (re.findall(r'^.*"status":[45]\d\d.*$', node.log_text(), re.M) for node in self.cluster.nodes)
+        return [lines[-1] for lines in found if lines]
+
     def stored_bytes(self) -> dict[str, int]:
         """Of the node that has most, for each way to count."""
         counts = collections.defaultdict(list)

@@ -3,7 +3,9 @@
 
 #include <stdlib.h>
 
+#include "actors/system/layout.h"
 #include "node/admin/transfers.h"
+#include "node/core/upgrade.h"
 #include "node/membership/moves.h"
 #include "node/membership/statuses.h"
 
@@ -27,10 +29,11 @@ static unsigned percent_of(uint64_t part, uint64_t whole)
 /* How far a learner is. */
 static struct census_move follow_learner(struct node *node, unsigned partition, uint64_t replica)
 {
-    struct census_move move = {.partition = partition, .to = replica, .state = MOVE_COPYING};
+    struct census_move move = {.partition = partition, .to = replica, .state = MOVE_WAITING};
     struct install_progress sent;
     struct replica_status status;
     if (transfers_find(node, partition, replica, &sent)) {
+        move.state = MOVE_COPYING;
         move.percent = percent_of(sent.rows, sent.rows_total);
         move.bytes = sent.bytes;
     } else if (statuses_find_replica(node, replica, partition, &status) && status.applied > 0) {
@@ -117,7 +120,9 @@ struct census *census_take(struct node *node)
     census->partitions = mem_zalloc(node->partitions_len * sizeof *census->partitions);
     /* A node may count as coming and as going, if the layout changes meanwhile. */
     census->moves = mem_zalloc((2 * (size_t)node->partitions_len * census->members.len + 1) * sizeof *census->moves);
-    census->is_settled = !moves_await_sets(node);
+    bool awaits_layout = census->layout.epoch == 0 && census->members.len >= LAYOUT_NODES_MIN &&
+                         upgrade_check(node, SYSTEM_LAYOUT_SINCE) == OK;
+    census->is_settled = !awaits_layout && !moves_await_sets(node);
     for (unsigned i = 0; i < census->members.len; i++) {
         uint64_t replica = census->members.list[i].replica;
         (void)layout_describe(node, replica, &census->nodes[i].described);

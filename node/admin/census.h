@@ -13,7 +13,6 @@ struct census_partition {
     bool has_leader;
 };
 
-/* Copying and catching up are the same to the group: the node is a learner. */
 enum move_state { MOVE_WAITING, MOVE_COPYING, MOVE_CATCHING_UP, MOVE_RELEASING, MOVE_STATES };
 extern const char *const move_states[MOVE_STATES + 1];
 

@@ -65,8 +65,9 @@ static bool is_under_replicated(const json_t *partition)
 void operator_layout_print_summary(const json_t *cluster)
 {
     long long sets = number(cluster, "sets");
-    (void)printf("The cluster %s the loss of any one zone right now.\n",
-                 json_is_true(json_object_get(cluster, "zone_loss_tolerated")) ? "survives" : "does not survive");
+    (void)puts(json_is_true(json_object_get(cluster, "zone_loss_tolerated"))
+                   ? "The cluster survives the loss of any one zone right now."
+                   : "The loss of one zone could stop a partition right now.");
     if (sets > 0) {
         const char *copies = member_string_or_empty(cluster, "copies");
         (void)printf("Each partition has %s copies, on %lld set%s of nodes; a set survives %s.\n", copies, sets,
@@ -97,7 +98,7 @@ static void print_move(const json_t *cluster, const json_t *move)
     const char *from = address_of(cluster, move, "from"), *to = address_of(cluster, move, "to");
     (void)printf("  partition %lld ", number(move, "partition"));
     if (member_is(move, "state", "releasing")) {
-        (void)printf("leaves %s: its other copies are complete\n", from);
+        (void)printf("leaves %s: another node has taken its place\n", from);
         return;
     }
     (void)printf("to %s", to);
