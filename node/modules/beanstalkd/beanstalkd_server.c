@@ -264,8 +264,8 @@ static void start_call(struct tube_conn *conn, const struct op *op)
     if (!conn->returning) {
         command = conn->command;
     }
-    /* The connection's bytes may be freed while the call goes on. The body belongs to a put, which copies what it needs
-     * at once. */
+    /* The connection's bytes may be freed while the call goes on, and even its first step may run again later. */
+    command.body = arena_copy(&conn->arena, command.body);
     command.tube = arena_copy(&conn->arena, command.tube);
     conn->in = (struct tube_in){
         .self = &conn->in, .command = command, .session = &conn->session, .host = &conn->of->tubes->host};
