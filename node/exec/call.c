@@ -168,12 +168,11 @@ static void long_query_done(void *data, enum err err, struct reply reply)
 /* Gives the query to a reader thread. Returns false if too many wait for one. */
 static bool start_long_query(struct call *call, const struct op *op, const void *in, struct views *views)
 {
-    const struct caller *caller = call->op->steps != NULL ? &call->procedure.caller : &call->caller;
     struct node_worker *worker = call->worker;
     struct stamp now = stamp_now(worker->node);
     struct long_ask ask = {.worker = &worker->worker,
                            .op = op,
-                           .caller = *caller,
+                           .caller = call->long_caller,
                            .now_ms = now.now_ms,
                            .wall_ms = now.wall_ms,
                            .partitions = worker->node->data_partitions,
@@ -201,12 +200,14 @@ static void service_query(struct procedure *procedure, const struct op *op, cons
 {
     struct call *call = call_of(procedure);
     CHECK(call->long_query == NULL && op->type == OP_QUERY && (op->flags & OP_LONG) != 0);
+    call->long_caller = procedure->caller;
     call->refused = start_long_query(call, op, in, call_long_views(call, op)) ? OK : ERR_OVERLOADED;
 }
 
 static void run_query(struct call *call)
 {
     if ((call->op->flags & OP_LONG) != 0) {
+        call->long_caller = call->caller;
         run_long_query(call, call->op, call->in, call_long_views(call, call->op));
         return;
     }

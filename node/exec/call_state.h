@@ -78,6 +78,7 @@ struct call {
     bool awaits;                   /* the next step waits for call_resume */
     int64_t await_ms;              /* at most so long; 0: the job ends in time by itself */
     struct long_query *long_query; /* the query, while it is with a reader thread */
+    struct caller long_caller;     /* who asks it, also when it is repeated with remote rows */
     struct call *inner;            /* an operation that the step asked for; of arena memory */
     struct procedure *outer;       /* of an inner one: who asked */
     bool hashed;                   /* `by` is the node that computed the hash */
