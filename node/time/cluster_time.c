@@ -149,6 +149,10 @@ static void keep_up(struct cluster_time *time, const struct peer *const *others,
         high[i + 1] = others[i]->high;
         latest = others[i]->low > latest ? others[i]->low : latest;
     }
+    if (len == 1 && !is_voter(time, time->replica)) { /* as the lower of two, it would never catch up */
+        low[0] = low[1];
+        high[0] = high[1];
+    }
     int64_t least = middle(low, len + 1), most = middle(high, len + 1);
     if (latest - time->base > LATE_MS) {
         time->base = latest;

@@ -447,10 +447,25 @@ static void test_faults_are_long(void **state)
     run_many(__func__, 1, true, 18);
 }
 
+static void test_a_learner_of_one_voter_catches_up(void **state)
+{
+    const uint64_t voter = 1;
+    struct cluster_time *time = cluster_time_new(2, 0, 0, 0, 1000);
+    (void)state;
+    cluster_time_set_voters(time, &voter, 1, 1000);
+    cluster_time_hear(time, voter, &(struct clock_word){.now_ms = began_ms, .answer_ms = 1000, .agreed = true}, 1200);
+    assert_int_equal(cluster_time_now(time, 1200), began_ms); /* that message took 200 ms */
+    cluster_time_hear(time, voter, &(struct clock_word){.now_ms = began_ms + 300, .answer_ms = 1300, .agreed = true},
+                      1300);
+    assert_int_equal(cluster_time_now(time, 1300), began_ms + 300);
+    cluster_time_free(time);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_minority_is_struck),
                                        cmocka_unit_test(test_anybody_is_struck),
-                                       cmocka_unit_test(test_faults_are_long)};
+                                       cmocka_unit_test(test_faults_are_long),
+                                       cmocka_unit_test(test_a_learner_of_one_voter_catches_up)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
