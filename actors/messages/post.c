@@ -6,6 +6,7 @@
 #include "actors/hint.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
+#include "actors/services/known_channels.h"
 #include "actors/services/typing.h"
 #include "actors/shared/coalesced.h"
 #include "node/base/endian.h"
@@ -380,13 +381,14 @@ static enum err fetch_channel(struct procedure *p, struct rows *rows)
     struct send_state *st = p->state;
     struct id channel = channel_of(p);
     struct bytes value;
-    st->no_direct = id_eq(channel, p->caller.account);
+    st->no_direct = id_eq(channel, p->caller.account) || procedure_knows_channel(p, channel);
     if (st->no_direct) {
         return OK;
     }
     HINT(rows, PROBE_CONVERSATION, .id = channel);
     st->no_direct = rows_get(rows, TABLE_CHANNEL, id_bytes(&channel), &value) == OK;
     if (st->no_direct) {
+        procedure_note_channel(p, channel);
         return OK;
     }
     TRY(rows_get(rows, TABLE_SPACE_STATE, id_bytes(&channel), &value));

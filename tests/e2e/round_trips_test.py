@@ -118,6 +118,15 @@ def test_message_in_a_channel(site):
     site.within(2, bob, "POST", f"/v1/channels/{channel}/messages", {"text": "hello"})
 
 
+def test_message_in_a_known_channel_fetches_only_its_author(site):
+    ada, bob = site.user(), site.user()
+    _, channel = site.community(ada, bob)
+    client = site.gateway.client(ada.token)
+    say(client, channel)
+    call(client, "PATCH", f"/v1/channels/{channel}", {"name": "tulips"})  # ends the cached views of its partition
+    assert site.increase("belfry_remote_rows_total", lambda: say(site.gateway.client(bob.token), channel))[0] == 1
+
+
 def test_message_with_mentions_and_a_reply(site):
     ada, *others = [site.user() for _ in range(6)]
     _, channel = site.community(ada, *others)
