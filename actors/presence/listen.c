@@ -54,8 +54,10 @@ bool presence_watches(const void *raw, size_t n, struct id *out)
 
 struct told_channel {
     struct id id;
-    uint64_t typists; /* a hash of them; 0: nobody */
-    bool unsure;      /* this node has yet to learn of the channel or of a typist: it looks again */
+    uint64_t typists;     /* a hash of them; 0: nobody */
+    uint64_t rights_rose; /* with `may_view`: the channel's number when the permission was looked up */
+    bool may_view;
+    bool unsure; /* this node has yet to learn of the channel or of a typist: it looks again */
 };
 struct told_user {
     struct id id;
@@ -200,14 +202,31 @@ static enum err add_typist(struct query_context *ctx, struct id typist, struct t
     return err;
 }
 
+/* ERR_NOT_FOUND: the caller may not view the channel. Of remote rows, listeners share those of the channel's number,
+ * and fetch their own only when it has risen. */
+static enum err check_view(struct query_context *ctx, struct told_channel *channel)
+{
+    struct rows *rows = ctx->rows(ctx, id_partition(channel->id));
+    struct channel_access access;
+    if (channel->may_view && rows_are_remote(rows)) {
+        uint64_t number;
+        TRY(channel_rights_number(rows, channel->id, &number));
+        if (number == channel->rights_rose) {
+            return OK;
+        }
+    }
+    enum err err = channel_access(rows, channel->id, &ctx->caller, &access);
+    channel->may_view = err == OK;
+    channel->rights_rose = access.rights_rose;
+    return err;
+}
+
 /* Nobody, if the caller may not view the channel. */
-static enum err find_typists(struct query_context *ctx, struct id channel, struct typists *out)
+static enum err find_typists(struct query_context *ctx, struct told_channel *channel, struct typists *out)
 {
     struct id all[LIMIT_TYPISTS];
-    struct channel_access access;
-    size_t len = ctx->stream->present->typists(ctx->stream->present, channel, all);
-    enum err err =
-        len == 0 ? OK : channel_access(ctx->rows(ctx, id_partition(channel)), channel, &ctx->caller, &access);
+    size_t len = ctx->stream->present->typists(ctx->stream->present, channel->id, all);
+    enum err err = len == 0 ? OK : check_view(ctx, channel);
     out->unsure = err == ERR_NOT_FOUND;
     for (size_t i = 0; err == OK && i < len; i++) {
         err = add_typist(ctx, all[i], out);
@@ -239,7 +258,7 @@ static void write_typists(struct id channel, const struct typists *typists, stru
 static enum err add_channel(struct query_context *ctx, struct told_channel *channel, struct buf *out)
 {
     struct typists typists = {0};
-    TRY(find_typists(ctx, channel->id, &typists));
+    TRY(find_typists(ctx, channel, &typists));
     struct bytes ids = bytes_of(typists.ids, typists.len * sizeof typists.ids[0]);
     uint64_t hash = ids.len == 0 ? 0 : map_hash(ids) | 1;
     channel->unsure = typists.unsure;

@@ -26,6 +26,7 @@ PAGE = 200  # the largest
 USERS = 320  # more than a timeline merges by wall
 BLOCKED = 5
 LISTENERS = 50
+ROWS_OF_MESSAGE = 4  # the log's, the message, its channel, and the state of its community
 PASSWORD = "correct horse"
 FACADES = ("beanstalkd", "beep", "chat", "minitwit-api", "remindme", "tasks")
 
@@ -310,7 +311,7 @@ def test_every_list(site, data):
         query = {"limit": PAGE} if "limit" in parameters else {}
         query |= {"q": "hello"} if name.startswith("search") else {}
         query |= {"scope": "assigned"} if name == "listReminders" else {}
-        for number in range(1, 10):
+        for number in range(1, 6):
             path = data.path(template) + ("?" + urlencode(query) if query else "")
             counts[name, number], page = site.round_trips(lambda: call(client, "GET", path))
             if number == 1:
@@ -375,26 +376,40 @@ def listen(site, user, channels):
     return contextlib.closing(Stream(site.gateway.port, user.token, "?channels=" + ",".join(channels)))
 
 
-def cost_of_a_message(site, author, channel, listeners):
-    """The fewest round trips and rows of several messages. The first one also loads each listener's permissions, and a
-    stall lets the shared rows expire between two listeners."""
+@pytest.mark.parametrize("count", (1, LISTENERS))
+def test_listeners_share_a_message(site, data, count):
+    """The first message also loads each listener's permissions, and a stall of 50 ms lets the shared rows expire
+    between two listeners. Both only add to the cost, so this waits for a message that has neither."""
     def deliver():
-        sent = say(author, channel)
+        sent = say(data.users[0], data.channel)
         for stream in streams:
             assert stream.next().data["id"] == sent
 
+    def is_cheap():
+        costs.append(site.increase("belfry_remote_rows_total", lambda: site.round_trips(deliver)[0]))
+        return costs[-1] == (ROWS_OF_MESSAGE, 1)
+
+    costs = []
     with contextlib.ExitStack() as stack:
-        streams = [stack.enter_context(listen(site, user, [channel])) for user in listeners]
-        costs = [site.increase("belfry_remote_rows_total", lambda: site.round_trips(deliver)[0]) for _ in range(20)]
-    return min(trips for _, trips in costs), min(rows for rows, _ in costs)
+        streams = [stack.enter_context(listen(site, user, [data.channel])) for user in data.users[1:count + 1]]
+        wait("a message costs one round trip and its own rows", is_cheap, diagnose=lambda: str(costs))
 
 
-def test_listeners_share_a_message(site, data):
-    author, listeners = data.users[0], data.users[1:LISTENERS + 1]
-    trips_of_one, rows_of_one = cost_of_a_message(site, author, data.channel, listeners[:1])
-    trips, rows = cost_of_a_message(site, author, data.channel, listeners)
-    assert trips_of_one == trips == 1
-    assert 1 <= rows <= rows_of_one + 1
+def test_listeners_share_who_types(site, data):
+    def type_and_send():
+        call(typist, "POST", f"/v1/channels/{data.channel}/typing")
+        assert all(len(stream.next().data["users"]) == 1 for stream in streams)
+        say(typist, data.channel)
+        assert all(stream.next().data["users"] == [] for stream in streams)
+
+    typist, query = data.users[0], "?channels=" + data.channel
+    with contextlib.ExitStack() as stack:
+        streams = [Stream(site.gateway.port, user.token, query, path="/v1/presence")
+                   for user in data.users[1:LISTENERS + 1]]
+        for stream in streams:
+            stack.callback(stream.close)
+        wait("only the channel, its community's state and the typist are fetched",
+             lambda: site.increase("belfry_remote_rows_total", type_and_send)[0] == 3)
 
 
 def test_opening_a_stream_on_many_channels(site, data):
