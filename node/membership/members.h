@@ -49,7 +49,7 @@ void members_note_partition(struct node *node, unsigned partition, const struct 
 bool members_votes_everywhere(struct node *node, uint64_t replica);
 /* Whether this node is a learner although the cluster is short of voters, or is a voter of only some partitions so far.
  * With sets: whether it has no place in the layout yet, or no vote in a partition of its own that is short of live
- * voters. Any thread. */
+ * voters. A spare waits for the votes of all such holders. Any thread. */
 bool members_awaits_vote(struct node *node);
 /* How many more nodes may fail at the same moment while every partition keeps a majority of its voters, by what this
  * node hears of the others. Any thread. */

@@ -105,21 +105,28 @@ bool members_survive_zone_loss(struct node *node)
 
 /* ---- votes that are due ---- */
 
-/* A partition that only moves has all its voters meanwhile, and one without a leader cannot promote anybody. */
+/* A partition that only moves has all its voters meanwhile, and one without a leader cannot promote anybody. A spare
+ * waits for the other holders: one of them may be taking the place of the node that it replaces. */
 static bool awaits_vote_in_sets(struct node *node)
 {
     struct layout layout;
     struct live_nodes live;
     layout_get(node, &layout);
-    if (layout_find(&layout, node->replica) < 0) {
+    int index = layout_find(&layout, node->replica);
+    if (index < 0) {
         return true;
     }
     list_live(node, &live);
+    bool is_spare = layout.nodes[index].set == 0;
     for (unsigned p = 1; p < node->partitions_len; p++) {
-        if (layout_holds(&layout, p, node->replica) && !votes_in(node, p, node->replica) &&
-            atomic_load(&node->partitions[p].leader_replica) != 0 &&
-            count_votes(node, p, &live, NULL).live < layout.copies) {
-            return true;
+        bool is_short = atomic_load(&node->partitions[p].leader_replica) != 0 &&
+                        count_votes(node, p, &live, NULL).live < layout.copies;
+        for (unsigned n = 0; n < live.len && is_short; n++) {
+            uint64_t replica = live.list[n].replica;
+            if ((is_spare || replica == node->replica) && layout_holds(&layout, p, replica) &&
+                !votes_in(node, p, replica)) {
+                return true;
+            }
         }
     }
     return false;
