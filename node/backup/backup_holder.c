@@ -8,6 +8,7 @@
 #include "node/backup/backup_files.h"
 #include "node/backup/backup_messages.h"
 #include "node/core/damage.h"
+#include "node/data/reclaim.h"
 #include "node/exec/read.h"
 #include "node/loop/job_pool.h"
 #include "node/membership/layout_state.h"
@@ -375,6 +376,7 @@ void backup_holder_serve(struct node_worker *worker, uint64_t origin, struct byt
     task->origin = origin;
     task->reply = reply;
     buf_add_bytes(&task->body, body);
+    reclaim_postpone(worker->node, 2 * (int64_t)BACKUP_RENEW_MS); /* a restart would end the backup */
     if (atomic_load(&worker->node->stopping) ||
         body_unpack(backup_ask_fields, buf_bytes(&task->body), &task->ask) != OK) {
         task_free(task);

@@ -8,6 +8,7 @@
 
 enum {
     BACKUP_LEASE_MS = 30000,   /* a snapshot that no request has named for this long is closed */
+    BACKUP_RENEW_MS = 3000,    /* between the renewals of a running backup */
     BACKUP_WAIT_MS_MAX = 60000 /* for the answers to one request */
 };
 

@@ -6,6 +6,7 @@
 #include "node/backup/backup_holder.h"
 #include "node/backup/backup_messages.h"
 #include "node/core/identity.h"
+#include "node/data/reclaim.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
 #include "node/peers/tickets.h"
@@ -125,6 +126,7 @@ enum err backup_relay_start(struct node_worker *worker, struct bytes body,
         free(relay);
         return ERR_OVERLOADED;
     }
+    reclaim_postpone(worker->node, 2 * (int64_t)BACKUP_RENEW_MS); /* a restart would end the backup */
     ask.ticket = (int64_t)relay->ticket;
     body_pack(&packed, backup_ask_fields, &ask);
     worker_timer(&worker->worker, &relay->timer, ask.wait_ms);

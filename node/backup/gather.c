@@ -13,7 +13,7 @@
 #include "node/base/clock.h"
 #include "node/partition/install_wire.h"
 
-enum { RENEW_MS = BACKUP_LEASE_MS / 10, REST_US = 200000 };
+enum { REST_US = 200000 };
 
 bool gather_is_needed(const struct gather_options *options)
 {
@@ -43,7 +43,7 @@ static void *renew_leases(void *arg)
 {
     struct gather *gather = arg;
     struct pollfd stop = {.fd = gather->stop_fd, .events = POLLIN};
-    while (poll(&stop, 1, RENEW_MS) <= 0) {
+    while (poll(&stop, 1, BACKUP_RENEW_MS) <= 0) {
         (void)backup_client_ask(&gather->renewer, gather_ask(gather, BACKUP_RENEW, 0));
     }
     return NULL;

@@ -4,6 +4,8 @@
  *
  * Why not punch holes into the free pages: LMDB reuses the oldest free pages first, so ordinary writes would soon fill
  * every hole again. */
+#include "node/data/reclaim.h"
+
 #include <signal.h>
 #include <unistd.h>
 
@@ -37,6 +39,7 @@ struct reclaim {
     int64_t calm_ms; /* since when the cluster is whole; 0: it is not */
     uint64_t runs;   /* runs_digest at the last look */
     int64_t not_before_ms;
+    atomic_int_fast64_t postponed_ms; /* until then, by the boot clock */
 };
 
 extern struct module reclaim_module;
@@ -146,7 +149,8 @@ static void tick(struct node_worker *worker)
     if (!reclaim->is_due && drop_freed_bytes(node) >= WORTH_BYTES) {
         reclaim->is_due = compact_mark_due(node) == OK;
     }
-    if (!reclaim->is_due || now_ms < reclaim->not_before_ms) {
+    if (!reclaim->is_due || now_ms < reclaim->not_before_ms ||
+        clock_boot_ms(node->clock) < atomic_load(&reclaim->postponed_ms)) {
         return;
     }
     struct layout layout;
@@ -162,6 +166,12 @@ static void tick(struct node_worker *worker)
         reclaim->not_before_ms = now_ms + RETRY_MS;
         restart_and_compact(worker);
     }
+}
+
+void reclaim_postpone(struct node *node, int64_t ms)
+{
+    struct reclaim *reclaim = module_state(node, &reclaim_module);
+    atomic_store(&reclaim->postponed_ms, clock_boot_ms(node->clock) + ms);
 }
 
 static void run(struct node *node)

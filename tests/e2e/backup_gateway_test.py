@@ -49,10 +49,10 @@ def assert_has_everything(file, pair):
 
 
 @contextlib.contextmanager
-def held_backup(pair, file, after):
+def held_backup(flags, file, after):
     """A backup into a pipe that is not read beyond `after` bytes until the block ends. Yields its later result."""
     result = SimpleNamespace()
-    command = [BINARY, "backup", "-", *map(str, pair.flags)]
+    command = [BINARY, "backup", "-", *map(str, flags)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0) as process:
         start = b""
         while len(start) < after:
@@ -84,7 +84,8 @@ def test_a_gateway_backs_up_to_s3(pair, tmp_path, monkeypatch):
     for name, value in {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "no_proxy": "127.0.0.1"}.items():
         monkeypatch.setenv(name, value)
     with contextlib.closing(FakeS3()) as server:
-        succeeds("backup", "s3://bucket/backups", *pair.flags, "--s3-endpoint", f"http://127.0.0.1:{server.server_port}")
+        endpoint = f"http://127.0.0.1:{server.server_port}"
+        succeeds("backup", "s3://bucket/backups", *pair.flags, "--s3-endpoint", endpoint)
         (content,) = server.objects.values()
     (tmp_path / "backup").write_bytes(content)
     assert_has_everything(tmp_path / "backup", pair)
@@ -99,7 +100,7 @@ def test_raw_rows_are_not_served_over_the_network(pair):
 def test_a_file_that_is_deleted_meanwhile_is_not_missed(pair, tmp_path):
     ada = pair.holder.client(pair.token)
     file = ada.post("/v1/files?name=b.bin", b"soon gone", raw=True).json["id"]
-    with held_backup(pair, tmp_path / "backup", 1) as result:
+    with held_backup(pair.flags, tmp_path / "backup", 1) as result:
         assert ada.delete("/v1/files/" + file).status == 204
         wait("the bytes are erased", lambda: not Path(pair.holder.data, "files", file).exists())
     assert result.status == 0 and "belfry:" not in result.errors, result.errors
@@ -118,16 +119,17 @@ def test_a_file_that_no_node_has_is_reported(pair, tmp_path):
 
 
 def test_a_source_that_restarts_fails_the_backup(pair, tmp_path):
-    with held_backup(pair, tmp_path / "backup", 1) as result:
+    with held_backup(pair.flags, tmp_path / "backup", 1) as result:
         pair.holder.stop()
         pair.cluster.start()
     assert result.status == 1
-    assert re.search(rf"partition \d cannot be read, because node {pair.holder.peer_listen} has restarted", result.errors)
+    cause = f"because node {pair.holder.peer_listen} has restarted"
+    assert re.search(rf"partition \d cannot be read, {cause}", result.errors), result.errors
     assert belfry("verify", tmp_path / "backup", "--key-file", pair.key).stdout.startswith("damaged\n")
 
 
 def test_files_and_partitions_out_of_reach_are_named(pair, tmp_path):
-    with held_backup(pair, tmp_path / "held", MIB) as result:  # behind the rows, in the file's first part
+    with held_backup(pair.flags, tmp_path / "held", MIB) as result:  # behind the rows, in the file's first part
         pair.holder.stop()
     errors = fails("backup", tmp_path / "backup", *pair.flags)
     pair.cluster.start()

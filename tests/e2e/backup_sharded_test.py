@@ -7,7 +7,8 @@ import threading
 from types import SimpleNamespace
 
 import pytest
-from backup_cut_test import DOUBT, administrator, follows, usernames
+from backup_cut_test import DOUBT, administrator, follows, restored, usernames
+from backup_gateway_test import held_backup
 from backup_safety_test import belfry, fails, succeeds
 from harness import Cluster, Node, wait
 
@@ -15,6 +16,10 @@ pytestmark = pytest.mark.release
 
 PARTITIONS = 4
 SMALL = ("--partitions", str(PARTITIONS), "--workers", "1", "--limits", "off")
+
+
+def partition_of(id):
+    return int(id[15:18], 16)
 
 
 def holders(cluster, i):
@@ -45,7 +50,8 @@ def answered(request):
 class Load:
     """Sign-ups, follows and uploads. A request that is refused as unavailable may or may not have taken effect."""
 
-    def __init__(self):
+    def __init__(self, prefix="w"):
+        self.prefix = prefix
         self.tried, self.names, self.follows, self.files = [], [], set(), {}
         self.stop = threading.Event()
 
@@ -76,7 +82,8 @@ class Load:
 
     @contextlib.contextmanager
     def running(self, nodes):
-        writers = [threading.Thread(target=self.write, args=(node, f"w{i}x")) for i, node in enumerate(nodes)]
+        writers = [threading.Thread(target=self.write, args=(node, f"{self.prefix}{i}x"))
+                   for i, node in enumerate(nodes)]
         for writer in writers:
             writer.start()
         try:
@@ -106,7 +113,7 @@ def assert_is_cut(node, token, before, tried):
     client = node.client(token)
 
     def disagreements():
-        accounts = usernames(client, "/v1/users") - {"boss"}
+        accounts = usernames(client, "/v1/users") & set(tried)
         named = {name for name in tried if client.get(f"/v1/users/{name}/follow").status == 200}
         following, followers = follows(client, accounts)
         return (accounts ^ named) | (before.names - accounts) | (following ^ followers) | (before.follows - following)
@@ -124,7 +131,7 @@ def assert_has_files(node, files):
 def test_a_backup_under_load_is_restored_onto_three_nodes(six, tmp_path):
     load, file = Load(), tmp_path / "backup"
     with load.running([six.cluster.nodes[min(members)] for members in set(six.holders.values())]):
-        wait("all partitions have files", lambda: len({int(id[15:18], 16) for id in list(load.files)}) == PARTITIONS, 60)
+        wait("all partitions have files", lambda: len(set(map(partition_of, list(load.files)))) == PARTITIONS, 60)
         before = load.acknowledged()
         done = belfry(*backup_words(six, 5, file))
     assert (done.returncode, done.stderr) == (0, "")
@@ -144,10 +151,25 @@ def test_a_backup_under_load_is_restored_onto_three_nodes(six, tmp_path):
         assert answered(lambda: new.nodes[2].client(six.token).post("/v1/reminders", {"title": "t"})).status == 201
 
 
+@pytest.mark.soak
+def test_backups_at_each_node_under_load_are_cuts(six, tmp_path):
+    load, backups = Load("soak"), []
+    with load.running(six.cluster.nodes):
+        wait("follows are being written", lambda: len(load.follows) > 20)
+        for n in range(6):
+            before = load.acknowledged()
+            done = belfry(*backup_words(six, n, tmp_path / str(n)))
+            assert (done.returncode, done.stderr) == (0, "")
+            backups.append((tmp_path / str(n), before, list(load.tried)))
+    for file, before, tried in backups:
+        with restored(file, six.key) as node:
+            assert_is_cut(node, six.token, before, tried)
+
+
 def test_a_set_without_quorum_is_saved_and_one_that_is_down_is_named(six, tmp_path):
     cluster = six.cluster
     users = [cluster.signup(0, f"late{n}") for n in range(2)]
-    lost = six.holders[int(users[0].user["id"][15:18], 16)]
+    lost = six.holders[partition_of(users[0].user["id"])]
     partitions = ", ".join(str(p) for p, members in six.holders.items() if members == lost)
     at, (survivor, *others) = min(set(range(6)) - lost), sorted(lost)
     assert cluster.at(survivor, users[0]).get("/v1/reminders").status == 200  # so the survivor has applied the sign-up
@@ -167,3 +189,39 @@ def test_a_set_without_quorum_is_saved_and_one_that_is_down_is_named(six, tmp_pa
     cluster.stop(at)
     assert "this data directory does not hold partition" in fails(*backup_words(six, at, tmp_path / "none"))
     assert not (tmp_path / "none").exists()
+
+
+@pytest.mark.soak
+def test_partitions_move_during_backups(tmp_path):
+    key = str(tmp_path / "key")
+    succeeds("secret", key)
+    with Cluster(6, *SMALL, "--secret-file", key, "--replace-after-s", "3600", "--copies", "all") as cluster:
+        first = cluster.nodes[0]
+        load, token = Load(), administrator(first).token
+        for n in itertools.takewhile(lambda _: len(set(map(partition_of, load.files))) < PARTITIONS, range(200)):
+            user = first.signup(f"user{n}")
+            load.act(f"user{n}", user)
+        for n in range(12):  # more than a pipe holds
+            assert user.post("/v1/reminders", {"title": str(n), "content": "x" * 60_000}).status == 201
+
+        def held(i):
+            return held_backup(["--data", cluster.nodes[i].data, "--key-file", key], tmp_path / str(i), 1)
+
+        def drops():
+            return [node.log_text().count('"msg":"dropped a replica"') for node in cluster.nodes]
+
+        # From the node's own state: the files of a partition that leaves are not safe.
+        with held(0) as result:
+            succeeds("copies", "3", "--data", first.data, "--yes")
+            wait_for_sets(cluster, 2)
+            cluster.wait("each node has dropped half", lambda: min(drops()) >= PARTITIONS // 2, 60)
+        assert result.status == 1 and "a partition moved to other nodes meanwhile" in result.errors
+
+        # Gathered: each node is a source of its own backup, and one becomes a spare.
+        with contextlib.ExitStack() as stack:
+            results = [stack.enter_context(held(i)) for i in range(6)]
+            succeeds("copies", "5", "--data", first.data, "--yes")
+            cluster.wait("a node holds nothing", lambda: max(drops()) >= PARTITIONS, 60)
+        assert [result.status for result in results] == [0] * 6, [result.errors for result in results]
+        with restored(tmp_path / str(drops().index(max(drops()))), key) as node:
+            assert_is_cut(node, token, load.acknowledged(), load.names)
