@@ -170,7 +170,7 @@ static const struct flag flags[] = {
             setting_zone),
     SWITCH("gateway", gateway, "serve clients without holding data partitions or a vote; needs --join"),
     NUMBER("move-rate-mib", move_rate_mib, 1, 65536, 64,
-           "MiB per second that a node sends at most when it copies partitions to other nodes"),
+           "MiB per second at which a node sends the rows of moving partitions, and at which it fetches their files"),
     CHECKED("balance", balance, "weighted_response_time",
             "load balancing of password hashing: round_robin, least_connections or weighted_response_time",
             setting_balance),

@@ -36,7 +36,8 @@ static enum err hash_part(struct file_job *job)
 static enum err write_part(struct file_job *job, const char *dir)
 {
     TRY(hash_part(job));
-    return file_bytes_write(disk_posix(), dir, job->file, job->at, buf_bytes(&job->bytes));
+    enum err err = file_bytes_write(disk_posix(), dir, job->file, job->at, buf_bytes(&job->bytes));
+    return err == ERR_NOT_FOUND ? ERR_IO : err; /* the folder is gone, which is no 404 */
 }
 
 static enum err read_part(struct file_job *job, const char *dir)
