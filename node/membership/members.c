@@ -8,6 +8,7 @@
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/snapshot.h"
+#include "node/core/upgrade.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/member_versions.h"
 #include "node/membership/statuses.h"
@@ -164,6 +165,25 @@ void members_note_joining(struct node *node, uint64_t replica, const char *addre
     }
     members->joining_len = kept;
     unlock(members);
+}
+
+unsigned members_list_joining(struct node *node, uint64_t out[LIMIT_PEERS])
+{
+    struct members *members = node->members;
+    int64_t now_ms = clock_boot_ms(node->clock);
+    unsigned len = 0;
+    lock(members);
+    for (unsigned i = 0; i < members->joining_len; i++) {
+        const struct joining *joining = &members->joining[i];
+        struct id id;
+        char release[PEER_RELEASE_BYTES];
+        if (now_ms <= joining->until_ms && raft_group_members_find(&members->seen, joining->replica) == NULL &&
+            peers_version(node->peers, joining->replica, &id, release) >= upgrade_version(node)) {
+            out[len++] = joining->replica;
+        }
+    }
+    unlock(members);
+    return len;
 }
 
 bool members_take_join(struct node *node, const struct link_hello *from, struct bytes body, struct bytes *out_address)

@@ -69,6 +69,8 @@ bool members_is_in(struct members *members, uint64_t replica);
 /* That node wants to join. If this node leads the system group, or will lead it soon, it takes the node in. Any
  * thread. */
 void members_note_joining(struct node *node, uint64_t replica, const char *address);
+/* Lists the nodes that ask to join, are no members yet, and have a release that the cluster admits. Any thread. */
+unsigned members_list_joining(struct node *node, uint64_t out[LIMIT_PEERS]);
 /* Handles PEER_REMOVED: this node was removed while it was down. */
 void members_on_removed(struct node_worker *worker, const struct link_hello *from, struct bytes body);
 /* Whether this node leads no partition any more. Any thread. */

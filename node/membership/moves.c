@@ -31,22 +31,32 @@ void moves_number_zones(struct node *node, const struct raft_group_members *memb
     }
 }
 
+static bool could_hold(struct node *node, uint64_t replica)
+{
+    struct layout_node described;
+    return layout_describe(node, replica, &described) && !described.is_gateway && !described.is_leaving &&
+           statuses_hears(node, replica) && !statuses_is_draining(node->statuses, replica);
+}
+
+/* Nodes are admitted one by one. Those that wait count too, or the fourth and the fifth would be sent everything. */
 bool moves_await_sets(struct node *node)
 {
     struct raft_group_members members;
     struct layout layout;
-    unsigned up = 0;
-    if (members_count(node->members) < LAYOUT_NODES_MIN) {
+    uint64_t joining[LIMIT_PEERS];
+    unsigned joining_len = members_list_joining(node, joining), up = 0;
+    if (members_count(node->members) + joining_len < LAYOUT_NODES_MIN || layout_is_sharded(node)) {
         return false;
     }
-    layout_get(node, &layout);
     members_seen(node->members, &members);
-    uint64_t barred = moves_barred(node, &members);
     for (unsigned i = 0; i < members.len; i++) {
-        uint64_t replica = members.list[i].replica;
-        up += (barred >> i & 1) == 0 && statuses_hears(node, replica) && !statuses_is_draining(node->statuses, replica);
+        up += could_hold(node, members.list[i].replica);
     }
-    return layout.sets == 0 && layout.copies != LAYOUT_COPIES_ALL && up >= LAYOUT_NODES_MIN;
+    for (unsigned i = 0; i < joining_len; i++) {
+        up += raft_group_members_find(&members, joining[i]) == NULL && could_hold(node, joining[i]);
+    }
+    layout_get(node, &layout);
+    return layout.copies != LAYOUT_COPIES_ALL && up >= LAYOUT_NODES_MIN;
 }
 
 /* ---- wanted members ---- */
@@ -77,8 +87,8 @@ bool moves_wanted(struct node *node, unsigned partition, const struct raft_group
 {
     bool is_sharded = layout_is_sharded(node);
     /* A node that is behind in the system partition may have an old layout. */
-    if ((wanted->len >= LAYOUT_NODES_MIN || layout_has_sharded(node)) &&
-        (!partition_is_in_contact(node) || (!is_sharded && moves_await_sets(node)))) {
+    bool may_be_stale = (wanted->len >= LAYOUT_NODES_MIN || layout_has_sharded(node)) && !partition_is_in_contact(node);
+    if (may_be_stale || moves_await_sets(node)) {
         return false;
     }
     unsigned len = 0;
