@@ -25,6 +25,7 @@ LEFT_OUT: dict[str, str] = {
         calendar_input.test_the_first_release ldap.test_accounts_of_release_0_1_0
         private_channels.test_a_new_node_fails_safe""",
     "they kill or drain a partition's leader or its majority, and a gateway is neither": """
+        events.Three.test_a_node_without_the_others
         mail.Failures.test_a_node_that_leads_no_longer mail.Failures.test_each_mail_comes_once
         remindme.Clusters.test_the_client_goes_on tasks.Clusters.test_the_client_goes_on""",
 }

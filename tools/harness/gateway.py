@@ -69,21 +69,20 @@ class GatewayNode(Node):
             self.storage.kill()
 
     def stop(self) -> None:
-        held = self.held_partitions()
         super().stop()
         self._stop_own_storage()
-        if held:
-            raise AssertionError(f"the gateway holds {held} data partitions")
 
     def close(self) -> None:
         with contextlib.ExitStack() as cleanups:
             cleanups.callback(super().close)
             if self.owns_storage:
                 cleanups.callback(self.storage.close)
-            if self.is_running():
-                self.stop()
             if self.process is not None:
-                self._check_log()
+                cleanups.callback(self._check_log)
+            if self.is_running():
+                cleanups.callback(self.stop)
+                if held := self.held_partitions():
+                    raise AssertionError(f"the gateway holds {held} data partitions")
 
     def runners(self) -> list[int]:
         return super().runners() + self.storage.runners()
@@ -126,6 +125,10 @@ class GatewayCluster(Cluster):
 
     def new_node(self, *flags: str) -> Node:
         return GatewayNode(*flags, shared_storage=self.storage)
+
+    def wait_led(self, partitions: int = 17, timeout: float = 30) -> list[int]:
+        self.wait("the storage node leads every partition", lambda: len(self.storage.leads()) == partitions, timeout)
+        return [0] * len(self.nodes)
 
     def close(self) -> None:
         with contextlib.ExitStack() as cleanups:
