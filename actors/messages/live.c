@@ -504,10 +504,15 @@ static void hint_news(const struct query_context *ctx, const struct place *place
     }
 }
 
+/* A remote message that is not fetched yet looks deleted, and takes no room. Without a bound, a stream that is far
+ * behind would ask for its whole backlog in each round trip. */
+enum { REMOTE_SILENT_NEWS = 32 };
+
 static enum err read_partition(struct query_context *ctx, struct place *place, struct id *at, size_t room,
                                struct buf *out)
 {
     struct rows *rows = ctx->rows(ctx, id_partition(*at));
+    unsigned silent = 0;
     for (int round = 0; round < NEWS_ROUNDS; round++) {
         struct bytes list;
         if (rows_are_remote(rows)) {
@@ -524,8 +529,13 @@ static enum err read_partition(struct query_context *ctx, struct place *place, s
             }
             memcpy(&news, list.ptr + i, sizeof news);
             struct channel_place *channel = find_channel(place, news.channel);
+            size_t before = out->len;
             *at = news.change;
             TRY(channel != NULL ? add_news(ctx, rows, place, channel, &news, out) : OK);
+            if (channel != NULL && out->len == before && rows_are_remote(rows) && ++silent == REMOTE_SILENT_NEWS) {
+                ctx->stream->more = true;
+                return OK;
+            }
         }
         if (list.len < NEWS_READ * sizeof(struct news)) {
             return OK;
