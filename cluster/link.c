@@ -1,7 +1,7 @@
 /* A greeting: magic (8) | oldest version (2) | newest (2) | worker (2) | side (1) | why (1) | key (32) | MAC (32).
- * The first LINK_PEEK_BYTES are the same in every version; why is of a refusal, and else left to later ones. Then, each
- * way: the stream's header (24) and frames. What a frame is, its tag says, which is authenticated with it, as is the
- * length before it. */
+ * The first LINK_PEEK_BYTES are the same in every version; why is of a refusal, and else has a bit for each cipher on
+ * offer. Then, each way: the stream's header (24; unused with AES-GCM) and frames. What a frame is, its tag says, which
+ * is authenticated with it, as is the length before it. */
 #include "cluster/link.h"
 
 #include <sodium.h>
@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cluster/link_gcm.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
 #include "node/codec/field.h"
@@ -33,6 +34,8 @@ static const uint8_t magic[8] = {'b', 'l', 'f', 'r', 'l', 'i', 'n', 'k'};
 /* Who greets; so that a greeting cannot be sent back to where it came from. A refusal is a head alone. */
 enum side { SIDE_DIALS = 1, SIDE_ACCEPTS = 2, SIDE_REFUSES = 3 };
 enum why { WHY_VERSION = 0, WHY_SECRET = 1 };
+enum { OFFER_GCM = 1 };
+_Static_assert(SEAL_BYTES == 1 + LINK_GCM_TAG_BYTES, "a frame has the same size with either cipher");
 
 enum tag {
     TAG_MESSAGE = crypto_secretstream_xchacha20poly1305_TAG_MESSAGE,
@@ -56,6 +59,7 @@ struct link {
     uint8_t ephemeral[crypto_scalarmult_SCALARBYTES];
     uint8_t receive_key[KEY_BYTES];
     crypto_secretstream_xchacha20poly1305_state send, receive;
+    struct link_gcm *gcm_send, *gcm_receive; /* in their place, if both sides offer it */
     struct buf in, plain, out;
     struct link_hello peer;
     char reason[LINK_REASON_BYTES];
@@ -93,6 +97,10 @@ static void forget_keys(struct link *link)
     sodium_memzero(link->receive_key, sizeof link->receive_key);
     sodium_memzero(&link->send, sizeof link->send);
     sodium_memzero(&link->receive, sizeof link->receive);
+    link_gcm_free(link->gcm_send);
+    link_gcm_free(link->gcm_receive);
+    link->gcm_send = NULL;
+    link->gcm_receive = NULL;
 }
 
 /* BLAKE2b, keyed with the root, over what it is for and the first bytes of both greetings. No label is
@@ -129,6 +137,11 @@ static void start_streams(struct link *link, struct bytes shared)
     uint8_t *header = buf_room(&link->out, STREAM_BYTES);
     CHECK(crypto_secretstream_xchacha20poly1305_init_push(&link->send, header, send_key) == 0);
     link->out.len += STREAM_BYTES;
+    if ((link->greetings[0][AT_WHY] & link->greetings[1][AT_WHY] & OFFER_GCM) != 0) {
+        derive(link, "belfry.link.gcm", shared, sizeof link->greetings, keys, sizeof keys);
+        link->gcm_send = link_gcm_new(keys + (link->options.dials ? 0 : KEY_BYTES), true);
+        link->gcm_receive = link_gcm_new(keys + (link->options.dials ? KEY_BYTES : 0), false);
+    }
     sodium_memzero(keys, sizeof keys);
     sodium_memzero(link->roots, sizeof link->roots);
     sodium_memzero(link->root, sizeof link->root);
@@ -160,6 +173,7 @@ static void greet(struct link *link)
     bool dials = link->options.dials;
     uint8_t *greeting = link->greetings[dials ? 0 : 1];
     put_head(link, dials ? SIDE_DIALS : SIDE_ACCEPTS, greeting);
+    greeting[AT_WHY] = link->options.offers_gcm && link_gcm_in_hardware() ? OFFER_GCM : 0;
     CHECK(crypto_scalarmult_base(greeting + HEAD_BYTES, link->ephemeral) == 0);
     derive_mac(link, dials, greeting + HEAD_BYTES + POINT_BYTES);
     buf_add(&link->out, greeting, GREETING_BYTES);
@@ -170,8 +184,13 @@ static void push(struct link *link, enum tag tag, struct bytes plaintext)
     size_t sealed = plaintext.len + SEAL_BYTES;
     uint8_t *to = buf_room(&link->out, LENGTH_BYTES + sealed);
     put_le(to, LENGTH_BYTES, sealed);
-    CHECK(crypto_secretstream_xchacha20poly1305_push(&link->send, to + LENGTH_BYTES, NULL, plaintext.ptr, plaintext.len,
-                                                     to, LENGTH_BYTES, (uint8_t)tag) == 0);
+    if (link->gcm_send != NULL) {
+        to[LENGTH_BYTES] = (uint8_t)tag;
+        link_gcm_encrypt(link->gcm_send, to, plaintext, to + LINK_GCM_HEAD_BYTES);
+    } else {
+        CHECK(crypto_secretstream_xchacha20poly1305_push(&link->send, to + LENGTH_BYTES, NULL, plaintext.ptr,
+                                                         plaintext.len, to, LENGTH_BYTES, (uint8_t)tag) == 0);
+    }
     link->out.len += LENGTH_BYTES + sealed;
 }
 
@@ -447,7 +466,7 @@ static enum err take_hello(struct link *link, struct bytes packed)
     return OK;
 }
 
-static enum err take_message(struct link *link, struct bytes plaintext)
+static enum err take_message(struct link *link, uint8_t *plaintext, size_t len)
 {
     if (!link->met) {
         return end_telling(link, ERR_BAD_REQUEST, "a frame before the hello");
@@ -455,8 +474,8 @@ static enum err take_message(struct link *link, struct bytes plaintext)
     if (link->options.dials) {
         return end_telling(link, ERR_BAD_REQUEST, "a frame from the side that listens");
     }
-    enum err err = link->options.frame(link->options.ctx, plaintext);
-    sodium_memzero(link->plain.ptr, plaintext.len); /* there are passwords in some */
+    enum err err = link->options.frame(link->options.ctx, bytes_of(plaintext, len));
+    sodium_memzero(plaintext, len); /* there are passwords in some */
     return err == OK ? OK : end_telling(link, err, err_title(err));
 }
 
@@ -470,13 +489,29 @@ static enum err take_last_word(struct link *link, struct bytes text)
     return end(link, ERR_FORBIDDEN, LINK_REFUSED "%.*s", (int)len, why);
 }
 
+/* Returns the plaintext, or NULL if the frame is not authentic. AES-GCM decrypts a gathered frame in place. */
+static uint8_t *decrypt(struct link *link, struct bytes piece, unsigned char *out_tag)
+{
+    bool in_place = link->gcm_receive != NULL && piece.ptr == link->in.ptr;
+    uint8_t *to = in_place ? link->in.ptr + 1 : buf_room(&link->plain, piece.len - SEAL_BYTES);
+    if (link->gcm_receive == NULL) {
+        int failed = crypto_secretstream_xchacha20poly1305_pull(&link->receive, to, NULL, out_tag, piece.ptr, piece.len,
+                                                                link->length, LENGTH_BYTES);
+        return failed == 0 ? to : NULL;
+    }
+    uint8_t head[LINK_GCM_HEAD_BYTES];
+    memcpy(head, link->length, LENGTH_BYTES);
+    head[LENGTH_BYTES] = piece.ptr[0];
+    *out_tag = piece.ptr[0];
+    return link_gcm_decrypt(link->gcm_receive, head, bytes_of(piece.ptr + 1, piece.len - 1), to) ? to : NULL;
+}
+
 /* To where the frame's plaintext goes; it is checked as a whole before a byte of it is looked at. */
 static enum err take_frame(struct link *link, struct bytes piece)
 {
     unsigned char tag = 0;
-    uint8_t *to = buf_room(&link->plain, piece.len - SEAL_BYTES);
-    if (crypto_secretstream_xchacha20poly1305_pull(&link->receive, to, NULL, &tag, piece.ptr, piece.len, link->length,
-                                                   LENGTH_BYTES) != 0) {
+    uint8_t *to = decrypt(link, piece, &tag);
+    if (to == NULL) {
         return end(link, ERR_FORBIDDEN, "a frame was changed, repeated, or is not in its place");
     }
     struct bytes plaintext = bytes_of(to, piece.len - SEAL_BYTES);
@@ -484,7 +519,7 @@ static enum err take_frame(struct link *link, struct bytes piece)
     switch (tag) {
     case TAG_HELLO: return take_hello(link, plaintext);
     case TAG_MESSAGE:
-    case TAG_MESSAGE_REKEY: return take_message(link, plaintext);
+    case TAG_MESSAGE_REKEY: return take_message(link, to, plaintext.len);
     case TAG_LAST_WORD: return take_last_word(link, plaintext);
     }
     return end_telling(link, ERR_BAD_REQUEST, "a frame of an unknown kind");

@@ -17,7 +17,10 @@
  * A later version can replace this one as follows. Its dialing side still begins with the greeting of the oldest
  * version that it speaks, and names the newest. The accepting side answers in the newest version that both speak, and
  * from there on everything may differ: ciphers, or TLS over the same connection. The MACs cover the versions that both
- * named, so nobody in between can force an old one. A version also fixes the ciphers; nothing else is negotiated.
+ * named, so nobody in between can force an old one.
+ *
+ * A greeting also says, under its MAC, whether the sender offers AES-256-GCM. If both do, all frames are those of
+ * cluster/link_gcm.h, under keys of their own. Release 0.1.0 offers nothing and ignores the offer.
  *
  * Any fault ends the link, with a reason for the log. The peer is told the reason where that is safe: in clear if the
  * versions or the secrets differ, otherwise within the encryption. The caller keeps the time limits, and notices a
@@ -75,6 +78,7 @@ bool link_hello_unpack(struct bytes packed, struct link_hello *out);
 
 struct link_options {
     bool dials;
+    bool offers_gcm;               /* if the processor has it */
     const struct secrets *secrets; /* may be NULL; read by link_new alone */
     struct link_hello hello;       /* worker < workers <= 65535 */
     /* Neither may free the link or give it input. */

@@ -208,6 +208,7 @@ static void dial_begin(struct peer_dial *dial, int64_t now_ms)
     }
     struct link_options options = {
         .dials = true, .secrets = net->secrets, .hello = net->hello, .met = dial_met, .ctx = dial};
+    options.offers_gcm = true;
     dial->wire = link_new(&options);
     CHECK(uv_tcp_init(&net->worker->loop, &dial->tcp) == 0);
     dial->tcp.data = dial;
@@ -465,6 +466,7 @@ static void incoming_listen(struct incoming *incoming)
     struct peer_net *net = incoming->net;
     struct link_options options = {
         .secrets = net->secrets, .hello = net->hello, .met = incoming_met, .frame = incoming_frame, .ctx = incoming};
+    options.offers_gcm = true;
     incoming->wire = link_new(&options);
     incoming_feed(incoming, buf_bytes(&incoming->greeting));
     buf_free(&incoming->greeting);

@@ -1,0 +1,98 @@
+/* AES-256-GCM for the frames of a link: nonces, key changes and the calls of OpenSSL. */
+#include "cluster/link_gcm.h"
+
+#include <limits.h>
+#include <openssl/evp.h>
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "node/base/endian.h"
+
+enum { NONCE_BYTES = 12 };
+
+struct link_gcm {
+    EVP_CIPHER_CTX *cipher;
+    uint64_t frames, bytes; /* under the present key */
+    uint8_t key[LINK_GCM_KEY_SIZE];
+};
+
+bool link_gcm_in_hardware(void)
+{
+    return crypto_aead_aes256gcm_is_available() == 1;
+}
+
+struct link_gcm *link_gcm_new(const uint8_t key[LINK_GCM_KEY_SIZE], bool encrypts)
+{
+    struct link_gcm *gcm = mem_zalloc(sizeof *gcm);
+    memcpy(gcm->key, key, sizeof gcm->key);
+    gcm->cipher = EVP_CIPHER_CTX_new();
+    CHECK(gcm->cipher != NULL);
+    CHECK(EVP_CipherInit_ex(gcm->cipher, EVP_aes_256_gcm(), NULL, key, NULL, encrypts ? 1 : 0) == 1);
+    return gcm;
+}
+
+void link_gcm_free(struct link_gcm *gcm)
+{
+    if (gcm != NULL) {
+        EVP_CIPHER_CTX_free(gcm->cipher);
+        sodium_memzero(gcm, sizeof *gcm);
+        free(gcm);
+    }
+}
+
+static void change_key(struct link_gcm *gcm)
+{
+    static const char label[] = "belfry.link.gcm.next";
+    uint8_t next[LINK_GCM_KEY_SIZE];
+    CHECK(crypto_generichash(next, sizeof next, (const uint8_t *)label, sizeof label - 1, gcm->key, sizeof next) == 0);
+    memcpy(gcm->key, next, sizeof next);
+    sodium_memzero(next, sizeof next);
+    CHECK(EVP_CipherInit_ex(gcm->cipher, NULL, NULL, gcm->key, NULL, -1) == 1);
+    gcm->frames = 0;
+    gcm->bytes = 0;
+}
+
+/* Encrypts or decrypts the next frame, up to its tag. */
+static void transform(struct link_gcm *gcm, const uint8_t *head, struct bytes in, uint8_t *out)
+{
+    uint8_t nonce[NONCE_BYTES] = {0};
+    int len = 0;
+    CHECK(in.len <= INT_MAX);
+    if (gcm->frames == LINK_GCM_KEY_FRAMES || gcm->bytes >= LINK_GCM_KEY_BYTES) {
+        change_key(gcm);
+    }
+    put_le(nonce, 8, gcm->frames);
+    gcm->frames++;
+    gcm->bytes += in.len;
+    CHECK(EVP_CipherInit_ex(gcm->cipher, NULL, NULL, NULL, nonce, -1) == 1);
+    CHECK(EVP_CipherUpdate(gcm->cipher, NULL, &len, head, LINK_GCM_HEAD_BYTES) == 1);
+    if (in.len > 0) {
+        CHECK(EVP_CipherUpdate(gcm->cipher, out, &len, in.ptr, (int)in.len) == 1 && (size_t)len == in.len);
+    }
+}
+
+void link_gcm_encrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], struct bytes plaintext,
+                      uint8_t *out)
+{
+    uint8_t *tag = out + plaintext.len;
+    int len = 0;
+    transform(gcm, head, plaintext, out);
+    CHECK(EVP_CipherFinal_ex(gcm->cipher, tag, &len) == 1);
+    CHECK(EVP_CIPHER_CTX_ctrl(gcm->cipher, EVP_CTRL_AEAD_GET_TAG, LINK_GCM_TAG_BYTES, tag) == 1);
+}
+
+bool link_gcm_decrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], struct bytes sealed, uint8_t *out)
+{
+    uint8_t tag[LINK_GCM_TAG_BYTES];
+    int len = 0;
+    CHECK(sealed.len >= sizeof tag);
+    size_t size = sealed.len - sizeof tag;
+    memcpy(tag, sealed.ptr + size, sizeof tag);
+    transform(gcm, head, bytes_of(sealed.ptr, size), out);
+    CHECK(EVP_CIPHER_CTX_ctrl(gcm->cipher, EVP_CTRL_AEAD_SET_TAG, LINK_GCM_TAG_BYTES, tag) == 1);
+    if (EVP_CipherFinal_ex(gcm->cipher, out + size, &len) != 1) {
+        sodium_memzero(out, size);
+        return false;
+    }
+    return true;
+}
