@@ -97,7 +97,6 @@ static struct bytes with_trace(struct procedure *p, struct bytes headers)
 static enum err encode_message(struct procedure *p, size_t at, const struct queue_message_in *in, bool raw)
 {
     struct publish_state *st = p->state;
-    struct buf item = {0};
     struct bytes body = in->body;
     struct publish_head head = {0};
     bool base64 = raw || in->encoding == 1;
@@ -136,8 +135,10 @@ static enum err encode_message(struct procedure *p, size_t at, const struct queu
                                     .headers = with_trace(p, in->headers),
                                     .destinations = destinations,
                                     .body = body};
+    size_t size = sizeof head + queue_message_bytes(&message);
+    struct buf item = {.ptr = arena_alloc(p->arena, size), .cap = size}; /* the exact size, so it never grows */
     publish_add(&item, head, &message);
-    st->items[at] = keep(p, &item);
+    st->items[at] = buf_bytes(&item);
     st->shards[at] = shard_of(st, &message, &head);
     return OK;
 }
@@ -194,24 +195,45 @@ static enum err publish_raw_encode(struct procedure *p)
 
 enum { PUBLISH_SEND = 2 };
 
+/* The messages for the present shard, in one piece. A single one is not copied. */
+static struct bytes join_items(struct procedure *p)
+{
+    const struct publish_state *st = p->state;
+    struct bytes last = BYTES_NONE;
+    size_t size = 0, at = 0;
+    for (size_t i = 0; i < st->count; i++) {
+        if (st->shards[i] == st->shard) {
+            last = st->items[i];
+            size += last.len;
+        }
+    }
+    if (size == last.len) {
+        return last;
+    }
+    uint8_t *all = arena_alloc(p->arena, size);
+    for (size_t i = 0; i < st->count; i++) {
+        if (st->shards[i] == st->shard) {
+            memcpy(all + at, st->items[i].ptr, st->items[i].len);
+            at += st->items[i].len;
+        }
+    }
+    return bytes_of(all, size);
+}
+
 /* To one shard what goes there. */
 static enum err publish_send(struct procedure *p)
 {
     struct publish_state *st = p->state;
-    struct buf all = {0};
+    struct bytes all = BYTES_NONE;
     while (st->shard < st->client.shards && all.len == 0) {
-        for (size_t i = 0; i < st->count; i++) {
-            if (st->shards[i] == st->shard) {
-                buf_add_bytes(&all, st->items[i]);
-            }
-        }
+        all = join_items(p);
         st->shard += all.len == 0;
     }
     if (all.len == 0) {
         procedure_goto(p, PUBLISH_SEND + 2);
         return OK;
     }
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_PUBLISH, client_address(p, st->shard), keep(p, &all));
+    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_PUBLISH, client_address(p, st->shard), all);
     return OK;
 }
 
