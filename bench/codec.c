@@ -76,7 +76,7 @@ static long peak_kib(void)
     return usage.ru_maxrss;
 }
 
-/* What takes most memory for its length, and is refused. */
+/* What takes most memory for its length, and is refused. The fraction hands it to libjansson. */
 static void measure_dearest(void)
 {
     struct clock *clock = clock_system();
@@ -84,7 +84,7 @@ static void measure_dearest(void)
     struct field_errors errors = {0};
     struct batch batch = {0};
     struct buf body = {0};
-    buf_add_lit(&body, "{\"x\":[{}");
+    buf_add_lit(&body, "{\"x\":[0.5");
     while (body.len < DEAREST_BYTES - 5) {
         buf_add_lit(&body, ",{}");
     }

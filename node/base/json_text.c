@@ -1,5 +1,6 @@
 #include "node/base/json_text.h"
 
+#include "node/base/json_plain.h"
 #include "node/base/text.h"
 
 static void add_escape(struct buf *buf, uint8_t c)
@@ -16,47 +17,10 @@ static void add_escape(struct buf *buf, uint8_t c)
     }
 }
 
-/* Bytes that must be escaped: controls, quote, backslash, DEL. */
-static bool is_escaped(uint8_t c)
-{
-    return (c < 0x20) | (c == '"') | (c == '\\') | (c == 0x7f);
-}
-
-enum { STRIDE = 16 };
-
-/* Whether none of STRIDE bytes is escaped. The loop has no branch, so the compiler looks at all of them at once. */
-static inline bool is_plain(const uint8_t *from)
-{
-    union {
-        uint8_t each[STRIDE];
-        uint64_t halves[2];
-    } found;
-    for (size_t i = 0; i < STRIDE; i++) {
-        found.each[i] = is_escaped(from[i]);
-    }
-    return (found.halves[0] | found.halves[1]) == 0;
-}
-
-/* Length of the longest prefix that needs no escape. */
-static size_t plain_prefix(struct bytes text)
-{
-    size_t at = 0;
-    while (text.len - at >= STRIDE && is_plain(text.ptr + at)) {
-        at += STRIDE;
-    }
-    if (at > 0 && text.len - at < STRIDE && is_plain(text.ptr + text.len - STRIDE)) { /* overlaps the stride before */
-        return text.len;
-    }
-    while (at < text.len && !is_escaped(text.ptr[at])) {
-        at++;
-    }
-    return at;
-}
-
 static void add_body(struct buf *buf, struct bytes text)
 {
     for (;;) {
-        size_t plain = plain_prefix(text);
+        size_t plain = json_plain_prefix(text);
         buf_add(buf, text.ptr, plain);
         if (plain == text.len) {
             return;

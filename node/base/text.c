@@ -28,9 +28,25 @@ static size_t utf8_length(struct bytes text)
     return bad ? 0 : len;
 }
 
+/* Whether the 64 bytes at `from` are ASCII. */
+static bool is_ascii_block(const uint8_t *from)
+{
+    uint64_t all = 0;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < 8; i++) {
+        uint64_t word;
+        memcpy(&word, from + 8 * i, 8);
+        all |= word;
+    }
+    return (all & 0x8080808080808080ULL) == 0;
+}
+
 size_t text_utf8_prefix(struct bytes text)
 {
     size_t at = 0;
+    while (text.len - at >= 64 && is_ascii_block(text.ptr + at)) {
+        at += 64;
+    }
     while (at < text.len) {
         uint64_t word;
         if (text.len - at >= 8 && (memcpy(&word, text.ptr + at, 8), (word & 0x8080808080808080ULL) == 0)) {
@@ -68,6 +84,10 @@ bool text_has_controls(struct bytes text)
         uint64_t word;
         if (text.len - at >= 8 && (memcpy(&word, text.ptr + at, 8), is_plain(word))) {
             at += 8;
+            continue;
+        }
+        if (text.ptr[at] >= 0x20 && text.ptr[at] < 0x7f) {
+            at++;
             continue;
         }
         utf8proc_int32_t code;

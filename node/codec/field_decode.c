@@ -1,15 +1,13 @@
-/* Decodes JSON bodies, query strings and headers into structs. libjansson parses the JSON; this code walks its tree. */
-#include <jansson.h>
+/* Decodes JSON bodies, query strings and headers into structs. JSON is parsed first (json_tree.h). */
+#include "node/codec/field_decode.h"
+
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "node/base/limits.h"
 #include "node/base/text.h"
 #include "node/base/when.h"
-#include "node/codec/field.h"
 #include "node/codec/field_map.h"
-#include "node/codec/json_parse.h"
 
 enum { POINTER_BYTES = 256, DETAIL_BYTES = 256, NAME_SHOWN = 100 };
 
@@ -27,6 +25,7 @@ struct decoder {
     const struct place *place; /* NULL: the body itself */
     const char *header;        /* the header whose value this is, as clients write its name; NULL: not a header */
     const struct field *shown; /* members of the body itself that are skipped; NULL: none */
+    bool in_item;              /* the values are packed at once, so strings need no copy */
 };
 
 static void *member(void *out, const struct field *field)
@@ -156,12 +155,12 @@ enum { UTF8_MOST = 4 /* bytes of a character */ };
 
 static bool decode_string(struct decoder *d, const struct field *field, struct bytes text, struct bytes *out)
 {
-    size_t size = (field->flags & FIELD_IN_BYTES) != 0 ? text.len : text_chars(text), min = (size_t)field->min;
+    size_t min = (size_t)field->min, max = (size_t)field->max;
     if (text.len < UTF8_MOST * min && text_chars(text) < min) {
         too_short(d, field);
         return false;
     }
-    if (field->max > 0 && size > (size_t)field->max) {
+    if (field->max > 0 && text.len > max && ((field->flags & FIELD_IN_BYTES) != 0 || text_chars(text) > max)) {
         too_long(d, field);
         return false;
     }
@@ -169,7 +168,7 @@ static bool decode_string(struct decoder *d, const struct field *field, struct b
         complain(d, field, "control_characters", "Control characters are not allowed");
         return false;
     }
-    *out = arena_copy(d->arena, text);
+    *out = d->in_item ? text : arena_copy(d->arena, text);
     return true;
 }
 
@@ -273,29 +272,29 @@ static const struct field *find_next(const struct field *fields, const struct fi
 
 /* ---- JSON ---- */
 
-static struct bytes text_of(const json_t *json)
+static bool has_member(const struct json_node *object, const char *wanted)
 {
-    return bytes_of(json_string_value(json), json_string_length(json));
+    for (const struct json_node *at = object + 1; at < json_node_after(object); at = json_node_after(at + 1)) {
+        if (bytes_is(json_node_text(at), wanted)) {
+            return true;
+        }
+    }
+    return false;
 }
 
-static struct bytes name_at(void *at)
-{
-    return bytes_of(json_object_iter_key(at), json_object_iter_key_len(at));
-}
+static bool decode_value(struct decoder *d, const struct field *field, const struct json_node *json, void *to);
 
-static bool decode_value(struct decoder *d, const struct field *field, json_t *json, void *to);
-
-static void decode_object(struct decoder *d, const struct field *fields, json_t *json, void *out)
+static void decode_object(struct decoder *d, const struct field *fields, const struct json_node *json, void *out)
 {
     struct fieldset *set = out;
     const struct field *guess = fields;
-    for (void *at = json_object_iter(json); at != NULL; at = json_object_iter_next(json, at)) {
-        json_t *value = json_object_iter_value(at);
-        const struct field *field = find_next(fields, guess, name_at(at));
+    for (const struct json_node *at = json + 1, *end = json_node_after(json); at < end; at = json_node_after(at + 1)) {
+        const struct json_node *value = at + 1;
+        const struct field *field = find_next(fields, guess, json_node_text(at));
         struct field renamed; /* errors point to the name that the client used */
         const struct field *sent = field;
-        if (field == NULL && (field = find_alias(fields, name_at(at))) != NULL) {
-            if (json_object_get(json, field->name) != NULL) {
+        if (field == NULL && (field = find_alias(fields, json_node_text(at))) != NULL) {
+            if (has_member(json, field->name)) {
                 continue;
             }
             renamed = *field;
@@ -304,13 +303,13 @@ static void decode_object(struct decoder *d, const struct field *fields, json_t 
         }
         if (field == NULL) {
             if (d->place != NULL || d->shown == NULL ||
-                (find(d->shown, name_at(at), 0) == NULL && find_alias(d->shown, name_at(at)) == NULL)) {
-                unknown(d, name_at(at), "/");
+                (find(d->shown, json_node_text(at), 0) == NULL && find_alias(d->shown, json_node_text(at)) == NULL)) {
+                unknown(d, json_node_text(at), "/");
             }
             continue;
         }
         uint64_t bit = field_bit((size_t)(field - fields));
-        if (json_is_null(value) && (field->flags & FIELD_NULLABLE) != 0) {
+        if (value->type == JSON_NODE_NULL && (field->flags & FIELD_NULLABLE) != 0) {
             set->null |= bit;
         } else if (decode_value(d, sent, value, member(out, field))) {
             set->has |= bit;
@@ -319,7 +318,7 @@ static void decode_object(struct decoder *d, const struct field *fields, json_t 
     }
 }
 
-static bool decode_sub(struct decoder *d, const struct field *field, json_t *json, void *to)
+static bool decode_sub(struct decoder *d, const struct field *field, const struct json_node *json, void *to)
 {
     struct place place = {d->place, field->name, 0};
     size_t errors = d->errors->len;
@@ -329,22 +328,22 @@ static bool decode_sub(struct decoder *d, const struct field *field, json_t *jso
     return d->errors->len == errors;
 }
 
-static bool decode_map(struct decoder *d, const struct field *field, json_t *json, struct bytes *out)
+static bool decode_map(struct decoder *d, const struct field *field, const struct json_node *json, struct bytes *out)
 {
     struct place place = {d->place, field->name, 0};
     struct field_map_draft draft = {0};
     size_t errors = d->errors->len;
     d->place = &place;
-    for (void *at = json_object_iter(json); at != NULL; at = json_object_iter_next(json, at)) {
-        const json_t *value = json_object_iter_value(at);
-        if (!json_is_string(value)) {
-            complain_named(d, "/", name_at(at), "wrong_type", "The value must be a string");
+    for (const struct json_node *at = json + 1, *end = json_node_after(json); at < end; at = json_node_after(at + 1)) {
+        const struct json_node *value = at + 1;
+        if (value->type != JSON_NODE_STRING) {
+            complain_named(d, "/", json_node_text(at), "wrong_type", "The value must be a string");
             continue;
         }
-        enum map_fault fault = field_map_add(&draft, field, name_at(at), text_of(value));
+        enum map_fault fault = field_map_add(&draft, field, json_node_text(at), json_node_text(value));
         if (fault != MAP_GOOD) {
             const char *detail = is_full(d) ? NULL : field_map_fault_detail(fault, field, d->errors_arena);
-            complain_named(d, "/", name_at(at), field_map_fault_code(fault), detail);
+            complain_named(d, "/", json_node_text(at), field_map_fault_code(fault), detail);
         }
     }
     d->place = place.outer;
@@ -353,9 +352,9 @@ static bool decode_map(struct decoder *d, const struct field *field, json_t *jso
 }
 
 /* Decodes one item into a struct, which the next item overwrites, and packs it. */
-static void decode_item(struct decoder *d, const struct field *field, json_t *json, struct buf *packed)
+static void decode_item(struct decoder *d, const struct field *field, const struct json_node *json, struct buf *packed)
 {
-    if (!json_is_object(json)) {
+    if (json->type != JSON_NODE_OBJECT) {
         complain_here(d, "wrong_type", "The item must be an object");
         return;
     }
@@ -374,18 +373,36 @@ static void decode_item(struct decoder *d, const struct field *field, json_t *js
     }
 }
 
-static bool decode_objects(struct decoder *d, const struct field *field, json_t *json, struct bytes *out)
+/* Returns an upper bound on the packed size of an array's items. Besides its text, a node needs at most 9 bytes: an
+ * integer, a time, a tag, the head of a string or list, or the length and map head of an item. */
+static size_t packed_size_max(const struct json_node *array)
+{
+    enum { NODE_BYTES_MAX = 9 };
+    size_t size = NODE_BYTES_MAX * array->descendants;
+    for (const struct json_node *at = array + 1, *end = json_node_after(array); at < end; at++) {
+        size += at->type == JSON_NODE_STRING ? at->len : 0;
+    }
+    return size;
+}
+
+/* Packs the items straight into the arena, so their strings are copied once. */
+static bool decode_objects(struct decoder *d, const struct field *field, const struct json_node *json,
+                           struct bytes *out)
 {
     struct place list = {d->place, field->name, 0}, item = {&list, NULL, 0};
     struct arena *outer = d->arena, scratch = {0};
-    struct buf packed = {0};
-    size_t errors = d->errors->len;
-    uint64_t items = json_array_size(json);
+    size_t errors = d->errors->len, room = packed_size_max(json);
+    struct buf packed = {arena_alloc(outer, room), 0, room}; /* it never grows */
+    uint64_t items = json->len;
+    bool in_item = d->in_item;
+    d->in_item = true;
     d->arena = &scratch;
     d->place = &item;
-    for (; item.item < items && item.item < (uint64_t)field->max; item.item++) {
-        decode_item(d, field, json_array_get(json, item.item), &packed);
+    for (const struct json_node *at = json + 1; item.item < items && item.item < (uint64_t)field->max; item.item++) {
+        decode_item(d, field, at, &packed);
+        at = json_node_after(at);
     }
+    d->in_item = in_item;
     d->arena = outer;
     d->place = list.outer;
     if (items < (uint64_t)field->min) {
@@ -393,22 +410,21 @@ static bool decode_objects(struct decoder *d, const struct field *field, json_t 
     } else if (items > (uint64_t)field->max) {
         explain(d, field, "too_many", "There are too many items: at most %lld", (long long)field->max);
     }
-    *out = arena_copy(outer, buf_bytes(&packed));
-    buf_free(&packed);
+    *out = buf_bytes(&packed);
     arena_close(&scratch);
     return d->errors->len == errors;
 }
 
 /* The result is packed msgpack. */
-static bool decode_strings(struct decoder *d, const struct field *field, json_t *json, struct bytes *out)
+static bool decode_strings(struct decoder *d, const struct field *field, const struct json_node *json,
+                           struct bytes *out)
 {
     struct buf texts = {0};
-    size_t errors = d->errors->len, count = json_array_size(json);
-    field_strings_begin(&texts, (uint32_t)count);
-    for (size_t i = 0; i < count; i++) {
-        const json_t *text = json_array_get(json, i);
-        if (json_is_string(text)) {
-            field_strings_add(&texts, text_of(text));
+    size_t errors = d->errors->len;
+    field_strings_begin(&texts, json->len);
+    for (const struct json_node *text = json + 1; text < json_node_after(json); text = json_node_after(text)) {
+        if (text->type == JSON_NODE_STRING) {
+            field_strings_add(&texts, json_node_text(text));
         } else {
             wrong_type(d, field);
         }
@@ -418,110 +434,55 @@ static bool decode_strings(struct decoder *d, const struct field *field, json_t 
     return d->errors->len == errors;
 }
 
-static bool decode_value(struct decoder *d, const struct field *field, json_t *json, void *to)
+static bool decode_value(struct decoder *d, const struct field *field, const struct json_node *json, void *to)
 {
-    if (json_is_string(json)) {
-        return decode_text(d, field, text_of(json), to);
+    if (json->type == JSON_NODE_STRING) {
+        return decode_text(d, field, json_node_text(json), to);
     }
-    if (json_is_boolean(json) && field->type == TYPE_BOOL) {
-        *(bool *)to = json_is_true(json);
+    if (json->type == JSON_NODE_BOOL && field->type == TYPE_BOOL) {
+        *(bool *)to = json->number != 0;
         return true;
     }
-    if (json_is_integer(json) && field->type == TYPE_INT) {
-        return decode_int(d, field, json_integer_value(json), to);
+    if (json->type == JSON_NODE_INT && field->type == TYPE_INT) {
+        return decode_int(d, field, json->number, to);
     }
-    if (json_is_object(json) && field->type == TYPE_OBJECT) {
+    if (json->type == JSON_NODE_OBJECT && field->type == TYPE_OBJECT) {
         return decode_sub(d, field, json, to);
     }
-    if (json_is_object(json) && field->type == TYPE_MAP) {
+    if (json->type == JSON_NODE_OBJECT && field->type == TYPE_MAP) {
         return decode_map(d, field, json, to);
     }
-    if (json_is_array(json) && field->type == TYPE_OBJECTS) {
+    if (json->type == JSON_NODE_ARRAY && field->type == TYPE_OBJECTS) {
         return decode_objects(d, field, json, to);
     }
-    if (json_is_array(json) && field->type == TYPE_STRINGS) {
+    if (json->type == JSON_NODE_ARRAY && field->type == TYPE_STRINGS) {
         return decode_strings(d, field, json, to);
     }
     wrong_type(d, field);
     return false;
 }
 
-static bool too_deep(json_t *json, int left)
+enum err field_decode_tree(const struct field *fields, const struct field *shown, const struct json_tree *tree,
+                           struct arena *arena, void *out, struct field_errors *errors)
 {
-    if (left == 0) {
-        return json_is_object(json) || json_is_array(json);
+    struct decoder d = {.arena = arena, .errors_arena = arena, .errors = errors, .shown = shown};
+    const struct json_node *root = json_tree_at(tree, 0);
+    if (root->type == JSON_NODE_OBJECT) {
+        decode_object(&d, fields, root, out);
+    } else {
+        add_error(&d, "", "wrong_type", "The body must be an object");
     }
-    for (size_t i = 0, items = json_array_size(json); i < items; i++) {
-        if (too_deep(json_array_get(json, i), left - 1)) {
-            return true;
-        }
-    }
-    for (void *at = json_object_iter(json); at != NULL; at = json_object_iter_next(json, at)) {
-        if (too_deep(json_object_iter_value(at), left - 1)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* libjansson allocates every value on its own, and has one allocator for the whole process. While a thread parses a
- * body, that takes from an arena, so the tree is freed at once. Everybody else gets mem_alloc. */
-static _Thread_local struct arena *tree_arena;
-
-static void *tree_alloc(size_t size)
-{
-    return tree_arena != NULL ? arena_alloc(tree_arena, size) : mem_alloc(size);
-}
-
-static void tree_free(void *ptr)
-{
-    if (tree_arena == NULL) {
-        free(ptr);
-    }
-}
-
-__attribute__((constructor)) static void set_allocator(void)
-{
-    json_set_alloc_funcs(tree_alloc, tree_free);
-}
-
-/* The result lies in `tree`: never give it to json_decref, and do not change it. */
-static json_t *parse(struct bytes body, struct arena *tree, json_error_t *out_why)
-{
-    tree_arena = tree;
-    json_t *json = json_parse(body, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, out_why);
-    tree_arena = NULL;
-    return json;
+    return errors->len > 0 ? ERR_INVALID_FIELDS : OK;
 }
 
 enum err field_decode_json(const struct field *fields, const struct field *shown, struct bytes body,
                            struct arena *arena, void *out, struct field_errors *errors)
 {
-    struct decoder d = {.arena = arena, .errors_arena = arena, .errors = errors, .shown = shown};
-    struct arena tree = {0};
-    json_error_t why;
-    json_t *json = parse(body, &tree, &why);
-    if (json == NULL) {
-        char detail[256];
-        (void)snprintf(detail, sizeof detail, "line %d, column %d: %s", why.line, why.column, why.text);
-        size_t valid = text_utf8_prefix(bytes_str(detail));
-        errors->json_detail = (const char *)arena_copy(arena, bytes_of(detail, valid)).ptr;
-        arena_close(&tree);
-        return ERR_INVALID_JSON;
-    }
-    if (too_deep(json, LIMIT_JSON_DEPTH)) {
-        _Static_assert(LIMIT_JSON_DEPTH == 32, "the detail names it");
-        errors->json_detail = "The JSON is nested too deeply: at most 32 levels";
-        arena_close(&tree);
-        return ERR_INVALID_JSON;
-    }
-    if (json_is_object(json)) {
-        decode_object(&d, fields, json, out);
-    } else {
-        add_error(&d, "", "wrong_type", "The body must be an object");
-    }
-    arena_close(&tree);
-    return errors->len > 0 ? ERR_INVALID_FIELDS : OK;
+    struct json_tree tree = {0};
+    bool parsed = json_tree_scan(&tree, body) || json_tree_parse(&tree, body, arena, &errors->json_detail);
+    enum err err = parsed ? field_decode_tree(fields, shown, &tree, arena, out, errors) : ERR_INVALID_JSON;
+    json_tree_close(&tree);
+    return err;
 }
 
 /* ---- parameters ---- */

@@ -1,9 +1,12 @@
 /* JSON bodies by field tables. The first byte names the table: 0 is one of all types below, the
  * others are the inputs of the kinds' operations. What is accepted goes to msgpack, back, to JSON,
- * and in again: nothing may change on the way but nulls, which JSON replies leave out. */
+ * and in again: nothing may change on the way but nulls, which JSON replies leave out.
+ * The fast parser and libjansson alone must give the same tree, result, struct and errors. */
 #include "actors/kind.h"
 #include "node/base/text.h"
+#include "node/codec/field_decode.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/support/json_trees.h"
 
 struct inner {
     struct fieldset set;
@@ -116,6 +119,38 @@ static void check_round(const struct field *fields, size_t size, const void *in,
     buf_free(&json);
 }
 
+static bool same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+/* Decodes with libjansson alone, and compares with what field_decode_json gave. */
+static void check_parsers_agree(const struct field *fields, size_t size, struct bytes input, enum err err,
+                                const void *out, const struct field_errors *errors)
+{
+    struct arena arena = {0};
+    struct json_tree fast = {0}, slow = {0};
+    struct field_errors expected = {0};
+    struct buf packed = {0}, expected_packed = {0};
+    void *expected_out = arena_zalloc(&arena, size);
+    bool valid = json_tree_parse(&slow, input, &arena, &expected.json_detail);
+    CHECK(!json_tree_scan(&fast, input) || (valid && json_trees_equal(&fast, &slow)));
+    CHECK(err == (valid ? field_decode_tree(fields, NULL, &slow, &arena, expected_out, &expected) : ERR_INVALID_JSON));
+    json_tree_close(&fast);
+    json_tree_close(&slow);
+    CHECK(errors->len == expected.len && same_text(errors->json_detail, expected.json_detail));
+    for (size_t i = 0; i < expected.len; i++) {
+        const struct field_error *a = &errors->rows[i], *b = &expected.rows[i];
+        CHECK(same_text(a->pointer, b->pointer) && same_text(a->code, b->code) && same_text(a->detail, b->detail));
+    }
+    field_pack(&packed, fields, out);
+    field_pack(&expected_packed, fields, expected_out);
+    CHECK(bytes_eq(buf_bytes(&packed), buf_bytes(&expected_packed)));
+    buf_free(&packed);
+    buf_free(&expected_packed);
+    arena_close(&arena);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     struct bytes input = bytes_of(data, len);
@@ -125,6 +160,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     const struct field *fields = table((unsigned)fuzz_take(&input, 1), &size);
     void *out = arena_zalloc(&arena, size);
     enum err err = field_decode_json(fields, NULL, input, &arena, out, &errors);
+    check_parsers_agree(fields, size, input, err, out, &errors);
     if (err == OK) {
         check_round(fields, size, out, &arena);
         err = field_check_required(fields, out, &arena, &errors);
