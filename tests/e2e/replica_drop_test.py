@@ -67,10 +67,10 @@ def test_a_replica_is_dropped_despite_crashes_and_comes_back():
 
         cluster.start()
         cluster.wait("the replicas are back", lambda: all(applied(mover)))
-        assert count(mover, "snapshot installed") >= PARTITIONS
         ids.append(write(ada, "after"))
         for one in ids:
             assert cluster.at(MOVER, ada).get(f"/v1/reminders/{one}").status == 200
         cluster.stop(MOVER)
         assert all(rows > 0 and not has_moved for _, rows, _, has_moved in verify(mover).values())
+        assert count(mover, "snapshot installed") >= PARTITIONS
         assert "the data directory is a copy" not in mover.log_text()

@@ -105,10 +105,13 @@ def grown():
 def test_a_move_takes_at_least_as_long_as_the_rate_demands(grown):
     cluster, _, _ = grown
 
-    def last(message):
-        return max(at for at, detail in cluster.logged(message, 0) if not detail.startswith("partition 0:"))
+    def times(message):
+        """The time of each line, with the partition and entry of its snapshot."""
+        return [(at, (detail.split(":")[0], detail.split()[-1])) for at, detail in cluster.logged(message, 0)]
+    durations = [installed - sent for installed, one in times("snapshot installed")
+                 for sent, other in times("sending a snapshot to a replica") if one == other]
     burst_s = 0.3
-    assert last("snapshot installed") - last("sending a snapshot to a replica") > PARTITION_MIB / RATE_MIB - burst_s
+    assert max(durations) > PARTITION_MIB / RATE_MIB - burst_s
 
 
 @pytest.mark.parametrize("nodes", [1, pytest.param(3, marks=pytest.mark.soak)])
