@@ -1,5 +1,6 @@
 """From six nodes on each partition lives on a set of nodes, and moves when nodes join, leave, drain or stay lost."""
 import json
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -145,6 +146,23 @@ def test_the_copies_of_a_lost_node_come_back_without_an_operator():
         cluster.operate(0, "drain", cluster.nodes[4].peer_listen, "--off")
         assert set(cluster.wait_placed(2, range(6))) == set(sets)
         data.check(4, 5)
+
+
+@pytest.mark.release
+def test_a_new_disk_is_not_ready_before_the_spare_has_taken_its_place():
+    with Cluster(7, *SMALL, "--replace-after-s", "3600", "--move-rate-mib", "1", start=False) as cluster:
+        cluster.start()
+        data = Data(cluster)
+        for n, user in enumerate(data.users * 4):  # so that a move takes some time
+            data.send(0, user, "/v1/reminders", {"title": "large", "content": os.urandom(30000).hex()}, f"large-{n}")
+        replaced = min(cluster.wait_placed(2, range(7))[0])
+        cluster.stop(replaced)
+        shutil.rmtree(cluster.nodes[replaced].data)
+        cluster.launch(replaced)
+        cluster.wait_ready(replaced, timeout=60)
+        view = cluster.view(replaced)
+        members = {node["id"] for node in view["nodes"] if node["reached"]}
+        assert [len(members.intersection(partition["voters"])) for partition in view["partitions"][1:]] == [3] * 4
 
 
 @pytest.mark.release
