@@ -20,7 +20,7 @@ def some_bytes(count, start=PNG):
 
 
 def on_disk(node):
-    return set(os.listdir(os.path.join(node.data, "files")))
+    return set(os.listdir(os.path.join(node.holder.data, "files")))
 
 
 class FilesTest(NodeTest):

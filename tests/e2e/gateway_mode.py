@@ -16,7 +16,7 @@ SUITES = """
     accounts aliases api beanstalkd beep bounds browser caching calendar_input chat conflict_texts console console_calls
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
-    reminders remindme scripts search second_factor sign_in smtp spaces standard_names standard_webhooks stream_backlog
+    reminders remindme scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     tasks tenants text_files views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.
@@ -25,9 +25,10 @@ LEFT_OUT: dict[str, str] = {
         calendar_input.test_the_first_release ldap.test_accounts_of_release_0_1_0
         private_channels.test_a_new_node_fails_safe""",
     "they kill or drain a partition's leader or its majority, and a gateway is neither": """
-        events.Three.test_a_node_without_the_others
+        events.Three.test_a_node_without_the_others files.ThreeNodes.test_without_a_majority
         mail.Failures.test_a_node_that_leads_no_longer mail.Failures.test_each_mail_comes_once
         remindme.Clusters.test_the_client_goes_on tasks.Clusters.test_the_client_goes_on""",
+    "they change or restore the node's own data directory": "files.Backup files.ThreeNodes.test_bytes_are_where",
 }
 
 
