@@ -285,11 +285,16 @@ static enum err since_when(struct tube_shard *shard, uint64_t number, int64_t *o
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static enum err compare(struct procedure *p, size_t at, unsigned which, struct tube_shard *shard, struct best *best)
+static bool has_ready(const struct procedure *p, const struct tube_shard *shard)
 {
     const struct queue_group_state *group = &shard->group.state;
+    return group->paused_until <= p->now_ms && (group->ready > 0 || group->passed < shard->state.available);
+}
+
+static enum err compare(struct procedure *p, size_t at, unsigned which, struct tube_shard *shard, struct best *best)
+{
     struct best found = {true, at, which, (unsigned)shard->topic.partitions, PRIORITY_DEFAULT, 0};
-    bool has = group->paused_until <= p->now_ms && (group->ready > 0 || group->passed < shard->state.available);
+    bool has = has_ready(p, shard);
     if (has && (tube_input(p)->session->watched_len > 1 || found.shards > 1)) {
         uint64_t number;
         enum err err = receive_peek(&shard->queue, &shard->group, &number, &found.priority);
@@ -440,6 +445,7 @@ static enum err look_for_due(const struct procedure *p, const struct tube_shard 
 static enum err is_any_due(struct procedure *p, bool *out)
 {
     const struct tube_session *session = tube_input(p)->session;
+    const struct tube_state *st = p->state;
     unsigned looks = 0;
     *out = false;
     for (size_t i = 0; i < session->watched_len && !*out; i++) {
@@ -449,6 +455,8 @@ static enum err is_any_due(struct procedure *p, bool *out)
             enum err err = tube_shard_open(p, tube_text(&session->watched[i]), which, &shard);
             if (err == OK) {
                 shards = (unsigned)shard.topic.partitions;
+                /* Remote rows may be newer than those of the step before: what was due then is ready now. */
+                *out = rows_are_remote(shard.rows) && st->tried[i] == 0 && has_ready(p, &shard);
                 err = look_for_due(p, &shard, &looks, out);
             }
             TRY(err == ERR_NOT_FOUND ? OK : err);
