@@ -260,6 +260,7 @@ static void on_query_reply(struct fetch *fetch, const struct fetch_response *res
         call->engine->start_query_here(call);
     } else {
         call->by = fetch->target;
+        views_note_change(call->worker->node, call->read.first); /* the client may now know more than the cache */
         call->engine->finish(call, query_reply_unpack(response->answer, call->op, call->arena, &call->reply));
     }
 }
