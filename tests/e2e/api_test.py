@@ -487,7 +487,9 @@ class Reminders(NodeTest):
         self.assertEqual(api["openapi"], "3.1.0")
         self.assertIn("post", api["paths"]["/v1/reminders"])
         self.assertEqual(api["paths"]["/v1/reminders/{id}"]["get"]["parameters"][0]["in"], "path")
-        metrics = self.expect(self.node.holder.client().get("/metrics"), 200).text  # commands count where they are applied
+        metrics = self.expect(client.get("/metrics"), 200).text
+        if self.node.storage:  # commands count where they are applied
+            metrics += self.node.storage.probe("/metrics")[1]
         for name in ["belfry_http_requests_total{", "belfry_http_request_duration_seconds_bucket{", "belfry_commands_total{kind=\"reminders\",op=\"do_create\"",
                      "belfry_records{kind=\"reminders\"}", "belfry_mailbox_depth", "belfry_log_sync_seconds_count", "belfry_partition_lag_entries"]:
             self.assertIn(name, metrics)

@@ -98,7 +98,7 @@ class Console(BrowserTest):
 
     def node_of(self, page):
         """The number of the node that answers a page."""
-        name = page.js("fetch('/v1/users/me').then(answer => answer.headers.get('X-Belfry-Node'))")
+        name = page.js("fetch('/v1/timeline/public').then(answer => answer.headers.get('X-Belfry-Node'))")
         return [node.client().get("/v1/timeline/public").headers["X-Belfry-Node"] for node in self.cluster.nodes].index(name)
 
     def push(self, page, text):

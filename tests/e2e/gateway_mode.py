@@ -27,6 +27,7 @@ LEFT_OUT: dict[str, str] = {
     "they kill or drain a partition's leader or its majority, and a gateway is neither": """
         events.Three.test_a_node_without_the_others files.ThreeNodes.test_without_a_majority
         mail.Failures.test_a_node_that_leads_no_longer mail.Failures.test_each_mail_comes_once
+        minitwit.Load.test_while_a_node_is_killed
         remindme.Clusters.test_the_client_goes_on tasks.Clusters.test_the_client_goes_on""",
     "they change or restore the node's own data directory": "files.Backup files.ThreeNodes.test_bytes_are_where",
 }

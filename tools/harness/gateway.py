@@ -7,6 +7,7 @@ import contextlib
 import http.client
 import re
 import socket
+import subprocess
 from collections.abc import Sequence
 
 from harness import settings
@@ -125,6 +126,16 @@ class GatewayCluster(Cluster):
 
     def new_node(self, *flags: str) -> Node:
         return GatewayNode(*flags, shared_storage=self.storage)
+
+    def wait_ready(self, *which: int, timeout: float = 30) -> None:
+        """Gateways learn of each other from the storage node, so they connect a moment after they are ready."""
+        def reaches_all(node: Node) -> bool:
+            command = [node.binary or settings.BINARY, "nodes", "--data", node.data]
+            table = subprocess.run(command, capture_output=True, text=True, timeout=30 * settings.SLOW).stdout
+            return table.count(" up ") > len(self.running())
+        super().wait_ready(*which, timeout=timeout)
+        self.wait("the gateways reach each other", lambda: all(reaches_all(self.nodes[i]) for i in self.running()),
+                  timeout)
 
     def wait_led(self, partitions: int = 17, timeout: float = 30) -> list[int]:
         self.wait("the storage node leads every partition", lambda: len(self.storage.leads()) == partitions, timeout)
