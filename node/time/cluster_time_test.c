@@ -464,8 +464,7 @@ static void test_a_learner_of_one_voter_catches_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_minority_is_struck),
-                                       cmocka_unit_test(test_anybody_is_struck),
-                                       cmocka_unit_test(test_faults_are_long),
+                                       cmocka_unit_test(test_anybody_is_struck), cmocka_unit_test(test_faults_are_long),
                                        cmocka_unit_test(test_a_learner_of_one_voter_catches_up)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
