@@ -321,9 +321,11 @@ static void server_stop(struct node_worker *worker)
 {
     struct fetch_server *server = server_of(worker);
     server->stopped = true;
-    for (struct list *link = list_pop(&server->waiting); link != NULL; link = list_pop(&server->waiting)) {
+    for (struct list *link = server->waiting.next, *next = NULL; link != &server->waiting; link = next) {
+        next = link->next;
         free(container_of(link, struct waiting_fetch, link));
     }
+    list_init(&server->waiting);
     while (!list_empty(&server->queries)) {
         struct served_query *served = container_of(list_pop(&server->queries), struct served_query, link);
         call_abandon(&served->call);
