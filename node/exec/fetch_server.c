@@ -326,8 +326,9 @@ static void server_stop(struct node_worker *worker)
         free(container_of(link, struct waiting_fetch, link));
     }
     list_init(&server->waiting);
-    while (!list_empty(&server->queries)) {
-        struct served_query *served = container_of(list_pop(&server->queries), struct served_query, link);
+    for (struct list *link = server->queries.next, *next = NULL; link != &server->queries; link = next) {
+        struct served_query *served = container_of(link, struct served_query, link);
+        next = link->next;
         call_abandon(&served->call);
         free_query(worker, served);
     }
