@@ -17,6 +17,7 @@ const struct field move_out_fields[] = {FIELD_INT(1, move_out, partition, 0, INT
 
 void move_list_name(struct node *node, uint64_t replica, char out[ID_TEXT_BYTES + 1])
 {
+    out[ID_TEXT_BYTES] = 0; /* peers_name writes no terminator */
     if (!peers_name(node->peers, replica, out)) {
         (void)snprintf(out, ID_TEXT_BYTES + 1, "replica %016llx", (unsigned long long)replica);
     }
