@@ -128,6 +128,10 @@ struct stream_memory {
     const struct present *present; /* what people do right now (presence/presence.h) */
     bool more; /* set by the operation: it has not come to the end, though it may have written nothing */
     struct reply *first_reply; /* for reply_limit while the stream opens; NULL later */
+    /* The operation may set these, except while the stream opens: ids in arena memory, one behind another, that the
+     * stream watches from now on in place of those set before. They wake it as its first id does. */
+    bool watches_others;
+    struct bytes others;
 };
 
 /* What a query gets. */
