@@ -104,6 +104,9 @@ def site():
         site = Site(gateway.start(), ports)
         client = gateway.client(site.user().token)
         wait("the gateway reads all partitions", lambda: client.get("/v1/spaces").status == 200)
+        # Both nodes write to this log. The gateway's search reads remote rows, which would count for some request.
+        wait("both nodes have searched for an administrator",
+             lambda: gateway.log_text().count("no administrator yet") == 2)
         yield site
 
 
