@@ -32,16 +32,26 @@ def find_transfer(lab: Lab, asked: Machine, states: tuple[str, ...]) -> Transfer
     return None
 
 
-def kill_during_move(stage: Stage, side: str, states: tuple[str, ...], delay_s: float) -> None:
+def have_moves_ended(asked: Machine) -> bool:
+    seen = layout.read(asked)
+    return seen is not None and seen.is_settled and not seen.moves
+
+
+def kill_during_move(stage: Stage, side: str, states: tuple[str, ...], delay_s: float, have_begun: bool) -> None:
     """Waits for a move in one of these states. The victim is paused first, and killed only if the other side then still
-    reports the move as under way."""
+    reports the move as under way. Moves that `have_begun` may all end before one is caught; the report counts that."""
     lab = stage.lab
 
-    def kill() -> Machine | None:
+    def kill() -> bool:
         nonlocal delay_s
-        transfer = find_transfer(lab, stage.chance.choice(lab.running()), states)
+        asked = stage.chance.choice(lab.running())
+        transfer = find_transfer(lab, asked, states)
         if transfer is None:
-            return None
+            is_late = have_begun and have_moves_ended(asked)
+            if is_late:
+                stage.did(f"the moves ended before a {side} could be killed")
+                stage.count("kills that came too late")
+            return is_late
         time.sleep(delay_s)
         delay_s = 0
         victim, witness = transfer.source, transfer.target
@@ -53,22 +63,22 @@ def kill_during_move(stage: Stage, side: str, states: tuple[str, ...], delay_s: 
                      and (move.partition, move.target) == (transfer.move.partition, transfer.move.target)), None)
         if move is None:
             victim.go_on()
-            return None
+            return False
         victim.kill()
         stage.did(f"killed the {side} of partition {move.partition}'s move from {transfer.source.name} to "
                   f"{transfer.target.name} ({move.state.replace('_', ' ')}, {move.percent} %)")
         stage.count(f"{side}s killed while {move.state.replace('_', ' ')}")
-        return victim
-    victim = lab.wait(f"a move is under way, so that its {side} can be killed", kill)
-    time.sleep(stage.chance.uniform(0.1, 1))
-    lab.launch(victim)
+        time.sleep(stage.chance.uniform(0.1, 1))
+        lab.launch(victim)
+        return True
+    lab.wait(f"a move is under way, so that its {side} can be killed", kill)
 
 
 def kill_both_sides(stage: Stage) -> None:
-    """Each kill makes the transfer begin again, so there is time for the second one."""
+    """Each kill makes the transfer begin again, so there is mostly time for the second one."""
     first, second = stage.chance.sample(("source", "target"), 2)
-    kill_during_move(stage, first, ("copying",), stage.chance.uniform(0, 0.5))
-    kill_during_move(stage, second, UNDER_WAY, 0)
+    kill_during_move(stage, first, ("copying",), stage.chance.uniform(0, 0.5), have_begun=False)
+    kill_during_move(stage, second, UNDER_WAY, 0, have_begun=True)
 
 
 def copies(stage: Stage) -> None:
