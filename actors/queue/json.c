@@ -121,7 +121,7 @@ enum err client_deliver(struct procedure *p, struct rows *rows, const struct rec
     struct topic topic;
     struct delivery delivery;
     bool events = form == DELIVER_EVENTS;
-    if (rows_are_remote(rows)) {
+    if (rows_often_miss(rows)) {
         delivery_fetch(rows, p->arena, st->topic.name, received);
     }
     TRY(topic_find(rows, st->topic.name, &topic));

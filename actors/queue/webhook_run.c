@@ -256,7 +256,7 @@ static enum err send(struct procedure *p)
     struct rows *rows = procedure_rows(p, client_partition(p, this_shard(client)));
     struct topic topic;
     struct delivery delivery;
-    if (rows_are_remote(rows)) {
+    if (rows_often_miss(rows)) {
         delivery_fetch(rows, p->arena, run->in.topic, &client->received);
     }
     TRY(topic_find(rows, run->in.topic, &topic));

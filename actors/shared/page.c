@@ -178,7 +178,7 @@ enum err page_fill(struct page *page, const struct field *fields,
             reply_item(reply, fields, packed);
             taken++;
         }
-        if (err == ERR_NOT_FOUND && rows_are_remote(row.rows)) { /* go on, so that all misses share a round trip */
+        if (err == ERR_NOT_FOUND && rows_often_miss(row.rows)) { /* go on, so that all misses share one wait */
             incomplete = true;
             taken++;
         } else if (err != OK) {

@@ -19,6 +19,7 @@ struct rows_ops {
     enum err (*del)(struct rows *rows, uint8_t table, struct bytes key);
     /* Only of rows that another node holds. */
     void (*hint)(struct rows *rows, uint8_t probe, struct bytes args, bool forces);
+    bool is_cold; /* an earlier run of the reader has missed pages that were not in memory */
 };
 
 struct rows {
@@ -49,6 +50,13 @@ static inline enum err MUST_USE rows_seek_lt(struct rows *rows, uint8_t table, s
 static inline bool rows_are_remote(const struct rows *rows)
 {
     return rows->ops->hint != NULL;
+}
+
+/* Whether reads are likely to miss, because the rows are remote or on the disk (docs/internals/reads.md). A loop should
+ * then go on after ERR_NOT_FOUND, so that its misses share one wait. */
+static inline bool rows_often_miss(const struct rows *rows)
+{
+    return rows_are_remote(rows) || rows->ops->is_cold;
 }
 
 /* Names the reads that follow: if a row must be fetched from another node, everything that this probe reads there

@@ -109,7 +109,7 @@ enum err tube_deliver(struct procedure *p, unsigned partition, const struct rece
     struct delivery delivery;
     struct queue_message message;
     struct bytes name, row;
-    if (rows_are_remote(rows)) {
+    if (rows_often_miss(rows)) {
         delivery_fetch(rows, p->arena, in->topic, received);
     }
     TRY(topic_find(rows, in->topic, &topic));
