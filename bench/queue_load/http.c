@@ -3,12 +3,17 @@
 
 #include "bench/queue_load/load.h"
 
-static void add_request(struct conn *conn, const char *method, const char *tail, struct bytes body)
+static void add_head(struct conn *conn, const char *method, const char *tail, size_t body_len)
 {
     buf_printf(&conn->out,
                "%s /v1/topics/%s%s HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer %s\r\n"
                "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n",
-               method, conn->queue, tail, conn->options->token, body.len);
+               method, conn->queue, tail, conn->options->token, body_len);
+}
+
+static void add_request(struct conn *conn, const char *method, const char *tail, struct bytes body)
+{
+    add_head(conn, method, tail, body.len);
     buf_add_bytes(&conn->out, body);
 }
 
@@ -96,19 +101,18 @@ static void open_conn(struct conn *conn)
     (void)conn; /* there is nothing to agree on */
 }
 
+/* The bodies are copied once, as for the other protocols. */
 static void publish(struct conn *conn, unsigned count)
 {
-    struct buf body = conn->replies;
-    body.len = 0;
-    buf_add_lit(&body, "{\"messages\":[");
+    size_t message_len = strlen(",{\"body\":\"\"}") + conn->options->size;
+    add_head(conn, "POST", "/messages", strlen("{\"messages\":[]}") + count * message_len - 1);
+    buf_add_lit(&conn->out, "{\"messages\":[");
     for (unsigned i = 0; i < count; i++) {
-        buf_add_str(&body, i == 0 ? "{\"body\":\"" : ",{\"body\":\"");
-        buf_add_bytes(&body, load_body(conn->load));
-        buf_add_lit(&body, "\"}");
+        buf_add_str(&conn->out, i == 0 ? "{\"body\":\"" : ",{\"body\":\"");
+        buf_add_bytes(&conn->out, load_body(conn->load));
+        buf_add_lit(&conn->out, "\"}");
     }
-    buf_add_lit(&body, "]}");
-    add_request(conn, "POST", "/messages", buf_bytes(&body));
-    conn->replies = body; /* its memory is used again */
+    buf_add_lit(&conn->out, "]}");
 }
 
 static void consume(struct conn *conn)
@@ -128,20 +132,36 @@ static struct bytes string_at(struct bytes in)
     return bytes_of(in.ptr, (size_t)(end - in.ptr));
 }
 
-/* What has come is acknowledged with one request. */
+/* A server that is older than the field `ack` of a receive has refused it. */
+static bool acks_apart;
+
+/* Acknowledges the receipts in conn->replies: with the next receive when a backlog is drained, else on their own. */
+static void acknowledge(struct conn *conn)
+{
+    struct buf body = {NULL, 0, 0};
+    conn->acking = acks_apart || conn->options->workload != RECEIVE;
+    if (conn->acking) {
+        buf_add_lit(&body, "{\"receipts\":[");
+    } else {
+        buf_printf(&body, "{\"max\":%u,\"wait_ms\":1000,\"ack\":[", conn->options->batch);
+    }
+    buf_add_bytes(&body, buf_bytes(&conn->replies));
+    buf_add_lit(&body, "]}");
+    add_request(conn, "POST", conn->acking ? "/groups/workers/ack" : "/groups/workers/receive", buf_bytes(&body));
+    buf_free(&body);
+}
+
+/* Counts the messages, and keeps their receipts in conn->replies. */
 static void take_messages(struct conn *conn, struct bytes in)
 {
-    struct buf acks = conn->replies;
-    acks.len = 0;
-    conn->got = 0;
-    buf_add_lit(&acks, "{\"receipts\":[");
+    struct buf *acks = &conn->replies;
+    acks->len = 0;
     for (struct bytes at = behind(in, "\"receipt\":\""); at.ptr != NULL; at = behind(at, "\"receipt\":\"")) {
         struct bytes receipt = string_at(at);
-        buf_add_str(&acks, conn->got++ == 0 ? "\"" : ",\"");
-        buf_add_bytes(&acks, receipt);
-        buf_add_char(&acks, '"');
+        buf_add_str(acks, conn->got++ == 0 ? "\"" : ",\"");
+        buf_add_bytes(acks, receipt);
+        buf_add_char(acks, '"');
     }
-    buf_add_lit(&acks, "]}");
     unsigned bodies = 0;
     for (struct bytes at = behind(in, "\"body\":\""); at.ptr != NULL; at = behind(at, "\"body\":\"")) {
         load_received(conn, string_at(at));
@@ -150,11 +170,6 @@ static void take_messages(struct conn *conn, struct bytes in)
     if (bodies != conn->got) {
         load_fail("%u bodies and %u receipts", bodies, conn->got);
     }
-    if (conn->got > 0) {
-        conn->acking = true;
-        add_request(conn, "POST", "/groups/workers/ack", buf_bytes(&acks));
-    }
-    conn->replies = acks;
 }
 
 static size_t take(struct conn *conn, struct bytes in)
@@ -169,14 +184,20 @@ static size_t take(struct conn *conn, struct bytes in)
         load_confirmed(conn, conn->waiting);
         return used;
     }
-    expect(&answer, 200, conn->acking ? "ack" : "receive");
-    if (conn->acking) {
-        load_acked(conn, conn->got);
-        consume(conn);
+    if (answer.status == 422 && conn->got > 0 && !conn->acking) {
+        acks_apart = true;
+        acknowledge(conn);
         return used;
     }
-    take_messages(conn, answer.body);
+    expect(&answer, 200, conn->acking ? "ack" : "receive");
+    load_acked(conn, conn->got);
+    conn->got = 0;
     if (!conn->acking) {
+        take_messages(conn, answer.body);
+    }
+    if (conn->got > 0) {
+        acknowledge(conn);
+    } else {
         consume(conn);
     }
     return used;

@@ -5,6 +5,7 @@ import math
 import statistics
 
 from rivals.aims import AIMS, nearness, seen
+from rivals.ratios import ratio_rows
 
 
 def short(value):
@@ -50,7 +51,7 @@ class Report:
             (what, self.cell(what, "belfry") if "belfry" in kinds else "", "; ".join("%s %s" % (kind, self.cell(what, kind)) for kind in kinds if kind != "belfry"))
             for what, kinds in self.figures.items()]
         aims, sentence = self.aims()
-        return "\n\n".join([self.heading, table(figures), table(aims), sentence, *("FAILED " + why for why in self.failures)]) + "\n"
+        return "\n\n".join([self.heading, table(figures), table(aims), sentence, table(ratio_rows(self.median)), *("FAILED " + why for why in self.failures)]) + "\n"
 
     def plots(self):
         """{title: [(label, figures)]}: a bar for each kind, or for each point of a curve."""

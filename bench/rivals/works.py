@@ -5,15 +5,18 @@ import os
 import random
 import resource
 import signal
+import subprocess
+import tempfile
 import time
 import urllib.request
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 from local import major_faults
 from queues import number
 from rivals import loads
 from rivals.loads import SECONDS, Meter, wrk
-from rivals.servers import JSON, VALUE, Beanstalkd, Belfry, Etcd, Failed, Nats, NatsSynced, Nginx, Rabbitmq, Redis
+from rivals.servers import JSON, VALUE, Beanstalkd, Belfry, Etcd, Failed, Nats, NatsSynced, Nginx, Rabbitmq, Redis, Servers
 
 KILLS, FILL, RECORDS = number("KILLS", 2), number("FILL", 400_000), number("RECORDS", 10_000_000)
 SOCKETS = min(number("SOCKETS", 100_000), resource.getrlimit(resource.RLIMIT_NOFILE)[1] - 1000)
@@ -109,6 +112,13 @@ def filled(servers):
     return lambda: loads.queue(servers, "receive", *flags, "--count=%d" % count, "--warm-up=0.2", "--seconds=%d" % SECONDS)
 
 
+def large_publishes(servers: Servers) -> Iterator[tuple[str, float]]:
+    for kib in 4, 64:
+        flags = [*declared(servers, "kib%d-" % kib, 1), "--size=%d" % (kib * 1024), "--publishers=32"]
+        os.sync()
+        yield from rates("publish %d KiB" % kib, loads.queue(servers, "publish", *flags, "--seconds=%d" % SECONDS))
+
+
 def queue(kind):
     with kind() as servers:
         yield from way(servers)
@@ -121,6 +131,8 @@ def queue(kind):
         receive = filled(servers)
         yield from rates("receive by 100", receive())
         yield "memory of a server after messages, MiB", servers.anonymous_kib() / 1024 / servers.count
+        if kind in (Belfry, Rabbitmq, Nats):
+            yield from large_publishes(servers)
 
 
 def sign_ups(kind):
@@ -204,6 +216,24 @@ def starts(kind):
         yield "start after kill -9, ms", servers.restart_ms(0, signal.SIGKILL)
 
 
+def cold(_: type[Servers]) -> Iterator[tuple[str, float]]:
+    """One node whose state is four times its memory limit. bench/cold takes the medians of its own rounds."""
+    with tempfile.TemporaryDirectory() as folder:
+        path = folder + "/cold.json"
+        done = subprocess.run(["bench/cold", "--binary", Belfry.program, "--rounds", str(number("ROUNDS", 3)),
+                               "--seconds", str(SECONDS), "--json", path], capture_output=True, text=True)
+        if not os.path.exists(path):
+            raise Failed(done.stderr.strip())
+        with open(path) as f:
+            result = json.load(f)
+    yield "hot GET alone, p99 ms", result["alone_p99_ms"]
+    yield "hot GET beside cold reads, p99 ms", result["beside_p99_ms"]
+    yield "hot GET p99 beside cold reads / alone", result["ratio"]
+    yield "cold reads, a second", result["cold_reads_per_s"]
+    if result["elections"] > 0:
+        raise Failed("%d elections during cold reads" % result["elections"])
+
+
 def nodes(kind):
     for count in 1, 3, 5, 7:
         with kind(count) as servers:
@@ -224,5 +254,8 @@ def sizes(kind):
 
 # The kinds of each work. belfry is the first in the first round.
 WORKS = {get: (Belfry, Nginx), get_through: (Belfry, Nginx), writes: (Belfry, Etcd, Redis), queue: (Belfry, Rabbitmq, Nats, NatsSynced, Beanstalkd),
-         sign_ups: (Belfry,), sign_up_load: (Belfry,), sockets: (Belfry,), records: (Belfry,), starts: (Belfry,), nodes: (Belfry,), sizes: (Belfry,)}
-ONCE = (records, starts, nodes, sizes)  # these take long: in the first round alone
+         sign_ups: (Belfry,), sign_up_load: (Belfry,), sockets: (Belfry,), records: (Belfry,), starts: (Belfry,), nodes: (Belfry,), sizes: (Belfry,),
+         cold: (Belfry,)}
+ONCE = (records, starts, nodes, sizes, cold)  # these take long: in the first round alone
+# `bench/run ratios`: only what the table of rivals/ratios.py needs.
+RATIO_WORKS = {get: (Belfry, Nginx), writes: (Belfry, Etcd), queue: (Belfry, Rabbitmq, Nats), cold: (Belfry,)}
