@@ -1,6 +1,6 @@
 /* A list of any length in a box that scrolls. Only the rows near what can be seen are in the document; two empty rows stand for the others.
  * What the user reads stays where it is, whatever is loaded, grows or goes above it; at the end the list follows new rows. */
-import { useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
+import { useLayoutEffect, useRef, useState } from "./preact.js"
 
 const ROW_PX = 44        // of a row that nobody has seen yet, until others have been measured
 const LEAST_PX = 24      // of the lowest rows
@@ -110,7 +110,8 @@ export function useLongList(keys, first, turn) {
 
   useLayoutEffect(settle)
   const isThere = count > 0
-  useEffect(() => {
+  useLayoutEffect(() => { if (isThere) setAtEnd(look().atEnd) }, [begun.current]) // a list may begin without scrolling
+  useLayoutEffect(() => { // before the first frame, so that no scrolling is missed
     if (!isThere) return
     const scroll = () => {
       if (size.current !== sizeOf(box.current)) return settle() // the browser has scrolled because the window has another size

@@ -52,7 +52,8 @@ const goOn = cursor => cursor ? "&cursor=" + encodeURIComponent(cursor) : null
  * {known: oldest first, at: the `around` that this list belongs to, waiting: messages on their way, which have no id, older, newer: load more, or null,
  * newest: begins anew at the end, keep(first, last): forgets what is beyond these ids, send, put, drop, problem}. */
 export function useMessages(channel, around) {
-  // older, newer: how to ask for the next page on that side. position: from where on the changes are heard.
+  // older, newer: how to ask for the next page on that side. stream: {position}, from where on the changes are heard.
+  // Each list that is loaded has a stream of its own, also at the same position: an event may have overtaken the list.
   const [state, setState] = useState({ known: null, waiting: [] }), turn = useRef(0)
   const last = useRef(Promise.resolve()) // messages go one after the other, so that they keep their order
   const path = `/channels/${channel}/messages?limit=${PAGE}`
@@ -65,7 +66,7 @@ export function useMessages(channel, around) {
     const mine = ++turn.current
     const { items, next_cursor, position } = await call("GET", path + (around ? "&around=" + around : ""))
     if (mine !== turn.current) return
-    const known = items.reverse(), end = around ? { newer: "&after=" + (known.at(-1)?.id ?? around) } : { position }
+    const known = items.reverse(), end = around ? { newer: "&after=" + (known.at(-1)?.id ?? around) } : { stream: { position } }
     setState(({ waiting }) => ({ known, waiting, at: around, older: goOn(next_cursor), ...end }))
   }
   const newest = () => load().catch(complain)
@@ -73,18 +74,18 @@ export function useMessages(channel, around) {
     load(around).catch(problem => setState(now => ({ ...now, problem })))
     return () => { turn.current++ }
   }, [channel, around])
-  useEffect(() => state.position && listen(`events?channels=${channel}.${state.position}`, (event, message) => {
+  useEffect(() => state.stream && listen(`events?channels=${channel}.${state.stream.position}`, (event, message) => {
     if (event === "stream.gap") newest()
     else if (message.channel !== channel) return
     else if (event === "message.deleted") drop(message.id)
     else if (event.startsWith("message.")) setState(now => isBeyond(now, message) ? now : withMessages(now, [message]))
-  }), [channel, state.position])
+  }), [channel, state.stream])
 
   /** A page is taken only if the list still ends where it did; else there would be a hole. */
   const more = side => state[side] && (async () => {
     const { items, next_cursor, position } = await call("GET", path + state[side])
     setState(now => now[side] !== state[side] ? now
-      : { ...withMessages(now, items), [side]: goOn(next_cursor), ...(side === "newer" && !next_cursor && { position }) })
+      : { ...withMessages(now, items), [side]: goOn(next_cursor), ...(side === "newer" && !next_cursor && { stream: { position } }) })
   })
 
   /** fields: text, reply_to, files. */
