@@ -215,16 +215,16 @@ class Page:
         until = time.monotonic() + TIMEOUT_S
         while True:
             try:
-                return self.js("""ms => new Promise((done, failed) => {
+                return self.js("""(ms, condition) => new Promise((done, failed) => {
                     const until = performance.now() + ms;
                     const look = () => {
                         const value = (%s);
                         if (value) done(value);
-                        else if (performance.now() > until) failed(new Error("it never became true"));
+                        else if (performance.now() > until) failed(new Error("it never became true: " + condition));
                         else setTimeout(look, 20);
                     };
                     look();
-                })""" % condition, max(0, until - time.monotonic()) * 900)
+                })""" % condition, max(0, until - time.monotonic()) * 900, condition)
             except Refused:  # the document went away
                 if time.monotonic() > until:
                     raise

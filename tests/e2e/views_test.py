@@ -8,7 +8,7 @@ import os
 import subprocess
 
 import openapi
-from belfry import BINARY, main
+from belfry import BINARY, main, wait_until
 from browser import BrowserTest
 from village import PASSWORD, Village
 
@@ -20,9 +20,17 @@ AXE = """async only => {
 }"""
 
 # What can be used, but the focus has not been there. Of a menu the arrow keys reach what Tab does not.
-LISTEN = "() => { window.reached = new Set(); document.addEventListener('focusin', ({target}) => reached.add(target)); document.activeElement.blur() }"
 MISSED = """() => [...document.querySelectorAll("a[href], button, input, textarea, select, summary, [tabindex='0']")]
     .filter(one => one.checkVisibility({visibilityProperty: true}) && !one.disabled && one.type !== "hidden" && !reached.has(one)).map(one => one.outerHTML.slice(0, 200))"""
+LISTEN = """() => {
+    window.reached = new Set()
+    document.addEventListener("focusin", ({target}) => reached.add(target))
+    const controls = () => [...document.querySelectorAll("a[href], button, input, textarea, select, summary")], before = controls()
+    window.isWalked = () => (window.missed = (%s)()).length === 0 || controls().length === before.length && controls().every((one, i) => one === before[i])
+    document.body.tabIndex = -1
+    document.body.focus()
+    document.body.removeAttribute("tabindex")
+}""" % MISSED
 
 # A title that no quoting may change.
 TITLE = "it's \"$HOME\" `id` \\n {a} <b>é</b> 🍅"
@@ -45,13 +53,19 @@ class Looks(BrowserTest):
             self.assertEqual(page.js(AXE, only), [], "%s, %s" % (view, "dark" if dark else "light"))
 
     def walk(self, page, view):
-        """Through the whole view by Tab."""
+        """Through the whole view by Tab, from its top: behind the last element the focus is the browser's, which hands it back in its own time.
+        A view that has changed meanwhile is walked again."""
+        wait_until("the view stays as it is for one walk", lambda: self.walk_once(page))
+        self.assertEqual(page.js("missed"), [], view)
+
+    def walk_once(self, page):
+        """False: the view's controls have changed on the way."""
         page.js(LISTEN, None)
         tabs = len(page.js(MISSED, None)) + 2 + 3 * page.js("document.querySelectorAll('[type=date], [type=time]').length")  # these have parts
         under_way = [self.browser.begin("Input.dispatchKeyEvent", page.session, type="keyDown", key="Tab", code="Tab", windowsVirtualKeyCode=9) for _ in range(tabs)]
         for number in under_way:
             self.browser.result(number, "Tab")
-        self.assertEqual(page.js(MISSED, None), [], view)
+        return page.js("isWalked()")
 
 
 class Views(Looks):
