@@ -64,6 +64,7 @@ struct receive_in {
     struct fieldset set;
     struct bytes topic, group;
     int64_t max, wait_ms, visibility_ms;
+    struct bytes ack;
 };
 struct queue_message_out { /* for the description of the API; answers are written by json.c */
     struct fieldset set;
@@ -73,7 +74,7 @@ struct queue_message_out { /* for the description of the API; answers are writte
 };
 struct queue_messages_out {
     struct fieldset set;
-    struct bytes messages;
+    struct bytes messages, results;
 };
 struct subscribe_in {
     struct fieldset set;
@@ -179,7 +180,9 @@ struct settle_state {
     const char *ok, *gone;   /* of a facade: the answer to one receipt, as text. NULL: JSON */
     uint8_t *room;           /* for what a round sends */
     size_t room_len;
-    size_t len, slips; /* slips: of them, those that go on, and are not settled yet */
+    size_t len, slips;       /* slips: of them, those that go on, and are not settled yet */
+    const struct step *then; /* of a receive that acknowledges: its steps, which go on in place of an answer */
+    unsigned then_step;
 };
 struct queue_group_list {
     struct client client;
@@ -241,6 +244,20 @@ void client_settings(struct topic_out *out, const struct topic *topic);
 /* The topic as the operation's answer: its settings, what else was put into out, and the settings' tag. */
 void client_answer(struct procedure *p, struct topic_out *out, const struct topic *topic);
 enum err client_may(struct procedure *p, enum topic_use use);
+
+/* ---- a receive that acknowledges; its state is struct settle_state ---- */
+
+/* Parses 0 to LIMIT_BATCH receipts into the state. */
+enum err settle_take_receipts(struct procedure *p, struct bytes receipts, const char *pointer) MUST_USE;
+/* Appends an item of DO_SETTLE that acknowledges the receipts of the shard at hand. */
+void settle_add_acks(struct procedure *p, struct buf *item);
+/* Takes the answer to that item. */
+enum err settle_take_results(struct procedure *p, struct bytes answer) MUST_USE;
+/* Acknowledges what is not settled yet, in as many rounds as that takes, and then goes on with this step of the
+ * current table. Changes the client's shard, item and tries. */
+void settle_then(struct procedure *p, unsigned step);
+/* Appends the member "results". */
+void settle_add_results(const struct procedure *p, struct buf *out);
 
 /* ---- JSON ---- */
 

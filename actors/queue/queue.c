@@ -111,6 +111,7 @@ const struct field receive_in_fields[] = {FIELD_STRING(1, receive_in, topic, 1, 
                                           FIELD_INT(3, receive_in, max, 1, LIMIT_RECEIVE, 0),
                                           FIELD_INT(4, receive_in, wait_ms, 0, LIMIT_WAIT_MS, 0),
                                           FIELD_INT(5, receive_in, visibility_ms, 0, LIMIT_VISIBILITY_MS, 0),
+                                          {FIELD_AT(TYPE_STRINGS, 6, receive_in, ack, 0), .since = 2},
                                           FIELDS_END};
 const struct field subscribe_in_fields[] = {
     FIELD_STRING(1, subscribe_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
@@ -134,10 +135,10 @@ static const struct field dead_out_fields[] = {
     SHOWN_FIELDS, FIELD_INT(11, queue_message_out, attempts, 0, INT64_MAX, FIELD_REQUIRED),
     FIELD_ENUM(12, queue_message_out, reason, death_names + 1, FIELD_REQUIRED),
     FIELD_TIME(13, queue_message_out, died_at, FIELD_REQUIRED), FIELDS_NAMED("DeadLetter")};
-const struct field queue_messages_out_fields[] = {FIELD_OBJECTS(1, queue_messages_out, messages, delivery_out_fields,
-                                                                struct queue_message_out, 0, LIMIT_RECEIVE,
-                                                                FIELD_REQUIRED),
-                                                  FIELDS_NAMED("Deliveries")};
+const struct field queue_messages_out_fields[] = {
+    FIELD_OBJECTS(1, queue_messages_out, messages, delivery_out_fields, struct queue_message_out, 0, LIMIT_RECEIVE,
+                  FIELD_REQUIRED),
+    FIELD_STRINGS(2, queue_messages_out, results, 0), FIELDS_NAMED("Deliveries")};
 
 const struct field ack_one_fields[] = {
     FIELD_STRING(1, ack_one, receipt, 1, 128, FIELD_REQUIRED | FIELD_IN_BYTES),
@@ -232,8 +233,8 @@ static const struct op ops[] = {
     {QUEUE_GROUP_DELETE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_group", METHOD_DELETE, GROUP,
      "Delete a consumer group", IN(queue_group_in_fields, queue_group_in), STATE, .steps = delete_group_steps},
     {QUEUE_RECEIVE, OP_PROCEDURE, 0, ROLE_USER, 200, "receive_messages", METHOD_POST, GROUP "/receive",
-     "Receive messages, with optional long polling", IN(receive_in_fields, receive_in), STATE,
-     .out = queue_messages_out_fields, .steps = receive_steps},
+     "Receive messages, with optional long polling", IN(receive_in_fields, receive_in),
+     .state_size = sizeof(struct settle_state), .out = queue_messages_out_fields, .steps = receive_steps},
     {QUEUE_ACK, OP_PROCEDURE, 0, ROLE_USER, 200, "ack_messages", METHOD_POST, GROUP "/ack",
      "Acknowledge messages (ack)", IN(ack_in_fields, settle_in), .state_size = sizeof(struct settle_state),
      .out = results_out_fields, .steps = ack_steps},
@@ -280,6 +281,8 @@ static const struct op ops[] = {
      .reduce = receive_reduce},
     {QUEUE_DO_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL | OP_PATIENT, .name = "do_settle",
      IN(coalesced_fields, coalesced), .reduce = settle_reduce},
+    {QUEUE_DO_ACK_RECEIVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_ack_receive", IN(coalesced_fields, coalesced),
+     .reduce = ack_receive_reduce, .since = 2},
     {QUEUE_DO_DEAD, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_dead", IN(dead_ask_fields, dead_ask),
      .out = dead_done_fields, .reduce = dead_reduce},
     {QUEUE_DO_GROUP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_group", IN(queue_group_ask_fields, queue_group_ask),

@@ -47,7 +47,8 @@ enum queue_op {
     QUEUE_DO_RUN_DUE,
     QUEUE_DO_JOB,
     QUEUE_DO_LEFT,
-    QUEUE_DO_WEBHOOK
+    QUEUE_DO_WEBHOOK,
+    QUEUE_DO_ACK_RECEIVE
 };
 
 /* ---- what coalesced commands hold (actors/shared/coalesced.h) ---- */
@@ -86,6 +87,9 @@ struct settle_one {
     uint64_t smallest, id, number;
 };
 enum settle_result { SETTLED_GONE, SETTLED_OK, SETTLED_SLIP /* it has destinations: where they are must be said */ };
+/* DO_ACK_RECEIVE: struct receive_ask, then an item of DO_SETTLE with SETTLE_ACK, whose group also receives. The answer:
+ * that of DO_SETTLE, then struct received. Nothing is received if a result is SETTLED_SLIP, because the request may
+ * still fail in its next round. */
 /* The first of them, with its image; false at the end, or when it is not whole. */
 bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_image) MUST_USE;
 
@@ -104,6 +108,9 @@ enum err receive_up_to(struct queue *queue, struct queue_group *group, uint64_t 
 /* That pending message is delivered. Errors: ERR_NOT_FOUND. */
 enum err receive_this(struct queue *queue, struct queue_group *group, uint64_t number, struct received *out) MUST_USE;
 enum err receive_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+enum err ack_receive_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+/* One item of DO_SETTLE; appends its answer. queue NULL: the topic does not exist. */
+enum err settle_item(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out) MUST_USE;
 enum err settle_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 
 /* DO_LEFT: a subscriber is gone without a word: what it held is delivered to others at once, as if the leases had

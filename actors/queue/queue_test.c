@@ -104,7 +104,7 @@ struct world {
     struct buf slip, image; /* destinations, and a message that has them */
     uint64_t results[ERR_COUNT];
     uint64_t seen_delivered, seen_parked, seen_expired, seen_dead, seen_dropped, seen_gone, seen_settled, seen_slips,
-        seen_suspects, seen_idle, seen_pasts, seen_jobs[JOB_RESERVE + 1];
+        seen_suspects, seen_idle, seen_pasts, seen_ack_receives, seen_jobs[JOB_RESERVE + 1];
 };
 
 static int64_t ahead; /* is wall_ms of now_ms */
@@ -1610,7 +1610,9 @@ static struct settle_one random_receipt(struct world *world, int topic, int grou
     return one;
 }
 
-static void random_settle(struct world *world, int topic, struct p_part *part, struct buf *items)
+/* With `receive`, an item of DO_ACK_RECEIVE. */
+static void random_settle(struct world *world, int topic, const struct receive_ask *receive, struct p_part *part,
+                          struct buf *items)
 {
     struct buf item = {0};
     struct caller caller = caller_of(part->caller);
@@ -1622,6 +1624,10 @@ static void random_settle(struct world *world, int topic, struct p_part *part, s
                                        .name_len = (uint32_t)strlen(group_names_of[part->group]),
                                        .ms = chance(world, 2) ? 0 : (int64_t)below(&world->random, 150) - 1,
                                        .priority = chance(world, 3) ? (int64_t)below(&world->random, 3000) : -1};
+    if (receive != NULL) {
+        part->settle.verb = chance(world, 10) ? part->settle.verb : SETTLE_ACK;
+        buf_add(&item, receive, sizeof *receive);
+    }
     buf_add(&item, &part->settle, sizeof part->settle);
     buf_add_str(&item, group_names_of[part->group]);
     part->len = 1 + below(&world->random, BATCH);
@@ -1732,7 +1738,7 @@ static void step_settle(struct world *world, int topic)
     enum err err;
     for (size_t i = 0; i < len; i++) {
         parts[i].caller = some_caller(world);
-        random_settle(world, topic, &parts[i], &items);
+        random_settle(world, topic, NULL, &parts[i], &items);
     }
     assert_int_equal(run_coalesced(world, QUEUE_DO_SETTLE, topic, &items, &reply), OK);
     struct bytes rest = buf_bytes(&reply.body), part;
@@ -1752,6 +1758,53 @@ static void step_settle(struct world *world, int topic)
             world->seen_gone += results[n] == SETTLED_GONE;
             world->seen_slips += results[n] == SETTLED_SLIP;
         }
+    }
+    reply_close(&reply);
+    buf_free(&items);
+}
+
+static void compare_ack_receive(struct world *world, int t, const struct p_part *part, struct bytes results,
+                                const struct received *received)
+{
+    struct m_topic *topic = &world->topics[t];
+    uint8_t expected[BATCH] = {0};
+    unsigned deliveries = 0;
+    assert_int_equal(m_settle(topic, part, world->now, world->index, expected), OK);
+    assert_memory_equal(results.ptr, expected, results.len);
+    if (memchr(expected, SETTLED_SLIP, results.len) != NULL) {
+        assert_int_equal(received->id, 0);
+        return;
+    }
+    compare_received(world, topic, t, part, received, &deliveries);
+    world->seen_ack_receives += received->id != 0 && memchr(expected, SETTLED_OK, results.len) != NULL;
+}
+
+static void step_ack_receive(struct world *world, int topic)
+{
+    struct p_part part = {.caller = some_caller(world)};
+    struct buf items = {0};
+    struct reply reply = {0};
+    struct received received;
+    enum err err;
+    part.ask.max = (uint32_t)below(&world->random, 12);
+    part.ask.visibility_ms = (int64_t)below(&world->random, 600) - 200;
+    random_settle(world, topic, &part.ask, &part, &items);
+    part.whole = part.whole && part.ask.max > 0 && part.settle.verb == SETTLE_ACK;
+    assert_int_equal(run_coalesced(world, QUEUE_DO_ACK_RECEIVE, topic, &items, &reply), OK);
+    struct bytes rest = buf_bytes(&reply.body), answer;
+    assert_true(coalesced_part(&rest, &err, &answer));
+    if (world->modelled) {
+        assert_int_equal(err, m_may_receive(&world->topics[topic], &part));
+    } else {
+        allow(world, topic, err);
+    }
+    assert_int_equal(answer.len, err == OK ? part.len + sizeof received : 0);
+    if (err == OK) {
+        memcpy(&received, answer.ptr + part.len, sizeof received);
+        if (world->modelled) {
+            compare_ack_receive(world, topic, &part, bytes_of(answer.ptr, part.len), &received);
+        }
+        keep_receipts(world, topic, part.group, &received);
     }
     reply_close(&reply);
     buf_free(&items);
@@ -2564,8 +2617,8 @@ static void step(struct world *world)
         case 0:
         case 1: step_publish(world, topic); break;
         case 2:
-        case 3:
-        case 4: step_receive(world, topic); break;
+        case 3: step_receive(world, topic); break;
+        case 4: step_ack_receive(world, topic); break;
         case 5: step_job(world, topic); break;
         default: step_settle(world, topic); break;
         }
@@ -2608,7 +2661,7 @@ static bool has_met_all(const struct world *world)
                world->seen_dead > 10 && world->seen_slips > 0 && world->seen_settled > 100 && world->seen_gone > 100 &&
                world->seen_pasts > 0 && world->seen_suspects > 0 && results[ERR_FORBIDDEN] > 10 &&
                results[ERR_TOPIC_FULL] > 10 && results[ERR_CONFLICT] > 0 && results[ERR_LIMIT_REACHED] > 0 &&
-               results[ERR_BAD_REQUEST] > 10;
+               results[ERR_BAD_REQUEST] > 10 && world->seen_ack_receives > 5;
     for (size_t verb = JOB_DELETE; verb <= JOB_RESERVE; verb++) {
         met = met && world->seen_jobs[verb] > 0;
     }

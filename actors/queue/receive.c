@@ -1,4 +1,4 @@
-/* DO_RECEIVE: what consumers of a topic's groups get. */
+/* DO_RECEIVE and DO_ACK_RECEIVE: what consumers of a topic's groups get. */
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 
@@ -320,16 +320,15 @@ enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_gr
     return queue_group_new(queue, name, out);
 }
 
-static enum err receive(struct queue *queue, const struct caller *caller, struct bytes item, struct received *out)
+static enum err receive(struct queue *queue, const struct caller *caller, struct receive_ask ask, struct bytes group,
+                        struct received *out)
 {
-    struct receive_ask ask;
     struct pick pick = {.queue = queue};
-    memcpy(&ask, item.ptr, sizeof ask);
     *out = (struct received){0};
     if (!topic_allows(&queue->topic, caller, USE_CONSUME)) {
         return ERR_FORBIDDEN;
     }
-    TRY(queue_group_for(queue, bytes_of(item.ptr + sizeof ask, item.len - sizeof ask), &pick.group));
+    TRY(queue_group_for(queue, group, &pick.group));
     if (pick.group->state.paused_until > queue->ctx->now_ms) {
         return OK;
     }
@@ -420,22 +419,27 @@ enum err receive_this(struct queue *queue, struct queue_group *group, uint64_t n
     return deliver(&pick, 0, out);
 }
 
-static bool is_whole(struct bytes item)
+/* ---- the commands ---- */
+
+static bool take_ask(struct bytes item, struct receive_ask *out, struct bytes *out_rest)
 {
-    struct receive_ask ask;
-    if (item.len <= sizeof ask) {
+    if (item.len <= sizeof *out) {
         return false;
     }
-    memcpy(&ask, item.ptr, sizeof ask);
-    return ask.max >= 1 && ask.max <= LIMIT_RECEIVE && ask.visibility_ms <= LIMIT_VISIBILITY_MS &&
-           topic_name_is_good(bytes_of(item.ptr + sizeof ask, item.len - sizeof ask));
+    memcpy(out, item.ptr, sizeof *out);
+    *out_rest = bytes_of(item.ptr + sizeof *out, item.len - sizeof *out);
+    return out->max >= 1 && out->max <= LIMIT_RECEIVE && out->visibility_ms <= LIMIT_VISIBILITY_MS;
 }
 
 static enum err receive_one(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
 {
+    struct receive_ask ask;
+    struct bytes group;
     struct received received;
-    TRY(!is_whole(item) ? ERR_BAD_REQUEST : queue == NULL ? ERR_NOT_FOUND : OK);
-    TRY(receive(queue, caller, item, &received));
+    if (!take_ask(item, &ask, &group) || !topic_name_is_good(group)) {
+        return ERR_BAD_REQUEST;
+    }
+    TRY(queue == NULL ? ERR_NOT_FOUND : receive(queue, caller, ask, group, &received));
     buf_add(out, &received, sizeof received);
     return OK;
 }
@@ -443,4 +447,38 @@ static enum err receive_one(struct queue *queue, const struct caller *caller, st
 enum err receive_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
     return queue_reduce_joined(ctx, in, receive_one, reply);
+}
+
+static bool take_acked_group(struct bytes acks, struct bytes *out)
+{
+    struct settle_ask ask;
+    if (acks.len < sizeof ask) {
+        return false;
+    }
+    memcpy(&ask, acks.ptr, sizeof ask);
+    *out = bytes_of(acks.ptr + sizeof ask, ask.name_len);
+    return ask.verb == SETTLE_ACK && ask.name_len <= acks.len - sizeof ask && topic_name_is_good(*out);
+}
+
+/* A refused item has written nothing: after the first half, the receive refuses only a group that does not exist, and
+ * no receipt fits that. */
+static enum err ack_receive_one(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct receive_ask ask;
+    struct bytes acks, group;
+    struct received received = {0};
+    if (!take_ask(item, &ask, &acks) || !take_acked_group(acks, &group)) {
+        return ERR_BAD_REQUEST;
+    }
+    TRY(settle_item(queue, caller, acks, out));
+    if (out->len == 0 || memchr(out->ptr, SETTLED_SLIP, out->len) == NULL) {
+        TRY(queue == NULL ? ERR_NOT_FOUND : receive(queue, caller, ask, group, &received));
+    }
+    buf_add(out, &received, sizeof received);
+    return OK;
+}
+
+enum err ack_receive_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, ack_receive_one, reply);
 }

@@ -1,4 +1,4 @@
-/* Receiving: the procedure that looks for messages, sends DO_RECEIVE, and waits. */
+/* Receiving: the procedure that looks for messages, sends DO_RECEIVE, and waits. It may acknowledge first. */
 #include "actors/hint.h"
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
@@ -7,10 +7,14 @@ enum {
     RECEIVE_FIND = 0,
     RECEIVE_CHECK = 2,
     RECEIVE_ASK = 4,
+    RECEIVE_DELIVER = 6,
     RECEIVE_NEXT = 7,
     RECEIVE_ANSWER = 8,
     RECEIVE_WAIT = 9,
-    TRIES_MAX = 1000
+    RECEIVE_ACK = 11,
+    RECEIVE_AFTER_ACK = 13,
+    TRIES_MAX = 1000,
+    BATCHES_PER_SHARD = 8 /* on average, before a consumer that acknowledges moves on */
 };
 #define RECEIVE_HAS(member) FIELD_HAS(receive_in_fields, in, struct receive_in, member)
 
@@ -33,21 +37,39 @@ static enum err receive_find(struct procedure *p)
     return client_load_for(p, USE_CONSUME);
 }
 
-static enum err receive_begin(struct procedure *p)
+/* The item of DO_RECEIVE, or that of DO_ACK_RECEIVE. */
+static void make_item(struct procedure *p, bool with_acks)
 {
     const struct receive_in *in = p->in;
     struct client *st = p->state;
     struct buf item = {0};
+    struct receive_ask ask = {.max = RECEIVE_HAS(max) ? (uint32_t)in->max : 1,
+                              .visibility_ms = RECEIVE_HAS(visibility_ms) ? in->visibility_ms : -1};
+    buf_add(&item, &ask, sizeof ask);
+    if (with_acks) {
+        settle_add_acks(p, &item);
+    } else {
+        buf_add_bytes(&item, in->group);
+    }
+    st->item = arena_copy(p->arena, buf_bytes(&item));
+    buf_free(&item);
+}
+
+static enum err receive_begin(struct procedure *p)
+{
+    const struct receive_in *in = p->in;
+    const struct settle_state *acks = p->state;
+    struct client *st = p->state;
     if (!topic_name_is_good(in->group)) {
         return reply_invalid(p->reply, "group", "not_a_name",
                              "A name has 1 to 200 letters, digits or -+/;.$_() and does not start with -");
     }
-    struct receive_ask ask = {.max = RECEIVE_HAS(max) ? (uint32_t)in->max : 1,
-                              .visibility_ms = RECEIVE_HAS(visibility_ms) ? in->visibility_ms : -1};
-    buf_add(&item, &ask, sizeof ask);
-    buf_add_bytes(&item, in->group);
-    st->item = arena_copy(p->arena, buf_bytes(&item));
-    buf_free(&item);
+    TRY(settle_take_receipts(p, in->ack, "/ack"));
+    if (acks->len > 0) {
+        procedure_goto(p, RECEIVE_ACK);
+    } else {
+        make_item(p, false);
+    }
     st->until_ms = p->now_ms + in->wait_ms;
     st->shard = st->first = client_some_shard(p);
     if (in->wait_ms > 0 && !st->watches) {
@@ -174,16 +196,22 @@ static enum err receive_ask(struct procedure *p)
     return OK;
 }
 
-static enum err receive_got(struct procedure *p)
+static enum err command_error(struct procedure *p)
 {
-    const struct receive_in *in = p->in;
-    struct client *st = p->state;
+    const struct client *st = p->state;
     if (p->err == ERR_LIMIT_REACHED) {
         return st->topic.retain_acked
                    ? reply_limit(p->reply, p->arena, p->err, "A topic can have at most %d groups", LIMIT_QUEUE_GROUPS)
                    : reply_limit(p->reply, p->arena, p->err, "A topic without retain_acked can have at most 1 group");
     }
-    TRY(p->err);
+    return p->err;
+}
+
+static enum err receive_got(struct procedure *p)
+{
+    const struct receive_in *in = p->in;
+    struct client *st = p->state;
+    TRY(command_error(p));
     if (p->answer.body.len != sizeof st->received) {
         return ERR_INTERNAL;
     }
@@ -224,10 +252,16 @@ static enum err receive_next(struct procedure *p)
 
 static enum err receive_answer(struct procedure *p)
 {
+    const struct receive_in *in = p->in;
     struct buf *out = &p->reply->body;
     p->reply->type = "application/json";
     if (out->len == 0) {
         buf_add_lit(out, "{\"messages\":[]}");
+    }
+    if (RECEIVE_HAS(ack)) {
+        out->ptr[out->len - 1] = ',';
+        settle_add_results(p, out);
+        buf_add_char(out, '}');
     }
     return procedure_done(p);
 }
@@ -256,9 +290,106 @@ static enum err receive_waited(struct procedure *p)
     return OK;
 }
 
-const struct step receive_steps[] = {{"find", receive_find, false},       {"begin", receive_begin, false},
-                                     {"look", receive_check, false},      {"look_again", receive_check_again, false},
-                                     {"ask", receive_ask, false},         {"got", receive_got, true},
-                                     {"deliver", receive_deliver, false}, {"next", receive_next, false},
-                                     {"answer", receive_answer, false},   {"wait", receive_wait, false},
-                                     {"waited", receive_waited, false},   {0}};
+/* ---- acknowledging the previous batch ---- */
+
+/* False if the receipts name several partitions, or one that the topic lacks. */
+static bool find_acked_shard(const struct procedure *p, unsigned *out)
+{
+    const struct settle_state *acks = p->state;
+    unsigned partition = acks->receipts[0].partition;
+    for (size_t i = 1; i < acks->len; i++) {
+        if (acks->receipts[i].partition != partition) {
+            return false;
+        }
+    }
+    for (*out = 0; *out < acks->client.shards; (*out)++) {
+        if (client_partition(p, *out) == partition) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A consumer that always stayed with a busy shard would starve the others. */
+static bool moves_on(struct procedure *p)
+{
+    const struct client *st = p->state;
+    uint8_t chance = 1;
+    if (st->shards > 1) {
+        p->services->random(p, &chance, sizeof chance);
+    }
+    return chance % BATCHES_PER_SHARD == 0;
+}
+
+/* One command does both if the receipts' shard may have more messages. Otherwise DO_SETTLE is better: it can wait for
+ * the next publish and share its sync (OP_PATIENT). A look at a remote shard other than the first would cost a round
+ * trip. */
+static enum err receive_ack(struct procedure *p)
+{
+    struct client *st = p->state;
+    unsigned shard;
+    bool combines = find_acked_shard(p, &shard);
+    if (combines) {
+        combines = !moves_on(p);
+        st->shard = st->first = combines ? shard : (shard + 1) % st->shards;
+    }
+    if (combines && (shard == 0 || !rows_are_remote(procedure_rows(p, client_partition(p, shard))))) {
+        TRY(may_have(p, &combines));
+    }
+    if (!combines) {
+        settle_then(p, RECEIVE_AFTER_ACK);
+        return OK;
+    }
+    make_item(p, true);
+    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_ACK_RECEIVE, client_address(p, shard), st->item);
+    return OK;
+}
+
+static enum err receive_acked(struct procedure *p)
+{
+    const struct settle_state *acks = p->state;
+    struct client *st = p->state;
+    struct bytes answer = buf_bytes(&p->answer.body);
+    TRY(command_error(p));
+    if (answer.len != acks->len + sizeof st->received) {
+        return ERR_INTERNAL;
+    }
+    TRY(settle_take_results(p, answer));
+    memcpy(&st->received, answer.ptr + acks->len, sizeof st->received);
+    if (acks->slips > 0) {
+        settle_then(p, RECEIVE_AFTER_ACK);
+    } else if (st->received.id != 0) {
+        procedure_applied(p, client_partition(p, st->shard), p->answer.index);
+        procedure_goto(p, RECEIVE_DELIVER);
+    } else {
+        make_item(p, false);
+        procedure_goto(p, st->received.more ? RECEIVE_ASK : RECEIVE_NEXT);
+    }
+    return OK;
+}
+
+static enum err receive_after_ack(struct procedure *p)
+{
+    struct client *st = p->state;
+    st->shard = st->first;
+    st->tries = 0;
+    make_item(p, false);
+    procedure_goto(p, RECEIVE_CHECK);
+    return OK;
+}
+
+const struct step receive_steps[] = {{"find", receive_find, false},
+                                     {"begin", receive_begin, false},
+                                     {"look", receive_check, false},
+                                     {"look_again", receive_check_again, false},
+                                     {"ask", receive_ask, false},
+                                     {"got", receive_got, true},
+                                     {"deliver", receive_deliver, false},
+                                     {"next", receive_next, false},
+                                     {"answer", receive_answer, false},
+                                     {"wait", receive_wait, false},
+                                     {"waited", receive_waited, false},
+                                     {"ack", receive_ack, false},
+                                     {"acked", receive_acked, true},
+                                     {"after_ack", receive_after_ack, false},
+                                     {0}};

@@ -139,7 +139,7 @@ static bool is_whole(struct bytes item)
     return rest.len == 0;
 }
 
-static enum err settle(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+enum err settle_item(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
 {
     struct settle_ask ask;
     struct open_delivery open = {0};
@@ -162,7 +162,7 @@ static enum err settle(struct queue *queue, const struct caller *caller, struct 
 
 enum err settle_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
-    return queue_reduce_joined(ctx, in, settle, reply);
+    return queue_reduce_joined(ctx, in, settle_item, reply);
 }
 
 /* ---- a subscriber is gone ---- */

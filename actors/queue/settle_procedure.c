@@ -4,7 +4,6 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/routing_slip.h"
 #include "actors/shared/coalesced.h"
-#include "node/base/json_out.h"
 #include "node/base/text.h"
 #include "node/codec/field_map.h"
 
@@ -45,19 +44,28 @@ static enum err take_receipt(struct procedure *p, size_t at, struct bytes text, 
                : refuse(p, pointer, "not_a_receipt", "One of the receipts is not valid");
 }
 
-static enum err take_receipts(struct procedure *p, struct bytes receipts)
+enum err settle_take_receipts(struct procedure *p, struct bytes receipts, const char *pointer)
 {
     struct bytes *texts;
     size_t len;
     TRY(field_strings(receipts, p->arena, &texts, &len));
-    if (len == 0 || len > LIMIT_BATCH) {
-        return refuse(p, "/receipts", "out_of_range", "Send 1 to 1000 receipts");
+    if (len > LIMIT_BATCH) {
+        return refuse(p, pointer, "out_of_range", "Send 1 to 1000 receipts");
     }
-    settle_room(p, len);
+    if (len > 0) {
+        settle_room(p, len);
+    }
     for (size_t i = 0; i < len; i++) {
-        TRY(take_receipt(p, i, texts[i], "/receipts"));
+        TRY(take_receipt(p, i, texts[i], pointer));
     }
     return OK;
+}
+
+static enum err take_receipts(struct procedure *p, struct bytes receipts)
+{
+    const struct settle_state *st = p->state;
+    TRY(settle_take_receipts(p, receipts, "/receipts"));
+    return st->len > 0 ? OK : refuse(p, "/receipts", "out_of_range", "Send 1 to 1000 receipts");
 }
 
 #define ACK_HAS(ack, member) FIELD_HAS(ack_one_fields, ack, struct ack_one, member)
@@ -129,10 +137,25 @@ static size_t begin_item(struct procedure *p, enum settle_verb verb, int64_t ms,
 {
     const struct queue_group_in *in = p->in;
     struct settle_ask ask = {.verb = (uint32_t)verb, .name_len = (uint32_t)in->group.len, .ms = ms, .priority = -1};
-    item->len = 0;
     buf_add(item, &ask, sizeof ask);
     buf_add_bytes(item, in->group);
     return item->len;
+}
+
+static void add_receipts(struct procedure *p, struct buf *item)
+{
+    const struct settle_state *st = p->state;
+    for (size_t i = 0; i < st->len; i++) {
+        if (is_here(p, i)) {
+            add_one(item, &st->receipts[i], 0, BYTES_NONE);
+        }
+    }
+}
+
+void settle_add_acks(struct procedure *p, struct buf *item)
+{
+    (void)begin_item(p, SETTLE_ACK, 0, item);
+    add_receipts(p, item);
 }
 
 /* What goes to the shard at hand; a receipt of no shard is gone. */
@@ -143,11 +166,7 @@ static enum err settle_send(struct procedure *p, enum settle_verb verb, int64_t 
     struct buf item = {0};
     size_t head = begin_item(p, verb, ms, &item);
     for (; client->shard < client->shards && item.len <= head; client->shard += item.len <= head) {
-        for (size_t i = 0; i < st->len; i++) {
-            if (is_here(p, i)) {
-                add_one(&item, &st->receipts[i], 0, BYTES_NONE);
-            }
-        }
+        add_receipts(p, &item);
     }
     bool any = item.len > head;
     client->item = keep(p, &item);
@@ -177,7 +196,7 @@ static enum err extend_send(struct procedure *p)
     return settle_send(p, SETTLE_EXTEND, given ? in->visibility_ms : -1);
 }
 
-static enum err settle_sent(struct procedure *p)
+enum err settle_take_results(struct procedure *p, struct bytes answer)
 {
     struct settle_state *st = p->state;
     size_t at = 0;
@@ -185,16 +204,44 @@ static enum err settle_sent(struct procedure *p)
         if (!is_here(p, i)) {
             continue;
         }
-        if (at == p->answer.body.len) {
+        if (at == answer.len) {
             return ERR_INTERNAL;
         }
-        st->results[i] = p->answer.body.ptr[at++];
+        st->results[i] = answer.ptr[at++];
         st->slips += st->results[i] == SETTLED_SLIP;
     }
+    return OK;
+}
+
+static enum err settle_sent(struct procedure *p)
+{
+    struct settle_state *st = p->state;
+    TRY(settle_take_results(p, buf_bytes(&p->answer.body)));
     if (++st->client.shard < st->client.shards) {
         procedure_goto(p, SETTLE_SEND);
     }
     return OK;
+}
+
+void settle_then(struct procedure *p, unsigned step)
+{
+    struct settle_state *st = p->state;
+    st->then = p->steps;
+    st->then_step = step;
+    st->client.shard = 0;
+    procedure_chain(p, ack_steps);
+    procedure_goto(p, st->slips > 0 ? SLIP_READ : SETTLE_SEND);
+}
+
+void settle_add_results(const struct procedure *p, struct buf *out)
+{
+    const struct settle_state *st = p->state;
+    buf_add_lit(out, "\"results\":[");
+    for (size_t i = 0; i < st->len; i++) {
+        buf_add_bytes(out, st->results[i] == SETTLED_OK ? BYTES_LIT("\"ok\",") : BYTES_LIT("\"gone\","));
+    }
+    out->len -= st->len > 0;
+    buf_add_char(out, ']');
 }
 
 static enum err settle_answer(struct procedure *p)
@@ -205,16 +252,19 @@ static enum err settle_answer(struct procedure *p)
         procedure_goto(p, SLIP_READ);
         return OK;
     }
+    if (st->then != NULL) {
+        procedure_chain(p, st->then);
+        procedure_goto(p, st->then_step);
+        return OK;
+    }
     if (st->ok != NULL) {
         buf_add_str(out, st->results[0] == SETTLED_OK ? st->ok : st->gone);
         return procedure_done(p);
     }
     p->reply->type = "application/json";
-    buf_add_lit(out, "{\"results\":[");
-    for (size_t i = 0; i < st->len; i++) {
-        json_out_str(out, NULL, st->results[i] == SETTLED_OK ? "ok" : "gone");
-    }
-    buf_add_lit(out, "]}");
+    buf_add_char(out, '{');
+    settle_add_results(p, out);
+    buf_add_char(out, '}');
     return procedure_done(p);
 }
 

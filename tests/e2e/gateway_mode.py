@@ -17,14 +17,14 @@ SUITES = """
     console_chat
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
-    reminders remindme scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
+    receive_ack reminders remindme scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     tasks tenants text_files views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.
 LEFT_OUT: dict[str, str] = {
     "they run release 0.1.0, which has no gateways": """
         calendar_input.test_the_first_release ldap.test_accounts_of_release_0_1_0
-        private_channels.test_a_new_node_fails_safe""",
+        private_channels.test_a_new_node_fails_safe receive_ack.test_beside_release""",
     "they kill or drain a partition's leader or its majority, and a gateway is neither": """
         events.Three.test_a_node_without_the_others files.ThreeNodes.test_without_a_majority
         mail.Failures.test_a_node_that_leads_no_longer mail.Failures.test_each_mail_comes_once
