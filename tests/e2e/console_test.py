@@ -262,7 +262,7 @@ class Console(BrowserTest):
         page.click(TALK)
         page.wait("document.querySelectorAll('.message .text').length == 8")
         self.assertEqual(self.messages(page)[:4], texts[:4])
-        self.assertEqual(page.js("[...document.querySelectorAll('.message')].at(-2).querySelector('code').textContent"), "<b>")
+        self.assertEqual(page.wait("[...document.querySelectorAll('.message')].at(-2).querySelector('code')?.textContent"), "<b>")
         self.assertEqual(page.js("document.querySelector('a.file').download"), HOSTILE + 200 * "w")
         self.harmless(page, "the conversation")
         for view in ("talks", "talks/mentions", "talks/with/" + HOSTILE.replace("=", "%3D"), "home/*", "home/" + HOSTILE.replace("=", "%3D"), "spaces"):

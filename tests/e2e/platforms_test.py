@@ -76,7 +76,8 @@ def test_deps_lists_every_library_where_it_cannot_install_them(tmp_path, stubs, 
 
 
 def test_deps_needs_no_apt_when_the_libraries_were_installed_by_hand(tmp_path):
-    (tmp_path / ".cache/belfry/htm-3.1.1").mkdir(parents=True)
+    for library in ("htm-3.1.1", "console-1"):
+        (tmp_path / ".cache/belfry" / library).mkdir(parents=True)
     done = run_deps(tmp_path, {}, SKIP_PACKAGES="1")
     assert (done.returncode, done.stderr) == (0, "")
 

@@ -1,41 +1,32 @@
-/* Texts of messages: links, names, code, quotes and emphasis. Everything becomes text and elements, never HTML from a string. */
+/* Texts of messages: Markdown and mentions. Everything becomes text and elements, never HTML from a string. */
 import { html } from "./preact.js"
 import { user } from "./api.js"
 import { Name } from "./parts.js"
+import { store } from "./store.js"
 import { say } from "./words.js"
 
 const LONG = 1500 // characters; the rest is shown when asked for
 const NAME = /<@([0-9a-f-]{36})>/
-/* [pattern with one group, (its text, names) => what is shown]. Where several fit, the first one counts. No piece contains one of its own kind,
- * so nobody can nest them deeply. */
-const PIECES = [
-  [/^((?:>[^\n]*(?:\n|$))+)/, (lines, names) => html`<blockquote>${pieces(lines.replace(/^(?:> ?)+/gm, "").trimEnd(), names)}</blockquote>`],
-  [/```\n?([\s\S]+?)\n?```/, code => html`<pre><code>${code}</code></pre>`],
-  [/`([^`\n]+)`/, code => html`<code>${code}</code>`],
-  [/\b(https?:\/\/[^\s<>"]+[^\s<>"'.,;:!?)\]])/, address => html`<a href=${address} target="_blank" rel="noopener noreferrer nofollow">${address}</a>`],
-  [NAME, (id, names) => html`<span class=${id === user.get().id ? "at me" : "at"}><${Name}>${"@" + (names[id] ?? say("somebody"))}<//></span>`],
-  [/(?<![\p{L}\p{N}*])\*\*(?=\S)([^*\n]+?\S?)\*\*(?![\p{L}\p{N}*])/, (text, names) => html`<strong>${pieces(text, names)}</strong>`],
-  [/(?<![\p{L}\p{N}*])\*(?=\S)([^*\n]+?\S?)\*(?![\p{L}\p{N}*])/, (text, names) => html`<em>${pieces(text, names)}</em>`],
-  [/~~(?=\S)([^~\n]+?)~~/, (text, names) => html`<s>${pieces(text, names)}</s>`],
-]
-const ANY = new RegExp(PIECES.map(([pattern]) => pattern.source).join("|"), "gmu")
+const MARKUP = /[*_`~[\\]|:\/\/|<[^@]|^\s*(?:[>+-]|\d+[.)])/m // other texts need no parser
 
-function pieces(text, names) {
-  const found = []
-  let end = 0
-  for (const match of text.matchAll(ANY)) {
-    const kind = PIECES.findIndex((_, i) => match[i + 1] !== undefined)
-    found.push(text.slice(end, match.index), PIECES[kind][1](match[kind + 1], names))
-    end = match.index + match[0].length
-  }
-  return [...found, text.slice(end)]
+/** markdown.js; null while it is not here. */
+const parser = store(null)
+let loading = null
+function loadParser() {
+  loading ??= import("./markdown.js").then(parser.set, problem => console.error(problem)) // texts stay as they were typed
 }
+
+/** A text with its mentions. */
+const withNames = (text, names) => text.split(NAME).map((part, i) => i % 2 === 0 ? part
+  : html`<span class=${part === user.get().id ? "at me" : "at"}><${Name}>${"@" + (names[part] ?? say("somebody"))}<//></span>`)
 
 const namesIn = message => Object.fromEntries((message.mentions ?? []).map(one => [one.id, one.username]))
 
 export function Text({ message, whole, showWhole }) {
   const { text } = message, cut = !whole && text.length > LONG
-  return html`<div class="text" dir="auto">${pieces(cut ? text.slice(0, LONG) + "…" : text, namesIn(message))}
+  const shown = cut ? text.slice(0, LONG) + "…" : text, names = namesIn(message), markdown = parser.use(), marked = MARKUP.test(shown)
+  if (marked) loadParser()
+  return html`<div class="text" dir="auto">${marked && markdown ? markdown.draw(shown, part => withNames(part, names)) : withNames(shown, names)}
     ${cut && html`<button type="button" class="quiet wide" onClick=${showWhole}>${say("showAll")}</button>`}</div>`
 }
 
