@@ -16,12 +16,14 @@ enum reminder_op {
     REMINDER_SNOOZE,
     REMINDER_FIRE,
     REMINDER_MADE,
+    REMINDER_DISMISS = 20,
     REMINDER_DO_CREATE = 32,
     REMINDER_DO_PUT,
     REMINDER_DO_PATCH,
     REMINDER_DO_DELETE,
     REMINDER_DO_SNOOZE,
-    REMINDER_DO_FIRE
+    REMINDER_DO_FIRE,
+    REMINDER_DO_DISMISS = 60
 };
 
 /* What a client may send: POST and PUT the whole, PATCH a part. One struct, three tables: the path parameter and what
@@ -101,6 +103,7 @@ enum err reminder_tell(struct command_context *ctx, const struct reminder *befor
 int64_t reminders_due(struct rows *rows);
 enum err reminder_fire(struct command_context *ctx, const void *in, struct reply *reply);
 enum err reminder_snooze(struct command_context *ctx, const void *in, struct reply *reply);
+enum err reminder_dismiss(struct command_context *ctx, const void *in, struct reply *reply);
 struct fire_state {
     struct reminder_fire fire;
 };
@@ -121,6 +124,6 @@ enum err reminder_schedule(struct procedure *p, const struct reminder *before, b
 /* The command version that the values of an input need; 1 for the inputs of other kinds. */
 unsigned reminder_version_needed(const struct field *fields, const void *in);
 extern const struct step reminder_create_steps[], reminder_put_steps[], reminder_patch_steps[], reminder_delete_steps[],
-    reminder_snooze_steps[];
+    reminder_snooze_steps[], reminder_dismiss_steps[];
 
 #endif

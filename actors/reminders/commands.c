@@ -4,6 +4,7 @@
 #include "actors/events/relay.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/feed.h"
+#include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
 
 #define HAS BODY_HAS
@@ -211,6 +212,7 @@ static enum err change(struct command_context *ctx, const struct reminder_body *
         TRY(reminder_unindex(ctx->rows, &before));
         TRY(reminder_index(ctx->rows, &after));
     }
+    TRY(ringing_update(ctx->rows, &before, &after));
     TRY(reminder_store(ctx, &after, reply));
     return reminder_tell(ctx, &before, &after, buf_bytes(&reply->body));
 }
@@ -228,6 +230,7 @@ enum err reminder_patch(struct command_context *ctx, const void *in, struct repl
 static enum err erase(struct command_context *ctx, const struct reminder *r)
 {
     TRY(reminder_unindex(ctx->rows, r));
+    TRY(ringing_update(ctx->rows, r, NULL));
     return rows_del(ctx->rows, TABLE_REMINDER, id_bytes(&r->id));
 }
 
@@ -270,8 +273,10 @@ static enum err first_with(struct command_context *ctx, uint8_t table, struct id
 static enum err unassign(struct command_context *ctx, struct reminder *r)
 {
     struct reply unused = {0};
+    struct reminder before = *r;
     TRY(reminder_unindex(ctx->rows, r));
     clear_assignee(r);
+    TRY(ringing_update(ctx->rows, &before, r));
     TRY(reminder_index(ctx->rows, r));
     enum err err = reminder_store(ctx, r, &unused);
     err = err == OK ? event_add(ctx, r->owner, EVENT_REMINDER_CHANGED, buf_bytes(&unused.body)) : err;

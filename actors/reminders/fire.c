@@ -3,6 +3,7 @@
 #include "actors/events/relay.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
 #include "actors/shared/script.h"
 #include "actors/shared/steps.h"
@@ -167,6 +168,7 @@ static enum err ring(struct command_context *ctx, const struct due_item *item)
     SET(&r, version, (int64_t)ctx->version);
     schedule_rang(&r, item);
     TRY(tell(ctx, &r));
+    TRY(ringing_start(ctx, &r));
     if (REMINDER_HAS(&r, armed_at)) {
         struct due_key key = due_key(r.armed_at, r.id);
         TRY(rows_put(ctx->rows, TABLE_REMINDER_DUE, due_key_bytes(&key), BYTES_NONE));
@@ -210,6 +212,24 @@ enum err reminder_snooze(struct command_context *ctx, const void *raw, struct re
     schedule_snooze(&after, until);
     TRY(reminder_unindex(ctx->rows, &before));
     TRY(reminder_index(ctx->rows, &after));
+    TRY(ringing_update(ctx->rows, &before, &after));
     TRY(reminder_store(ctx, &after, reply));
     return reminder_tell(ctx, &before, &after, buf_bytes(&reply->body));
+}
+
+enum err reminder_dismiss(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct reminder_id *in = raw;
+    struct reminder r = {0};
+    struct buf packed = {0};
+    (void)reply;
+    TRY(reminder_load_visible(ctx, in->id, &r));
+    enum err err = ringing_end(ctx->rows, ctx->caller.account, r.id);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    field_pack(&packed, reminder_fields, &r);
+    err = event_add(ctx, ctx->caller.account, EVENT_REMINDER_DISMISSED, buf_bytes(&packed));
+    buf_free(&packed);
+    return err;
 }

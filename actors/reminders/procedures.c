@@ -218,6 +218,14 @@ static enum err snooze_command(struct procedure *p)
     return OK;
 }
 
+static enum err dismiss_command(struct procedure *p)
+{
+    struct reminder r;
+    TRY(find_reminder(p, &r));
+    change_command(p, REMINDER_DO_DISMISS, p->in);
+    return OK;
+}
+
 enum { FIND = 3 }; /* row of put and patch */
 
 /* The reminder was changed between the look and the command, by its own ringing perhaps: once more. */
@@ -244,5 +252,7 @@ const struct step reminder_patch_steps[] = {
     RESOLVE, {"find", change_find, false}, {"command", patch_command, false}, {"answer", changed, true}, {0}};
 const struct step reminder_delete_steps[] = {
     {"find", delete_begin, false}, {"command", delete_command, false}, {"answer", procedure_answer, false}, {0}};
+const struct step reminder_dismiss_steps[] = {
+    {"find", delete_begin, false}, {"command", dismiss_command, false}, {"answer", procedure_answer, false}, {0}};
 const struct step reminder_snooze_steps[] = {
     {"find", snooze_begin, false}, {"command", snooze_command, false}, {"answer", procedure_answer, false}, {0}};

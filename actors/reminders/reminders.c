@@ -1,6 +1,8 @@
 #include "actors/reminders/reminders.h"
 #include "actors/reminders/body.h"
+#include "actors/reminders/by_due.h"
 #include "actors/reminders/feed.h"
+#include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
 
 #include "actors/auth/limits.h"
@@ -10,8 +12,10 @@
 #include "node/base/limits.h"
 #include "node/base/text.h"
 
-enum { SCOPE_MINE, SCOPE_PUBLIC, SCOPE_ASSIGNED, SCOPE_ALL };
-static const char *const scopes[] = {"mine", "public", "assigned", "all", NULL};
+enum { SCOPE_MINE, SCOPE_PUBLIC, SCOPE_ASSIGNED, SCOPE_ALL, SCOPE_RINGING };
+static const char *const scopes[] = {"mine", "public", "assigned", "all", "ringing", NULL};
+enum { SORT_CREATED, SORT_DUE };
+static const char *const sorts[] = {"created", "due", NULL};
 
 #define BODY_FIELDS(title_flags, series_flags, title_of_schema)                                                        \
     FIELD_STRING(2, reminder_body, title, 1, LIMIT_TITLE_CHARS, title_flags),                                          \
@@ -44,7 +48,7 @@ struct list_in {
     struct fieldset set;
     int64_t limit;
     struct bytes cursor, q;
-    int scope, status;
+    int scope, status, sort;
     bool completed;
     int64_t due_before, due_after;
 };
@@ -56,6 +60,7 @@ static const struct field list_in[] = {FIELD_INT(1, list_in, limit, 1, LIMIT_PAG
                                        FIELD_BOOL(6, list_in, completed, FIELD_QUERY),
                                        FIELD_TIME(7, list_in, due_before, FIELD_QUERY),
                                        FIELD_TIME(8, list_in, due_after, FIELD_QUERY),
+                                       FIELD_ENUM(9, list_in, sort, sorts, FIELD_QUERY),
                                        FIELDS_END};
 
 /* ---- queries ---- */
@@ -97,8 +102,9 @@ static bool text_matches(struct filter *filter, const struct reminder *r)
 }
 
 #define LIST_HAS(member) FIELD_HAS(list_in, in, struct list_in, member)
-static bool matches(struct filter *filter, const struct reminder *r)
+static bool matches(void *data, const struct reminder *r)
 {
+    struct filter *filter = data;
     const struct list_in *in = filter->in;
     bool due = FIELD_HAS(reminder_fields, r, struct reminder, due_at);
     return reminder_may_see(r, filter->caller) && (!LIST_HAS(status) || r->status == in->status) &&
@@ -115,6 +121,11 @@ static bool list_want(void *ctx, const struct page_row *row, struct bytes *out_p
     return *out_err == OK && matches(ctx, &r);
 }
 
+bool reminders_list_is_long(const struct op *op, const void *in)
+{
+    return op->in == list_in && ((const struct list_in *)in)->sort == SORT_DUE;
+}
+
 static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct list_in *in = raw;
@@ -122,7 +133,7 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
     struct filter filter = {.in = in, .caller = &ctx->caller};
     int scope = LIST_HAS(scope) ? in->scope : SCOPE_MINE;
     struct bytes account = id_bytes(&ctx->caller.account);
-    TRY(page_open(&page, ctx, in->limit, in->cursor));
+    TRY(page_open(&page, ctx, in->limit, in->sort == SORT_DUE ? BYTES_NONE : in->cursor));
     if ((scope == SCOPE_MINE || scope == SCOPE_ALL) && !id_is_none(ctx->caller.account)) { /* the operator has none */
         page_add(&page, id_partition(ctx->caller.account), TABLE_REMINDER_BY_OWNER, account);
     }
@@ -132,9 +143,13 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
     if (scope == SCOPE_ASSIGNED || scope == SCOPE_ALL) {
         page_add_all(&page, TABLE_REMINDER_BY_ASSIGNEE, account);
     }
+    if (scope == SCOPE_RINGING) {
+        page_add_all(&page, TABLE_REMINDER_RINGING, account);
+    }
     enum err err = LIST_HAS(q) && !text_fold(in->q, &filter.needle) ? ERR_BAD_REQUEST : OK;
     if (err == OK) {
-        err = page_fill(&page, reminder_fields, list_want, &filter, reply);
+        err = in->sort == SORT_DUE ? reminders_page_by_due(&page, in->cursor, matches, &filter, reply)
+                                   : page_fill(&page, reminder_fields, list_want, &filter, reply);
     }
     buf_free(&filter.needle);
     buf_free(&filter.hay);
@@ -147,6 +162,7 @@ static const struct table tables[] = {{TABLE_REMINDER, "reminders", true},
                                       {TABLE_REMINDER_BY_ASSIGNEE, "reminders_by_assignee", false},
                                       {TABLE_REMINDER_DUE, "reminders_due", false},
                                       {TABLE_FEED, "reminder_feeds", true},
+                                      {TABLE_REMINDER_RINGING, "reminders_ringing", false},
                                       {0}};
 
 _Static_assert(offsetof(struct reminder_body, id) == offsetof(struct reminder_id, id) &&
@@ -165,7 +181,7 @@ static const struct op ops[] = {
     {REMINDER_GET, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_reminder", METHOD_GET, "/v1/reminders/{id}",
      "Get a reminder", IN(reminder_id_in, reminder_id), .address = id_address, .query = get_query},
     {REMINDER_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_USER, 200, "list_reminders", METHOD_GET,
-     "/v1/reminders", "List reminders, newest first", IN(list_in, list_in), .query = list_query},
+     "/v1/reminders", "List reminders, newest first or by due time", IN(list_in, list_in), .query = list_query},
     {REMINDER_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_reminder", METHOD_PUT, "/v1/reminders/{id}",
      "Replace a reminder", IN(reminder_put_in, reminder_body), STATE, .steps = reminder_put_steps},
     {REMINDER_PATCH, OP_PROCEDURE, OP_MERGE_PATCH | OP_TAGGED, ROLE_USER, 200, "patch_reminder", METHOD_PATCH,
@@ -177,6 +193,9 @@ static const struct op ops[] = {
     {REMINDER_SNOOZE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "snooze_reminder", METHOD_POST,
      "/v1/reminders/{id}/snooze", "Snooze a reminder", IN(reminder_snooze_in, reminder_snooze), STATE,
      .steps = reminder_snooze_steps},
+    {REMINDER_DISMISS, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "dismiss_reminder", METHOD_POST,
+     "/v1/reminders/{id}/dismiss", "Stop a reminder from ringing for you, and leave it open", .in = reminder_id_in,
+     .in_size = sizeof(struct reminder_id), STATE, .steps = reminder_dismiss_steps, .since = RINGING_SINCE},
     {REMINDER_MADE, OP_STREAM, 0, ROLE_USER, 200, "stream_new_reminders", METHOD_GET, "/v1/reminders/new",
      "Stream the reminders that you create, from any client", .in = made_in_fields, .in_size = sizeof(struct made_in),
      .address = caller_address, .stream = reminders_made_stream},
@@ -192,6 +211,8 @@ static const struct op ops[] = {
      .in_size = sizeof(struct reminder_id), .etag = reminder_tag, .reduce = reminder_delete},
     {REMINDER_DO_SNOOZE, OP_COMMAND, .name = "do_snooze", IN(reminder_snooze_in, reminder_snooze), .etag = reminder_tag,
      .reduce = reminder_snooze},
+    {REMINDER_DO_DISMISS, OP_COMMAND, .name = "do_dismiss", .in = reminder_id_in, .in_size = sizeof(struct reminder_id),
+     .etag = reminder_tag, .reduce = reminder_dismiss, .since = RINGING_SINCE},
     {REMINDER_DO_FIRE, OP_COMMAND, .name = "do_fire", .in = reminder_fire_in, .in_size = sizeof(struct reminder_fire),
      .reduce = reminder_fire},
     {FEED_MAKE, OP_PROCEDURE, OP_SECRET | OP_TAGGED, ROLE_USER, 201, "make_feed", METHOD_POST, "/v1/reminders/feed",
@@ -215,6 +236,7 @@ static const struct event_type events[] = {{EVENT_REMINDER_FIRED, "reminder.fire
                                            {EVENT_REMINDER_DELETED, "reminder.deleted", reminder_fields},
                                            {EVENT_REMINDER_ASSIGNED, "reminder.assigned", reminder_fields},
                                            {EVENT_REMINDER_UNASSIGNED, "reminder.unassigned", reminder_fields},
+                                           {EVENT_REMINDER_DISMISSED, "reminder.dismissed", reminder_fields},
                                            {0}};
 static const struct alarm alarms[] = {{"fire", REMINDER_FIRE, reminders_due, .by_date = true}, {0}};
 
@@ -230,6 +252,18 @@ static const struct export_part exports[] = {{"reminder", TABLE_REMINDER_BY_OWNE
                                              {"calendar_address", TABLE_FEED, feed_fields},
                                              {0}};
 
+static enum err check(struct rows *rows, struct arena *arena)
+{
+    TRY(reminders_check(rows, arena));
+    return ringing_check(rows);
+}
+
+static enum err repair(struct rows *rows)
+{
+    TRY(reminders_repair(rows));
+    return ringing_repair(rows);
+}
+
 const struct kind reminders_kind = {.id = KIND_REMINDERS,
                                     .name = "reminders",
                                     .tables = tables,
@@ -238,5 +272,5 @@ const struct kind reminders_kind = {.id = KIND_REMINDERS,
                                     .alarms = alarms,
                                     .forget = reminders_forget,
                                     .exports = exports,
-                                    .check = reminders_check,
-                                    .repair = reminders_repair};
+                                    .check = check,
+                                    .repair = repair};

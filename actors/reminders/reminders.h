@@ -14,14 +14,16 @@ enum {
     TABLE_REMINDER_PUBLIC = 42,
     TABLE_REMINDER_BY_ASSIGNEE = 43,
     TABLE_REMINDER_DUE = 44,
-    TABLE_FEED = 45
+    TABLE_FEED = 45,
+    TABLE_REMINDER_RINGING = 46
 };
 enum {
     EVENT_REMINDER_FIRED = 1,
     EVENT_REMINDER_CHANGED = 2,
     EVENT_REMINDER_DELETED = 3,
     EVENT_REMINDER_ASSIGNED = 4, /* to this account */
-    EVENT_REMINDER_UNASSIGNED = 5
+    EVENT_REMINDER_UNASSIGNED = 5,
+    EVENT_REMINDER_DISMISSED = 6
 };
 
 /* What a mail says of a reminder that rings; arena memory. ERR_NOT_FOUND: it is gone, or done. */
@@ -29,5 +31,7 @@ enum err reminder_mail(struct rows *rows, struct id id, struct arena *arena, str
                        struct bytes *out_body) MUST_USE;
 /* In one partition: how many ring after the one date and until the other; most, if there are more. */
 unsigned reminders_count_due(struct rows *rows, int64_t after_ms, int64_t until_ms, unsigned most);
+/* Whether this is a list that reads all reminders of its scope. False for all other operations. */
+bool reminders_list_is_long(const struct op *op, const void *in);
 
 #endif

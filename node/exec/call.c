@@ -1,5 +1,6 @@
 #include "node/exec/call.h"
 
+#include "actors/long_query.h"
 #include "actors/versions.h"
 #include "node/base/trace.h"
 #include "node/core/damage.h"
@@ -206,7 +207,7 @@ static void service_query(struct procedure *procedure, const struct op *op, cons
 
 static void run_query(struct call *call)
 {
-    if ((call->op->flags & OP_LONG) != 0) {
+    if (query_is_long(call->op, call->in)) {
         call->long_caller = call->caller;
         run_long_query(call, call->op, call->in, call_long_views(call, call->op));
         return;

@@ -17,7 +17,7 @@ SUITES = """
     console_chat
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
-    receive_ack reminders remindme scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
+    receive_ack reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     tasks tenants text_files views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.

@@ -1,0 +1,87 @@
+/* The rows of TABLE_REMINDER_RINGING. */
+#include "actors/reminders/ringing.h"
+
+#include "node/base/walk.h"
+
+static enum err start_for(struct command_context *ctx, struct id account, struct id reminder)
+{
+    struct id_pair key = id_pair(account, reminder);
+    return rows_put(ctx->rows, TABLE_REMINDER_RINGING, id_pair_bytes(&key), BYTES_NONE);
+}
+
+enum err ringing_start(struct command_context *ctx, const struct reminder *r)
+{
+    if (ctx->known < RINGING_SINCE) {
+        return OK;
+    }
+    TRY(start_for(ctx, r->owner, r->id));
+    return id_is_none(r->assignee_id) || id_eq(r->assignee_id, r->owner) ? OK : start_for(ctx, r->assignee_id, r->id);
+}
+
+enum err ringing_find(struct rows *rows, struct id account, struct id reminder)
+{
+    struct id_pair key = id_pair(account, reminder);
+    struct bytes value;
+    return rows_get(rows, TABLE_REMINDER_RINGING, id_pair_bytes(&key), &value);
+}
+
+enum err ringing_end(struct rows *rows, struct id account, struct id reminder)
+{
+    struct id_pair key = id_pair(account, reminder);
+    return rows_del(rows, TABLE_REMINDER_RINGING, id_pair_bytes(&key));
+}
+
+static bool may_ring_for(const struct reminder *r, struct id account)
+{
+    return !r->completed && REMINDER_HAS(r, due_at) && !REMINDER_HAS(r, snoozed_until) &&
+           (id_eq(account, r->owner) || id_eq(account, r->assignee_id));
+}
+
+enum err ringing_update(struct rows *rows, const struct reminder *before, const struct reminder *after)
+{
+    const struct id accounts[] = {before->owner, before->assignee_id};
+    for (size_t i = 0; i < ARRAY_LEN(accounts) && REMINDER_HAS(before, fired_at); i++) {
+        if (after == NULL || after->due_at != before->due_at || !may_ring_for(after, accounts[i])) {
+            enum err err = ringing_end(rows, accounts[i], before->id);
+            TRY(err == ERR_NOT_FOUND ? OK : err);
+        }
+    }
+    return OK;
+}
+
+/* Errors: ERR_NOT_FOUND, no reminder can ring for this key. */
+static enum err check_row(struct rows *rows, struct bytes key)
+{
+    struct id ids[2]; /* account, reminder */
+    struct reminder r = {0};
+    struct bytes packed;
+    TRY(key.len == sizeof ids ? OK : ERR_NOT_FOUND);
+    memcpy(ids, key.ptr, sizeof ids);
+    TRY(reminder_load(rows, ids[1], &r, &packed));
+    return REMINDER_HAS(&r, fired_at) && may_ring_for(&r, ids[0]) ? OK : ERR_NOT_FOUND;
+}
+
+static enum err sweep(struct rows *rows, bool repairs)
+{
+    struct walk walk = walk_of(rows, TABLE_REMINDER_RINGING, BYTES_NONE);
+    struct bytes key, value;
+    enum err err;
+    while ((err = walk_next(&walk, &key, &value)) == OK) {
+        err = check_row(rows, key);
+        if (err == ERR_NOT_FOUND) {
+            err = repairs ? rows_del(rows, TABLE_REMINDER_RINGING, key) : ERR_CORRUPT;
+        }
+        TRY(err);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err ringing_check(struct rows *rows)
+{
+    return sweep(rows, false);
+}
+
+enum err ringing_repair(struct rows *rows)
+{
+    return sweep(rows, true);
+}
