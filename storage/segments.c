@@ -21,6 +21,7 @@ struct segments {
     pthread_mutex_t making;    /* held while the next file is made */
     pthread_mutex_t dropping;  /* held while files are dropped; taken after making, before mutex; over: */
     uint64_t *released;        /* per group: entries up to this one are not needed; NULL: not said yet */
+    uint64_t shed_before;      /* segments below this number are not kept for other replicas */
     pthread_mutex_t mutex;     /* over held, list, list_len, ready */
     uint64_t *held;            /* per group: see segments_hold */
     struct segment_file *list; /* oldest first; the last one is written to */
@@ -231,7 +232,7 @@ static enum err drop(struct segments *log, bool all)
     uint64_t newer;
     bool held;
     for (uint64_t number = droppable(log, &newer, &held); number != 0; number = droppable(log, &newer, &held)) {
-        if (!all && newer < bytes_to_keep(log, held)) {
+        if (!all && (held || number >= log->shed_before) && newer < bytes_to_keep(log, held)) {
             return OK;
         }
         TRY(drop_oldest(log, number));
@@ -444,6 +445,17 @@ enum err segments_begin_group(struct segments *log, uint16_t group, uint64_t ter
 enum err segments_commit(struct segments *log)
 {
     return log->failed ? ERR_IO : fail(log, flush(log));
+}
+
+enum err segments_shed(struct segments *log)
+{
+    TRY(segments_commit(log));
+    TRY(fail(log, roll(log)));
+    TRY(segments_commit(log));
+    CHECK(pthread_mutex_lock(&log->dropping) == 0);
+    log->shed_before = log->newest;
+    CHECK(pthread_mutex_unlock(&log->dropping) == 0);
+    return OK;
 }
 
 size_t segments_count(struct segments *log)

@@ -83,6 +83,9 @@ void segments_stop_preparing(struct segments *log);
  * with less room on the disk than the reserve, a segment and the spare file, all of them; so does
  * segments_prepare where the disk is full. Safe beside commit. Errors: ERR_IO. */
 enum err segments_drop(struct segments *log, const uint64_t *keep_after) MUST_USE;
+/* Begins a new segment. The older ones are then dropped as soon as this node does not need them, whatever keep_bytes
+ * says. Errors: as segments_add. */
+enum err segments_shed(struct segments *log) MUST_USE;
 
 /* Any thread: reports the entries first, first + 1, ... of a group, as they stand when they are looked up
  * and are synced: up to max_entries (not 0) and max_bytes of payload, but one at least, and up to the

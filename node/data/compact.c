@@ -97,5 +97,10 @@ enum err compact_if_requested(struct node *node, enum err (*reopen)(struct node 
     result.after_bytes = state_file_bytes(node->state);
     log_text(node->log, LOG_INFO, "compacted the state file", "from %llu to %llu bytes", (unsigned long long)before,
              (unsigned long long)result.after_bytes);
-    return OK;
+    enum err err = segments_shed(node->segments); /* deleted data is also in the log */
+    if (err == ERR_DISK_FULL) {
+        log_text(node->log, LOG_WARN, "compaction kept the write-ahead log", "%s",
+                 "there is no room for a new segment");
+    }
+    return err == ERR_DISK_FULL ? OK : err;
 }
