@@ -161,7 +161,8 @@ static size_t read_scan(enum jpeg_place *place, struct bytes from, struct buf *o
     return at;
 }
 
-size_t jpeg_clean(enum jpeg_place *place, struct bytes from, struct buf *out)
+/* Stops behind the picture. */
+static size_t clean_picture(enum jpeg_place *place, struct bytes from, struct buf *out)
 {
     size_t at = 0;
     while (at < from.len && *place != JPEG_END) {
@@ -173,5 +174,31 @@ size_t jpeg_clean(enum jpeg_place *place, struct bytes from, struct buf *out)
         }
         at += len;
     }
-    return from.len;
+    return at;
+}
+
+size_t jpeg_clean(enum jpeg_place *place, struct bytes from, struct buf *out)
+{
+    size_t at = clean_picture(place, from, out);
+    return *place == JPEG_END ? from.len : at;
+}
+
+size_t jpeg_clean_motion(enum jpeg_place *place, struct bytes from, struct buf *out)
+{
+    size_t at = 0;
+    do {
+        *place = *place == JPEG_END ? JPEG_SEGMENTS : *place;
+        at += clean_picture(place, bytes_of(from.ptr + at, from.len - at), out);
+    } while (*place == JPEG_END && at < from.len);
+    return at;
+}
+
+bool jpeg_is_motion(struct bytes head)
+{
+    enum jpeg_place place = JPEG_SEGMENTS;
+    struct buf unused = {0};
+    size_t at = clean_picture(&place, head, &unused);
+    buf_free(&unused);
+    return place == JPEG_END && BEGINS(bytes_of(head.ptr + at, head.len - at), "\xff\xd8\xff") &&
+           memmem(head.ptr, at, "MPF\0MM", 6) == NULL && memmem(head.ptr, at, "MPF\0II", 6) == NULL;
 }

@@ -18,4 +18,9 @@ enum jpeg_place {
 enum { JPEG_SEGMENT_BYTES = 2 + 65535 };
 size_t jpeg_clean(enum jpeg_place *place, struct bytes from, struct buf *out);
 
+/* Whether a second picture follows the first, and no Multi-Picture index says that it belongs to a photo. */
+bool jpeg_is_motion(struct bytes head);
+/* As jpeg_clean, for each frame of a Motion JPEG video. */
+size_t jpeg_clean_motion(enum jpeg_place *place, struct bytes from, struct buf *out);
+
 #endif

@@ -1,5 +1,6 @@
 /* A file comes, in one request or in several. It counts against its owner's quota before any of its bytes is written,
  * and its bytes lie on a majority of its partition's voters before a command names them. */
+#include "actors/files/gps.h"
 #include "actors/files/inner.h"
 #include "actors/files/jpeg.h"
 #include "actors/shared/quota.h"
@@ -143,6 +144,27 @@ enum err file_append_reduce(struct command_context *ctx, const void *raw, struct
 
 /* ---- what a request brings ---- */
 
+#define MOTION_JPEG "video/x-motion-jpeg"
+
+/* An unfinished file's `place` keeps its format, which later parts do not show. A PNG has its type for that. */
+static void erase_position(struct procedure *p, bool is_last)
+{
+    _Static_assert((int)GPS_TIFF <= (int)JPEG_END, "the command takes no larger place");
+    struct upload_state *st = p->state;
+    struct file *file = &st->file;
+    enum gps_format format = file->received == 0                 ? gps_format_of(st->rest)
+                             : bytes_is(file->type, "image/png") ? GPS_PNG
+                                                                 : (enum gps_format)file->place;
+    if (format == GPS_OTHER) {
+        return;
+    }
+    struct gps_part part = {arena_alloc(p->arena, st->rest.len), st->rest.len, (uint64_t)file->received, is_last};
+    memcpy(part.ptr, st->rest.ptr, part.len);
+    st->rest = bytes_of(part.ptr, gps_erase(format, part));
+    st->read = (int64_t)st->rest.len;
+    FILE_SET(file, place, format == GPS_PNG ? GPS_OTHER : format);
+}
+
 /* Of a picture in JPEG format only what is to stay. */
 static enum err take_body(struct procedure *p)
 {
@@ -162,13 +184,16 @@ static enum err take_body(struct procedure *p)
         return reply_invalid(p->reply, "Content-Length", "too_small",
                              "Every part except the last must have at least 128 KiB");
     }
-    if (bytes_is(file->type, "image/jpeg")) {
+    bool is_motion = bytes_is(file->type, MOTION_JPEG);
+    if (is_motion || bytes_is(file->type, "image/jpeg")) {
         enum jpeg_place place = (enum jpeg_place)file->place;
-        size_t read = jpeg_clean(&place, in->body, &cleaned);
+        size_t read = (is_motion ? jpeg_clean_motion : jpeg_clean)(&place, in->body, &cleaned);
         st->read = last ? st->read : (int64_t)read;
         st->rest = arena_copy(p->arena, buf_bytes(&cleaned));
         FILE_SET(file, place, place);
         buf_free(&cleaned);
+    } else {
+        erase_position(p, last);
     }
     return OK;
 }
@@ -235,6 +260,8 @@ static enum err look(struct procedure *p)
             return reply_invalid(p->reply, "picture", "not_a_picture",
                                  "Upload an image in a format that browsers display, in one request");
         }
+    } else if (type != NULL && strcmp(type, "image/jpeg") == 0 && jpeg_is_motion(in->body)) {
+        type = MOTION_JPEG;
     }
     if (p->quotas != NULL && file->size > p->quotas->list[QUOTA_FILE_SIZE_MIB]) {
         return reply_limit(p->reply, p->arena, ERR_TOO_LARGE, "A file can have at most %lld MiB",

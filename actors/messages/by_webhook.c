@@ -1,5 +1,7 @@
 /* Programs post into a channel: whoever has the address of a webhook (actors/spaces/channel_webhook.c) needs no token.
  */
+#include "actors/messages/by_webhook.h"
+
 #include "actors/messages/inner.h"
 #include "actors/services/rate_limit.h"
 
@@ -7,7 +9,9 @@ const struct field message_by_webhook_in_fields[] = {
     FIELD_ID(1, by_webhook_in, id, FIELD_QUERY | FIELD_REQUIRED),
     FIELD_STRING(2, by_webhook_in, key, 0, 0, FIELD_QUERY | FIELD_REQUIRED | FIELD_SECRET), /* what is none is 404 */
     FIELD_STRING(3, by_webhook_in, text, 1, LIMIT_MESSAGE_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES | FIELD_TEXT),
-    FIELD_STRING(4, by_webhook_in, nonce, 1, LIMIT_NONCE_BYTES, FIELD_IN_BYTES), FIELDS_NAMED("WebhookMessage")};
+    FIELD_STRING(4, by_webhook_in, nonce, 1, LIMIT_NONCE_BYTES, FIELD_IN_BYTES),
+    FIELD_BOOL(5, by_webhook_in, wait, FIELD_QUERY),
+    FIELDS_NAMED("WebhookMessage")};
 
 static enum err begin(struct procedure *p)
 {
@@ -60,6 +64,12 @@ static enum err answer(struct procedure *p)
     TRY(p->err);
     TRY(message_sent(p));
     p->reply->location = (struct id){{0}}; /* whoever has no token cannot read it */
+    if (in->dialect == WEBHOOK_SLACK) {    /* its clients take any other JSON than Slack's for a failure */
+        reply_close(p->reply);
+        *p->reply = (struct reply){.type = "text/plain"};
+        buf_add_lit(&p->reply->body, "ok");
+    }
+    p->reply->status = in->dialect == WEBHOOK_NATIVE ? p->reply->status : 200;
     return OK;
 }
 

@@ -7,7 +7,7 @@
         FIELD_ID(2, message_in, message, FIELD_QUERY | FIELD_REQUIRED)
 const struct field message_in_fields[] = {WHICH, FIELDS_END};
 const struct field message_patch_in_fields[] = {
-    WHICH, FIELD_STRING(3, message_in, text, 1, LIMIT_MESSAGE_BYTES, FIELD_IN_BYTES | FIELD_TEXT),
+    WHICH, FIELD_STRING(3, message_in, text, 0, LIMIT_MESSAGE_BYTES, FIELD_IN_BYTES | FIELD_TEXT),
     FIELD_BOOL(4, message_in, hidden, 0), FIELDS_NAMED("ChannelMessagePatch")};
 const struct field message_change_fields[] = {FIELD_ID(1, message_in, id, 0),
                                               FIELD_ID(2, message_in, message, 0),
@@ -174,7 +174,7 @@ static enum err patch_begin(struct procedure *p)
     if (FIELD_HAS(message_patch_in_fields, in, struct message_in, hidden)) {
         CHANGE_SET(&st->change, hidden, in->hidden);
     }
-    if (!FIELD_HAS(message_patch_in_fields, in, struct message_in, text) || resolve(p)) {
+    if (!FIELD_HAS(message_patch_in_fields, in, struct message_in, text) || (in->text.len > 0 && resolve(p))) {
         procedure_goto(p, PATCH_COMMAND);
     } else {
         procedure_read(p, PROCEDURE_ALL_PARTITIONS);
@@ -184,6 +184,17 @@ static enum err patch_begin(struct procedure *p)
 
 static enum err patch_again(struct procedure *p)
 {
+    const struct message_in *in = p->in;
+    if (in->text.len == 0) { /* a message's files never change, so the command need not look again */
+        struct channel_access access;
+        struct message message;
+        TRY(id_is_placed(in->id, p->partitions) ? OK : ERR_NOT_FOUND);
+        TRY(message_find_shown(procedure_rows(p, id_partition(in->id)), p->arena, &p->caller, in->id, in->message,
+                               &access, &message));
+        if (message.files.len == 0) {
+            return reply_invalid(p->reply, "/text", "too_short", "A message without files needs text");
+        }
+    }
     (void)resolve(p); /* who is not found now is nobody */
     return OK;
 }

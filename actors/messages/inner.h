@@ -111,12 +111,6 @@ enum err message_carry_out(struct command_context *ctx, struct id channel, const
 
 /* ---- by_webhook.c ---- */
 
-struct by_webhook_in {
-    struct fieldset set;
-    struct id id; /* of the webhook */
-    struct bytes key, text, nonce;
-};
-extern const struct field message_by_webhook_in_fields[];
 struct by_webhook_state {
     struct message_post post;
     struct id channel;

@@ -1,6 +1,7 @@
 #include "actors/messages/messages.h"
 
 #include "actors/files/files.h"
+#include "actors/messages/by_webhook.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/live.h"
 #include "actors/messages/search.h"
@@ -102,7 +103,8 @@ static const struct op ops[] = {
      .address = message_live_address, .watches = message_live_watches, .stream = message_live_stream},
     {MESSAGES_BY_WEBHOOK, OP_PROCEDURE, 0, ROLE_NONE, 201, "post_by_webhook", METHOD_POST, "/v1/webhooks/{id}/{key}",
      "Post to a channel through an incoming webhook, without a token", IN(message_by_webhook_in_fields, by_webhook_in),
-     .out = message_fields, STATE(by_webhook_state), .steps = message_by_webhook_steps},
+     .out = message_fields, .media = "text/plain", .also = 200, STATE(by_webhook_state),
+     .steps = message_by_webhook_steps},
     {MESSAGES_ERASE, OP_PROCEDURE, .name = "erase", .steps = message_erase_steps},
     {MESSAGES_SEAL, OP_PROCEDURE, .name = "seal", STATE(seal_state), .steps = message_seal_steps},
 

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "actors/messages/by_webhook.h"
 #include "node/api/skipped_members.h"
 #include "node/base/text.h"
 #include "node/codec/field_map.h"
@@ -97,6 +98,23 @@ struct preconditions decode_preconditions(const struct http_request *http, struc
 
 /* ---- an operation's input ---- */
 
+/* A body that is not valid in belfry's own form may be Slack's or Discord's. */
+static enum err decode_webhook(const struct http_request *http, const struct op *op, struct arena *arena,
+                               struct by_webhook_in *in, struct field_errors *errors)
+{
+    struct bytes type = http_header(http, "content-type"), json;
+    struct by_webhook_in native = *in;
+    struct field_errors unused = {0};
+    if (form_is_media_type(type, "application/json") &&
+        field_decode_json(op->in, op_passes_over(op), http->body, arena, &native, &unused) == OK) {
+        *in = native;
+        return OK;
+    }
+    in->dialect = webhook_payload_read(type, http->body, arena, &json);
+    return json.len == 0 ? ERR_UNSUPPORTED_MEDIA_TYPE
+                         : field_decode_json(op->in, op_passes_over(op), json, arena, in, errors);
+}
+
 static enum err decode_body(const struct http_request *http, const struct op *op, struct arena *arena, void *in,
                             struct field_errors *errors)
 {
@@ -107,6 +125,9 @@ static enum err decode_body(const struct http_request *http, const struct op *op
     }
     if (http->body.len == 0) {
         return OK;
+    }
+    if (op->in == message_by_webhook_in_fields) {
+        return decode_webhook(http, op, arena, in, errors);
     }
     if (!form_is_media_type(type, "application/json") &&
         !((op->flags & OP_MERGE_PATCH) != 0 && form_is_media_type(type, "application/merge-patch+json"))) {
@@ -282,17 +303,51 @@ static void take_headers(struct raw *raw, const struct http_request *http)
     }
 }
 
+/* `curl -F` and HTML forms wrap the file. Its name there counts unless the query has one. */
+static enum err take_form_file(struct raw *raw, struct bytes type, struct bytes *body)
+{
+    const struct field *name = named(raw->fields, BYTES_LIT("name"));
+    const struct form_member *file = NULL;
+    struct form form;
+    size_t files = 0;
+    TRY(form_decode_multipart(type, *body, raw->arena, &form));
+    for (size_t i = 0; i < form.len; i++) {
+        files += form.members[i].type == FORM_FILE;
+        file = form.members[i].type == FORM_FILE ? &form.members[i] : file;
+    }
+    if (files != 1 || form.len != 1) {
+        refuse_header(raw, BYTES_LIT("Content-Type"), "not_one_file",
+                      "A form must have one file and nothing else; other values belong in the query");
+        return ERR_INVALID_FIELDS;
+    }
+    *body = file->text;
+    if (name == NULL || file->file_name.len == 0 ||
+        (((struct fieldset *)raw->out)->has & field_bit((size_t)(name - raw->fields))) != 0) {
+        return OK;
+    }
+    struct buf encoded = {0};
+    text_percent_encode(&encoded, file->file_name);
+    enum err err = field_decode_param(raw->fields, BYTES_LIT("name"), arena_copy(raw->arena, buf_bytes(&encoded)),
+                                      raw->arena, raw->out, raw->errors);
+    buf_free(&encoded);
+    return err;
+}
+
 enum err decode_raw(const struct field *fields, const struct http_request *http, struct arena *arena, void *out,
                     struct field_errors *errors)
 {
     struct raw raw = {fields, out, arena, errors, {{0}}};
     const struct field *body = named(fields, BYTES_LIT("body"));
     CHECK(body != NULL && body->type == TYPE_BYTES);
-    if (body->max > 0 && http->body.len > (size_t)body->max) {
+    struct bytes content = http->body, type = http_header(http, "content-type");
+    if (named(fields, BYTES_LIT("content_type")) == NULL && form_is_media_type(type, "multipart/form-data")) {
+        TRY(take_form_file(&raw, type, &content));
+    }
+    if (body->max > 0 && content.len > (size_t)body->max) {
         return ERR_TOO_LARGE;
     }
     take_headers(&raw, http);
-    *(struct bytes *)set_member(&raw, body) = http->body;
+    *(struct bytes *)set_member(&raw, body) = content;
     return errors->len > 0 ? ERR_INVALID_FIELDS : OK;
 }
 

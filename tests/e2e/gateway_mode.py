@@ -18,7 +18,7 @@ SUITES = """
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
     receive_ack reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
-    tasks tenants text_files views waits webhooks ws""".split()
+    tasks tenants text_files user_content views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.
 LEFT_OUT: dict[str, str] = {
@@ -30,7 +30,8 @@ LEFT_OUT: dict[str, str] = {
         mail.Failures.test_a_node_that_leads_no_longer mail.Failures.test_each_mail_comes_once
         minitwit.Load.test_while_a_node_is_killed
         remindme.Clusters.test_the_client_goes_on tasks.Clusters.test_the_client_goes_on""",
-    "they change or restore the node's own data directory": "files.Backup files.ThreeNodes.test_bytes_are_where",
+    "they change or restore the node's own data directory": """
+        files.Backup files.ThreeNodes.test_bytes_are_where user_content.test_compaction""",
 }
 
 
