@@ -32,10 +32,10 @@ const struct field account_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
                                        FIELD_BOOL(24, account, second_factor, 0),
                                        FIELDS_NAMED("Account")};
 
-const struct field profile_fields[] = {FIELD_STRING(2, account, username, 0, 0, FIELD_REQUIRED),
-                                       FIELD_STRING(4, account, first_name, 0, 0, 0),
-                                       FIELD_STRING(5, account, last_name, 0, 0, 0),
-                                       FIELD_TIME(7, account, created_at, FIELD_REQUIRED), FIELDS_NAMED("Profile")};
+const struct field profile_fields[] = {
+    FIELD_ID(1, account, id, FIELD_REQUIRED),           FIELD_STRING(2, account, username, 0, 0, FIELD_REQUIRED),
+    FIELD_STRING(4, account, first_name, 0, 0, 0),      FIELD_STRING(5, account, last_name, 0, 0, 0),
+    FIELD_TIME(7, account, created_at, FIELD_REQUIRED), FIELDS_NAMED("Profile")};
 
 const struct field set_password_fields[] = {
     FIELD_STRING(1, set_password, old, 0, 0, 0), FIELD_STRING(2, set_password, password, 0, 0, 0),

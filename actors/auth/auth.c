@@ -9,6 +9,7 @@
 #include "actors/auth/invite.h"
 #include "actors/auth/login.h"
 #include "actors/auth/old_password.h"
+#include "actors/auth/options.h"
 #include "actors/auth/second_factor_steps.h"
 #include "actors/auth/username.h"
 #include "node/base/limits.h"
@@ -251,6 +252,8 @@ static const struct op ops[] = {
      .reduce = username_set},
     {AUTH_PROVIDERS, OP_PROCEDURE, OP_PAGE, ROLE_NONE, 200, "list_providers", METHOD_GET, "/v1/auth/providers",
      "List the identity providers that users can sign in with", .out = provider_fields, .steps = providers_steps},
+    {AUTH_OPTIONS, OP_PROCEDURE, 0, ROLE_NONE, 200, "get_auth_options", METHOD_GET, "/v1/auth/options",
+     "Find out whether the server sends email", .out = auth_options_fields, .steps = auth_options_steps},
     {AUTH_OIDC_ADDRESS, OP_PROCEDURE, OP_SECRET, ROLE_NONE, 200, "begin_oidc", METHOD_POST, "/v1/auth/oidc",
      "Get the identity provider's authorization URL (OIDC)", .out = oidc_address_fields, IDENTITY_STATE,
      .steps = oidc_address_steps},

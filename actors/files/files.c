@@ -27,6 +27,9 @@ static const struct op ops[] = {
     {FILES_PICTURE, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_picture", METHOD_GET, "/v1/pictures/{id}/{picture}",
      "Get the image of an account, a community or a webhook", IN(picture_in_fields, picture_in), .media = "*/*",
      .also = 206, .address = picture_address, .query = picture_query},
+    {FILES_PICTURES, OP_QUERY, 0, ROLE_USER, 200, "get_pictures", METHOD_GET, "/v1/pictures/{id}",
+     "Get the file ids of the images that an account, a community or a webhook has", IN(pictures_in_fields, picture_in),
+     .out = pictures_fields, .address = picture_address, .query = pictures_query},
     {FILES_EXPIRE, OP_PROCEDURE, .name = "expire", .steps = files_expire_steps},
 
     {FILES_RESERVE, OP_COMMAND, .name = "reserve", IN(file_add_fields, file_add_in), .reduce = file_reserve_reduce},

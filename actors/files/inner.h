@@ -46,6 +46,9 @@ extern const struct field picture_in_fields[];
 enum err picture_address(const struct caller *caller, const void *in, struct arena *arena, unsigned partitions,
                          struct address *out);
 enum err picture_query(struct query_context *ctx, const void *in, struct reply *reply);
+enum { FILES_PICTURES = 20 }; /* an operation, beside those of enum files_op */
+extern const struct field pictures_in_fields[], pictures_fields[];
+enum err pictures_query(struct query_context *ctx, const void *in, struct reply *reply);
 enum err file_store(struct rows *rows, const struct file *file) MUST_USE; /* record.c */
 
 /* ---- sniff.c ---- */

@@ -167,3 +167,45 @@ enum err picture_query(struct query_context *ctx, const void *raw, struct reply 
     file_answer(ctx, &file, reply);
     return OK;
 }
+
+/* ---- which pictures a subject has ---- */
+
+struct pictures_out {
+    struct fieldset set;
+    struct id profile, icon, banner, webhook;
+};
+const struct field pictures_in_fields[] = {FIELD_ID(1, picture_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
+const struct field pictures_fields[] = {FIELD_ID(1, pictures_out, profile, 0), FIELD_ID(2, pictures_out, icon, 0),
+                                        FIELD_ID(3, pictures_out, banner, 0), FIELD_ID(4, pictures_out, webhook, 0),
+                                        FIELDS_NAMED("Pictures")};
+
+static void set_picture(struct pictures_out *out, enum picture picture, struct id file)
+{
+    switch (picture) {
+    case PICTURE_PROFILE: FIELD_SET(pictures_fields, out, struct pictures_out, profile, file); break;
+    case PICTURE_ICON: FIELD_SET(pictures_fields, out, struct pictures_out, icon, file); break;
+    case PICTURE_BANNER: FIELD_SET(pictures_fields, out, struct pictures_out, banner, file); break;
+    case PICTURE_WEBHOOK: FIELD_SET(pictures_fields, out, struct pictures_out, webhook, file); break;
+    }
+}
+
+/* A subject that the caller may not see looks like one without pictures. */
+enum err pictures_query(struct query_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct picture_in *in = raw;
+    struct rows *rows = ctx->rows(ctx, id_partition(in->id));
+    struct pictures_out out = {0};
+    for (enum picture picture = PICTURE_PROFILE; picture <= PICTURE_WEBHOOK; picture++) {
+        struct id file;
+        enum err err = picture_find(rows, in->id, picture, &file);
+        if (err == OK) {
+            err = check_seen(rows, &ctx->caller, in->id, picture);
+        }
+        if (err == OK) {
+            set_picture(&out, picture, file);
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+    }
+    reply_struct(reply, pictures_fields, &out);
+    return OK;
+}
