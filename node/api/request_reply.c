@@ -43,8 +43,9 @@ struct http_reply request_reply(struct request *request)
     buf_add_lit(&request->headers, "\r\n");
     add_node(request);
     cors_add(request->worker->cors_origins, request->http, &request->headers);
-    if (request->facade != NULL && request->facade->cookie != NULL &&
-        cors_names(request->worker->cors_origins, http_header(request->http, "origin"))) {
+    struct bytes origin = http_header(request->http, "origin");
+    if (origin.len > 0 && cors_names(request->worker->cors_origins, origin) &&
+        (request->facade != NULL ? request->facade->cookie != NULL : cors_is_same_host(origin, request->http))) {
         buf_add_lit(&request->headers,
                     "Access-Control-Allow-Credentials: true\r\n"); /* else its cookie does not come */
     }

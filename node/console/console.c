@@ -1,11 +1,12 @@
 #include "node/console/console.h"
 
 #include "node/console/files.h"
+#include "node/http/cors.h"
 
 /* Scripts, styles and calls come from this node alone, and no script stands in the page itself or is made of a text.
  * Pictures may also be made by the page: it shows a file before it is sent. */
 static const char policy[] =
-    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
+    "; default-src 'none'; script-src 'self'; style-src 'self'; "
     "img-src 'self' blob:; media-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types emoji-picker\r\n"
     "Cross-Origin-Opener-Policy: same-origin\r\nReferrer-Policy: no-referrer\r\n";
@@ -43,8 +44,24 @@ static int answer(const struct console_file *file, const struct http_request *re
     return 200;
 }
 
+/* Calls may also go to the origins of --cors-origins on this host: web/failover.js looks for other nodes among them. */
+static void add_connect_sources(const struct http_request *request, struct page_out *out)
+{
+    buf_add_lit(out->headers, "Content-Security-Policy: connect-src 'self'");
+    struct bytes left = bytes_str(out->worker->cors_origins);
+    while (left.len > 0) {
+        struct bytes origin = bytes_cut(&left, ' ');
+        if (cors_is_same_host(origin, request)) {
+            int rest = (int)(origin.len - strlen("http"));
+            const char *text = (const char *)origin.ptr + strlen("http");
+            buf_printf(out->headers, " http%.*s ws%.*s", rest, text, rest, text);
+        }
+    }
+}
+
 static int page(const char *name, const struct http_request *request, struct page_out *out)
 {
+    add_connect_sources(request, out);
     buf_add_lit(out->headers, policy);
     buf_add_lit(out->headers, "Vary: Accept, Accept-Encoding\r\n");
     return answer(find(bytes_str(name)), request, out);

@@ -53,6 +53,17 @@ static bool is_own_origin(struct bytes origin, struct bytes host)
     return false;
 }
 
+bool cors_is_same_host(struct bytes origin, const struct http_request *http)
+{
+    struct bytes host = http_header(http, "host");
+    host = bytes_cut(&host, ':');
+    bool has_name = host.len > 0 && host.ptr[0] != '['; /* a content security policy cannot list IPv6 addresses */
+    struct bytes scheme = bytes_cut(&origin, '/');
+    (void)bytes_cut(&origin, '/');
+    return has_name && (bytes_is(scheme, "http:") || bytes_is(scheme, "https:")) &&
+           bytes_eq(bytes_cut(&origin, ':'), host);
+}
+
 bool cors_is_foreign(const char *origins, const struct http_request *http)
 {
     struct bytes site = http_header(http, "sec-fetch-site"), origin = http_header(http, "origin");

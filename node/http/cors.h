@@ -14,6 +14,8 @@ bool cors_is_foreign(const char *origins, const struct http_request *http);
  * if the cluster has no public address: then any page of the host that gets the request is one of ours. Browsers always
  * name the origin, except when a page reads from its own host. */
 bool cors_is_own(struct bytes own, const char *origins, const struct http_request *http);
+/* Whether the origin has the host name of the request, at any port. Browsers send cookies to all ports of a host. */
+bool cors_is_same_host(struct bytes origin, const struct http_request *http);
 /* Whether a browser asks if a page may send a request. Do not refuse this question: the page would not see the answer
  * to its real request then. */
 bool cors_asks(const struct http_request *http);

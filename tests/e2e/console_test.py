@@ -41,21 +41,6 @@ SCROLL = """async (way, goal) => {
     }
 }"""
 
-# (what somebody types on Wednesday, 5 June 2030 at 14:00, title, due, repetition)
-QUICK = [
-    ("buy milk", "buy milk", None, None),
-    ("call Mum tomorrow at 18:00", "call Mum", "2030-06-06T18:00", None),
-    ("Appeler maman demain à 18h", "Appeler maman", "2030-06-06T18:00", None),
-    ("stand-up every weekday 9:15 am", "stand-up", "2030-06-06T09:15", "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR"),
-    ("arroser les plantes chaque vendredi", "arroser les plantes", "2030-06-07", "FREQ=WEEKLY;BYDAY=FR"),
-    ("rent on 1 July every month", "rent", "2030-07-01", "FREQ=MONTHLY"),
-    ("tea in 5 minutes", "tea", "2030-06-05T14:05", None),
-    ("tax, January 31", "tax", "2031-01-31", None),
-    ("read chapter 9 again", "read chapter 9 again", None, None),
-    ("31 February party", "31 February party", None, None),
-    ("meet at 5", "meet", "2030-06-05T17:00", None),
-]
-
 
 class Console(BrowserTest):
     @classmethod
@@ -399,16 +384,6 @@ class Console(BrowserTest):
             self.go(page, view)
             page.wait("document.querySelector('main h1') && !document.querySelector('.waiting')")
             self.fits(page, view)
-
-    def test_quick_entry_finds_dates_and_repetitions(self):
-        page = self.page(self.address(0))
-        found = page.js("""async texts => {
-            const {understand} = await import(document.querySelector("script").src.replace("main", "quick"))
-            const local = due => due?.includes("T") ? new Date(new Date(due) - new Date(due).getTimezoneOffset() * 60000).toISOString().slice(0, 16) : due
-            return texts.map(text => understand(text, new Date(2030, 5, 5, 14)))
-                .map(({title, due_at, recurrence}) => [title, local(due_at) ?? null, recurrence ?? null])
-        }""", [text for text, *_ in QUICK])
-        self.assertEqual(found, [list(expected) for _, *expected in QUICK])
 
     def test_the_door_needs_no_view_and_views_that_do_not_come_are_loaded_again(self):
         self.expect_errors("ERR_BLOCKED|Failed to fetch dynamically")

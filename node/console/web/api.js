@@ -6,6 +6,9 @@ export const user = store(null)
 /** False while calls find no node that can answer. They are made again until one does. */
 export const reached = store(true)
 
+/** The origin of the node that gets the calls while the page's own is down; "": its own does. look() chooses again (failover.js). */
+export const elsewhere = store(""), failover = { look() {} }
+
 const PATIENCE_MS = 20000, FIRST_WAIT_MS = 150, LONGEST_WAIT_MS = 2000
 const EARLY_MS = 60000 // so long before its end the session is renewed
 // A cookie beside those of the session, which this page can read: it says when they end. Without it nobody is signed in here.
@@ -29,8 +32,9 @@ async function send(method, path, body, headers = {}) {
   const keepalive = method === "PUT" && !raw && document.hidden // the tab may be closing, and stores its read mark
   let answer
   try {
-    answer = await fetch("/v1" + path, { method, headers, keepalive, body: raw || body === undefined ? body : JSON.stringify(body) })
+    answer = await fetch(elsewhere.get() + "/v1" + path, { method, headers, keepalive, credentials: "include", body: raw || body === undefined ? body : JSON.stringify(body) })
   } catch {
+    await failover.look()
     throw new Problem({ status: 0, code: "unreachable", retryable: true })
   }
   if (answer.status === 204) return null

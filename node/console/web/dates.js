@@ -53,13 +53,20 @@ const UNITS = { HOURLY: "hour", DAILY: "day", WEEKLY: "week", MONTHLY: "month", 
 const dayName = day => shortWeekday.format(new Date(2023, 0, 1 + WEEKDAYS.indexOf(day))) // that was a Sunday
 const list = new Intl.ListFormat(locale, { type: "conjunction" })
 
+/** What a monthly rule needs for this day of the month (-1: the last), so that it skips no shorter month. */
+export const monthlyOn = day => day < 0 || day === 31 ? ";BYMONTHDAY=-1" : day > 28 ? `;BYMONTHDAY=${[28, 29, 30].filter(one => one <= day)};BYSETPOS=-1` : ""
+
 /** "every week on Mon and Fri"; of a rule that is not so simple, "repeats". */
 export function repeatInWords(rule) {
   const parts = Object.fromEntries(rule.replace(/^RRULE:/i, "").split(/[;\n]/).map(part => part.toUpperCase().split("=")))
-  const { FREQ: unit, INTERVAL: count = "1", BYDAY: days, ...rest } = parts
-  const simple = UNITS[unit] && (!days || (unit === "WEEKLY" && days.split(",").every(day => WEEKDAYS.includes(day))))
+  const { FREQ: unit, INTERVAL: count = "1", BYDAY: days, BYMONTHDAY: dates, BYSETPOS: position, UNTIL: until, COUNT: times, ...rest } = parts
+  const [, nth, day] = unit === "MONTHLY" && /^(-1|[1-4])(\w\w)$/.exec(days) || []
+  const atEnd = unit === "MONTHLY" && !days && [29, 30, 31].some(last => monthlyOn(last) === `;BYMONTHDAY=${dates}${position ? ";BYSETPOS=" + position : ""}`)
+  const simple = UNITS[unit] && (!days || nth || (unit === "WEEKLY" && days.split(",").every(day => WEEKDAYS.includes(day)))) && (atEnd || !(dates || position))
   if (!simple || Object.keys(rest).some(name => name !== "WKST")) return say("repeats")
-  if (days === "MO,TU,WE,TH,FR" && count === "1") return say("everyWeekday")
   const every = say("every_" + UNITS[unit], { n: Number(count) })
-  return days ? say("everyOn", { every, days: list.format(days.split(",").map(dayName)) }) : every
+  const on = nth ? say(nth < 0 ? "lastWeekday" : "nthWeekday", { nth: say("ordinals").split(" ")[nth - 1], day: dayName(day) }) : days ? list.format(days.split(",").map(dayName)) : dates === "-1" && say("lastDay")
+  const last = until && new Date(until.replace(/^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)\d\d)?/, (all, y, m, d, h = "00", min = "00") => `${y}-${m}-${d}T${h}:${min}`))
+  return (days === "MO,TU,WE,TH,FR" && count === "1" ? say("everyWeekday") : on ? say("everyOn", { every, days: on }) : every) +
+    (last > 0 ? say("repeatsUntil", { day: dayInWords(last) }) : times ? say("repeatsTimes", { n: Number(times) }) : "")
 }

@@ -6,6 +6,7 @@ import { Talks } from "./talks.js"
 import { Home } from "./home.js"
 import { Spaces } from "./spaces.js"
 import { Me } from "./me.js"
+import { Elsewhere, learnNodes } from "./failover.js"
 import { Bell, Icon } from "./icons.js"
 import { Jump } from "./jump.js"
 import { Unloaded, Unreached, Waiting, tell } from "./parts.js"
@@ -71,11 +72,12 @@ export function Inside() {
   useEffect(watchUnread, [])
   useEffect(askForOperators, [])
   useEffect(ring, [])
+  useEffect(() => { learnNodes() }, [])
   return html`<div class="frame">
     <a class="skip" href="#main" onClick=${event => { event.preventDefault(); document.querySelector("main").focus() }}>${say("skip")}</a>
     <${Navigation} at=${place} />
     <main id="main" tabindex="-1" class=${place}>
-      <${Unreached} />
+      <${Unreached} /><${Elsewhere} />
       <${Safely} key=${place}><${View} at=${rest} /><//>
     </main>
   </div>`

@@ -1,10 +1,9 @@
 /* Ctrl+K: to any place by a few letters of its name, and a new reminder from everywhere. */
 import { html, useEffect, useRef, useState } from "./preact.js"
 import { call, user } from "./api.js"
-import { zone } from "./dates.js"
+import { dueInWords, dueOf } from "./dates.js"
 import { Icon } from "./icons.js"
 import { complain, tell } from "./parts.js"
-import { understand } from "./quick.js"
 import { go } from "./route.js"
 import { talks } from "./unread.js"
 import { list, say } from "./words.js"
@@ -12,9 +11,8 @@ import { list, say } from "./words.js"
 const SHOWN = 8
 
 async function remind(text) {
-  const found = understand(text), reminder = found.title ? found : { title: text }
-  await call("POST", "/reminders", { ...reminder, ...(reminder.due_at && { time_zone: zone }) })
-  tell(say("reminderMade", { title: reminder.title }))
+  const { reminderFrom, understand } = await import("./quick.js"), reminder = await call("POST", "/reminders", reminderFrom(text))
+  tell(understand(text).unclear ? say("savedWithoutDate") : say("reminderMade", { title: reminder.title }) + (reminder.due_at ? " · " + dueInWords(dueOf(reminder)) : ""))
 }
 
 /** [[icon, text, act], …] */

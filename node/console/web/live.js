@@ -1,6 +1,6 @@
 /* What happens while the page is open: one WebSocket for all event streams that the page listens to. If the connection
  * breaks, the next one goes on behind the last event that came, at whatever node answers: no event is missing or doubled. */
-import { Problem, reached, renew, until, user } from "./api.js"
+import { Problem, elsewhere, failover, reached, renew, until, user } from "./api.js"
 
 const sources = new Map() // the path of a stream: {id, after: its last cursor, listeners}
 const FIRST_WAIT_MS = 300, LONGEST_WAIT_MS = 10000
@@ -34,7 +34,7 @@ async function connect() {
   } finally {
     connecting = false
   }
-  const own = socket = new WebSocket(location.origin.replace(/^http/, "ws") + "/v1/ws", "belfry")
+  const own = socket = new WebSocket((elsewhere.get() || location.origin).replace(/^http/, "ws") + "/v1/ws", "belfry")
   endsAt = until()
   const old = former, arrived = new Set() // the channels whose homes know this socket
   let call = null
@@ -69,6 +69,7 @@ function lose(own) {
   for (const [id, one] of asked) if (one.socket === own) settle(id, { code: "unreachable" })
   if (own !== socket) return
   socket = null
+  failover.look()
   later()
 }
 
@@ -158,6 +159,7 @@ const soon = () => {
   connect()
 }
 addEventListener("online", soon)
+elsewhere.hear(soon)
 reached.hear(() => reached.get() && soon())
 document.addEventListener("visibilitychange", () => {
   beat()

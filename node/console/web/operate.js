@@ -7,6 +7,7 @@ import { dress } from "./later.js"
 import { Accounts } from "./operate_accounts.js"
 import { Cluster } from "./operate_cluster.js"
 import { Drill } from "./operate_drill.js"
+import { Communities, Invitations } from "./operate_lists.js"
 import { Logs } from "./operate_logs.js"
 import { Queues } from "./operate_queues.js"
 import { to } from "./route.js"
@@ -18,6 +19,8 @@ const VIEWS = [
   [undefined, "cluster", Cluster],
   ["queues", "queues", Queues],
   ["accounts", "accounts", Accounts],
+  ["invitations", "signupInvitations", Invitations],
+  ["communities", "spaces", Communities],
   ["logs", "logs", Logs],
   ["drill", "drill", Drill],
 ]

@@ -139,8 +139,8 @@ function Availability() {
   const [page] = useFresh("/cluster/availability", 6 * LOOK_MS)
   return page && html`<section class="card"><h2>${say("availability")}</h2>
     <p>${say("tookWrites", { part: percent.format(page.writes_s / Math.max(1, page.writes_s + page.missed_s)), when: past(new Date(page.since)) })}</p>
-    <ul class="lines">${page.outages.slice(0, 3).map(({ from, to, why }) => html`<li><p><time title=${inFull(new Date(from))}>${past(new Date(from))}</time>
-      ${to ? span(new Date(to) - new Date(from)) : html`<b class="late">${say("goesOn")}</b>`} <small><bdi>${why}</bdi></small></p></li>`)}</ul></section>`
+    <ul class="lines">${page.outages.slice(0, 3).map(({ from, to, why, reason = why }) => html`<li><p><time title=${inFull(new Date(from))}>${past(new Date(from))}</time>${" · "}
+      ${to ? say("outageFor", { span: span(new Date(to) - new Date(from)) }) : html`<b class="late">${say("goesOn")}</b>`}${" · "}<small>${say("outageCause")} <bdi lang="en">${reason}</bdi></small></p></li>`)}</ul></section>`
 }
 
 function Banner({ cluster: { advice, nodes } }) {

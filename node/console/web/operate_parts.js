@@ -1,7 +1,8 @@
 /* What the operators' views are made of: numbers in words, and what is asked for again and again. */
 import { html, useEffect, useRef, useState } from "./preact.js"
 import { call } from "./api.js"
-import { locale, say } from "./words.js"
+import { Waiting } from "./parts.js"
+import { explain, locale, say } from "./words.js"
 
 /** What a path gives, asked for again while somebody looks: [content, problem, again]. */
 export function useFresh(path, everyMs) {
@@ -22,6 +23,18 @@ export function useFresh(path, everyMs) {
     }
   }, [path])
   return state.path === path ? [state.content, state.problem, again] : [undefined, undefined, again]
+}
+
+/** A list, page by page: {items, change(items => items), footer}. The footer waits, says what failed, or offers more. */
+export function usePages(path) {
+  const [{ items, cursor, problem }, setState] = useState({})
+  const load = after => call("GET", path + "?limit=100" + (after ? "&cursor=" + encodeURIComponent(after) : "")).then(
+    page => setState(now => ({ items: [...new Map([...now.items ?? [], ...page.items].map(one => [one.id ?? one.name, one])).values()], cursor: page.next_cursor })),
+    problem => setState(now => ({ ...now, problem })))
+  useEffect(() => { load() }, [])
+  const footer = problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : !items ? html`<${Waiting} />`
+    : cursor && html`<button type="button" class="second" onClick=${() => load(cursor)}>${say("showMore")}</button>`
+  return { items, footer, change: how => setState(now => ({ ...now, items: how(now.items ?? []) })) }
 }
 
 const number = new Intl.NumberFormat(locale, { maximumFractionDigits: 0 }), small = new Intl.NumberFormat(locale, { maximumSignificantDigits: 2 })

@@ -3,15 +3,24 @@ import { html, useEffect, useRef, useState } from "./preact.js"
 import { call } from "./api.js"
 import { inFull, past } from "./dates.js"
 import { Table, count, span, useFresh } from "./operate_parts.js"
+import { GroupWebhook, NewTopic, NewWebhook, Publish, Settings, pathOf } from "./operate_topic.js"
 import { Empty, Waiting, complain, tell } from "./parts.js"
-import { go, to } from "./route.js"
+import { go, route, to } from "./route.js"
 import { explain, say } from "./words.js"
 
 const LOOK_MS = 5000, LATE_MS = 60000 // so old, the oldest message is worth a look
 const SHOWN = 20, LONG = 300
 
-const addressOf = ({ topic, group }) => group ? to("operate", "queues", topic, group) : to("operate", "queues", topic)
-const pathOf = (topic, group) => `/topics/${encodeURIComponent(topic)}` + (group ? `/groups/${encodeURIComponent(group)}` : "")
+/** Owners of topics have these views under Account (operate_own.js). */
+const base = () => route.get()[0] === "me" ? ["me", "topics"] : ["operate", "queues"]
+const addressOf = ({ topic, group }) => to(...base(), ...[topic, group].filter(Boolean))
+
+/** "3 waiting, the oldest for 2 min · 1 dead letter" */
+const backlogOf = ({ depth, in_flight, waiting, dead_letters, oldest_age_ms }) => [
+  depth > 0 && say(oldest_age_ms ? "waitsFor" : "waits", { n: depth, count: count(depth), span: span(oldest_age_ms ?? 0) }),
+  in_flight + waiting > 0 && say("areInFlight", { count: count(in_flight + waiting) }),
+  dead_letters > 0 && say("areDead", { n: dead_letters, count: count(dead_letters) }),
+].filter(Boolean).join(" · ") || say("noBacklog")
 
 // ---- all of them ----
 
@@ -22,7 +31,7 @@ export function Backlogs({ limit }) {
   const waiting = page.items.filter(one => one.depth + one.in_flight + one.waiting + one.dead_letters > 0)
   return waiting.length === 0 ? html`<p class="hint">${say("nothingWaits")}</p>` : html`<ul class="lines">${waiting.map(one => html`
     <li key=${addressOf(one)}><a href=${addressOf(one)}><span class="gist"><bdi>${one.topic}</bdi>${one.group && html` · <bdi>${one.group}</bdi>`}</span>
-      <span class=${one.oldest_age_ms > LATE_MS ? "late" : ""}>${say("waitsFor", { n: one.depth, count: count(one.depth), span: span(one.oldest_age_ms) })}</span></a></li>`)}</ul>`
+      <span class=${one.oldest_age_ms > LATE_MS || one.dead_letters > 0 ? "late" : ""}>${backlogOf(one)}</span></a></li>`)}</ul>`
 }
 
 /** How often something happens in a second, from two looks at its counter. */
@@ -41,6 +50,7 @@ function All() {
   const [page, problem] = useFresh("/cluster/queues?limit=200" + (part && "&topic=" + encodeURIComponent(part)), LOOK_MS), rate = useRates(page?.items)
   const number = text => [text, "number"]
   return html`<div class="search"><input type="search" aria-label=${say("findTopic")} placeholder=${say("findTopic")} value=${part} maxlength="200" spellcheck=${false} autocapitalize="none" onInput=${event => setPart(event.target.value)} /></div>
+    <${NewTopic} open=${name => go(...base(), name)} />
     ${!page ? problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : html`<${Waiting} />`
       : page.items.length === 0 ? html`<${Empty} title=${say("noTopics")}><p>${say("noTopicsNext")}</p><//>` : html`
       <${Table} label=${say("queues")} heads=${[[say("topic")], [say("group")], number(say("depth")), number(say("oldest")), number(say("inFlight")), number(say("deadLetters")), number(say("comesIn")), number(say("isDone"))]}>
@@ -100,7 +110,7 @@ function Group({ topic, name }) {
   useEffect(() => { if (group && shown === null) setShown(group.oldest_id ?? "") }, [group]) // else the messages would run away under the reader
   if (!group) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
   const purge = () => tell(say("purged"), () => {}, () => call("POST", path + "/seek", { to: "end" }).then(again, complain))
-  const remove = () => tell(say("groupDeleted"), () => {}, () => call("DELETE", path).then(() => go("operate", "queues"), complain))
+  const remove = () => tell(say("groupDeleted"), () => {}, () => call("DELETE", path).then(() => go(...base()), complain))
   return html`<dl class="figures"><${Figure} name=${say("depth")}>${count(group.depth)}<//>
       <${Figure} name=${say("oldest")} late=${group.oldest_age_ms > LATE_MS}>${group.oldest_age_ms ? span(group.oldest_age_ms) : "–"}<//>
       <${Figure} name=${say("inFlight")}>${count(group.in_flight + group.waiting)}<//><${Figure} name=${say("deadLetters")} late=${group.dead_letters > 0}>${count(group.dead_letters)}<//>
@@ -108,20 +118,29 @@ function Group({ topic, name }) {
     ${group.busy_key !== undefined && html`<p class="hint">${say("busyKey", { n: group.parked })} <bdi>${group.busy_key}</bdi></p>`}
     <p class="buttons"><button type="button" class="second" disabled=${group.depth === 0} onClick=${purge}>${say("purge")}</button>
       <button type="button" class="second" onClick=${remove}>${say("deleteGroup")}</button></p>
+    <${GroupWebhook} topic=${topic} group=${name} />
     <${DeadLetters} path=${path} count=${group.dead_letters} again=${again} />
     <section><h2>${say("oldestMessages")}</h2>${shown ? html`<${Messages} topic=${topic} from=${shown} />` : html`<p class="hint">${say("nothingWaits")}</p>`}</section>`
 }
 
 function Topic({ name }) {
-  const [topic, problem] = useFresh(pathOf(name), LOOK_MS), [groups] = useFresh(pathOf(name) + "/groups", LOOK_MS)
+  const [topic, problem, again] = useFresh(pathOf(name), LOOK_MS), [groups, , lookAtGroups] = useFresh(pathOf(name) + "/groups", LOOK_MS)
+  const [sent, setSent] = useState(0)
+  const published = () => {
+    again()
+    lookAtGroups()
+    setSent(sent + 1)
+  }
   if (!topic) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
   return html`<dl class="figures"><${Figure} name=${say("kept")}>${count(topic.messages)}<//><${Figure} name=${say("publishedEver")}>${count(topic.published)}<//></dl>
-    ${groups?.items.length > 0 ? html`<ul class="lines">${groups.items.map(({ group, depth }) => html`<li><a href=${to("operate", "queues", name, group)}><bdi>${group}</bdi> <span>${count(depth)}</span></a></li>`)}</ul>`
+    ${groups?.items.length > 0 ? html`<ul class="lines">${groups.items.map(one => html`<li key=${one.group}><a href=${addressOf({ topic: name, group: one.group })}>
+        <span class="gist">${say("group")} <b><bdi>${one.group}</bdi></b></span> <span>${backlogOf(one)}</span></a></li>`)}</ul>`
       : html`<p class="hint">${say("nobodyReads")}</p>`}
-    <section><h2>${say("oldestMessages")}</h2><${Messages} topic=${name} /></section>`
+    <${Settings} topic=${topic} again=${again} gone=${() => go(...base())} /><${Publish} topic=${name} published=${published} /><${NewWebhook} topic=${name} again=${lookAtGroups} />
+    <section><h2>${say("oldestMessages")}</h2><${Messages} key=${sent} topic=${name} /></section>`
 }
 
 export function Queues({ at: [topic, group] }) {
-  return !topic ? html`<${All} />` : html`<p class="path"><a href=${to("operate", "queues")}>${say("queues")}</a> / ${group ? html`<a href=${to("operate", "queues", topic)}><bdi>${topic}</bdi></a> / <bdi>${group}</bdi>` : html`<bdi>${topic}</bdi>`}</p>
+  return !topic ? html`<${All} />` : html`<p class="path"><a href=${addressOf({})}>${say(base()[0] === "me" ? "ownTopics" : "queues")}</a> / ${group ? html`<a href=${addressOf({ topic })}><bdi>${topic}</bdi></a> / <bdi>${group}</bdi>` : html`<bdi>${topic}</bdi>`}</p>
     ${group ? html`<${Group} key=${topic + "/" + group} topic=${topic} name=${group} />` : html`<${Topic} key=${topic} name=${topic} />`}`
 }

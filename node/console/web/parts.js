@@ -1,6 +1,6 @@
 /* What several views are made of. */
 import { html, useEffect, useRef, useState } from "./preact.js"
-import { call, reached } from "./api.js"
+import { call, elsewhere, reached } from "./api.js"
 import { Icon } from "./icons.js"
 import { store } from "./store.js"
 import { explain, say } from "./words.js"
@@ -37,7 +37,7 @@ export const Unreached = () => !reached.use() && html`<p class="unreached" role=
 /** Stands for modules that have not come. Browsers do not ask a second time for those, so the page is loaded anew as soon as a node answers:
  * once by itself, then by the button. */
 export function Unloaded() {
-  const again = () => call("GET", "/users/me").then(() => location.reload(), complain)
+  const again = () => call("GET", "/users/me").then(() => elsewhere.get() ? location.replace(elsewhere.get() + "/" + location.hash) : location.reload(), complain)
   useEffect(() => { if (performance.getEntriesByType("navigation")[0]?.type !== "reload") again() }, [])
   return html`<${Empty} title=${say("unloaded")}><button type="button" onClick=${again}>${say("tryAgain")}</button><//>`
 }

@@ -1,10 +1,10 @@
 import { html, useEffect, useRef, useState } from "./preact.js"
-import { call } from "./api.js"
-import { dueInWords, dueOf, isOverdue, later, midnight, repeatInWords, timeInWords, zone } from "./dates.js"
+import { call, user } from "./api.js"
+import { dueInWords, dueOf, isOverdue, later, midnight, timeInWords, zone } from "./dates.js"
 import { Icon } from "./icons.js"
 import { listen } from "./live.js"
 import { Empty, Menu, Waiting, complain, tell } from "./parts.js"
-import { understand } from "./quick.js"
+import { QuickEntry, When } from "./quick_entry.js"
 import { Editor } from "./reminder_editor.js"
 import { Offer } from "./ring.js"
 import { say } from "./words.js"
@@ -15,9 +15,15 @@ const SNOOZES = [
   ["tomorrowMorning", now => new Date(midnight(later(now, 1)).getTime() + 9 * 3600000)],
   ["inAWeek", now => later(now, 7)],
 ]
-const DAY_RINGS_MS = 9 * 3600000 // what is due on a day rings so long after midnight (docs/reference/reminders.md)
+const SEARCH_PAUSE_MS = 250
 const GONE = ["reminder.deleted", "reminder.unassigned"]
 const byDue = (a, b) => (dueOf(a)?.at ?? Infinity) - (dueOf(b)?.at ?? Infinity) || (a.created_at < b.created_at ? 1 : -1)
+
+/** The ids of reminders that the user has created: created_by is the username of that time. */
+const created = new Set()
+/** Whether someone else has assigned it. Then the user can only finish and snooze it. */
+const isAssigned = one => Boolean(one.assignee) && one.created_by !== user.get().username && !created.has(one.id)
+const contains = (one, words) => (one.title + "\n" + one.content).toLowerCase().includes(words.toLowerCase())
 
 /** A new map of these entries, after the changes. */
 function changed(entries, changes) {
@@ -26,8 +32,8 @@ function changed(entries, changes) {
   return map
 }
 
-/** The open reminders, or those that are done, as they change: [by id, put, drop, more]. */
-function useReminders(completed) {
+/** The open reminders, or those that are done, with these words, as they change: [by id, put, drop, more]. */
+function useReminders(completed, words) {
   const [all, setAll] = useState(null), cursors = useRef({})
   const meanwhile = useRef(null) // the changes since the list was asked for: its answer may be older than they are
   const change = how => {
@@ -37,8 +43,10 @@ function useReminders(completed) {
   const put = one => change(map => map.set(one.id, one)), drop = id => change(map => map.delete(id))
   const page = async scope => {
     const after = cursors.current[scope] ? "&cursor=" + encodeURIComponent(cursors.current[scope]) : ""
-    const { items, next_cursor } = await call("GET", `/reminders?limit=100&scope=${scope}&completed=${completed}${after}`)
-    cursors.current[scope] = next_cursor
+    const known = cursors.current, which = (completed && !words ? "" : "&sort=due") + (words && "&q=" + encodeURIComponent(words))
+    const { items, next_cursor } = await call("GET", `/reminders?limit=100&scope=${scope}&completed=${completed}${which}${after}`)
+    known[scope] = next_cursor
+    if (scope === "mine") items.forEach(one => created.add(one.id))
     return items
   }
   const load = () => {
@@ -56,53 +64,15 @@ function useReminders(completed) {
     const hear = (event, one) => {
       clearTimeout(event === "stream.gap" && asked)
       if (event === "stream.gap") asked = setTimeout(load, 50) // both streams may say so
-      else if (event.startsWith("reminder.")) GONE.includes(event) || one.completed !== completed ? drop(one.id) : put(one)
+      else if (event.startsWith("reminder.")) GONE.includes(event) || one.completed !== completed || !contains(one, words) ? drop(one.id) : put(one)
     }
     const stops = [listen("events", hear), listen("reminders/new", hear)]
     return () => {
       clearTimeout(asked)
       stops.forEach(stop => stop())
     }
-  }, [])
+  }, [words])
   return [all, put, drop, more]
-}
-
-/** When a new reminder without a time rings; null: it has one, or that is over. */
-function ringsAt(reminder) {
-  const { at, allDay } = dueOf(reminder), rings = new Date(at.getTime() + DAY_RINGS_MS)
-  return allDay && rings > new Date() ? rings : null
-}
-
-function QuickEntry({ put }) {
-  const [text, setText] = useState(""), field = useRef()
-  const found = understand(text)
-  const reminder = found.title ? found : { title: text.trim() } // "tomorrow" alone is a title
-  const add = async event => {
-    event.preventDefault()
-    if (!reminder.title) return field.current.focus()
-    setText("")
-    try {
-      put(await call("POST", "/reminders", { ...reminder, ...(reminder.due_at && { time_zone: zone }) }))
-    } catch (problem) {
-      setText(text)
-      complain(problem)
-    }
-  }
-  useEffect(() => { if (!matchMedia("(pointer: coarse)").matches) field.current.focus() }, []) // on phones the keyboard would hide the list
-  return html`<form class="quick" onSubmit=${add}>
-    <input ref=${field} value=${text} onInput=${event => setText(event.target.value)} aria-label=${say("newReminder")}
-      placeholder=${say("newReminderExample")} maxlength="200" autocomplete="off" enterkeyhint="done" aria-describedby="understood" />
-    <button aria-label=${say("add")}><${Icon} name="plus" /></button>
-    <p id="understood" class="when" aria-live="polite">${reminder.due_at && html`<${When} reminder=${reminder} />
-      ${ringsAt(reminder) && html`<span>${say("ringsAt", { time: timeInWords(ringsAt(reminder)) })}</span>`}`}</p>
-  </form>`
-}
-
-function When({ reminder }) {
-  const due = dueOf(reminder)
-  return html`
-    ${due && html`<span class=${isOverdue(due) && !reminder.completed ? "overdue" : ""}><${Icon} name="clock" />${dueInWords(due)}</span>`}
-    ${reminder.recurrence && html`<span><${Icon} name="repeat" />${repeatInWords(reminder.recurrence)}</span>`}`
 }
 
 function useActions(reminder, put, drop) {
@@ -116,7 +86,7 @@ function useActions(reminder, put, drop) {
       try {
         const now = await call("PATCH", path, { completed: true })
         if (!now.completed) put(now)
-        tell(now.completed ? say("done") : say("doneNext", { when: dueInWords(dueOf(now)) }), takeBack)
+        tell(now.completed ? say("done") : say("doneNext", { when: dueInWords(dueOf(now)) }), reminder.recurrence && isAssigned(reminder) ? null : takeBack)
       } catch (problem) {
         put(reminder)
         complain(problem)
@@ -144,8 +114,8 @@ function useActions(reminder, put, drop) {
 }
 
 function Reminder({ reminder, put, drop }) {
-  const [editing, setEditing] = useState(false), act = useActions(reminder, put, drop)
-  if (editing) {
+  const [editing, setEditing] = useState(false), act = useActions(reminder, put, drop), assigned = isAssigned(reminder)
+  if (editing && !assigned) {
     const save = async fields => {
       await act.change(fields)
       setEditing(false)
@@ -159,13 +129,14 @@ function Reminder({ reminder, put, drop }) {
   return html`<li>
     <button type="button" class="tick" role="checkbox" aria-checked=${String(reminder.completed)} aria-label=${say("finish", { title: reminder.title })}
       onClick=${reminder.completed ? () => act.change({ completed: false }).then(() => drop(reminder.id), complain) : act.finish}><${Icon} name="check" /></button>
-    <button type="button" class="what" onClick=${() => setEditing(true)}>
+    <button type="button" class="what" aria-expanded=${assigned ? String(editing) : null} onClick=${() => setEditing(!editing)}>
       <span class="title" dir="auto">${reminder.title}</span>
       ${reminder.content && html`<span class="note" dir="auto">${reminder.content}</span>`}
-      <span class="when"><${When} reminder=${reminder} /></span>
+      <span class="when"><${When} reminder=${reminder} />
+        ${reminder.assignee && html`<span><${Icon} name="person" />${say(assigned ? "assignedBy" : "assignedTo")} <bdi>${assigned ? reminder.created_by : reminder.assignee}</bdi></span>`}</span>
     </button>
-    ${!reminder.completed && html`<${Menu} label=${say("putOff")} icon="clock" actions=${puts} />`}
-    <${Menu} label=${say("more")} icon="more" actions=${[[say("edit"), () => setEditing(true)], [say("delete"), act.remove]]} />
+    ${!reminder.completed && (reminder.due_at || !assigned) && html`<${Menu} label=${say("putOff")} icon="clock" actions=${puts} />`}
+    ${!assigned && html`<${Menu} label=${say("more")} icon="more" actions=${[[say("edit"), () => setEditing(true)], [say("delete"), act.remove]]} />`}
   </li>`
 }
 
@@ -190,22 +161,29 @@ function useMinutes() {
   }, [])
 }
 
-function Done() {
-  const [all, put, drop, more] = useReminders(true)
+function Done({ words }) {
+  const [all, put, drop, more] = useReminders(true, words)
   if (!all) return html`<${Waiting} />`
   return html`<ul class="reminders done">${[...all.values()].map(one => html`<${Reminder} key=${one.id} reminder=${one} put=${put} drop=${drop} />`)}</ul>
-    ${all.size === 0 && html`<p class="hint">${say("nothingDone")}</p>`}
+    ${all.size === 0 && html`<p class="hint">${say(words ? "nothingFound" : "nothingDone")}</p>`}
     ${more && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
 }
 
 export function Reminders() {
-  const [all, put, drop, more] = useReminders(false), [showDone, setShowDone] = useState(false)
+  const [words, setWords] = useState(""), typing = useRef(0), [showDone, setShowDone] = useState(false)
+  const [all, put, drop, more] = useReminders(false, words)
+  const search = ({ target }) => {
+    clearTimeout(typing.current)
+    typing.current = setTimeout(() => setWords(target.value.trim()), SEARCH_PAUSE_MS)
+  }
   useMinutes()
   const list = all && [...all.values()]
   return html`<div class="column">
-    <h1>${say("reminders")}</h1>
+    <div class="heading" role="search"><h1>${say("reminders")}</h1>
+      <input type="search" aria-label=${say("searchReminders")} placeholder=${say("search")} maxlength="100" onInput=${search} /></div>
     <${QuickEntry} put=${put} />
-    ${!list ? html`<${Waiting} />` : list.length === 0 && html`<${Empty} title=${say("noReminders")}><p>${say("noRemindersNext")}</p><//>`}
+    ${!list ? html`<${Waiting} />` : list.length === 0 && (words ? html`<${Empty} title=${say("nothingFound")} />`
+      : html`<${Empty} title=${say("noReminders")}><p>${say("noRemindersNext")}</p><//>`)}
     ${list && groups(list).map(([name, members]) => html`<section key=${name} aria-labelledby=${"group-" + name}>
       <h2 id=${"group-" + name} class=${name}>${say(name)}</h2>
       <ul class="reminders">${members.map(one => html`<${Reminder} key=${one.id} reminder=${one} put=${put} drop=${drop} />`)}</ul>
@@ -214,6 +192,6 @@ export function Reminders() {
     ${list?.some(one => one.due_at) && html`<${Offer} text=${say("mayRing")} />`}
     <p><button type="button" class="quiet wide" aria-expanded=${String(showDone)} onClick=${() => setShowDone(!showDone)}>
       ${say(showDone ? "hideDone" : "showDone")}</button></p>
-    ${showDone && html`<${Done} />`}
+    ${showDone && html`<${Done} words=${words} />`}
   </div>`
 }

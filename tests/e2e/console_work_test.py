@@ -1,0 +1,203 @@
+"""Daily work in the console: reminders, managing topics, and going on at another node of the same host."""
+import json
+import os
+import subprocess
+
+import pytest
+
+from belfry import BINARY, Node, wait_until
+from cluster import Cluster
+from village import GO, Village
+from views_test import Looks
+
+pytestmark = pytest.mark.release
+
+
+class Work(Looks):
+    def enter(self, node, name):
+        """A new user, signed in at a tab: (page, a function that makes a client)."""
+        token = node.signup(name).token
+        page = self.page(width=1280, height=800).open_as_stranger("http://127.0.0.1:%d/" % node.port)
+        if name == "root":
+            subprocess.run([BINARY, "admin", "--data", node.data, name], check=True, stdout=subprocess.DEVNULL)
+            token = node.client().post("/v1/auth/login", {"login": name, "password": "correct horse"}).json["access_token"]
+        page.js("""login => import(document.querySelector("script").src.replace("main", "api"))
+            .then(({enter}) => enter("login", {login, password: "correct horse"}))""", name)
+        page.wait("document.querySelector('.quick')")
+        return page, lambda at=node: at.client(token)
+
+    def go(self, page, view, selector):
+        page.js(GO, "/" + view)
+        Village.settle(page, selector)
+
+    def shows(self, page, selector, texts):
+        page.wait("JSON.stringify([...document.querySelectorAll(%s)].map(one => one.textContent.trim())) == JSON.stringify(%s)"
+                  % (json.dumps(selector), json.dumps(texts)))
+
+    def send(self, page, form, **fields):
+        page.wait("document.querySelector(%s) !== null" % json.dumps(form))
+        page.js("""(selector, fields) => {
+            const form = document.querySelector(selector)
+            form.closest("details")?.setAttribute("open", "")
+            for (const [name, value] of Object.entries(fields)) form.elements[name].value = value
+            form.requestSubmit()
+        }""", form, fields)
+
+    def look(self, page, name):
+        """axe-core finds nothing, and it fits a phone. With SCREENSHOTS=FOLDER it keeps pictures."""
+        self.check(page, name)
+        for width in (390, 1280):
+            page.look(width=width, height=800)
+            self.assertEqual(page.js("(part => part.scrollWidth - part.clientWidth)(document.querySelector('main'))"), 0, name)
+            if os.environ.get("SCREENSHOTS"):
+                page.screenshot("%s/%s-%d.png" % (os.environ["SCREENSHOTS"], name, width))
+
+
+class OneNode(Work):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = Node("--webhook-allow", "127.0.0.1", "--limits", "off").start()
+        cls.addClassCleanup(cls.node.close)
+        cls.start_browser()
+        cls.load_axe()
+
+    def test_quick_entry_marks_the_schedule_and_a_click_keeps_it_as_text(self):
+        page, api = self.enter(self.node, "quick")
+        page.type(".quick input", "Team retro every last Friday at 4pm")
+        self.shows(page, ".quick mark", ["every last Friday", "at 4pm"])
+        page.sees("month on the last Fri")
+        self.look(page, "quick-entry")
+        page.press("Enter")
+        self.shows(page, ".reminders .title", ["Team retro"])
+        page.type(".quick input", "Read The Day After Tomorrow")
+        page.wait("document.querySelector('.quick mark')")
+        page.click("#understood button")
+        self.shows(page, ".quick mark", [])
+        page.press("Enter")
+        page.wait("document.querySelectorAll('.reminders li').length == 2")
+        page.type(".quick input", "Pills every day at 8am and 8pm")
+        page.sees("Schedule not understood")
+        page.press("Enter")
+        page.wait("document.querySelectorAll('.reminders li').length == 3")
+        self.assertEqual([(one["title"], "due_at" in one, one.get("recurrence")) for one in api().get("/v1/reminders").json["items"]],
+                         [("Pills every day at 8am and 8pm", False, None), ("Read The Day After Tomorrow", False, None),
+                          ("Team retro", True, "FREQ=MONTHLY;BYDAY=-1FR")])
+
+    def test_what_is_due_comes_first_and_search_finds_the_rest(self):
+        page, api = self.enter(self.node, "busy")
+        client = api()
+        self.expect(client.post("/v1/reminders", {"title": "Overdue tax", "due_at": "2020-01-01"}), 201)
+        for n in range(101):
+            self.expect(client.post("/v1/reminders", {"title": "Idea %d" % n if n else "Old tomatoes"}), 201)
+        page.open(page.js("location.origin"))
+        self.shows(page, "[aria-labelledby=group-overdue] .title", ["Overdue tax"])
+        self.assertNotIn("Old tomatoes", page.js("document.body.innerText"))
+        page.type(".heading input", "TOMATO")
+        self.shows(page, ".reminders .title", ["Old tomatoes"])
+
+    def test_assigning(self):
+        self.expect_errors("status of 422")
+        boss = self.node.signup("boss").token
+        page, api = self.enter(self.node, "worker")
+        self.expect(self.node.client(boss).post("/v1/reminders", {"title": "Theirs", "assignee": "worker", "due_at": "2099-01-01"}), 201)
+        page.sees("by boss")
+        self.assertEqual(page.js("[...document.querySelectorAll('.reminders .menu > button')].map(one => one.title)"), ["Snooze"])
+        self.expect(api().post("/v1/reminders", {"title": "Mine"}), 201)
+        page.click("[aria-labelledby=group-noDate] .what")
+        self.send(page, ".editing form", assignee="nobody")
+        page.wait("document.querySelector('.editing .error')")
+        self.look(page, "reminder-editor")
+        self.send(page, ".editing form", assignee="boss")
+        page.sees("to boss")
+        self.assertEqual([one["title"] for one in self.node.client(boss).get("/v1/reminders?scope=assigned").json["items"]], ["Mine"])
+
+    def test_an_owner_who_is_no_administrator_manages_a_topic(self):
+        self.expect_errors("status of (404 .*/webhook|412)")
+        self.node.signup("reader")
+        page, api = self.enter(self.node, "owner")
+        self.go(page, "me/topics", ".new-topic")
+        self.send(page, ".new-topic form", topic="mails")
+        self.send(page, ".topic-settings form", visibility_ms="2.5", max_attempts="1", consume="reader, owner")
+        wait_until("the settings are saved", lambda: api().get("/v1/topics/mails").json["max_attempts"] == 1)
+        topic = api().get("/v1/topics/mails").json
+        self.assertEqual((topic["visibility_ms"], sorted(topic["consume"]), topic["retention_ms"]), (2500, ["owner", "reader"], 7 * 86400000))
+        self.send(page, ".publish form", body="hello")
+        self.shows(page, ".bodies pre", ["hello"])
+        receipt = api().post("/v1/topics/mails/groups/g/receive", {"visibility_ms": 600000}).json["messages"][0]["receipt"]
+        self.expect(api().post("/v1/topics/mails/groups/g/nack", {"receipts": [receipt]}), 200)
+        url = "http://127.0.0.1:%d/livez" % self.node.port
+        self.send(page, ".webhook form", name="hooked", url=url)
+        self.assertRegex(page.wait("document.querySelector('.share input')?.value"), "^whsec_")
+        page.wait("document.querySelector('.lines a[href$=\"/g\"]')?.innerText.replace(/\\s+/g, ' ') == 'Group g 1 dead letter'")
+        self.look(page, "topic")
+        self.go(page, "me/topics/mails/hooked", ".webhook")
+        page.js("document.querySelector('.webhook').open = true")
+        self.assertEqual(page.wait("document.querySelector('.webhook [name=url]')?.value"), url)
+        page.js("document.querySelector('.webhook .bad').click()")
+        wait_until("the webhook is deleted", lambda: api().get("/v1/topics/mails/groups/hooked/webhook").status == 404)
+        self.go(page, "me/topics", "table a[href='#/me/topics/mails']")
+        self.send(page, ".new-topic form", topic="mails")
+        page.sees("already exists")
+        self.look(page, "own-topics")
+
+    def test_an_administrator_invites_and_sees_private_communities(self):
+        self.expect(self.node.signup("founder").post("/v1/spaces", {"name": "Secret garden"}), 201)
+        page, api = self.enter(self.node, "root")
+        self.go(page, "operate/invitations", "[name=uses]")
+        self.send(page, ".operators form", note="for the team", uses="3")
+        self.assertIn("/#/signup/", page.wait("document.querySelector('.share input')?.value"))
+        self.assertEqual([(one["note"], one["max_uses"]) for one in api().get("/v1/auth/invitations").json["items"]], [("for the team", 3)])
+        self.look(page, "operate-invitations")
+        page.click("td button")
+        page.sees("No active invitations.")
+        self.assertEqual(api().get("/v1/auth/invitations").json["items"], [])
+        self.go(page, "operate/communities", "table")
+        self.shows(page, "tbody th, tbody td:nth-child(3)", ["Secret garden", "private"])
+        self.look(page, "operate-communities")
+        page.click("td button")
+        page.sees("Delete permanently?")
+        page.click("td button")
+        page.sees("No communities.")
+        self.assertEqual(api().get("/v1/cluster/spaces").json["items"], [])
+
+
+class ThreeNodes(Work):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(3, "--workers", "1", start=False)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.origins = ["http://127.0.0.1:%d" % node.port for node in cls.cluster.nodes]
+        for node in cls.cluster.nodes:
+            node.flags += ["--cors-origins", " ".join(["https://app.example.org", *cls.origins])]  # like tools/up
+        cls.cluster.start()
+        cls.start_browser()
+        cls.load_axe()
+
+    def test_only_origins_of_this_host_may_be_called_and_send_cookies(self):
+        client = self.cluster.nodes[1].client()
+        policy = client.get("/", headers={"Accept": "text/html"}).headers["Content-Security-Policy"]
+        self.assertEqual(policy.split(";")[0].split(), ["connect-src", "'self'", *[kind + one[4:] for one in self.origins for kind in ("http", "ws")]])
+        for origin, allowed in ((self.origins[0], "true"), ("https://app.example.org", None), ("http://127.0.0.1:1", None)):
+            self.assertEqual(client.get("/v1/timeline/public", headers={"Origin": origin}).headers.get("Access-Control-Allow-Credentials"), allowed)
+
+    def test_the_page_goes_on_at_another_node_and_comes_back(self):
+        self.expect_errors("net::ERR_|WebSocket connection|status of 50[34]")
+        page, api = self.enter(self.cluster.nodes[0], "ada")
+        self.go(page, "talks", ".panes")
+        self.go(page, "reminders", ".quick")
+        page.wait("['quick', 'markdown'].every(name => performance.getEntriesByType('resource').some(one => one.name.endsWith(`/${name}.js`)))")
+        page.js("Promise.all(['quick', 'markdown'].map(name => import(document.querySelector('script').src.replace('main', name)))).then(() => 0)")
+        page.type(".quick input", "Tea tomorrow")
+        self.cluster.kill(0)
+        page.sees("This node is down. Connected to")
+        other = self.cluster.nodes[2]
+        wait_until("a write succeeds", lambda: api(other).post("/v1/reminders", {"title": "From elsewhere"}, headers={"Idempotency-Key": "1"}).status == 201)
+        page.press("Enter")
+        self.shows(page, ".reminders .title", ["Tea", "From elsewhere"])
+        self.go(page, "talks", ".panes")
+        self.assertEqual(page.wait("""(banner => banner && (main => [main.scrollHeight - main.clientHeight,
+            banner.getBoundingClientRect().bottom <= main.querySelector(".panes").getBoundingClientRect().top])(document.querySelector("main")))(document.querySelector(".elsewhere"))"""), [0, True])
+        self.look(page, "elsewhere")
+        self.cluster.launch(0)
+        self.cluster.wait_ready(0)
+        page.wait("!document.querySelector('.unreached')")
