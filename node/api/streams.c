@@ -67,6 +67,7 @@ struct stream_source {
     struct buf place; /* the operation's own (struct stream_memory) */
     uint64_t woken;   /* the same */
     struct view_reader reader;
+    struct cold_read cold;
     uint64_t woken_later; /* since it took its views, which may not show why */
     int64_t asked_ms;     /* with op->every_ms: the last time */
     struct source_steps *steps;
@@ -137,6 +138,11 @@ static void on_woken(struct watch *watch)
 static void on_rows(struct view_reader *reader)
 {
     wake(container_of(reader, struct stream_source, reader));
+}
+
+static void on_pages(struct cold_read *read)
+{
+    wake(container_of(read, struct stream_source, cold));
 }
 
 static void set_count(struct streams *streams, int by)
@@ -220,6 +226,7 @@ struct stream_source *stream_add(struct stream *stream, const struct kind *kind,
     source->watches_len = watches;
     source->woken = UINT64_MAX;
     source->reader.retry = on_rows;
+    source->cold.retry = on_pages;
     stream_views_renew(&stream->worker->streams->views); /* they are older than its watches */
     keep_input(op, in, &source->in);
     if (op->steps != NULL) {
@@ -302,6 +309,7 @@ static void source_free(struct stream_source *source, bool gone)
     }
     steps_free(source->steps, source->calling);
     stream_views_leave(&source->reader);
+    cold_cancel(&source->cold);
     list_remove(&source->news);
     source->stream->casual -= is_casual(source);
     if (gone && source->op->left != 0) {
@@ -395,7 +403,20 @@ static void fail(struct stream_source *source, enum err err)
     stream->failed(stream, source->tag, reason);
 }
 
-/* Reads into streams->out. If a remote row is missing, the source stays as it was, and source->reader waits. */
+static struct rows *source_rows(void *data, unsigned partition)
+{
+    struct stream_source *source = data;
+    struct node_worker *worker = source->stream->worker;
+    struct rows *remote = stream_views_rows(&source->reader, partition);
+    return remote != NULL ? remote : cold_rows(worker, &source->cold, partition, snapshot_rows(worker, partition));
+}
+
+static bool awaits_rows(const struct stream_source *source)
+{
+    return source->reader.waits || source->cold.load != NULL;
+}
+
+/* Reads into streams->out. If a remote or cold row is missing, the source stays as it was, and awaits it. */
 static enum err read_events(struct stream_source *source, struct stream_memory *memory, size_t room)
 {
     struct node_worker *worker = source->stream->worker;
@@ -408,6 +429,8 @@ static enum err read_events(struct stream_source *source, struct stream_memory *
     }
     if (source->reader.generation != NULL || fetches_are_possible(worker)) {
         stamp = stream_views_begin(worker, &streams->views, &source->reader);
+    }
+    if (cold_begin(worker, &source->cold) || stamp != 0) {
         streams->place.len = 0;
         buf_add_bytes(&streams->place, buf_bytes(&source->place));
     }
@@ -416,8 +439,10 @@ static enum err read_events(struct stream_source *source, struct stream_memory *
         memo_clear(&streams->memo);
     }
     enum err err = query_stream(worker, source->op, &caller, source->in.value, &streams->arena, &source->cursor, memory,
-                                (struct remote_rows){stream_views_rows, &source->reader}, room, &streams->out);
-    if (stamp == 0 || !stream_views_end(&source->reader)) {
+                                (struct remote_rows){source_rows, source}, room, &streams->out);
+    if (stamp != 0 && stream_views_end(&source->reader)) {
+        cold_unguard(worker, &source->cold);
+    } else if (!cold_end(worker, &source->cold)) {
         return err;
     }
     source->cursor = cursor;
@@ -433,7 +458,7 @@ static enum err read_on(struct stream_source *source)
     struct stream *stream = source->stream;
     struct streams *streams = stream->worker->streams;
     size_t room = LIMIT_STREAM_BYTES - conn_pending(stream->conn);
-    if (source->reader.waits) {
+    if (awaits_rows(source)) {
         return OK;
     }
     streams->out.len = 0;
@@ -442,7 +467,7 @@ static enum err read_on(struct stream_source *source)
     if (err == OK && streams->out.len > 0) {
         write_events(source, buf_bytes(&streams->out));
     }
-    if (!source->reader.waits) {
+    if (!awaits_rows(source)) {
         bool has_more = streams->out.len >= room || memory.more;
         source->woken = has_more ? source->woken : source->woken_later;
         if (has_more || source->woken != 0) {

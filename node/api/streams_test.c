@@ -216,7 +216,8 @@ static int begin(void **state)
     node->workers_len = 1;
     node->damage = damage_new(1);
     node->revocations = revocations_new();
-    modules_create(node, (struct module *[]){&clocks_module, &stream_hub_module, &watch_module, &fetch_module, NULL});
+    modules_create(node, (struct module *[]){&clocks_module, &stream_hub_module, &watch_module, &fetch_module,
+                                             &cold_reads_module, NULL});
     node->partitions = &fixture.system;
     worker_init(&worker->worker, 0, node->clock, NULL);
     worker->node = node;

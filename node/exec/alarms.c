@@ -26,6 +26,8 @@ struct alarm_entry {
 struct alarms {
     uint64_t seen;  /* the applied index at the last look for due times */
     uint64_t after; /* until this is applied, finished work still looks due */
+    struct partition *partition;
+    struct cold_read cold; /* of the due times */
     size_t len;
     struct alarm_entry entries[]; /* the alarms of all kinds */
 };
@@ -54,7 +56,14 @@ static size_t count_alarms(void)
     return count;
 }
 
-static struct alarms *alarms_new(void)
+static void tick(struct partition *partition);
+
+static void on_pages(struct cold_read *read)
+{
+    tick(container_of(read, struct alarms, cold)->partition);
+}
+
+static struct alarms *alarms_new(struct partition *partition)
 {
     struct alarms *alarms = mem_zalloc(sizeof *alarms + count_alarms() * sizeof *alarms->entries);
     for (size_t k = 0; kinds[k] != NULL; k++) {
@@ -64,6 +73,8 @@ static struct alarms *alarms_new(void)
         }
     }
     alarms->seen = UINT64_MAX;
+    alarms->partition = partition;
+    alarms->cold.retry = on_pages;
     return alarms;
 }
 
@@ -127,12 +138,16 @@ static bool read_due_times(struct partition *partition)
     if (applied == alarms->seen || applied < alarms->after) {
         return applied == alarms->seen;
     }
-    if (snapshot_renew(worker) != OK) {
+    if (alarms->cold.load != NULL || snapshot_renew(worker) != OK) {
         return false;
     }
-    struct rows *rows = snapshot_rows(worker, partition->number);
+    (void)cold_begin(worker, &alarms->cold);
+    struct rows *rows = cold_rows(worker, &alarms->cold, partition->number, snapshot_rows(worker, partition->number));
     for (size_t i = 0; i < alarms->len; i++) {
         alarms->entries[i].due_ms = alarms->entries[i].alarm->due(rows);
+    }
+    if (cold_end(worker, &alarms->cold)) {
+        return false;
     }
     alarms->seen = applied; /* the snapshot may be newer: then the next look is needless */
     return true;
@@ -148,7 +163,7 @@ static void tick(struct partition *partition)
         return;
     }
     if (partition->alarms == NULL) {
-        partition->alarms = alarms_new();
+        partition->alarms = alarms_new(partition);
     }
     if (!clocks_are_agreed(node) || atomic_load_explicit(&node->stopping, memory_order_relaxed) ||
         damage_any(node->damage)) {
@@ -181,6 +196,9 @@ void alarms_stop(struct node_worker *worker)
     list_each(link, &worker->partitions)
     {
         struct partition *partition = container_of(link, struct partition, link);
+        if (partition->alarms != NULL) {
+            cold_cancel(&partition->alarms->cold);
+        }
         for (size_t i = 0; partition->alarms != NULL && i < partition->alarms->len; i++) {
             struct alarm_run *under_way = partition->alarms->entries[i].run;
             if (under_way != NULL) {

@@ -53,6 +53,7 @@ static void detach(struct call *call)
         call->submission->data = NULL; /* so its answer is dropped */
         call->submission = NULL;
     }
+    cold_cancel(&call->cold);
     abandon_long_query(call);
     abandon_jobs(call);
     if (call->inner != NULL) {
@@ -129,6 +130,11 @@ static void run_again(struct call *call)
     } else {
         run_query(call);
     }
+}
+
+static void on_pages(struct cold_read *read)
+{
+    run_again(container_of(read, struct call, cold));
 }
 
 void call_run_readers(struct node_worker *worker)
@@ -213,7 +219,7 @@ static void run_query(struct call *call)
         return;
     }
     const struct read *read = &call->read;
-    struct remote_rows remote = {call_remote_rows, call};
+    struct remote_rows remote = {call_rows, call};
     call_query_begin(call);
     enum err err = call->op->type == OP_QUERY ? query_run(call->worker, call->op, &call->caller, call->in, call->arena,
                                                           read->first, read->last, remote, &call->reply)
@@ -502,7 +508,10 @@ void call_finish_early(struct call *call)
 static bool may_act(struct call *call)
 {
     bool may = !call_has_missed(call);
-    call->has_acted = call->has_acted || may;
+    if (may) {
+        call->has_acted = true;
+        cold_unguard(call->worker, &call->cold);
+    }
     return may;
 }
 
@@ -572,9 +581,7 @@ void call_resume(struct call *call, enum err err)
 
 static struct rows *service_rows(struct procedure *procedure, unsigned partition)
 {
-    struct call *call = call_of(procedure);
-    struct rows *remote = call->may_miss ? call_remote_rows(call, partition) : NULL;
-    return remote != NULL ? remote : snapshot_rows(call->worker, partition);
+    return call_rows(call_of(procedure), partition);
 }
 
 static void service_applied(struct procedure *procedure, unsigned partition, uint64_t index)
@@ -620,10 +627,13 @@ static struct bytes service_traceparent(const struct call *call)
     return bytes_str(text);
 }
 
+/* A step that runs again does not count the same deliveries twice. */
 static void service_delivered(struct procedure *procedure, int64_t waited_ms)
 {
-    if (may_act(call_of(procedure))) {
-        metrics_took(call_of(procedure)->worker->node->metrics, TIME_DELIVERY, waited_ms * 1000000);
+    struct call *call = call_of(procedure);
+    if (!call_has_missed(call) && ++call->deliveries > call->deliveries_counted) {
+        call->deliveries_counted++;
+        metrics_took(call->worker->node->metrics, TIME_DELIVERY, waited_ms * 1000000);
     }
 }
 
@@ -762,6 +772,7 @@ static void run_procedure(struct call *call)
         if (copied && call_step_end(call, &copy)) {
             return;
         }
+        call->cold.rounds = 0;
         if (err != OK) {
             finish(call, err);
             return;
@@ -810,6 +821,7 @@ void call_start(struct call *call)
     call->uncached = call->uncached || call->op->type == OP_STREAM; /* a touch of its watches brings it here */
     call->engine = &engine;
     call->remote_reads = NULL;
+    call->cold = (struct cold_read){.retry = on_pages};
     call->deadline.fire = on_deadline;
     list_init(&call->waiting);
     call->wait.worker = call->worker;

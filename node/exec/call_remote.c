@@ -1,8 +1,9 @@
-/* Undoing and repeating steps and queries that have missed remote rows, and queries that travel. */
+/* Undoing and repeating steps and queries that have missed remote or cold rows, and queries that travel. */
 #include "node/exec/call_remote.h"
 
 #include <stdlib.h>
 
+#include "node/core/snapshot.h"
 #include "node/exec/fetch.h"
 #include "node/exec/query_wire.h"
 #include "node/partition/partition.h"
@@ -69,11 +70,14 @@ static struct views *existing_views(const struct call *call)
     return call->remote_reads == NULL ? NULL : call->remote_reads->views;
 }
 
-struct rows *call_remote_rows(void *data, unsigned partition)
+struct rows *call_rows(void *data, unsigned partition)
 {
     struct call *call = data;
-    bool is_local = existing_views(call) == NULL && !views_are_needed(call->worker->node, partition);
-    return is_local ? NULL : views_rows(views_of(call), partition);
+    bool is_local =
+        !call->may_be_remote || (existing_views(call) == NULL && !views_are_needed(call->worker->node, partition));
+    struct rows *remote = is_local ? NULL : views_rows(views_of(call), partition);
+    return remote != NULL ? remote
+                          : cold_rows(call->worker, &call->cold, partition, snapshot_rows(call->worker, partition));
 }
 
 bool call_remote_has_missed(const struct call *call)
@@ -138,6 +142,17 @@ static void fetch_misses(struct call *call, struct views *views)
     CHECK(views_are_fetching(views));
 }
 
+/* Waits for what a run has missed. Remote rows come first: a run without them is no guide to the pages needed. */
+static void await_misses(struct call *call)
+{
+    if (call_remote_has_missed(call)) {
+        cold_unguard(call->worker, &call->cold);
+        fetch_misses(call, existing_views(call));
+    } else {
+        CHECK(cold_end(call->worker, &call->cold));
+    }
+}
+
 /* ---- steps ---- */
 
 enum { REPLY_BUFS = 5 };
@@ -176,8 +191,10 @@ static void restore_reply(struct reply *reply, struct reply *copy)
 
 bool call_step_begin(struct call *call, struct step_copy *out)
 {
-    call->may_miss = call->remote_reads != NULL || fetches_are_possible(call->worker);
-    if (LIKELY(!call->may_miss)) {
+    call->deliveries = 0;
+    call->deliveries_counted = call_step_is_repeated(call) ? call->deliveries_counted : 0;
+    call->may_be_remote = call->remote_reads != NULL || fetches_are_possible(call->worker);
+    if (LIKELY(!cold_begin(call->worker, &call->cold) && !call->may_be_remote)) {
         return false;
     }
     if (existing_views(call) != NULL) {
@@ -191,6 +208,10 @@ bool call_step_begin(struct call *call, struct step_copy *out)
     copy_reply(&out->reply, &call->reply);
     copy_reply(&out->answer, &call->procedure.answer);
     out->watched_len = call->wait.watched_len;
+    if (call->errand != NULL) {
+        out->errand_memory = *call->errand->memory;
+        out->again_ms = *call->errand->again_ms;
+    }
     call->has_acted = false;
     return true;
 }
@@ -209,6 +230,10 @@ static void undo_step(struct call *call, struct step_copy *copy)
     call->procedure.answer = answer;
     memcpy(call->state, call->state_copy, call->op->state_size);
     call->wait.watched_len = copy->watched_len;
+    if (call->errand != NULL) {
+        *call->errand->memory = copy->errand_memory;
+        *call->errand->again_ms = copy->again_ms;
+    }
 }
 
 bool call_step_end(struct call *call, struct step_copy *copy)
@@ -222,20 +247,24 @@ bool call_step_end(struct call *call, struct step_copy *copy)
     reply_close(&copy->reply);
     reply_close(&copy->answer);
     if (missed) {
-        fetch_misses(call, existing_views(call));
+        await_misses(call);
+    } else {
+        cold_unguard(call->worker, &call->cold);
     }
     return missed;
 }
 
 bool call_step_is_repeated(const struct call *call)
 {
-    return call->remote_reads != NULL && call->remote_reads->give_up_ms != 0;
+    return call->cold.rounds > 0 || (call->remote_reads != NULL && call->remote_reads->give_up_ms != 0);
 }
 
 /* ---- queries ---- */
 
 void call_query_begin(struct call *call)
 {
+    call->may_be_remote = true;
+    (void)cold_begin(call->worker, &call->cold);
     if (existing_views(call) != NULL) {
         views_begin(existing_views(call));
     }
@@ -244,10 +273,11 @@ void call_query_begin(struct call *call)
 bool call_query_end(struct call *call)
 {
     if (LIKELY(!call_has_missed(call))) {
+        cold_unguard(call->worker, &call->cold);
         return false;
     }
     reply_close(&call->reply);
-    fetch_misses(call, existing_views(call));
+    await_misses(call);
     return true;
 }
 

@@ -1,17 +1,17 @@
-/* The part of a call that deals with partitions that this node does not hold (docs/internals/remote-rows.md). Only for
- * call.c. */
+/* The part of a call that deals with rows that are not at hand: those of partitions that this node does not hold
+ * (docs/internals/remote-rows.md), and those on the disk (cold_reads.h). Only for call.c. */
 #ifndef BELFRY_CALL_REMOTE_H
 #define BELFRY_CALL_REMOTE_H
 
 #include "node/exec/call_state.h"
 #include "node/exec/views.h"
 
-/* NULL: the partition is read locally. `data` is the call. */
-struct rows *call_remote_rows(void *data, unsigned partition);
+/* A view of the partition, or its rows in the worker's snapshot. `data` is the call. */
+struct rows *call_rows(void *data, unsigned partition);
 bool call_remote_has_missed(const struct call *call);
 static inline bool call_has_missed(const struct call *call)
 {
-    return call->remote_reads != NULL && call_remote_has_missed(call);
+    return (call->remote_reads != NULL && call_remote_has_missed(call)) || cold_has_missed(call->worker, &call->cold);
 }
 /* Gives up the fetches. The result must be freed with call_remote_free, when nothing uses the rows' values. */
 struct call_remote *call_remote_detach(struct call *call);
@@ -24,8 +24,10 @@ struct step_copy {
     struct procedure procedure;
     struct reply reply, answer;
     unsigned watched_len;
+    struct errand_memory errand_memory;
+    int64_t again_ms;
 };
-/* Before a step, with the snapshot open. Returns false if it reads only local rows, and nothing was copied. */
+/* Before a step, with the snapshot open. Returns false if no read can miss, and nothing was copied. */
 bool call_step_begin(struct call *call, struct step_copy *out);
 /* After it. Returns true if it has missed a row: then it is undone, and runs again when the rows have arrived. The call
  * may have ended. */

@@ -4,6 +4,7 @@
 
 #include "node/core/node.h"
 #include "node/exec/coalescer.h"
+#include "node/exec/cold_reads.h"
 #include "node/exec/read.h"
 #include "node/exec/wait.h"
 #include "node/http/etag.h"
@@ -48,6 +49,7 @@ struct call {
     bool local;                       /* read this replica as it is, without asking whether it is up to date */
     bool stays;                       /* a query that another node has sent here: it travels no further */
     struct bytes idem_key, idem_body; /* digests; empty: no Idempotency-Key */
+    const struct errand_in *errand;   /* of a background job: what it points to is undone with a step; else NULL */
     void (*done)(struct call *call);
     /* The result. */
     enum err err;
@@ -88,10 +90,13 @@ struct call {
     const struct call_engine *engine;
     struct call_remote *remote_reads; /* NULL: there were none so far */
     void *state, *state_copy;
-    bool may_miss;    /* this step can be undone */
-    bool has_acted;   /* it has done something that cannot be */
-    bool has_barrier; /* a read, a watch or a command has asked for fresh rows */
-    bool uncached;    /* all its remote rows must be fresh */
+    bool may_be_remote; /* this step or query may read views */
+    bool has_acted;     /* it has done something that cannot be undone */
+    bool has_barrier;   /* a read, a watch or a command has asked for fresh rows */
+    bool uncached;      /* all its remote rows must be fresh */
+    /* For local pages that are not in memory. Steps are undone as for remote rows. */
+    struct cold_read cold;
+    unsigned deliveries, deliveries_counted; /* by this run of the step; by all its runs */
 };
 
 #endif

@@ -37,6 +37,7 @@ struct errands {
     size_t at;                      /* in the kind's errands */
     struct buf from;
     int64_t look_ms; /* boot clock */
+    struct cold_read cold;
 };
 
 struct row_name {
@@ -106,6 +107,7 @@ static void on_timer(struct timer *timer)
                               .caller = {.role = ROLE_ADMIN},
                               .arena = &run->arena,
                               .in = &run->in,
+                              .errand = &run->in,
                               .remote = BYTES_LIT("node"),
                               .done = run_done};
     call_start(&run->call);
@@ -133,11 +135,19 @@ static void add(struct errands *errands, const struct kind *kind, const struct e
 
 /* ---- new rows ---- */
 
+static void tick(struct partition *partition);
+
+static void on_pages(struct cold_read *read)
+{
+    tick(container_of(read, struct errands, cold)->partition);
+}
+
 static struct errands *errands_new(struct partition *partition)
 {
     struct errands *errands = mem_zalloc(sizeof *errands);
     errands->partition = partition;
     errands->kind = kinds;
+    errands->cold.retry = on_pages;
     list_init(&errands->runs);
     map_init(&errands->by_row, is_of_row);
     return errands;
@@ -159,7 +169,8 @@ static const struct errand *errand_at(struct errands *errands)
 static void look(struct errands *errands, int64_t boot_ms)
 {
     struct partition *partition = errands->partition;
-    struct rows *rows = snapshot_rows(partition->home, partition->number);
+    struct node_worker *worker = partition->home;
+    struct rows *rows = cold_rows(worker, &errands->cold, partition->number, snapshot_rows(worker, partition->number));
     for (unsigned looks = 0; looks < ROWS_A_TICK; looks++) {
         const struct errand *errand = errand_at(errands);
         struct bytes key, value;
@@ -170,6 +181,9 @@ static void look(struct errands *errands, int64_t boot_ms)
         }
         bool known = upgrade_check(partition->node, kind_op(*errands->kind, errand->op)->since) == OK;
         if (!known || rows_seek_ge(rows, errand->table, buf_bytes(&errands->from), &key, &value) != OK) {
+            if (cold_has_missed(worker, &errands->cold)) {
+                return;
+            }
             errands->at++;
             errands->from.len = 0;
             continue;
@@ -216,8 +230,10 @@ static void tick(struct partition *partition)
         partition->errands = errands_new(partition);
     }
     if (partition->errands->look_ms <= boot_ms && clocks_are_agreed(node) && !partition->home->draining &&
-        snapshot_renew(partition->home) == OK) {
+        partition->errands->cold.load == NULL && snapshot_renew(partition->home) == OK) {
+        (void)cold_begin(partition->home, &partition->errands->cold);
         look(partition->errands, boot_ms);
+        (void)cold_end(partition->home, &partition->errands->cold);
     }
 }
 
@@ -269,6 +285,7 @@ void errands_stop(struct node_worker *worker)
     {
         struct partition *partition = container_of(link, struct partition, link);
         if (partition->errands != NULL) {
+            cold_cancel(&partition->errands->cold);
             drop_all(partition->errands);
         }
     }

@@ -31,8 +31,9 @@ struct pin {
 
 struct fetch_server {
     struct list waiting; /* struct waiting_fetch */
+    struct list loading; /* struct loading_fetch */
     struct list queries; /* struct served_query */
-    unsigned len;        /* of both */
+    unsigned len;        /* of all three */
     bool stopped;
     unsigned pins_len;
     struct pin pins[PINS_OF_NODE];
@@ -44,6 +45,15 @@ struct waiting_fetch {
     int64_t until_ms;
     struct read read;
     struct bytes body;
+};
+
+/* A fetch that has missed pages that are not in memory. */
+struct loading_fetch {
+    struct list link;
+    struct node_worker *worker;
+    uint64_t origin;
+    struct buf request; /* packed */
+    struct cold_read cold;
 };
 
 struct served_query {
@@ -138,8 +148,9 @@ static enum err find_rows(struct node_worker *worker, struct pin *pin, unsigned 
     return OK;
 }
 
-static void answer_rows(struct node_worker *worker, uint64_t origin, const struct fetch_request *request,
-                        struct pin *pin)
+/* Returns false, and sends nothing, if the guarded run `cold` has missed pages. */
+static bool try_answer(struct node_worker *worker, uint64_t origin, const struct fetch_request *request,
+                       struct pin *pin, const struct cold_read *cold)
 {
     struct stamp now = stamp_now(worker->node);
     struct view_source source = {NULL, (unsigned)request->partition, worker->node->data_partitions, now.now_ms,
@@ -150,7 +161,12 @@ static void answer_rows(struct node_worker *worker, uint64_t origin, const struc
     enum err err = find_rows(worker, pin, source.partition, &source.rows, &index);
     if (err == OK) {
         struct bytes earlier = index == (uint64_t)request->have ? BYTES_NONE : request->earlier;
+        source.rows = cold_rows(worker, cold, source.partition, source.rows);
         err = view_answer(&source, request->questions, earlier, &answer);
+    }
+    if (cold_has_missed(worker, cold)) {
+        buf_free(&answer);
+        return false;
     }
     respond(worker, origin,
             (struct fetch_response){.ticket = request->ticket,
@@ -159,6 +175,47 @@ static void answer_rows(struct node_worker *worker, uint64_t origin, const struc
                                     .pinned = pin != NULL,
                                     .answer = err == OK ? buf_bytes(&answer) : BYTES_NONE});
     buf_free(&answer);
+    return true;
+}
+
+static void free_loading(struct loading_fetch *loading)
+{
+    cold_cancel(&loading->cold);
+    list_remove(&loading->link);
+    server_of(loading->worker)->len--;
+    buf_free(&loading->request);
+    free(loading);
+}
+
+/* Its read barrier has passed, so any later snapshot will do. */
+static void on_pages(struct cold_read *cold)
+{
+    struct loading_fetch *loading = container_of(cold, struct loading_fetch, cold);
+    struct node_worker *worker = loading->worker;
+    struct fetch_request request = {0};
+    CHECK(field_unpack(fetch_request_fields, buf_bytes(&loading->request), &request) == OK);
+    (void)cold_begin(worker, cold);
+    (void)try_answer(worker, loading->origin, &request, find_pin(server_of(worker), &request), cold);
+    if (!cold_end(worker, cold)) {
+        free_loading(loading);
+    }
+}
+
+static void answer_rows(struct node_worker *worker, uint64_t origin, const struct fetch_request *request,
+                        struct pin *pin)
+{
+    struct cold_read cold = {.retry = on_pages};
+    (void)cold_begin(worker, &cold);
+    if (try_answer(worker, origin, request, pin, &cold)) {
+        cold_unguard(worker, &cold);
+        return;
+    }
+    struct loading_fetch *loading = mem_alloc(sizeof *loading);
+    *loading = (struct loading_fetch){.worker = worker, .origin = origin, .cold = cold};
+    field_pack(&loading->request, fetch_request_fields, request);
+    list_add_tail(&server_of(worker)->loading, &loading->link);
+    server_of(worker)->len++;
+    CHECK(cold_end(worker, &loading->cold));
 }
 
 /* A read skips a partition that has become remote: then this node has nothing to answer with. */
@@ -311,6 +368,7 @@ static void *server_new(struct node_worker *worker)
 {
     struct fetch_server *server = mem_zalloc(sizeof *server);
     list_init(&server->waiting);
+    list_init(&server->loading);
     list_init(&server->queries);
     server->pins_len = PINS_OF_NODE / worker->node->workers_len;
     server->pins_len = server->pins_len < 1 ? 1 : server->pins_len;
@@ -326,6 +384,10 @@ static void server_stop(struct node_worker *worker)
         free(container_of(link, struct waiting_fetch, link));
     }
     list_init(&server->waiting);
+    for (struct list *link = server->loading.next, *next = NULL; link != &server->loading; link = next) {
+        next = link->next;
+        free_loading(container_of(link, struct loading_fetch, link));
+    }
     for (struct list *link = server->queries.next, *next = NULL; link != &server->queries; link = next) {
         struct served_query *served = container_of(link, struct served_query, link);
         next = link->next;

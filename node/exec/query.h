@@ -4,7 +4,7 @@
 
 #include "node/core/node.h"
 
-/* Gives the rows of a partition that another node holds, or NULL for one that is read locally. */
+/* Gives the rows of a partition, which may be remote or guarded, or NULL for the plain ones of the snapshot. */
 struct remote_rows {
     struct rows *(*find)(void *data, unsigned partition);
     void *data;

@@ -1,0 +1,36 @@
+/* Reads of a worker that would wait for the disk (docs/internals/reads.md). Code runs between cold_begin and cold_end,
+ * and takes its rows from cold_rows. A read of a page that is not in memory returns ERR_NOT_FOUND. The reader then
+ * discards its result, and runs the code again when the job pool has loaded the pages.
+ *
+ * While the whole state is in memory, nothing is guarded. */
+#ifndef BELFRY_COLD_READS_H
+#define BELFRY_COLD_READS_H
+
+#include "node/core/module.h"
+
+struct cold_load;
+
+/* A reader has one. All zero at first, except for `retry`. */
+struct cold_read {
+    void (*retry)(struct cold_read *read); /* the pages are loaded; on the worker */
+    struct cold_load *load;                /* not NULL while it waits */
+    uint16_t rounds;                       /* runs in a row that have missed */
+    bool is_guarded;                       /* the current run may miss */
+};
+
+/* Begins a run. Returns whether it may miss. */
+bool cold_begin(struct node_worker *worker, struct cold_read *read);
+/* Guards rows of a snapshot (state_reader_rows). Those of the system partition never miss. */
+struct rows *cold_rows(struct node_worker *worker, const struct cold_read *read, unsigned partition, struct rows *rows);
+bool cold_has_missed(const struct node_worker *worker, const struct cold_read *read);
+/* The run will not be repeated for its misses: it cannot be undone, or is repeated anyway. Its further reads wait for
+ * the disk. */
+void cold_unguard(struct node_worker *worker, struct cold_read *read);
+/* Ends a run. Returns true if it has missed: `retry` is called later, unless cold_cancel comes first. */
+bool cold_end(struct node_worker *worker, struct cold_read *read);
+/* The reader no longer waits, if it did. */
+void cold_cancel(struct cold_read *read);
+
+extern struct module cold_reads_module;
+
+#endif

@@ -1,0 +1,62 @@
+/* mincore, and reads whose only purpose is to fill the page cache. */
+#include "storage/page_cache.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "storage/tree.h"
+
+enum { PAGE = TREE_PAGE_BYTES, PAGES_A_CALL = 1024 };
+
+static bool ask(const struct mapped_file *file, uint64_t first, size_t count, unsigned char *out)
+{
+    return mincore((void *)(uintptr_t)(file->map + first * PAGE), count * PAGE, out) == 0;
+}
+
+bool page_cache_is_visible(const struct mapped_file *file)
+{
+    unsigned char answer;
+    return ask(file, 0, 1, &answer) || errno == EAGAIN;
+}
+
+bool page_cache_has(const struct mapped_file *file, struct page_run run)
+{
+    unsigned char answers[PAGES_A_CALL], all = 1;
+    for (uint64_t done = 0; done < run.count && all != 0; done += PAGES_A_CALL) {
+        size_t count = run.count - done < PAGES_A_CALL ? (size_t)(run.count - done) : PAGES_A_CALL;
+        if (!ask(file, run.first + done, count, answers)) {
+            return true;
+        }
+        for (size_t i = 0; i < count; i++) {
+            all &= answers[i];
+        }
+    }
+    return all != 0;
+}
+
+/* Not through the map, where a bad sector is a SIGBUS. */
+static enum err await_page(int fd, uint64_t page)
+{
+    uint8_t byte;
+    ssize_t got;
+    do {
+        got = pread(fd, &byte, 1, (off_t)(page * PAGE));
+    } while (got < 0 && errno == EINTR);
+    return got == 1 ? OK : ERR_IO;
+}
+
+enum err page_cache_load(const struct mapped_file *file, const struct page_run *runs, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        (void)posix_fadvise(file->fd, (off_t)(runs[i].first * PAGE), (off_t)(runs[i].count * PAGE),
+                            POSIX_FADV_WILLNEED);
+    }
+    for (size_t i = 0; i < len; i++) {
+        for (uint64_t n = 0; n < runs[i].count; n++) {
+            TRY(await_page(file->fd, runs[i].first + n));
+        }
+    }
+    return OK;
+}

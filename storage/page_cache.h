@@ -1,0 +1,25 @@
+/* Asks the kernel which pages of a mapped file are in memory, and loads those that are not. Any thread. */
+#ifndef BELFRY_STORAGE_PAGE_CACHE_H
+#define BELFRY_STORAGE_PAGE_CACHE_H
+
+#include "node/base/bytes.h"
+#include "node/base/err.h"
+
+struct mapped_file {
+    int fd;
+    const uint8_t *map;
+};
+
+/* Consecutive pages of TREE_PAGE_BYTES. */
+struct page_run {
+    uint64_t first, count;
+};
+
+/* Whether the kernel answers page_cache_has. A system call filter may forbid the question. */
+bool page_cache_is_visible(const struct mapped_file *file);
+/* Whether all these pages can be read without the disk; true if the kernel does not say. It never waits for I/O. */
+bool page_cache_has(const struct mapped_file *file, struct page_run run);
+/* Reads the runs from the disk, all at once, and waits for them. Errors: ERR_IO, also beyond the end of the file. */
+enum err page_cache_load(const struct mapped_file *file, const struct page_run *runs, size_t len) MUST_USE;
+
+#endif
