@@ -11,6 +11,7 @@
 
 #include "cluster/link_gcm.h"
 #include "node/base/endian.h"
+#include "node/base/parts.h"
 #include "node/base/text.h"
 #include "node/codec/field.h"
 #include "node/codec/field_peers.h"
@@ -24,7 +25,8 @@ enum {
     STREAM_BYTES = crypto_secretstream_xchacha20poly1305_HEADERBYTES,
     SEAL_BYTES = crypto_secretstream_xchacha20poly1305_ABYTES, /* a frame is longer than its plaintext */
     LENGTH_BYTES = 4,
-    KEEP_BYTES = 64 << 10 /* of a buffer, for the next frame: a large one is rare */
+    KEEP_BYTES = 64 << 10, /* of a buffer, after link_trim */
+    ROOM_BYTES = 2 << 20   /* of link_input_room, at most */
 };
 
 /* Where the parts of a greeting's head stand. */
@@ -179,19 +181,42 @@ static void greet(struct link *link)
     buf_add(&link->out, greeting, GREETING_BYTES);
 }
 
-static void push(struct link *link, enum tag tag, struct bytes plaintext)
+/* Secretstream needs the plaintext in one piece. */
+static void push_stream(struct link *link, enum tag tag, const struct bytes *pieces, size_t len, uint8_t *to)
 {
-    size_t sealed = plaintext.len + SEAL_BYTES;
+    struct bytes plaintext = pieces[0];
+    if (len > 1) {
+        plaintext = bytes_of(buf_room(&link->plain, pieces_size(pieces, len)), pieces_size(pieces, len));
+        for (size_t i = 0; i < len; i++) {
+            buf_add_bytes(&link->plain, pieces[i]);
+        }
+    }
+    CHECK(crypto_secretstream_xchacha20poly1305_push(&link->send, to + LENGTH_BYTES, NULL, plaintext.ptr, plaintext.len,
+                                                     to, LENGTH_BYTES, (uint8_t)tag) == 0);
+    if (len > 1) {
+        sodium_memzero(link->plain.ptr, link->plain.len);
+        link->plain.len = 0;
+    }
+}
+
+static void push_pieces(struct link *link, enum tag tag, const struct bytes *pieces, size_t len)
+{
+    size_t sealed = pieces_size(pieces, len) + SEAL_BYTES;
+    CHECK(len > 0 && sealed <= LINK_FRAME_BYTES + SEAL_BYTES);
     uint8_t *to = buf_room(&link->out, LENGTH_BYTES + sealed);
     put_le(to, LENGTH_BYTES, sealed);
     if (link->gcm_send != NULL) {
         to[LENGTH_BYTES] = (uint8_t)tag;
-        link_gcm_encrypt(link->gcm_send, to, plaintext, to + LINK_GCM_HEAD_BYTES);
+        link_gcm_encrypt(link->gcm_send, to, pieces, len, to + LINK_GCM_HEAD_BYTES);
     } else {
-        CHECK(crypto_secretstream_xchacha20poly1305_push(&link->send, to + LENGTH_BYTES, NULL, plaintext.ptr,
-                                                         plaintext.len, to, LENGTH_BYTES, (uint8_t)tag) == 0);
+        push_stream(link, tag, pieces, len, to);
     }
     link->out.len += LENGTH_BYTES + sealed;
+}
+
+static void push(struct link *link, enum tag tag, struct bytes plaintext)
+{
+    push_pieces(link, tag, &plaintext, 1);
 }
 
 /* The peer learns what our log says. */
@@ -539,17 +564,37 @@ static bool next_piece(struct link *link, struct bytes *input, struct bytes *out
         *out = taken;
         return true;
     }
-    buf_add_bytes(&link->in, taken);
+    if (link->in.ptr != NULL && taken.ptr == link->in.ptr + link->in.len && more <= link->in.cap - link->in.len) {
+        link->in.len += more; /* read into link_input_room */
+    } else {
+        buf_add_bytes(&link->in, taken);
+    }
     *out = buf_bytes(&link->in);
     return more == missing;
 }
 
-static void release(struct buf *buf)
+uint8_t *link_input_room(struct link *link, size_t least, size_t *out_len)
 {
-    buf->len = 0;
-    if (buf->cap > KEEP_BYTES) {
+    size_t missing = link->need - link->in.len;
+    if (!link->up || link->take != take_frame || missing < least) {
+        return NULL;
+    }
+    *out_len = missing < ROOM_BYTES ? missing : ROOM_BYTES;
+    return buf_room(&link->in, *out_len);
+}
+
+static void trim(struct buf *buf)
+{
+    if (buf->len == 0 && buf->cap > KEEP_BYTES) {
         buf_free(buf);
     }
+}
+
+void link_trim(struct link *link)
+{
+    trim(&link->in);
+    trim(&link->plain);
+    trim(&link->out);
 }
 
 enum err link_input(struct link *link, struct bytes input)
@@ -557,8 +602,7 @@ enum err link_input(struct link *link, struct bytes input)
     struct bytes piece;
     while (link->err == OK && next_piece(link, &input, &piece)) {
         link->err = link->take(link, piece);
-        release(&link->in);
-        release(&link->plain);
+        link->in.len = 0;
     }
     if (link->err != OK) {
         link->up = false;
@@ -633,8 +677,13 @@ const char *link_reason(const struct link *link)
     return link->reason;
 }
 
+void link_send_pieces(struct link *link, const struct bytes *pieces, size_t len)
+{
+    CHECK(link->up && link->options.dials);
+    push_pieces(link, ++link->sent % LINK_REKEY_FRAMES == 0 ? TAG_MESSAGE_REKEY : TAG_MESSAGE, pieces, len);
+}
+
 void link_send(struct link *link, struct bytes plaintext)
 {
-    CHECK(link->up && link->options.dials && plaintext.len <= LINK_FRAME_BYTES);
-    push(link, ++link->sent % LINK_REKEY_FRAMES == 0 ? TAG_MESSAGE_REKEY : TAG_MESSAGE, plaintext);
+    link_send_pieces(link, &plaintext, 1);
 }

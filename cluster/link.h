@@ -10,9 +10,9 @@
  * says why the link ends. Every LINK_REKEY_FRAMES frames the sender derives a new key from the one before.
  *
  * Memory is allocated only for bytes that have come, never for a length that the peer claims: at most one greeting
- * before the peer's MAC is checked, LINK_HELLO_BYTES before its hello, and one frame after that. Without a secret the
- * same code runs with an empty one; that is for trials on loopback only. If a node has several secrets, it dials with
- * the first one, and as the accepting side takes whichever of its own the peer used.
+ * before the peer's MAC is checked, LINK_HELLO_BYTES before its hello, and one frame after that (but see
+ * link_input_room). Without a secret the same code runs with an empty one; that is for trials on loopback only. If a
+ * node has several secrets, it dials with the first one, and as the accepting side takes whichever of its own the peer used.
  *
  * A later version can replace this one as follows. Its dialing side still begins with the greeting of the oldest
  * version that it speaks, and names the newest. The accepting side answers in the newest version that both speak, and
@@ -104,6 +104,11 @@ int link_peek_worker(struct bytes greeting, unsigned workers);
  * says why; link_output may still hold a last word. Errors: ERR_FORBIDDEN (also: the peer refused us),
  * ERR_TOO_LARGE, ERR_BAD_REQUEST, ERR_NOT_IMPLEMENTED (version), or what met and frame said. */
 enum err link_input(struct link *link, struct bytes input) MUST_USE;
+/* If the link is up and lacks at least `least` bytes of a frame: a place for up to *out_len of them (2 MiB at most),
+ * else NULL. link_input does not copy bytes that were read there. No other call may come between the two. */
+uint8_t *link_input_room(struct link *link, size_t least, size_t *out_len);
+/* Frees the large buffers that are not in use. They are kept for the next frame until then. */
+void link_trim(struct link *link);
 /* What is to be sent; the caller takes it out with buf functions and sends it in order. */
 struct buf *link_output(struct link *link);
 /* The peer's hello is welcome; on the dialing side ours is too, and frames may be sent. False once over. */
@@ -113,5 +118,7 @@ const char *link_reason(const struct link *link);
 
 /* Dialing side, once up: appends a frame to the output. The plaintext is at most LINK_FRAME_BYTES. */
 void link_send(struct link *link, struct bytes plaintext);
+/* The same for a plaintext in one or more pieces. */
+void link_send_pieces(struct link *link, const struct bytes *pieces, size_t len);
 
 #endif

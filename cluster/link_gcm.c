@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "node/base/endian.h"
+#include "node/base/parts.h"
 
 enum { NONCE_BYTES = 12 };
 
@@ -52,33 +53,42 @@ static void change_key(struct link_gcm *gcm)
     gcm->bytes = 0;
 }
 
-/* Encrypts or decrypts the next frame, up to its tag. */
-static void transform(struct link_gcm *gcm, const uint8_t *head, struct bytes in, uint8_t *out)
+/* Starts the next frame, whose plaintext has this size. */
+static void begin_frame(struct link_gcm *gcm, const uint8_t *head, size_t size)
 {
     uint8_t nonce[NONCE_BYTES] = {0};
     int len = 0;
-    CHECK(in.len <= INT_MAX);
+    CHECK(size <= INT_MAX);
     if (gcm->frames == LINK_GCM_KEY_FRAMES || gcm->bytes >= LINK_GCM_KEY_BYTES) {
         change_key(gcm);
     }
     put_le(nonce, 8, gcm->frames);
     gcm->frames++;
-    gcm->bytes += in.len;
+    gcm->bytes += size;
     CHECK(EVP_CipherInit_ex(gcm->cipher, NULL, NULL, NULL, nonce, -1) == 1);
     CHECK(EVP_CipherUpdate(gcm->cipher, NULL, &len, head, LINK_GCM_HEAD_BYTES) == 1);
+}
+
+/* Encrypts or decrypts the next bytes of the frame. */
+static void transform(struct link_gcm *gcm, struct bytes in, uint8_t *out)
+{
+    int len = 0;
     if (in.len > 0) {
         CHECK(EVP_CipherUpdate(gcm->cipher, out, &len, in.ptr, (int)in.len) == 1 && (size_t)len == in.len);
     }
 }
 
-void link_gcm_encrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], struct bytes plaintext,
-                      uint8_t *out)
+void link_gcm_encrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], const struct bytes *pieces,
+                      size_t pieces_len, uint8_t *out)
 {
-    uint8_t *tag = out + plaintext.len;
     int len = 0;
-    transform(gcm, head, plaintext, out);
-    CHECK(EVP_CipherFinal_ex(gcm->cipher, tag, &len) == 1);
-    CHECK(EVP_CIPHER_CTX_ctrl(gcm->cipher, EVP_CTRL_AEAD_GET_TAG, LINK_GCM_TAG_BYTES, tag) == 1);
+    begin_frame(gcm, head, pieces_size(pieces, pieces_len));
+    for (size_t i = 0; i < pieces_len; i++) {
+        transform(gcm, pieces[i], out);
+        out += pieces[i].len;
+    }
+    CHECK(EVP_CipherFinal_ex(gcm->cipher, out, &len) == 1);
+    CHECK(EVP_CIPHER_CTX_ctrl(gcm->cipher, EVP_CTRL_AEAD_GET_TAG, LINK_GCM_TAG_BYTES, out) == 1);
 }
 
 bool link_gcm_decrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], struct bytes sealed, uint8_t *out)
@@ -88,7 +98,8 @@ bool link_gcm_decrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYT
     CHECK(sealed.len >= sizeof tag);
     size_t size = sealed.len - sizeof tag;
     memcpy(tag, sealed.ptr + size, sizeof tag);
-    transform(gcm, head, bytes_of(sealed.ptr, size), out);
+    begin_frame(gcm, head, size);
+    transform(gcm, bytes_of(sealed.ptr, size), out);
     CHECK(EVP_CIPHER_CTX_ctrl(gcm->cipher, EVP_CTRL_AEAD_SET_TAG, LINK_GCM_TAG_BYTES, tag) == 1);
     if (EVP_CipherFinal_ex(gcm->cipher, out + size, &len) != 1) {
         sodium_memzero(out, size);

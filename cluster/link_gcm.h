@@ -25,9 +25,9 @@ bool link_gcm_in_hardware(void);
 struct link_gcm *link_gcm_new(const uint8_t key[LINK_GCM_KEY_SIZE], bool encrypts);
 void link_gcm_free(struct link_gcm *gcm); /* wipes the key; takes NULL */
 
-/* Writes the ciphertext and the tag. */
-void link_gcm_encrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], struct bytes plaintext,
-                      uint8_t *out);
+/* Writes the ciphertext of the joined pieces, and the tag. */
+void link_gcm_encrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], const struct bytes *pieces,
+                      size_t pieces_len, uint8_t *out);
 /* sealed is the ciphertext and the tag; out may be sealed.ptr. False: it is not authentic, and out is wiped. */
 bool link_gcm_decrypt(struct link_gcm *gcm, const uint8_t head[LINK_GCM_HEAD_BYTES], struct bytes sealed,
                       uint8_t *out) MUST_USE;

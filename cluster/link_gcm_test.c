@@ -22,7 +22,8 @@ static void expect_key_change(size_t size, unsigned frames)
     for (unsigned i = 0; i <= frames; i++) {
         uint8_t nonce[12] = {0};
         put_le(nonce, 8, i % frames);
-        link_gcm_encrypt(sender, head, bytes_of(plain, size), sealed);
+        const struct bytes pieces[] = {bytes_of(plain, 7), BYTES_NONE, bytes_of(plain + 7, size - 7)};
+        link_gcm_encrypt(sender, head, pieces, ARRAY_LEN(pieces), sealed);
         if (link_gcm_in_hardware() && (i < 2 || i + 1 >= frames)) {
             crypto_aead_aes256gcm_encrypt(expected, NULL, plain, size, head, sizeof head, NULL, nonce,
                                           i < frames ? key : next);

@@ -7,6 +7,7 @@
 
 #include "node/base/endian.h"
 #include "node/codec/field.h"
+#include "node/codec/field_parts.h"
 #include "node/codec/field_peers.h"
 
 enum { MESSAGE_HEAD = 5, ENTRY_HEAD = 13 };
@@ -18,12 +19,17 @@ static struct bytes after(struct bytes bytes, size_t len)
 
 /* ---- frames ---- */
 
+void wire_add_head(struct buf *frame, uint8_t type, size_t body_len)
+{
+    CHECK(body_len <= UINT32_MAX);
+    uint8_t head[MESSAGE_HEAD] = {type};
+    put_le(head + 1, 4, body_len);
+    buf_add(frame, head, sizeof head);
+}
+
 void wire_add(struct buf *frame, uint8_t type, struct bytes body)
 {
-    CHECK(body.len <= UINT32_MAX);
-    uint8_t head[MESSAGE_HEAD] = {type};
-    put_le(head + 1, 4, body.len);
-    buf_add(frame, head, sizeof head);
+    wire_add_head(frame, type, body.len);
     buf_add_bytes(frame, body);
 }
 
@@ -138,15 +144,15 @@ static bool is_sound(const struct body *body)
 
 /* ---- entries ---- */
 
-static void add_entry(struct buf *out, const struct raft_group_entry *entry)
+static void add_entry(struct parts *out, const struct raft_group_entry *entry)
 {
     CHECK(entry->payload.len <= UINT32_MAX);
     uint8_t head[ENTRY_HEAD];
     put_le(head, 8, entry->term);
     head[8] = entry->kind;
     put_le(head + 9, 4, entry->payload.len);
-    buf_add(out, head, sizeof head);
-    buf_add_bytes(out, entry->payload);
+    buf_add(&out->copied, head, sizeof head);
+    parts_add(out, entry->payload);
 }
 
 static bool take_entry(struct bytes *left, struct raft_group_entry *out)
@@ -161,15 +167,21 @@ static bool take_entry(struct bytes *left, struct raft_group_entry *out)
     return true;
 }
 
-/* As many as said and no byte more; terms never fall, from that of the entry before to the message's. */
+/* Terms never fall, from that of the entry before to the message's. */
+static bool is_entry_sound(const struct raft_group_entry *entry, uint64_t term_before, uint64_t message_term)
+{
+    return entry->term > 0 && entry->term >= term_before && entry->term <= message_term &&
+           entry->kind >= ENTRY_COMMAND && entry->kind <= ENTRY_CHANGE;
+}
+
+/* As many as said and no byte more. */
 static bool are_entries_sound(const struct body *body)
 {
     struct bytes left = body->entries;
-    uint64_t term = body->index_term > 0 ? (uint64_t)body->index_term : 1;
+    uint64_t term = (uint64_t)body->index_term;
     for (int64_t i = 0; i < body->entries_len; i++) {
         struct raft_group_entry entry;
-        if (!take_entry(&left, &entry) || entry.term < term || entry.term > (uint64_t)body->term ||
-            entry.kind < ENTRY_COMMAND || entry.kind > ENTRY_CHANGE) {
+        if (!take_entry(&left, &entry) || !is_entry_sound(&entry, term, (uint64_t)body->term)) {
             return false;
         }
         term = entry.term;
@@ -194,16 +206,16 @@ static void copy_entries(const struct body *body, struct raft_group_message *out
 
 /* ---- group messages ---- */
 
-void wire_group_pack(struct buf *out, unsigned group, const struct raft_group_message *message,
-                     const struct raft_group_entry *entries)
+void wire_group_parts(struct parts *out, struct parts *blob, unsigned group, const struct raft_group_message *message,
+                      const struct raft_group_entry *entries)
 {
     CHECK(message->type >= RAFT_GROUP_APPEND && message->type <= RAFT_GROUP_TIMEOUT_NOW);
     CHECK(message->entries_len <= (message->type == RAFT_GROUP_APPEND ? WIRE_ENTRIES_MAX : 0));
     const struct field *fields = tables[message->type];
-    struct buf blob = {0};
     for (uint64_t i = 0; i < message->entries_len; i++) {
         CHECK(entries[i].index == message->index + 1 + i);
-        add_entry(&blob, &entries[i]);
+        CHECK(is_entry_sound(&entries[i], i == 0 ? message->index_term : entries[i - 1].term, message->term));
+        add_entry(blob, &entries[i]);
     }
     struct body body = {.set = {.has = all_of(fields)},
                         .group = group,
@@ -220,13 +232,21 @@ void wire_group_pack(struct buf *out, unsigned group, const struct raft_group_me
                         .pre_vote = message->pre_vote,
                         .disrupt = message->disrupt,
                         .entries_len = (int64_t)message->entries_len,
-                        .entries = buf_bytes(&blob),
                         .configuration = message->configuration,
                         .configuration_index = (int64_t)message->configuration_index};
     /* What a peer would refuse is found where it went wrong. */
-    CHECK(is_whole(fields, &body) && is_sound(&body) && are_entries_sound(&body));
-    field_pack(out, fields, &body);
-    buf_free(&blob);
+    CHECK(is_whole(fields, &body) && is_sound(&body));
+    field_pack_parts(out, fields, &body, &body.entries, blob);
+}
+
+void wire_group_pack(struct buf *out, unsigned group, const struct raft_group_message *message,
+                     const struct raft_group_entry *entries)
+{
+    struct parts body = {0}, blob = {0};
+    wire_group_parts(&body, &blob, group, message, entries);
+    parts_join(&body, out);
+    parts_close(&body);
+    parts_close(&blob);
 }
 
 static enum err unpack_body(struct bytes packed, struct body *out)

@@ -5,6 +5,7 @@
 #define BELFRY_CLUSTER_WIRE_H
 
 #include "cluster/raft_group.h"
+#include "node/base/parts.h"
 
 enum {
     WIRE_ENTRIES_MAX = 8192, /* of one APPEND */
@@ -14,6 +15,8 @@ enum {
 
 /* Appends a message to a frame. */
 void wire_add(struct buf *frame, uint8_t type, struct bytes body);
+/* The same without the body, which must follow. */
+void wire_add_head(struct buf *frame, uint8_t type, size_t body_len);
 /* Takes the next message off; ERR_NOT_FOUND at the end, ERR_CORRUPT when the bytes are no message. */
 enum err wire_next(struct bytes *frame, uint8_t *out_type, struct bytes *out_body) MUST_USE;
 
@@ -22,6 +25,9 @@ enum err wire_next(struct bytes *frame, uint8_t *out_type, struct bytes *out_bod
  * wire_group_unpack wants it. */
 void wire_group_pack(struct buf *out, unsigned group, const struct raft_group_message *message,
                      const struct raft_group_entry *entries);
+/* The same without copying large entries. `blob` must be empty; `out` borrows from it. The caller closes both. */
+void wire_group_parts(struct parts *out, struct parts *blob, unsigned group, const struct raft_group_message *message,
+                      const struct raft_group_entry *entries);
 /* Checks everything the engine would trust, but what is in payloads and the configuration: types, replicas
  * and terms not zero, numbers below 2^62, no term above the message's, terms of entries that never fall.
  * out->entries and their payloads are malloc'd: wire_group_free, unless raft_group_receive took them.

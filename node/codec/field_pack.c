@@ -1,6 +1,7 @@
 /* Packs structs as msgpack. field_unpack.c reads them. */
 #include "node/base/when.h"
 #include "node/codec/field.h"
+#include "node/codec/field_parts.h"
 #include "node/codec/pack.h"
 
 static const void *member(const void *in, const struct field *field)
@@ -55,14 +56,19 @@ static void pack_value(struct buf *out, const struct field *field, const void *v
     }
 }
 
-void field_pack(struct buf *out, const struct field *fields, const void *in)
+static inline void pack_head(struct buf *out, const struct field *fields, const struct fieldset *set)
 {
-    const struct fieldset *set = in;
     size_t count = 0;
     for (size_t i = 0; fields[i].name != NULL; i++) {
         count += ((set->has | set->null) & field_bit(i)) != 0;
     }
     pack_map(out, count);
+}
+
+void field_pack(struct buf *out, const struct field *fields, const void *in)
+{
+    const struct fieldset *set = in;
+    pack_head(out, fields, set);
     for (size_t i = 0; fields[i].name != NULL; i++) {
         if ((set->has & field_bit(i)) != 0) {
             pack_int(out, fields[i].tag);
@@ -70,6 +76,31 @@ void field_pack(struct buf *out, const struct field *fields, const void *in)
         } else if ((set->null & field_bit(i)) != 0) {
             pack_int(out, fields[i].tag);
             pack_nil(out);
+        }
+    }
+}
+
+void field_pack_parts(struct parts *out, const struct field *fields, const void *in, const struct bytes *blob,
+                      const struct parts *content)
+{
+    const struct fieldset *set = in;
+    pack_head(&out->copied, fields, set);
+    for (size_t i = 0; fields[i].name != NULL; i++) {
+        const void *value = member(in, &fields[i]);
+        if (((set->has | set->null) & field_bit(i)) == 0) {
+            continue;
+        }
+        pack_int(&out->copied, fields[i].tag);
+        if ((set->has & field_bit(i)) == 0) {
+            pack_nil(&out->copied);
+        } else if (fields[i].type != TYPE_BYTES) {
+            pack_value(&out->copied, &fields[i], value);
+        } else if (value == blob) {
+            pack_bin_head(&out->copied, parts_size(content));
+            parts_add_parts(out, content);
+        } else {
+            pack_bin_head(&out->copied, ((const struct bytes *)value)->len);
+            parts_add(out, *(const struct bytes *)value);
         }
     }
 }

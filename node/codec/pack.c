@@ -41,6 +41,12 @@ void pack_bin(struct buf *out, struct bytes raw)
     (void)msgpack_pack_bin_with_body(PACKER(out), raw.ptr, raw.len);
 }
 
+void pack_bin_head(struct buf *out, size_t len)
+{
+    CHECK(len <= UINT32_MAX);
+    (void)msgpack_pack_bin(PACKER(out), len);
+}
+
 void pack_map(struct buf *out, size_t entries)
 {
     CHECK(entries <= UINT16_MAX);

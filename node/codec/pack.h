@@ -9,6 +9,8 @@ void pack_bool(struct buf *out, bool value);
 void pack_int(struct buf *out, int64_t value);
 void pack_str(struct buf *out, struct bytes text);
 void pack_bin(struct buf *out, struct bytes raw);
+/* Writes the head of a binary. The caller writes its bytes behind it. */
+void pack_bin_head(struct buf *out, size_t len);
 /* Writes the head of a map, for at most 65,535 entries. The caller writes keys and values behind it. */
 void pack_map(struct buf *out, size_t entries);
 /* Writes the head of an array. The caller writes the items behind it. */

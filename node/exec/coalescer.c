@@ -126,8 +126,8 @@ void coalescer_drop(struct coalesced_ask *ask)
     }
 }
 
-/* How many of the waiting items go into the next command. */
-static size_t count_next(const struct coalescer *coalescer)
+/* How many of the waiting items go into the next command, and their size. */
+static size_t count_next(const struct coalescer *coalescer, size_t *out_bytes)
 {
     size_t count = 0, bytes = 0;
     list_each(link, &coalescer->waiting)
@@ -137,15 +137,16 @@ static size_t count_next(const struct coalescer *coalescer)
             break;
         }
         count++;
+        *out_bytes = bytes;
     }
     return count;
 }
 
 static void send_next(struct coalescers *coalescers, struct coalescer *coalescer)
 {
-    size_t count = count_next(coalescer);
+    size_t bytes = 0, count = count_next(coalescer, &bytes);
     struct flight *flight = mem_zalloc(sizeof *flight + count * sizeof flight->asks[0]);
-    struct buf items = {0};
+    struct buf items = {.ptr = mem_alloc(bytes), .cap = bytes};
     flight->coalescer = coalescer;
     list_add_tail(&coalescers->flights, &flight->link);
     for (; flight->len < count; flight->len++) {

@@ -3,6 +3,7 @@
 #include "actors/shared/coalesced.h"
 #include "actors/versions.h"
 #include "node/base/limits.h"
+#include "node/codec/field_parts.h"
 #include "node/codec/field_peers.h"
 #include "storage/record.h"
 
@@ -27,20 +28,25 @@ FIELDS_FOR_PEERS(log_entry, command_fields);
 
 struct bytes command_encode(const struct command *command)
 {
-    struct buf out = {0};
+    return command_encode_with(command, NULL);
+}
+
+struct bytes command_encode_with(const struct command *command, const struct parts *params)
+{
+    struct parts out = {0};
     struct command copy = *command;
     uint8_t head[COMMAND_HEAD_BYTES] = {command->version > 0 ? command->version : 1, command->kind, command->op};
     memcpy(head + AT_REQUEST_ID, command->request_id.b, sizeof command->request_id.b);
     memcpy(head + AT_SEED, &command->seed, sizeof command->seed);
-    buf_add(&out, head, sizeof head);
+    buf_add(&out.copied, head, sizeof head);
     copy.set.has = field_bit(0) | field_bit(3) | field_bit(4);
     copy.set.has |= id_is_none(copy.account) ? 0 : field_bit(1) | field_bit(2);
     copy.set.has |= copy.if_match.ptr != NULL ? field_bit(5) : 0;
     copy.set.has |= copy.idem_key.len > 0 ? field_bit(6) | field_bit(7) : 0;
     copy.set.has |= copy.if_none_match.ptr != NULL ? field_bit(8) : 0;
     copy.set.has |= copy.check ? field_bit(9) : 0;
-    field_pack(&out, command_fields, &copy);
-    return buf_bytes(&out);
+    field_pack_parts(&out, command_fields, &copy, params == NULL ? NULL : &copy.params, params);
+    return parts_take(&out);
 }
 
 enum err command_decode(struct bytes payload, struct command *out)

@@ -40,6 +40,9 @@ struct command {
 
 /* The bytes for the log, allocated with malloc. */
 struct bytes command_encode(const struct command *command);
+/* The same, with these in place of command->params. */
+struct parts;
+struct bytes command_encode_with(const struct command *command, const struct parts *params);
 /* Strings point into payload. Errors: ERR_CORRUPT. */
 enum err command_decode(struct bytes payload, struct command *out) MUST_USE;
 /* The version that a node must know to read the command. 0: the payload is not a command. */

@@ -6,6 +6,7 @@
 #include "actors/versions.h"
 #include "node/base/endian.h"
 #include "node/codec/field.h"
+#include "node/codec/field_parts.h"
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/upgrade.h"
@@ -129,7 +130,7 @@ static bool send_command(struct submission *submission, uint64_t leader)
 {
     struct node_worker *worker = submission->from;
     struct command_message message = {.set.has = field_bit(6) - 1};
-    struct buf body = {0};
+    struct parts body = {0};
     if (submission->ticket == 0) {
         submission->ticket = tickets_take(&worker->forwards->tickets, worker->worker.index, submission);
         if (submission->ticket == 0) {
@@ -148,9 +149,9 @@ static bool send_command(struct submission *submission, uint64_t leader)
         memcpy(trace + TRACE_ID_BYTES, submission->trace.span, TRACE_SPAN_BYTES);
         FIELD_SET(command_message_fields, &message, struct command_message, trace, bytes_of(trace, sizeof trace));
     }
-    field_pack(&body, command_message_fields, &message);
-    bool sent = peers_send(worker, leader, PEER_COMMAND, buf_bytes(&body));
-    buf_free(&body);
+    field_pack_parts(&body, command_message_fields, &message, NULL, NULL);
+    bool sent = peers_send_parts(worker, leader, PEER_COMMAND, &body);
+    parts_close(&body);
     return sent;
 }
 
@@ -177,17 +178,17 @@ struct submission *submission_make(struct node_worker *from, unsigned number, st
 {
     struct partition *partition = &from->node->partitions[number];
     const struct op *op = kind_op(kind_find(command->kind), command->op);
-    struct buf params = {0};
+    struct parts params = {0};
     CHECK(number < from->node->partitions_len && op != NULL && op->type == OP_COMMAND);
     if (op->in != NULL) {
-        field_pack(&params, op->in, in);
+        field_pack_parts(&params, op->in, in, NULL, NULL);
     }
-    command->params = buf_bytes(&params);
     command->version = (uint8_t)version_needed(op, in);
     command->request_id = partition_request_id(partition, random_u64(&from->worker.random));
     command->seed = random_u64(&from->worker.random);
-    struct submission *submission = submission_new(partition, command->kind, command->key, command_encode(command));
-    buf_free(&params);
+    struct bytes payload = command_encode_with(command, &params);
+    struct submission *submission = submission_new(partition, command->kind, command->key, payload);
+    parts_close(&params);
     submission->from = from;
     submission->when_full = (op->flags & OP_WHEN_FULL) != 0;
     return submission;

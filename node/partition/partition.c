@@ -135,10 +135,11 @@ void partition_lead(struct partition *partition, bool leader)
 void partition_send(struct partition *partition, const struct raft_group_message *message,
                     const struct raft_group_entry *entries)
 {
-    struct buf body = {0};
-    wire_group_pack(&body, partition->number, message, entries);
-    (void)peers_send(partition->home, message->to, PEER_GROUP, buf_bytes(&body));
-    buf_free(&body);
+    struct parts body = {0}, blob = {0};
+    wire_group_parts(&body, &blob, partition->number, message, entries);
+    (void)peers_send_parts(partition->home, message->to, PEER_GROUP, &body);
+    parts_close(&body);
+    parts_close(&blob);
 }
 
 /* In several messages: `entries` may have thousands. */

@@ -14,7 +14,7 @@
 #include "node/peers/messages.h"
 #include "node/peers/protocol_v1.h"
 
-enum { TICK_MS = 10, BACKLOG = 128, REPLICA_ANY = 0, MESSAGE_HEAD_MAX = 16 };
+enum { TICK_MS = 10, BACKLOG = 128, REPLICA_ANY = 0, MESSAGE_HEAD_MAX = 16, TRIM_MS = 1000 };
 
 enum dial_state { DIAL_RESTS, DIAL_CONNECTS, DIAL_SPEAKS, DIAL_CLOSES };
 
@@ -333,8 +333,10 @@ const struct link_hello *peer_dial_peer(const struct peer_dial *dial)
 
 static void dial_flush(struct peer_dial *dial)
 {
-    if (dial->frame.len > 0 && peer_dial_is_up(dial)) {
-        link_send(dial->wire, buf_bytes(&dial->frame));
+    if (peer_dial_is_up(dial)) {
+        if (dial->frame.len > 0) {
+            link_send(dial->wire, buf_bytes(&dial->frame));
+        }
         tcp_write(&dial->tcp, link_output(dial->wire));
     }
     frame_wipe(dial);
@@ -343,11 +345,23 @@ static void dial_flush(struct peer_dial *dial)
     }
 }
 
+static bool takes_messages(struct peer_dial *dial)
+{
+    return dial != NULL && peer_dial_is_up(dial) &&
+           uv_stream_get_write_queue_size((uv_stream_t *)&dial->tcp) <= LIMIT_PEER_QUEUE_BYTES;
+}
+
+static void flush_if_full(struct peer_dial *dial)
+{
+    if (dial->frame.len + link_output(dial->wire)->len >= LIMIT_PEER_FRAME_BYTES) {
+        dial_flush(dial);
+    }
+}
+
 bool peer_net_send(struct peer_net *net, struct peer_dial *dial, uint8_t type, struct bytes body)
 {
     (void)net;
-    if (dial == NULL || !peer_dial_is_up(dial) ||
-        uv_stream_get_write_queue_size((uv_stream_t *)&dial->tcp) > LIMIT_PEER_QUEUE_BYTES) {
+    if (!takes_messages(dial)) {
         return false;
     }
     struct buf old_form = {0};
@@ -355,9 +369,22 @@ bool peer_net_send(struct peer_net *net, struct peer_dial *dial, uint8_t type, s
     frame_room(dial, body.len + MESSAGE_HEAD_MAX);
     wire_add(&dial->frame, type, body);
     buf_free(&old_form);
-    if (dial->frame.len >= LIMIT_PEER_FRAME_BYTES) {
-        dial_flush(dial);
+    flush_if_full(dial);
+    return true;
+}
+
+bool peer_net_send_parts(struct peer_dial *dial, uint8_t type, const struct parts *body)
+{
+    struct bytes pieces[1 + PARTS_MAX];
+    if (!takes_messages(dial)) {
+        return false;
     }
+    frame_room(dial, MESSAGE_HEAD_MAX);
+    wire_add_head(&dial->frame, type, parts_size(body));
+    pieces[0] = buf_bytes(&dial->frame);
+    link_send_pieces(dial->wire, pieces, 1 + parts_list(body, pieces + 1));
+    frame_wipe(dial);
+    flush_if_full(dial);
     return true;
 }
 
@@ -459,6 +486,19 @@ static void incoming_feed(struct incoming *incoming, struct bytes input)
     }
 }
 
+/* The rest of a large frame is read at once, to where it is decrypted. */
+static void on_incoming_alloc(uv_handle_t *handle, size_t size, uv_buf_t *out)
+{
+    const struct incoming *incoming = handle->data;
+    size_t len = 0;
+    uint8_t *room = incoming->wire == NULL ? NULL : link_input_room(incoming->wire, WORKER_READ_BYTES / 2, &len);
+    if (room == NULL) {
+        on_alloc(handle, size, out);
+    } else {
+        *out = uv_buf_init((char *)room, (unsigned)len);
+    }
+}
+
 static void on_incoming_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf);
 
 static void incoming_listen(struct incoming *incoming)
@@ -503,7 +543,7 @@ static void take_over(struct worker *worker, struct worker_message *message)
         if (uv_tcp_open(&incoming->tcp, handover->fd) != 0) {
             (void)close(handover->fd);
             incoming_close(incoming, NULL);
-        } else if (uv_read_start((uv_stream_t *)&incoming->tcp, on_alloc, on_incoming_read) != 0) {
+        } else if (uv_read_start((uv_stream_t *)&incoming->tcp, on_incoming_alloc, on_incoming_read) != 0) {
             incoming_close(incoming, NULL);
         } else {
             incoming_listen(incoming);
@@ -572,7 +612,7 @@ static void on_connection(uv_stream_t *stream, int status)
         open++;
     }
     if (uv_accept(stream, (uv_stream_t *)&incoming->tcp) != 0 || open > LIMIT_PEER_CONNECTIONS ||
-        uv_read_start((uv_stream_t *)&incoming->tcp, on_alloc, on_incoming_read) != 0) {
+        uv_read_start((uv_stream_t *)&incoming->tcp, on_incoming_alloc, on_incoming_read) != 0) {
         incoming_close(incoming, NULL);
     }
 }
@@ -632,10 +672,17 @@ static void on_tick(struct timer *timer)
 {
     struct peer_net *net = container_of(timer, struct peer_net, tick);
     int64_t now_ms = clock_boot_ms(net->worker->clock);
+    bool trims = now_ms >= net->trim_ms;
     struct list *next;
+    if (trims) {
+        net->trim_ms = now_ms + TRIM_MS;
+    }
     for (struct list *link = net->dials.next; link != &net->dials; link = next) {
         struct peer_dial *dial = peer_dial_of(link);
         next = link->next;
+        if (trims && dial->wire != NULL) {
+            link_trim(dial->wire);
+        }
         if (now_ms < dial->next_ms) {
             continue;
         }
@@ -648,6 +695,9 @@ static void on_tick(struct timer *timer)
     for (struct list *link = net->incoming.next; link != &net->incoming; link = next) {
         struct incoming *incoming = container_of(link, struct incoming, link);
         next = link->next;
+        if (trims && incoming->wire != NULL) {
+            link_trim(incoming->wire);
+        }
         if (!incoming->met && now_ms >= incoming->until_ms) {
             incoming_close(incoming, "handshake timed out");
         }

@@ -1,7 +1,7 @@
 /* The links of one worker to workers of other nodes. The worker dials the nodes to which it sends, and accepts
  * connections from the nodes that send to it. Each connection carries messages in one direction (cluster/link.h). If a
  * dialed link breaks, the worker dials again after a random pause that grows up to LIMIT_PEER_RETRY_MS. All messages of
- * a turn of the loop go out as one frame. While a link is down, or has more than LIMIT_PEER_QUEUE_BYTES waiting, it
+ * a turn of the loop go out in one write. While a link is down, or has more than LIMIT_PEER_QUEUE_BYTES waiting, it
  * refuses messages, and the sender must cope with that.
  *
  * An address may have a name. The name is looked up before each attempt, so its addresses may change.
@@ -12,6 +12,7 @@
 
 #include "cluster/link.h"
 #include "node/base/net_address.h"
+#include "node/base/parts.h"
 #include "node/core/identity.h"
 #include "node/loop/worker.h"
 #include "node/peers/refusals.h"
@@ -40,6 +41,7 @@ struct peer_net {
     unsigned nets_len;
     struct refusals refusals;
     struct timer tick;
+    int64_t trim_ms; /* when the links free their large buffers next */
     bool closing;
     bool broken; /* a link has closed since peers_tick looked */
 };
@@ -77,6 +79,9 @@ void peer_dial_keep(struct peer_dial *dial, uint64_t replica);
 const struct link_hello *peer_dial_peer(const struct peer_dial *dial);
 /* Returns false if the link is not up, or if too much waits on it. */
 bool peer_net_send(struct peer_net *net, struct peer_dial *dial, uint8_t type, struct bytes body);
+/* The same for a large message to a peer of this protocol version. It ends the frame, which is encrypted at once, so
+ * the body is not copied. */
+bool peer_net_send_parts(struct peer_dial *dial, uint8_t type, const struct parts *body);
 /* The address from which this node reaches the others; none while no link is up. */
 struct net_address peer_net_here(struct peer_net *net);
 /* Checks all peers again, and ends the links to those that are no longer welcome. */

@@ -233,6 +233,24 @@ bool peers_send(struct node_worker *worker, uint64_t replica, uint8_t type, stru
            peer_net_send(worker->peers, dial, type, body);
 }
 
+bool peers_send_parts(struct node_worker *worker, uint64_t replica, uint8_t type, const struct parts *body)
+{
+    if (body->borrowed_len == 0) {
+        return peers_send(worker, replica, type, buf_bytes(&body->copied));
+    }
+    struct peer_dial *dial = peer_net_find(worker->peers, replica);
+    if (peers_reach_straight(worker, replica) && peer_dial_peer(dial)->protocol >= PEER_PROTOCOL) {
+        return !runs_is_copy(worker->node->runs) &&
+               messages_may_pass(worker->node, type, replica, peer_dial_peer(dial)->run) &&
+               peer_net_send_parts(dial, type, body);
+    }
+    struct buf whole = {0};
+    parts_join(body, &whole);
+    bool sent = peers_send(worker, replica, type, buf_bytes(&whole));
+    buf_free(&whole);
+    return sent;
+}
+
 bool peers_reach(struct node_worker *worker, uint64_t replica)
 {
     const struct peer_dial *dial = peer_net_find(worker->peers, replica);

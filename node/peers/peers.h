@@ -30,6 +30,8 @@ bool peers_have_looked(const struct node *node, bool *out_late);
 /* Sends a message to that replica's node, round a broken link if necessary (node/peers/detour.h). Returns false if the
  * node cannot be reached at the moment. */
 bool peers_send(struct node_worker *worker, uint64_t replica, uint8_t type, struct bytes body);
+/* The same for a body that may have large pieces: they are not copied on a direct link. */
+bool peers_send_parts(struct node_worker *worker, uint64_t replica, uint8_t type, const struct parts *body);
 /* Sends a message to every node that can be reached. */
 void peers_broadcast(struct node_worker *worker, uint8_t type, struct bytes body);
 bool peers_reach(struct node_worker *worker, uint64_t replica);
