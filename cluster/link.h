@@ -12,7 +12,8 @@
  * Memory is allocated only for bytes that have come, never for a length that the peer claims: at most one greeting
  * before the peer's MAC is checked, LINK_HELLO_BYTES before its hello, and one frame after that (but see
  * link_input_room). Without a secret the same code runs with an empty one; that is for trials on loopback only. If a
- * node has several secrets, it dials with the first one, and as the accepting side takes whichever of its own the peer used.
+ * node has several secrets, it dials with the first one, and as the accepting side takes whichever of its own the peer
+ * used.
  *
  * A later version can replace this one as follows. Its dialing side still begins with the greeting of the oldest
  * version that it speaks, and names the newest. The accepting side answers in the newest version that both speak, and

@@ -156,6 +156,39 @@ static void test_changed_or_repeated_frame_ends_the_link(void **state)
     }
 }
 
+static void test_large_frame_in_pieces_arrives_through_the_room(void **state)
+{
+    (void)state;
+    enum { SIZE = 3 << 20, READ_BYTES = 700001 };
+    uint8_t *plain = mem_alloc(SIZE);
+    randombytes_buf(plain, SIZE);
+    for (int offers = 0; offers < 2; offers++) {
+        struct pair pair;
+        const struct bytes pieces[] = {bytes_of(plain, 5), BYTES_NONE, bytes_of(plain + 5, SIZE - 5)};
+        size_t len = 0;
+        pair_open(&pair, offers, offers);
+        assert_null(link_input_room(pair.acceptor, 1, &len));
+        pair_connect(&pair);
+        link_send_pieces(pair.dialer, pieces, ARRAY_LEN(pieces));
+        link_trim(pair.dialer);
+        struct bytes sent = buf_bytes(link_output(pair.dialer));
+        assert_int_equal(link_input(pair.acceptor, bytes_of(sent.ptr, 10)), OK);
+        for (size_t at = 10; at < sent.len; at += len) {
+            link_trim(pair.acceptor);
+            uint8_t *room = link_input_room(pair.acceptor, 1, &len);
+            assert_true(room != NULL && len <= 2 << 20 && len <= sent.len - at);
+            len = len < READ_BYTES ? len : READ_BYTES;
+            assert_int_equal(link_input(pair.acceptor, bytes_of(memcpy(room, sent.ptr + at, len), len)), OK);
+        }
+        assert_true(bytes_eq(buf_bytes(&pair.got), bytes_of(plain, SIZE)));
+        link_output(pair.dialer)->len = 0;
+        link_trim(pair.dialer);
+        assert_int_equal(link_output(pair.dialer)->cap, 0);
+        pair_close(&pair);
+    }
+    free(plain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -163,6 +196,7 @@ int main(void)
         cmocka_unit_test(test_gcm_is_used_only_if_both_sides_offer_it),
         cmocka_unit_test(test_offer_changed_in_transit_is_refused),
         cmocka_unit_test(test_changed_or_repeated_frame_ends_the_link),
+        cmocka_unit_test(test_large_frame_in_pieces_arrives_through_the_room),
     };
     CHECK(sodium_init() >= 0);
     return cmocka_run_group_tests(tests, NULL, NULL);

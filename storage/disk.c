@@ -135,6 +135,11 @@ static enum err posix_append(struct disk_file *file, const void *from, size_t le
     return OK;
 }
 
+static enum err posix_allocate(struct disk_file *file, uint64_t size)
+{
+    return fallocate(file->fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)size) == 0 ? OK : err_of_errno();
+}
+
 static enum err posix_sync(struct disk_file *file)
 {
     return fdatasync(file->fd) == 0 ? OK : err_of_errno();
@@ -230,9 +235,9 @@ static enum err posix_list(struct disk *disk, const char *path, void (*each)(voi
 
 struct disk *disk_posix(void)
 {
-    static struct disk disk = {posix_open,     posix_close, posix_read,   posix_write,   posix_append,
-                               posix_sync,     posix_size,  posix_remove, posix_rename,  posix_sync_dir,
-                               posix_make_dir, posix_space, posix_list,   posix_capacity};
+    static struct disk disk = {posix_open,     posix_close, posix_read,   posix_write,    posix_append,
+                               posix_sync,     posix_size,  posix_remove, posix_rename,   posix_sync_dir,
+                               posix_make_dir, posix_space, posix_list,   posix_capacity, posix_allocate};
     return &disk;
 }
 

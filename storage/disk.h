@@ -34,6 +34,9 @@ struct disk {
     enum err (*list)(struct disk *disk, const char *path, void (*each)(void *ctx, const char *name), void *ctx);
     /* Bytes of the whole file system of path. */
     enum err (*capacity)(struct disk *disk, const char *path, uint64_t *out_bytes);
+    /* Reserves blocks for the first `size` bytes of an empty file, which stays empty. May be NULL. ERR_DISK_FULL;
+     * ERR_IO, also if the file system cannot do it. */
+    enum err (*allocate)(struct disk_file *file, uint64_t size);
 };
 
 /* The machine's file system. */

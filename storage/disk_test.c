@@ -21,7 +21,8 @@ static void test_appends_leave_what_was_there_and_zeros_behind(void **unused)
     random_init_seed(&random, test_seed(__func__));
     assert_int_equal(close(mkstemp(path)), 0);
     assert_int_equal(disk->open(disk, path, false, &file), OK);
-    assert_int_equal(disk->append(file, expected, FILE_BYTES, 0), OK);
+    size_t filled_from = disk->allocate(file, FILE_BYTES) == OK ? FILE_BYTES / 8 : 0; /* the rest reads as zeros too */
+    assert_int_equal(disk->append(file, expected, FILE_BYTES - filled_from, filled_from), OK);
     for (int n = 1; n <= 300; n++) {
         size_t len = n % 100 == 50 ? (1 << 20) + below(&random, 1 << 20) : 1 + below(&random, 1500);
         len += n % 7 == 0 ? 4096 - (at + len) % 4096 : 0;

@@ -14,6 +14,9 @@
 #include "storage/segment_scan.h"
 
 enum { ZERO_CHUNK = 1 << 20, KEEP_PART = 10 /* of the file system, at most */ };
+/* A sync takes longer in blocks that were only allocated than in blocks filled with zeros. From this mean size of a
+ * batch on, the filling costs more than that. */
+enum { LARGE_BATCH_BYTES = 128 << 10 };
 
 struct segments {
     struct segments_options options;
@@ -36,14 +39,16 @@ struct segments {
     struct disk_file *file;
     uint64_t at;    /* write offset in the newest segment */
     uint64_t size;  /* of its file */
-    uint32_t chain; /* crc of the last record written or added */
+    uint32_t chain; /* crc of the last record that has one: the newest of a batch gets it later */
     uint32_t salt;  /* of the newest segment */
     uint64_t batch; /* number of the batch being built */
     struct buf buf; /* the batch */
     size_t last_at; /* where the batch's last record starts in buf */
     uint64_t *last_index, *last_term;
     uint64_t *hard_term, *hard_vote;
-    bool *anew, any_anew; /* per group: its log begins anew in the batch being built */
+    bool *anew, any_anew;            /* per group: its log begins anew in the batch being built */
+    uint64_t flushes, flushed_bytes; /* into the newest segment, since the log was opened */
+    atomic_bool has_large_batches;   /* so it was in the segment before */
     bool failed;
     atomic_bool stopping;
 };
@@ -81,8 +86,23 @@ static void note(struct segments *log, const struct segment_record *record)
 
 /* ---- writing ---- */
 
+/* Gives the newest record its crc, which covers the flags: only now is it known whether it ends its batch. */
+static void close_record(struct segments *log, uint8_t flags)
+{
+    struct record_header header;
+    uint8_t *at = log->buf.ptr + log->last_at;
+    memcpy(&header, at, sizeof header);
+    header.flags = flags;
+    header.crc = record_crc(&header, at + sizeof header, log->salt);
+    memcpy(at, &header, sizeof header);
+    log->chain = header.crc;
+}
+
 static void add_raw(struct segments *log, const struct segment_record *record)
 {
+    if (log->buf.len > 0) {
+        close_record(log, 0);
+    }
     size_t size = record_bytes(record->payload.len);
     uint8_t *to = buf_room(&log->buf, size);
     struct record_header header = {.length = (uint32_t)record->payload.len,
@@ -97,24 +117,10 @@ static void add_raw(struct segments *log, const struct segment_record *record)
     if (record->payload.len > 0) {
         memcpy(to + sizeof header, record->payload.ptr, record->payload.len);
     }
-    header.crc = record_crc(&header, to + sizeof header, log->salt);
     memcpy(to, &header, sizeof header);
     log->last_at = log->buf.len;
     log->buf.len += size;
-    log->chain = header.crc;
     note(log, record);
-}
-
-/* Marks the newest record as the last of its batch; its crc changes with that. */
-static void seal(struct segments *log)
-{
-    struct record_header header;
-    uint8_t *at = log->buf.ptr + log->last_at;
-    memcpy(&header, at, sizeof header);
-    header.flags = RECORD_FLAG_LAST;
-    header.crc = record_crc(&header, at + sizeof header, log->salt);
-    memcpy(at, &header, sizeof header);
-    log->chain = header.crc;
 }
 
 /* Whatever the reason: a sync that failed is not one to be tried again. */
@@ -159,12 +165,14 @@ static enum err flush(struct segments *log)
     if (log->buf.len == 0) {
         return OK;
     }
-    seal(log);
+    close_record(log, RECORD_FLAG_LAST);
     TRY(zero_tail(log));
     TRY(log->options.disk->append(log->file, log->buf.ptr, log->buf.len, log->at));
     TRY(sync_log(log));
     segment_index_add(log->index, log->newest, log->at, buf_bytes(&log->buf));
     log->at += log->buf.len;
+    log->flushes++;
+    log->flushed_bytes += log->buf.len;
     log->buf.len = 0;
     CHECK(pthread_mutex_lock(&log->mutex) == 0);
     log->list[log->list_len - 1].bytes = log->at;
@@ -284,7 +292,9 @@ static enum err fill_file(struct segments *log, struct disk_file *file, uint64_t
                                  .chain = (uint32_t)random_u64(&random),
                                  .index = number,
                                  .term = size};
-    for (uint64_t at = 0; at < size; at += ZERO_CHUNK) {
+    bool allocated = atomic_load(&log->has_large_batches) && disk->allocate != NULL && disk->allocate(file, size) == OK;
+    uint64_t last_chunk = (size - 1) / ZERO_CHUNK * ZERO_CHUNK; /* it gives the file its size */
+    for (uint64_t at = allocated ? last_chunk : 0; at < size; at += ZERO_CHUNK) {
         if (atomic_load(&log->stopping)) {
             return ERR_SHUTTING_DOWN;
         }
@@ -389,6 +399,8 @@ static enum err roll(struct segments *log)
         log->options.disk->close(log->file);
     }
     log->file = file;
+    atomic_store(&log->has_large_batches, log->flushed_bytes > log->flushes * LARGE_BATCH_BYTES);
+    log->flushes = log->flushed_bytes = 0;
     TRY(log->options.disk->read(log->file, &head, sizeof head, 0, &len));
     if (len < sizeof head || head.type != RECORD_SEGMENT) {
         return ERR_IO;

@@ -16,7 +16,16 @@
 
 size_t __sanitizer_get_current_allocated_bytes(void);
 
-enum how { DIALS = 1, RAW = 2, NO_SECRET = 4, MET_REFUSES = 8, WITH_HELLO = 16, SPOILT_GREETING = 32 };
+enum how {
+    DIALS = 1,
+    RAW = 2,
+    NO_SECRET = 4,
+    MET_REFUSES = 8,
+    WITH_HELLO = 16,
+    SPOILT_GREETING = 32,
+    GCM = 64 /* both sides offer AES-GCM; not with RAW */,
+    IN_ROOM = 128 /* pieces go through link_input_room */
+};
 /* Each: the deed (1), then as it says. All but RAW_BYTES take a length (2) and so many bytes of plaintext. */
 enum deed { SAY = 0, SAY_TWICE, SAY_CHANGED, SAY_CUT, SAY_AS, RAW_BYTES, DEEDS };
 enum { PLAIN_MAX = 1 << 16, ALLOWED_MORE = 4096, CHUNK_MAX = 64 };
@@ -97,6 +106,7 @@ static void open_side(struct side *side, unsigned how, uint64_t cut)
         .dials = (how & DIALS) != 0, .secrets = (how & NO_SECRET) != 0 ? NULL : &secret, .met = on_met};
     options.frame = on_frame;
     options.ctx = side;
+    options.offers_gcm = (how & (GCM | RAW)) == GCM;
     options.hello = (struct link_hello){
         .node = {{1}}, .cluster = {{2}}, .run = 3, .workers = 2, .worker = 1, .address = "a:1", .software = "1"};
     *side = (struct side){.how = how, .cut = cut};
@@ -117,7 +127,14 @@ static void give(struct side *side, struct bytes bytes)
     while (bytes.len > 0) {
         size_t piece = side->cut == 0 ? bytes.len : 1 + (size_t)(fuzz_next(&side->cut) % CHUNK_MAX);
         piece = piece < bytes.len ? piece : bytes.len;
-        check_link(side, link_input(side->link, bytes_of(bytes.ptr, piece)));
+        size_t room_len = 0;
+        uint8_t *room = (side->how & (IN_ROOM | RAW)) == IN_ROOM ? link_input_room(side->link, 1, &room_len) : NULL;
+        if (room != NULL) {
+            piece = piece < room_len ? piece : room_len;
+            memcpy(room, bytes.ptr, piece);
+        }
+        check_link(side, link_input(side->link, bytes_of(room != NULL ? room : bytes.ptr, piece)));
+        link_trim(side->link);
         bytes = bytes_of(bytes.ptr + piece, bytes.len - piece);
     }
 }
@@ -260,6 +277,7 @@ static void run_knowing(struct side *side, struct bytes input)
     struct link_peer peer;
     link_peer_init(&peer, (side->how & DIALS) == 0, (side->how & NO_SECRET) != 0 ? NULL : secret.list[0]);
     link_peer_greeting(&peer)[12] = 2;
+    link_peer_greeting(&peer)[LINK_PEER_CIPHERS] = (side->how & GCM) != 0;
     if (!greet(side, &peer, &input)) {
         return;
     }
@@ -382,6 +400,11 @@ static void write_seeds(void)
     procedure(0, SAY_AS, bytes_of(hello, sizeof hello - 1), "hello");
     procedure(DIALS, SAY_AS, bytes_of(hello, sizeof hello - 1), "hello_to_dialing");
     procedure(DIALS | WITH_HELLO, SAY, BYTES_LIT("psst"), "frame_to_dialing");
+    procedure(GCM | WITH_HELLO, SAY, buf_bytes(&frame), "gcm_frame");
+    procedure(GCM | WITH_HELLO, SAY_TWICE, BYTES_LIT(""), "gcm_repeated");
+    procedure(GCM | WITH_HELLO | IN_ROOM, SAY_CHANGED, BYTES_LIT("abc"), "gcm_changed");
+    procedure(GCM | WITH_HELLO | IN_ROOM, SAY, BYTES_LIT("\xff\0\x10"), "gcm_large");
+    procedure(GCM | DIALS | WITH_HELLO, SAY, BYTES_LIT("psst"), "gcm_frame_to_dialing");
     fuzz_seed("newer_version", BYTES_LIT("\x20\0\1\x0a\7"));
     buf_free(&body);
     buf_free(&frame);

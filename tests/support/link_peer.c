@@ -66,6 +66,38 @@ void link_peer_start(struct link_peer *peer, struct buf *out)
                                                           keys + (peer->dials ? 0 : 32)) == 0);
     out->len += STREAM;
     memcpy(peer->receive_key, keys + (peer->dials ? 32 : 0), 32);
+    peer->has_gcm = (link_peer_greeting(peer)[LINK_PEER_CIPHERS] & other[LINK_PEER_CIPHERS] & 1) != 0;
+    hash(peer, "belfry.link.gcm", bytes_of(shared, sizeof shared), sizeof peer->greetings, keys, sizeof keys);
+    memcpy(peer->gcm_send.key, keys + (peer->dials ? 0 : 32), 32);
+    memcpy(peer->gcm_receive.key, keys + (peer->dials ? 32 : 0), 32);
+}
+
+/* Sets the key and the nonce for the next frame, whose plaintext has this size. */
+static void gcm_next(struct link_peer_gcm *gcm, size_t size, uint8_t nonce[12])
+{
+    static const uint8_t label[] = "belfry.link.gcm.next";
+    if (gcm->frames == 4096 || gcm->bytes >= 64 << 20) {
+        struct link_peer_gcm next = {0};
+        CHECK(crypto_generichash(next.key, 32, label, sizeof label - 1, gcm->key, 32) == 0);
+        *gcm = next;
+    }
+    memset(nonce, 0, 12);
+    memcpy(nonce, &gcm->frames, 8);
+    gcm->frames++;
+    gcm->bytes += size;
+}
+
+static bool open_frame(struct link_peer *peer, const uint8_t *frame, uint32_t sealed, uint8_t *out_tag, uint8_t *to)
+{
+    uint8_t nonce[12];
+    if (!peer->has_gcm) {
+        return crypto_secretstream_xchacha20poly1305_pull(&peer->receive, to, NULL, out_tag, frame + 4, sealed, frame,
+                                                          4) == 0;
+    }
+    *out_tag = frame[4];
+    gcm_next(&peer->gcm_receive, sealed - SEAL, nonce);
+    return crypto_aead_aes256gcm_decrypt(to, NULL, NULL, frame + 5, sealed - 1, frame, 5, nonce,
+                                         peer->gcm_receive.key) == 0;
 }
 
 void link_peer_push(struct link_peer *peer, uint8_t tag, struct bytes plaintext, struct buf *out)
@@ -73,8 +105,16 @@ void link_peer_push(struct link_peer *peer, uint8_t tag, struct bytes plaintext,
     uint32_t sealed = (uint32_t)plaintext.len + SEAL;
     uint8_t *to = buf_room(out, 4 + sealed);
     memcpy(to, &sealed, 4);
-    CHECK(crypto_secretstream_xchacha20poly1305_push(&peer->send, to + 4, NULL, plaintext.ptr, plaintext.len, to, 4,
-                                                     tag) == 0);
+    if (peer->has_gcm) {
+        uint8_t nonce[12];
+        to[4] = tag;
+        gcm_next(&peer->gcm_send, plaintext.len, nonce);
+        CHECK(crypto_aead_aes256gcm_encrypt(to + 5, NULL, plaintext.ptr, plaintext.len, to, 5, NULL, nonce,
+                                            peer->gcm_send.key) == 0);
+    } else {
+        CHECK(crypto_secretstream_xchacha20poly1305_push(&peer->send, to + 4, NULL, plaintext.ptr, plaintext.len, to, 4,
+                                                         tag) == 0);
+    }
     out->len += 4 + sealed;
 }
 
@@ -90,8 +130,7 @@ bool link_peer_pull(struct link_peer *peer, struct bytes *input, uint8_t *out_ta
         return false;
     }
     uint8_t *to = buf_room(out, sealed);
-    if (crypto_secretstream_xchacha20poly1305_pull(&peer->receive, to, NULL, out_tag, input->ptr + 4, sealed,
-                                                   input->ptr, 4) != 0) {
+    if (!open_frame(peer, input->ptr, sealed, out_tag, to)) {
         return false;
     }
     out->len += sealed - SEAL;

@@ -8,12 +8,21 @@
 #include "node/base/bytes.h"
 
 enum { LINK_PEER_GREETING = 80, LINK_PEER_POINT = 16, LINK_PEER_MAC = 48 };
+enum { LINK_PEER_CIPHERS = 15 }; /* set bit 0 of this byte of the greeting to offer AES-GCM, if the processor has it */
+
+/* One direction with AES-GCM. */
+struct link_peer_gcm {
+    uint8_t key[32];
+    uint64_t frames, bytes; /* under this key */
+};
 
 struct link_peer {
     bool dials, opened;
     uint8_t root[32], ephemeral[32], receive_key[32];
     uint8_t greetings[2 * LINK_PEER_GREETING]; /* of the dialing side, of the accepting side */
     crypto_secretstream_xchacha20poly1305_state send, receive;
+    bool has_gcm; /* both sides offered it */
+    struct link_peer_gcm gcm_send, gcm_receive;
 };
 
 void link_peer_init(struct link_peer *peer, bool dials, const uint8_t *secret);

@@ -193,13 +193,13 @@ void torn_disk_power_fails(struct torn_disk *disk)
 
 void torn_disk_init(struct torn_disk *disk, struct random *random)
 {
-    *disk =
-        (struct torn_disk){.disk = {torn_open, torn_close, torn_read, torn_write, torn_write, torn_sync, torn_size,
-                                    torn_remove, torn_rename, torn_dir, torn_dir, torn_space, torn_list, torn_capacity},
-                           .space = UINT64_MAX,
-                           .capacity = UINT64_MAX,
-                           .random = random,
-                           .fail_in = -1};
+    *disk = (struct torn_disk){.disk = {torn_open, torn_close, torn_read, torn_write, torn_write, torn_sync, torn_size,
+                                        torn_remove, torn_rename, torn_dir, torn_dir, torn_space, torn_list,
+                                        torn_capacity, NULL},
+                               .space = UINT64_MAX,
+                               .capacity = UINT64_MAX,
+                               .random = random,
+                               .fail_in = -1};
 }
 
 void torn_disk_close(struct torn_disk *disk)
