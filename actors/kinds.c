@@ -9,6 +9,7 @@
 #include "actors/moves/moves.h"
 #include "actors/people/people.h"
 #include "actors/presence/presence.h"
+#include "actors/push/push.h"
 #include "actors/queue/queue.h"
 #include "actors/reminders/reminders.h"
 #include "actors/scripts/scripts.h"
@@ -34,6 +35,7 @@ const struct kind *const kinds[] = {
     &mail_kind,      /* mails that wait for the mail server */
     &scripts_kind,   /* people's own programs */
     &imports_kind,   /* what came from other products' databases */
+    &push_kind,      /* Web Push subscriptions, and notifications that wait for them */
 #ifdef TEST_KIND
     &TEST_KIND,
 #endif

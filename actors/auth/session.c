@@ -1,8 +1,10 @@
 /* Sessions: one row for each device that signed in. */
+#include "actors/auth/session.h"
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/services/tokens.h"
+#include "actors/shared/push_outbox.h"
 #include "node/base/net_address.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -60,6 +62,27 @@ static enum err store(struct command_context *ctx, struct id account, const stru
     return err;
 }
 
+static enum err erase(struct rows *rows, struct id account, struct id session)
+{
+    struct id_pair key = id_pair(account, session);
+    TRY(rows_del(rows, TABLE_SESSION, id_pair_bytes(&key)));
+    return push_end_session(rows, account, session);
+}
+
+enum err session_find_live(struct rows *rows, struct id account, struct id session, int64_t now_ms)
+{
+    struct id_pair key = id_pair(account, session);
+    struct account owner = {0};
+    struct session found = {0};
+    struct bytes value;
+    enum err err = rows_get(rows, TABLE_SESSION, id_pair_bytes(&key), &value);
+    TRY(account_find(rows, account, &owner));
+    TRY(err);
+    TRY(field_unpack(session_fields, value, &found));
+    return owner.disabled || found.secret.len == 0 || found.exchanged_ms + LIMIT_SESSION_MS < now_ms ? ERR_NOT_FOUND
+                                                                                                     : OK;
+}
+
 /* Deletes the account's sessions from the oldest on: all but `keep`, or down to `most`. */
 static enum err end_sessions(struct command_context *ctx, struct id account, struct id keep, unsigned most)
 {
@@ -76,8 +99,10 @@ static enum err end_sessions(struct command_context *ctx, struct id account, str
         return err;
     }
     for (unsigned i = 0; i < count && (most == 0 || count - i > most); i++) {
-        if (memcmp(list[i].b + sizeof account.b, keep.b, sizeof keep.b) != 0) {
-            TRY(rows_del(ctx->rows, TABLE_SESSION, id_pair_bytes(&list[i])));
+        struct id id;
+        memcpy(id.b, list[i].b + sizeof account.b, sizeof id.b);
+        if (!id_eq(id, keep)) {
+            TRY(erase(ctx->rows, account, id));
         }
     }
     return OK;
@@ -289,8 +314,7 @@ enum err session_end(struct command_context *ctx, const void *raw, struct reply 
     if (!FIELD_HAS(end_session_fields, in, struct end_session, session)) {
         return session_end_all(ctx, id, (struct id){{0}});
     }
-    struct id_pair key = id_pair(id, in->session);
-    return rows_del(ctx->rows, TABLE_SESSION, id_pair_bytes(&key));
+    return erase(ctx->rows, id, in->session);
 }
 
 bool refresh_token_parse(struct bytes text, struct refresh_token *out)

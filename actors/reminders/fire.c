@@ -8,7 +8,7 @@
 #include "actors/shared/script.h"
 #include "actors/shared/steps.h"
 
-_Static_assert(2 * LIMIT_FIRE_BATCH <= RELAY_SENDS, "owners and assignees can all be told");
+_Static_assert(3 * LIMIT_FIRE_BATCH <= RELAY_SENDS, "owners and assignees can all be told");
 
 int64_t reminders_due(struct rows *rows)
 {

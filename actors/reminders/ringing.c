@@ -1,12 +1,18 @@
 /* The rows of TABLE_REMINDER_RINGING. */
 #include "actors/reminders/ringing.h"
 
+#include "actors/events/relay.h"
+#include "actors/shared/push_outbox.h"
 #include "node/base/walk.h"
 
 static enum err start_for(struct command_context *ctx, struct id account, struct id reminder)
 {
     struct id_pair key = id_pair(account, reminder);
-    return rows_put(ctx->rows, TABLE_REMINDER_RINGING, id_pair_bytes(&key), BYTES_NONE);
+    struct push_notification notification = push_notification_of(ctx, PUSH_REMINDER, reminder);
+    TRY(rows_put(ctx->rows, TABLE_REMINDER_RINGING, id_pair_bytes(&key), BYTES_NONE));
+    return id_partition(account) == ctx->partition
+               ? push_put(ctx, account, &notification)
+               : relay_send_record(ctx, account, PARCEL_PUSH, push_notification_fields, &notification);
 }
 
 enum err ringing_start(struct command_context *ctx, const struct reminder *r)

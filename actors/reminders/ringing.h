@@ -7,7 +7,7 @@
 
 enum { RINGING_SINCE = 2 }; /* command version */
 
-/* The reminder has fired. */
+/* The reminder has fired: it rings, and is pushed to their devices. */
 enum err ringing_start(struct command_context *ctx, const struct reminder *r) MUST_USE;
 /* Ends the ringing that this change has settled. `after` is NULL if the reminder is deleted. */
 enum err ringing_update(struct rows *rows, const struct reminder *before, const struct reminder *after) MUST_USE;

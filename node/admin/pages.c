@@ -112,6 +112,7 @@ const struct page_route page_routes[] = {
     {"/administrator", METHOD_GET, ROLE_NONE, first_admin_page, "Show the form that creates the first administrator",
      NULL},
     {"/console/{version}/{file}", METHOD_GET, ROLE_NONE, console_file, "Get a static file of the console", NULL},
+    {"/sw.js", METHOD_GET, ROLE_NONE, console_worker, "Get the service worker of the console", NULL},
     {"/start", METHOD_GET, ROLE_NONE, start_page, "Show the getting-started page", NULL},
     {"/favicon.ico", METHOD_GET, ROLE_NONE, html_icon, "Get the icon", NULL},
     {"/link", METHOD_GET, ROLE_NONE, link_page, "Show the landing page for links in emails", NULL},

@@ -7,8 +7,8 @@
  * Pictures may also be made by the page: it shows a file before it is sent. */
 static const char policy[] =
     "; default-src 'none'; script-src 'self'; style-src 'self'; "
-    "img-src 'self' blob:; media-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-    "require-trusted-types-for 'script'; trusted-types emoji-picker\r\n"
+    "img-src 'self' blob:; media-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; "
+    "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types emoji-picker service-worker\r\n"
     "Cross-Origin-Opener-Policy: same-origin\r\nReferrer-Policy: no-referrer\r\n";
 
 static const struct console_file *find(struct bytes name)
@@ -77,6 +77,12 @@ int console_docs(struct node *node, const struct http_request *request, struct p
 {
     (void)node;
     return page("docs.html", request, out);
+}
+
+int console_worker(struct node *node, const struct http_request *request, struct page_out *out)
+{
+    (void)node;
+    return page("sw.js", request, out);
 }
 
 int console_file(struct node *node, const struct http_request *request, struct page_out *out)

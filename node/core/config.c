@@ -144,7 +144,7 @@ static const struct flag flags[] = {
             "A,B/BITS,C: addresses and networks of reverse proxies that are trusted to report the client's address",
             setting_networks),
     CHECKED("webhook-allow", webhook_allow, "",
-            "A,B/BITS,C: private addresses and networks that webhooks may reach (exceptions to SSRF protection)",
+            "A,B/BITS,C: private addresses and networks that webhooks and Web Push may reach (SSRF exceptions)",
             setting_networks),
     CHECKED("otlp-url", otlp_url, "",
             "URL of an OpenTelemetry collector for traces, like http://10.0.0.9:4318/v1/traces", setting_url),

@@ -27,7 +27,7 @@ for format_name, matches in FORMATS.items():
     CHECKER.checks(format_name)(lambda value, matches=matches: not isinstance(value, str) or bool(matches(value)))
 
 
-FOR_PEOPLE = re.compile(r"/|/start|/favicon.ico|/console/.*")  # pages that are no part of the API
+FOR_PEOPLE = re.compile(r"/|/start|/favicon.ico|/sw.js|/console/.*")  # pages that are no part of the API
 
 
 class Lie(AssertionError):

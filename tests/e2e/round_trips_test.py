@@ -301,7 +301,7 @@ def list_operations(description):
 SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "listGroups", "listInvitations", "listPins",
          "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserSessions"}
 EMPTY = {"listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails",
-         "listProviders", "listScriptRuns", "listScripts", "listSignupInvitations"}
+         "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations"}
 
 
 def without_clocks(page):

@@ -27,7 +27,8 @@ export async function learnNodes() {
   others = (page?.headers.get("Content-Security-Policy")?.match(/https?:\/\/[^\s;]+/g) ?? []).filter(origin => origin !== location.origin)
   if (others.length === 0) return
   failover.look = look
-  for (const load of [import("./quick.js"), import("./markdown.js")]) load.catch(() => {}) // modules come from the page's own node only
+  // Modules come from the page's own node only.
+  for (const name of ["quick", "markdown", "ringing", "notifications"]) import(`./${name}.js`).catch(() => {})
 }
 
 export function Elsewhere() {

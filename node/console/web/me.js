@@ -10,6 +10,7 @@ import { explain, explainField, language, say, speak } from "./words.js"
 
 const LANGUAGES = { en: "English", fr: "Français" }
 const Scripts = later(() => import("./scripts.js"))
+const Notifications = later(() => import("./notifications.js"))
 const Topics = later(() => import("./operate_own.js"))
 
 function Profile() {
@@ -123,7 +124,7 @@ export function Me({ at: [part, event] }) {
   return html`<div class="column"><h1>${say("me")}</h1>
     <${Profile} /><p class="buttons"><a class="second button" href=${to("me", "scripts")}>${say("programs")}</a>
       <a class="second button" href=${to("me", "topics")}>${say("ownTopics")}</a></p>
-    <${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${Sessions} /><${Calendar} /><${Blocked} /><${Data} />
+    <${Notifications} /><${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${Sessions} /><${Calendar} /><${Blocked} /><${Data} />
     <section class="card"><h2>${say("language")}</h2><p class="buttons">${Object.entries(LANGUAGES).map(([code, name]) => html`
       <button type="button" lang=${code} class=${code === language ? "" : "second"} aria-pressed=${String(code === language)} onClick=${() => speak(code)}>${name}</button>`)}</p></section>
   </div>`

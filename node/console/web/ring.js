@@ -1,34 +1,126 @@
-/* What rings: a reminder is said on whatever view is open. While the user looks at another window, the browser says it, if he has allowed it. */
-import { html, useState } from "./preact.js"
+/* What asks for the user's attention: reminders that ring, and the system's notifications. The service worker (sw.js)
+ * shows those, whether a page or Web Push brings them. The subscription (push.js) and the list of ringing reminders
+ * (ringing.js) are loaded when they are needed. */
+import { html } from "./preact.js"
+import { call, user } from "./api.js"
 import { listen } from "./live.js"
 import { tell } from "./parts.js"
+import { store } from "./store.js"
 import { say } from "./words.js"
 
-/** null: cannot be asked here; browsers want a secure page for this. */
-const permission = () => "Notification" in window && isSecureContext ? Notification.permission : null
+// ---- notifications ----
 
-/** Offers what the browser would have to be asked for. */
+/** null: this browser has none here. It wants a secure page, and on iOS an installed app. */
+export const permission = () =>
+  "Notification" in window && "serviceWorker" in navigator ? Notification.permission : null
+
+/** Whether the user has turned notifications on in this browser. null: they have not chosen. */
+export const choice = store(null)
+const choiceKey = () => "belfry.notifications." + user.get()?.id
+
+const syncPush = wanted =>
+  permission() === "granted" && import("./push.js").then(({ sync }) => sync(wanted), () => {})
+
+let account
+function followUser() {
+  if (account === (user.get()?.id ?? "") && account) return
+  account = user.get()?.id ?? ""
+  choice.set(JSON.parse(localStorage.getItem(choiceKey())))
+  syncPush(choice.get())
+}
+followUser()
+user.hear(followUser)
+addEventListener("storage", event => event.key === choiceKey() && choice.set(JSON.parse(event.newValue)))
+navigator.serviceWorker?.addEventListener("message", ({ data }) => { location.hash = data.address })
+
+/** Call it from a click: browsers ask for the permission only then. */
+export async function choose(wanted) {
+  const isOn = wanted && await Notification.requestPermission() === "granted"
+  if (isOn === wanted) localStorage.setItem(choiceKey(), isOn)
+  choice.set(isOn === wanted ? isOn : choice.get())
+  await syncPush(isOn)
+}
+
+/** Offers notifications to a user who has not chosen yet. */
 export function Offer({ text }) {
-  const [asked, setAsked] = useState(false)
-  if (asked || permission() !== "default") return null
-  return html`<p class="offer">${text} <button type="button" class="second" onClick=${() => Notification.requestPermission().then(() => setAsked(true))}>${say("allow")}</button></p>`
+  if (choice.use() !== null || !["default", "granted"].includes(permission())) return null
+  return html`<p class="offer">${text}
+    <button type="button" class="second" onClick=${() => choose(true)}>${say("allow")}</button></p>`
 }
 
-/** tag: a later one with the same tag takes its place, also if another tab shows it. address: where a click leads. */
-export function notify(title, body, tag, address) {
-  if (!document.hidden || permission() !== "granted") return
-  const shown = new Notification(title, { body: body.slice(0, 200), tag, icon: "/favicon.ico" })
-  shown.onclick = () => {
-    window.focus()
-    location.hash = address
-    shown.close()
-  }
+function show(note) {
+  if (document.hasFocus() || permission() !== "granted" || choice.get() === false) return
+  const body = [...note.body.slice(0, 400)].slice(0, 200).join("")
+  import("./push.js").then(({ worker }) => worker())
+    .then(({ active }) => active.postMessage({ ...note, body }), () => {})
 }
 
+/** Shows a notification, unless the user looks at the page. A later one with the same tag takes its place, silently if
+ * it has the same id: so a message that other tabs and Web Push bring too sounds once. address: where a click leads. */
+export const notify = (title, body, tag, address, id) => show({ title, body, tag, address, id })
+
+/** Closes the notification with this tag. */
+export async function unnotify(tag) {
+  const registration = permission() === "granted" ? await navigator.serviceWorker.getRegistration() : null
+  for (const shown of await registration?.getNotifications({ tag }) ?? []) shown.close()
+}
+
+// ---- reminders ----
+
+/** The reminders that have fired, and are not done, snoozed or dismissed yet, by id. */
+export const ringing = store(new Map())
+const RINGING_PAGE = 100
+
+const ENDS = ["reminder.deleted", "reminder.unassigned", "reminder.dismissed"]
+
+function apply(map, event, reminder) {
+  const before = map.get(reminder.id)
+  const ends = ENDS.includes(event) || reminder.completed || reminder.snoozed_until ||
+    reminder.due_at !== before?.due_at
+  if (event === "reminder.fired" || (before && !ends)) map.set(reminder.id, reminder)
+  else map.delete(reminder.id)
+}
+
+function replace(map) {
+  for (const id of ringing.get().keys()) if (!map.has(id)) unnotify(id)
+  ringing.set(map)
+}
+
+/** Keeps `ringing` up to date and on the screen, until the function that it returns is called. */
 export function ring() {
-  return listen("events", (event, reminder) => {
+  let meanwhile = null // the events since the list was asked for
+  let isCut = false // more ring than the list had
+  const titles = () => [...ringing.get().values()].map(one => "🔔 " + one.title).join(" ")
+  const view = () => import("./ringing.js").catch(() => tell(titles() || say("unloaded")))
+  const load = async () => {
+    const events = meanwhile = []
+    const page = await call("GET", "/reminders?scope=ringing&limit=" + RINGING_PAGE).catch(() => null)
+    if (meanwhile !== events) return
+    meanwhile = null
+    if (!page) return
+    const map = new Map(page.items.reverse().map(one => [one.id, one]))
+    for (const [event, reminder] of events) apply(map, event, reminder)
+    isCut = Boolean(page.next_cursor)
+    replace(map)
+    if (map.size > 0) view()
+  }
+  const stop = listen("events", (event, reminder) => {
+    if (event === "stream.gap") return load()
+    if (!event.startsWith("reminder.")) return
+    const map = new Map(ringing.get())
+    meanwhile?.push([event, reminder])
+    apply(map, event, reminder)
+    replace(map)
+    if (isCut && map.size < RINGING_PAGE / 2 && !meanwhile) load()
     if (event !== "reminder.fired") return
-    tell("🔔 " + reminder.title)
-    notify(reminder.title, say("isDue"), reminder.id, "#/reminders")
+    const { id, title, content, due_at } = reminder
+    view().then(module => document.hasFocus() && module?.chime())
+    show({ type: "reminder", id, title, body: content, due_at, tag: id, address: "#/reminders" })
   })
+  load()
+  return () => {
+    stop()
+    meanwhile = null
+    ringing.set(new Map())
+  }
 }

@@ -134,7 +134,6 @@ const WORDS = {
   ringsAt: ["alert at {time}", "alerte à {time}"],
   mayRing: ["Get a notification when a reminder is due.", "Recevez une notification à l’échéance d’un rappel."],
   allow: ["Allow notifications", "Autoriser les notifications"],
-  isDue: ["Due now.", "C’est l’heure."],
 
   // conversations
   talks: ["Chats", "Discussions"],

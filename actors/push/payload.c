@@ -1,0 +1,79 @@
+/* What a notification says. It is read when it is sent, so it follows the account's permissions and settings of that
+ * moment, and what has been handled meanwhile is not sent. */
+#include "actors/push/inner.h"
+#include "actors/push/limits.h"
+#include "actors/reminders/ringing.h"
+
+static const struct field payload_fields[] = {FIELD_ENUM(1, push_payload, type, push_types, 0),
+                                              FIELD_ID(2, push_payload, id, 0),
+                                              FIELD_STRING(3, push_payload, title, 0, 0, 0),
+                                              FIELD_STRING(4, push_payload, body, 0, 0, FIELD_TEXT),
+                                              FIELD_WHEN(5, push_payload, due_at, all_day, 0),
+                                              FIELD_ID(6, push_payload, channel, 0),
+                                              FIELD_ID(7, push_payload, space, 0),
+                                              FIELDS_END};
+#define PAYLOAD_SET(member, value) FIELD_SET(payload_fields, out, struct push_payload, member, value)
+
+/* JSON takes at most six bytes for a character, and RFC 8291 leaves 3993 for all. */
+_Static_assert(2 * 6 * LIMIT_PUSH_TEXT_CHARS + 512 <= 3993, "a payload fits");
+
+/* The first characters of a UTF-8 text. */
+static struct bytes cut(struct bytes text, size_t chars)
+{
+    size_t len = 0;
+    for (; len < text.len; len++) {
+        bool begins_char = (text.ptr[len] & 0xc0) != 0x80;
+        if (begins_char && chars == 0) {
+            break;
+        }
+        chars -= begins_char;
+    }
+    return bytes_of(text.ptr, len);
+}
+
+static void set_texts(struct arena *arena, struct bytes title, struct bytes body, struct push_payload *out)
+{
+    PAYLOAD_SET(title, arena_copy(arena, cut(title, LIMIT_PUSH_TEXT_CHARS)));
+    if (body.len > 0) {
+        PAYLOAD_SET(body, arena_copy(arena, cut(body, LIMIT_PUSH_TEXT_CHARS)));
+    }
+}
+
+static enum err read_reminder(struct procedure *p, struct id account, struct id id, struct push_payload *out)
+{
+    struct rows *rows = procedure_rows(p, id_partition(id));
+    struct reminder reminder = {0};
+    struct bytes packed;
+    enum err rings = ringing_find(rows, account, id);
+    TRY(reminder_load(rows, id, &reminder, &packed));
+    TRY(rings); /* only now, so that remote rows share a round trip */
+    set_texts(p->arena, reminder.title, reminder.content, out);
+    PAYLOAD_SET(due_at, reminder.due_at);
+    out->all_day = reminder.all_day;
+    return OK;
+}
+
+enum err push_payload_read(struct procedure *p, struct id account, const struct push_notification *notification,
+                           struct push_payload *out)
+{
+    *out = (struct push_payload){0};
+    PAYLOAD_SET(type, notification->type);
+    PAYLOAD_SET(id, notification->about);
+    return read_reminder(p, account, notification->about, out);
+}
+
+enum err push_payload_json(const struct push_payload *payload, bool is_brief, struct arena *arena, struct bytes *out)
+{
+    struct push_payload shown = *payload;
+    struct buf packed = {0}, json = {0};
+    if (is_brief) {
+        shown.title = cut(shown.title, LIMIT_PUSH_BRIEF_CHARS);
+        FIELD_CLEAR(payload_fields, &shown, struct push_payload, body);
+    }
+    field_pack(&packed, payload_fields, &shown);
+    enum err err = field_json_from_pack(&json, payload_fields, buf_bytes(&packed));
+    *out = arena_copy(arena, buf_bytes(&json));
+    buf_free(&packed);
+    buf_free(&json);
+    return err;
+}

@@ -1,0 +1,38 @@
+/* The account's card for notifications: the switch for this device, and the subscriptions of the others. */
+import { html, useEffect, useState } from "./preact.js"
+import { call } from "./api.js"
+import { past } from "./dates.js"
+import { complain, useLoaded } from "./parts.js"
+import { subscription } from "./push.js"
+import { choice, choose, permission } from "./ring.js"
+import { say } from "./words.js"
+import "./ring_words.js"
+
+function status(isOn, own) {
+  if (permission() === null) return say(isSecureContext ? "pushUnsupported" : "pushInsecure")
+  if (permission() === "denied") return say("pushBlocked")
+  if (!isOn || own === null) return ""
+  if (own === false) return say("pushUnsubscribed")
+  return own.failure ? say("pushFailure", { why: own.failure }) : say("pushOn")
+}
+
+export function View() {
+  const own = subscription.use(), isOn = choice.use() === true && permission() === "granted"
+  const [all, , again] = useLoaded("/push/subscriptions"), [asked, setAsked] = useState(null)
+  useEffect(() => { if (all) again() }, [own?.id])
+  const toggle = ({ target }) => {
+    setAsked(target.checked)
+    choose(target.checked).then(() => again()).finally(() => setAsked(null))
+  }
+  const remove = one => call("DELETE", "/push/subscriptions/" + one.id).then(() => again(), complain)
+  const others = asked === null && !(isOn && own === null) && all?.items.filter(one => one.id !== own?.id) || []
+  return html`<section class="card notifications"><h2>${say("pushTitle")}</h2>
+    <label class="choice"><input type="checkbox" role="switch" checked=${asked ?? isOn} onChange=${toggle}
+      disabled=${!["default", "granted"].includes(permission())} /> ${say("pushSwitch")}</label>
+    <p class="hint" role="status">${status(isOn, own && (all?.items.find(one => one.id === own.id) ?? own))}</p>
+    ${others.length > 0 && html`<p><strong>${say("pushOthers")}</strong></p>
+      <ul class="sessions">${others.map(one => html`<li key=${one.id}><span>${new URL(one.endpoint).hostname}</span>
+        <time datetime=${one.created_at}>${say("pushSince", { when: past(new Date(one.created_at)) })}</time>
+        <button type="button" class="second" onClick=${() => remove(one)}>${say("pushRemove")}</button></li>`)}</ul>`}
+  </section>`
+}

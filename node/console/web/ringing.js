@@ -1,0 +1,58 @@
+/* The reminders that ring, in a bar above every view. Loading this module puts the bar there. */
+import { html, render, useState } from "./preact.js"
+import { call, user } from "./api.js"
+import { dueInWords, dueOf } from "./dates.js"
+import { Icon } from "./icons.js"
+import { dress } from "./later.js"
+import { complain } from "./parts.js"
+import { ringing } from "./ring.js"
+import { say } from "./words.js"
+import "./ring_words.js"
+
+const SNOOZE_MS = 600000, CHIME_HZ = 880, CHIME_S = 1
+let chimes = false
+
+/** Browsers allow sound only after the user has done something on the page. */
+export function chime() {
+  if (chimes || !navigator.userActivation?.hasBeenActive) return
+  chimes = true
+  const audio = new AudioContext()
+  const tone = new OscillatorNode(audio, { frequency: CHIME_HZ }), volume = new GainNode(audio)
+  volume.gain.setValueAtTime(0.15, 0).exponentialRampToValueAtTime(0.001, CHIME_S)
+  tone.connect(volume).connect(audio.destination)
+  tone.start()
+  setTimeout(() => audio.close().then(() => { chimes = false }), CHIME_S * 1000)
+}
+
+/** It leaves the bar when its event comes, in all tabs alike. */
+function Ringing({ reminder }) {
+  const [busy, setBusy] = useState(false), { id, title, created_by, assignee } = reminder
+  const act = (method, path, body) => () => {
+    setBusy(true)
+    call(method, "/reminders/" + id + path, body).catch(complain).finally(() => setBusy(false))
+  }
+  const isAssigned = assignee === user.get()?.username && created_by !== assignee
+  const from = isAssigned && " · " + say("ringingFrom", { name: created_by })
+  return html`<li><${Icon} name="bell" />
+    <p id=${"ringing-" + id}><strong dir="auto">${title}</strong>
+      <small>${dueInWords(dueOf(reminder))}${from}</small></p>
+    <span role="group" aria-labelledby=${"ringing-" + id}>
+      <button type="button" name="done" disabled=${busy}
+        onClick=${act("PATCH", "", { completed: true })}>${say("ringingDone")}</button>
+      <button type="button" name="snooze" class="second" disabled=${busy}
+        onClick=${act("POST", "/snooze", { for_ms: SNOOZE_MS })}>${say("ringingSnooze")}</button>
+      <button type="button" name="dismiss" class="quiet" disabled=${busy} aria-label=${say("ringingDismiss")}
+        title=${say("ringingDismiss")} onClick=${act("POST", "/dismiss")}><${Icon} name="close" /></button></span></li>`
+}
+
+function Bar() {
+  const all = [...ringing.use().values()].reverse()
+  return all.length > 0 && html`<section class="ringing" aria-label=${say("ringingReminders")}>
+    <div role="alert"><ul>${all.map(one => html`<${Ringing} key=${one.id} reminder=${one} />`)}</ul></div></section>`
+}
+
+dress("ringing.css").then(() => {
+  const place = document.createElement("div")
+  document.querySelector("#page").before(place)
+  render(html`<${Bar} />`, place)
+})

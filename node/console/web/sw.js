@@ -1,0 +1,107 @@
+/* The service worker: shows notifications, and carries out their actions while no page is open. It has no fetch handler
+ * and no cache, so it cannot serve a stale console or another user's data. It is a classic script, served as
+ * /sw.js?lang=…, and so has its own few texts. */
+
+const LANGUAGE = new URL(location.href).searchParams.get("lang") === "fr" ? "fr" : "en"
+const TEXTS = {
+  en: { done: "Done", snooze: "Snooze 10 min", due: "Due now.", mention: "{name} mentioned you",
+    failed: "That did not work. Try again, or open belfry." },
+  fr: { done: "Terminé", snooze: "Reporter de 10 min", due: "C’est l’heure.", mention: "Mention de {name}",
+    failed: "Cela a échoué. Réessayez, ou ouvrez belfry." },
+}[LANGUAGE]
+const FILES = "/console/current/" // redirects to the node's version
+const SNOOZE_MS = 600000, RETRY_MS = [250, 1000, 3000], TIMEOUT_MS = 10000
+
+/** note: {type, id, title, body, tag, address, due_at}. It replaces the one with the same tag, silently if it is the
+ * same message or occurrence. */
+async function display(note) {
+  const [shown] = await self.registration.getNotifications({ tag: note.tag }), isReminder = note.type === "reminder"
+  await self.registration.showNotification(note.title, {
+    body: note.body || (isReminder ? TEXTS.due : ""),
+    tag: note.tag,
+    data: note,
+    lang: LANGUAGE,
+    icon: FILES + "icon-192.png",
+    badge: FILES + "badge.png",
+    renotify: !note.id || shown?.data.id !== note.id || shown.data.due_at !== note.due_at,
+    requireInteraction: isReminder,
+    actions: isReminder ? ["done", "snooze"].map(action => ({ action, title: TEXTS[action] })) : [],
+  })
+}
+
+let displaying = Promise.resolve()
+
+/** One at a time, so that each finds the one before it. */
+const show = note => displaying = displaying.catch(() => {}).then(() => display(note))
+
+const consoles = async () => (await self.clients.matchAll({ type: "window", includeUncontrolled: true }))
+  .filter(page => new URL(page.url).pathname === "/")
+
+/** payload: see docs/reference/push.md. */
+async function receive(payload) {
+  const { type, id, channel, space } = payload
+  if ((await consoles()).some(page => page.focused)) { // the page shows it
+    const subscription = await self.registration.pushManager.getSubscription()
+    if (!subscription?.endpoint.includes(".push.apple.com/")) return // Safari ends silent subscriptions
+  }
+  const address = type === "reminder" ? "#/reminders" : type === "message" ? `#/talks/${channel}`
+    : space ? `#/spaces/${space}/${channel}` : "#/home"
+  const title = type === "mention" ? TEXTS.mention.replace("{name}", () => payload.title) : payload.title
+  await show({ ...payload, title, tag: channel ?? id, address })
+}
+
+// ---- calls of /v1, with the session's cookies ----
+
+async function send(method, path, body, headers) {
+  const options = { method, body: body && JSON.stringify(body), cache: "no-store",
+    headers: { ...(body && { "Content-Type": "application/json" }), ...headers } }
+  for (let tries = 0; ; tries++) {
+    const response = await fetch("/v1" + path, { ...options, signal: AbortSignal.timeout(TIMEOUT_MS) })
+      .catch(() => Response.error())
+    if ((response.status > 0 && response.status < 500) || tries === RETRY_MS.length) return response
+    await new Promise(done => setTimeout(done, RETRY_MS[tries]))
+  }
+}
+
+/** With no page open, the access token has usually expired. */
+async function call(...request) {
+  const response = await send(...request)
+  return response.status === 401 && (await send("POST", "/auth/cookie")).ok ? send(...request) : response
+}
+
+/** Returns false if it failed. A notification of an earlier occurrence, or of a reminder that is done or gone, changes
+ * nothing. */
+async function act(action, note) {
+  const path = "/reminders/" + note.id, found = await call("GET", path)
+  if (!found.ok) return found.status === 404
+  const reminder = await found.json()
+  if (reminder.completed || reminder.due_at !== note.due_at) return true
+  const tag = found.headers.get("ETag").replace(/^W\//, "") // a proxy that compresses makes it weak
+  const response = action === "done" ? await call("PATCH", path, { completed: true }, { "If-Match": tag })
+    : await call("POST", path + "/snooze", { for_ms: SNOOZE_MS })
+  return response.ok
+}
+
+async function click({ action, notification }) {
+  const note = notification.data
+  notification.close()
+  if (action) {
+    if (!await act(action, note).catch(() => false)) await show({ ...note, body: TEXTS.failed })
+    return
+  }
+  const [page] = await consoles()
+  page?.postMessage({ address: note.address })
+  await (page ? page.focus() : self.clients.openWindow("/" + note.address))
+}
+
+async function resubscribe({ oldSubscription, newSubscription }) {
+  const subscription = newSubscription ??
+    (oldSubscription && await self.registration.pushManager.subscribe(oldSubscription.options))
+  if (subscription) await call("POST", "/push/subscriptions", subscription)
+}
+
+addEventListener("install", () => self.skipWaiting())
+addEventListener("push", event => event.waitUntil(receive(event.data.json())))
+addEventListener("message", event => event.waitUntil(show(event.data)))
+addEventListener("notificationclick", event => event.waitUntil(click(event)))
+addEventListener("pushsubscriptionchange", event => event.waitUntil(resubscribe(event)))

@@ -1,0 +1,214 @@
+"""Web Push against a local push service: what is sent to whom, the service's responses, and subscriptions."""
+import contextlib
+import itertools
+from datetime import datetime, timezone
+
+import pytest
+from harness import Node, wait
+from harness.hooks import advance, now_ms, settle
+from push_service import PushService, encode
+from strict_receivers import DISCONNECT, reply
+
+FLAGS = ("--partitions", "2", "--limits", "off", "--webhook-allow", "127.0.0.1")
+SUBSCRIPTIONS = "/v1/push/subscriptions"
+names = (f"user{number}" for number in itertools.count())
+
+
+class Device:
+    """A session with a push service of its own."""
+
+    def __init__(self, node, name=None, target=None):
+        self.node, self.name, self.target = node, name or next(names), target or node
+        if name is None:
+            node.signup(self.name)
+        self.use(node.client().post("/v1/auth/login", {"login": self.name, "password": "correct horse"}))
+        self.service = PushService(self.call("GET", "/push/key")["public_key"], lambda: now_ms(self.target) / 1000)
+        self.subscription = self.call("POST", "/push/subscriptions", self.service.subscription())
+
+    def use(self, response):
+        assert response.status == 200, response.text
+        self.session, self.signed_in_ms = response.json, now_ms(self.target)
+        self.client = self.node.client(self.session["access_token"])
+
+    def call(self, method, path, body=None):
+        if now_ms(self.target) - self.signed_in_ms > 600_000:
+            self.use(self.node.client().post("/v1/auth/refresh", {"refresh_token": self.session["refresh_token"]}))
+        response = self.client.request(method, "/v1" + path, body)
+        assert response.status < 300, response.text
+        return response.json if response.body else None
+
+    def subscriptions(self):
+        return self.call("GET", "/push/subscriptions")["items"]
+
+    def remind(self, title, in_s=-1, **more):
+        due = datetime.fromtimestamp(now_ms(self.target) // 1000 + in_s, timezone.utc)
+        return self.call("POST", "/reminders", {"title": title, "due_at": due.isoformat(), **more})
+
+    def wait_for(self, title):
+        """Returns all titles, once this one has come: a subscription's notifications are sent in order."""
+        wait(f"{title} is pushed", lambda: title in self.service.titles())
+        settle(self.target)
+        return self.service.titles()
+
+    def failure(self):
+        own, = (one for one in self.subscriptions() if one["id"] == self.subscription["id"])
+        return own.get("failure")
+
+    def close(self):
+        self.service.close()
+
+
+@pytest.fixture(scope="module")
+def node():
+    with contextlib.closing(Node(*FLAGS, "--public-url", "https://belfry.example")) as started:
+        yield started.start()
+
+
+@pytest.fixture
+def devices(node):
+    with contextlib.ExitStack() as stack:
+        yield lambda name=None: stack.enter_context(contextlib.closing(Device(node, name)))
+
+
+def records(node, table):
+    settle(node)
+    prefix = f'belfry_records{{kind="{table}"}} '
+    lines = node.holder.probe("/metrics")[1].splitlines()
+    return sum(int(line.removeprefix(prefix)) for line in lines if line.startswith(prefix))
+
+
+# ---- what is sent ----
+
+def test_a_reminder_reaches_each_device_of_its_creator_and_assignee(devices):
+    phone, stranger, *assignees = (devices() for _ in range(5))
+    laptop = devices(phone.name)
+    for assignee in assignees:
+        made = phone.remind(assignee.name, content='"\x01😀' * 5000, assignee=assignee.name)
+        assert assignee.wait_for(assignee.name) == [assignee.name]
+    assert phone.wait_for(made["title"]) == laptop.wait_for(made["title"]) == [one.name for one in assignees]
+    post = phone.service.posts[-1]
+    assert post.json == {"type": "reminder", "id": made["id"], "title": made["title"], "body": made["content"][:200],
+                         "due_at": made["due_at"]}
+    assert post.headers["Urgency"] == "high" and 86000 < int(post.headers["TTL"]) <= 86400
+    assert phone.service.claims["sub"] == "https://belfry.example"
+    assert stranger.service.posts == []
+
+
+# ---- the service's responses ----
+
+@pytest.mark.parametrize("status", (404, 410))
+def test_a_subscription_that_is_gone_is_removed(devices, status):
+    phone = devices()
+    laptop = devices(phone.name)
+    phone.service.default = reply(status)
+    phone.remind("first")
+    wait("the subscription goes", lambda: phone.subscriptions() == [laptop.subscription])
+    phone.remind("second")
+    assert laptop.wait_for("second") == ["first", "second"]
+    assert phone.service.titles() == ["first"]
+
+
+def test_after_413_a_brief_message_is_tried_once(devices):
+    phone = devices()
+    phone.service.replies += [reply(413), reply(201), reply(413), reply(413)]
+    phone.remind("a" * 100, content="long")
+    phone.wait_for("a" * 40)
+    phone.remind("b")
+    wait("the refusal is noted", phone.failure)
+    assert phone.failure() == "the push service responded with status 413"
+    phone.remind("c")
+    phone.wait_for("c")
+    assert [(post.json["title"], post.json.get("body")) for post in phone.service.posts] == [
+        ("a" * 100, "long"), ("a" * 40, None), ("b", None), ("b", None), ("c", None)]
+    assert phone.failure() is None
+
+
+def test_429_pauses_one_subscription_for_its_retry_after(node, devices):
+    phone = devices()
+    laptop = devices(phone.name)
+    phone.service.replies.append(reply(429, Retry_After=7200))
+    phone.remind("first")
+    wait("the refusal is noted", phone.failure)
+    handled = phone.remind("handled meanwhile")
+    laptop.wait_for("handled meanwhile")
+    phone.remind("last")
+    laptop.wait_for("last")
+    phone.call("PATCH", "/reminders/" + handled["id"], {"completed": True})
+    advance(node, hours=1)
+    settle(node)
+    assert len(phone.service.posts) == 1
+    advance(node, hours=1)
+    settle(node)
+    assert phone.wait_for("last") == ["first", "last"]
+    assert [post.json["title"] for post in phone.service.posts] == ["first", "first", "last"]
+    assert int(phone.service.posts[1].headers["TTL"]) <= 22 * 3600
+
+
+def test_a_failing_service_is_asked_again_for_a_day(node, devices):
+    phone = devices()
+    phone.service.replies += [DISCONNECT, reply(503)]
+    phone.remind("late")
+    wait("the third attempt", lambda: advance(node, seconds=3) or settle(node) or len(phone.service.posts) == 3)
+    phone.service.replies.append(reply(503, Retry_After=10 ** 9))
+    phone.remind("too late")
+    wait("the failure is noted", lambda: len(phone.service.posts) == 4 and phone.failure())
+    advance(node, hours=25)
+    assert records(node, "push_outbox") == 0
+    assert len(phone.service.posts) == 4
+
+
+def test_an_address_that_webhooks_may_not_use_gets_nothing():
+    with contextlib.closing(Node("--partitions", "2")) as node, contextlib.closing(Device(node.start())) as phone:
+        phone.remind("private")
+        assert wait("the refusal is noted", phone.failure) == "the server's address is not public"
+        assert (phone.service.posts, phone.service.faults) == ([], [])
+
+
+# ---- subscriptions ----
+
+def test_a_session_has_one_subscription_which_only_its_account_sees(devices):
+    phone, stranger = devices(), devices()
+    path = f"{SUBSCRIPTIONS}/{phone.subscription['id']}"
+    again = phone.client.post(SUBSCRIPTIONS, phone.service.subscription())
+    assert (again.status, again.json) == (200, phone.subscription) and phone.client.get(path).json == again.json
+    assert set(again.json) == {"id", "session", "endpoint", "created_at"}
+    assert (stranger.client.get(path).status, stranger.client.delete(path).status) == (404, 404)
+    laptop = devices(phone.name)
+    moved = phone.call("POST", "/push/subscriptions", laptop.service.subscription())
+    assert phone.subscriptions() == [moved]
+    laptop.call("DELETE", "/push/subscriptions/" + moved["id"])
+    assert phone.subscriptions() == []
+
+
+def test_bad_subscriptions_are_refused(devices):
+    phone = devices()
+    good = phone.service.subscription()
+    off_the_curve = encode(phone.service.point[:-1] + bytes([phone.service.point[-1] ^ 1]))
+    for pointer, change in (("/endpoint", {"endpoint": good["endpoint"].replace("http:", "ftp:")}),
+                            ("/keys/p256dh", {"keys": {**good["keys"], "p256dh": off_the_curve}}),
+                            ("/keys/p256dh", {"keys": {"auth": good["keys"]["auth"]}}),
+                            ("/keys/auth", {"keys": {**good["keys"], "auth": "c2hvcnQ"}})):
+        response = phone.client.post(SUBSCRIPTIONS, good | change)
+        assert (response.status, response.json["errors"][0]["pointer"]) == (422, pointer)
+    assert phone.subscriptions() == [phone.subscription]
+
+
+def test_a_subscription_ends_with_its_session_or_account(node, devices):
+    before = records(node, "push_subscriptions")
+    phone = devices()
+    signed_out, ended, idle = (devices(phone.name) for _ in range(3))
+    signed_out.call("POST", "/auth/logout")
+    phone.call("DELETE", "/auth/sessions/" + ended.subscription["session"])
+    assert records(node, "push_subscriptions") == before + 2
+    for left in ([phone.subscription, idle.subscription], [phone.subscription]):
+        advance(node, days=16)
+        assert phone.subscriptions() == left
+    phone.remind("only here")
+    phone.wait_for("only here")
+    assert records(node, "push_subscriptions") == before + 1
+    assert signed_out.service.posts == ended.service.posts == idle.service.posts == []
+    phone.service.default = reply(503)
+    phone.remind("waits")
+    wait("the failure is noted", phone.failure)
+    phone.call("DELETE", "/users/me")
+    assert (records(node, "push_subscriptions"), records(node, "push_outbox")) == (before, 0)
