@@ -1,5 +1,6 @@
 #include "actors/events/events.h"
 
+#include "actors/events/activity.h"
 #include "actors/events/cursor.h"
 #include "actors/events/log.h"
 #include "actors/events/relay.h"
@@ -86,6 +87,7 @@ static enum err forget(struct command_context *ctx, struct id account, unsigned 
 {
     enum err err = rows_del(ctx->rows, TABLE_EVENT_WEBHOOK, id_bytes(&account));
     TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(activities_forget(ctx, account, limit, out_erased));
     return event_log_forget(ctx, account, limit, out_erased);
 }
 
@@ -93,7 +95,14 @@ static enum err check(struct rows *rows, struct arena *arena)
 {
     (void)arena;
     TRY(event_log_check(rows));
+    TRY(activities_check(rows));
     return relay_check(rows);
+}
+
+static enum err repair(struct rows *rows)
+{
+    TRY(activities_repair(rows));
+    return event_log_repair(rows);
 }
 
 enum { RELAY = 1 /* 2: once the stream, now in messages */, WEBHOOK_SET = 3, WEBHOOK_GET, WEBHOOK_END, WEBHOOK_RUN };
@@ -103,6 +112,9 @@ static const struct table tables[] = {{TABLE_EVENT, "events", true},
                                       {TABLE_OUTBOX, "outbox", false},
                                       {TABLE_INBOX, "inbox", false},
                                       {TABLE_EVENT_WEBHOOK, "event_webhooks", true},
+                                      {TABLE_ACTIVITY, "activities", false},
+                                      {TABLE_ACTIVITY_AGE, "activities_by_age", false},
+                                      {TABLE_ACTIVITY_HEAD, "activity_head", false},
                                       {0}};
 static const struct op ops[] = {
     {RELAY, OP_PROCEDURE, .name = "relay", .state_size = sizeof(struct relay_state), .steps = relay_steps},
@@ -125,6 +137,7 @@ static const struct op ops[] = {
     {RELAY_DELIVERED, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "delivered", .in = relay_delivered_fields,
      .in_size = sizeof(struct relay_delivered), .reduce = relay_delivered_reduce},
     {0}};
+static const struct parcel_type parcels[] = {{PARCEL_ACTIVITIES, "activities", activities_take}, {0}};
 static const struct alarm alarms[] = {{"relay", RELAY, relay_due}, {0}};
 
 /* The log itself repeats what other kinds export. */
@@ -135,9 +148,10 @@ const struct kind events_kind = {.id = KIND_EVENTS,
                                  .name = "events",
                                  .tables = tables,
                                  .ops = ops,
+                                 .parcels = parcels,
                                  .alarms = alarms,
                                  .errands = errands,
                                  .forget = forget,
                                  .exports = exports,
                                  .check = check,
-                                 .repair = event_log_repair};
+                                 .repair = repair};

@@ -11,6 +11,9 @@
 /* TABLE_OUTBOX: target partition (2) | number (8) -> what is for it. TABLE_INBOX: source partition (2) -> the last
  * number taken. Numbers are made of order_ms, so that they rise for ever, also behind a restored backup. */
 enum { KEY_BYTES = 10, SEQUENCE_MAX = 256, RELAY_BYTES = 256 * 1024 };
+/* A command has COMMAND_NUMBERS for each target; those from RELAY_SENDS on are for relay_append. Its first parcels stay
+ * small, because each item rewrites its parcel. */
+enum { COMMAND_NUMBERS = 8192, SMALL_PARCELS = 128, SMALL_PARCEL_BYTES = 1500 };
 _Static_assert(LIMIT_STAMPED < SEQUENCE_MAX, "the commands of a stamp are told apart");
 
 struct parcel {
@@ -62,27 +65,59 @@ static enum err inbox_load(struct rows *rows, struct bytes key, uint64_t *out)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static uint64_t next_number(struct command_context *ctx)
+static uint64_t first_number(const struct command_context *ctx)
 {
-    CHECK(ctx->sends < RELAY_SENDS && ctx->sequence < SEQUENCE_MAX);
-    return ((uint64_t)ctx->order_ms * SEQUENCE_MAX + ctx->sequence) * RELAY_SENDS + ctx->sends++;
+    CHECK(ctx->sequence < SEQUENCE_MAX);
+    return ((uint64_t)ctx->order_ms * SEQUENCE_MAX + ctx->sequence) * COMMAND_NUMBERS;
 }
 
-enum err relay_send(struct command_context *ctx, struct id account, uint8_t type, struct bytes data)
+static enum err put(struct command_context *ctx, uint64_t number, struct id account, uint8_t type, struct bytes data)
 {
     struct parcel parcel = {0};
     struct buf packed = {0};
-    unsigned target = id_partition(account);
-    if (!id_is_placed(account, ctx->partitions)) {
-        return OK; /* nobody is there: as a parcel for an account that is gone, it is dropped */
-    }
     FIELD_SET(parcel_fields, &parcel, struct parcel, account, account);
     FIELD_SET(parcel_fields, &parcel, struct parcel, type, type);
     FIELD_SET(parcel_fields, &parcel, struct parcel, data, data);
     field_pack(&packed, parcel_fields, &parcel);
-    struct outbox_key key = outbox_key(target, next_number(ctx));
+    struct outbox_key key = outbox_key(id_partition(account), number);
     enum err err = rows_put(ctx->rows, TABLE_OUTBOX, key_bytes(&key), buf_bytes(&packed));
     buf_free(&packed);
+    return err;
+}
+
+enum err relay_send(struct command_context *ctx, struct id account, uint8_t type, struct bytes data)
+{
+    if (!id_is_placed(account, ctx->partitions)) {
+        return OK; /* nobody is there: as a parcel for an account that is gone, it is dropped */
+    }
+    CHECK(ctx->sends < RELAY_SENDS);
+    return put(ctx, first_number(ctx) + ctx->sends++, account, type, data);
+}
+
+enum err relay_append(struct command_context *ctx, unsigned partition, uint8_t type, struct bytes items)
+{
+    uint64_t first = first_number(ctx) + RELAY_SENDS, end = first_number(ctx) + COMMAND_NUMBERS, number = first;
+    struct outbox_key after = outbox_key(partition, end);
+    struct id nobody = id_make(0, partition, 0);
+    struct parcel last = {0};
+    struct bytes key, value;
+    struct buf data = {0};
+    if (!id_is_placed(nobody, ctx->partitions)) {
+        return OK;
+    }
+    enum err err = rows_seek_lt(ctx->rows, TABLE_OUTBOX, key_bytes(&after), &key, &value);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (err == OK && key_target(key) == partition && get_be(key.ptr + 2, 8) >= first) {
+        number = get_be(key.ptr + 2, 8);
+        TRY(field_unpack(parcel_fields, value, &last));
+        bool is_full = last.data.len >= (number - first < SMALL_PARCELS ? SMALL_PARCEL_BYTES : RELAY_BYTES);
+        number += is_full;
+        CHECK(last.type == type && number < end);
+        buf_add_bytes(&data, is_full ? BYTES_NONE : last.data);
+    }
+    buf_add_bytes(&data, items);
+    err = put(ctx, number, nobody, type, buf_bytes(&data));
+    buf_free(&data);
     return err;
 }
 
@@ -103,6 +138,8 @@ int64_t relay_due(struct rows *rows)
 }
 
 /* ---- the procedure ---- */
+
+enum { STEP_DELIVER = 1 };
 
 /* Gathers what the first target from that key on is to get. */
 static enum err gather(struct procedure *p, struct rows *rows, struct bytes from, struct buf *out)
@@ -152,11 +189,16 @@ static enum err deliver(struct procedure *p)
     struct buf rows = {0};
     uint64_t chance;
     p->services->random(p, &chance, sizeof chance);
-    /* From any target on: one that takes nothing at the moment does not hold up the others. */
-    unsigned target = 1 + (unsigned)(chance % p->partitions);
+    /* From any target on: one that takes nothing at the moment does not hold up the others. The run goes on with the
+     * later ones. */
+    bool goes_on = st->target != 0;
+    unsigned target = goes_on ? st->target + 1 : 1 + (unsigned)(chance % p->partitions);
     struct rows *outbox = procedure_rows(p, in->partition);
     bool passed = false;
     enum err err = find_target(p, outbox, &target, &passed);
+    if (err == ERR_NOT_FOUND && goes_on) {
+        return procedure_done(p);
+    }
     if (err == ERR_NOT_FOUND) {
         target = 0;
         err = find_target(p, outbox, &target, &passed);
@@ -185,6 +227,7 @@ static enum err delivered(struct procedure *p)
     FIELD_SET(relay_delivered_fields, &st->delivered, struct relay_delivered, last, st->deliver.last);
     procedure_command(p, KIND_EVENTS, RELAY_DELIVERED, (struct address){in->partition, BYTES_LIT("outbox")},
                       &st->delivered, false);
+    procedure_goto(p, STEP_DELIVER);
     return OK;
 }
 

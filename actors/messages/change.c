@@ -1,4 +1,5 @@
 /* One message: read, edited, deleted, pinned, hidden. */
+#include "actors/messages/announce.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
 
@@ -133,6 +134,7 @@ enum err message_change_reduce(struct command_context *ctx, const void *raw, str
     }
     if (!bytes_eq(before.text, after.text)) {
         TRY(search_edited(ctx, &after));
+        TRY(announce_edit(ctx, &before, &after));
     }
     answer(&after, reply);
     return OK;

@@ -164,7 +164,8 @@ struct read_in {
     struct fieldset set;
     struct id id, message;
 };
-extern const struct step message_read_steps[];
+extern const struct step message_read_steps[], message_mark_unread_steps[];
+enum err message_mark_unread_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err message_read_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err messages_inbox_query(struct query_context *ctx, const void *in, struct reply *reply);
 /* Up to which message an account has read a channel, and when: edits since then may name it anew. */
@@ -184,6 +185,9 @@ struct unread {
     struct id space; /* none: a direct conversation */
 };
 extern const struct field message_unread_in_fields[], unread_fields[], unread_channel_fields[];
+/* The caller's counts, as an item of GET /v1/unread. Errors: ERR_NOT_FOUND. */
+enum err unread_of_channel(struct query_context *ctx, struct rows *rows, struct id channel,
+                           struct unread *out) MUST_USE;
 enum err message_unread_query(struct query_context *ctx, const void *in, struct reply *reply);
 enum err messages_unread_query(struct query_context *ctx, const void *in, struct reply *reply);
 

@@ -12,9 +12,9 @@
 #define LIMIT_MESSAGE_LOG_MS (10LL * 60 * 1000) /* who resumes later is told of the gap, and loads anew */
 #define LIMIT_MESSAGE_LOG_STEP 4                /* older rows of the log, erased with each new one */
 #define LIMIT_UNREAD 100                        /* unread messages and mentions are counted up to this */
-#define LIMIT_UNREAD_SCAN 400                   /* rows looked at for that: what lies behind them is not counted */
-#define LIMIT_UNREAD_ROWS 1000                  /* for a page of unread channels; then it is short, and has a cursor */
-#define LIMIT_MESSAGE_ERASE_STEP 200            /* rows that one command of the alarm erases */
+#define LIMIT_UNREAD_SCAN 5000       /* rows looked at for that; if there are more, the count is at least 1 */
+#define LIMIT_UNREAD_ROWS 1000       /* for a page of unread channels; then it is short, and has a cursor */
+#define LIMIT_MESSAGE_ERASE_STEP 200 /* rows that one command of the alarm erases */
 
 #define LIMIT_WEBHOOK_POSTS 60 /* of a webhook, on a node in a minute: 429 */
 

@@ -1,8 +1,6 @@
 /* Messages are read. */
 #include "actors/auth/auth.h"
 #include "actors/auth/limits.h"
-#include "actors/events/cursor.h"
-#include "actors/events/events.h"
 #include "actors/hint.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/live.h"
@@ -297,13 +295,10 @@ bool messages_want_post(void *blocks, const struct page_row *row, struct bytes *
 enum err messages_add_position(struct query_context *ctx, struct reply *reply)
 {
     struct id account = ctx->caller.account;
-    struct cursor_text text;
-    uint64_t events;
     if (!id_is_placed(account, ctx->partitions) || ctx->partitions > LIMIT_LIVE_CHANNELS) {
         return OK; /* nobody can listen from there, or the cursor would be too long */
     }
-    TRY(events_newest(ctx->rows(ctx, id_partition(account)), account, &events));
-    buf_add_bytes(&reply->position, cursor_format(events, &text));
+    TRY(position_add_account(ctx, &reply->position));
     for (unsigned p = 1; p <= ctx->partitions; p++) {
         struct id newest;
         TRY(message_log_newest(ctx->rows(ctx, p), p, &newest));

@@ -5,8 +5,8 @@
 
 #include "actors/events/cursor.h"
 #include "actors/events/events.h"
-#include "actors/events/stream.h"
 #include "actors/hint.h"
+#include "actors/messages/activity_stream.h"
 #include "actors/messages/lost_position.h"
 #include "node/base/event_list.h"
 #include "node/base/memo.h"
@@ -20,9 +20,24 @@ const struct field message_live_in_fields[] = {FIELD_CURSOR(1, live_in),
 
 /* ---- positions ---- */
 
-/* A cursor has a number, and a position for each partition that has a channel of the client. */
-_Static_assert(LIMIT_CURSOR_CHARS >= sizeof(struct cursor_text) + LIMIT_LIVE_CHANNELS * (POSITION_CHARS + 1),
+/* A cursor has two numbers, and a position for each partition that has a channel of the client. */
+_Static_assert(LIMIT_CURSOR_CHARS >= 2 * sizeof(struct cursor_text) + LIMIT_LIVE_CHANNELS * (POSITION_CHARS + 1),
                "a client can resume from each cursor that it got");
+
+enum err position_add_account(struct query_context *ctx, struct buf *out)
+{
+    struct rows *rows = ctx->rows(ctx, id_partition(ctx->caller.account));
+    struct activity_head head;
+    uint64_t events;
+    TRY(events_newest(rows, ctx->caller.account, &events));
+    TRY(activity_head_load(rows, &head));
+    buf_add_u64(out, events);
+    if (head.newest > 0) {
+        buf_add_char(out, '-');
+        buf_add_u64(out, (uint64_t)head.newest);
+    }
+    return OK;
+}
 
 void position_add(struct buf *out, struct id at)
 {
@@ -66,12 +81,13 @@ bool message_live_watches(const void *raw, size_t n, struct id *out)
 }
 
 /* A client may resume at a node that lags behind the one it comes from: to that, it would look as if the client knew
- * more than the cluster. So the stream begins when this node has all that is committed, wherever the channels are. */
+ * more than the cluster. So the stream begins when this node has all that is committed, wherever the account's
+ * channels and communities are. */
 enum err message_live_address(const struct caller *caller, const void *raw, struct arena *arena, unsigned partitions,
                               struct address *out)
 {
-    TRY(caller_address(caller, NULL, arena, partitions, out));
-    out->partition = ((const struct live_in *)raw)->channels.len > 0 ? PROCEDURE_ALL_PARTITIONS : out->partition;
+    TRY(caller_address(caller, raw, arena, partitions, out));
+    out->partition = PROCEDURE_ALL_PARTITIONS;
     return OK;
 }
 
@@ -88,13 +104,16 @@ struct place {
     struct blocks blocks;   /* of this snapshot */
     uint64_t blocks_filter; /* takes its place if the account's rows are remote */
     uint64_t events;        /* in the account's log */
+    uint64_t activities;    /* in those of the account's partition */
     int64_t said_ms;        /* when the client was given a cursor */
+    bool has_activities;    /* the partition has; until then cursors are as release 0.1.0 reads them */
+    bool watches_spaces;
     uint32_t partitions_len, channels_len;
     struct id *at;                  /* for each partition */
     struct channel_place *channels; /* as they were asked for */
 };
 
-/* In the buffer lie the struct, the partitions' ids and the channels, one behind another. */
+/* In the buffer lie the struct, the partitions' ids, the channels and the communities' ids, one behind another. */
 static struct place *place_in(struct buf *buf)
 {
     struct place *place = (struct place *)(void *)buf->ptr;
@@ -175,7 +194,30 @@ static void keep_place(struct buf *out, const struct place *place)
     buf_add(out, place->channels, place->channels_len * sizeof *place->channels);
 }
 
-static enum err begin(struct query_context *ctx, const struct live_in *in, struct buf *out)
+/* Begins the account's part: `text` is that of the cursor, or empty. Without a number for the activities, they begin at
+ * the millisecond of the event. */
+static enum err begin_account(struct query_context *ctx, struct bytes text, struct place *place,
+                              struct activity_reader *reader, bool *out_gap)
+{
+    struct rows *rows = ctx->rows(ctx, id_partition(ctx->caller.account));
+    enum activity_start start = ACTIVITY_FROM_NOW;
+    if (text.len == 0) {
+        TRY(events_newest(rows, ctx->caller.account, &place->events));
+    } else {
+        TRY(cursor_parse(bytes_cut(&text, '-'), &place->events));
+        uint64_t millisecond = place->events >> EVENT_CURSOR_SHIFT << EVENT_CURSOR_SHIFT;
+        reader->cursor = millisecond - (millisecond > 0);
+        start = text.ptr == NULL ? ACTIVITY_FROM_TIME : ACTIVITY_FROM_CURSOR;
+        TRY(text.ptr == NULL ? OK : cursor_parse(text, &reader->cursor));
+    }
+    uint64_t given = reader->cursor;
+    TRY(activity_stream_begin(ctx, start, reader, out_gap));
+    place->activities = *out_gap ? given : reader->cursor; /* it moves with the event that tells of the gap */
+    return OK;
+}
+
+static enum err begin(struct query_context *ctx, const struct live_in *in, struct activity_reader *reader,
+                      bool *out_gap, struct buf *out)
 {
     struct bytes cursor = in->cursor, rest = in->channels, channel, position;
     struct channel_place *channels = arena_alloc(ctx->arena, LIMIT_LIVE_CHANNELS * sizeof *channels);
@@ -183,11 +225,7 @@ static enum err begin(struct query_context *ctx, const struct live_in *in, struc
     struct place place = {.said_ms = ctx->now_ms, .at = at, .channels = channels};
     struct bytes events = bytes_cut(&cursor, '.');
     size_t given_len = 0, at_len = 0, channels_len = 0;
-    if (events.len > 0) {
-        TRY(cursor_parse(events, &place.events));
-    } else {
-        TRY(events_newest(ctx->rows(ctx, id_partition(ctx->caller.account)), ctx->caller.account, &place.events));
-    }
+    TRY(begin_account(ctx, events, &place, reader, out_gap));
     TRY(in->cursor.len > 0 ? parse_cursor(ctx, cursor, given, &given_len) : OK);
     while (next_channel(&rest, &channel, &position)) {
         if (channels_len == LIMIT_LIVE_CHANNELS) {
@@ -200,6 +238,7 @@ static enum err begin(struct query_context *ctx, const struct live_in *in, struc
     place.partitions_len = (uint32_t)at_len;
     place.channels_len = (uint32_t)channels_len;
     keep_place(out, &place);
+    buf_add_bytes(out, buf_bytes(&reader->spaces));
     return OK;
 }
 
@@ -210,6 +249,10 @@ static size_t begin_event(struct query_context *ctx, struct place *place, const 
 {
     struct buf cursor = {0};
     buf_add_u64(&cursor, place->events);
+    if (place->has_activities) {
+        buf_add_char(&cursor, '-');
+        buf_add_u64(&cursor, place->activities);
+    }
     for (size_t i = 0; i < place->partitions_len; i++) {
         buf_add_char(&cursor, '.');
         position_add(&cursor, place->at[i]);
@@ -218,6 +261,31 @@ static size_t begin_event(struct query_context *ctx, struct place *place, const 
     buf_free(&cursor);
     place->said_ms = ctx->now_ms;
     return event;
+}
+
+static void add_gap(struct query_context *ctx, struct place *place, struct buf *out)
+{
+    size_t event = begin_event(ctx, place, "stream.gap", out);
+    buf_add_lit(out, "{\"reason\":\"retention\"}");
+    event_list_end(out, event);
+}
+
+/* Copies events whose cursors are one number of the stream's cursor, which *number is. */
+static enum err copy_events(struct query_context *ctx, struct place *place, struct bytes events, uint64_t *number,
+                            struct buf *out)
+{
+    struct listed_event event;
+    while (event_list_next(&events, &event)) {
+        char type[64];
+        CHECK(event.type.len < sizeof type);
+        memcpy(type, event.type.ptr, event.type.len);
+        type[event.type.len] = 0;
+        TRY(cursor_parse(event.cursor, number));
+        size_t at = begin_event(ctx, place, type, out);
+        buf_add_bytes(out, event.data);
+        event_list_end(out, at);
+    }
+    return OK;
 }
 
 /* The account's own events, which know nothing of channels. */
@@ -230,20 +298,42 @@ static enum err add_own(struct query_context *ctx, struct place *place, size_t r
         HINT(rows, PROBE_EVENTS, .account = ctx->caller.account, .number = (int64_t)behind, .limit = (int64_t)room);
     }
     enum err err = events_write(rows, ctx->caller.account, &behind, room, &own);
-    struct bytes rest = buf_bytes(&own);
-    struct listed_event event;
-    while (err == OK && event_list_next(&rest, &event)) {
-        char type[64];
-        CHECK(event.type.len < sizeof type);
-        memcpy(type, event.type.ptr, event.type.len);
-        type[event.type.len] = 0;
-        err = cursor_parse(event.cursor, &place->events);
-        size_t at = begin_event(ctx, place, type, out);
-        buf_add_bytes(out, event.data);
-        event_list_end(out, at);
-    }
+    err = err == OK ? copy_events(ctx, place, buf_bytes(&own), &place->events, out) : err;
     place->events = behind;
     buf_free(&own);
+    return err;
+}
+
+/* Call it before an event gets its cursor. */
+static enum err note_activities(struct query_context *ctx, struct place *place)
+{
+    struct activity_head head;
+    if (!place->has_activities) {
+        TRY(activity_head_load(ctx->rows(ctx, id_partition(ctx->caller.account)), &head));
+        place->has_activities = head.newest > 0;
+    }
+    return OK;
+}
+
+/* The account's chat events. The place may move in memory. */
+static enum err add_activities(struct query_context *ctx, size_t room, struct buf *out)
+{
+    struct buf *kept = ctx->stream->place, events = {0};
+    struct place *place = place_in(kept);
+    struct activity_reader reader = {.cursor = place->activities};
+    size_t spaces_at = (size_t)((uint8_t *)(place->channels + place->channels_len) - kept->ptr);
+    buf_add(&reader.spaces, kept->ptr + spaces_at, kept->len - spaces_at);
+    enum err err = out->len < room ? activity_stream_write(ctx, &reader, room - out->len, &events) : OK;
+    err = err == OK ? copy_events(ctx, place, buf_bytes(&events), &place->activities, out) : err;
+    place->activities = reader.cursor;
+    if (ctx->stream->first_reply == NULL && (reader.spaces_changed || !place->watches_spaces)) {
+        activity_stream_watch(ctx, &reader);
+        place->watches_spaces = true;
+    }
+    kept->len = spaces_at;
+    buf_add_bytes(kept, buf_bytes(&reader.spaces));
+    buf_free(&reader.spaces);
+    buf_free(&events);
     return err;
 }
 
@@ -483,9 +573,7 @@ static enum err check_gap(struct query_context *ctx, struct rows *rows, struct p
         return OK;
     }
     *at = newest;
-    size_t event = begin_event(ctx, place, "stream.gap", out);
-    buf_add_lit(out, "{\"reason\":\"retention\"}");
-    event_list_end(out, event);
+    add_gap(ctx, place, out);
     return OK;
 }
 
@@ -548,7 +636,7 @@ static enum err read_partition(struct query_context *ctx, struct place *place, s
 /* A client that heard nothing for long must not resume from a place that is forgotten by then. */
 static void say_place(struct query_context *ctx, struct place *place, struct buf *out)
 {
-    if (out->len == 0 && ctx->now_ms - place->said_ms >= LIMIT_LIVE_SILENT_MS) {
+    if (out->len == 0 && place->channels_len > 0 && ctx->now_ms - place->said_ms >= LIMIT_LIVE_SILENT_MS) {
         size_t event = begin_event(ctx, place, "stream.position", out);
         buf_add_lit(out, "{}");
         event_list_end(out, event);
@@ -581,28 +669,71 @@ static enum err renew_blocks(struct query_context *ctx, struct place *place)
                                  : blocks_open(ctx, &place->blocks);
 }
 
-enum err message_live_stream(struct query_context *ctx, const void *raw, uint64_t *cursor, size_t room, struct buf *out)
+static enum err read_on(struct query_context *ctx, size_t room, struct buf *out)
 {
-    const struct live_in *in = raw;
-    if (ctx->stream->place->len == 0 && in->channels.len == 0) {
-        struct events_stream_in events = {.cursor = in->cursor};
-        return events_stream(ctx, &events, cursor, room, out);
-    }
-    if (ctx->stream->place->len == 0) {
-        TRY(begin(ctx, in, ctx->stream->place));
-        struct place *place = place_in(ctx->stream->place);
-        for (size_t i = 0; i < place->partitions_len; i++) {
-            TRY(check_gap(ctx, ctx->rows(ctx, id_partition(place->at[i])), place, &place->at[i], out));
-        }
-    }
     struct place *place = place_in(ctx->stream->place);
     uint64_t partitions = woken_partitions(ctx, place);
+    bool for_account = (ctx->stream->woken & 1) != 0;
     TRY(renew_blocks(ctx, place));
-    TRY((ctx->stream->woken & 1) != 0 ? add_own(ctx, place, room, out) : OK);
+    TRY(for_account ? note_activities(ctx, place) : OK);
+    TRY(for_account ? add_own(ctx, place, room, out) : OK);
     for (size_t i = 0; i < place->partitions_len && out->len < room; i++) {
         bool woken = (partitions >> id_partition(place->at[i]) % 64 & 1) != 0;
         TRY(woken ? read_partition(ctx, place, &place->at[i], room, out) : OK);
     }
-    say_place(ctx, place, out);
+    TRY(for_account ? add_activities(ctx, room, out) : OK);
+    say_place(ctx, place_in(ctx->stream->place), out);
     return OK;
+}
+
+/* Whether the account's event log will begin with a gap: one is enough. */
+static bool has_own_gap(struct query_context *ctx, uint64_t cursor)
+{
+    struct buf own = {0};
+    struct listed_event first;
+    enum err err =
+        events_write(ctx->rows(ctx, id_partition(ctx->caller.account)), ctx->caller.account, &cursor, 1, &own);
+    struct bytes events = buf_bytes(&own);
+    bool is_gap = err == OK && event_list_next(&events, &first) && bytes_is(first.type, "stream.gap");
+    buf_free(&own);
+    return is_gap;
+}
+
+static void add_start(struct query_context *ctx, struct buf *out)
+{
+    event_list_end(out, begin_event(ctx, place_in(ctx->stream->place), EVENT_LIST_START, out));
+}
+
+/* The client has a cursor before the first event. If there is no event yet, it is that of now, so that a client which
+ * only ever reconnects keeps a fresh one. */
+static enum err read_first(struct query_context *ctx, const struct live_in *in, size_t room, struct buf *out)
+{
+    struct activity_reader reader = {0};
+    bool gap = false;
+    enum err err = begin(ctx, in, &reader, &gap, ctx->stream->place);
+    buf_free(&reader.spaces);
+    TRY(err);
+    struct place *place = place_in(ctx->stream->place);
+    TRY(note_activities(ctx, place));
+    add_start(ctx, out);
+    size_t start_len = out->len;
+    place->activities = reader.cursor;
+    for (size_t i = 0; i < place->partitions_len; i++) {
+        TRY(check_gap(ctx, ctx->rows(ctx, id_partition(place->at[i])), place, &place->at[i], out));
+    }
+    if (gap && out->len == start_len && !has_own_gap(ctx, place->events)) {
+        add_gap(ctx, place, out);
+    }
+    TRY(read_on(ctx, room, out));
+    if (out->len == start_len) {
+        out->len = 0;
+        add_start(ctx, out);
+    }
+    return OK;
+}
+
+enum err message_live_stream(struct query_context *ctx, const void *raw, uint64_t *cursor, size_t room, struct buf *out)
+{
+    (void)cursor;
+    return ctx->stream->place->len == 0 ? read_first(ctx, raw, room, out) : read_on(ctx, room, out);
 }

@@ -1,6 +1,7 @@
-/* Where a live client stands. Its cursor is text: a number for its account's event log, and one for each partition that
- * has a channel of its, behind dots. A number of a partition is the beginning of an id in the partition's log (log.c):
- * time, partition, and the place within the time. */
+/* Where a live client stands. Its cursor is text: a number for its account's event log; behind a dash, one for the
+ * activities, once the account's partition has any; and one for each partition that has a channel of its, behind dots.
+ * A number of a partition is the beginning of an id in the partition's log (log.c): time, partition, and the place
+ * within the time. */
 #ifndef BELFRY_ACTORS_MESSAGES_LIVE_H
 #define BELFRY_ACTORS_MESSAGES_LIVE_H
 
@@ -21,6 +22,8 @@ struct news {
 /* Appends the next rows of the log behind that id, as struct news. */
 enum err message_read_news(struct rows *rows, struct id behind, struct buf *out) MUST_USE;
 
+/* Appends the first part of the cursor of a stream that the caller would begin now. */
+enum err position_add_account(struct query_context *ctx, struct buf *out) MUST_USE;
 void position_add(struct buf *out, struct id at);
 /* The greatest id of that number. Errors: ERR_INVALID_CURSOR. */
 enum err position_parse(struct bytes text, unsigned partitions, struct id *out) MUST_USE;

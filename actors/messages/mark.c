@@ -1,4 +1,5 @@
 /* Up to where somebody has read, and the inbox. */
+#include "actors/messages/announce.h"
 #include "actors/messages/inner.h"
 #include "actors/shared/coalesced.h"
 #include "node/base/walk.h"
@@ -33,12 +34,28 @@ enum err marker_move(struct rows *rows, struct id account, struct id channel, co
                : OK;
 }
 
+/* Whether reading up to this message changes a count: it is further, or an edit has mentioned somebody since. */
+static enum err reads_more(struct rows *rows, struct id channel, const struct marker *from, struct id message,
+                           bool *out)
+{
+    struct id_pair edits = id_pair(channel, from->at);
+    struct bytes key, value;
+    *out = id_less(from->message, message);
+    if (!id_eq(from->message, message)) {
+        return OK;
+    }
+    enum err err = rows_seek_ge(rows, TABLE_MENTION, id_pair_bytes(&edits), &key, &value);
+    *out = err == OK && bytes_start_with(key, id_bytes(&channel));
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 /* Marks of all channels of a partition share its commands: an item is a channel and a message. */
 static enum err read_one(struct command_context *ctx, const struct caller *caller, struct bytes item)
 {
     struct channel_access access;
-    struct marker to;
+    struct marker from, to;
     struct id channel, message;
+    bool is_news;
     TRY(item.len == 2 * sizeof channel.b ? OK : ERR_BAD_REQUEST);
     memcpy(channel.b, item.ptr, sizeof channel.b);
     memcpy(message.b, item.ptr + sizeof channel.b, sizeof message.b);
@@ -47,7 +64,10 @@ static enum err read_one(struct command_context *ctx, const struct caller *calle
         return ERR_BAD_REQUEST; /* it would hide what is still to come */
     }
     to = (struct marker){message, context_new_id(ctx)};
-    return marker_move(ctx->rows, caller->account, channel, &to);
+    TRY(marker_find(ctx->rows, caller->account, channel, &from));
+    TRY(reads_more(ctx->rows, channel, &from, message, &is_news));
+    TRY(marker_move(ctx->rows, caller->account, channel, &to));
+    return is_news && access.type != CHANNEL_WALL ? announce_read(ctx, caller->account, channel) : OK;
 }
 
 enum err message_read_reduce(struct command_context *ctx, const void *in, struct reply *reply)
@@ -83,6 +103,66 @@ static enum err read_answer(struct procedure *p)
 
 const struct step message_read_steps[] = {{"command", read_command, false}, {"answer", read_answer, false}, {0}};
 
+/* ---- marking as unread ---- */
+
+/* The last message before this one that the caller can see; none if there is none. After LIMIT_UNREAD others it gives
+ * the id right before. */
+static enum err find_previous(struct command_context *ctx, const struct channel_access *access, struct id first,
+                              struct id *out)
+{
+    struct id_pair before = id_pair(access->channel, first);
+    for (int i = 0; i < LIMIT_UNREAD; i++) {
+        struct message message = {0};
+        struct bytes key, value;
+        enum err err = rows_seek_lt(ctx->rows, TABLE_MESSAGE, id_pair_bytes(&before), &key, &value);
+        if (err != OK || !bytes_start_with(key, id_bytes(&access->channel))) {
+            *out = (struct id){{0}};
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        TRY(field_unpack(message_fields, value, &message));
+        if (message_is_shown(&message, access, &ctx->caller)) {
+            *out = message.id;
+            return OK;
+        }
+        before = id_pair(access->channel, message.id);
+    }
+    *out = id_previous(first);
+    return OK;
+}
+
+enum err message_mark_unread_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct read_in *in = raw;
+    struct id_pair key = id_pair(ctx->caller.account, in->id);
+    struct channel_access access;
+    struct message first;
+    struct marker marker;
+    (void)reply;
+    TRY(message_find_shown(ctx->rows, ctx->arena, &ctx->caller, in->id, in->message, &access, &first));
+    TRY(marker_find(ctx->rows, ctx->caller.account, in->id, &marker));
+    if (id_less(marker.message, first.id)) {
+        return OK; /* it is unread already */
+    }
+    TRY(find_previous(ctx, &access, first.id, &marker.message));
+    TRY(rows_put(ctx->rows, TABLE_READ_MARKER, id_pair_bytes(&key), bytes_of(&marker, sizeof marker)));
+    return access.type != CHANNEL_WALL ? announce_read(ctx, ctx->caller.account, in->id) : OK;
+}
+
+static enum err mark_unread_command(struct procedure *p)
+{
+    const struct read_in *in = p->in;
+    struct address address;
+    if (!id_is_placed(p->caller.account, p->partitions)) {
+        return ERR_FORBIDDEN; /* the operator has no account */
+    }
+    TRY(address_of_id(&in->id, p->partitions, &address));
+    procedure_command(p, KIND_MESSAGES, MESSAGES_DO_MARK_UNREAD, address, in, true);
+    return OK;
+}
+
+const struct step message_mark_unread_steps[] = {
+    {"command", mark_unread_command, false}, {"answer", read_answer, false}, {0}};
+
 /* ---- the inbox: messages that name or answer the caller, where he may read them now ---- */
 
 struct inbox {
@@ -102,7 +182,7 @@ static enum err find_listed(const struct inbox *inbox, const struct page_row *ro
     TRY(channel_access(row->rows, message.channel, inbox->caller, &access));
     TRY(notify_level(row->rows, &access, inbox->caller->account, inbox->wall_ms, &level));
     TRY(message_is_listed(&message, &access, inbox->caller, &inbox->blocks, out_listed));
-    *out_listed = *out_listed && level != NOTIFY_NOTHING;
+    *out_listed = *out_listed && level != NOTIFY_NOTHING && !id_less(row->id, access.joined);
     return *out_listed ? mention_row_tells(row->rows, &told, &message, inbox->caller->account, out_listed) : OK;
 }
 

@@ -193,7 +193,9 @@ enum message_op {
     MESSAGES_DO_REACT,
     MESSAGES_DO_READ,
     MESSAGES_DO_ERASE,
-    MESSAGES_DO_SEAL = 42
+    MESSAGES_DO_SEAL = 42,
+    MESSAGES_MARK_UNREAD = 60,
+    MESSAGES_DO_MARK_UNREAD = 61
 };
 
 /* Operations on one message: they begin alike. */

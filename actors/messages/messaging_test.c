@@ -571,6 +571,15 @@ static struct id told_at(struct town *t, const struct said *said, int who)
     return at;
 }
 
+/* Counts and the inbox begin when the user joins; account_model_test.c compares that moment with a model. */
+static bool is_since_join(struct town *t, struct id channel, struct id at, int who)
+{
+    struct channel_access access;
+    struct caller caller = caller_of(t, who);
+    assert_int_equal(channel_access(rows_now(t), channel, &caller, &access), OK);
+    return id_less(access.joined, at);
+}
+
 enum list { CHANNEL, PINS, INBOX, PUBLIC, HOME, LISTS };
 
 static bool is_in(struct town *t, const struct said *said, enum list list, struct id channel, int who)
@@ -581,7 +590,7 @@ static bool is_in(struct town *t, const struct said *said, enum list list, struc
               : list == PUBLIC ? post
               : list == HOME   ? post && (owner == who || t->follows[who][owner])
                                : id_eq(said->channel, channel) && (list == CHANNEL || said->pinned);
-    return is && lists(t, said, who);
+    return is && lists(t, said, who) && (list != INBOX || is_since_join(t, said->channel, told_at(t, said, who), who));
 }
 
 static void look_at_list(struct town *t, struct query_context *ctx, int who)
@@ -670,10 +679,10 @@ static void look_at_unread(struct town *t, struct query_context *ctx, int who)
         const struct said *said = &t->said[i];
         if (id_eq(said->channel, in.id) && !id_eq(said->author, t->model.people[who]) && lists(t, said, who)) {
             bool later = memcmp(said->id.b, unread.message.b, sizeof said->id.b) > 0;
-            count += later;
+            count += later && is_since_join(t, in.id, said->id, who);
             if (tells(t, said, who)) {
                 struct id at = told_at(t, said, who);
-                mentions += later || memcmp(at.b, read.at.b, sizeof at.b) > 0;
+                mentions += (later || memcmp(at.b, read.at.b, sizeof at.b) > 0) && is_since_join(t, in.id, at, who);
             }
         }
     }
@@ -803,7 +812,8 @@ static void check_events(struct town *t, struct listener *listener, struct bytes
     size_t len = awake ? find_told(t, listener, who, told) : 0, at = 0;
     struct listed_event event;
     while (event_list_next(&events, &event)) {
-        if (bytes_start_with(event.type, BYTES_LIT("message."))) {
+        bool of_account = bytes_is(event.type, "message.direct") || bytes_is(event.type, "message.mentioned");
+        if (bytes_start_with(event.type, BYTES_LIT("message.")) && !of_account) {
             assert_true(at < len);
             check_event(&told[at++], &event);
         }
@@ -829,8 +839,10 @@ static void hear(struct town *t, struct query_context *ctx, int who, struct memo
     uint64_t cursor = STREAM_BEGIN;
     stream.woken = new ? UINT64_MAX : stream.woken;
     ctx->stream = &stream;
-    assert_int_equal(message_live_stream(ctx, &in, &cursor, 1 << 20, &out), OK);
-    assert_false(stream.more);
+    do {
+        stream.more = false;
+        assert_int_equal(message_live_stream(ctx, &in, &cursor, 1 << 20, &out), OK);
+    } while (stream.more);
     check_events(t, listener, buf_bytes(&out), who, stream.woken != 0);
     if (stream.woken != 0) {
         assert_int_equal(message_log_newest(rows_now(t), 1, &listener->at), OK);

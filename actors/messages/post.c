@@ -4,6 +4,7 @@
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
 #include "actors/hint.h"
+#include "actors/messages/announce.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
 #include "actors/services/known_channels.h"
@@ -119,9 +120,12 @@ enum err message_write(struct command_context *ctx, const struct channel_access 
     TRY(quota_count(ctx->rows, TABLE_SPACE_MESSAGES, space_of_access(access), 1));
     TRY(message_log_new(ctx, message));
     TRY(access->type == CHANNEL_DIRECT ? direct_touch(ctx, access->space) : OK);
-    if (access->type != CHANNEL_WALL && !id_is_none(message->author_id)) { /* who writes has read what was before */
+    TRY(announce_message(ctx, access, message));
+    bool in_person = !id_is_none(message->author_id) && (!message->automatic || ctx->known < 2);
+    if (access->type != CHANNEL_WALL && in_person) { /* who writes has read what was before */
         struct marker read = {message->id, message->id};
         TRY(marker_move(ctx->rows, message->author_id, message->channel, &read));
+        TRY(access->type == CHANNEL_DIRECT ? direct_note_writer(ctx, access->space, message->author_id) : OK);
     }
     TRY(files_show(ctx, message->files, message->id));
     return message->nonce.len > 0 ? keep_nonce(ctx, message) : OK;

@@ -27,8 +27,8 @@ enum err probe_script(const struct probe *probe, const struct hint *hint)
 {
     struct bytes owner = id_bytes(&hint->account), value;
     struct account account;
-    enum err err = hint->number == SCRIPT_INCOMING ? rows_get(probe->rows, TABLE_AUTO_REPLY, owner, &value)
-                                                   : account_find(probe->rows, hint->account, &account);
+    enum err err = account_find(probe->rows, hint->account, &account);
+    err = err == OK && hint->number == SCRIPT_INCOMING ? rows_get(probe->rows, TABLE_AUTO_REPLY, owner, &value) : err;
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(script_is_on(probe->rows, hint->account, (enum script_event)(uint8_t)hint->number));
     return hint->number == SCRIPT_MENTION ? OK : rows_get(probe->rows, TABLE_SCRIPT_STORE, owner, &value);

@@ -267,7 +267,7 @@ static int told(const struct model *model, const struct m_message *message, int 
         bool reaches = at > 0 && at >= model->joined[who] && (role == EVERYONE || model->is_mod[who]);
         first = reaches && (first == 0 || at < first) ? at : first;
     }
-    return message->gone || message->author == who || !model->member[who] ? 0 : first;
+    return message->gone || message->author == who || !model->member[who] || first < model->joined[who] ? 0 : first;
 }
 
 struct entry {
@@ -319,7 +319,7 @@ static void look_at_unread(struct model *model, struct query_context *ctx, int w
         const struct m_message *message = &model->messages[i];
         bool new = i >= model->read[who];
         int at = told(model, message, who);
-        unread += new && !message->gone && message->author != who;
+        unread += new && message->written > model->joined[who] && !message->gone && message->author != who;
         mentions += at > 0 && (new || at > model->marked[who]);
     }
     enum err err = message_unread_query(ctx, &in, &reply);

@@ -24,26 +24,58 @@ struct asker {
     unsigned rows;
 };
 
-static enum err count_messages(struct asker *asker, struct rows *rows, const struct channel_access *access,
-                               struct unread *out)
+static struct id later_id(struct id a, struct id b)
 {
-    struct walk walk = walk_of(rows, TABLE_MESSAGE, id_bytes(&access->channel));
-    struct bytes rest, value;
+    return id_less(a, b) ? b : a;
+}
+
+/* Nothing up to this id counts: it is read, or from before the caller joined or could view the channel. */
+static struct id count_start(const struct channel_access *access, const struct marker *read)
+{
+    return later_id(read->message, later_id(access->joined, id_make(access->from_ms, 0, 0)));
+}
+
+/* The first id after `last` among the rows of a table whose keys begin with `owner`. Errors: ERR_NOT_FOUND. */
+static enum err find_after(struct asker *asker, struct rows *rows, uint8_t table, struct id owner, struct id *last,
+                           struct bytes *out_value)
+{
+    struct id_pair from = id_pair(owner, id_next(*last));
+    struct bytes key;
+    TRY(rows_seek_ge(rows, table, id_pair_bytes(&from), &key, out_value));
+    TRY(bytes_start_with(key, id_bytes(&owner)) ? OK : ERR_NOT_FOUND);
+    TRY(key.len == sizeof from.b ? OK : ERR_CORRUPT);
+    memcpy(last->b, key.ptr + sizeof owner.b, sizeof last->b);
+    asker->rows++;
+    return OK;
+}
+
+/* A scan that ends at its bound has not seen all rows, and so must not say that nothing is unread. */
+static enum err end_scan(enum err err, int64_t *count)
+{
+    if (err == OK && *count == 0) {
+        *count = 1;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err count_messages(struct asker *asker, struct rows *rows, const struct channel_access *access,
+                               const struct marker *read, struct unread *out)
+{
+    struct id last = count_start(access, read);
+    struct bytes value;
     enum err err = OK;
-    walk_begin(&walk, id_bytes(&out->message));
     for (int i = 0; i < LIMIT_UNREAD_SCAN && out->unread < LIMIT_UNREAD; i++) {
         struct message message = {0};
         bool listed;
-        err = walk_next(&walk, &rest, &value);
+        err = find_after(asker, rows, TABLE_MESSAGE, access->channel, &last, &value);
         if (err != OK) {
             break;
         }
-        asker->rows++;
         TRY(field_unpack(message_fields, value, &message));
         TRY(message_is_listed(&message, access, asker->caller, &asker->blocks, &listed));
-        out->unread += listed && !id_eq(message.id, out->message) && !id_eq(message.author_id, asker->caller->account);
+        out->unread += listed && !id_eq(message.author_id, asker->caller->account);
     }
-    return err == ERR_NOT_FOUND ? OK : err;
+    return end_scan(err, &out->unread);
 }
 
 /* Is it news that this row tells him of its message? */
@@ -59,30 +91,40 @@ static enum err is_told(struct asker *asker, struct rows *rows, const struct cha
     return *out ? mention_row_tells(rows, row, &message, asker->caller->account, out) : OK;
 }
 
-/* Those below the account, or below the community. */
+/* Moves *last to right before the channel's next message, or next edit that mentions somebody: no mention of this
+ * channel lies between. Errors: ERR_NOT_FOUND, there is neither. */
+static enum err skip_other_channels(struct asker *asker, struct rows *rows, struct id channel, struct id *last)
+{
+    struct id message = *last, edit = *last;
+    struct bytes value;
+    enum err has_message = find_after(asker, rows, TABLE_MESSAGE, channel, &message, &value);
+    enum err has_edit = find_after(asker, rows, TABLE_MENTION, channel, &edit, &value);
+    TRY(has_message == ERR_NOT_FOUND ? has_edit : has_message);
+    TRY(has_edit == ERR_NOT_FOUND ? OK : has_edit);
+    *last = id_previous(has_message == OK && (has_edit != OK || id_less(message, edit)) ? message : edit);
+    return OK;
+}
+
+/* Those below the account, or below the community. That index has the mentions of all channels, so a long scan becomes
+ * a leapfrog join with this channel's own rows. */
 static enum err count_mentions(struct asker *asker, struct rows *rows, const struct channel_access *access,
                                const struct marker *read, struct id who, struct unread *out)
 {
-    struct walk walk = walk_of(rows, TABLE_MENTION, id_bytes(&who));
-    struct told row = {.who = who};
-    struct bytes rest, value;
+    enum { PLAIN_ROWS = 100 };
+    struct told row = {who, count_start(access, read)};
+    struct bytes value;
     enum err err = OK;
-    walk_begin(&walk, id_bytes(&read->message));
-    for (int i = 0; i < LIMIT_UNREAD_SCAN && out->mentions < LIMIT_UNREAD; i++) {
+    for (int i = 0; err == OK && i < LIMIT_UNREAD_SCAN && out->mentions < LIMIT_UNREAD; i++) {
         bool told;
-        err = walk_next(&walk, &rest, &value);
-        if (err != OK) {
-            break;
-        }
-        asker->rows++;
-        if (bytes_start_with(value, id_bytes(&access->channel))) {
-            TRY(rest.len == sizeof row.at.b ? OK : ERR_CORRUPT);
-            memcpy(row.at.b, rest.ptr, sizeof row.at.b);
+        err = find_after(asker, rows, TABLE_MENTION, who, &row.at, &value);
+        if (err == OK && bytes_start_with(value, id_bytes(&access->channel))) {
             TRY(is_told(asker, rows, access, read, &row, value, &told));
             out->mentions += told;
+        } else if (err == OK && i >= PLAIN_ROWS) {
+            err = skip_other_channels(asker, rows, access->channel, &row.at);
         }
     }
-    return err == ERR_NOT_FOUND ? OK : err;
+    return end_scan(err, &out->mentions);
 }
 
 static enum err count(struct asker *asker, struct rows *rows, const struct channel_access *access,
@@ -92,7 +134,7 @@ static enum err count(struct asker *asker, struct rows *rows, const struct chann
     bool community = access->type != CHANNEL_WALL && access->type != CHANNEL_DIRECT;
     *out = (struct unread){.message = read->message};
     TRY(notify_level(rows, access, asker->caller->account, asker->wall_ms, &level));
-    TRY(level == NOTIFY_ALL ? count_messages(asker, rows, access, out) : OK);
+    TRY(level == NOTIFY_ALL ? count_messages(asker, rows, access, read, out) : OK);
     if (level != NOTIFY_NOTHING) {
         TRY(count_mentions(asker, rows, access, read, asker->caller->account, out));
         TRY(community ? count_mentions(asker, rows, access, read, access->space, out) : OK);
@@ -102,21 +144,29 @@ static enum err count(struct asker *asker, struct rows *rows, const struct chann
     if (!id_is_none(out->message)) {
         UNREAD_SET(out, message, out->message);
     }
+    UNREAD_SET(out, channel, access->channel);
+    if (community) {
+        UNREAD_SET(out, space, access->space);
+    }
     return OK;
+}
+
+enum err unread_of_channel(struct query_context *ctx, struct rows *rows, struct id channel, struct unread *out)
+{
+    struct asker asker = {.caller = &ctx->caller, .wall_ms = ctx->wall_ms};
+    struct channel_access access;
+    struct marker read;
+    TRY(marker_find(rows, ctx->caller.account, channel, &read));
+    TRY(blocks_open(ctx, &asker.blocks));
+    TRY(channel_access(rows, channel, &ctx->caller, &access));
+    return count(&asker, rows, &access, &read, out);
 }
 
 enum err message_unread_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct read_in *in = raw;
-    struct rows *rows = ctx->rows(ctx, id_partition(in->id));
-    struct asker asker = {.caller = &ctx->caller, .wall_ms = ctx->wall_ms};
-    struct channel_access access;
-    struct marker read;
     struct unread unread;
-    TRY(channel_access(rows, in->id, &ctx->caller, &access));
-    TRY(blocks_open(ctx, &asker.blocks));
-    TRY(marker_find(rows, ctx->caller.account, in->id, &read));
-    TRY(count(&asker, rows, &access, &read, &unread));
+    TRY(unread_of_channel(ctx, ctx->rows(ctx, id_partition(in->id)), in->id, &unread));
     reply_struct(reply, unread_fields, &unread);
     return OK;
 }
@@ -183,10 +233,6 @@ static enum err visit(struct tour *tour, struct rows *rows, struct id space, str
     TRY(count(&tour->asker, rows, &access, &read, &unread));
     if (unread.unread == 0 && unread.mentions == 0) {
         return OK;
-    }
-    UNREAD_SET(&unread, channel, channel);
-    if (access.type != CHANNEL_DIRECT) {
-        UNREAD_SET(&unread, space, space);
     }
     field_pack(&packed, unread_channel_fields, &unread);
     reply_item(tour->reply, unread_channel_fields, buf_bytes(&packed));

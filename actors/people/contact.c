@@ -35,6 +35,29 @@ enum err contact_find_friend(struct rows *rows, struct id account, struct id oth
     return contact.state == CONTACT_FRIEND ? OK : ERR_NOT_FOUND;
 }
 
+/* Call it before the contact's row changes. */
+static enum err announce_friendship(struct command_context *ctx, struct id account, const struct contact *contact,
+                                    bool known, struct bytes data)
+{
+    struct contact before;
+    struct talker other = {0};
+    struct buf packed = {0};
+    enum err err = load(ctx->rows, account, contact->id, &before);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (known && contact->state == CONTACT_FRIEND) {
+        return err == OK && before.state == CONTACT_FRIEND ? OK : event_add(ctx, account, EVENT_FRIEND_ADDED, data);
+    }
+    if (err != OK || before.state == CONTACT_BLOCKED || (known && contact->state != CONTACT_BLOCKED)) {
+        return OK;
+    }
+    FIELD_SET(talker_fields, &other, struct talker, id, contact->id);
+    FIELD_SET(talker_fields, &other, struct talker, username, contact->username);
+    field_pack(&packed, talker_fields, &other);
+    err = event_add(ctx, account, EVENT_FRIEND_REMOVED, buf_bytes(&packed));
+    buf_free(&packed);
+    return err;
+}
+
 /* Without a state the other account is no contact any more. Who is blocked is followed no longer, and follows no
  * longer.
  */
@@ -47,6 +70,7 @@ enum err contact_take(struct command_context *ctx, struct id account, struct byt
     context_touch(ctx, account); /* who listens whether his friends are online has others now */
     struct id_pair key = id_pair(account, contact.id);
     bool known = FIELD_HAS(contact_fields, &contact, struct contact, state);
+    TRY(ctx->known >= 2 ? announce_friendship(ctx, account, &contact, known, data) : OK);
     TRY(blocks_set(ctx, account, contact.id, known && contact.state == CONTACT_BLOCKED));
     if (!known) {
         enum err err = rows_del(ctx->rows, TABLE_CONTACT, id_pair_bytes(&key));

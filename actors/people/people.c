@@ -60,7 +60,10 @@ static const struct op ops[] = {
      .reduce = group_reduce},
     {PEOPLE_LATEST, OP_COMMAND, .name = "latest", IN(coalesced_fields, coalesced), .reduce = latest_reduce},
     {0}};
-static const struct event_type events[] = {{EVENT_FRIEND_ASKED, "friend.asked", contact_fields}, {0}};
+static const struct event_type events[] = {{EVENT_FRIEND_ASKED, "friend.asked", contact_fields},
+                                           {EVENT_FRIEND_ADDED, "friend.added", contact_fields},
+                                           {EVENT_FRIEND_REMOVED, "friend.removed", talker_fields},
+                                           {0}};
 static const struct parcel_type parcels[] = {{PARCEL_FOLLOWED, "followed", followed_take},
                                              {PARCEL_UNFOLLOWED, "unfollowed", unfollowed_take},
                                              {PARCEL_FOLLOW_ENDED, "follow_ended", follow_ended_take},

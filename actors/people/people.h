@@ -19,7 +19,11 @@ enum {
     TABLE_CONTACT = 115 /* account | other, in the account's partition: struct contact */
                         /* 116: actors/shared/blocks.h */
 };
-enum { EVENT_FRIEND_ASKED = 10 /* somebody asks this account to be friends: struct contact */ };
+enum {
+    EVENT_FRIEND_ASKED = 10,  /* somebody asks this account to be friends: struct contact */
+    EVENT_FRIEND_ADDED = 11,  /* the same record; since command version 2, as the next one */
+    EVENT_FRIEND_REMOVED = 12 /* a friendship or a request has ended: struct talker */
+};
 enum {
     PARCEL_FOLLOWED = 220,
     PARCEL_UNFOLLOWED = 221,

@@ -1,6 +1,7 @@
 /* Live clients: they are told which of their people are online, and who types in the channels that they look at. Both
  * are told as they are, not as they change: so nothing is lost if a client, or the node, has no time for a while. */
 #include "actors/auth/auth.h"
+#include "actors/messages/silent.h"
 #include "actors/people/people.h"
 #include "actors/presence/inner.h"
 #include "actors/presence/limits.h"
@@ -111,6 +112,15 @@ static enum err is_blocked(struct query_context *ctx, struct id by, struct id ot
     return contact_blocks(ctx->rows(ctx, id_partition(by)), by, other, out);
 }
 
+/* Anybody can begin a conversation, so being in one reveals nothing until the user writes there or is a friend. */
+static enum err check_conversation(struct query_context *ctx, struct id space, struct id user)
+{
+    struct id me = ctx->caller.account;
+    bool is_silent;
+    TRY(direct_member_is_silent(ctx->rows(ctx, id_partition(space)), space, user, &is_silent));
+    return is_silent ? contact_find_friend(ctx->rows(ctx, id_partition(me)), me, user) : OK;
+}
+
 /* May the caller know whether this person is online? A friend, or a member of the space that the caller is in, too; and
  * neither blocks the other. */
 static enum err check_known(struct query_context *ctx, struct id space, struct id user)
@@ -128,7 +138,7 @@ static enum err check_known(struct query_context *ctx, struct id space, struct i
     TRY(space_find_member(rows, space, user));
     TRY(is_blocked(ctx, me, user, &blocks));
     TRY(is_blocked(ctx, user, me, &blocked));
-    return blocks || blocked ? ERR_NOT_FOUND : OK;
+    return blocks || blocked ? ERR_NOT_FOUND : check_conversation(ctx, space, user);
 }
 
 static void add_user(const struct told_user *user, struct buf *out)

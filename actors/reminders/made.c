@@ -24,6 +24,13 @@ static enum err begin(struct rows *rows, struct id account, struct bytes cursor,
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static void add_start(struct id behind, struct buf *out)
+{
+    char text[ID_TEXT_BYTES];
+    id_format(behind, text);
+    event_list_end(out, event_list_begin(out, EVENT_LIST_START, bytes_of(text, sizeof text)));
+}
+
 static enum err tell(struct rows *rows, struct id id, struct buf *out)
 {
     char text[ID_TEXT_BYTES];
@@ -50,6 +57,7 @@ enum err reminders_made_stream(struct query_context *ctx, const void *raw, uint6
         TRY(begin(rows, account, in->cursor, &behind));
         buf_add(place, behind.b, sizeof behind.b);
         *cursor = 0;
+        add_start(id_is_none(behind) ? id_make(0, id_partition(account), 0) : behind, out);
     }
     memcpy(behind.b, place->ptr, sizeof behind.b);
     struct walk walk = walk_of(rows, TABLE_REMINDER_BY_OWNER, id_bytes(&account));

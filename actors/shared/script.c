@@ -1,5 +1,6 @@
 #include "actors/shared/script.h"
 
+#include "actors/auth/auth.h"
 #include "actors/events/relay.h"
 #include "actors/procedure.h"
 #include "node/base/text.h"
@@ -113,6 +114,14 @@ static enum err find(struct rows *rows, struct id owner, enum script_event event
     return field_unpack(script_fields, packed, out);
 }
 
+/* Errors: ERR_NOT_FOUND, the account is gone or disabled, so nothing acts for it. */
+static enum err check_enabled(struct procedure *p, struct id owner)
+{
+    struct account account;
+    TRY(account_find(procedure_rows(p, id_partition(owner)), owner, &account));
+    return account.disabled ? ERR_NOT_FOUND : OK;
+}
+
 enum err auto_reply_find(struct procedure *p, struct id owner, struct bytes *out)
 {
     struct auto_reply reply = {0};
@@ -120,7 +129,7 @@ enum err auto_reply_find(struct procedure *p, struct id owner, struct bytes *out
     TRY(rows_get(procedure_rows(p, id_partition(owner)), TABLE_AUTO_REPLY, id_bytes(&owner), &packed));
     TRY(field_unpack(auto_reply_fields, packed, &reply));
     *out = arena_copy(p->arena, reply.text);
-    return reply.enabled ? OK : ERR_NOT_FOUND;
+    return reply.enabled ? check_enabled(p, owner) : ERR_NOT_FOUND;
 }
 
 #define JOB_SET(member, value) FIELD_SET(script_job_fields, &out->job, struct script_job, member, value)
@@ -147,7 +156,8 @@ enum err script_find(struct procedure *p, struct id owner, enum script_event eve
 {
     struct script script;
     TRY(find(procedure_rows(p, id_partition(owner)), owner, event, &script));
-    return script.enabled ? make_run(p, owner, event, arena_copy(p->arena, script.source), out) : ERR_NOT_FOUND;
+    TRY(script.enabled ? check_enabled(p, owner) : ERR_NOT_FOUND);
+    return make_run(p, owner, event, arena_copy(p->arena, script.source), out);
 }
 
 enum err script_open(struct procedure *p, struct id owner, enum script_event event, struct bytes source,

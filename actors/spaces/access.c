@@ -208,7 +208,27 @@ enum err standing_in(struct rows *rows, const struct standing *who, const struct
     return OK;
 }
 
+enum err standing_may_view(const struct standing *who, struct bytes path, bool *out)
+{
+    struct passing passing = {who->rights, who->from_ms};
+    struct bytes item;
+    *out = path.len > 0;
+    while (*out && (who->rights & RIGHT_ADMINISTRATOR) == 0 && field_objects_next(&path, &item)) {
+        struct channel channel = {0};
+        TRY(field_unpack(channel_fields, item, &channel));
+        TRY(pass(who, &channel, &passing));
+        *out = (passing.rights & RIGHT_VIEW) != 0;
+    }
+    return OK;
+}
+
 /* ---- a caller before a channel ---- */
+
+/* Members from before command version 2 have only the millisecond. */
+static struct id joined_id(const struct member *member)
+{
+    return id_is_none(member->joined_id) ? id_make(member->joined_ms, 0, 0) : member->joined_id;
+}
 
 static enum err wall_access(struct rows *rows, const struct caller *caller, struct channel_access *out)
 {
@@ -233,6 +253,7 @@ static enum err direct_access(struct rows *rows, const struct caller *caller, st
     out->space = out->channel;
     out->rights = who.rights;
     out->unheard = who.member.unheard;
+    out->joined = joined_id(&who.member);
     out->rights_rose = (uint64_t)who.state.rights_rose;
     return who.state.direct ? OK : ERR_NOT_FOUND; /* the id of a community is no channel */
 }
@@ -242,6 +263,7 @@ static enum err standing_access(struct rows *rows, const struct standing *who, c
 {
     out->type = (enum channel_type)channel->type;
     out->space = channel->space;
+    out->joined = joined_id(&who->member);
     out->rights_rose = (uint64_t)who->state.rights_rose;
     TRY(standing_in(rows, who, channel, &out->rights, &out->from_ms));
     return out->rights != 0 ? OK : ERR_NOT_FOUND;

@@ -30,7 +30,7 @@ static enum err throw_out(struct command_context *ctx, struct standing *who, str
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    return member_go(ctx, who, &target.member);
+    return member_go_for(ctx, who, &target.member, ACTIVITY_BANNED);
 }
 
 enum err ban_put(struct command_context *ctx, const void *raw, struct reply *reply)

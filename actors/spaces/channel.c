@@ -153,6 +153,7 @@ enum err channel_store(struct command_context *ctx, struct channel *channel, str
     struct seen seen;
     FIELD_CLEAR(channel_fields, channel, struct channel, rights);
     CHANNEL_SET(channel, updated_at, ctx->wall_ms);
+    TRY(announce_channel(ctx, who->space, channel->id, channel));
     TRY(record_store(ctx->rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel));
     TRY(space_audit(ctx, who->space, action, (struct id){{0}}, channel->name));
     TRY(standing_save(ctx, who, true));
@@ -255,6 +256,7 @@ enum err channel_delete(struct command_context *ctx, const void *raw, struct rep
     (void)reply;
     TRY(channel_manage(ctx, in->id, &who, &channel, &rights));
     TRY(guard_command(ctx, guard_folder, in));
+    TRY(announce_channel(ctx, who.space, channel.id, NULL));
     TRY(channel_erase(ctx->rows, &channel));
     if (channel.type == CHANNEL_FOLDER) {
         TRY(spaces_erase_later(ctx->rows, who.space, in->id, ERASE_FOLDER));

@@ -61,6 +61,18 @@ enum err direct_touch(struct command_context *ctx, struct id space)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+enum err direct_note_writer(struct command_context *ctx, struct id space, struct id account)
+{
+    struct id_pair key = id_pair(space, account);
+    struct member member = {0};
+    TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));
+    if (ctx->known < 2 || member.wrote) {
+        return OK;
+    }
+    MEMBER_SET(&member, wrote, true);
+    return record_store(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member);
+}
+
 enum err direct_end(struct command_context *ctx, struct id space)
 {
     struct standing who;

@@ -132,6 +132,10 @@ static enum err erase_children(struct rows *rows, struct id space, struct id fol
 
 static enum err erase_some(struct command_context *ctx, struct id space, struct id what, enum erase_type type)
 {
+    if (type == ERASE_SPACE || type == ERASE_DIRECT) { /* members go first, one with each call */
+        TRY(announce_erased_member(ctx, space,
+                                   type == ERASE_SPACE ? ACTIVITY_SPACE_DELETED : ACTIVITY_CONVERSATION_REMOVED));
+    }
     switch (type) {
     case ERASE_SPACE: return erase_part(ctx->rows, ctx->arena, space);
     case ERASE_DIRECT: return erase_direct(ctx->rows, ctx->arena, space);

@@ -68,6 +68,7 @@ static enum err leave(struct command_context *ctx, struct id space, struct id ac
     bool last = err == ERR_NOT_FOUND || who.state.members == 1;
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(member_erase(ctx->rows, space, &who.member));
+    TRY(who.state.direct ? announce_leave(ctx, &who, account, ACTIVITY_LEFT) : OK);
     STATE_SET(&who.state, members, who.state.members - 1);
     return last ? space_end(ctx, &who) : standing_save(ctx, &who, true);
 }

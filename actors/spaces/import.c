@@ -177,5 +177,6 @@ enum err space_import_end(struct command_context *ctx, struct id id, bool public
     TRY(record_store(ctx->rows, TABLE_SPACE, id_bytes(&id), space_fields, &space));
     TRY(public ? rows_put(ctx->rows, TABLE_SPACE_PUBLIC, id_bytes(&id), BYTES_NONE) : OK);
     FIELD_CLEAR(space_state_fields, &who.state, struct space_state, closed);
+    TRY(announce_space(ctx, id));
     return standing_save(ctx, &who, true);
 }

@@ -2,6 +2,7 @@
 #ifndef BELFRY_ACTORS_SPACES_INNER_H
 #define BELFRY_ACTORS_SPACES_INNER_H
 
+#include "actors/spaces/announce.h"
 #include "actors/spaces/ask.h"
 #include "actors/spaces/record.h"
 
@@ -82,6 +83,9 @@ enum err member_join(struct command_context *ctx, const void *in, struct reply *
 enum err member_leave(struct command_context *ctx, const void *in, struct reply *reply);
 /* A member goes; a community has an administrator left. Errors: ERR_CONFLICT, it would have none. */
 enum err member_go(struct command_context *ctx, struct standing *who, const struct member *member) MUST_USE;
+/* The same, and the member's stream names this reason. */
+enum err member_go_for(struct command_context *ctx, struct standing *who, const struct member *member,
+                       enum activity_type reason) MUST_USE;
 /* Takes all rows of a member away. */
 enum err member_erase(struct rows *rows, struct id space, const struct member *member) MUST_USE;
 

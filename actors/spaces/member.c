@@ -131,6 +131,7 @@ enum err member_add(struct command_context *ctx, struct standing *who, struct id
     if (who->state.direct) {
         MEMBER_SET(member, direct, true);
     }
+    TRY(announce_join(ctx, who));
     TRY(store(ctx->rows, who->space, member));
     TRY(member_index(ctx->rows, who->space, member, member_row_put));
     STATE_SET(&who->state, members, who->state.members + 1);
@@ -230,10 +231,18 @@ enum err member_inherit(struct command_context *ctx, struct id space, struct id 
     SPACE_SET(&row, owner_id, id);
     TRY(store(rows, space, &heir));
     TRY(record_store(rows, TABLE_SPACE, id_bytes(&space), space_fields, &row));
+    TRY(announce_member_roles(ctx, space, id));
+    TRY(announce_space(ctx, space));
     return space_audit(ctx, space, AUDIT_OWNER_CHANGED, id, BYTES_NONE);
 }
 
 enum err member_go(struct command_context *ctx, struct standing *who, const struct member *member)
+{
+    return member_go_for(ctx, who, member, id_eq(member->id, ctx->caller.account) ? ACTIVITY_LEFT : ACTIVITY_REMOVED);
+}
+
+enum err member_go_for(struct command_context *ctx, struct standing *who, const struct member *member,
+                       enum activity_type reason)
 {
     if (member->owner) { /* somebody must stay who can manage it */
         enum err err = member_inherit(ctx, who->space, member->id);
@@ -246,6 +255,7 @@ enum err member_go(struct command_context *ctx, struct standing *who, const stru
     }
     TRY(restrictions_keep(ctx->rows, who->space, member));
     TRY(member_erase(ctx->rows, who->space, member));
+    TRY(announce_leave(ctx, who, member->id, reason));
     STATE_SET(&who->state, members, who->state.members - 1);
     return standing_save(ctx, who, true);
 }

@@ -28,6 +28,7 @@ const struct field space_state_fields[] = {FIELD_BOOL(1, space_state, direct, 0)
                                            FIELD_INT(11, space_state, max_messages, 0, INT64_MAX, 0),
                                            FIELD_INT(12, space_state, max_file_mib, 0, INT64_MAX, 0),
                                            FIELD_BOOL(13, space_state, closed, 0),
+                                           {FIELD_AT(TYPE_ID, 20, space_state, roles_id, 0), .since = 2},
                                            FIELDS_END};
 
 const struct field member_fields[] = {
@@ -44,6 +45,9 @@ const struct field member_fields[] = {
     FIELD_INT(18, member, named_ms, 0, INT64_MAX, 0),
     FIELD_BLOB(19, member, restrictions, LIMIT_ROLES_OF_MEMBER * sizeof(struct id)),
     FIELD_OBJECTS(17, member, notify, notify_fields, struct notify_setting, 0, LIMIT_NOTIFY_SETTINGS, 0),
+    {FIELD_AT(TYPE_ID, 24, member, joined_id, 0), .since = 2},
+    {FIELD_AT(TYPE_ID, 25, member, roles_id, 0), .since = 2},
+    {FIELD_AT(TYPE_BOOL, 26, member, wrote, 0), .since = 2},
     FIELDS_END};
 
 const struct field space_role_fields[] = {FIELD_ID(1, space_role, id, FIELD_REQUIRED),

@@ -40,6 +40,7 @@ struct space_state {
     int64_t rights_rose;              /* the log entry of the last change of what anybody may do */
     int64_t members, channels, roles; /* how many there are, the role of everybody not counted */
     int64_t max_members, max_channels, max_messages, max_file_mib; /* its own quotas; not set: the cluster's hold */
+    struct id roles_id; /* made when a role's definition last changed; since command version 2 */
 };
 extern const struct field space_state_fields[];
 
@@ -57,6 +58,9 @@ struct member {
     bool owner;           /* of a community one is */
     bool direct;          /* the space is a direct conversation, */
     bool blocks, unheard; /* of two: see direct_silence */
+    /* Since command version 2. */
+    struct id joined_id, roles_id; /* made when the member joined, and when their roles last changed */
+    bool wrote;                    /* has written in this direct conversation */
 };
 extern const struct field member_fields[];
 
@@ -191,5 +195,8 @@ enum err standing_save(struct command_context *ctx, struct standing *who, bool r
 /* What he may do in a channel of the space; 0: he may not view it. */
 enum err standing_in(struct rows *rows, const struct standing *who, const struct channel *channel, unsigned *out_rights,
                      int64_t *out_from_ms) MUST_USE;
+/* Whether the member may view a channel with these overrides. `path` is a TYPE_OBJECTS of struct channel: its folder,
+ * if it has one, and itself. An empty path is no channel. */
+enum err standing_may_view(const struct standing *who, struct bytes path, bool *out) MUST_USE;
 
 #endif

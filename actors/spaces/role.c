@@ -162,6 +162,7 @@ static enum err store(struct command_context *ctx, struct standing *who, const s
     reply_struct(reply, space_role_fields, role);
     TRY(record_store(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, role));
     TRY(space_audit(ctx, who->space, action, (struct id){{0}}, role->name));
+    TRY(announce_roles(ctx, who));
     return standing_save(ctx, who, true);
 }
 
@@ -221,6 +222,7 @@ enum err role_delete(struct command_context *ctx, const void *raw, struct reply 
     TRY(rows_del(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key)));
     TRY(spaces_erase_later(ctx->rows, in->id, in->role, ERASE_ROLE));
     STATE_SET(&who.state, roles, who.state.roles - 1);
+    TRY(announce_roles(ctx, &who));
     TRY(space_audit(ctx, in->id, AUDIT_ROLE_DELETED, (struct id){{0}}, role.name));
     return standing_save(ctx, &who, true);
 }
@@ -286,6 +288,7 @@ enum err role_give(struct command_context *ctx, const void *raw, struct reply *r
         return context_limit(ctx, err, "A member can have at most %d roles", LIMIT_ROLES_OF_MEMBER);
     }
     TRY(err);
+    TRY(announce_member_roles(ctx, in->id, in->member));
     TRY(space_audit(ctx, in->id, AUDIT_ROLE_GIVEN, in->member, role.name));
     return standing_save(ctx, &who, true);
 }
@@ -322,6 +325,7 @@ enum err role_take(struct command_context *ctx, const void *raw, struct reply *r
     }
     TRY(hold_of(&target, in->role) != HOLD_NONE ? OK : ERR_NOT_FOUND);
     TRY(set_hold(ctx->rows, ctx->arena, &target, in->role, left));
+    TRY(announce_member_roles(ctx, in->id, in->member));
     TRY(space_audit(ctx, in->id, AUDIT_ROLE_TAKEN, in->member, role.name));
     return standing_save(ctx, &who, true);
 }

@@ -260,6 +260,7 @@ enum err space_patch(struct command_context *ctx, const void *raw, struct reply 
         TRY(make_public(ctx->rows, &space, in->public));
     }
     TRY(store(ctx, &space));
+    TRY(announce_space(ctx, space.id));
     TRY(space_audit(ctx, space.id, AUDIT_SPACE_CHANGED, (struct id){{0}}, space.name));
     return space_answer(ctx->rows, ctx->arena, space.id, &ctx->caller, reply);
 }

@@ -67,6 +67,7 @@ struct channel_access {
     unsigned rights;      /* enum right */
     bool unheard;         /* nobody but him learns of what he does here, and he does not notice: he is blocked */
     int64_t from_ms;      /* he reads messages from this time on (order_ms) */
+    struct id joined;     /* greater than the ids of all that happened before the caller became a member */
     uint64_t rights_rose; /* rises with every change of what anybody may do in this space: compared to notice one */
 };
 
@@ -190,6 +191,8 @@ enum err direct_find_pair(struct rows *rows, struct arena *arena, struct id spac
                           struct direct_member *out_own, struct direct_member *out_other) MUST_USE;
 /* In a reducer: something was said there. Whoever listens for a member's account looks what it was. */
 enum err direct_touch(struct command_context *ctx, struct id space) MUST_USE;
+/* In a reducer: the member has written there, which lets the others see whether they are online. */
+enum err direct_note_writer(struct command_context *ctx, struct id space, struct id account) MUST_USE;
 /* Nobody finds it any more, and its messages are erased. Errors: ERR_NOT_FOUND. */
 enum err direct_end(struct command_context *ctx, struct id space) MUST_USE;
 /* One of the two blocks the other: then he writes nothing there. Or he is blocked: then he writes on, but is unheard

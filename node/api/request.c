@@ -469,8 +469,10 @@ static enum flow_next request_encode(struct flow *flow)
         buf_add_lit(&request->headers, "X-Accel-Buffering: no\r\n"); /* so that no proxy holds back the events */
         buf_add_str(&request->body, request->facade == NULL ? "" : ":ok\n\n");
         bool resumes = request->facade == NULL;
+        struct bytes events = buf_bytes(&reply->body);
+        event_stream_id(&request->body, event_list_take_start(&events));
         event_stream_retry(&request->body, resumes, random_u64(&request->worker->worker.random));
-        event_stream_add(&request->body, buf_bytes(&reply->body));
+        event_stream_add(&request->body, events);
     } else if ((op->flags & OP_PAGE) != 0 && reply->type == NULL) {
         err = answer_list(&request->body, reply);
         if (reply->cursor.len > 0) {

@@ -52,6 +52,9 @@ struct socket_call {
     struct message_id id;
     struct buf name;   /* of the source for a subscription; as in struct socket_source */
     struct id channel; /* in which the client types, or wants to be */
+    /* Messages to one channel are sent one after the other, so that they keep their order. */
+    struct id posts_to; /* none: the call sends no message */
+    bool is_queued;     /* it waits for the one before, and has not started */
     struct call_devices devices;
     char seat[CALL_TEXT];
     struct call_entry entry; /* with a `done` once socket->voice has it */
@@ -290,15 +293,32 @@ static void call_free(struct socket_call *call)
     free(call);
 }
 
+/* The oldest call that sends a message to the channel; NULL: there is none. */
+static struct socket_call *find_post(const struct socket *socket, struct id channel)
+{
+    for (struct list *link = socket->calls.next; !id_is_none(channel) && link != &socket->calls; link = link->next) {
+        struct socket_call *call = container_of(link, struct socket_call, link);
+        if (id_eq(call->posts_to, channel)) {
+            return call;
+        }
+    }
+    return NULL;
+}
+
 /* The call has its answer. The socket may be freed afterwards. */
 static void call_end(struct socket_call *call)
 {
     struct socket *socket = call->socket;
+    struct id channel = call->posts_to;
     call_free(call);
     if (socket->stopping && socket->calls_len == 0) {
         on_stop(socket);
-    } else {
-        (void)conn_flush(websocket_conn(socket->websocket));
+        return;
+    }
+    struct socket_call *next = conn_flush(websocket_conn(socket->websocket)) ? find_post(socket, channel) : NULL;
+    if (next != NULL && next->is_queued) {
+        next->is_queued = false;
+        inner_request_start(socket->worker, &next->inner);
     }
 }
 
@@ -366,11 +386,28 @@ static void on_streams(struct inner_request *inner, const struct inner_stream *b
     call->name = (struct buf){0};
     list_add_tail(&socket->sources, &source->link);
     socket->sources_len++;
-    say_ok(socket, call->id);
-    on_events(&socket->stream, source, begins->events);
+    struct bytes events = begins->events;
+    struct buf ok = {0};
+    socket_text_subscribed(&ok, call->id, event_list_take_start(&events));
+    say(socket, &ok);
+    on_events(&socket->stream, source, events);
     source->source = stream_add(&socket->stream, begins->kind, begins->op, begins->in, begins->cursor, source);
     stream_keep_place(source->source, begins->place);
     call_end(call);
+}
+
+/* The channel to which a call sends a message; none if it does something else. */
+static struct id post_target(const struct socket_message *message)
+{
+    static const char before[] = "/v1/channels/";
+    struct bytes rest = message->path, path = bytes_cut(&rest, '?');
+    struct id channel;
+    if (message->type != MESSAGE_CALL || !socket_message_is_post(message) ||
+        !bytes_start_with(path, BYTES_LIT(before))) {
+        return (struct id){{0}};
+    }
+    rest = bytes_of(path.ptr + sizeof before - 1, path.len - (sizeof before - 1));
+    return id_parse(bytes_cut(&rest, '/'), &channel) && bytes_is(rest, "messages") ? channel : (struct id){{0}};
 }
 
 /* Takes over the text, which is a request for what the message asks. name: of the source for a subscription, quoted.
@@ -398,10 +435,14 @@ static void start_call(struct socket *socket, const struct socket_message *messa
                                          .text = buf_bytes(&call->text),
                                          .answered = on_answered,
                                          .streams = call->type == MESSAGE_SUBSCRIBE ? on_streams : NULL};
+    call->posts_to = post_target(message);
+    call->is_queued = find_post(socket, call->posts_to) != NULL;
     list_add_tail(&socket->calls, &call->link);
     socket->calls_len++;
     socket->held += call->text.cap + call->name.cap;
-    inner_request_start(socket->worker, &call->inner);
+    if (!call->is_queued) {
+        inner_request_start(socket->worker, &call->inner);
+    }
 }
 
 static enum err may_call(const struct socket *socket)
@@ -561,7 +602,9 @@ static void on_gone(void *self)
     leave_voice(socket);
     while (!list_empty(&socket->calls)) {
         struct socket_call *call = container_of(socket->calls.next, struct socket_call, link);
-        inner_request_abandon(&call->inner);
+        if (!call->is_queued) {
+            inner_request_abandon(&call->inner);
+        }
         call_free(call);
     }
     set_typing(socket, (struct id){{0}});

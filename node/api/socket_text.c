@@ -124,6 +124,11 @@ enum err socket_message_read(struct bytes text, struct arena *arena, struct sock
     return errors->len > 0 ? ERR_INVALID_FIELDS : OK;
 }
 
+bool socket_message_is_post(const struct socket_message *message)
+{
+    return strcmp(methods[message->method], "POST") == 0;
+}
+
 struct message_id socket_message_id(const struct socket_message *message)
 {
     return (struct message_id){has(message, "id"), message->id};
@@ -213,6 +218,15 @@ static void begin(struct buf *out, struct message_id id, const char *type)
 void socket_text_ok(struct buf *out, struct message_id id)
 {
     begin(out, id, "ok");
+    buf_add_char(out, '}');
+}
+
+void socket_text_subscribed(struct buf *out, struct message_id id, struct bytes cursor)
+{
+    begin(out, id, "ok");
+    if (cursor.len > 0) {
+        json_out_word(out, "cursor", cursor);
+    }
     buf_add_char(out, '}');
 }
 

@@ -45,6 +45,8 @@ struct message_id {
     int64_t value;
 };
 struct message_id socket_message_id(const struct socket_message *message);
+/* Whether a call's method is POST. */
+bool socket_message_is_post(const struct socket_message *message);
 
 /* ---- the request inside a message, as HTTP/1.1. token: empty if the client has none ---- */
 
@@ -57,6 +59,8 @@ void socket_text_channel(struct buf *out, const struct socket_message *message, 
 /* ---- what clients get ---- */
 
 void socket_text_ok(struct buf *out, struct message_id id);
+/* The `ok` of a subscription, with the cursor at which it begins, unless that is empty. */
+void socket_text_subscribed(struct buf *out, struct message_id id, struct bytes cursor);
 void socket_text_error(struct buf *out, struct message_id id, enum err err, const char *detail, const char *request_id,
                        const struct field_errors *errors);
 /* The refusal of a source, or of a sign that the client types. */

@@ -55,6 +55,12 @@ struct source_steps {
     struct arena arena;
 };
 
+/* A watch of an id that the operation has named while it ran (struct stream_memory.others). */
+struct other_watch {
+    struct watch watch;
+    struct stream_source *source;
+};
+
 /* A source of a stream. */
 struct stream_source {
     struct list link, news; /* news: in the stream's list, or in streams.casual */
@@ -72,7 +78,8 @@ struct stream_source {
     int64_t asked_ms;     /* with op->every_ms: the last time */
     struct source_steps *steps;
     bool calling, again; /* again: a commit touched an id while the steps ran */
-    size_t watches_len;
+    struct other_watch *others;
+    size_t others_len, watches_len;
     struct watch watches[];
 };
 
@@ -133,6 +140,11 @@ static void on_woken(struct watch *watch)
     if (!source->calling) {
         wake(source);
     }
+}
+
+static void on_other_woken(struct watch *watch)
+{
+    on_woken(&container_of(watch, struct other_watch, watch)->source->watches[0]);
 }
 
 static void on_rows(struct view_reader *reader)
@@ -207,6 +219,36 @@ static void watch_all(struct stream_source *source)
         CHECK(watched_id(source->stream, source->op, source->in.value, n, &id));
         watch_add(source->stream->worker, &source->watches[n], id);
     }
+}
+
+static void unwatch_others(struct stream_source *source)
+{
+    for (size_t n = 0; n < source->others_len; n++) {
+        watch_remove(source->stream->worker, &source->others[n].watch);
+    }
+    free(source->others);
+    source->others = NULL;
+    source->others_len = 0;
+}
+
+/* The source reads once more, for what was committed before these watches began. */
+static void watch_others(struct stream_source *source, struct bytes ids)
+{
+    unwatch_others(source);
+    if (ids.len == 0) {
+        return;
+    }
+    source->others_len = ids.len / sizeof(struct id);
+    source->others = mem_zalloc(source->others_len * sizeof *source->others);
+    for (size_t n = 0; n < source->others_len; n++) {
+        struct id id;
+        memcpy(id.b, ids.ptr + n * sizeof id, sizeof id.b);
+        source->others[n] = (struct other_watch){{.woken = on_other_woken}, source};
+        watch_add(source->stream->worker, &source->others[n].watch, id);
+    }
+    stream_views_renew(&source->stream->worker->streams->views);
+    source->woken |= 1;
+    source->woken_later |= 1;
 }
 
 struct stream_source *stream_add(struct stream *stream, const struct kind *kind, const struct op *op, const void *in,
@@ -307,6 +349,7 @@ static void source_free(struct stream_source *source, bool gone)
     for (size_t n = 0; n < source->watches_len; n++) {
         watch_remove(source->stream->worker, &source->watches[n]);
     }
+    unwatch_others(source);
     steps_free(source->steps, source->calling);
     stream_views_leave(&source->reader);
     cold_cancel(&source->cold);
@@ -468,6 +511,9 @@ static enum err read_on(struct stream_source *source)
         write_events(source, buf_bytes(&streams->out));
     }
     if (!awaits_rows(source)) {
+        if (err == OK && memory.watches_others) {
+            watch_others(source, memory.others);
+        }
         bool has_more = streams->out.len >= room || memory.more;
         source->woken = has_more ? source->woken : source->woken_later;
         if (has_more || source->woken != 0) {

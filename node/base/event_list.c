@@ -36,3 +36,14 @@ bool event_list_next(struct bytes *list, struct listed_event *out)
     *list = bytes_of(list->ptr + sizeof len + len, list->len - sizeof len - len);
     return true;
 }
+
+struct bytes event_list_take_start(struct bytes *list)
+{
+    struct bytes rest = *list;
+    struct listed_event first;
+    if (!event_list_next(&rest, &first) || !bytes_is(first.type, EVENT_LIST_START)) {
+        return BYTES_NONE;
+    }
+    *list = rest;
+    return first.cursor;
+}

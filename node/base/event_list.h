@@ -19,4 +19,9 @@ void event_list_end(struct buf *list, size_t event);
 /* Takes the first event off; false: there is none. */
 bool event_list_next(struct bytes *list, struct listed_event *out) MUST_USE;
 
+/* The type of an entry without data that may open a stream's first list. Its cursor is where the stream begins. */
+#define EVENT_LIST_START "stream.start"
+/* Takes that entry off, and returns its cursor; empty: the list has none. */
+struct bytes event_list_take_start(struct bytes *list);
+
 #endif

@@ -11,15 +11,20 @@ void event_stream_retry(struct buf *out, bool resumes, uint64_t chance)
     buf_printf(out, "retry: %u\n\n", (unsigned)ms);
 }
 
+void event_stream_id(struct buf *out, struct bytes cursor)
+{
+    if (cursor.len > 0) {
+        buf_add_lit(out, "id: ");
+        buf_add_bytes(out, cursor);
+        buf_add_char(out, '\n');
+    }
+}
+
 void event_stream_add(struct buf *out, struct bytes events)
 {
     struct listed_event event;
     while (event_list_next(&events, &event)) {
-        if (event.cursor.len > 0) {
-            buf_add_lit(out, "id: ");
-            buf_add_bytes(out, event.cursor);
-            buf_add_char(out, '\n');
-        }
+        event_stream_id(out, event.cursor);
         if (event.type.len > 0) {
             buf_add_lit(out, "event: ");
             buf_add_bytes(out, event.type);

@@ -8,6 +8,12 @@ import openapi
 from belfry import BINARY, SLOW
 
 
+def is_chat_event(name):
+    """The account's chat events follow their causes at any time, so a test gets them only if it asks for them."""
+    return (name.partition(".")[0] in ("space", "channel", "conversation")
+            or name in ("message.direct", "message.mentioned", "friend.added", "friend.removed"))
+
+
 def reset(client):
     """Closes by RST, as a client that vanished. client: a Stream, or a WebSocket (ws.py)."""
     client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -39,6 +45,7 @@ class Event:
 
 class Stream:
     """Reads when it is asked to, and not before: a slow client is one that does not ask."""
+    with_chat_events = False
 
     def __init__(self, port, token, query="", last_id=None, version="1.1", method="GET", headers=(), receive_buffer=None, path="/v1/events"):
         self.socket = socket.socket()
@@ -107,9 +114,10 @@ class Stream:
         until = time.monotonic() + timeout * SLOW
         while True:
             event = self.block(timeout, until)
-            if event.name is not None:
+            if event.name is None:
+                self.others.append(event)
+            elif self.with_chat_events or not is_chat_event(event.name):
                 return event
-            self.others.append(event)
 
     def all(self, timeout=10):
         """Everything up to the end of the stream."""

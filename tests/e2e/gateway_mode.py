@@ -14,7 +14,7 @@ ENABLED = os.environ.get("AT_GATEWAY") == "1"
 # replication, backups and upgrades, or about the repository's tools.
 SUITES = """
     accounts aliases api beanstalkd beep bounds browser caching calendar_input chat conflict_texts console console_calls
-    console_chat pictures
+    account_stream console_chat pictures
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
     receive_ack reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog

@@ -197,7 +197,7 @@ def test_a_lost_event_cursor_gets_a_gap(site):
     remind("lost")
     lost = stream.next().id
     site.restore(file)
-    write_until(site, remind, site.stream(), lambda event: int(event.id) > int(lost))
+    write_until(site, remind, site.stream(), lambda event: int(event.id.split("-")[0]) > int(lost.split("-")[0]))
     assert site.stream(cursor=lost).next().name == "stream.gap"
     resumed = site.stream(cursor=kept).next()
     assert resumed.data["title"].startswith("new")

@@ -8,6 +8,7 @@ import struct
 import time
 
 from belfry import SLOW
+from events import is_chat_event
 
 CONTINUATION, TEXT, BINARY, CLOSE, PING, PONG = 0, 1, 2, 8, 9, 10
 
@@ -32,6 +33,7 @@ class Refused(Exception):
 
 class Socket:
     """text, json and so on read the next frame; a close frame of the server is (code, reason)."""
+    with_chat_events = False
 
     def __init__(self, port, path="/v1/ws", headers=(), token=None, behind=b"", receive_buffer=None, method="GET", upgrade=True):
         self.socket = socket.socket()
@@ -115,7 +117,9 @@ class Socket:
                 self.send(PONG, payload)
             else:
                 assert opcode == TEXT, (opcode, payload)
-                return json.loads(payload)
+                message = json.loads(payload)
+                if self.with_chat_events or not is_chat_event(message.get("event", "")):
+                    return message
 
     def ask(self, **message):
         """Sends a message and gives its answer; events that come before it are kept for event()."""

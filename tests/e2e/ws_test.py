@@ -217,7 +217,7 @@ class Sockets(NodeTest):
     def test_events(self):
         bea = self.node.signup("bea")
         client = self.open(bea)
-        self.assertEqual(client.ask(type="subscribe", source="events"), {"id": 1, "type": "ok"})
+        self.assertEqual(set(client.ask(type="subscribe", source="events")), {"id", "type", "cursor"})
         reminder = make(bea)
         for i in range(20):
             change(bea, reminder, i)
@@ -410,7 +410,7 @@ class Sockets(NodeTest):
         async def talk():
             async with websockets.connect("ws://127.0.0.1:%d/v1/ws" % self.node.port, subprotocols=["belfry", "bearer." + lea.token]) as client:
                 await client.send('{"id":1,"type":"subscribe","source":"events"}')
-                self.assertEqual(json.loads(await client.recv()), {"id": 1, "type": "ok"})
+                self.assertEqual(json.loads(await client.recv())["type"], "ok")
                 change(lea, make(lea), "x")
                 self.assertEqual(json.loads(await client.recv())["event"], "reminder.changed")
                 lea.post("/v1/auth/logout")

@@ -119,6 +119,7 @@ bool m_denies(const struct m_space *space, int role)
 
 void m_enter(struct m_space *space, int who)
 {
+    space->entries[who]++;
     space->member[who] = true;
     for (int role = 1; role < ROLES; role++) {
         bool back = space->kept[who][role] && m_denies(space, role);

@@ -39,6 +39,7 @@ struct m_space {
     bool member[PEOPLE + 1], banned[PEOPLE + 1], has[PEOPLE + 1][ROLES]; /* the last is nobody */
     bool restricted[PEOPLE + 1][ROLES]; /* he does not have the role, but is denied what it is denied */
     bool kept[PEOPLE + 1][ROLES];       /* it denied him something when he went */
+    unsigned entries[PEOPLE + 1];       /* how often each has joined */
     struct m_role roles[ROLES];
     struct m_channel channels[CHANNELS];
     struct m_code codes[CODES];

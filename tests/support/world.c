@@ -31,8 +31,8 @@ static enum err apply(struct replica *replica, const struct kind *kind, uint8_t 
     enum err err = op->reduce(&ctx, in, reply);
     buf_add_bytes(touched, buf_bytes(&ctx.touched));
     buf_free(&ctx.touched);
-    assert_true(err == OK || replica->rows.len == rows_before);      /* what failed has written nothing */
-    bool look = replica->rows.len < 300 || replica->index % 16 == 0; /* a look costs with the rows */
+    assert_true(err == OK || replica->rows.len == rows_before); /* what failed has written nothing */
+    bool look = replica->rows.len < 300 || replica->index % world->check_every == 0; /* a look costs with the rows */
     for (size_t i = 0; look && kinds[i] != NULL; i++) {
         if (kinds[i]->check != NULL) {
             assert_int_equal(kinds[i]->check(&replica->rows.rows, &arena), OK);
@@ -82,7 +82,7 @@ void world_look(struct world_view *out, struct world *world, struct id caller, s
 
 void world_open(struct world *world, uint64_t seed)
 {
-    *world = (struct world){.now = 1000000};
+    *world = (struct world){.now = 1000000, .check_every = 16};
     random_init_seed(&world->random, seed);
     model_rows_init(&world->replicas[0].rows);
     model_rows_init(&world->replicas[1].rows);

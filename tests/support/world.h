@@ -21,6 +21,7 @@ struct world {
     uint64_t sequence;           /* of the last command among those of the same millisecond */
     struct buf touched;          /* ids, one behind another: whoever watches one of them is woken */
     uint64_t results[ERR_COUNT]; /* how often each was answered */
+    unsigned check_every;        /* with many rows, invariants are checked after so many commands */
 };
 
 void world_open(struct world *world, uint64_t seed);

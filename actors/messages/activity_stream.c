@@ -1,0 +1,234 @@
+/* Merges the activities of an account and of its communities into events. */
+#include "actors/messages/activity_stream.h"
+
+#include "actors/events/cursor.h"
+#include "actors/events/events.h"
+#include "actors/spaces/spaces.h"
+#include "node/base/event_list.h"
+#include "node/base/walk.h"
+
+enum {
+    TURN_ACTIVITIES = 32,  /* read in one turn */
+    JOINS_MS = 10 * 1000,  /* see add_recent_joins */
+    JOINS_ROWS = 100,      /* the same */
+    SOURCE_MS = 60 * 1000, /* see add_event */
+};
+
+static struct rows *own_rows(struct query_context *ctx)
+{
+    return ctx->rows(ctx, id_partition(ctx->caller.account));
+}
+
+/* ---- the account's communities ---- */
+
+static size_t count_spaces(const struct activity_reader *reader)
+{
+    return reader->spaces.len / sizeof(struct id);
+}
+
+static struct id space_at(const struct activity_reader *reader, size_t i)
+{
+    struct id space;
+    memcpy(space.b, reader->spaces.ptr + i * sizeof space, sizeof space.b);
+    return space;
+}
+
+static size_t find_space(const struct activity_reader *reader, struct id space)
+{
+    size_t i = 0;
+    while (i < count_spaces(reader) && !id_eq(space_at(reader, i), space)) {
+        i++;
+    }
+    return i;
+}
+
+/* Returns whether the activity adds a community. */
+static bool follow_join(struct activity_reader *reader, const struct activity *activity)
+{
+    bool joins = activity->type == ACTIVITY_JOINED || activity->type == ACTIVITY_IMPORTED;
+    if (!joins || find_space(reader, activity->space) < count_spaces(reader)) {
+        return false;
+    }
+    buf_add_bytes(&reader->spaces, id_bytes(&activity->space));
+    reader->spaces_changed = true;
+    return true;
+}
+
+static void follow_leave(struct activity_reader *reader, const struct activity *activity)
+{
+    bool leaves = activity->type >= ACTIVITY_LEFT && activity->type <= ACTIVITY_SPACE_DELETED;
+    size_t i = leaves ? find_space(reader, activity->space) : SIZE_MAX;
+    if (i < count_spaces(reader)) {
+        reader->spaces.len -= sizeof(struct id);
+        memmove(reader->spaces.ptr + i * sizeof(struct id), reader->spaces.ptr + reader->spaces.len, sizeof(struct id));
+        reader->spaces_changed = true;
+    }
+}
+
+static enum err add_memberships(struct query_context *ctx, unsigned partition, struct activity_reader *reader)
+{
+    struct walk walk = walk_of(ctx->rows(ctx, partition), TABLE_SPACE_BY_MEMBER, id_bytes(&ctx->caller.account));
+    struct bytes space, value;
+    enum err err;
+    while ((err = walk_next(&walk, &space, &value)) == OK) {
+        TRY(space.len == sizeof(struct id) ? OK : ERR_CORRUPT);
+        buf_add_bytes(&reader->spaces, space);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* Two partitions are never one snapshot. A join during the stream's start may be before its cursor, and yet be missing
+ * in the community's partition. */
+static enum err add_recent_joins(struct query_context *ctx, struct activity_reader *reader)
+{
+    uint64_t cursor = ctx->now_ms > JOINS_MS ? (uint64_t)(ctx->now_ms - JOINS_MS) << EVENT_CURSOR_SHIFT : 0;
+    struct activity activity;
+    enum err err = OK;
+    for (int i = 0; i < JOINS_ROWS && err == OK; i++) {
+        err = activity_next(own_rows(ctx), ctx->caller.account, &cursor, &activity);
+        if (err == OK && cursor <= reader->cursor) {
+            (void)follow_join(reader, &activity);
+        }
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err activity_stream_begin(struct query_context *ctx, enum activity_start start, struct activity_reader *reader,
+                               bool *out_gap)
+{
+    struct activity_head head;
+    TRY(activity_head_load(own_rows(ctx), &head));
+    *out_gap = start == ACTIVITY_FROM_CURSOR ? activity_cursor_is_lost(own_rows(ctx), &head, reader->cursor)
+                                             : reader->cursor != 0 && reader->cursor < (uint64_t)head.dropped;
+    if (start == ACTIVITY_FROM_NOW || *out_gap) {
+        reader->cursor = (uint64_t)head.newest;
+    } else if (start == ACTIVITY_FROM_TIME) {
+        TRY(activity_cursor_at(own_rows(ctx), &head, &reader->cursor));
+    }
+    for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
+        TRY(add_memberships(ctx, partition, reader));
+    }
+    return add_recent_joins(ctx, reader);
+}
+
+void activity_stream_watch(struct query_context *ctx, const struct activity_reader *reader)
+{
+    struct id *ids = arena_alloc(ctx->arena, (count_spaces(reader) + 1) * sizeof *ids);
+    for (size_t i = 0; i < count_spaces(reader); i++) {
+        ids[i] = activity_watch_id(space_at(reader, i), id_partition(ctx->caller.account));
+    }
+    ctx->stream->watches_others = true;
+    ctx->stream->others = bytes_of(ids, count_spaces(reader) * sizeof *ids);
+}
+
+/* ---- merging ---- */
+
+/* An audience, and its next activity. */
+struct feed {
+    struct id audience;
+    uint64_t cursor; /* UINT64_MAX: it has none */
+    struct activity activity;
+};
+
+struct merge {
+    struct rows *rows;
+    struct feed *feeds;
+    size_t len;
+};
+
+static enum err advance(struct rows *rows, struct feed *feed)
+{
+    enum err err = activity_next(rows, feed->audience, &feed->cursor, &feed->activity);
+    if (err == ERR_NOT_FOUND) {
+        feed->cursor = UINT64_MAX;
+        return OK;
+    }
+    return err;
+}
+
+static enum err add_feed(struct merge *merge, struct id audience, uint64_t cursor)
+{
+    for (size_t i = 0; i < merge->len; i++) {
+        if (id_eq(merge->feeds[i].audience, audience)) {
+            return OK; /* the account left it and came back */
+        }
+    }
+    struct feed *feed = &merge->feeds[merge->len];
+    *feed = (struct feed){.audience = audience, .cursor = cursor};
+    TRY(advance(merge->rows, feed));
+    merge->len += feed->cursor != UINT64_MAX;
+    return OK;
+}
+
+/* NULL: all feeds are at their end. */
+static struct feed *oldest_feed(const struct merge *merge)
+{
+    struct feed *oldest = NULL;
+    for (size_t i = 0; i < merge->len; i++) {
+        if (merge->feeds[i].cursor < (oldest == NULL ? UINT64_MAX : oldest->cursor)) {
+            oldest = &merge->feeds[i];
+        }
+    }
+    return oldest;
+}
+
+static void add_listed(struct buf *out, const char *name, uint64_t cursor, struct bytes data)
+{
+    struct cursor_text text;
+    size_t event = event_list_begin(out, name, cursor_format(cursor, &text));
+    buf_add_bytes(out, data);
+    event_list_end(out, event);
+}
+
+/* This node may have an activity before it has the command that caused it. Then *out_waits is set: that command will
+ * wake the stream. One that has not come after SOURCE_MS was lost to corruption or a restore, which is a gap. */
+static enum err add_event(struct query_context *ctx, const struct feed *feed, bool *out_waits, struct buf *out)
+{
+    struct activity_head source;
+    struct buf data = {0};
+    const char *name = NULL;
+    TRY(id_is_placed(feed->activity.at, ctx->partitions) ? OK : ERR_CORRUPT);
+    TRY(activity_head_load(ctx->rows(ctx, id_partition(feed->activity.at)), &source));
+    enum err err = activity_event(ctx, &feed->activity, &name, &data);
+    bool is_applied = !id_less(source.sent, feed->activity.at);
+    *out_waits = *out_waits || (!is_applied && events_cursor_ms(feed->cursor) > ctx->now_ms - SOURCE_MS);
+    if (!*out_waits && !is_applied) {
+        add_listed(out, "stream.gap", feed->cursor, BYTES_LIT("{\"reason\":\"retention\"}"));
+    } else if (!*out_waits && err == OK) {
+        add_listed(out, name, feed->cursor, buf_bytes(&data));
+    }
+    buf_free(&data);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err activity_stream_write(struct query_context *ctx, struct activity_reader *reader, size_t room, struct buf *out)
+{
+    struct merge merge = {.rows = own_rows(ctx)};
+    struct activity_head head;
+    struct feed *feed;
+    bool waits = false;
+    TRY(activity_head_load(merge.rows, &head));
+    if (reader->cursor >= (uint64_t)head.newest) {
+        return OK;
+    }
+    merge.feeds = arena_alloc(ctx->arena, (1 + count_spaces(reader) + TURN_ACTIVITIES) * sizeof *merge.feeds);
+    TRY(add_feed(&merge, ctx->caller.account, reader->cursor));
+    for (size_t i = 0; i < count_spaces(reader); i++) {
+        TRY(add_feed(&merge, space_at(reader, i), reader->cursor));
+    }
+    /* The loop goes on after an activity that waits, so that the misses of remote rows share a round trip. */
+    for (int i = 0; (feed = oldest_feed(&merge)) != NULL && i < TURN_ACTIVITIES && out->len < room; i++) {
+        TRY(add_event(ctx, feed, &waits, out));
+        if (!waits) {
+            reader->cursor = feed->cursor;
+            follow_leave(reader, &feed->activity);
+            TRY(follow_join(reader, &feed->activity) ? add_feed(&merge, feed->activity.space, reader->cursor) : OK);
+        }
+        TRY(advance(merge.rows, feed));
+    }
+    if (!waits && feed == NULL) {
+        reader->cursor = (uint64_t)head.newest;
+    }
+    ctx->stream->more = ctx->stream->more || (!waits && feed != NULL);
+    return OK;
+}

@@ -1,0 +1,34 @@
+/* The chat events of an account's stream: its own activities and those of its communities, merged by their cursors.
+ * All of them are in the account's partition (actors/events/activity.h). */
+#ifndef BELFRY_ACTORS_MESSAGES_ACTIVITY_STREAM_H
+#define BELFRY_ACTORS_MESSAGES_ACTIVITY_STREAM_H
+
+#include "actors/events/activity.h"
+
+enum activity_start {
+    ACTIVITY_FROM_NOW,
+    ACTIVITY_FROM_CURSOR, /* one that a stream gave out */
+    ACTIVITY_FROM_TIME    /* a cursor of the account's event log; 0: the oldest that is kept */
+};
+
+/* Where a stream stands. */
+struct activity_reader {
+    uint64_t cursor;
+    struct buf spaces; /* ids of the account's communities; the caller frees it */
+    bool spaces_changed;
+};
+
+/* Finds the account's communities, and settles reader->cursor. *out_gap: activities after it are lost. */
+enum err activity_stream_begin(struct query_context *ctx, enum activity_start start, struct activity_reader *reader,
+                               bool *out_gap) MUST_USE;
+/* Appends the next events (node/base/event_list.h), about `room` bytes at most. Their cursors are in decimal. */
+enum err activity_stream_write(struct query_context *ctx, struct activity_reader *reader, size_t room,
+                               struct buf *out) MUST_USE;
+/* Makes the stream watch the reader's communities. */
+void activity_stream_watch(struct query_context *ctx, const struct activity_reader *reader);
+
+/* Appends the data of the caller's event for an activity, and names the event. Errors: ERR_NOT_FOUND, there is none. */
+enum err activity_event(struct query_context *ctx, const struct activity *activity, const char **out_name,
+                        struct buf *out) MUST_USE;
+
+#endif

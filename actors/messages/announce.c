@@ -1,0 +1,120 @@
+/* Sends the activities of messages. A channel message that mentions nobody has none, and one that mentions roles has
+ * one for the whole community. */
+#include "actors/messages/announce.h"
+
+#include "actors/messages/inner.h"
+#include "actors/spaces/announce.h"
+#include "node/base/walk.h"
+
+/* Runs once for each account that is to be notified of a direct message or of being mentioned by name: the account
+ * may see the message, did not write it, and has not muted it. Only the account's own partition knows whom it blocks.
+ */
+static enum err notify_account(struct command_context *ctx, struct id account, const struct message *message,
+                               const struct channel_access *access)
+{
+    (void)ctx;
+    (void)account;
+    (void)message;
+    (void)access;
+    return OK;
+}
+
+static enum err announce_to(struct command_context *ctx, enum activity_type type, const struct told *to,
+                            const struct message *message)
+{
+    struct caller reader = {.account = to->who, .role = ROLE_USER};
+    struct activity activity = {.type = type, .at = to->at, .account = to->who, .message = message->id};
+    struct channel_access access;
+    enum notify_level level;
+    bool mentioned;
+    enum err err = channel_access(ctx->rows, message->channel, &reader, &access);
+    if (err != OK || !message_is_shown(message, &access, &reader)) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    if (access.type != CHANNEL_WALL) {
+        activity.channel = message->channel;
+    }
+    TRY(activity_send(ctx, &activity));
+    if (id_eq(to->who, message->author_id)) {
+        return OK;
+    }
+    TRY(notify_level(ctx->rows, &access, to->who, ctx->wall_ms, &level));
+    TRY(mention_row_tells(ctx->rows, &(struct told){.at = to->at}, message, to->who, &mentioned));
+    bool wanted = mentioned ? level != NOTIFY_NOTHING : type == ACTIVITY_DIRECT_MESSAGE && level == NOTIFY_ALL;
+    return wanted ? notify_account(ctx, to->who, message, &access) : OK;
+}
+
+static bool has_row(const struct mentioned *list, const struct told *row)
+{
+    for (size_t i = 0; i < list->len; i++) {
+        if (id_eq(list->rows[i].who, row->who) && id_eq(list->rows[i].at, row->at)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum err announce_mentions(struct command_context *ctx, const struct message *message,
+                                  const struct mentioned *known)
+{
+    struct mentioned mentioned;
+    TRY(message_mentioned(message, &mentioned));
+    for (size_t i = 0; i < mentioned.len; i++) {
+        const struct told *row = &mentioned.rows[i];
+        if (id_eq(row->who, message->channel) || has_row(known, row)) {
+            continue;
+        }
+        struct activity for_roles = {.type = ACTIVITY_MENTION,
+                                     .at = row->at,
+                                     .space = message->space,
+                                     .channel = message->channel,
+                                     .message = message->id};
+        TRY(id_eq(row->who, message->space) ? announce_to_members(ctx, &for_roles)
+                                            : announce_to(ctx, ACTIVITY_MENTION, row, message));
+    }
+    return OK;
+}
+
+static enum err announce_direct(struct command_context *ctx, const struct message *message)
+{
+    struct walk members = walk_of(ctx->rows, TABLE_SPACE_MEMBER, id_bytes(&message->channel));
+    struct told to = {.at = message->id};
+    struct bytes rest, value;
+    enum err err;
+    while ((err = walk_next(&members, &rest, &value)) == OK) {
+        TRY(rest.len == sizeof to.who.b ? OK : ERR_CORRUPT);
+        memcpy(to.who.b, rest.ptr, sizeof to.who.b);
+        TRY(announce_to(ctx, ACTIVITY_DIRECT_MESSAGE, &to, message));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err announce_message(struct command_context *ctx, const struct channel_access *access,
+                          const struct message *message)
+{
+    static const struct mentioned nobody;
+    if (ctx->known < 2) {
+        return OK;
+    }
+    return access->type == CHANNEL_DIRECT ? announce_direct(ctx, message) : announce_mentions(ctx, message, &nobody);
+}
+
+enum err announce_edit(struct command_context *ctx, const struct message *before, const struct message *after)
+{
+    struct mentioned known;
+    if (ctx->known < 2) {
+        return OK;
+    }
+    TRY(message_mentioned(before, &known));
+    return announce_mentions(ctx, after, &known);
+}
+
+enum err announce_read(struct command_context *ctx, struct id account, struct id channel)
+{
+    if (ctx->known < 2) {
+        return OK;
+    }
+    return activity_send(
+        ctx,
+        &(struct activity){.type = ACTIVITY_READ, .at = context_new_id(ctx), .account = account, .channel = channel});
+}
