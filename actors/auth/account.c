@@ -30,12 +30,16 @@ const struct field account_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
                                        FIELD_INT(18, account, link_until_ms, 0, INT64_MAX, FIELD_HIDDEN),
                                        FIELD_BOOL(19, account, keep_messages, FIELD_HIDDEN),
                                        FIELD_BOOL(24, account, second_factor, 0),
+                                       {FIELD_AT(TYPE_BOOL, 25, account, bot, 0), .since = 2},
                                        FIELDS_NAMED("Account")};
 
-const struct field profile_fields[] = {
-    FIELD_ID(1, account, id, FIELD_REQUIRED),           FIELD_STRING(2, account, username, 0, 0, FIELD_REQUIRED),
-    FIELD_STRING(4, account, first_name, 0, 0, 0),      FIELD_STRING(5, account, last_name, 0, 0, 0),
-    FIELD_TIME(7, account, created_at, FIELD_REQUIRED), FIELDS_NAMED("Profile")};
+const struct field profile_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
+                                       FIELD_STRING(2, account, username, 0, 0, FIELD_REQUIRED),
+                                       FIELD_STRING(4, account, first_name, 0, 0, 0),
+                                       FIELD_STRING(5, account, last_name, 0, 0, 0),
+                                       FIELD_TIME(7, account, created_at, FIELD_REQUIRED),
+                                       {FIELD_AT(TYPE_BOOL, 25, account, bot, 0), .since = 2},
+                                       FIELDS_NAMED("Profile")};
 
 const struct field set_password_fields[] = {
     FIELD_STRING(1, set_password, old, 0, 0, 0), FIELD_STRING(2, set_password, password, 0, 0, 0),
@@ -63,6 +67,7 @@ const struct field auth_create_fields[] = {FIELD_STRING(1, auth_create, username
                                            FIELD_BOOL(14, auth_create, first_admin, 0),
                                            FIELD_BOOL(20, auth_create, verifies, 0),
                                            FIELD_BLOB(21, auth_create, identity, 0),
+                                           {FIELD_AT(TYPE_BOOL, 22, auth_create, bot, 0), .since = 2},
                                            FIELDS_END};
 const struct field auth_created_fields[] = {FIELD_ID(1, auth_created, session, 0),
                                             FIELD_BLOB(2, auth_created, account, 0), FIELDS_END};
@@ -140,6 +145,7 @@ static void copy_given(struct account *account, const struct auth_create *in)
     COPY_GIVEN(account, in, alias_username);
     COPY_GIVEN(account, in, alias_email);
     COPY_GIVEN(account, in, minitwit);
+    COPY_GIVEN(account, in, bot);
 }
 
 /* The names that live in the account's own partition. */

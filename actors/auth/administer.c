@@ -63,7 +63,7 @@ static enum err administer_revoke_again(struct procedure *p)
 {
     struct change_state *st = p->state;
     reply_record(p->reply, account_fields, buf_bytes(&p->answer.body), TABLE_ACCOUNT, id_bytes(&st->account));
-    change_revoke(p, st->account, (struct id){{0}});
+    change_revoke(p, st->account, st->change.disabled ? st->account : (struct id){{0}}); /* with its API keys */
     return OK;
 }
 
@@ -136,6 +136,9 @@ static enum err link_put(struct procedure *p)
     struct administer_state *st = p->state;
     struct account account = {0};
     TRY(account_find(procedure_rows(p, id_partition(st->shared.account)), st->shared.account, &account));
+    if (account.bot) {
+        return reply_limit(p->reply, p->arena, ERR_CONFLICT, "A bot has no password: create an API key for it");
+    }
     st->link.account = st->shared.account;
     p->services->random(p, st->link.secret, sizeof st->link.secret);
     struct digest digest = link_digest(&st->link);

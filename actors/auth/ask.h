@@ -98,7 +98,7 @@ struct auth_create {
     struct bytes name; /* key of the username, if it lives in the account's partition: both are made at once */
     struct bytes alias_name, alias_username, alias_email;
     struct bytes username_key, email_key; /* of those aliases that live in the account's partition */
-    bool minitwit;
+    bool minitwit, bot;
     bool first_admin;      /* an administrator, if the partition has none */
     bool verifies;         /* a mail is to show that the email is the account's */
     struct bytes identity; /* packed, of whoever signs in by one (identity.h) */

@@ -1,5 +1,6 @@
 /* The kind's table, and its queries. */
 #include "actors/auth/administer.h"
+#include "actors/auth/api_key_routes.h"
 #include "actors/auth/app_password.h"
 #include "actors/auth/email.h"
 #include "actors/auth/export.h"
@@ -88,6 +89,7 @@ static const struct table tables[] = {{TABLE_ACCOUNT, "accounts", true},
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define IDENTITY_STATE .state_size = sizeof(struct identity_state)
+#define KEY_STATE .state_size = sizeof(struct api_key_state)
 #define EMAIL_STATE .state_size = sizeof(struct email_state)
 static const struct op ops[] = {
     {AUTH_SIGNUP, OP_PROCEDURE, OP_SECRET | OP_HASHES, ROLE_NONE, 201, "sign_up", METHOD_POST, "/v1/auth/signup",
@@ -199,6 +201,28 @@ static const struct op ops[] = {
      "/v1/users/me/app-passwords/{id}", "Revoke an app password; signed-in apps must sign in again",
      IN(session_id_fields, session_id_in), .state_size = sizeof(struct app_password_state),
      .steps = end_app_password_steps},
+
+    {AUTH_CREATE_API_KEY, OP_PROCEDURE, OP_SECRET, ROLE_USER, 201, "create_api_key", METHOD_POST, "/v1/api-keys",
+     "Create an API key; only this response shows it", IN(new_api_key_fields, api_key_in),
+     .out = created_api_key_fields, KEY_STATE, .steps = create_api_key_steps, .since = API_KEYS_SINCE},
+    {AUTH_LIST_API_KEYS, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_api_keys", METHOD_GET, "/v1/api-keys",
+     "List your API keys", .in_size = sizeof(struct api_key_in), .out = api_key_fields, KEY_STATE,
+     .steps = list_api_keys_steps},
+    {AUTH_REVOKE_API_KEY, OP_PROCEDURE, 0, ROLE_USER, 204, "revoke_api_key", METHOD_DELETE, "/v1/api-keys/{id}",
+     "Revoke an API key", IN(api_key_id_fields, api_key_in), KEY_STATE, .steps = revoke_api_key_steps,
+     .since = API_KEYS_SINCE},
+    {AUTH_CREATE_BOT, OP_PROCEDURE, 0, ROLE_ADMIN, 201, "create_bot", METHOD_POST, "/v1/bots",
+     "Create a bot: an account without a password", IN(new_bot_fields, api_key_in), .out = account_fields,
+     .state_size = sizeof(struct bot_state), .steps = create_bot_steps, .since = API_KEYS_SINCE},
+    {AUTH_CREATE_BOT_KEY, OP_PROCEDURE, OP_SECRET, ROLE_ADMIN, 201, "create_bot_api_key", METHOD_POST,
+     "/v1/users/{username}/api-keys", "Create an API key for a bot", IN(new_bot_key_fields, api_key_in),
+     .out = created_api_key_fields, KEY_STATE, .steps = create_api_key_steps, .since = API_KEYS_SINCE},
+    {AUTH_LIST_USER_KEYS, OP_PROCEDURE, OP_PAGE, ROLE_ADMIN, 200, "list_user_api_keys", METHOD_GET,
+     "/v1/users/{username}/api-keys", "List an account's API keys", IN(user_keys_fields, api_key_in),
+     .out = api_key_fields, KEY_STATE, .steps = list_api_keys_steps},
+    {AUTH_REVOKE_USER_KEY, OP_PROCEDURE, 0, ROLE_ADMIN, 204, "revoke_user_api_key", METHOD_DELETE,
+     "/v1/users/{username}/api-keys/{id}", "Revoke an account's API key", IN(user_key_id_fields, api_key_in), KEY_STATE,
+     .steps = revoke_api_key_steps, .since = API_KEYS_SINCE},
 
     {AUTH_PUT_APP_PASSWORD, OP_COMMAND, .name = "put_app_password", IN(app_password_put_fields, app_password_put),
      .out = app_password_fields, .reduce = app_password_put},

@@ -114,7 +114,7 @@ static enum err signup_check(struct procedure *p)
 static enum err signup_hash(struct procedure *p)
 {
     struct login_state *st = p->state;
-    if (st->identity != NULL) {
+    if (st->identity != NULL || st->is_bot) {
         return OK;
     }
     TRY(st->is_invited ? invite_check(p, &st->invited) : OK);
@@ -199,6 +199,9 @@ static enum err signup_create(struct procedure *p)
         field_pack(&packed, identity_fields, st->identity);
         FIELD_SET(auth_create_fields, create, struct auth_create, identity, arena_copy(p->arena, buf_bytes(&packed)));
         buf_free(&packed);
+    }
+    if (st->is_bot) {
+        FIELD_SET(auth_create_fields, create, struct auth_create, bot, true);
     }
     if (st->first_admin) {
         FIELD_SET(auth_create_fields, create, struct auth_create, first_admin, true);

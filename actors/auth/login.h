@@ -26,6 +26,7 @@ struct login_state {
     const struct login_in *login;
     const struct step *then;   /* the rest of the procedure */
     bool no_session;           /* signup: only the account is made */
+    bool is_bot;               /* signup: without a password */
     bool first_admin;          /* signup: with the link for the first administrator (first_admin.h) */
     bool by_app;               /* login: by a client that cannot ask for a code; it may have a password of its own */
     struct identity *identity; /* signup: for this one (identity.h), without a password; else NULL */

@@ -269,7 +269,7 @@ static enum err delete_revoke_again(struct procedure *p)
     st->alias_username = alias_key(ALIAS_USERNAME, account.alias_username, p->arena);
     st->alias_email = alias_key(ALIAS_EMAIL, account.alias_email, p->arena);
     FIELD_SET(auth_forget_fields, &st->forget, struct auth_forget, keep_messages, account.keep_messages);
-    change_revoke(p, st->account, (struct id){{0}});
+    change_revoke(p, st->account, st->account); /* with its API keys */
     return OK;
 }
 

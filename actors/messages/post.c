@@ -339,12 +339,16 @@ static enum err look_up_answered(struct procedure *p)
 static enum err look_up(struct procedure *p)
 {
     struct send_state *st = p->state;
-    struct bytes text, mentions, author;
+    struct bytes text, mentions;
+    struct account account;
     bool all = mentions_resolve(p, channel_of(p), st->text, &text, &mentions);
     POST_SET(&st->post, text, text);
     POST_SET(&st->post, mentions, mentions);
-    TRY(message_caller_name(p, &author));
-    POST_SET(&st->post, author, author);
+    TRY(account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account));
+    POST_SET(&st->post, author, arena_copy(p->arena, account.username));
+    if (account.bot) {
+        POST_SET(&st->post, automatic, true);
+    }
     TRY(look_up_answered(p));
     return all ? OK : ERR_NOT_FOUND;
 }

@@ -3,6 +3,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/routing_slip.h"
 #include "actors/shared/coalesced.h"
+#include "actors/system/api_key_scopes.h"
 #include "node/base/digest.h"
 #include "node/base/text.h"
 #include "node/codec/field_map.h"
@@ -48,6 +49,10 @@ static enum err encode_destinations(struct procedure *p, size_t at, struct bytes
         if (!topic_name_is_good(list[i])) {
             return refuse_message(p, at, "destinations", "not_a_name",
                                   "One of the destinations is not a valid topic name");
+        }
+        if (!caller_may_publish(procedure_rows(p, 0), &p->caller, list[i])) {
+            return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                               "The API key lacks a scope: a destination needs topics:write");
         }
     }
     *out = len == 0 ? BYTES_NONE : routing_slip_make(names, p->arena);

@@ -1,5 +1,6 @@
 #include "actors/system/system.h"
 
+#include "actors/system/api_keys.h"
 #include "actors/system/layout.h"
 #include "actors/system/members.h"
 #include "node/base/endian.h"
@@ -81,14 +82,12 @@ static enum err replace(struct command_context *ctx, struct bytes key, struct re
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static enum err revoke_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+static enum err revoke(struct command_context *ctx, const struct revoke *in)
 {
-    const struct revoke *in = raw;
     struct buf key = {0}, until = {0}, packed = {0};
     struct revocation row = {0};
     int64_t keep_ms =
         FIELD_HAS(revoke_fields, in, struct revoke, keep_ms) ? in->keep_ms : LIMIT_ACCESS_TOKEN_S * 1000LL;
-    (void)reply;
     row.set.has = in->set.has & 7; /* the first three fields are the same */
     row.account = in->account;
     row.session = in->session;
@@ -116,6 +115,34 @@ static enum err revoke_reduce(struct command_context *ctx, const void *raw, stru
     buf_free(&until);
     buf_free(&packed);
     return err;
+}
+
+static enum err revoke_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct revoke *in = raw;
+    (void)reply;
+    TRY(revoke(ctx, in));
+    return !id_is_none(in->account) && id_eq(in->except, in->account) ? api_keys_drop_all(ctx, in->account) : OK;
+}
+
+enum err system_revoke_session(struct command_context *ctx, struct id session)
+{
+    struct revoke in = {0};
+    FIELD_SET(revoke_fields, &in, struct revoke, session, session);
+    return revoke(ctx, &in);
+}
+
+enum err system_cutoff_ms(struct rows *rows, struct id account, int64_t *out)
+{
+    struct revocation row = {0};
+    struct buf key = {0};
+    struct bytes value;
+    revoked_key(&key, &(struct revoke){.account = account});
+    enum err err = rows_get(rows, TABLE_REVOKED, buf_bytes(&key), &value);
+    buf_free(&key);
+    err = err == OK ? field_unpack(revocation_fields, value, &row) : err;
+    *out = row.cutoff_ms;
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
 /* Those that no token needs any more: kids are ids, so the older key stands before the newer. */
@@ -266,15 +293,12 @@ static enum err remove_node_answer(struct procedure *p)
 static const struct step remove_node_steps[] = {
     {"read", remove_node_read, false}, {"command", remove_node, false}, {"answer", remove_node_answer, false}, {0}};
 
-static const struct table tables[] = {{TABLE_REVOKED, "revocations", true},
-                                      {TABLE_REVOKED_TIME, "revocations_by_time", false},
-                                      {TABLE_KEYS, "signing_keys", true},
-                                      {TABLE_RETIRED, "retired_nodes", true},
-                                      {TABLE_DATES, "dates", false},
-                                      {TABLE_VERSION, "cluster_version", false},
-                                      {TABLE_RUNS, "runs", false},
-                                      {TABLE_LAYOUT, "layout", false},
-                                      {0}};
+static const struct table tables[] = {
+    {TABLE_REVOKED, "revocations", true}, {TABLE_REVOKED_TIME, "revocations_by_time", false},
+    {TABLE_KEYS, "signing_keys", true},   {TABLE_RETIRED, "retired_nodes", true},
+    {TABLE_DATES, "dates", false},        {TABLE_VERSION, "cluster_version", false},
+    {TABLE_RUNS, "runs", false},          {TABLE_LAYOUT, "layout", false},
+    {TABLE_API_KEY, "api_keys", true},    {0}};
 
 static const struct op ops[] = {
     {SYSTEM_REVOKE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "revoke", .in = revoke_fields,
@@ -292,6 +316,7 @@ static const struct op ops[] = {
     {SYSTEM_RUN, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "run", .in = run_fields, .in_size = sizeof(struct run_in),
      .reduce = system_run_reduce},
     SYSTEM_MEMBERS_OPS,
+    SYSTEM_API_KEY_OPS,
     {SYSTEM_LAYOUT, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "layout", .in = system_layout_fields,
      .in_size = sizeof(struct system_layout), .reduce = system_layout_reduce, .since = SYSTEM_LAYOUT_SINCE},
     {SYSTEM_PLACE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "place", .in = system_place_fields,

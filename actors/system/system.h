@@ -30,7 +30,8 @@ enum {
 static const struct address system_address = {0, {(const uint8_t *)"system", 6}};
 
 /* Tokens of one session, or of an account issued up to now (except one session), are refused from
- * now on. Kept as long as such a token could live. */
+ * now on. Kept as long as such a token could live. With the account itself as `except`, its API keys are deleted too:
+ * nodes that know no keys accept that command, and there are no keys while they are members. */
 struct revoke {
     struct fieldset set;
     struct id account, session; /* one of the two is set */

@@ -1,5 +1,6 @@
 #include "node/api/authenticate.h"
 
+#include "node/api/api_key_check.h"
 #include "node/core/damage.h"
 #include "node/core/revocations.h"
 #include "node/core/upgrade.h"
@@ -8,6 +9,9 @@
 const struct token_entry *authenticate(struct node_worker *worker, const char *facade, struct bytes token,
                                        int64_t now_ms)
 {
+    if (facade == NULL && api_key_is_meant(token)) {
+        return api_key_authenticate(worker, token, now_ms);
+    }
     struct token_entry *entry = token_cache_find(worker->tokens, token);
     if (entry != NULL && entry->claims.facade != facade) {
         return NULL; /* it is a token for another API */

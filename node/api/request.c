@@ -11,8 +11,10 @@
 #include "node/api/idempotency.h"
 #include "node/api/rate_limits.h"
 #include "node/api/request_end.h"
+#include "node/api/request_key.h"
 #include "node/api/request_reply.h"
 #include "node/api/signed_link.h"
+#include "node/api/socket.h"
 #include "node/api/web_root.h"
 #include "node/base/digest.h"
 #include "node/core/revocations.h"
@@ -124,7 +126,7 @@ static enum flow_next auth_optional(struct request *request)
 {
     struct bytes token = facade_http_token(request->facade, request->http);
     const struct token_entry *entry = token.len == 0 ? NULL : token_owner(request, token);
-    if (entry != NULL) {
+    if (entry != NULL && !entry->claims.is_narrowed) {
         take_claims(request, entry);
     }
     return FLOW_NEXT;
@@ -168,6 +170,16 @@ static enum err find_token(const struct request *request, struct bytes *out)
     return OK;
 }
 
+/* The page of the WebSocket checks the token itself, but cannot wait. */
+static bool socket_awaits_key(struct request *request)
+{
+    const struct page_route *page = request->match.route->page;
+    struct bytes token;
+    return page != NULL && page->answer == socket_page &&
+           socket_handshake_token(request->worker, request->http, &token) == OK && token.len > 0 &&
+           token_owner(request, token) == NULL && request_awaits_key(request, token);
+}
+
 static enum flow_next request_auth(struct flow *flow)
 {
     struct request *request = request_of(flow);
@@ -179,6 +191,9 @@ static enum flow_next request_auth(struct flow *flow)
     }
     if (request->facade != NULL && facade_route_of(route->op)->optional) {
         return auth_optional(request);
+    }
+    if (role == ROLE_NONE && socket_awaits_key(request)) {
+        return FLOW_WAIT;
     }
     if (role == ROLE_NONE) {
         bool foreign = request->inner != NULL && request->inner->foreign;
@@ -195,14 +210,18 @@ static enum flow_next request_auth(struct flow *flow)
     }
     if (entry == NULL) {
         enum err why = err != OK ? err : token.len == 0 ? ERR_UNAUTHORIZED : authenticate_refusal(node_of(request));
-        return flow_fail(flow, is_within_limits(request) ? why : ERR_RATE_LIMITED);
+        if (!request->has_awaited_key && !is_within_limits(request)) {
+            return flow_fail(flow, ERR_RATE_LIMITED);
+        }
+        return err == OK && request_awaits_key(request, token) ? FLOW_WAIT : flow_fail(flow, why);
     }
     take_claims(request, entry);
     if (request->caller.role < role) {
         buf_add_lit(&request->headers, "WWW-Authenticate: Bearer realm=\"belfry\", error=\"insufficient_scope\"\r\n");
         return flow_fail(flow, ERR_FORBIDDEN);
     }
-    return FLOW_NEXT;
+    err = entry->claims.is_key ? request_check_scopes(request, entry) : OK;
+    return err == OK ? FLOW_NEXT : flow_fail(flow, err);
 }
 
 static enum flow_next request_admit(struct flow *flow)

@@ -34,7 +34,7 @@ struct request {
     struct call call;
     struct page_wait page_wait; /* give_up is set while the request waits for a page */
     struct timer contact;       /* set while the request waits for the other nodes to be heard */
-    bool calling;
+    bool calling, has_awaited_key;
     unsigned kept_s; /* page_out.kept_s */
     void (*upgrade)(struct node_worker *worker, struct http_conn *conn, const struct http_request *request,
                     struct bytes headers); /* page_out.upgrade */

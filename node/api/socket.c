@@ -275,6 +275,10 @@ static enum err sign_in(struct socket *socket, struct bytes token)
         return authenticate_refusal(worker->node);
     }
     struct claims claims = authenticate_claims(entry, socket->listener);
+    const struct claims *before = &socket->stream.claims;
+    if (socket->stream.open && claims.is_key && !id_eq(claims.session, before->session)) {
+        return ERR_FORBIDDEN; /* its scopes may not cover the sources */
+    }
     TRY(socket->stream.open ? stream_renew(&socket->stream, &claims) : open_stream(socket, &claims));
     socket->token.len = 0;
     buf_add_bytes(&socket->token, token);
@@ -534,6 +538,7 @@ static enum err on_enter(struct socket *socket, const struct socket_message *mes
 {
     struct buf text = {0};
     TRY(may_call(socket));
+    TRY(socket->stream.claims.is_narrowed ? ERR_FORBIDDEN : OK); /* no scope covers calls */
     socket_text_channel(&text, message, buf_bytes(&socket->token));
     start_call(socket, message, BYTES_NONE, &text);
     return OK;
@@ -656,7 +661,7 @@ static const struct websocket_handler handler = {.open = on_open,
  * cannot set the header. Browsers add neither by themselves, so any page may open a socket for calls that need a token.
  * They do add cookies, and no browser keeps a page of another site from opening a socket: so a cookie needs an Origin
  * of ours. */
-static enum err handshake_token(const struct node_worker *worker, const struct http_request *request, struct bytes *out)
+enum err socket_handshake_token(const struct node_worker *worker, const struct http_request *request, struct bytes *out)
 {
     static const char prefix[] = "bearer.";
     struct bytes offer = websocket_offer(request, prefix);
@@ -679,7 +684,7 @@ static void accept_socket(struct node_worker *worker, struct http_conn *conn, co
 {
     struct begin begin = {
         .worker = worker, .listener = hosts_find(conn, request), .foreign = is_foreign(worker, request)};
-    CHECK(handshake_token(worker, request, &begin.token) == OK); /* as socket_page has found */
+    CHECK(socket_handshake_token(worker, request, &begin.token) == OK); /* as socket_page has found */
     http_conn_client(conn, request, &begin.client);
     websocket_accept(conn, headers, &handler, &begin);
 }
@@ -687,7 +692,7 @@ static void accept_socket(struct node_worker *worker, struct http_conn *conn, co
 int socket_page(struct node *node, const struct http_request *request, struct page_out *out)
 {
     struct bytes token, protocol = websocket_offer(request, "belfry");
-    out->err = handshake_token(out->worker, request, &token);
+    out->err = socket_handshake_token(out->worker, request, &token);
     if (out->err == OK && token.len > 0 && authenticate(out->worker, NULL, token, stamp_now(node).now_ms) == NULL) {
         out->err = authenticate_refusal(node);
     }

@@ -10,5 +10,8 @@
 
 /* The page of the route. */
 int socket_page(struct node *node, const struct http_request *request, struct page_out *out);
+/* The token that the handshake offers; empty if there is none. Errors: ERR_CROSS_SITE. */
+enum err socket_handshake_token(const struct node_worker *worker, const struct http_request *request,
+                                struct bytes *out);
 
 #endif

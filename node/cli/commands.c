@@ -2,6 +2,7 @@
 #include "node/cli/operator.h"
 #include "node/cli/operator_compact.h"
 #include "node/cli/operator_copies.h"
+#include "node/cli/operator_keys.h"
 #include "node/cli/operator_queue_compat.h"
 #include "node/cli/operator_scrub.h"
 #include "node/cli/operator_table.h"
@@ -13,6 +14,10 @@
 #define STORED (WITH(S3_ENDPOINT) | WITH(S3_REGION) | WITH(S3_CREDENTIALS) | WITH(S3_ADDRESSING))
 
 static const char no_account[] = "there is no account named '{}'";
+static const char no_keys[] = "this node runs an older release, without API keys";
+static const char scopes[] =
+    "SCOPES are separated by commas: topics, channels or reminders, then :read or :write, and optionally a colon and\n"
+    "  one topic's name or channel's id. Without them the key may do all that its account may. It is shown only once.";
 static const char no_topic[] = "there is no such topic; belfry topics lists them";
 static const char no_group[] = "there is no such topic or group; belfry topics and belfry topics groups list them";
 static const char no_space[] = "there is no such community; belfry spaces lists them";
@@ -26,6 +31,8 @@ static const struct column accounts[] = {{"USERNAME", "username"}, {"EMAIL", "em
                                          {"DISABLED", "disabled"}, {"CREATED", "created_at"}, {0}};
 static const struct column sessions[] = {
     {"ID", "id"}, {"FROM", "remote"}, {"SINCE", "created_at"}, {"LAST-USED", "used_at"}, {0}};
+static const struct column keys[] = {
+    {"ID", "id"}, {"NAME", "name"}, {"SCOPES", "scopes"}, {"EXPIRES", "expires_at"}, {"LAST-USED", "used_at"}, {0}};
 static const struct column invitations[] = {{"ID", "id"},       {"NOTE", "note"},          {"USES", "uses"},
                                             {"OF", "max_uses"}, {"EXPIRES", "expires_at"}, {0}};
 static const struct column topics[] = {{"TOPIC", "name"},      {"PARTITIONS", "partitions"}, {"MESSAGES", "messages"},
@@ -153,6 +160,23 @@ static const struct command commands[] = {
     {"accounts password-link", "USERNAME", "create a password reset token", "accounts password-link ada",
      "Send the user this link: https://NAME/link#password=TOKEN. It works once and expires after a day.", SHOWN,
      operator_call, .method = "POST", .path = "/v1/users/{}/password-link", .missing = no_account},
+    {"accounts keys", "USERNAME", "list an account's API keys", "accounts keys ada", NULL, SHOWN, operator_call,
+     .path = "/v1/users/{}/api-keys", .columns = keys, .missing = no_account},
+    {"accounts revoke-key", "USERNAME ID", "revoke an account's API key", "accounts revoke-key ada ID", NULL, SHOWN,
+     operator_call, .method = "DELETE", .path = "/v1/users/{}/api-keys/{}", .done = "the key of {} is revoked",
+     .missing = "there is no such account or key; belfry accounts keys {} lists the keys"},
+    {"keys", "", "list your own API keys, after belfry login", "keys --url https://belfry.example.org", NULL, SHOWN,
+     operator_call, .path = "/v1/api-keys", .columns = keys, .missing = no_keys},
+    {"keys create", "NAME [SCOPES]", "create an API key for your own account",
+     "keys create shop topics:write:orders --url https://belfry.example.org", scopes, SHOWN, operator_create_key,
+     .path = "/v1/api-keys", .missing = no_keys},
+    {"keys revoke", "ID", "revoke one of your API keys", "keys revoke ID --url https://belfry.example.org", NULL, SHOWN,
+     operator_call, .method = "DELETE", .path = "/v1/api-keys/{}", .done = "the key is revoked",
+     .missing = "there is no such key; belfry keys lists them"},
+    {"bots create", "USERNAME", "create a bot: an account without a password", "bots create mailer", NULL, SHOWN,
+     operator_create_bot, .path = "/v1/bots", .missing = no_keys},
+    {"bots key", "USERNAME NAME [SCOPES]", "create an API key for a bot", "bots key mailer production topics:read",
+     scopes, SHOWN, operator_create_key, .path = "/v1/users/{}/api-keys", .missing = no_account},
     {"invitations", "", "list sign-up invitations, for --signup invite", "invitations", NULL, LISTED, operator_call,
      .path = "/v1/auth/invitations", .columns = invitations},
     {"invitations make", "", "create a sign-up invitation, valid for a week", "invitations make",

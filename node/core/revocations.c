@@ -97,7 +97,7 @@ static void add(struct revocations *revocations, const struct revocation *revoca
 bool revocations_allow(struct revocations *revocations, const struct claims *claims)
 {
     CHECK(pthread_rwlock_rdlock(&revocations->lock) == 0);
-    const struct revocation *account = find(revocations, claims->account);
+    const struct revocation *account = claims->is_key ? NULL : find(revocations, claims->account);
     bool in_session = !id_is_none(claims->session); /* else none can except it */
     bool allowed = (!in_session || find(revocations, claims->session) == NULL) &&
                    (account == NULL || id_ms(claims->jti) > account->cutoff_ms ||

@@ -21,6 +21,8 @@ struct claims {
     enum role role;
     int64_t lifetime_s; /* at most LIMIT_FACADE_TOKEN_S */
     const char *facade; /* static text; NULL: a token of /v1. Most facades' tokens belong to no session */
+    bool is_key;        /* of an API key, whose id is `session`: only its own revocation ends it */
+    bool is_narrowed;   /* and the key has scopes */
 };
 /* The end of the token's life, in the cluster's time. */
 static inline int64_t claims_end_ms(const struct claims *claims)

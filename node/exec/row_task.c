@@ -13,7 +13,7 @@ static enum err await_fresh(struct procedure *p)
 {
     unsigned partition = task_of(p)->fresh[p->next - 1];
     if (partition != 0) {
-        procedure_read(p, partition);
+        procedure_read(p, partition == ROW_TASK_SYSTEM ? 0 : partition);
     }
     return OK;
 }

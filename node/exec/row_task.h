@@ -5,7 +5,7 @@
 
 #include "node/exec/call.h"
 
-enum { ROW_TASK_BARRIERS = 2 };
+enum { ROW_TASK_BARRIERS = 2, ROW_TASK_SYSTEM = UINT16_MAX - 1 /* stands for partition 0 */ };
 
 struct row_task {
     /* Set by the owner. Partitions that must show everything that was committed at the start; 0: none. */

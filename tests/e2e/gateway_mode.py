@@ -13,7 +13,8 @@ ENABLED = os.environ.get("AT_GATEWAY") == "1"
 # The suites of what clients see. The others are about a node's own disk, settings, listeners or lifecycle, about
 # replication, backups and upgrades, or about the repository's tools.
 SUITES = """
-    accounts aliases api beanstalkd beep bounds browser caching calendar_input chat conflict_texts console console_calls
+    accounts aliases api api_keys
+    beanstalkd beep bounds browser caching calendar_input chat conflict_texts console console_calls
     account_stream console_chat pictures
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue

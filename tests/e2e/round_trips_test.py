@@ -300,7 +300,8 @@ def list_operations(description):
 # Every list that is not named here must return a full page, so a new one needs data or a place in these sets.
 SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "listGroups", "listInvitations", "listPins",
          "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserSessions"}
-EMPTY = {"listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails",
+EMPTY = {"listApiKeys", "listUserApiKeys",
+         "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails",
          "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations"}
 
 

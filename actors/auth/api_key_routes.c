@@ -1,0 +1,228 @@
+/* Users manage their own API keys; administrators see and revoke everybody's, and create those of bots. */
+#include "actors/auth/api_key_routes.h"
+
+#include "actors/auth/limits.h"
+#include "actors/services/tokens.h"
+#include "actors/system/api_key_scopes.h"
+#include "actors/system/system.h"
+#include "node/base/text.h"
+#include "node/base/walk.h"
+
+#define USERNAME FIELD_STRING(1, api_key_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_QUERY | FIELD_REQUIRED)
+#define NEW_KEY                                                                                                      \
+    FIELD_STRING(2, api_key_in, name, 1, LIMIT_NAME_CHARS, FIELD_REQUIRED), FIELD_STRINGS(3, api_key_in, scopes, 0), \
+        FIELD_TIME(4, api_key_in, expires_at, 0)
+#define KEY_ID FIELD_ID(5, api_key_in, id, FIELD_QUERY | FIELD_REQUIRED)
+const struct field new_api_key_fields[] = {NEW_KEY, FIELDS_NAMED("NewApiKey")};
+const struct field new_bot_key_fields[] = {NEW_KEY, USERNAME, FIELDS_NAMED("NewBotApiKey")};
+const struct field api_key_id_fields[] = {KEY_ID, FIELDS_END};
+const struct field user_keys_fields[] = {USERNAME, FIELDS_END};
+const struct field user_key_id_fields[] = {KEY_ID, USERNAME, FIELDS_END};
+const struct field new_bot_fields[] = {FIELD_STRING(1, api_key_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),
+                                       FIELDS_NAMED("NewBot")};
+
+struct created_api_key {
+    struct fieldset set;
+    struct id id;
+    struct bytes key;
+};
+const struct field created_api_key_fields[] = {
+    FIELD_ID(1, created_api_key, id, FIELD_REQUIRED),
+    FIELD_STRING(2, created_api_key, key, 0, 0, FIELD_REQUIRED | FIELD_SECRET), FIELDS_NAMED("CreatedApiKey")};
+
+/* ---- whose keys ---- */
+
+static enum err read_name(struct procedure *p)
+{
+    const struct api_key_in *in = p->in;
+    return in->username.len > 0 ? change_find_name(p, in->username) : OK;
+}
+
+static enum err find_account(struct procedure *p)
+{
+    struct api_key_state *st = p->state;
+    struct id account = p->caller.account;
+    if (st->shared.key.len > 0) {
+        TRY(name_find(procedure_rows(p, partition_of_name(st->shared.key, p->partitions)), st->shared.key, &account));
+    } else if (!id_is_placed(account, p->partitions)) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN, "The operator's socket has no account: name a user");
+    }
+    API_KEY_COMMAND_SET(&st->command, account, account);
+    procedure_read(p, system_address.partition);
+    return OK;
+}
+
+/* ---- creating ---- */
+
+static enum err check_scopes(struct procedure *p, struct bytes packed)
+{
+    struct bytes *texts = NULL;
+    struct scope scope;
+    size_t len = 0;
+    TRY(field_strings(packed, p->arena, &texts, &len));
+    _Static_assert(LIMIT_SCOPES == 32, "the detail names it");
+    if (len == 0 || len > LIMIT_SCOPES) {
+        return reply_invalid(p->reply, "/scopes", len == 0 ? "too_few" : "too_many",
+                             "Give 1 to 32 scopes, or leave the member out for a key without scopes");
+    }
+    for (size_t i = 0; i < len; i++) {
+        if (!scope_parse(texts[i], &scope)) {
+            return reply_invalid(p->reply, "/scopes", "not_a_scope",
+                                 "A scope is topics, channels or reminders, then :read or :write, and optionally a "
+                                 "colon and one topic's name or channel's id");
+        }
+    }
+    return OK;
+}
+
+static enum err check_input(struct procedure *p)
+{
+    const struct api_key_in *in = p->in;
+    if (FIELD_HAS(new_api_key_fields, in, struct api_key_in, expires_at) && in->expires_at <= p->wall_ms) {
+        return reply_invalid(p->reply, "/expires_at", "in_the_past", "The time must be in the future");
+    }
+    return FIELD_HAS(new_api_key_fields, in, struct api_key_in, scopes) ? check_scopes(p, in->scopes) : OK;
+}
+
+/* Disabling and deleting revoke after they have changed the account. So either the next step sees their change, or the
+ * command sees a revocation after this stamp. */
+static enum err read_account(struct procedure *p)
+{
+    struct api_key_state *st = p->state;
+    API_KEY_COMMAND_SET(&st->command, stamp_ms, procedure_stamp(p, st->command.account));
+    procedure_read(p, id_partition(st->command.account));
+    return OK;
+}
+
+static struct bytes pack_row(struct procedure *p, const struct api_key_text *text)
+{
+    const struct api_key_in *in = p->in;
+    struct digest digest = api_key_digest(text);
+    struct api_key row = {0};
+    struct buf packed = {0};
+    API_KEY_SET(&row, id, text->id);
+    API_KEY_SET(&row, name, in->name);
+    API_KEY_SET(&row, created_at, p->wall_ms);
+    API_KEY_SET(&row, digest, digest_bytes(&digest));
+    if (in->scopes.len > 0) {
+        API_KEY_SET(&row, scopes, in->scopes);
+    }
+    if (in->expires_at != 0) {
+        API_KEY_SET(&row, expires_at, in->expires_at);
+        API_KEY_SET(&row, until_ms, p->now_ms + (in->expires_at - p->wall_ms));
+    }
+    field_pack(&packed, api_key_fields, &row);
+    struct bytes copy = arena_copy(p->arena, buf_bytes(&packed));
+    buf_free(&packed);
+    return copy;
+}
+
+static enum err put_key(struct procedure *p)
+{
+    const struct api_key_in *in = p->in;
+    struct api_key_state *st = p->state;
+    struct account account;
+    uint64_t chance = 0;
+    TRY(account_find(procedure_rows(p, id_partition(st->command.account)), st->command.account, &account));
+    TRY(account.disabled ? ERR_ACCOUNT_DISABLED : OK);
+    if (in->username.len > 0 && !account.bot) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN, "Only a bot's API keys can be created by others");
+    }
+    st->shared.username = arena_copy(p->arena, account.username);
+    p->services->random(p, &chance, sizeof chance);
+    p->services->random(p, st->text.secret, sizeof st->text.secret);
+    st->text.account = account.id;
+    st->text.id = id_make(p->now_ms, system_address.partition, chance);
+    API_KEY_COMMAND_SET(&st->command, id, st->text.id);
+    API_KEY_COMMAND_SET(&st->command, row, pack_row(p, &st->text));
+    procedure_command(p, KIND_SYSTEM, SYSTEM_PUT_API_KEY, system_address, &st->command, false);
+    return OK;
+}
+
+static enum err show_key(struct procedure *p)
+{
+    const struct api_key_state *st = p->state;
+    struct created_api_key out = {0};
+    struct buf key = {0};
+    buf_add_lit(&key, API_KEY_PREFIX);
+    text_base64url_add(&key, bytes_of(&st->text, sizeof st->text));
+    FIELD_SET(created_api_key_fields, &out, struct created_api_key, id, st->text.id);
+    FIELD_SET(created_api_key_fields, &out, struct created_api_key, key, buf_bytes(&key));
+    reply_struct(p->reply, created_api_key_fields, &out);
+    buf_free(&key);
+    p->services->audit(p, "api_key_created", st->shared.username, ((const struct api_key_in *)p->in)->name);
+    return OK;
+}
+
+const struct step create_api_key_steps[] = {{"check", check_input, false},
+                                            {"name", read_name, false},
+                                            {"account", find_account, false},
+                                            {"read", read_account, false},
+                                            {"put", put_key, false},
+                                            {"show", show_key, false},
+                                            {0}};
+
+/* ---- listing and revoking ---- */
+
+static enum err list_keys(struct procedure *p)
+{
+    const struct api_key_state *st = p->state;
+    struct walk walk =
+        walk_of(procedure_rows(p, system_address.partition), TABLE_API_KEY, id_bytes(&st->command.account));
+    struct bytes key, value;
+    enum err err;
+    p->reply->fields = api_key_fields;
+    while ((err = walk_next(&walk, &key, &value)) == OK) {
+        reply_item(p->reply, api_key_fields, value);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+const struct step list_api_keys_steps[] = {
+    {"name", read_name, false}, {"account", find_account, false}, {"list", list_keys, false}, {0}};
+
+static enum err drop_key(struct procedure *p)
+{
+    struct api_key_state *st = p->state;
+    API_KEY_COMMAND_SET(&st->command, id, ((const struct api_key_in *)p->in)->id);
+    procedure_command(p, KIND_SYSTEM, SYSTEM_DROP_API_KEY, system_address, &st->command, true);
+    return OK;
+}
+
+static enum err audit_revocation(struct procedure *p)
+{
+    const struct api_key_in *in = p->in;
+    char id[ID_TEXT_BYTES];
+    id_format(in->id, id);
+    p->services->audit(p, "api_key_revoked", in->username, bytes_of(id, sizeof id));
+    return OK;
+}
+
+const struct step revoke_api_key_steps[] = {{"name", read_name, false},
+                                            {"account", find_account, false},
+                                            {"drop", drop_key, false},
+                                            {"audit", audit_revocation, false},
+                                            {0}};
+
+/* ---- bots ---- */
+
+static enum err show_bot(struct procedure *p)
+{
+    struct login_state *st = p->state;
+    reply_record(p->reply, account_fields, st->account, TABLE_ACCOUNT, id_bytes(&st->token.account));
+    return OK;
+}
+
+static enum err sign_up_bot(struct procedure *p)
+{
+    static const struct step rest[] = {{"show", show_bot, false}, {0}};
+    struct bot_state *st = p->state;
+    FIELD_SET(signup_fields, &st->signup, struct signup_in, username, ((const struct api_key_in *)p->in)->username);
+    st->login.signup = &st->signup;
+    st->login.no_session = st->login.is_bot = true;
+    st->login.then = rest;
+    procedure_chain(p, signup_saga_steps);
+    return OK;
+}
+
+const struct step create_bot_steps[] = {{"begin", sign_up_bot, false}, {0}};

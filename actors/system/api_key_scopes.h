@@ -1,0 +1,43 @@
+/* What an API key may do. A scope is AREA:read or AREA:write, and for one topic or channel AREA:ACCESS:NAME.
+ * docs/reference/api-keys.md has the rules. A route that no rule names is closed to keys with scopes. */
+#ifndef BELFRY_ACTORS_SYSTEM_API_KEY_SCOPES_H
+#define BELFRY_ACTORS_SYSTEM_API_KEY_SCOPES_H
+
+#include "actors/kind.h"
+
+enum { LIMIT_SCOPES = 32, LIMIT_SCOPE_BYTES = 160 };
+enum scope_area { SCOPE_TOPICS, SCOPE_CHANNELS, SCOPE_REMINDERS, SCOPE_AREAS };
+enum scope_access { SCOPE_READ = 1, SCOPE_WRITE = 2, SCOPE_BOTH = SCOPE_READ | SCOPE_WRITE };
+
+struct scope {
+    enum scope_area area;
+    enum scope_access access;
+    struct bytes name; /* empty: the whole area */
+};
+struct scopes {
+    bool is_narrowed;
+    size_t len;
+    struct scope list[LIMIT_SCOPES];
+};
+
+/* The name borrows from the text. */
+bool scope_parse(struct bytes text, struct scope *out) MUST_USE;
+/* Of a key's row, from which the names borrow. Errors: ERR_CORRUPT. */
+enum err scopes_unpack(struct bytes packed, struct scopes *out) MUST_USE;
+
+/* What a route asks of a key. */
+struct scope_need {
+    bool is_for_sessions; /* no key may call it */
+    bool is_unscoped;     /* only a key without scopes may */
+    bool has_name;        /* the path's first parameter names the topic or channel */
+    uint8_t access[SCOPE_AREAS];
+};
+struct scope_need scope_need_of(enum method method, const char *path);
+bool scopes_allow(const struct scopes *scopes, const struct scope_need *need, struct bytes name);
+/* The detail of the refusal. Arena memory. */
+const char *scope_need_text(const struct scope_need *need, struct arena *arena);
+
+/* Whether the caller's key, if it came with one, may publish to the topic. `rows` are the system partition's. */
+bool caller_may_publish(struct rows *rows, const struct caller *caller, struct bytes topic);
+
+#endif

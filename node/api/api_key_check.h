@@ -1,0 +1,23 @@
+/* Checks API keys (actors/system/api_keys.h). Each worker remembers the keys that it has found, and reads their rows
+ * again after a minute. */
+#ifndef BELFRY_API_KEY_CHECK_H
+#define BELFRY_API_KEY_CHECK_H
+
+#include "node/api/router.h"
+#include "node/core/module.h"
+#include "node/crypto/token.h"
+
+extern struct module api_key_check_module;
+
+static inline bool api_key_is_meant(struct bytes token)
+{
+    return token.len > 0 && token.ptr[0] == 'b'; /* an access token begins with the e of a JWT */
+}
+
+/* As authenticate(). */
+const struct token_entry *api_key_authenticate(struct node_worker *worker, struct bytes token, int64_t now_ms) MUST_USE;
+/* Returns NULL if the key of api_key_authenticate may call the route, and otherwise the reason. */
+const char *api_key_refusal(struct node_worker *worker, const struct token_entry *entry,
+                            const struct route_match *match, struct arena *arena) MUST_USE;
+
+#endif

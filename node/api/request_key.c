@@ -1,0 +1,60 @@
+/* Waits for API keys that are new, and refuses those that lack a scope. */
+#include "node/api/request_key.h"
+
+#include "actors/system/api_keys.h"
+#include "node/api/api_key_check.h"
+#include "node/exec/row_task.h"
+#include "node/partition/partition.h"
+
+struct key_wait {
+    struct row_task task;
+    struct request *request;
+};
+
+static enum err read_nothing(struct row_task *task, struct procedure *p)
+{
+    (void)task;
+    (void)p;
+    return OK;
+}
+
+static void on_caught_up(struct row_task *task, enum err err)
+{
+    struct request *request = container_of(task, struct key_wait, task)->request;
+    request->page_wait.give_up = NULL;
+    request->flow.at--; /* the same state again */
+    flow_resume(&request->flow, &request->worker->resumed, err);
+}
+
+static void give_up(void *task)
+{
+    row_task_abandon(task);
+}
+
+bool request_awaits_key(struct request *request, struct bytes token)
+{
+    struct api_key_text text;
+    if (request->facade != NULL || request->has_awaited_key || !api_key_parse(token, &text) ||
+        request->worker->reader == NULL || !partition_is_in_contact(node_of(request))) {
+        return false;
+    }
+    struct key_wait *wait = arena_zalloc(&request->arena, sizeof *wait);
+    wait->request = request;
+    wait->task.fresh[0] = ROW_TASK_SYSTEM;
+    wait->task.read = read_nothing;
+    wait->task.done = on_caught_up;
+    request->has_awaited_key = true;
+    request->page_wait = (struct page_wait){.give_up = give_up, .work = &wait->task};
+    row_task_start(&wait->task, request->worker);
+    return true;
+}
+
+enum err request_check_scopes(struct request *request, const struct token_entry *entry)
+{
+    const char *why = api_key_refusal(request->worker, entry, &request->match, &request->arena);
+    if (why == NULL) {
+        return OK;
+    }
+    buf_add_lit(&request->headers, "WWW-Authenticate: Bearer realm=\"belfry\", error=\"insufficient_scope\"\r\n");
+    return reply_limit(&request->call.reply, &request->arena, ERR_FORBIDDEN, "%s", why);
+}

@@ -1,0 +1,13 @@
+/* The steps of a request that has an API key. */
+#ifndef BELFRY_REQUEST_KEY_H
+#define BELFRY_REQUEST_KEY_H
+
+#include "node/api/request_state.h"
+
+/* For a token that was refused. A key from another node may not have arrived here yet. If this returns true, the state
+ * must return FLOW_WAIT; it runs again when the node has caught up, and then this returns false. */
+bool request_awaits_key(struct request *request, struct bytes token) MUST_USE;
+/* Errors: ERR_FORBIDDEN, with a detail that names the scope. */
+enum err request_check_scopes(struct request *request, const struct token_entry *entry) MUST_USE;
+
+#endif

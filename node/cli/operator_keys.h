@@ -1,0 +1,11 @@
+/* The commands for API keys and bots that take more than a fixed request. */
+#ifndef BELFRY_OPERATOR_KEYS_H
+#define BELFRY_OPERATOR_KEYS_H
+
+#include "node/cli/command.h"
+
+/* Words: NAME [SCOPES], after those that the command's path takes. */
+int operator_create_key(struct line *line);
+int operator_create_bot(struct line *line);
+
+#endif
