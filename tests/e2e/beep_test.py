@@ -408,7 +408,7 @@ class Steps(FacadeTest):
                 break
             self.assertLessEqual(len(page), 50)
             read += page
-            before = "&before=" + min(page, key=lambda m: m["createdAt"])["id"]
+            before = "&before=" + min(page, key=lambda m: (m["createdAt"], m["id"]))["id"]
         self.assertEqual(sorted(int(m["content"].split()[1]) for m in read), list(range(60)))
 
     def test_42_without_the_access_cookie(self):
