@@ -89,6 +89,14 @@ static void log_path(struct log_line *line, const struct request *request)
     buf_free(&room);
 }
 
+/* As log_word, with less work for each request. Only for a literal name, and not as a line's first member. */
+#define LOG_WORD(line, name, word)                    \
+    do {                                              \
+        buf_add_lit((line)->buf, ",\"" name "\":\""); \
+        buf_add_bytes((line)->buf, word);             \
+        buf_add_char((line)->buf, '"');               \
+    } while (0)
+
 static void write_log(struct request *request, int64_t ns)
 {
     struct log *log = node_of(request)->log;
@@ -97,7 +105,7 @@ static void write_log(struct request *request, int64_t ns)
         return;
     }
     struct log_line line = log_begin(log, level, "request");
-    log_word(&line, "request_id", bytes_str(request->id));
+    LOG_WORD(&line, "request_id", bytes_str(request->id));
     if (UNLIKELY(!trace_is_none(&request->trace))) {
         char text[TRACE_TEXT_BYTES + 1];
         trace_format(&request->trace, text);
@@ -107,10 +115,10 @@ static void write_log(struct request *request, int64_t ns)
     if (!id_is_none(request->caller.account)) {
         char user[ID_TEXT_BYTES];
         id_format(request->caller.account, user);
-        log_word(&line, "user", bytes_of(user, sizeof user));
+        LOG_WORD(&line, "user", bytes_of(user, sizeof user));
     }
-    log_word(&line, "method", bytes_str(http_method_name(request->http->method)));
-    log_word(&line, "route", bytes_str(router_path(router_of(node_of(request)), request->match.path_index)));
+    LOG_WORD(&line, "method", bytes_str(http_method_name(request->http->method)));
+    LOG_WORD(&line, "route", bytes_str(router_path(router_of(node_of(request)), request->match.path_index)));
     log_path(&line, request);
     log_int(&line, "status", request->status);
     bool goes_on = request->stream != NULL || file_answer_has_begun(request->file);

@@ -46,15 +46,12 @@ static bool split(struct bytes path, struct segment_list *out)
     if (path.len == 0 || path.ptr[0] != '/') {
         return false;
     }
-    size_t start = 1;
-    for (size_t i = 1; i <= path.len; i++) {
-        if (i == path.len || path.ptr[i] == '/') {
-            if (out->len == SEGMENTS) {
-                return false;
-            }
-            out->parts[out->len++] = bytes_of(path.ptr + start, i - start);
-            start = i + 1;
+    for (size_t start = 1; start <= path.len; start += out->parts[out->len++].len + 1) {
+        if (out->len == SEGMENTS) {
+            return false;
         }
+        const uint8_t *at = path.ptr + start, *slash = memchr(at, '/', path.len - start);
+        out->parts[out->len] = bytes_of(at, slash == NULL ? path.len - start : (size_t)(slash - at));
     }
     return true;
 }

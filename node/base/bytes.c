@@ -43,7 +43,9 @@ void buf_grow(struct buf *buf, size_t more)
 
 void buf_free(struct buf *buf)
 {
-    free(buf->ptr);
+    if (buf->ptr != NULL) { /* most of a request's buffers are never used */
+        free(buf->ptr);
+    }
     *buf = (struct buf){0};
 }
 

@@ -41,6 +41,10 @@ struct log {
     struct clock *clock;
     struct log_mask mask;
     char node[64];
+    struct {
+        char text[128];
+        size_t len;
+    } after_time[LOG_ERROR + 1]; /* by level: what a line has between its time and its message */
 };
 
 static struct log *_Atomic speaker; /* has the last words of a process that ends by a fault */
@@ -76,6 +80,7 @@ struct log *log_new(const char *path, enum log_level level, struct clock *clock)
     cond_init(&log->written_out);
     log->level = level;
     log->clock = clock;
+    log_set_node(log, "");
     log->fd = STDERR_FILENO;
     if (path != NULL) {
         log->path = mem_copy(path, strlen(path) + 1);
@@ -92,6 +97,11 @@ struct log *log_new(const char *path, enum log_level level, struct clock *clock)
 void log_set_node(struct log *log, const char *node)
 {
     (void)snprintf(log->node, sizeof log->node, "%s", node);
+    for (size_t i = 0; i < ARRAY_LEN(level_names); i++) {
+        log->after_time[i].len =
+            (size_t)snprintf(log->after_time[i].text, sizeof log->after_time[i].text,
+                             "\",\"level\":\"%s\",\"node\":\"%s\",\"msg\":\"", level_names[i], log->node);
+    }
 }
 
 void log_set_mask(struct log *log, const struct log_mask *mask)
@@ -308,13 +318,12 @@ static struct buf *line_buf(void)
 struct log_line log_begin(struct log *log, enum log_level level, const char *msg)
 {
     struct log_line line = {log, line_buf(), level};
-    char ts[WHEN_TEXT_BYTES];
-    when_format(log_now_ms(log), ts);
-    buf_add_char(line.buf, '{');
-    log_word(&line, "ts", bytes_of(ts, sizeof ts));
-    log_word(&line, "level", bytes_str(level_names[level]));
-    log_word(&line, "node", bytes_str(log->node));
-    log_word(&line, "msg", bytes_str(msg));
+    buf_add_lit(line.buf, "{\"ts\":\"");
+    when_format(log_now_ms(log), (char *)buf_room(line.buf, WHEN_TEXT_BYTES));
+    line.buf->len += WHEN_TEXT_BYTES;
+    buf_add(line.buf, log->after_time[level].text, log->after_time[level].len);
+    buf_add_str(line.buf, msg);
+    buf_add_char(line.buf, '"');
     return line;
 }
 

@@ -103,6 +103,9 @@ bool http_is_authority(struct bytes text)
 struct bytes http_authority_of(struct bytes target)
 {
     static const char *const schemes[] = {"http://", "https://"};
+    if (target.len == 0 || target.ptr[0] == '/') { /* nearly always */
+        return BYTES_NONE;
+    }
     for (size_t i = 0; i < ARRAY_LEN(schemes); i++) {
         size_t len = strlen(schemes[i]), end = len;
         if (target.len < len || !bytes_is_nocase(bytes_of(target.ptr, len), schemes[i])) {

@@ -3,6 +3,7 @@
 #include <llhttp.h>
 #include <stdlib.h>
 
+#include "node/base/json_plain.h"
 #include "node/http/grammar.h"
 
 enum stage { STAGE_HEAD, STAGE_LENGTH, STAGE_CHUNKED };
@@ -18,6 +19,7 @@ struct http_parser {
     size_t consumed;   /* bytes of a chunked message that llhttp has got */
     uint64_t length;   /* of a body that is not chunked */
     size_t limit;      /* the longest body */
+    size_t token;      /* the start of a line with a long bearer token; 0: none */
     bool request_line; /* the request line was checked */
     bool asked_limit, told_continue, complete, header_done;
     struct buf body; /* a chunked body, without the chunks' heads */
@@ -26,7 +28,8 @@ struct http_parser {
 
 static bool is_named(const struct http_request *request, const struct http_header *header, const char *name)
 {
-    return bytes_is_nocase(bytes_of(request->head + header->name, header->name_len), name);
+    const uint8_t *text = request->head + header->name;
+    return (text[0] | 0x20) == (name[0] | 0x20) && bytes_is_nocase(bytes_of(text, header->name_len), name);
 }
 
 static struct bytes value_of(const struct http_request *request, const struct http_header *header)
@@ -57,7 +60,7 @@ const char *http_method_name(enum method method)
     return method_names[method];
 }
 
-/* ---- llhttp callbacks: only a body may come in parts, because llhttp gets a whole head ---- */
+/* ---- llhttp callbacks: only a body and a bearer token may come in parts ---- */
 
 static struct http_parser *self(llhttp_t *llhttp)
 {
@@ -97,8 +100,8 @@ static int on_header_value(llhttp_t *llhttp, const char *at, size_t len)
     struct http_request *request = parser->request;
     if (!parser->header_done && parser->stage == STAGE_HEAD && request->headers_len > 0) {
         struct http_header *header = &request->headers[request->headers_len - 1];
-        header->value = place(request, at);
-        header->value_len = (uint16_t)len;
+        header->value = header->value != 0 ? header->value : place(request, at);
+        header->value_len = (uint16_t)(place(request, at) + len - header->value);
     }
     return 0;
 }
@@ -245,6 +248,9 @@ static enum err check_length(const struct http_parser *parser, size_t end)
     return end > LIMIT_HEAD_BYTES ? ERR_HEADERS_TOO_LARGE : OK;
 }
 
+static const char token_start[] = "Authorization: Bearer ";
+enum { TOKEN_START = sizeof token_start - 1, TOKEN_LINE_MIN = 64 };
+
 /* Finds the end of the head. *out 0: it has not come yet. */
 static enum err find_head(struct http_parser *parser, struct bytes data, size_t *out)
 {
@@ -260,6 +266,10 @@ static enum err find_head(struct http_parser *parser, struct bytes data, size_t 
         TRY(check_length(parser, end + 1));
         if (!line_is_good(data, parser->line, end)) {
             return ERR_BAD_REQUEST;
+        }
+        if (parser->request_line && end - parser->line >= TOKEN_LINE_MIN &&
+            strncasecmp((const char *)data.ptr + parser->line, token_start, TOKEN_START) == 0) {
+            parser->token = parser->line;
         }
         bool empty = end - parser->line == 1;
         parser->scanned = end + 1;
@@ -300,6 +310,22 @@ static struct bytes first_line(struct bytes head)
     return end == NULL ? head : bytes_of(head.ptr, (size_t)(end - head.ptr));
 }
 
+/* Gives llhttp the head from `from` on. A token is most of a head, and llhttp takes ten instructions to pass over each
+ * of its bytes, so it does not get those that are plainly legal in a header's value. */
+static llhttp_errno_t read_headers(struct http_parser *parser, struct bytes head, size_t from)
+{
+    const char *text = (const char *)head.ptr;
+    if (parser->token != 0) {
+        size_t token = parser->token + TOKEN_START;
+        llhttp_errno_t code = llhttp_execute(&parser->llhttp, text + from, token - from);
+        if (code != HPE_OK) {
+            return code;
+        }
+        from = token + json_plain_prefix(bytes_of(head.ptr + token, head.len - token));
+    }
+    return llhttp_execute(&parser->llhttp, text + from, head.len - from);
+}
+
 /* llhttp knows only 1.0 and 1.1, so a later 1.x is read as 1.1 (RFC 9110 section 2.5). */
 static enum err read_head(struct http_parser *parser, struct bytes head)
 {
@@ -318,7 +344,7 @@ static enum err read_head(struct http_parser *parser, struct bytes head)
     const char *text = (const char *)head.ptr;
     llhttp_errno_t code = llhttp_execute(&parser->llhttp, text, version);
     code = code == HPE_OK ? llhttp_execute(&parser->llhttp, request->http10 ? "0" : "1", 1) : code;
-    code = code == HPE_OK ? llhttp_execute(&parser->llhttp, text + version + 1, head.len - version - 1) : code;
+    code = code == HPE_OK ? read_headers(parser, head, version + 1) : code;
     bool good = parser->header_done && (code == HPE_OK || code == HPE_PAUSED);
     return good ? OK : parser->err != OK ? parser->err : ERR_BAD_REQUEST;
 }

@@ -406,10 +406,43 @@ static void test_overhead_is_bounded(void **state)
     buf_free(&text);
 }
 
+/* llhttp does not see the plain part of a long token. Any byte, anywhere in it, must count as in another header. */
+static void test_a_long_token_is_read_like_any_other_value(void **state)
+{
+    (void)state;
+    enum { LEN = 70 };
+    static const char *const names[] = {"aUTHORIZATION", "Authorizatiom"};
+    struct http_parser *parser = http_parser_new();
+    struct http_request *request = mem_zalloc(sizeof *request);
+    struct buf text = {0}, results[2] = {{0}};
+    for (unsigned n = 0; n < LEN * 256; n++) {
+        for (size_t i = 0; i < 2; i++) {
+            size_t used = 0;
+            text.len = results[i].len = 0;
+            buf_printf(&text, "GET / HTTP/1.1\r\n%s: Bearer %0*d\r\n" HOST "\r\n", names[i], LEN, 0);
+            text.ptr[text.len - strlen("\r\n" HOST "\r\n") - 1 - n / 256] = (uint8_t)n;
+            http_parser_reset(parser);
+            if (feed(parser, buf_bytes(&text), request, &used, LIMIT_BODY_BYTES_MIN) == HTTP_DONE) {
+                buf_add_bytes(&results[i], http_header(request, names[i]));
+                buf_add_bytes(&results[i], http_header(request, "host"));
+            }
+        }
+        assert_true(bytes_eq(buf_bytes(&results[0]), buf_bytes(&results[1])));
+        assert_true((uint8_t)n != 'x' || results[0].len == strlen("Bearer ") + LEN + 1);
+        assert_true((uint8_t)n != 1 || results[0].len == 0);
+    }
+    http_parser_free(parser);
+    free(request);
+    buf_free(&text);
+    buf_free(&results[0]);
+    buf_free(&results[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_messages_are_read_the_same_however_they_come),
                                        cmocka_unit_test(test_random_bytes_never_pass_for_more_than_they_are),
+                                       cmocka_unit_test(test_a_long_token_is_read_like_any_other_value),
                                        cmocka_unit_test(test_targets),
                                        cmocka_unit_test(test_hosts),
                                        cmocka_unit_test(test_what_is_known_of_refused_requests),

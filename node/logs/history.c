@@ -148,11 +148,10 @@ static void take(struct log_keeper *keeper, struct bytes lines)
         CHECK(pthread_mutex_lock(&history->mutex) == 0);
         buf_add_bytes(&history->tail, part);
         CHECK(pthread_mutex_unlock(&history->mutex) == 0);
-        if (keeper->fd >= 0 && part.len > 0 && has_room(history, &disk)) {
-            (void)append(keeper->fd, part);
-        }
         if (lines.len > 0) {
-            seal(history);
+            seal(history); /* which deletes the tail's file, so this part need not go there */
+        } else if (keeper->fd >= 0 && part.len > 0 && has_room(history, &disk)) {
+            (void)append(keeper->fd, part);
         }
     }
 }

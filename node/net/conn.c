@@ -1,5 +1,6 @@
 #include "node/net/conn.h"
 
+#include <errno.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -187,6 +188,18 @@ static struct buf *next_output(struct conn *conn)
     return &conn->wire;
 }
 
+/* As uv_try_write while no write is queued, but send() skips the kernel's file layer. */
+static int try_send(struct conn *conn, const struct buf *out)
+{
+    uv_os_fd_t fd = -1;
+    int err = uv_fileno(&conn->uv.handle, &fd);
+    if (err != 0) {
+        return err;
+    }
+    ssize_t n = send(fd, out->ptr, out->len, MSG_NOSIGNAL | MSG_DONTWAIT);
+    return n >= 0 ? (int)n : errno == EINTR || errno == ENOBUFS ? UV_EAGAIN : uv_translate_sys_error(errno);
+}
+
 static void flush(struct conn *conn)
 {
     if (conn->writing || conn->closing) {
@@ -196,8 +209,7 @@ static void flush(struct conn *conn)
     if (out->len == 0 || conn->closing) {
         return;
     }
-    uv_buf_t buf = uv_buf_init((char *)out->ptr, (unsigned)out->len);
-    int n = uv_try_write(&conn->uv.stream, &buf, 1);
+    int n = try_send(conn, out);
     if (n < 0 && n != UV_EAGAIN) {
         conn_close(conn);
         return;
@@ -218,7 +230,7 @@ static void flush(struct conn *conn)
     }
     conn->writing = true;
     conn->write.data = conn;
-    buf = uv_buf_init((char *)conn->sending.ptr, (unsigned)conn->sending.len);
+    uv_buf_t buf = uv_buf_init((char *)conn->sending.ptr, (unsigned)conn->sending.len);
     if (uv_write(&conn->write, &conn->uv.stream, &buf, 1, on_written) != 0) {
         conn->writing = false;
         conn_close(conn);
