@@ -5,6 +5,7 @@
 #include "actors/events/limits.h"
 #include "actors/events/relay.h"
 #include "actors/restored.h"
+#include "actors/shared/push_outbox.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
 
@@ -127,6 +128,24 @@ static void wake_audience(struct command_context *ctx, const struct activity *ac
     context_touch(ctx, for_members ? activity_watch_id(activity->space, partition) : activity->account);
 }
 
+/* Whether the account wants to hear of the message is decided when the notification is sent. */
+static enum err push(struct command_context *ctx, const struct activity *activity)
+{
+    bool is_direct = activity->type == ACTIVITY_DIRECT_MESSAGE;
+    if (!is_direct && activity->type != ACTIVITY_MENTION) {
+        return OK;
+    }
+    struct push_notification notification =
+        push_notification_of(ctx, is_direct ? PUSH_MESSAGE : PUSH_MENTION, activity->message);
+    PUSH_SET(&notification, channel, activity->channel);
+    PUSH_SET(&notification, at, activity->at);
+    if (!id_is_none(activity->account)) {
+        return push_put(ctx, activity->account, &notification);
+    }
+    PUSH_SET(&notification, space, activity->space);
+    return push_broadcast(ctx, &notification);
+}
+
 /* The caller stores the head. Nothing is stored for an account that is gone. */
 static enum err store(struct command_context *ctx, struct activity_head *head, struct bytes packed)
 {
@@ -138,6 +157,7 @@ static enum err store(struct command_context *ctx, struct activity_head *head, s
         return err == ERR_NOT_FOUND ? OK : err;
     }
     TRY(expire(ctx, head));
+    TRY(push(ctx, &activity));
     struct id audience = id_is_none(activity.account) ? activity.space : activity.account;
     uint64_t now = (uint64_t)ctx->order_ms << EVENT_CURSOR_SHIFT | restored_counter_start(ctx, RESTORED_CURSOR_MARK);
     uint64_t cursor = now > (uint64_t)head->newest ? now : (uint64_t)head->newest + 1;

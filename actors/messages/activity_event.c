@@ -37,8 +37,8 @@ static enum err find_channel(struct rows *rows, const struct activity *activity,
     return OK;
 }
 
-static enum err message_event(struct query_context *ctx, struct rows *rows, const struct activity *activity,
-                              struct buf *out)
+static enum err find_message(struct query_context *ctx, struct rows *rows, const struct activity *activity,
+                             struct activity_message *out)
 {
     struct id account = ctx->caller.account, channel;
     struct channel_access access;
@@ -61,7 +61,27 @@ static enum err message_event(struct query_context *ctx, struct rows *rows, cons
     if (!listed || id_less(activity->at, access.joined) || (!direct && (muted || !mentioned))) {
         return ERR_NOT_FOUND;
     }
-    return add_message(packed, space_of_access(&access), muted, out);
+    *out = (struct activity_message){message, packed, space_of_access(&access), muted};
+    return OK;
+}
+
+static enum err message_event(struct query_context *ctx, struct rows *rows, const struct activity *activity,
+                              struct buf *out)
+{
+    struct activity_message found;
+    TRY(find_message(ctx, rows, activity, &found));
+    return add_message(found.packed, found.space, found.muted, out);
+}
+
+enum err activity_notification(struct query_context *ctx, const struct activity *activity, struct activity_message *out)
+{
+    struct rows *rows = ctx->rows(ctx, id_partition(activity->at));
+    const struct message *message = &out->message;
+    struct marker read;
+    TRY(find_message(ctx, rows, activity, out));
+    TRY(marker_find(rows, ctx->caller.account, message->channel, &read));
+    bool is_new = id_less(read.message, message->id) || id_less(read.at, activity->at);
+    return is_new && !out->muted && !id_eq(message->author_id, ctx->caller.account) ? OK : ERR_NOT_FOUND;
 }
 
 enum err activity_event(struct query_context *ctx, const struct activity *activity, const char **out_name,

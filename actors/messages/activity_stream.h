@@ -4,6 +4,7 @@
 #define BELFRY_ACTORS_MESSAGES_ACTIVITY_STREAM_H
 
 #include "actors/events/activity.h"
+#include "actors/messages/messages.h"
 
 enum activity_start {
     ACTIVITY_FROM_NOW,
@@ -30,5 +31,17 @@ void activity_stream_watch(struct query_context *ctx, const struct activity_read
 /* Appends the data of the caller's event for an activity, and names the event. Errors: ERR_NOT_FOUND, there is none. */
 enum err activity_event(struct query_context *ctx, const struct activity *activity, const char **out_name,
                         struct buf *out) MUST_USE;
+
+/* The message of an activity, as the caller may see it. Its strings borrow from the row. */
+struct activity_message {
+    struct message message;
+    struct bytes packed;
+    struct id space; /* none outside communities */
+    bool muted;
+};
+/* The message of a direct message's or a mention's activity, if the caller is to be notified of it: somebody else
+ * wrote it, and it is neither muted nor read. Errors: ERR_NOT_FOUND. */
+enum err activity_notification(struct query_context *ctx, const struct activity *activity,
+                               struct activity_message *out) MUST_USE;
 
 #endif

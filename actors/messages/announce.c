@@ -6,27 +6,12 @@
 #include "actors/spaces/announce.h"
 #include "node/base/walk.h"
 
-/* Runs once for each account that is to be notified of a direct message or of being mentioned by name: the account
- * may see the message, did not write it, and has not muted it. Only the account's own partition knows whom it blocks.
- */
-static enum err notify_account(struct command_context *ctx, struct id account, const struct message *message,
-                               const struct channel_access *access)
-{
-    (void)ctx;
-    (void)account;
-    (void)message;
-    (void)access;
-    return OK;
-}
-
 static enum err announce_to(struct command_context *ctx, enum activity_type type, const struct told *to,
                             const struct message *message)
 {
     struct caller reader = {.account = to->who, .role = ROLE_USER};
     struct activity activity = {.type = type, .at = to->at, .account = to->who, .message = message->id};
     struct channel_access access;
-    enum notify_level level;
-    bool mentioned;
     enum err err = channel_access(ctx->rows, message->channel, &reader, &access);
     if (err != OK || !message_is_shown(message, &access, &reader)) {
         return err == ERR_NOT_FOUND ? OK : err;
@@ -34,14 +19,7 @@ static enum err announce_to(struct command_context *ctx, enum activity_type type
     if (access.type != CHANNEL_WALL) {
         activity.channel = message->channel;
     }
-    TRY(activity_send(ctx, &activity));
-    if (id_eq(to->who, message->author_id)) {
-        return OK;
-    }
-    TRY(notify_level(ctx->rows, &access, to->who, ctx->wall_ms, &level));
-    TRY(mention_row_tells(ctx->rows, &(struct told){.at = to->at}, message, to->who, &mentioned));
-    bool wanted = mentioned ? level != NOTIFY_NOTHING : type == ACTIVITY_DIRECT_MESSAGE && level == NOTIFY_ALL;
-    return wanted ? notify_account(ctx, to->who, message, &access) : OK;
+    return activity_send(ctx, &activity);
 }
 
 static bool has_row(const struct mentioned *list, const struct told *row)

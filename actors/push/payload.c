@@ -1,5 +1,7 @@
 /* What a notification says. It is read when it is sent, so it follows the account's permissions and settings of that
  * moment, and what has been handled meanwhile is not sent. */
+#include "actors/files/files.h"
+#include "actors/messages/activity_stream.h"
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
 #include "actors/reminders/ringing.h"
@@ -53,13 +55,55 @@ static enum err read_reminder(struct procedure *p, struct id account, struct id 
     return OK;
 }
 
+/* A message without text is named by its first file. */
+static enum err add_text(const struct message *message, struct buf *out)
+{
+    struct bytes files = message->files, packed;
+    struct attachment first = {0};
+    message_plain_text(message, out);
+    if (out->len == 0 && field_objects_next(&files, &packed)) {
+        TRY(field_unpack(attachment_fields, packed, &first));
+        buf_add_bytes(out, first.name);
+    }
+    return OK;
+}
+
+static enum err read_message(struct procedure *p, struct id account, const struct push_notification *notification,
+                             struct push_payload *out)
+{
+    struct activity activity = {.type = notification->type == PUSH_MESSAGE ? ACTIVITY_DIRECT_MESSAGE : ACTIVITY_MENTION,
+                                .at = notification->at,
+                                .space = notification->space,
+                                .channel = notification->channel,
+                                .message = notification->about};
+    struct procedure_context context;
+    struct query_context *ctx = procedure_context(&context, p);
+    struct activity_message found;
+    struct buf text = {0};
+    ctx->caller = (struct caller){.account = account, .role = ROLE_USER};
+    if (id_is_none(notification->space)) {
+        activity.account = account;
+    }
+    TRY(activity_notification(ctx, &activity, &found));
+    enum err err = add_text(&found.message, &text);
+    set_texts(p->arena, found.message.author.len > 0 ? found.message.author : BYTES_LIT("belfry"), buf_bytes(&text),
+              out);
+    buf_free(&text);
+    PAYLOAD_SET(channel, found.message.channel);
+    if (!id_is_none(found.space)) {
+        PAYLOAD_SET(space, found.space);
+    }
+    return err;
+}
+
 enum err push_payload_read(struct procedure *p, struct id account, const struct push_notification *notification,
                            struct push_payload *out)
 {
     *out = (struct push_payload){0};
     PAYLOAD_SET(type, notification->type);
     PAYLOAD_SET(id, notification->about);
-    return read_reminder(p, account, notification->about, out);
+    return notification->type == PUSH_REMINDER ? read_reminder(p, account, notification->about, out)
+                                               : read_message(p, account, notification, out);
 }
 
 enum err push_payload_json(const struct push_payload *payload, bool is_brief, struct arena *arena, struct bytes *out)

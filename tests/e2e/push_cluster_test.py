@@ -30,8 +30,8 @@ def test_reminders_arrive_although_their_leader_is_killed():
         waiting = phone.remind("waiting")
         wait("the second fires", lambda: "fired_at" in phone.call("GET", "/reminders/" + waiting["id"]))
         phone.remind("later", in_s=300)
+        phone.service.default = accept  # the request that hangs stays unanswered
         cluster.kill(cluster.leader(1))
-        phone.service.default = accept
         wait("the next leader sends both", lambda: "waiting" in phone.service.titles(), timeout=60)
         advance(cluster, minutes=5)
         assert phone.wait_for("later") == ["under way", "waiting", "later"]

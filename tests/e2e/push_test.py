@@ -94,6 +94,93 @@ def test_a_reminder_reaches_each_device_of_its_creator_and_assignee(devices):
     assert stranger.service.posts == []
 
 
+def say(author, channel, text):
+    return author.call("POST", f"/channels/{channel}/messages", {"text": text})
+
+
+def bodies_until(device, last):
+    wait(f"{last} is pushed", lambda: last in [payload["body"] for payload in device.service.received()])
+    settle(device.node)
+    return [payload["body"] for payload in device.service.received()]
+
+
+def community(owner, *members):
+    space = owner.call("POST", "/spaces", {"name": next(names), "public": True})["id"]
+    for member in members:
+        member.call("POST", f"/spaces/{space}/join")
+    return space, owner.call("POST", f"/spaces/{space}/channels", {"name": "news"})["id"]
+
+
+def test_direct_messages_are_pushed_unless_own_muted_or_blocked(node, devices):
+    ada, bob, cleo = devices(), devices(), devices()
+    pair = bob.call("POST", "/direct", {"usernames": [ada.name]})["id"]
+    first = say(bob, pair, "hello")
+    bodies_until(ada, "hello")
+    assert ada.service.received() == [
+        {"type": "message", "id": first["id"], "title": bob.name, "body": "hello", "channel": pair}]
+    group = bob.call("POST", "/direct", {"usernames": [ada.name, cleo.name]})["id"]
+    ada.call("PUT", f"/channels/{pair}/notifications", {"level": "nothing"})
+    ada.call("PUT", f"/channels/{group}/notifications", {"level": "mentions"})
+    ada.call("PUT", f"/users/{cleo.name}/block")
+    say(bob, pair, f"muted @{ada.name}")
+    say(bob, group, "no mention")
+    say(cleo, group, f"blocked @{ada.name}")
+    settle(node)
+    say(bob, group, f"last @{ada.name}")
+    assert bodies_until(ada, f"last @{ada.name}") == ["hello", f"last @{ada.name}"]
+    assert [payload["title"] for payload in bob.service.received()] in ([], [cleo.name])
+
+
+def test_mentions_by_name_and_of_everyone_are_pushed_once(node, devices):
+    owner, ada, muted, outsider = (devices() for _ in range(4))
+    space, channel = community(owner, ada, muted)
+    muted.call("PUT", f"/spaces/{space}/notifications", {"level": "nothing"})
+    say(owner, channel, "no mention")
+    texts = [f"@{ada.name} @{muted.name} @{outsider.name}", "@everyone", f"@everyone and @{ada.name}", "edited"]
+    for text in texts[:3]:
+        message = say(owner, channel, text)
+        bodies_until(ada, text)
+    assert ada.service.received()[-1] == {"type": "mention", "id": message["id"], "title": owner.name, "body": texts[2],
+                                          "channel": channel, "space": space}
+    texts[3] += " @" + ada.name
+    owner.call("PATCH", f"/channels/{channel}/messages/{say(owner, channel, 'draft')['id']}", {"text": texts[3]})
+    assert bodies_until(ada, texts[3]) == texts
+    assert owner.service.posts == muted.service.posts == outsider.service.posts == []
+
+
+def test_what_is_read_deleted_or_hidden_while_it_waits_is_not_pushed(node, devices):
+    ada, bob = devices(), devices()
+    space, channel = community(bob, ada)
+    pair = bob.call("POST", "/direct", {"usernames": [ada.name]})["id"]
+    ada.service.replies.append(reply(429, Retry_After=3600))
+    say(bob, pair, "refused")
+    wait("the refusal is noted", ada.failure)
+    ada.call("PUT", f"/channels/{pair}/read", {"message": say(bob, pair, "read")["id"]})
+    bob.call("DELETE", f"/channels/{pair}/messages/{say(bob, pair, 'deleted')['id']}")
+    say(bob, channel, f"secret @{ada.name}")
+    ada.call("DELETE", f"/spaces/{space}/members/me")
+    settle(node)
+    say(bob, pair, "last")
+    advance(node, hours=1)
+    settle(node)
+    assert bodies_until(ada, "last") == ["refused", "last"] and len(ada.service.posts) == 2
+
+
+@pytest.mark.release
+def test_everyone_reaches_more_subscribers_than_one_step_takes():
+    with contextlib.closing(Node(*FLAGS, "--partitions", "1")) as node, \
+            contextlib.closing(Device(node.start())) as owner:
+        space, channel = community(owner)
+        for _ in range(105):
+            member = node.signup(next(names))
+            assert member.post(f"/v1/spaces/{space}/join").status < 300
+            assert member.post(SUBSCRIPTIONS, owner.service.subscription()).status == 201
+        say(owner, channel, "@everyone")
+        wait("all are pushed", lambda: len(owner.service.received()) >= 105, timeout=60)
+        settle(node)
+        assert len(owner.service.received()) == 105
+
+
 # ---- the service's responses ----
 
 @pytest.mark.parametrize("status", (404, 410))

@@ -31,6 +31,9 @@ NEVER_AT_REST = {
     "spaces_erased": "an alarm erases the community's rows at once",
     "messages_to_erase": "an alarm erases the message's reactions at once",
     "search_due": "an alarm looks at the channel within a second",
+    "push_outbox": "the leader sends a notification, or tries again, within seconds",
+    "push_queues": "a queue goes with its last notification",
+    "push_broadcasts": "the leader goes through the subscribers within a second",
 }
 # Commands that the fixture's log lacks. Its layout.txt pins their numbers and fields all the same.
 NEVER_LOGGED = {
