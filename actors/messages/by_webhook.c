@@ -16,7 +16,7 @@ const struct field message_by_webhook_in_fields[] = {
 static enum err begin(struct procedure *p)
 {
     const struct by_webhook_in *in = p->in;
-    bool names = memchr(in->text.ptr, '@', in->text.len) != NULL;
+    bool names = mentions_possible(in->text);
     TRY(id_is_placed(in->id, p->partitions) ? OK : ERR_NOT_FOUND);
     procedure_read(p, names ? PROCEDURE_ALL_PARTITIONS : id_partition(in->id));
     return OK;

@@ -2,6 +2,7 @@
 #include "actors/messages/announce.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
+#include "actors/messages/view.h"
 
 #define WHICH                                                  \
     FIELD_ID(1, message_in, id, FIELD_QUERY | FIELD_REQUIRED), \
@@ -46,10 +47,30 @@ enum err message_get_query(struct query_context *ctx, const void *raw, struct re
     const struct message_in *in = raw;
     struct channel_access access;
     struct message message;
-    TRY(message_find_shown(ctx->rows(ctx, id_partition(in->id)), ctx->arena, &ctx->caller, in->id, in->message, &access,
-                           &message));
+    struct message_viewer viewer;
+    TRY(message_find_shown_or_own(ctx->rows(ctx, id_partition(in->id)), ctx->arena, &ctx->caller, in->id, in->message,
+                                  &access, &message));
     answer(&message, reply);
+    if (!message_view_varies(&message)) {
+        return OK;
+    }
+    struct bytes shown = arena_copy(ctx->arena, buf_bytes(&reply->body));
+    TRY(message_viewer_open(ctx, &viewer));
+    TRY(message_view(&viewer, &message, &shown));
+    reply->live = !bytes_eq(shown, buf_bytes(&reply->body)); /* the tag is that of the row */
+    reply->body.len = 0;
+    buf_add_bytes(&reply->body, shown);
     return OK;
+}
+
+/* From command version 2 on, authors can delete what they wrote where they can no longer read. */
+static enum err find_changed(const struct command_context *ctx, const struct message_in *in,
+                             struct channel_access *out_access, struct message *out)
+{
+    if (in->deleted && ctx->known >= 2) {
+        return message_find_shown_or_own(ctx->rows, ctx->arena, &ctx->caller, in->id, in->message, out_access, out);
+    }
+    return message_find_shown(ctx->rows, ctx->arena, &ctx->caller, in->id, in->message, out_access, out);
 }
 
 enum err message_tag(const struct command_context *ctx, const void *raw, uint64_t *out)
@@ -58,7 +79,7 @@ enum err message_tag(const struct command_context *ctx, const void *raw, uint64_
     struct channel_access access;
     struct message message;
     struct id_pair key = id_pair(in->id, in->message);
-    TRY(message_find_shown(ctx->rows, ctx->arena, &ctx->caller, in->id, in->message, &access, &message));
+    TRY(find_changed(ctx, in, &access, &message));
     return context_tag(ctx, TABLE_MESSAGE, id_pair_bytes(&key), out);
 }
 
@@ -119,7 +140,7 @@ enum err message_change_reduce(struct command_context *ctx, const void *raw, str
     const struct message_in *in = raw;
     struct channel_access access;
     struct message before, after;
-    TRY(message_find_shown(ctx->rows, ctx->arena, &ctx->caller, in->id, in->message, &access, &before));
+    TRY(find_changed(ctx, in, &access, &before));
     if (!may(in, &before, &access, &ctx->caller)) {
         return ERR_FORBIDDEN;
     }

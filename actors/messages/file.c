@@ -1,4 +1,4 @@
-/* A file is shown to whoever sees its message. */
+/* A file is shown to whoever sees its message, and always to its author. */
 #include "actors/files/files.h"
 #include "actors/messages/inner.h"
 
@@ -18,7 +18,7 @@ enum err message_file_query(struct query_context *ctx, const void *raw, struct r
     if (id_is_none(file.message)) {
         TRY(id_eq(file.owner, ctx->caller.account) ? OK : ERR_NOT_FOUND);
     } else {
-        TRY(message_find_shown(rows, ctx->arena, &ctx->caller, file.channel, file.message, &access, &message));
+        TRY(message_find_shown_or_own(rows, ctx->arena, &ctx->caller, file.channel, file.message, &access, &message));
     }
     if (FILE_HAS(&file, received)) {
         return reply_limit(reply, ctx->arena, ERR_CONFLICT, "The upload is unfinished: %lld of %lld bytes are stored",

@@ -12,6 +12,11 @@
 /* The message, if the caller may see it; of arena memory. Errors: ERR_NOT_FOUND. */
 enum err message_find_shown(struct rows *rows, struct arena *arena, const struct caller *caller, struct id channel,
                             struct id id, struct channel_access *out_access, struct message *out) MUST_USE;
+/* The same, and also the caller's own message in a channel that they can no longer read; *out_access allows nothing
+ * then. */
+enum err message_find_shown_or_own(struct rows *rows, struct arena *arena, const struct caller *caller,
+                                   struct id channel, struct id id, struct channel_access *out_access,
+                                   struct message *out) MUST_USE;
 /* Writes or erases the rows of all indexes but that of changes. */
 enum err message_index(struct rows *rows, const struct message *message, bool there) MUST_USE;
 /* The message counts for its community's quota from now on (1), or no more (-1). */
@@ -57,11 +62,13 @@ enum err message_log_restart(struct rows *rows) MUST_USE;
 
 /* ---- mention.c: names in texts ---- */
 
-/* The text with <@id> in place of @username and @role, and whom it names (of struct mention); arena memory. Not in code
- * and quoted lines. A role's name stays as it is if the caller may not mention roles in the channel. False: it depends
- * on this node's rows, which may be old. */
+/* The text with <@id> in place of @username and @role, and whom it names (of struct mention); arena memory. Not in
+ * links, code and quoted lines. A role's name stays as it is if the caller may not mention roles in the channel. False:
+ * it depends on this node's rows, which may be old. */
 bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
                       struct bytes *out_mentions);
+/* False: the text has no at sign, and so names nobody. */
+bool mentions_possible(struct bytes text);
 
 /* ---- post.c ---- */
 
@@ -149,6 +156,9 @@ struct react_state {
 extern const struct step message_react_steps[], message_unreact_steps[];
 enum err message_react_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err message_reactions_query(struct query_context *ctx, const void *in, struct reply *reply);
+/* Takes one reaction off a message, and changes its counts in *message, which the caller writes. */
+enum err reaction_remove(struct command_context *ctx, struct message *message, struct bytes emoji,
+                         struct id account) MUST_USE;
 /* The account's oldest reaction is taken back. ERR_NOT_FOUND: it has none. */
 enum err reaction_forget(struct command_context *ctx, struct id account) MUST_USE;
 /* Erases a reaction to a deleted message. ERR_NOT_FOUND: there is none left. */

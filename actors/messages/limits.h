@@ -16,11 +16,15 @@
 #define LIMIT_UNREAD_ROWS 1000       /* for a page of unread channels; then it is short, and has a cursor */
 #define LIMIT_MESSAGE_ERASE_STEP 200 /* rows that one command of the alarm erases */
 
+#define LIMIT_MODERATION_STEP 100 /* rows that one command of a moderator's request looks at; then the next follows */
+#define LIMIT_PURGE_HOURS 168     /* of a banned user's messages that one request deletes: 422 */
+
 #define LIMIT_WEBHOOK_POSTS 60 /* of a webhook, on a node in a minute: 429 */
 
-#define LIMIT_SEARCH_CHARS 200        /* of what is searched for: 422 */
-#define LIMIT_SEARCH_WORDS 8          /* 422 */
-#define LIMIT_SEARCH_HASHES 16        /* by which blocks are searched; the texts are compared with all words */
+#define LIMIT_SEARCH_CHARS 1000       /* of what is searched for: 422 */
+#define LIMIT_SEARCH_CHANNELS 5000    /* and conversations, in a search of all of a user's: 422 limit_reached */
+#define LIMIT_SEARCH_NAMES 8          /* terms of a query that may be a renamed member's name, and members for each */
+#define LIMIT_SEARCH_HASHES 32        /* by which blocks are searched; the texts are compared with all words */
 #define LIMIT_SEARCH_TEXTS 2000       /* read by one search; then its page is short. A text counts once, */
 #define LIMIT_SEARCH_TEXT_BYTES 256   /* and once more for each so many bytes */
 #define LIMIT_SEARCH_BLOCKS 10000     /* looked at by one search (20 ms); then its page is short */

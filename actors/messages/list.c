@@ -4,6 +4,7 @@
 #include "actors/hint.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/live.h"
+#include "actors/messages/view.h"
 #include "node/base/text.h"
 
 #define WHERE_FIELDS                                                                                         \
@@ -29,7 +30,7 @@ struct reader {
     struct rows *rows;
     const struct channel_access *access;
     const struct caller *caller;
-    struct blocks blocks;
+    struct message_viewer viewer;
     struct bytes *items; /* packed, in the order they were met */
     unsigned len, scanned;
     struct id at; /* the last one looked at */
@@ -69,8 +70,9 @@ static enum err read_on(struct reader *reader, struct id from, bool up, unsigned
         TRY(field_unpack(message_fields, packed, &message));
         reader->scanned++;
         reader->at = at;
-        TRY(message_is_listed(&message, reader->access, reader->caller, &reader->blocks, &listed));
+        TRY(message_is_listed(&message, reader->access, reader->caller, &reader->viewer.blocks, &listed));
         if (listed) {
+            TRY(message_view(&reader->viewer, &message, &packed));
             reader->items[reader->len++] = packed;
         }
         at = up ? id_next(at) : at;
@@ -134,15 +136,16 @@ static enum err read_page(struct query_context *ctx, const struct channel_access
         .rows = ctx->rows(ctx, id_partition(access->channel)), .access = access, .caller = &ctx->caller};
     struct id newest;
     struct place place;
-    bool blocked;
+    bool blocked, withheld;
     TRY(find_place(in, &place));
     TRY(message_log_newest(reader.rows, id_partition(access->channel), &newest));
     position_add(&reply->position, newest);
     reply->fields = message_fields;
-    TRY(blocks_open(ctx, &reader.blocks));
-    TRY(blocks_has(&reader.blocks, access->channel, &blocked));
-    if (blocked) {
-        return OK; /* the whole wall is his whom the caller blocks */
+    TRY(message_viewer_open(ctx, &reader.viewer));
+    TRY(blocks_has(&reader.viewer.blocks, access->channel, &blocked));
+    TRY(wall_is_withheld(ctx, access, &withheld));
+    if (blocked || withheld) {
+        return OK; /* the whole wall is that of a blocked or disabled user */
     }
     reader.items = arena_alloc(ctx->arena, (limit + 1) * sizeof *reader.items);
     if (place.way != 'b') {
@@ -180,7 +183,7 @@ enum err messages_own_posts_query(struct query_context *ctx, const void *raw, st
 struct pins {
     const struct caller *caller;
     struct channel_access access;
-    struct blocks blocks;
+    struct message_viewer viewer;
 };
 
 static bool want_pinned(void *raw, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
@@ -189,7 +192,8 @@ static bool want_pinned(void *raw, const struct page_row *row, struct bytes *out
     struct message message;
     bool listed = false;
     enum err err = message_find(row->rows, pins->access.channel, row->id, &message, out_packed);
-    *out_err = err == OK ? message_is_listed(&message, &pins->access, pins->caller, &pins->blocks, &listed) : err;
+    err = err == OK ? message_is_listed(&message, &pins->access, pins->caller, &pins->viewer.blocks, &listed) : err;
+    *out_err = err == OK && listed ? message_view(&pins->viewer, &message, out_packed) : err;
     return listed;
 }
 
@@ -198,10 +202,14 @@ enum err messages_pins_query(struct query_context *ctx, const void *raw, struct 
     const struct list_in *in = raw;
     struct pins pins = {.caller = &ctx->caller};
     struct page page;
+    bool withheld;
     TRY(channel_access(ctx->rows(ctx, id_partition(in->id)), in->id, &ctx->caller, &pins.access));
-    TRY(blocks_open(ctx, &pins.blocks));
+    TRY(message_viewer_open(ctx, &pins.viewer));
+    TRY(wall_is_withheld(ctx, &pins.access, &withheld));
     TRY(page_open(&page, ctx, in->limit, in->cursor));
-    page_add(&page, id_partition(in->id), TABLE_MESSAGE_PIN, id_bytes(&in->id));
+    if (!withheld) {
+        page_add(&page, id_partition(in->id), TABLE_MESSAGE_PIN, id_bytes(&in->id));
+    }
     return page_fill(&page, message_fields, want_pinned, &pins, reply);
 }
 
@@ -311,11 +319,11 @@ enum err messages_add_position(struct query_context *ctx, struct reply *reply)
 enum err messages_public_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct list_in *in = raw;
-    struct blocks blocks;
+    struct message_viewer viewer;
     struct page page;
-    TRY(blocks_open(ctx, &blocks));
+    TRY(message_viewer_open(ctx, &viewer));
     TRY(messages_add_position(ctx, reply));
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     messages_add_public(&page);
-    return page_fill(&page, message_fields, messages_want_post, &blocks, reply);
+    return page_fill(&page, message_fields, messages_want_viewed_post, &viewer, reply);
 }

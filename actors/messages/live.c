@@ -8,6 +8,7 @@
 #include "actors/hint.h"
 #include "actors/messages/activity_stream.h"
 #include "actors/messages/lost_position.h"
+#include "actors/messages/view.h"
 #include "node/base/event_list.h"
 #include "node/base/memo.h"
 #include "node/base/text.h"
@@ -451,6 +452,7 @@ struct event_head {
     bool only_author;
     bool hidden; /* from all but moderators and its author */
     struct id author;
+    bool has_reactions;
 };
 
 /* Without a head there is nothing to tell. What is hidden is deleted for all but moderators and its author. */
@@ -470,7 +472,8 @@ static enum err write_text(struct rows *rows, const struct news *news, bool mode
         buf_add(out, &head, sizeof head);
         add_deleted(news, out);
     } else if (!gone) {
-        struct event_head head = {is_new ? 'c' : 'h', message.only_author, false, message.author_id};
+        struct event_head head = {is_new ? 'c' : 'h', message.only_author, false, message.author_id,
+                                  message.reactions.len > 0};
         buf_add(out, &head, sizeof head);
         return field_json_from_pack(out, message_fields, packed);
     }
@@ -502,6 +505,22 @@ static enum err is_blocked(struct query_context *ctx, const struct place *place,
                : blocks_has(&place->blocks, author, out);
 }
 
+/* A reader who blocks somebody counts other reactions than the shared text has. */
+static enum err view_text(struct query_context *ctx, struct rows *rows, const struct news *news, struct buf *out)
+{
+    struct arena arena = {0};
+    struct message_viewer viewer;
+    struct message message;
+    struct bytes packed;
+    TRY(message_find(rows, news->channel, news->message, &message, &packed));
+    TRY(message_viewer_open(ctx, &viewer));
+    viewer.arena = &arena;
+    enum err err = message_view(&viewer, &message, &packed);
+    err = err == OK ? field_json_from_pack(out, message_fields, packed) : err;
+    arena_close(&arena);
+    return err;
+}
+
 static enum err add_news(struct query_context *ctx, struct rows *rows, struct place *place,
                          struct channel_place *channel, const struct news *news, struct buf *out)
 {
@@ -529,7 +548,11 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
     if (head.type != 0 && !blocked && (!head.only_author || own)) {
         const char *type = head.type == 'c' ? created : head.type == 'h' ? changed : deleted;
         size_t event = begin_event(ctx, place, type, out);
-        buf_add(out, text.ptr + sizeof head, text.len - sizeof head);
+        if (head.has_reactions && (place->blocks.rows != NULL || place->blocks_filter != 0)) {
+            TRY(view_text(ctx, rows, news, out));
+        } else {
+            buf_add(out, text.ptr + sizeof head, text.len - sizeof head);
+        }
         event_list_end(out, event);
     }
     return OK;

@@ -1,6 +1,7 @@
 /* Up to where somebody has read, and the inbox. */
 #include "actors/messages/announce.h"
 #include "actors/messages/inner.h"
+#include "actors/messages/view.h"
 #include "actors/shared/coalesced.h"
 #include "node/base/walk.h"
 
@@ -167,7 +168,7 @@ const struct step message_mark_unread_steps[] = {
 
 struct inbox {
     const struct caller *caller;
-    struct blocks blocks;
+    struct message_viewer viewer;
     int64_t wall_ms;
 };
 
@@ -181,9 +182,10 @@ static enum err find_listed(const struct inbox *inbox, const struct page_row *ro
     TRY(mention_row_message(row->rows, row->value, &message, out_packed));
     TRY(channel_access(row->rows, message.channel, inbox->caller, &access));
     TRY(notify_level(row->rows, &access, inbox->caller->account, inbox->wall_ms, &level));
-    TRY(message_is_listed(&message, &access, inbox->caller, &inbox->blocks, out_listed));
+    TRY(message_is_listed(&message, &access, inbox->caller, &inbox->viewer.blocks, out_listed));
     *out_listed = *out_listed && level != NOTIFY_NOTHING && !id_less(row->id, access.joined);
-    return *out_listed ? mention_row_tells(row->rows, &told, &message, inbox->caller->account, out_listed) : OK;
+    TRY(*out_listed ? mention_row_tells(row->rows, &told, &message, inbox->caller->account, out_listed) : OK);
+    return *out_listed ? message_view(&inbox->viewer, &message, out_packed) : OK;
 }
 
 static bool want_mention(void *inbox, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
@@ -212,7 +214,7 @@ enum err messages_inbox_query(struct query_context *ctx, const void *raw, struct
     const struct list_in *in = raw;
     struct inbox inbox = {.caller = &ctx->caller, .wall_ms = ctx->wall_ms};
     struct page page;
-    TRY(blocks_open(ctx, &inbox.blocks));
+    TRY(message_viewer_open(ctx, &inbox.viewer));
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     page_add_all(&page, TABLE_MENTION, id_bytes(&ctx->caller.account));
     for (unsigned partition = 1; partition <= ctx->partitions; partition++) {

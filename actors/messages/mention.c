@@ -1,15 +1,16 @@
 /* Names in texts. A text holds <@id> for @username, so that whoever takes a name that was given up gets none of the old
  * mentions. */
-#include <strings.h>
-
 #include "actors/auth/auth.h"
 #include "actors/hint.h"
 #include "actors/messages/inner.h"
+#include "actors/messages/mention_syntax.h"
+#include "node/base/words.h"
 
 enum {
     TRIES = 4 * LIMIT_MENTIONS, /* names that are looked up for one text */
-    NAME_ENDS = 4,
-    TICKS = 8, /* more backticks in a row than these begin no code: each length may cost a look at the whole text */
+    NAME_ENDS = 16,             /* usernames that one at sign may begin, */
+    NAME_ENDS_LATER = 2,        /* and after so many in one text: */
+    NAMES_IN_FULL = 600,
     MENTION_BYTES = 3 + ID_TEXT_BYTES
 };
 
@@ -17,18 +18,19 @@ struct scan {
     struct procedure *p;
     struct named_role *roles; /* of the channel's community */
     size_t roles_len;
-    bool may; /* the caller may name them */
+    bool may;        /* the caller may name them */
+    struct id space; /* set if so */
     struct bytes text;
-    size_t at;
+    size_t at, mention_end; /* the latter: behind the last mention; 0: there is none */
     struct buf out, mentions;
     struct id found[LIMIT_MENTIONS];
-    unsigned found_len, tries, role_tries;
+    unsigned found_len, tries, names;
     bool missed;
 };
 
 /* ---- who is meant ---- */
 
-/* Whom the writer blocks he cannot name: nobody is to be called by somebody whom he cannot answer. */
+/* Whom the writer blocks he cannot name (ERR_FORBIDDEN): nobody is to be called by somebody whom he cannot answer. */
 static enum err find_account(struct procedure *p, struct id id, struct mention *out)
 {
     struct account account;
@@ -38,7 +40,7 @@ static enum err find_account(struct procedure *p, struct id id, struct mention *
     HINT(rows, PROBE_SCRIPT, .account = id, .number = SCRIPT_MENTION);
     TRY(contact_blocks(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, id, &blocked));
     TRY(account_find(rows, id, &account));
-    TRY(blocked ? ERR_NOT_FOUND : OK);
+    TRY(blocked ? ERR_FORBIDDEN : OK);
     FIELD_SET(mention_fields, out, struct mention, id, id);
     FIELD_SET(mention_fields, out, struct mention, username, account.username);
     return OK;
@@ -49,7 +51,7 @@ static enum err find_name(struct scan *scan, struct bytes name, struct mention *
     struct procedure *p = scan->p;
     struct bytes key = name_key(NAME_USERNAME, name, p->arena);
     struct id id;
-    if (key.len == 0 || scan->tries++ == TRIES) {
+    if (key.len == 0) {
         return ERR_NOT_FOUND;
     }
     TRY(name_find(procedure_rows(p, partition_of_name(key, p->partitions)), key, &id));
@@ -77,6 +79,7 @@ static bool add(struct scan *scan, const struct mention *mention, size_t end)
     buf_add_lit(&scan->out, "<@");
     buf_add(&scan->out, text, sizeof text);
     buf_add_char(&scan->out, '>');
+    scan->mention_end = end;
     return true;
 }
 
@@ -87,46 +90,11 @@ static uint8_t byte_at(const struct scan *scan, size_t at)
     return at < scan->text.len ? scan->text.ptr[at] : 0;
 }
 
-static bool is_word(uint8_t c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
-}
-
 static void copy_to(struct scan *scan, size_t end)
 {
     end = end < scan->text.len ? end : scan->text.len;
     buf_add(&scan->out, scan->text.ptr + scan->at, end - scan->at);
     scan->at = end;
-}
-
-static size_t run_of(const struct scan *scan, size_t at, char c)
-{
-    size_t end = at;
-    while (byte_at(scan, end) == (uint8_t)c) {
-        end++;
-    }
-    return end - at;
-}
-
-/* Code lies between two runs of as many backticks; a run without a second one is text. */
-static void pass_code(struct scan *scan)
-{
-    size_t len = run_of(scan, scan->at, '`'), at = scan->at + len;
-    while (len <= TICKS && at < scan->text.len) {
-        size_t run = run_of(scan, at, '`');
-        if (run == len) {
-            copy_to(scan, at + run);
-            return;
-        }
-        at += run > 0 ? run : 1;
-    }
-    copy_to(scan, scan->at + len);
-}
-
-static void pass_line(struct scan *scan)
-{
-    const uint8_t *from = scan->text.ptr + scan->at, *end = memchr(from, '\n', scan->text.len - scan->at);
-    copy_to(scan, end == NULL ? scan->text.len : (size_t)(end - scan->text.ptr));
 }
 
 /* ---- roles ---- */
@@ -142,7 +110,7 @@ static bool take_role(struct scan *scan, const struct named_role *role, size_t e
     bool fits = scan->out.len + 1 + role->name.len + scan->text.len - end <= LIMIT_MESSAGE_BYTES;
     if (scan->may && add(scan, &mention, end)) {
         scan->at = end;
-    } else if (byte_at(scan, scan->at) == '@' || !fits) {
+    } else if (byte_at(scan, scan->at) != '<' || !fits) {
         copy_to(scan, end);
     } else { /* <@id> */
         buf_add_char(&scan->out, '@');
@@ -152,22 +120,17 @@ static bool take_role(struct scan *scan, const struct named_role *role, size_t e
     return true;
 }
 
-static bool stands_at(const struct scan *scan, size_t at, struct bytes name)
-{
-    size_t end = at + name.len;
-    return end <= scan->text.len &&
-           strncasecmp((const char *)scan->text.ptr + at, (const char *)name.ptr, name.len) == 0 &&
-           !is_word(byte_at(scan, end)) && byte_at(scan, end) < 0x80;
-}
-
-/* The longest name that stands there: names of roles may have spaces. */
-static const struct named_role *find_role(const struct scan *scan, size_t at)
+/* The longest name that stands there, and its end: names of roles may have spaces. */
+static const struct named_role *find_role(const struct scan *scan, size_t at, size_t *out_end)
 {
     const struct named_role *found = NULL;
+    *out_end = at;
     for (size_t i = 0; i < scan->roles_len; i++) {
         const struct named_role *role = &scan->roles[i];
-        if (stands_at(scan, at, role->name) && (found == NULL || role->name.len > found->name.len)) {
+        size_t end = at + words_skip_ignoring_case(bytes_of(scan->text.ptr + at, scan->text.len - at), role->name);
+        if (end > *out_end && mention_may_end(scan->text, end)) {
             found = role;
+            *out_end = end;
         }
     }
     return found;
@@ -195,6 +158,9 @@ static void load_roles(struct scan *scan, struct id channel)
     }
     scan->may = scan->roles_len > 0 && channel_access(rows, channel, &p->caller, &access) == OK &&
                 (access.rights & RIGHT_MENTION_ALL) != 0;
+    if (scan->may) {
+        scan->space = access.space;
+    }
 }
 
 /* <@id>, as a text that was read and is sent back has it. */
@@ -218,51 +184,70 @@ static bool take_id(struct scan *scan)
     return true;
 }
 
-static bool ends_name(uint8_t c)
+/* The longest username that begins at `from` and does not end before `least`. Errors: ERR_NOT_FOUND, ERR_FORBIDDEN. */
+static enum err find_longest(struct scan *scan, size_t from, size_t least, struct mention *out, size_t *out_end)
 {
-    return c <= ' ' || c == '@' || c == '/' || c == '<' || c == '>' || c == '`' || c == 0x7f;
+    size_t ends[NAME_ENDS];
+    size_t count = mention_ends(scan->text, from, ends, scan->names < NAMES_IN_FULL ? NAME_ENDS : NAME_ENDS_LATER);
+    enum err err = ERR_NOT_FOUND;
+    scan->names += (unsigned)count;
+    for (; count > 0 && ends[count - 1] >= least && err == ERR_NOT_FOUND; count--) {
+        *out_end = ends[count - 1];
+        err = find_name(scan, bytes_of(scan->text.ptr + from, *out_end - from), out);
+    }
+    return err;
 }
 
-/* @name, with what follows it as far as a name may go; then without the last signs, as in "ask @amy!". */
+/* Of a user and a role with the same name, the user is meant, unless the writer can call the role and the user is no
+ * member: a stranger's username takes no mentions from a role. */
+static bool outranks_role(const struct scan *scan, struct id account)
+{
+    return !scan->may ||
+           space_find_member(procedure_rows(scan->p, id_partition(scan->space)), scan->space, account) == OK;
+}
+
+/* An at sign, and the longest name of a user or role that follows it. */
 static bool take_name(struct scan *scan)
 {
     struct mention mention = {0};
-    size_t from = scan->at + 1, end = from;
-    if (scan->at > 0 && is_word(byte_at(scan, scan->at - 1))) {
-        return false; /* a mail address */
+    size_t from = scan->at + mention_sign(scan->text, scan->at), role_end, end = from;
+    if (from == scan->at) {
+        return false;
     }
-    const struct named_role *role = scan->role_tries++ < TRIES ? find_role(scan, from) : NULL;
-    if (role != NULL) {
-        return take_role(scan, role, from + role->name.len);
+    bool listed = scan->mention_end > 0 && scan->at == scan->mention_end + 1 &&
+                  scan->text.ptr[scan->mention_end] == '/'; /* @amy/@bob */
+    if ((!listed && mention_is_embedded(scan->text, scan->at)) || scan->tries++ >= TRIES) {
+        return false;
     }
-    while (end < scan->text.len && !ends_name(scan->text.ptr[end])) {
-        end++;
+    const struct named_role *role = find_role(scan, from, &role_end);
+    enum err err = find_longest(scan, from, role_end, &mention, &end);
+    bool ties = role != NULL && end == role_end;
+    if (role != NULL && (err == ERR_NOT_FOUND || (ties && (err != OK || !outranks_role(scan, mention.id))))) {
+        return take_role(scan, role, role_end);
     }
-    for (int i = 0; i <= NAME_ENDS && end > from; i++, end--) {
-        enum err err = find_name(scan, bytes_of(scan->text.ptr + from, end - from), &mention);
-        if (err == OK && add(scan, &mention, end)) {
-            scan->at = end;
-            return true;
-        }
-        if (err == OK || is_word(scan->text.ptr[end - 1]) || scan->text.ptr[end - 1] >= 0x80) {
-            break;
-        }
+    if (err != OK || !add(scan, &mention, end)) {
+        scan->missed = true;
+        return false;
     }
-    scan->missed = true;
-    return false;
+    scan->missed = scan->missed || ties; /* permissions and members may be old */
+    scan->at = end;
+    return true;
 }
 
 static void step(struct scan *scan)
 {
-    uint8_t c = scan->text.ptr[scan->at];
-    bool begins_line = scan->at == 0 || scan->text.ptr[scan->at - 1] == '\n';
-    if (begins_line && c == '>') {
-        pass_line(scan);
-    } else if (c == '`') {
-        pass_code(scan);
-    } else if (!((c == '<' && take_id(scan)) || (c == '@' && take_name(scan)))) {
+    size_t end = mention_skip_verbatim(scan->text, scan->at);
+    if (end > scan->at) {
+        copy_to(scan, end);
+    } else if (!(scan->text.ptr[scan->at] == '<' ? take_id(scan) : take_name(scan))) {
         copy_to(scan, scan->at + 1);
     }
+}
+
+bool mentions_possible(struct bytes text)
+{
+    return text.len > 0 &&
+           (memchr(text.ptr, '@', text.len) != NULL || memmem(text.ptr, text.len, "＠", strlen("＠")) != NULL);
 }
 
 bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
@@ -271,7 +256,7 @@ bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text,
     struct scan scan = {.p = p, .text = text};
     *out_text = text;
     *out_mentions = BYTES_NONE;
-    if (memchr(text.ptr, '@', text.len) == NULL) {
+    if (!mentions_possible(text)) {
         return true;
     }
     load_roles(&scan, channel);

@@ -11,7 +11,9 @@ const struct field mention_fields[] = {FIELD_ID(1, mention, id, FIELD_REQUIRED),
                                        FIELDS_NAMED("Mention")};
 const struct field reaction_count_fields[] = {
     FIELD_STRING(1, reaction_count, emoji, 1, LIMIT_EMOJI_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES),
-    FIELD_INT(2, reaction_count, count, 1, INT64_MAX, FIELD_REQUIRED), FIELDS_NAMED("ReactionCount")};
+    FIELD_INT(2, reaction_count, count, 1, INT64_MAX, FIELD_REQUIRED),
+    {FIELD_AT(TYPE_BOOL, 3, reaction_count, me, 0), .since = 2},
+    FIELDS_NAMED("ReactionCount")};
 
 const struct field message_fields[] = {
     FIELD_ID(1, message, id, FIELD_REQUIRED),
@@ -73,6 +75,22 @@ enum err message_find_shown(struct rows *rows, struct arena *arena, const struct
         return ERR_NOT_FOUND;
     }
     *out = (struct message){0}; /* now of memory that outlives the next write */
+    return field_unpack(message_fields, arena_copy(arena, packed), out);
+}
+
+enum err message_find_shown_or_own(struct rows *rows, struct arena *arena, const struct caller *caller,
+                                   struct id channel, struct id id, struct channel_access *out_access,
+                                   struct message *out)
+{
+    struct bytes packed;
+    enum err err = message_find_shown(rows, arena, caller, channel, id, out_access, out);
+    if (err != ERR_NOT_FOUND || id_is_none(caller->account)) {
+        return err;
+    }
+    TRY(message_find(rows, channel, id, out, &packed));
+    TRY(id_eq(out->author_id, caller->account) ? channel_find(rows, channel) : ERR_NOT_FOUND);
+    *out_access = (struct channel_access){.channel = channel};
+    *out = (struct message){0};
     return field_unpack(message_fields, arena_copy(arena, packed), out);
 }
 

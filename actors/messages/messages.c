@@ -4,6 +4,7 @@
 #include "actors/messages/by_webhook.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/live.h"
+#include "actors/messages/moderate.h"
 #include "actors/messages/search.h"
 #include "actors/shared/coalesced.h"
 
@@ -101,6 +102,17 @@ static const struct op ops[] = {
     {MESSAGES_SEARCH_SPACE, OP_QUERY, OP_PAGE | OP_LONG, ROLE_USER, 200, "search_space", METHOD_GET,
      "/v1/spaces/{id}/search", "Search a community's messages, newest first", IN(message_search_fields, search_in),
      .out = message_fields, .address = message_address, .query = messages_search_space_query},
+    {MESSAGES_SEARCH_ALL, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE | OP_LONG, ROLE_USER, 200, "search_messages",
+     METHOD_GET, "/v1/search", "Search all your communities and conversations, newest first",
+     IN(message_search_all_fields, search_in), .out = message_fields, .query = messages_search_all_query},
+    {MESSAGES_CLEAR_REACTIONS, OP_PROCEDURE, 0, ROLE_USER, 204, "clear_reactions", METHOD_DELETE, ONE "/reactions",
+     "Remove a message's reactions as a moderator: all, or those of an emoji or account",
+     IN(clear_reactions_fields, clear_reactions_in), STATE(clear_reactions_in), .steps = clear_reactions_steps,
+     .since = 2},
+    {MESSAGES_PURGE, OP_PROCEDURE, 0, ROLE_USER, 200, "delete_banned_messages", METHOD_DELETE,
+     "/v1/spaces/{id}/bans/{member}/messages", "Delete a banned user's recent messages, and their reactions",
+     IN(ban_purge_fields, ban_purge_in), .out = purged_fields, STATE(ban_purge_state), .steps = ban_purge_steps,
+     .since = 2},
     {MESSAGES_LIVE, OP_STREAM, 0, ROLE_USER, 200, "stream_events", METHOD_GET, "/v1/events",
      "Stream live events of your account and of channels", IN(message_live_in_fields, live_in),
      .address = message_live_address, .watches = message_live_watches, .stream = message_live_stream},
@@ -122,6 +134,11 @@ static const struct op ops[] = {
      .reduce = message_mark_unread_reduce, .since = 2},
     {MESSAGES_DO_ERASE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_erase", IN(message_erase_in_fields, erase_in),
      .reduce = messages_erase_reduce},
+    {MESSAGES_DO_CLEAR_REACTIONS, OP_COMMAND, OP_WHEN_FULL, .name = "do_clear_reactions",
+     IN(clear_reactions_fields, clear_reactions_in), .out = moderation_progress_fields,
+     .reduce = clear_reactions_reduce, .since = 2},
+    {MESSAGES_DO_PURGE, OP_COMMAND, OP_WHEN_FULL, .name = "do_purge", IN(ban_purge_fields, ban_purge_in),
+     .out = moderation_progress_fields, .reduce = ban_purge_reduce, .since = 2},
     {MESSAGES_DO_SEAL, OP_COMMAND, .name = "do_seal", IN(message_seal_fields, seal_in), .reduce = messages_seal_reduce},
     {0}};
 

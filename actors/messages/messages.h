@@ -46,6 +46,7 @@ struct reaction_count {
     struct fieldset set;
     struct bytes emoji;
     int64_t count;
+    bool me; /* the reader is one of them; never stored (view.h) */
 };
 extern const struct field reaction_count_fields[];
 
@@ -195,7 +196,12 @@ enum message_op {
     MESSAGES_DO_ERASE,
     MESSAGES_DO_SEAL = 42,
     MESSAGES_MARK_UNREAD = 60,
-    MESSAGES_DO_MARK_UNREAD = 61
+    MESSAGES_DO_MARK_UNREAD = 61,
+    MESSAGES_SEARCH_ALL,
+    MESSAGES_CLEAR_REACTIONS,
+    MESSAGES_PURGE,
+    MESSAGES_DO_CLEAR_REACTIONS,
+    MESSAGES_DO_PURGE
 };
 
 /* Operations on one message: they begin alike. */

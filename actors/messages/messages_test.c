@@ -328,16 +328,17 @@ static bool is_in(const struct model *model, const struct m_message *message, en
                             : message->wall == wall && (list == WALL || message->pinned));
 }
 
-static unsigned count_reactions(const struct m_message *message)
+/* Not those of users whom the reader blocks. */
+static unsigned count_reactions(const struct m_message *message, const bool *blocks)
 {
     unsigned count = 0;
     for (int i = 0; i < PEOPLE * SIGNS; i++) {
-        count += message->reacted[i / SIGNS][i % SIGNS];
+        count += message->reacted[i / SIGNS][i % SIGNS] && !blocks[i / SIGNS];
     }
     return count;
 }
 
-static void compare(const struct m_message *wanted, struct bytes packed)
+static void compare(const struct m_message *wanted, const bool *blocks, struct bytes packed)
 {
     struct message found = {0};
     struct bytes item;
@@ -352,7 +353,7 @@ static void compare(const struct m_message *wanted, struct bytes packed)
         assert_int_equal(field_unpack(reaction_count_fields, item, &count), OK);
         reactions += count.count;
     }
-    assert_int_equal(reactions, count_reactions(wanted));
+    assert_int_equal(reactions, count_reactions(wanted, blocks));
 }
 
 static int newest_first(const void *a, const void *b)
@@ -440,7 +441,7 @@ static void look(struct model *model)
     struct bytes rest = buf_bytes(&reply.body), item;
     for (size_t i = 0; i < len && i < LIMIT; i++) {
         assert_true(field_objects_next(&rest, &item));
-        compare(wanted[i], item);
+        compare(wanted[i], model->blocks[who], item);
     }
     assert_int_equal(rest.len, 0);
     reply_close(&reply);

@@ -128,6 +128,19 @@ static bool shows(struct town *t, const struct said *said, int who)
     return !said->gone && (!said->hidden || own || manages) && (!said->unheard || own) && reaches(t, said, who);
 }
 
+/* Authors get and delete their messages as long as the channel exists. */
+static bool is_own(const struct town *t, const struct said *said, int who)
+{
+    const struct talk *talk = talk_at(t, said->channel);
+    bool exists = talk != NULL && !talk->ended;
+    for (int i = 0; i < SPACES * CHANNELS; i++) {
+        const struct m_space *space = &t->model.spaces[i / CHANNELS];
+        const struct m_channel *channel = &space->channels[i % CHANNELS];
+        exists = exists || (id_eq(channel->id, said->channel) && space->live && channel->live);
+    }
+    return exists && !said->gone && id_eq(said->author, t->model.people[who]);
+}
+
 /* What those wrote whom he blocks is in no list of his, no count and no stream. */
 static bool blocks_author(const struct town *t, const struct said *said, int who)
 {
@@ -359,7 +372,7 @@ static void change_message(struct town *t, int who)
         may = own || manages;
         break;
     }
-    bool there = shows(t, said, who);
+    bool there = shows(t, said, who) || (in.deleted && is_own(t, said, who));
     assert_int_equal(tell(t, &messages_kind, MESSAGES_DO_CHANGE, said->channel, who, &in), !there ? ERR_NOT_FOUND
                                                                                            : may  ? OK
                                                                                                   : ERR_FORBIDDEN);
@@ -506,7 +519,16 @@ static void gather(struct town *t, int who)
     assert_int_equal(command(t, &people_kind, PEOPLE_GROUP, t->model.people[who], who, &in, &reply), OK);
     assert_int_equal(field_unpack(conversation_fields, buf_bytes(&reply.body), &conversation), OK);
     talk.id = conversation.id;
-    t->talks[keep_talk(t, talk.id)] = talk;
+    const struct talk *existing = NULL; /* the oldest one of the same people */
+    for (size_t i = 0; i < t->talks_len && existing == NULL; i++) {
+        if (!t->talks[i].ended && memcmp(t->talks[i].in, talk.in, sizeof talk.in) == 0) {
+            existing = &t->talks[i];
+        }
+    }
+    assert_ptr_equal(talk_at(t, talk.id), existing);
+    if (existing == NULL) {
+        t->talks[keep_talk(t, talk.id)] = talk;
+    }
     reply_close(&reply);
     buf_free(&members);
 }
@@ -622,7 +644,7 @@ static void look_at_list(struct town *t, struct query_context *ctx, int who)
 static void look_at_talks(struct town *t, struct query_context *ctx, int who)
 {
     static struct wanted wanted;
-    struct person_in in = {.limit = PAGE};
+    struct direct_list_in in = {.limit = PAGE};
     struct reply reply = {0};
     wanted.len = 0;
     for (size_t i = 0; i < t->talks_len; i++) {
@@ -651,8 +673,9 @@ static void look_at_one(struct town *t, struct query_context *ctx, int who)
     struct react_in reactions = {.id = in.id, .message = in.message};
     struct reply reply = {0};
     there = there && id_eq(in.id, said->channel);
-    assert_int_equal(message_get_query(ctx, &in, &reply), there ? OK : ERR_NOT_FOUND);
-    assert_true(there || (reply.body.len == 0 && reply.tag == 0));
+    bool gets = there || (id_eq(in.id, said->channel) && is_own(t, said, who));
+    assert_int_equal(message_get_query(ctx, &in, &reply), gets ? OK : ERR_NOT_FOUND);
+    assert_true(gets || (reply.body.len == 0 && reply.tag == 0));
     reply_close(&reply);
     assert_int_equal(message_reactions_query(ctx, &reactions, &reply), there ? OK : ERR_NOT_FOUND);
     assert_true(there || reply.body.len == 0);

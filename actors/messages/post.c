@@ -444,8 +444,7 @@ static bool needs_barrier_first(struct procedure *p)
 {
     const struct send_state *st = p->state;
     struct procedure_context context;
-    return !st->fresh && memchr(st->text.ptr, '@', st->text.len) != NULL &&
-           query_has_remote_rows(procedure_context(&context, p));
+    return !st->fresh && mentions_possible(st->text) && query_has_remote_rows(procedure_context(&context, p));
 }
 
 static enum err send_begin(struct procedure *p)

@@ -1,6 +1,7 @@
 /* Reactions: who answered a message with a sign. The message counts them, a row each says who. */
 #include "actors/auth/limits.h"
 #include "actors/messages/inner.h"
+#include "node/base/emoji.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
@@ -10,8 +11,9 @@
 const struct field message_react_in_fields[] = {
     WHICH, FIELD_STRING(3, react_in, emoji, 1, LIMIT_EMOJI_BYTES, FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES),
     FIELDS_END};
-const struct field message_reactions_in_fields[] = {WHICH, FIELD_INT(6, react_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
-                                                    FIELD_CURSOR(7, react_in), FIELDS_END};
+const struct field message_reactions_in_fields[] = {
+    WHICH, FIELD_INT(6, react_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELD_CURSOR(7, react_in),
+    FIELD_STRING(3, react_in, emoji, 1, LIMIT_EMOJI_BYTES, FIELD_QUERY | FIELD_IN_BYTES), FIELDS_END};
 const struct field message_react_fields[] = {FIELD_ID(1, react_in, id, 0),
                                              FIELD_ID(2, react_in, message, 0),
                                              FIELD_STRING(3, react_in, emoji, 0, 0, 0),
@@ -153,6 +155,38 @@ static enum err set(struct command_context *ctx, const struct message *before, s
     return message_rewrite(ctx, before, &after, false);
 }
 
+enum err reaction_remove(struct command_context *ctx, struct message *message, struct bytes emoji, struct id account)
+{
+    (void)count(ctx->arena, message, emoji, -1); /* one less exceeds no limit */
+    return del(ctx->rows, message->id, emoji, account);
+}
+
+/* From command version 2 on, the forms of an emoji with and without variation selectors are one reaction, which keeps
+ * the form that came first. An older message may have several forms. */
+static enum err set_any_form(struct command_context *ctx, const struct message *before, const struct react_in *in)
+{
+    struct bytes rest = before->reactions, item, first = BYTES_NONE, value;
+    struct message after = *before;
+    bool had = false;
+    while (field_objects_next(&rest, &item)) {
+        struct reaction_count form = {0};
+        TRY(field_unpack(reaction_count_fields, item, &form));
+        if (!emoji_eq(form.emoji, in->emoji)) {
+            continue;
+        }
+        first = first.len > 0 ? first : form.emoji;
+        struct reaction_key key = reaction_key(before->id, form.emoji, ctx->caller.account);
+        enum err err = rows_get(ctx->rows, TABLE_REACTION, key_bytes(&key), &value);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        had = had || err == OK;
+        TRY(err == OK && in->off ? reaction_remove(ctx, &after, form.emoji, ctx->caller.account) : OK);
+    }
+    if (in->off) {
+        return had ? message_rewrite(ctx, before, &after, false) : OK;
+    }
+    return had ? OK : set(ctx, before, first.len > 0 ? first : in->emoji, ctx->caller.account, in->username, true);
+}
+
 enum err message_react_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct react_in *in = raw;
@@ -166,6 +200,9 @@ enum err message_react_reduce(struct command_context *ctx, const void *raw, stru
     }
     if (in->emoji.len == 0 || in->emoji.len > LIMIT_EMOJI_BYTES) {
         return ERR_BAD_REQUEST;
+    }
+    if (ctx->known >= 2) {
+        return access.unheard ? OK : set_any_form(ctx, &message, in);
     }
     struct reaction_key key = reaction_key(in->message, in->emoji, ctx->caller.account);
     enum err err = rows_get(ctx->rows, TABLE_REACTION, key_bytes(&key), &value);
@@ -285,7 +322,7 @@ enum err reactions_repair(struct rows *rows)
 
 /* ---- procedures ---- */
 
-enum { REACT_COMMAND = 2 };
+enum { REACT_COMMAND = 2 }; /* in both tables of steps */
 
 static enum err react_begin(struct procedure *p)
 {
@@ -333,11 +370,41 @@ static enum err unreact_begin(struct procedure *p)
     return react_begin(p);
 }
 
-const struct step message_react_steps[] = {{"begin", react_begin, false},
-                                           {"again", react_again, false},
-                                           {"command", react_command, false},
-                                           {"answer", procedure_answer, false},
-                                           {0}};
+static const struct step react_steps[] = {{"begin", react_begin, false},
+                                          {"again", react_again, false},
+                                          {"command", react_command, false},
+                                          {"answer", procedure_answer, false},
+                                          {0}};
+
+/* A community may take only emoji. The reducer cannot check that, because Unicode grows. */
+static enum err text_read(struct procedure *p)
+{
+    const struct react_in *in = p->in;
+    if (emoji_is_single(in->emoji) || !id_is_placed(in->id, p->partitions)) {
+        procedure_chain(p, react_steps);
+    } else {
+        procedure_read(p, id_partition(in->id));
+    }
+    return OK;
+}
+
+static enum err text_check(struct procedure *p)
+{
+    const struct react_in *in = p->in;
+    struct rows *rows = procedure_rows(p, id_partition(in->id));
+    struct channel_access access;
+    bool refused = false;
+    enum err err = channel_access(rows, in->id, &p->caller, &access);
+    err = err == OK ? space_wants_emoji(rows, access.space, &refused) : err;
+    TRY(err == ERR_NOT_FOUND ? OK : err); /* no community's channel, or the reducer refuses it */
+    if (refused) {
+        return reply_invalid(p->reply, "?emoji", "not_an_emoji", "This community accepts only one emoji as a reaction");
+    }
+    procedure_chain(p, react_steps);
+    return OK;
+}
+
+const struct step message_react_steps[] = {{"read", text_read, false}, {"check", text_check, false}, {0}};
 const struct step message_unreact_steps[] = {{"begin", unreact_begin, false},
                                              {"again", react_again, false},
                                              {"command", react_command, false},
@@ -362,14 +429,16 @@ static enum err begin(struct walk *walk, struct bytes cursor)
     return OK;
 }
 
-/* Adds who reacted, unless the caller blocks him; the next page goes on behind him in any case. */
-static enum err list_one(const struct blocks *blocks, struct bytes rest, struct bytes username, struct reply *reply,
-                         bool *out_blocked)
+/* Adds who reacted, unless the caller blocks them or asks for another emoji; the next page goes on behind them in any
+ * case. */
+static enum err list_one(const struct blocks *blocks, struct bytes emoji, struct bytes rest, struct bytes username,
+                         struct reply *reply, bool *out_skipped)
 {
     struct reaction reaction = {0};
     TRY(reaction_parse(rest, &reaction));
-    TRY(blocks_has(blocks, reaction.account, out_blocked));
-    if (!*out_blocked) {
+    TRY(blocks_has(blocks, reaction.account, out_skipped));
+    *out_skipped = *out_skipped || (emoji.len > 0 && !emoji_eq(emoji, reaction.emoji));
+    if (!*out_skipped) {
         struct buf packed = {0};
         FIELD_SET(reaction_fields, &reaction, struct reaction, username, username);
         field_pack(&packed, reaction_fields, &reaction);
@@ -398,9 +467,9 @@ enum err message_reactions_query(struct query_context *ctx, const void *raw, str
     reply->fields = reaction_fields;
     for (int looked = 0; (err = walk_next(&walk, &rest, &username)) == OK && left > 0 && looked < LIMIT_SCAN_ROWS;
          looked++) {
-        bool blocked;
-        TRY(list_one(&blocks, rest, username, reply, &blocked));
-        left -= !blocked;
+        bool skipped;
+        TRY(list_one(&blocks, in->emoji, rest, username, reply, &skipped));
+        left -= !skipped;
     }
     if (err == ERR_NOT_FOUND) {
         reply->cursor.len = 0;

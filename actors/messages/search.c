@@ -1,17 +1,23 @@
 /* Messages are searched, newest first. */
-#include "actors/messages/search.h"
+#include <stdlib.h>
+
+#include "actors/messages/search_query.h"
+#include "actors/messages/view.h"
 #include "actors/spaces/limits.h"
 #include "node/base/text.h"
-#include "node/base/words.h"
+#include "node/base/walk.h"
 
-const struct field message_search_fields[] = {
-    FIELD_ID(1, search_in, id, FIELD_QUERY | FIELD_REQUIRED),
-    FIELD_STRING(2, search_in, q, 1, LIMIT_SEARCH_CHARS, FIELD_QUERY | FIELD_REQUIRED | FIELD_TEXT),
-    FIELD_INT(3, search_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELD_CURSOR(4, search_in), FIELDS_END};
+#define QUERY_FIELDS                                                                                 \
+    FIELD_STRING(2, search_in, q, 1, LIMIT_SEARCH_CHARS, FIELD_QUERY | FIELD_REQUIRED | FIELD_TEXT), \
+        FIELD_INT(3, search_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELD_CURSOR(4, search_in)
+const struct field message_search_fields[] = {FIELD_ID(1, search_in, id, FIELD_QUERY | FIELD_REQUIRED), QUERY_FIELDS,
+                                              FIELDS_END};
+const struct field message_search_all_fields[] = {QUERY_FIELDS, FIELDS_END};
 
 /* A search in one channel, on its way from the newest message to the oldest one. */
 struct place {
     struct channel_access access;
+    const struct search_scope *scope;
     struct id at;              /* the messages from this one on are done with */
     struct id sealed;          /* the last message of the newest block; none: there is no block */
     struct id edited;          /* the newest marked message that no block was asked about; none: there is none */
@@ -23,12 +29,14 @@ struct place {
 };
 
 struct search {
-    struct rows *rows;
-    const struct caller *caller;
-    struct blocks blocked; /* authors */
-    struct buf words, hashes, folded;
-    unsigned texts, blocks; /* that may still be looked at */
-    struct place *places;   /* a heap: the first one has the greatest `at` */
+    struct query_context *ctx;
+    struct message_viewer viewer;
+    struct search_query query;
+    struct id before; /* the cursor */
+    struct buf folded;
+    int texts, blocks;    /* that may still be looked at */
+    struct buf all;       /* of struct place, while they are added */
+    struct place *places; /* the same as a heap: the first one has the greatest `at` */
     size_t len;
 };
 
@@ -39,18 +47,16 @@ static enum err read_text(struct search *search, struct place *place, struct byt
     struct message message = {0};
     bool listed;
     TRY(field_unpack(message_fields, packed, &message));
-    TRY(message_is_listed(&message, &place->access, search->caller, &search->blocked, &listed));
+    TRY(message_is_listed(&message, &place->access, &search->ctx->caller, &search->viewer.blocks, &listed));
     if (!listed) {
         return OK;
     }
-    unsigned counts = (unsigned)(message.text.len / LIMIT_SEARCH_TEXT_BYTES);
-    search->texts -= counts < search->texts ? counts : search->texts;
-    search->folded.len = 0;
-    search_fold(&message, &search->folded);
-    if (words_contain(buf_bytes(&search->folded), buf_bytes(&search->words))) {
-        place->found = packed;
+    search->texts -= (int)(message.text.len / LIMIT_SEARCH_TEXT_BYTES);
+    if (!search_scope_matches(place->scope, &message, &search->folded)) {
+        return OK;
     }
-    return OK;
+    place->found = packed;
+    return message_view(&search->viewer, &message, &place->found);
 }
 
 /* The next older message, unless it is not behind `after`: then ERR_NOT_FOUND. */
@@ -58,7 +64,7 @@ static enum err read_older(struct search *search, struct place *place, struct id
 {
     struct bytes packed;
     struct id id;
-    TRY(search_seek_before(search->rows, TABLE_MESSAGE, place->access.channel, before, &id, &packed));
+    TRY(search_seek_before(place->scope->rows, TABLE_MESSAGE, place->access.channel, before, &id, &packed));
     if (!id_less(after, id)) {
         return ERR_NOT_FOUND;
     }
@@ -74,9 +80,9 @@ static enum err add_edited(struct search *search, struct place *place)
         struct id before = place->edited;
         struct bytes value;
         search_block_add(&place->block, before, &place->bits);
-        search->texts -= search->texts > 0;
+        search->texts--;
         place->edited = (struct id){{0}};
-        TRY(none_is_ok(search_seek_before(search->rows, TABLE_SEARCH_EDITED, place->access.channel, before,
+        TRY(none_is_ok(search_seek_before(place->scope->rows, TABLE_SEARCH_EDITED, place->access.channel, before,
                                           &place->edited, &value)));
     }
     return OK;
@@ -87,10 +93,10 @@ static enum err enter_block(struct search *search, struct place *place)
     struct bytes value;
     struct id last;
     search->blocks--;
-    TRY(search_seek_from(search->rows, TABLE_SEARCH_BLOCK, place->access.channel, id_previous(place->at), &last,
+    TRY(search_seek_from(place->scope->rows, TABLE_SEARCH_BLOCK, place->access.channel, id_previous(place->at), &last,
                          &value));
     TRY(search_block_read(value, &place->block));
-    search_block_find(&place->block, buf_bytes(&search->hashes), &place->bits);
+    search_scope_candidates(place->scope, &place->block, &place->bits);
     place->in_block = true;
     return add_edited(search, place);
 }
@@ -151,19 +157,17 @@ static enum err step(struct search *search, struct place *place)
     return err;
 }
 
-static enum err begin(struct search *search, const struct channel_access *access, struct id before)
+static enum err begin(struct place *place)
 {
-    struct place *place = &search->places[search->len++];
+    struct rows *rows = place->scope->rows;
+    struct id channel = place->access.channel;
     struct bytes value;
-    *place = (struct place){.access = *access, .at = before};
-    enum err err =
-        search_seek_before(search->rows, TABLE_SEARCH_BLOCK, access->channel, search_newest, &place->sealed, &value);
+    enum err err = search_seek_before(rows, TABLE_SEARCH_BLOCK, channel, search_newest, &place->sealed, &value);
     if (err != OK) {
         return none_is_ok(err);
     }
-    struct id end = id_less(place->sealed, before) ? id_next(place->sealed) : before;
-    return none_is_ok(
-        search_seek_before(search->rows, TABLE_SEARCH_EDITED, access->channel, end, &place->edited, &value));
+    struct id end = id_less(place->sealed, place->at) ? id_next(place->sealed) : place->at;
+    return none_is_ok(search_seek_before(rows, TABLE_SEARCH_EDITED, channel, end, &place->edited, &value));
 }
 
 /* ---- all of them ---- */
@@ -186,12 +190,19 @@ static void sink(struct search *search, size_t at)
     }
 }
 
+/* However many channels there are, a page moves the cursor. */
+static bool may_go_on(const struct search *search)
+{
+    return (search->texts > 0 && search->blocks > 0) || !id_less(search->places[0].at, search->before);
+}
+
 /* Always goes on in the channel that is least far, so what is found there is the newest of all. */
 static enum err fill(struct search *search, unsigned limit, struct reply *reply)
 {
     unsigned taken = 0;
     reply->fields = message_fields;
-    while (search->len > 0 && taken < limit && search->texts > 0 && search->blocks > 0) {
+    search->places = (struct place *)(void *)search->all.ptr; /* all begin at the same message, so they are a heap */
+    while (search->len > 0 && taken < limit && may_go_on(search)) {
         struct place *first = &search->places[0];
         if (first->found.len > 0) {
             reply_item(reply, message_fields, first->found);
@@ -213,27 +224,78 @@ static enum err fill(struct search *search, unsigned limit, struct reply *reply)
     return OK;
 }
 
-/* ---- what is searched for ---- */
+/* ---- where to search ---- */
 
-static enum err read_words(struct search *search, struct bytes q, struct reply *reply)
+/* Channels of one community, or one conversation or wall. */
+static enum err add_channels(struct search *search, const struct channel_access *channels, size_t len)
 {
-    struct bytes rest, word;
-    unsigned count = 0;
-    words_fold(q, &search->words);
-    for (rest = buf_bytes(&search->words); words_next(&rest, &word);) {
-        count++;
+    struct query_context *ctx = search->ctx;
+    if (len == 0) {
+        return OK;
     }
-    if (count == 0) {
-        return reply_invalid(reply, "?q", "no_words", "The query contains no searchable word");
+    struct search_scope *scope = arena_alloc(ctx->arena, sizeof *scope);
+    TRY(search_scope_open(ctx, &search->query, channels[0].space, scope));
+    for (size_t i = 0; i < len; i++) {
+        struct place place = {.access = channels[i], .scope = scope, .at = search->before};
+        TRY(begin(&place));
+        buf_add(&search->all, &place, sizeof place);
+        search->len++;
     }
-    if (count > LIMIT_SEARCH_WORDS) {
-        return reply_invalid(reply, "?q", "too_many_words", "A query can have at most 8 words");
-    }
-    words_hash_wanted(buf_bytes(&search->words), &search->hashes);
-    size_t most = LIMIT_SEARCH_HASHES * sizeof(uint16_t);
-    search->hashes.len = search->hashes.len < most ? search->hashes.len : most;
     return OK;
 }
+
+static enum err add_channel(struct search *search, struct id id)
+{
+    struct query_context *ctx = search->ctx;
+    struct channel_access access;
+    bool withheld;
+    TRY(channel_access(ctx->rows(ctx, id_partition(id)), id, &ctx->caller, &access));
+    TRY(wall_is_withheld(ctx, &access, &withheld));
+    return withheld ? OK : add_channels(search, &access, 1);
+}
+
+static enum err add_community(struct search *search, struct id id)
+{
+    struct query_context *ctx = search->ctx;
+    struct channel_access *channels = mem_zalloc(LIMIT_SPACE_CHANNELS * sizeof *channels);
+    size_t len;
+    enum err err = space_access(ctx->rows(ctx, id_partition(id)), id, &ctx->caller, channels, &len);
+    err = err == OK ? add_channels(search, channels, len) : err;
+    free(channels);
+    return err;
+}
+
+typedef enum err (*add_places)(struct search *search, struct id id);
+
+static enum err add_memberships(struct search *search, unsigned partition, uint8_t table, add_places add)
+{
+    struct walk walk =
+        walk_of(search->ctx->rows(search->ctx, partition), table, id_bytes(&search->ctx->caller.account));
+    struct bytes rest, value;
+    enum err err = OK;
+    while (search->len <= LIMIT_SEARCH_CHANNELS && (err = walk_next(&walk, &rest, &value)) == OK) {
+        struct id space;
+        memcpy(space.b, rest.ptr, sizeof space.b);
+        err = add(search, space);
+        TRY(err == ERR_NOT_FOUND || err == ERR_FORBIDDEN ? OK : err); /* it is deleted, or not fetched yet */
+        err = OK;
+    }
+    return none_is_ok(err);
+}
+
+static enum err add_all(struct search *search, struct id unused)
+{
+    struct query_context *ctx = search->ctx;
+    (void)unused;
+    TRY(id_is_placed(ctx->caller.account, ctx->partitions) ? OK : ERR_UNAUTHORIZED);
+    for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
+        TRY(add_memberships(search, partition, TABLE_SPACE_BY_MEMBER, add_community));
+        TRY(add_memberships(search, partition, TABLE_SPACE_DIRECT, add_channel));
+    }
+    return OK;
+}
+
+/* ---- the queries ---- */
 
 static enum err read_cursor(struct bytes cursor, struct id *out)
 {
@@ -244,50 +306,36 @@ static enum err read_cursor(struct bytes cursor, struct id *out)
                : ERR_INVALID_CURSOR;
 }
 
-static enum err search_in(struct query_context *ctx, const struct search_in *in,
-                          enum err (*find)(struct query_context *ctx, struct id id, struct channel_access *out,
-                                           size_t *out_len),
-                          struct reply *reply)
+static enum err search_in(struct query_context *ctx, const struct search_in *in, add_places add, struct reply *reply)
 {
-    struct search search = {.caller = &ctx->caller, .texts = LIMIT_SEARCH_TEXTS, .blocks = LIMIT_SEARCH_BLOCKS};
-    struct channel_access *channels = arena_alloc(ctx->arena, LIMIT_SPACE_CHANNELS * sizeof *channels);
-    struct id before;
-    size_t len = 0;
-    enum err err = read_words(&search, in->q, reply);
-    err = err == OK ? read_cursor(in->cursor, &before) : err;
-    err = err == OK ? find(ctx, in->id, channels, &len) : err; /* last: what is wrong with the question is said first */
-    err = err == OK ? blocks_open(ctx, &search.blocked) : err;
-    search.rows = ctx->rows(ctx, id_partition(in->id));
-    search.places = arena_alloc(ctx->arena, (len + 1) * sizeof *search.places);
-    for (size_t i = 0; i < len && err == OK; i++) {
-        err = begin(&search, &channels[i], before);
+    struct search search = {.ctx = ctx, .texts = LIMIT_SEARCH_TEXTS, .blocks = LIMIT_SEARCH_BLOCKS};
+    TRY(search_query_parse(ctx, in->q, &search.query, reply));
+    TRY(read_cursor(in->cursor, &search.before));
+    TRY(message_viewer_open(ctx, &search.viewer));
+    enum err err = add(&search, in->id); /* last: what is wrong with the question is said first */
+    if (err == OK && search.len > LIMIT_SEARCH_CHANNELS) {
+        err = reply_limit(reply, ctx->arena, ERR_LIMIT_REACHED,
+                          "A search can cover at most %d channels and conversations: search one community instead",
+                          LIMIT_SEARCH_CHANNELS);
     }
-    if (err == OK) { /* all begin at the same message, so they are a heap */
-        err = fill(&search, in->limit > 0 ? (unsigned)in->limit : LIMIT_PAGE_DEFAULT, reply);
-    }
-    buf_free(&search.words);
-    buf_free(&search.hashes);
+    search.texts += (int)search.len; /* each channel's first message comes on top */
+    err = err == OK ? fill(&search, in->limit > 0 ? (unsigned)in->limit : LIMIT_PAGE_DEFAULT, reply) : err;
+    buf_free(&search.all);
     buf_free(&search.folded);
     return err;
 }
 
-static enum err find_channel(struct query_context *ctx, struct id id, struct channel_access *out, size_t *out_len)
-{
-    *out_len = 1;
-    return channel_access(ctx->rows(ctx, id_partition(id)), id, &ctx->caller, out);
-}
-
-static enum err find_channels(struct query_context *ctx, struct id id, struct channel_access *out, size_t *out_len)
-{
-    return space_access(ctx->rows(ctx, id_partition(id)), id, &ctx->caller, out, out_len);
-}
-
 enum err messages_search_query(struct query_context *ctx, const void *in, struct reply *reply)
 {
-    return search_in(ctx, in, find_channel, reply);
+    return search_in(ctx, in, add_channel, reply);
 }
 
 enum err messages_search_space_query(struct query_context *ctx, const void *in, struct reply *reply)
 {
-    return search_in(ctx, in, find_channels, reply);
+    return search_in(ctx, in, add_community, reply);
+}
+
+enum err messages_search_all_query(struct query_context *ctx, const void *in, struct reply *reply)
+{
+    return search_in(ctx, in, add_all, reply);
 }

@@ -46,8 +46,20 @@ bool block_maker_add(struct block_maker *maker, const struct message *message) M
 void block_maker_end(struct block_maker *maker, struct id edited, struct buf *out);
 void block_maker_free(struct block_maker *maker);
 
-/* Appends the folded text of the message as people see it. */
+/* Appends the folded text of the message as people see it, and the names of its files. */
 void search_fold(const struct message *message, struct buf *out);
+/* Appends all hashes by which a block finds the message: of its words, its author, and whom it mentions. `folded` is
+ * scratch space. */
+void search_hash(const struct message *message, struct buf *folded, struct buf *out);
+/* Not after its author's account was deleted, which changes the name and leaves the block as it is. */
+static inline bool search_has_author(const struct message *message)
+{
+    return message->author.len > 0 && (!id_is_none(message->author_id) || !id_is_none(message->webhook));
+}
+/* Each appends one of them. */
+void search_hash_author(struct id account, struct buf *out);
+void search_hash_author_name(struct bytes folded, struct buf *out);
+void search_hash_mention(struct id account, struct buf *out);
 
 /* ---- rows whose keys are a channel and a message ---- */
 
@@ -104,8 +116,9 @@ struct search_in {
     int64_t limit;
     struct bytes cursor;
 };
-extern const struct field message_search_fields[];
+extern const struct field message_search_fields[], message_search_all_fields[];
 enum err messages_search_query(struct query_context *ctx, const void *in, struct reply *reply);
+enum err messages_search_all_query(struct query_context *ctx, const void *in, struct reply *reply);
 enum err messages_search_space_query(struct query_context *ctx, const void *in, struct reply *reply);
 
 #endif

@@ -1,8 +1,10 @@
 /* A block: which words are in which messages of a part of a channel. */
 #include <stdlib.h>
 
+#include "actors/files/files.h"
 #include "actors/messages/search.h"
 #include "node/base/endian.h"
+#include "node/base/text.h"
 #include "node/base/words.h"
 
 /* Version (4 bytes), after (16), edited (16), number of times (2), shared (1), times, entries. */
@@ -134,14 +136,64 @@ void block_maker_free(struct block_maker *maker)
 
 void search_fold(const struct message *message, struct buf *out)
 {
+    struct bytes files = message->files, item;
     struct buf plain = {0};
-    if (message->mentions.len == 0) {
-        words_fold(message->text, out);
-        return;
+    if (message->mentions.len > 0) {
+        message_plain_text(message, &plain);
     }
-    message_plain_text(message, &plain);
-    words_fold(buf_bytes(&plain), out);
+    words_fold(message->mentions.len > 0 ? buf_bytes(&plain) : message->text, out);
     buf_free(&plain);
+    while (field_objects_next(&files, &item)) {
+        struct attachment file = {0};
+        if (field_unpack(attachment_fields, item, &file) == OK) {
+            words_fold(file.name, out);
+        }
+    }
+}
+
+static void hash_id(char purpose, struct id id, struct buf *out)
+{
+    uint8_t key[1 + sizeof id.b] = {(uint8_t)purpose};
+    memcpy(key + 1, id.b, sizeof id.b);
+    words_hash_key(bytes_of(key, sizeof key), out);
+}
+
+void search_hash_author(struct id account, struct buf *out)
+{
+    hash_id('a', account, out);
+}
+
+void search_hash_author_name(struct bytes folded, struct buf *out)
+{
+    words_hash_key(folded, out);
+    out->ptr[out->len - 1] ^= 0xff; /* another hash than that of the same word in a text */
+    out->ptr[out->len - 2] ^= 0xff;
+}
+
+void search_hash_mention(struct id account, struct buf *out)
+{
+    hash_id('m', account, out);
+}
+
+void search_hash(const struct message *message, struct buf *folded, struct buf *out)
+{
+    struct bytes mentions = message->mentions, item;
+    folded->len = 0;
+    search_fold(message, folded);
+    words_hash(buf_bytes(folded), out);
+    while (field_objects_next(&mentions, &item)) {
+        struct mention mention = {0};
+        if (field_unpack(mention_fields, item, &mention) == OK) {
+            search_hash_mention(mention.id, out);
+        }
+    }
+    if (!id_is_none(message->author_id)) {
+        search_hash_author(message->author_id, out);
+    }
+    folded->len = 0;
+    if (search_has_author(message) && text_fold(message->author, folded)) {
+        search_hash_author_name(buf_bytes(folded), out);
+    }
 }
 
 /* Leaves each hash once; returns their number. */
@@ -176,9 +228,8 @@ bool block_maker_add(struct block_maker *maker, const struct message *message)
         (maker->messages == BLOCK_MESSAGES || maker->text_bytes + message->text.len > LIMIT_SEARCH_BLOCK_TEXT_BYTES)) {
         return false;
     }
-    maker->folded.len = maker->hashes.len = 0;
-    search_fold(message, &maker->folded);
-    words_hash(buf_bytes(&maker->folded), &maker->hashes);
+    maker->hashes.len = 0;
+    search_hash(message, &maker->folded, &maker->hashes);
     size_t len = keep_different(maker);
     if (maker->messages > 0 && row_bytes(times_len, had + len) > LIMIT_SEARCH_BLOCK_BYTES) {
         return false;

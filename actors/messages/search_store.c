@@ -2,7 +2,6 @@
 #include "actors/messages/search.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
-#include "node/base/words.h"
 
 /* ---- when there is something to do ---- */
 
@@ -155,8 +154,7 @@ static enum err check_message(struct rows *rows, const struct search_block *bloc
     if (err != ERR_NOT_FOUND || message->deleted) {
         return none_is_ok(err);
     }
-    search_fold(message, &folded);
-    words_hash(buf_bytes(&folded), &hashes);
+    search_hash(message, &folded, &hashes);
     search_block_find(block, buf_bytes(&hashes), &found);
     search_block_add(block, message->id, &wanted);
     err = ERR_CORRUPT;

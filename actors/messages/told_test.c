@@ -223,7 +223,7 @@ static void change(struct model *model, bool deletes)
         CHANGE(&in, text, bytes_str(text));
         CHANGE(&in, mentions, buf_bytes(&mentions));
     }
-    bool there = model->member[message->author] && !message->gone;
+    bool there = (deletes || model->member[message->author]) && !message->gone;
     bool allowed = deletes || may(model, message->author, &after);
     assert_int_equal(run(model, &messages_kind, MESSAGES_DO_CHANGE, model->channel, message->author, &in, NULL),
                      !there    ? ERR_NOT_FOUND

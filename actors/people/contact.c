@@ -208,6 +208,11 @@ static enum err part(struct procedure *p)
     return send(p, PAIR_PART);
 }
 
+static enum err unfriend(struct procedure *p)
+{
+    return send(p, PAIR_UNFRIEND);
+}
+
 static enum err block(struct procedure *p)
 {
     return send(p, PAIR_BLOCK);
@@ -222,6 +227,7 @@ static enum err unblock(struct procedure *p)
     const struct step name[] = { \
         {"read", step_read_all, false}, {#run, run, false}, {"answer", procedure_answer, false}, {0}}
 STEPS(put_friend_steps, ask);
-STEPS(delete_friend_steps, part);
+STEPS(delete_friend_steps, unfriend);
+STEPS(part_steps, part);
 STEPS(put_block_steps, block);
 STEPS(delete_block_steps, unblock);

@@ -19,14 +19,6 @@ enum err follows_cut(struct command_context *ctx, struct id account, struct id o
 
 /* ---- pair.c: two accounts, where their pair lives ---- */
 
-/* One row for each of the two: what that one has said. */
-struct pair {
-    struct fieldset set;
-    struct bytes username;
-    bool asked, blocks;
-    struct id conversation; /* the same in both */
-    int64_t named_ms;       /* of `username`; 0: it is the first one */
-};
 enum err pairs_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased);
 enum err pairs_check(struct rows *rows);
 enum err pairs_repair(struct rows *rows);
@@ -63,7 +55,8 @@ struct pair_state {
     struct digest key;
     struct pair_in pair;
 };
-extern const struct step put_friend_steps[], delete_friend_steps[], put_block_steps[], delete_block_steps[];
+extern const struct step put_friend_steps[], delete_friend_steps[], put_block_steps[], delete_block_steps[],
+    part_steps[];
 /* A step after all partitions were read: asks the pair of the caller and that user to do it. */
 enum err pair_send(struct procedure *p, struct pair_state *st, struct bytes username, enum pair_action action) MUST_USE;
 
@@ -79,8 +72,40 @@ extern const struct field direct_in_fields[];
 struct direct_state {
     struct pair_state pair; /* of two */
     struct group_in group;  /* of others */
+    struct digest group_key;
 };
 extern const struct step post_direct_steps[];
+/* PEOPLE_GROUP: as group_reduce, but from command version 2 on the same members get the same conversation. */
+enum err group_open_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+void talker_add(struct buf *out, struct id id, struct bytes username);
+
+/* ---- direct_list.c: the caller's conversations ---- */
+
+extern const struct field direct_list_fields[], message_preview_fields[];
+
+/* ---- privacy.c: who may start a conversation with an account ---- */
+
+struct privacy {
+    struct fieldset set;
+    int direct_messages;
+};
+extern const struct field privacy_fields[], privacy_in_fields[];
+enum err privacy_query(struct query_context *ctx, const void *in, struct reply *reply);
+enum err privacy_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+extern const struct step put_privacy_steps[];
+enum err privacy_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased);
+/* In a step after all partitions were read. ERR_FORBIDDEN: the user refuses the caller; the reply says so. */
+enum err privacy_admit(struct procedure *p, const struct direct_member *user) MUST_USE;
+
+/* ---- suggest.c: users whom the caller knows ---- */
+
+struct suggest_in {
+    struct fieldset set;
+    struct bytes q;
+    int64_t limit;
+};
+extern const struct field suggest_fields[];
+enum err suggest_query(struct query_context *ctx, const void *in, struct reply *reply);
 
 /* ---- procedures.c: somebody is named by his username ---- */
 

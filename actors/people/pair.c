@@ -6,12 +6,6 @@
 #include "actors/people/inner.h"
 #include "node/base/walk.h"
 
-static const struct field pair_fields[] = {FIELD_STRING(1, pair, username, 0, 0, 0),
-                                           FIELD_BOOL(2, pair, asked, 0),
-                                           FIELD_BOOL(3, pair, blocks, 0),
-                                           FIELD_ID(4, pair, conversation, 0),
-                                           FIELD_INT(5, pair, named_ms, 0, INT64_MAX, 0),
-                                           FIELDS_END};
 const struct field pair_in_fields[] = {FIELD_ID(1, pair_in, other, 0), FIELD_STRING(2, pair_in, username, 0, 0, 0),
                                        FIELD_STRING(3, pair_in, other_username, 0, 0, 0),
                                        FIELD_INT(4, pair_in, action, 0, 0, 0), FIELDS_END};

@@ -11,12 +11,14 @@ static const struct table tables[] = {{TABLE_FOLLOW, "follows", true},
                                       {TABLE_PAIR, "pairs", false},
                                       {TABLE_CONTACT, "contacts", true},
                                       {TABLE_BLOCKED, "blocked_contacts", false},
+                                      {TABLE_PRIVACY, "privacy_settings", false},
                                       {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define PERSON IN(person_fields, person_in), .state_size = sizeof(struct person_state)
 #define PAIR IN(person_fields, person_in), .state_size = sizeof(struct pair_state)
 #define PERSON_PAGE IN(person_page_fields, person_in), .state_size = sizeof(struct person_state)
+#define PRIVACY IN(privacy_in_fields, privacy), .out = privacy_fields, .since = 2
 static const struct op ops[] = {
     {PEOPLE_PUT_FOLLOW, OP_PROCEDURE, 0, ROLE_USER, 204, "follow", METHOD_PUT, "/v1/users/{username}/follow",
      "Follow a user: their posts appear in your timeline", PERSON, .steps = put_follow_steps},
@@ -46,18 +48,28 @@ static const struct op ops[] = {
     {PEOPLE_DELETE_BLOCK, OP_PROCEDURE, 0, ROLE_USER, 204, "unblock", METHOD_DELETE, "/v1/users/{username}/block",
      "Unblock a user", PAIR, .steps = delete_block_steps},
     {PEOPLE_POST_DIRECT, OP_PROCEDURE, 0, ROLE_USER, 200, "begin_direct", METHOD_POST, "/v1/direct",
-     "Open a direct conversation with one user, or create one with several", IN(direct_in_fields, direct_in),
+     "Open the direct conversation with these users, creating it if needed", IN(direct_in_fields, direct_in),
      .out = conversation_fields, .state_size = sizeof(struct direct_state), .steps = post_direct_steps},
-    {PEOPLE_LIST_DIRECT, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_USER, 200, "list_direct", METHOD_GET, "/v1/direct",
-     "List your direct conversations, newest first", IN(timeline_in_fields, person_in), .out = conversation_fields,
-     .query = direct_query},
+    {PEOPLE_LIST_DIRECT, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE | OP_LONG, ROLE_USER, 200, "list_direct", METHOD_GET,
+     "/v1/direct", "List your direct conversations, newest first or by their last message",
+     IN(direct_list_fields, direct_list_in), .out = conversation_fields, .query = direct_query},
+    {PEOPLE_SUGGEST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE | OP_LONG, ROLE_USER, 200, "suggest_people", METHOD_GET,
+     "/v1/people", "Suggest users whom you know, by username prefix", IN(suggest_fields, suggest_in),
+     .out = talker_fields, .query = suggest_query},
+    {PEOPLE_GET_PRIVACY, OP_QUERY, 0, ROLE_USER, 200, "get_privacy", METHOD_GET, "/v1/users/me/privacy",
+     "Get who can start a conversation with you", .out = privacy_fields, .address = caller_address,
+     .query = privacy_query},
+    {PEOPLE_PUT_PRIVACY, OP_PROCEDURE, 0, ROLE_USER, 200, "put_privacy", METHOD_PUT, "/v1/users/me/privacy",
+     "Set who can start a conversation with you", PRIVACY, .steps = put_privacy_steps},
+    {PEOPLE_PART, OP_PROCEDURE, 0, ROLE_USER, 204, "part", PAIR, .steps = part_steps},
+    {PEOPLE_SET_PRIVACY, OP_COMMAND, .name = "set_privacy", PRIVACY, .reduce = privacy_reduce},
     {PEOPLE_FOLLOW, OP_COMMAND, .name = "do_follow", IN(follow_in_fields, follow_in), .reduce = follow_reduce},
     {PEOPLE_UNFOLLOW, OP_COMMAND, OP_WHEN_FULL, .name = "do_unfollow", IN(follow_in_fields, follow_in),
      .reduce = unfollow_reduce},
     {PEOPLE_PAIR, OP_COMMAND, .name = "pair", IN(pair_in_fields, pair_in), .out = conversation_fields,
      .reduce = pair_reduce},
     {PEOPLE_GROUP, OP_COMMAND, .name = "group", IN(group_in_fields, group_in), .out = conversation_fields,
-     .reduce = group_reduce},
+     .reduce = group_open_reduce},
     {PEOPLE_LATEST, OP_COMMAND, .name = "latest", IN(coalesced_fields, coalesced), .reduce = latest_reduce},
     {0}};
 static const struct event_type events[] = {{EVENT_FRIEND_ASKED, "friend.asked", contact_fields},
@@ -74,13 +86,16 @@ static const struct parcel_type parcels[] = {{PARCEL_FOLLOWED, "followed", follo
                                              {0}};
 
 /* Who follows him is what others did. */
-static const struct export_part exports[] = {
-    {"follow", TABLE_FOLLOW, follow_fields}, {"contact", TABLE_CONTACT, contact_fields}, {0}};
+static const struct export_part exports[] = {{"follow", TABLE_FOLLOW, follow_fields},
+                                             {"contact", TABLE_CONTACT, contact_fields},
+                                             {"privacy", TABLE_PRIVACY, privacy_fields},
+                                             {0}};
 
 static enum err forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)
 {
     TRY(follows_forget(ctx, account, limit, out_erased));
     TRY(contacts_forget(ctx, account, limit, out_erased));
+    TRY(privacy_forget(ctx, account, limit, out_erased));
     return pairs_forget(ctx, account, limit, out_erased);
 }
 

@@ -5,6 +5,7 @@
 
 #include "actors/shared/blocks.h"
 #include "actors/shared/page.h"
+#include "actors/shared/pairs.h"
 
 extern const struct kind people_kind;
 
@@ -15,9 +16,9 @@ enum {
     TABLE_FOLLOWER = 111,      /* followed | follower: struct follow */
     TABLE_FOLLOW_COUNTS = 112, /* account: struct follow_counts; no row: it has neither */
     TABLE_LATEST = 113,        /* one row: see PEOPLE_LATEST */
-    TABLE_PAIR = 114,   /* account | other, where the pair lives: struct pair; and the same the other way round */
-    TABLE_CONTACT = 115 /* account | other, in the account's partition: struct contact */
-                        /* 116: actors/shared/blocks.h */
+    TABLE_CONTACT = 115,       /* account | other, in the account's partition: struct contact */
+    TABLE_PRIVACY = 117        /* account: struct privacy; no row: the defaults */
+                               /* 114: actors/shared/pairs.h; 116: actors/shared/blocks.h */
 };
 enum {
     EVENT_FRIEND_ASKED = 10,  /* somebody asks this account to be friends: struct contact */
@@ -114,8 +115,13 @@ enum people_op {
     PEOPLE_DELETE_BLOCK,
     PEOPLE_POST_DIRECT,
     PEOPLE_LIST_DIRECT,
+    PEOPLE_PART, /* as PEOPLE_DELETE_FRIEND, and erases their conversation: Beep's rule */
+    PEOPLE_GET_PRIVACY,
+    PEOPLE_PUT_PRIVACY,
+    PEOPLE_SUGGEST,
     PEOPLE_PAIR = 40, /* commands */
-    PEOPLE_GROUP
+    PEOPLE_GROUP,
+    PEOPLE_SET_PRIVACY
 };
 
 enum err follow_reduce(struct command_context *ctx, const void *in, struct reply *reply);
@@ -127,7 +133,7 @@ enum pair_action {
     PAIR_BLOCK,
     PAIR_UNBLOCK,
     PAIR_TALK,
-    PAIR_UNFRIEND /* by an import: their conversation stays */
+    PAIR_UNFRIEND /* as PAIR_PART, but their conversation stays */
 };
 /* To the pair's partition, from one of them about the other. The answer is struct conversation after PAIR_TALK. Errors:
  * ERR_NOT_FOUND, ERR_UNAUTHORIZED (one of them is being deleted), ERR_CONFLICT (first the caller must unblock). */
@@ -150,10 +156,19 @@ struct talker {
     struct bytes username;
 };
 extern const struct field talker_fields[];
+/* A conversation's last message, as a list shows it. */
+struct message_preview {
+    struct fieldset set;
+    struct id id, author_id;
+    struct bytes author, text;
+    int64_t files, created_at;
+};
 struct conversation {
     struct fieldset set;
     struct id id;         /* of the space, and of its channel */
     struct bytes members; /* TYPE_OBJECTS of struct talker */
+    bool group;
+    struct message_preview last_message;
 };
 extern const struct field conversation_fields[];
 struct group_in {
@@ -161,7 +176,14 @@ struct group_in {
     struct bytes members; /* as in struct conversation */
 };
 extern const struct field group_in_fields[];
+/* Begins a group conversation, also if its members have one already. */
 enum err group_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+struct direct_list_in {
+    struct fieldset set;
+    int64_t limit;
+    struct bytes cursor;
+    int sort;
+};
 enum err direct_query(struct query_context *ctx, const void *in, struct reply *reply);
 
 struct person_in {

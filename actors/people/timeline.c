@@ -1,7 +1,7 @@
 /* The home timeline: one's own posts and those of everybody whom one follows. Nothing is copied when somebody posts;
  * the walls are merged when the list is read. */
 #include "actors/hint.h"
-#include "actors/messages/messages.h"
+#include "actors/messages/view.h"
 #include "actors/people/inner.h"
 #include "actors/people/limits.h"
 #include "node/base/walk.h"
@@ -27,6 +27,7 @@ struct chosen {
     struct rows *rows; /* of the reader's partition */
     struct id me;
     enum err (*shows)(struct rows *rows, struct id wall);
+    struct message_viewer viewer; /* of a timeline without `shows` */
     unsigned taken;
 };
 
@@ -38,7 +39,8 @@ static bool want_post(struct chosen *chosen, const struct page_row *row, struct 
         *out_err = err == ERR_NOT_FOUND ? OK : err;
         return false;
     }
-    bool wanted = messages_want_post(NULL, row, out_packed, out_err);
+    bool wanted = chosen->shows == NULL ? messages_want_viewed_post(&chosen->viewer, row, out_packed, out_err)
+                                        : messages_want_post(NULL, row, out_packed, out_err);
     chosen->taken += wanted;
     return wanted;
 }
@@ -105,6 +107,7 @@ enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limi
     struct page page;
     bool done = false;
     TRY(page_open(&page, ctx, limit, cursor));
+    TRY(shows == NULL ? message_viewer_open(ctx, &chosen.viewer) : OK);
     TRY(follow_counts_load(chosen.rows, reader, &counts));
     if (counts.following > LIMIT_FOLLOWS_MERGED) {
         TRY(fill_from_public(&page, &chosen, reply, &done));

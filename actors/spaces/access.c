@@ -296,6 +296,18 @@ enum err probe_channel_access(const struct probe *probe, const struct hint *hint
     return channel_access(probe->rows, hint->id, &(struct caller){.account = hint->account}, &access);
 }
 
+enum err channel_find(struct rows *rows, struct id id)
+{
+    struct channel channel = {.space = id}; /* a conversation is its own space */
+    struct space_state state = {0};
+    struct bytes folder;
+    enum err err = record_load(rows, NULL, TABLE_CHANNEL, id_bytes(&id), channel_fields, &channel);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(id_is_none(channel.parent) ? OK : rows_get(rows, TABLE_CHANNEL, id_bytes(&channel.parent), &folder));
+    TRY(record_load(rows, NULL, TABLE_SPACE_STATE, id_bytes(&channel.space), space_state_fields, &state));
+    return state.closed ? ERR_NOT_FOUND : OK;
+}
+
 enum err channel_rights_number(struct rows *rows, struct id id, uint64_t *out)
 {
     struct channel channel = {.space = id}; /* a conversation is its own space */

@@ -16,6 +16,7 @@ struct space_in {
     struct id id;
     struct bytes name, description;
     bool public;
+    int reactions;
 };
 extern const struct field space_create_fields[], space_patch_fields[];
 
@@ -191,6 +192,7 @@ enum spaces_op {
     SPACE_DELETE_ANY,
     SPACE_QUOTA_GET,
     SPACE_QUOTA_PUT,
+    SPACE_TRANSFER,
     SPACES_ERASE = 60,
     SPACES_DO = 64, /* and above: commands */
     SPACES_DO_ERASE = SPACES_DO + SPACES_ERASE

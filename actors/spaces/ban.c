@@ -50,6 +50,7 @@ enum err ban_put(struct command_context *ctx, const void *raw, struct reply *rep
         return context_limit(ctx, ERR_LIMIT_REACHED, "A community can have at most %d bans", LIMIT_SPACE_BANS);
     }
     TRY(throw_out(ctx, &who, in->member));
+    TRY(ctx->known >= 2 ? channel_webhooks_revoke(ctx, in->id, in->member) : OK);
     BAN_SET(&ban, id, in->member);
     BAN_SET(&ban, username, in->username);
     BAN_SET(&ban, reason, in->reason);
@@ -58,6 +59,15 @@ enum err ban_put(struct command_context *ctx, const void *raw, struct reply *rep
     TRY(ban_store(ctx->rows, in->id, &ban));
     TRY(space_audit(ctx, in->id, AUDIT_MEMBER_BANNED, in->member, in->reason));
     return standing_save(ctx, &who, false);
+}
+
+enum err space_find_ban(struct rows *rows, struct id space, const struct caller *caller, struct id account)
+{
+    struct id_pair key = id_pair(space, account);
+    struct standing who;
+    struct bytes value;
+    TRY(standing_check(rows, NULL, space, caller, RIGHT_MANAGE_MEMBERS, &who));
+    return rows_get(rows, TABLE_SPACE_BAN, id_pair_bytes(&key), &value);
 }
 
 enum err ban_erase(struct rows *rows, struct id space, struct id account)

@@ -155,7 +155,7 @@ enum err channel_store(struct command_context *ctx, struct channel *channel, str
     CHANNEL_SET(channel, updated_at, ctx->wall_ms);
     TRY(announce_channel(ctx, who->space, channel->id, channel));
     TRY(record_store(ctx->rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel));
-    TRY(space_audit(ctx, who->space, action, (struct id){{0}}, channel->name));
+    TRY(audit_channel(ctx, who->space, action, channel->id, channel->name));
     TRY(standing_save(ctx, who, true));
     enum err err = see(ctx->rows, ctx->arena, channel->id, who, &seen);
     answer(&seen, reply);
@@ -262,7 +262,7 @@ enum err channel_delete(struct command_context *ctx, const void *raw, struct rep
         TRY(spaces_erase_later(ctx->rows, who.space, in->id, ERASE_FOLDER));
     }
     STATE_SET(&who.state, channels, who.state.channels - 1);
-    TRY(space_audit(ctx, who.space, AUDIT_CHANNEL_DELETED, (struct id){{0}}, channel.name));
+    TRY(audit_channel_deleted(ctx, &channel));
     return standing_save(ctx, &who, true);
 }
 

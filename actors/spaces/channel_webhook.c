@@ -80,7 +80,7 @@ static enum err store(struct command_context *ctx, struct id space, enum space_a
     WEBHOOK_SET(webhook, updated_at, ctx->wall_ms);
     TRY(record_store(ctx->rows, TABLE_CHANNEL_WEBHOOK, id_bytes(&webhook->id), channel_webhook_fields, webhook));
     reply_struct(reply, channel_webhook_fields, webhook);
-    return space_audit(ctx, space, action, (struct id){{0}}, webhook->name);
+    return audit_channel(ctx, space, action, webhook->channel, webhook->name);
 }
 
 enum err channel_webhook_create(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -101,6 +101,9 @@ enum err channel_webhook_create(struct command_context *ctx, const void *raw, st
     WEBHOOK_SET(&webhook, seed, in->seed);
     WEBHOOK_SET(&webhook, digest, in->digest);
     WEBHOOK_SET(&webhook, created_at, ctx->wall_ms);
+    if (ctx->known >= 2) {
+        WEBHOOK_SET(&webhook, creator_id, ctx->caller.account);
+    }
     struct id_pair key = id_pair(in->id, webhook.id);
     TRY(rows_put(ctx->rows, TABLE_CHANNEL_WEBHOOKS, id_pair_bytes(&key), BYTES_NONE));
     reply->location = webhook.id;
@@ -129,17 +132,62 @@ enum err channel_webhook_patch(struct command_context *ctx, const void *raw, str
     return store(ctx, space, AUDIT_WEBHOOK_CHANGED, &webhook, reply);
 }
 
+static enum err erase(struct command_context *ctx, struct id space, const struct channel_webhook *webhook)
+{
+    struct id_pair key = id_pair(webhook->channel, webhook->id);
+    TRY(rows_del(ctx->rows, TABLE_CHANNEL_WEBHOOK, id_bytes(&webhook->id)));
+    TRY(rows_del(ctx->rows, TABLE_CHANNEL_WEBHOOKS, id_pair_bytes(&key)));
+    return audit_channel(ctx, space, AUDIT_WEBHOOK_DELETED, webhook->channel, webhook->name);
+}
+
 enum err channel_webhook_delete(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct channel_webhook_in *in = raw;
     struct channel_webhook webhook;
-    struct id_pair key = id_pair(in->id, in->webhook);
     struct id space;
     (void)reply;
     TRY(find_managed(ctx, in, &space, &webhook));
-    TRY(rows_del(ctx->rows, TABLE_CHANNEL_WEBHOOK, id_bytes(&in->webhook)));
-    TRY(rows_del(ctx->rows, TABLE_CHANNEL_WEBHOOKS, id_pair_bytes(&key)));
-    return space_audit(ctx, space, AUDIT_WEBHOOK_DELETED, (struct id){{0}}, webhook.name);
+    return erase(ctx, space, &webhook);
+}
+
+/* With its creator, if that is known. */
+static enum err load_with_creator(struct rows *rows, struct arena *arena, struct id space, struct bytes id,
+                                  struct channel_webhook *out)
+{
+    struct id creator;
+    *out = (struct channel_webhook){0};
+    TRY(record_load(rows, arena, TABLE_CHANNEL_WEBHOOK, id, channel_webhook_fields, out));
+    if (id_is_none(out->creator_id)) {
+        TRY(audit_find_creator(rows, space, out, &creator));
+        if (!id_is_none(creator)) {
+            WEBHOOK_SET(out, creator_id, creator);
+        }
+    }
+    return OK;
+}
+
+static enum err revoke_in(struct command_context *ctx, struct id space, struct bytes channel, struct id account)
+{
+    struct walk walk = walk_of(ctx->rows, TABLE_CHANNEL_WEBHOOKS, channel);
+    struct bytes id, value;
+    enum err err;
+    while ((err = walk_next(&walk, &id, &value)) == OK) {
+        struct channel_webhook webhook;
+        TRY(load_with_creator(ctx->rows, ctx->arena, space, id, &webhook));
+        TRY(id_eq(webhook.creator_id, account) ? erase(ctx, space, &webhook) : OK);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err channel_webhooks_revoke(struct command_context *ctx, struct id space, struct id account)
+{
+    struct walk walk = walk_of(ctx->rows, TABLE_SPACE_CHANNEL, id_bytes(&space));
+    struct bytes channel, value;
+    enum err err;
+    while ((err = walk_next(&walk, &channel, &value)) == OK) {
+        TRY(revoke_in(ctx, space, channel, account));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
 /* ---- the key ---- */
@@ -230,9 +278,12 @@ static enum err list_answer(struct procedure *p)
     TRY(check_manager(rows, channel, &p->caller, &space));
     p->reply->fields = channel_webhook_fields;
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        struct channel_webhook webhook = {0};
+        struct channel_webhook webhook;
         struct buf packed = {0};
-        TRY(record_load(rows, NULL, TABLE_CHANNEL_WEBHOOK, rest, channel_webhook_fields, &webhook));
+        TRY(load_with_creator(rows, NULL, space, rest, &webhook));
+        if (space_member_name(rows, space, webhook.creator_id, &value) == OK) {
+            WEBHOOK_SET(&webhook, creator, value);
+        }
         add_address(p, &webhook);
         field_pack(&packed, channel_webhook_fields, &webhook);
         reply_item(p->reply, channel_webhook_fields, buf_bytes(&packed));

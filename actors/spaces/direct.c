@@ -1,4 +1,6 @@
 /* Direct conversations: a space with members and nothing else, begun and ended by the kind `people`. */
+#include "actors/shared/intersect.h"
+#include "actors/shared/pairs.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -24,6 +26,56 @@ static enum err load(struct command_context *ctx, struct id space, struct standi
     *out = (struct standing){.space = space};
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, &out->state));
     return out->state.direct ? OK : ERR_NOT_FOUND;
+}
+
+enum err direct_find(struct rows *rows, const struct direct_member *members, size_t len, struct id *out)
+{
+    struct id_index theirs[LIMIT_DIRECT_MEMBERS];
+    CHECK(len >= 1 && len <= ARRAY_LEN(theirs));
+    for (size_t i = 0; i < len; i++) {
+        theirs[i] = (struct id_index){rows, TABLE_SPACE_DIRECT, id_bytes(&members[i].account)};
+    }
+    *out = (struct id){{0}};
+    for (;;) {
+        struct space_state state = {0};
+        TRY(intersect_next(theirs, len, out));
+        enum err err = record_load(rows, NULL, TABLE_SPACE_STATE, id_bytes(out), space_state_fields, &state);
+        TRY(err == ERR_NOT_FOUND ? OK : err); /* it has ended */
+        if (state.members == (int64_t)len) {
+            return OK;
+        }
+    }
+}
+
+enum err direct_is_group(struct rows *rows, struct id space, bool *out)
+{
+    struct walk walk = walk_of(rows, TABLE_SPACE_MEMBER, id_bytes(&space));
+    struct id members[2], theirs;
+    struct bytes rest, value;
+    *out = true;
+    for (size_t i = 0; i < ARRAY_LEN(members); i++) {
+        enum err err = walk_next(&walk, &rest, &value);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        memcpy(members[i].b, rest.ptr, sizeof members[i].b);
+    }
+    TRY(pair_conversation(rows, members[0], members[1], &theirs));
+    *out = !id_eq(theirs, space);
+    return OK;
+}
+
+enum err direct_leave(struct command_context *ctx, struct standing *who)
+{
+    bool group;
+    TRY(direct_is_group(ctx->rows, who->space, &group));
+    if (!group) {
+        return context_limit(ctx, ERR_CONFLICT, "A conversation of two cannot be left: mute it, or block the user");
+    }
+    TRY(member_erase(ctx->rows, who->space, &who->member));
+    TRY(announce_leave(ctx, who, who->member.id, ACTIVITY_LEFT));
+    STATE_SET(&who->state, members, who->state.members - 1);
+    return who->state.members == 0 ? space_end(ctx, who) : standing_save(ctx, who, true);
 }
 
 enum err direct_find_pair(struct rows *rows, struct arena *arena, struct id space, struct id account,

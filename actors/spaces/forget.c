@@ -1,4 +1,4 @@
-/* An account is deleted: it leaves all spaces. What it owned goes to another administrator, or goes with it. */
+/* An account is deleted: it leaves all spaces. Another member inherits what it owned. */
 #include "actors/spaces/inner.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
@@ -64,9 +64,10 @@ static enum err leave(struct command_context *ctx, struct id space, struct id ac
         return member_erase(ctx->rows, space, &member);
     }
     TRY(err);
-    err = who.member.owner ? member_inherit(ctx, space, account) : OK;
+    err = who.member.owner ? member_inherit(ctx, space, account, ctx->known >= 2 && !who.state.closed) : OK;
     bool last = err == ERR_NOT_FOUND || who.state.members == 1;
     TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(audit_erase_nicknames(ctx, space, &who.member));
     TRY(member_erase(ctx->rows, space, &who.member));
     TRY(who.state.direct ? announce_leave(ctx, &who, account, ACTIVITY_LEFT) : OK);
     STATE_SET(&who.state, members, who.state.members - 1);

@@ -69,8 +69,6 @@ enum err overrides_init(struct command_context *ctx, const struct standing *who,
  * ERR_LIMIT_REACHED. */
 enum err member_add(struct command_context *ctx, struct standing *who, struct id account, struct bytes username,
                     bool owner) MUST_USE;
-/* Another administrator owns the space. Errors: ERR_NOT_FOUND, there is none. */
-enum err member_inherit(struct command_context *ctx, struct id space, struct id from) MUST_USE;
 /* Does the same to each index row of a member: rows_del, member_row_put, or a check. */
 typedef enum err (*member_row)(struct rows *rows, uint8_t table, struct bytes key);
 enum err member_row_put(struct rows *rows, uint8_t table, struct bytes key) MUST_USE;
@@ -88,6 +86,18 @@ enum err member_go_for(struct command_context *ctx, struct standing *who, const 
                        enum activity_type reason) MUST_USE;
 /* Takes all rows of a member away. */
 enum err member_erase(struct rows *rows, struct id space, const struct member *member) MUST_USE;
+
+/* owner.c */
+/* Another administrator becomes the owner; without one, and with `anybody`, another member. The caller erases the
+ * member `from`. Errors: ERR_NOT_FOUND, there is no heir. */
+enum err member_inherit(struct command_context *ctx, struct id space, struct id from, bool anybody) MUST_USE;
+enum err space_transfer(struct command_context *ctx, const void *in, struct reply *reply);
+extern const struct field space_transfer_fields[];
+extern const struct step space_transfer_steps[];
+
+/* direct.c */
+/* The member leaves a group conversation, which ends with its last member. Errors: ERR_CONFLICT, it is no group. */
+enum err direct_leave(struct command_context *ctx, struct standing *who) MUST_USE;
 
 /* member_list.c: showing members, and the steps that change them. */
 void member_show(struct arena *arena, const struct standing *member, struct member_out *out);
@@ -159,6 +169,8 @@ enum err channel_webhook_create(struct command_context *ctx, const void *in, str
 enum err channel_webhook_patch(struct command_context *ctx, const void *in, struct reply *reply);
 enum err channel_webhook_delete(struct command_context *ctx, const void *in, struct reply *reply);
 enum err channel_webhooks_erase(struct rows *rows, struct id channel) MUST_USE;
+/* Deletes the webhooks that the account created in the community. */
+enum err channel_webhooks_revoke(struct command_context *ctx, struct id space, struct id account) MUST_USE;
 struct channel_webhook_state {
     struct channel_webhook_in in;
     uint8_t seed[DIGEST_BYTES];
@@ -178,6 +190,15 @@ enum err space_quota_put(struct command_context *ctx, const void *in, struct rep
 extern const struct step space_quota_get_steps[], space_quota_put_steps[];
 
 /* audit.c */
+/* As space_audit, about a channel or its webhooks: only those who may view the channel read the line. */
+enum err audit_channel(struct command_context *ctx, struct id space, enum space_audit action, struct id channel,
+                       struct bytes detail) MUST_USE;
+enum err audit_channel_deleted(struct command_context *ctx, const struct channel *channel) MUST_USE;
+/* The member goes: erases the nicknames that moderators gave them. */
+enum err audit_erase_nicknames(struct command_context *ctx, struct id space, const struct member *member) MUST_USE;
+/* Who created a webhook whose row does not say so. *out is none if the audit log no longer has the line. */
+enum err audit_find_creator(struct rows *rows, struct id space, const struct channel_webhook *webhook,
+                            struct id *out) MUST_USE;
 enum err audit_list_query(struct query_context *ctx, const void *in, struct reply *reply);
 
 /* check.c, repair.c: see struct kind. */

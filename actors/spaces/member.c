@@ -178,64 +178,6 @@ enum err member_erase(struct rows *rows, struct id space, const struct member *m
     return rows_del(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key));
 }
 
-/* The first who has the role, but for one. */
-static enum err first_holder(struct rows *rows, struct id space, struct id role, struct id but, struct id *out)
-{
-    struct id_pair prefix = id_pair(space, role);
-    struct walk walk = walk_of(rows, TABLE_SPACE_HOLDER, id_pair_bytes(&prefix));
-    struct bytes rest, value;
-    do {
-        TRY(walk_next(&walk, &rest, &value));
-        memcpy(out->b, rest.ptr, sizeof out->b);
-    } while (id_eq(*out, but));
-    return OK;
-}
-
-/* The administrator with the oldest account. ERR_NOT_FOUND: there is no other. */
-static enum err find_heir(struct rows *rows, struct id space, struct id but, struct id *out)
-{
-    struct walk walk = walk_of(rows, TABLE_SPACE_ROLE, id_bytes(&space));
-    struct bytes rest, value;
-    bool found = false;
-    enum err err;
-    while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        struct space_role role = {0};
-        struct id holder;
-        TRY(field_unpack(space_role_fields, value, &role));
-        if ((role.rights & RIGHT_ADMINISTRATOR) == 0) {
-            continue;
-        }
-        err = first_holder(rows, space, role.id, but, &holder);
-        TRY(err == ERR_NOT_FOUND ? OK : err);
-        if (err == OK && (!found || memcmp(holder.b, out->b, sizeof holder.b) < 0)) {
-            *out = holder;
-            found = true;
-        }
-    }
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    return found ? OK : ERR_NOT_FOUND;
-}
-
-enum err member_inherit(struct command_context *ctx, struct id space, struct id from)
-{
-    struct rows *rows = ctx->rows;
-    struct member heir = {0};
-    struct space row = {0};
-    struct id id;
-    TRY(find_heir(rows, space, from, &id));
-    struct id_pair key = id_pair(space, id);
-    TRY(record_load(rows, ctx->arena, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &heir));
-    TRY(record_load(rows, ctx->arena, TABLE_SPACE, id_bytes(&space), space_fields, &row));
-    MEMBER_SET(&heir, owner, true);
-    SPACE_SET(&row, owner, heir.username);
-    SPACE_SET(&row, owner_id, id);
-    TRY(store(rows, space, &heir));
-    TRY(record_store(rows, TABLE_SPACE, id_bytes(&space), space_fields, &row));
-    TRY(announce_member_roles(ctx, space, id));
-    TRY(announce_space(ctx, space));
-    return space_audit(ctx, space, AUDIT_OWNER_CHANGED, id, BYTES_NONE);
-}
-
 enum err member_go(struct command_context *ctx, struct standing *who, const struct member *member)
 {
     return member_go_for(ctx, who, member, id_eq(member->id, ctx->caller.account) ? ACTIVITY_LEFT : ACTIVITY_REMOVED);
@@ -245,15 +187,17 @@ enum err member_go_for(struct command_context *ctx, struct standing *who, const 
                        enum activity_type reason)
 {
     if (member->owner) { /* somebody must stay who can manage it */
-        enum err err = member_inherit(ctx, who->space, member->id);
+        enum err err = member_inherit(ctx, who->space, member->id, false);
         if (err == ERR_NOT_FOUND) {
-            return context_limit(ctx, ERR_CONFLICT,
-                                 "The owner can leave only if another member is an administrator: appoint one, or "
-                                 "delete the community");
+            return context_limit(
+                ctx, ERR_CONFLICT,
+                "The owner can leave only if another member is an administrator: appoint one, transfer "
+                "the community, or delete it");
         }
         TRY(err);
     }
     TRY(restrictions_keep(ctx->rows, who->space, member));
+    TRY(audit_erase_nicknames(ctx, who->space, member));
     TRY(member_erase(ctx->rows, who->space, member));
     TRY(announce_leave(ctx, who, member->id, reason));
     STATE_SET(&who->state, members, who->state.members - 1);
@@ -265,6 +209,10 @@ enum err member_leave(struct command_context *ctx, const void *raw, struct reply
     const struct space_ask *in = raw;
     struct standing who;
     (void)reply;
+    if (ctx->known >= 2 && standing_find(ctx->rows, ctx->arena, in->id, ctx->caller.account, &who) == OK &&
+        who.state.direct) {
+        return direct_leave(ctx, &who);
+    }
     TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, 0, &who));
     return member_go(ctx, &who, &who.member);
 }

@@ -61,6 +61,42 @@ void member_show(struct arena *arena, const struct standing *member, struct memb
     OUT(joined_at, member->member.joined_at);
 }
 
+/* ---- names, for other kinds ---- */
+
+static enum err load_member(struct rows *rows, struct id space, struct id account, struct member *out)
+{
+    struct id_pair key = id_pair(space, account);
+    *out = (struct member){0};
+    return record_load(rows, NULL, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, out);
+}
+
+enum err space_member_name(struct rows *rows, struct id space, struct id account, struct bytes *out)
+{
+    struct member member;
+    TRY(load_member(rows, space, account, &member));
+    *out = member.username;
+    return OK;
+}
+
+enum err space_find_names(struct rows *rows, struct arena *arena, struct id space, struct bytes prefix, size_t most,
+                          struct named_member *out, size_t *out_len)
+{
+    struct walk walk = walk_of(rows, TABLE_SPACE_NAME, member_name_prefix(arena, space, 'u', prefix));
+    struct bytes rest, value;
+    enum err err = OK;
+    *out_len = 0;
+    while (*out_len < most && (err = walk_next(&walk, &rest, &value)) == OK) {
+        struct bytes key = walk_key(&walk);
+        struct member member;
+        struct id id;
+        memcpy(id.b, key.ptr + key.len - sizeof id.b, sizeof id.b);
+        err = load_member(rows, space, id, &member);
+        TRY(err == ERR_NOT_FOUND ? OK : err); /* go on, so that all misses share a round trip */
+        out[(*out_len)++] = (struct named_member){id, member.username, member.named_ms > 0};
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 /* ---- the list: by username; who is found by his nickname alone comes behind those found by username ---- */
 
 struct member_page {

@@ -4,6 +4,8 @@
 
 static const char *const channel_types[] = {"text", "voice", "folder", "wall", "direct", NULL};
 
+const char *const space_reactions_names[] = {"any", "emoji", NULL};
+
 const struct field space_fields[] = {FIELD_ID(1, space, id, FIELD_REQUIRED),
                                      FIELD_STRING(2, space, name, 1, LIMIT_SPACE_NAME_CHARS, FIELD_REQUIRED),
                                      FIELD_STRING(3, space, description, 0, LIMIT_SPACE_TEXT_BYTES, FIELD_REQUIRED),
@@ -14,6 +16,7 @@ const struct field space_fields[] = {FIELD_ID(1, space, id, FIELD_REQUIRED),
                                      FIELD_INT(8, space, members, 0, INT64_MAX, FIELD_REQUIRED),
                                      FIELD_PERMISSIONS(9, space, FIELD_REQUIRED),
                                      FIELD_ID(10, space, owner_id, FIELD_HIDDEN),
+                                     FIELD_REACTIONS(11, space),
                                      FIELDS_NAMED("Space")};
 
 const struct field space_state_fields[] = {FIELD_BOOL(1, space_state, direct, 0),
@@ -104,6 +107,8 @@ const struct field channel_webhook_fields[] = {
     FIELD_STRING(6, channel_webhook, address, 0, 0, 0),
     FIELD_BLOB(7, channel_webhook, seed, DIGEST_BYTES),
     FIELD_BLOB(8, channel_webhook, digest, DIGEST_BYTES),
+    {FIELD_AT(TYPE_ID, 9, channel_webhook, creator_id, 0), .since = 2},
+    {FIELD_AT(TYPE_STRING, 10, channel_webhook, creator, 0), .max = LIMIT_USERNAME_CHARS, .since = 2},
     FIELDS_NAMED("ChannelWebhook")};
 
 /* In the order of enum space_audit. */
@@ -130,6 +135,8 @@ const struct field audit_line_fields[] = {
     FIELD_STRING(7, audit_line, detail, 0, LIMIT_SPACE_DETAIL_CHARS, FIELD_REQUIRED),
     FIELD_TIME(8, audit_line, created_at, FIELD_REQUIRED),
     FIELD_INT(9, audit_line, number, 0, INT64_MAX, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_ID, 10, audit_line, channel, FIELD_HIDDEN), .since = 2},
+    {FIELD_AT(TYPE_BOOL, 11, audit_line, open, FIELD_HIDDEN), .since = 2},
     FIELDS_NAMED("AuditLine")};
 
 enum err record_load(struct rows *rows, struct arena *arena, uint8_t table, struct bytes key,

@@ -28,7 +28,14 @@ struct space {
     int64_t created_at, updated_at;
     /* Added to each answer, not stored. */
     int64_t members, rights; /* what the caller may do in it */
+    int reactions;           /* enum space_reactions; stored */
 };
+enum space_reactions { REACTIONS_ANY, REACTIONS_EMOJI };
+extern const char *const space_reactions_names[];
+#define FIELD_REACTIONS(tag, s)                                                                 \
+    {                                                                                           \
+        FIELD_AT(TYPE_ENUM, tag, s, reactions, 0), .choices = space_reactions_names, .since = 2 \
+    }
 extern const struct field space_fields[];
 
 /* TABLE_SPACE_STATE: what changes without anybody changing the space's settings. A space exists as long as this row. */
@@ -149,6 +156,8 @@ struct audit_line {
     struct bytes by, target; /* usernames, not stored */
     struct bytes detail;
     int64_t created_at, number;
+    struct id channel; /* that the line is about; stored from command version 2 on */
+    bool open;         /* of a deleted channel: every member could view it */
 };
 extern const struct field audit_line_fields[];
 

@@ -9,7 +9,7 @@
     FIELD_STRING(2, space_in, name, 1, LIMIT_SPACE_NAME_CHARS, name_flags), \
         FIELD_STRING(3, space_in, description, 0, LIMIT_SPACE_TEXT_BYTES,   \
                      FIELD_NULLABLE | FIELD_IN_BYTES | FIELD_TEXT),         \
-        FIELD_BOOL(4, space_in, public, 0)
+        FIELD_BOOL(4, space_in, public, 0), FIELD_REACTIONS(5, space_in)
 const struct field space_create_fields[] = {SPACE_BODY(FIELD_REQUIRED), FIELDS_NAMED("NewSpace")};
 const struct field space_patch_fields[] = {FIELD_ID(1, space_in, id, FIELD_QUERY | FIELD_REQUIRED), SPACE_BODY(0),
                                            FIELDS_NAMED("SpacePatch")};
@@ -98,6 +98,14 @@ enum err space_list_query(struct query_context *ctx, const void *raw, struct rep
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     page_add_all(&page, TABLE_SPACE_BY_MEMBER, id_bytes(&ctx->caller.account));
     return page_fill(&page, space_fields, want_space, ctx, reply);
+}
+
+enum err space_wants_emoji(struct rows *rows, struct id id, bool *out)
+{
+    struct space space = {0};
+    TRY(record_load(rows, NULL, TABLE_SPACE, id_bytes(&id), space_fields, &space));
+    *out = space.reactions == REACTIONS_EMOJI;
+    return OK;
 }
 
 /* ---- those that everybody may join ---- */
@@ -237,6 +245,9 @@ enum err space_create(struct command_context *ctx, const void *raw, struct reply
     SPACE_SET(&space, owner, arena_copy(ctx->arena, account.username));
     SPACE_SET(&space, owner_id, ctx->caller.account);
     SPACE_SET(&space, created_at, ctx->wall_ms);
+    if (FIELD_HAS(space_create_fields, in, struct space_in, reactions)) {
+        SPACE_SET(&space, reactions, in->reactions);
+    }
     TRY(space_found(ctx, &space, false));
     reply->location = space.id;
     return space_answer(ctx->rows, ctx->arena, space.id, &ctx->caller, reply);
@@ -254,6 +265,9 @@ enum err space_patch(struct command_context *ctx, const void *raw, struct reply 
     }
     if (GIVEN(in, description) || FIELD_IS_NULL(space_patch_fields, in, struct space_in, description)) {
         SPACE_SET(&space, description, in->description);
+    }
+    if (GIVEN(in, reactions)) {
+        SPACE_SET(&space, reactions, in->reactions);
     }
     if (GIVEN(in, public) && in->public != space.public) {
         SPACE_SET(&space, public, in->public);

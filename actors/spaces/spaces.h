@@ -75,6 +75,8 @@ struct channel_access {
  * reads it, its owner writes. ERR_NOT_FOUND: there is none, or the caller may not view it; nobody learns which. */
 enum err channel_access(struct rows *rows, struct id channel, const struct caller *caller,
                         struct channel_access *out) MUST_USE;
+/* OK if this channel of a community, or this conversation, exists, whoever may view it. Errors: ERR_NOT_FOUND. */
+enum err channel_find(struct rows *rows, struct id id) MUST_USE;
 /* The `rights_rose` of a channel, from rows that are the same for all callers. ERR_NOT_FOUND: there is no channel. */
 enum err channel_rights_number(struct rows *rows, struct id channel, uint64_t *out) MUST_USE;
 struct probe; /* actors/hint.h */
@@ -88,6 +90,21 @@ enum err space_access(struct rows *rows, struct id space, const struct caller *c
 
 /* Is the account a member of this community or direct conversation? ERR_NOT_FOUND: it is not, or there is none. */
 enum err space_find_member(struct rows *rows, struct id space, struct id account) MUST_USE;
+
+/* The member's current username; it borrows from the row. Errors: ERR_NOT_FOUND. */
+enum err space_member_name(struct rows *rows, struct id space, struct id account, struct bytes *out) MUST_USE;
+struct named_member {
+    struct id account;
+    struct bytes username; /* borrows from the row */
+    bool renamed;          /* since they joined */
+};
+/* Finds up to `most` members whose usernames begin with `prefix`, ignoring case, in the order of these names. */
+enum err space_find_names(struct rows *rows, struct arena *arena, struct id space, struct bytes prefix, size_t most,
+                          struct named_member *out, size_t *out_len) MUST_USE;
+/* Whether the community takes only emoji as reactions. Errors: ERR_NOT_FOUND, it is no community. */
+enum err space_wants_emoji(struct rows *rows, struct id space, bool *out) MUST_USE;
+/* OK if the caller may ban in the community, and the account is banned there. Errors: ERR_NOT_FOUND, ERR_FORBIDDEN. */
+enum err space_find_ban(struct rows *rows, struct id space, const struct caller *caller, struct id account) MUST_USE;
 
 /* ---- quotas (actors/shared/quota.h) ---- */
 
@@ -171,6 +188,8 @@ struct channel_webhook {
     struct bytes seed;    /* the key is made of it, with a secret that is not in the state */
     struct bytes digest;  /* of the key */
     struct bytes address; /* with the key. Added to answers, not stored */
+    struct id creator_id; /* stored from command version 2 on */
+    struct bytes creator; /* the username. Added to lists, not stored */
 };
 /* Strings borrow from the row. ERR_NOT_FOUND: there is none, or its channel is gone. */
 enum err channel_webhook_find(struct rows *rows, struct id id, struct channel_webhook *out) MUST_USE;
@@ -185,6 +204,10 @@ struct direct_member {
 /* In a reducer. The partition is the command's. */
 enum err direct_begin(struct command_context *ctx, const struct direct_member *members, size_t len,
                       struct id *out_space) MUST_USE;
+/* Finds the oldest conversation in this partition that has exactly these members. Errors: ERR_NOT_FOUND. */
+enum err direct_find(struct rows *rows, const struct direct_member *members, size_t len, struct id *out) MUST_USE;
+/* *out: the conversation is a group, whatever its size, and not the one that two users have with each other. */
+enum err direct_is_group(struct rows *rows, struct id space, bool *out) MUST_USE;
 /* In a conversation of two, in any snapshot: the account and the other one; arena memory. ERR_NOT_FOUND: it is none,
  * the account is not in it, or one of them blocks the other. */
 enum err direct_find_pair(struct rows *rows, struct arena *arena, struct id space, struct id account,

@@ -2,7 +2,7 @@
 
 #include <utf8proc.h>
 
-enum { RULES = 1 }; /* rises with each change in this file that gives other words or hashes */
+enum { RULES = 2 }; /* rises with each change in this file that gives other words or hashes */
 
 uint32_t words_version(void)
 {
@@ -35,8 +35,9 @@ static bool is_accent(utf8proc_int32_t code)
     static const struct range accents[] = {{0x300, 0x36f},   {0x591, 0x5c7},   {0x64b, 0x65f},   {0x670, 0x670},
                                            {0x1ab0, 0x1aff}, {0x1dc0, 0x1dff}, {0x20d0, 0x20ff}, {0xfe20, 0xfe2f}};
     utf8proc_category_t category = utf8proc_category(code);
-    return (category == UTF8PROC_CATEGORY_MN || category == UTF8PROC_CATEGORY_ME) &&
-           is_in(code, accents, ARRAY_LEN(accents));
+    return code == 0x640 /* tatweel, which only stretches an Arabic word */ ||
+           ((category == UTF8PROC_CATEGORY_MN || category == UTF8PROC_CATEGORY_ME) &&
+            is_in(code, accents, ARRAY_LEN(accents)));
 }
 
 static bool is_joined_script(utf8proc_int32_t code)
@@ -74,14 +75,68 @@ static enum place place_of(utf8proc_int32_t code, enum place before)
     }
 }
 
+enum char_class words_class(struct bytes text, size_t *out_len)
+{
+    utf8proc_int32_t code = 0;
+    utf8proc_ssize_t len = text.len == 0 ? 0 : utf8proc_iterate(text.ptr, (utf8proc_ssize_t)text.len, &code);
+    utf8proc_category_t category = utf8proc_category(code);
+    *out_len = len >= 0 ? (size_t)len : 1;
+    if (code <= ' ' || code == 0x7f || (category >= UTF8PROC_CATEGORY_ZS && category <= UTF8PROC_CATEGORY_ZP)) {
+        return CHAR_SPACE;
+    }
+    if (category >= UTF8PROC_CATEGORY_MN && category <= UTF8PROC_CATEGORY_ME) {
+        return CHAR_MARK;
+    }
+    if (category < UTF8PROC_CATEGORY_LU || category > UTF8PROC_CATEGORY_NO) {
+        return code == '_' ? CHAR_WORD : CHAR_SIGN;
+    }
+    return is_joined_script(code) || (code >= 0xff66 && code <= 0xffdc) /* half-width forms */ ? CHAR_JOINED
+                                                                                               : CHAR_WORD;
+}
+
+size_t words_skip_ignoring_case(struct bytes text, struct bytes prefix)
+{
+    size_t at = 0;
+    while (prefix.len > 0 && at < text.len) {
+        utf8proc_int32_t one, other;
+        utf8proc_ssize_t len = utf8proc_iterate(text.ptr + at, (utf8proc_ssize_t)(text.len - at), &one);
+        utf8proc_ssize_t other_len = utf8proc_iterate(prefix.ptr, (utf8proc_ssize_t)prefix.len, &other);
+        if (len <= 0 || other_len <= 0 || utf8proc_tolower(one) != utf8proc_tolower(other)) {
+            return 0;
+        }
+        at += (size_t)len;
+        prefix = bytes_of(prefix.ptr + other_len, prefix.len - (size_t)other_len);
+    }
+    return prefix.len == 0 ? at : 0;
+}
+
 /* Unicode does not take these apart, but people type them so. */
 static const char *plain_letters(utf8proc_int32_t code)
 {
     static const struct {
         utf8proc_int32_t code;
         const char *plain;
-    } letters[] = {{0xe6, "ae"}, {0xf0, "d"},  {0xf8, "o"},  {0xfe, "th"},  {0x111, "d"},
-                   {0x127, "h"}, {0x131, "i"}, {0x142, "l"}, {0x153, "oe"}, {0x167, "t"}};
+    } letters[] = {{0xe6, "ae"},
+                   {0xf0, "d"},
+                   {0xf8, "o"},
+                   {0xfe, "th"},
+                   {0x111, "d"},
+                   {0x127, "h"},
+                   {0x131, "i"},
+                   {0x142, "l"},
+                   {0x153, "oe"},
+                   {0x167, "t"},
+                   /* Arabic, Persian and Urdu keyboards write different forms of kaf, yeh and heh. */
+                   {0x6a9, "\u0643"},
+                   {0x649, "\u064a"},
+                   {0x6cc, "\u064a"},
+                   {0x629, "\u0647"},
+                   {0x6c1, "\u0647"},
+                   {0x6d5, "\u0647"}};
+    static const char digits[10][2] = {"0", "1", "2", "3", "4", "5", "6", "7", "8", "9"};
+    if ((code >= 0x660 && code <= 0x669) || (code >= 0x6f0 && code <= 0x6f9)) { /* Arabic and Persian digits */
+        return digits[code & 0xf];
+    }
     for (size_t i = 0; i < ARRAY_LEN(letters); i++) {
         if (letters[i].code == code) {
             return letters[i].plain;
@@ -196,12 +251,25 @@ static bool is_joined(struct bytes word)
     return word.ptr[0] >= 0x80 && place_of(first_of(word, &len), OUTSIDE) == IN_JOINED;
 }
 
+/* The bytes of the first `count` characters; 0: the word is shorter. */
+static size_t prefix_bytes(struct bytes word, size_t count)
+{
+    size_t at = 0, len;
+    for (; count > 0 && at < word.len; count--, at += len) {
+        (void)first_of(bytes_of(word.ptr + at, word.len - at), &len);
+    }
+    return count == 0 ? at : 0;
+}
+
+/* A word is hashed by its prefixes of these lengths; a shorter one than the first is found only as a whole. */
+static const size_t prefix_chars[] = {3, 5, 8, 12};
+
 bool words_contain(struct bytes text, struct bytes words)
 {
     struct bytes rest = words, word;
     while (words_next(&rest, &word)) {
-        if (!is_joined(word)) { /* a whole word: with its spaces */
-            word = bytes_of(word.ptr - 1, word.len + 2);
+        if (!is_joined(word)) { /* with the space before it; a short one also with that behind it */
+            word = bytes_of(word.ptr - 1, word.len + (prefix_bytes(word, prefix_chars[0]) > 0 ? 1 : 2));
         }
         if (memmem(text.ptr, text.len, word.ptr, word.len) == NULL) {
             return false;
@@ -240,6 +308,21 @@ static void hash_joined(struct bytes word, bool wanted, struct buf *out)
     }
 }
 
+static void hash_prefixes(struct bytes word, bool wanted, struct buf *out)
+{
+    bool any = false;
+    for (size_t i = ARRAY_LEN(prefix_chars); i > 0 && !(wanted && any); i--) { /* the longest one says most */
+        size_t len = prefix_bytes(word, prefix_chars[i - 1]);
+        if (len > 0) {
+            add_hash(bytes_of(word.ptr, len), out);
+            any = true;
+        }
+    }
+    if (!any) {
+        add_hash(word, out);
+    }
+}
+
 static void hash_words(struct bytes folded, bool wanted, struct buf *out)
 {
     struct bytes rest = folded, word;
@@ -247,9 +330,14 @@ static void hash_words(struct bytes folded, bool wanted, struct buf *out)
         if (is_joined(word)) {
             hash_joined(word, wanted, out);
         } else {
-            add_hash(word, out);
+            hash_prefixes(word, wanted, out);
         }
     }
+}
+
+void words_hash_key(struct bytes key, struct buf *out)
+{
+    add_hash(key, out);
 }
 
 void words_hash(struct bytes folded, struct buf *out)

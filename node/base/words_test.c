@@ -38,14 +38,20 @@ static void test_folded_text_has_no_case_accents_or_punctuation(void **state)
     buf_free(&out);
 }
 
-static void test_whole_words_are_found_and_any_part_where_there_are_no_spaces(void **state)
+static void test_prefixes_are_found_and_any_part_where_there_are_no_spaces(void **state)
 {
     static const struct {
         const char *text, *words;
         bool found;
     } cases[] = {{"Die École ist zu", "ecole", true},
                  {"Die École ist zu", "ist École", true},
-                 {"Die École ist zu", "ecol", false},
+                 {"Die École ist zu", "ecol", true},
+                 {"Die École ist zu", "cole", false},
+                 {"Die École ist zu", "zu", true},
+                 {"Die École ist zu", "ec", false},
+                 {"Die École ist zu", "ecoles", false},
+                 {"كتاب علي 12", "کتاب علی ۱۲", true},
+                 {"كتـــاب", "كتاب", true},
                  {"Die École ist zu", "ecole offen", false},
                  {"我家在上海东边", "上海", true},
                  {"我家在上海东边", "海", true},
@@ -69,8 +75,8 @@ static void test_whole_words_are_found_and_any_part_where_there_are_no_spaces(vo
 static void random_text(struct random *random, unsigned pieces, struct buf *out)
 {
     static const char *const some[] = {
-        "a",  "b", "B", "é", "Œ", "7",        " ",  " ", ", ", "上", "海", "東", "か", "\xe3\x82\x99",
-        "각", "ก", "ั",  "🍅", "ß", "\xcc\x81", "\n", "я", "ﷺ",  "´",  "-"};
+        "a",  "b", "B", "é", "Œ", "7",        " ",  " ", ", ", "上", "海", "東",   "か", "\xe3\x82\x99",
+        "각", "ก", "ั",  "🍅", "ß", "\xcc\x81", "\n", "я", "ﷺ",  "´",  "-",  "abab", "ی",  "۱"};
     out->len = 0;
     for (uint64_t n = below(random, pieces); n > 0; n--) {
         buf_add_str(out, some[below(random, ARRAY_LEN(some))]);
@@ -124,9 +130,8 @@ static void test_a_text_with_the_words_has_their_hashes(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_folded_text_has_no_case_accents_or_punctuation),
-        cmocka_unit_test(test_whole_words_are_found_and_any_part_where_there_are_no_spaces),
-        cmocka_unit_test(test_a_text_with_the_words_has_their_hashes)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_folded_text_has_no_case_accents_or_punctuation),
+                                       cmocka_unit_test(test_prefixes_are_found_and_any_part_where_there_are_no_spaces),
+                                       cmocka_unit_test(test_a_text_with_the_words_has_their_hashes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,6 @@ bounds_test.py has the limits that take hundreds of requests to reach; the unit 
 """
 import contextlib
 import itertools
-from urllib.parse import quote
 
 import pytest
 
@@ -211,7 +210,6 @@ def test_requests_that_are_too_large(ada):
         (ada.post("/v1/files?size=5", bytes(6), raw=True), "too_large", "at most 5 bytes remain"),
         (ada.post("/v1/files?size=5", bytes(4), raw=True), "too_small", "at least 128 KiB"),
         (ada.post("/v1/users/me/posts", {"files": [me] * 11}), "too_many", "at most 10 files"),
-        (ada.get(f"/v1/channels/{me}/search?q=" + quote("a b c d e f g h i")), "too_many_words", "at most 8 words"),
         (ada.post("/v1/direct", {"usernames": ["x"] * 10}), "out_of_range", "1 to 9 other users"),
         (ada.put(topic, {"partitions": 3}), "out_of_range", "at most 2 partitions"),
         (ada.put(topic, {"publish": ["*"] * 101}), "too_many", "at most 100 users"),

@@ -152,7 +152,7 @@ class OneMessage(NodeTest):
         heart, thumb = (self.path(made) + "/reactions/" + urllib.parse.quote(emoji) for emoji in ("❤️", "👍"))
         for client, path in ((self.amy, heart), (self.bob, heart), (self.bob, heart), (self.bob, thumb)):
             self.expect(client.put(path), 204)
-        self.assertEqual(self.amy.get(self.path(made)).json["reactions"], [{"emoji": "❤️", "count": 2}, {"emoji": "👍", "count": 1}])
+        self.assertEqual(self.amy.get(self.path(made)).json["reactions"], [{"emoji": "❤️", "count": 2, "me": True}, {"emoji": "👍", "count": 1}])
         who, cursor = [], ""
         while cursor is not None:
             page = self.expect(self.amy.get(self.path(made) + "/reactions?limit=1" + cursor), 200).json
@@ -161,7 +161,7 @@ class OneMessage(NodeTest):
         self.assertEqual(sorted(who), sorted([("❤️", "amy"), ("❤️", "bob"), ("👍", "bob")]))
         self.expect(self.bob.delete(thumb), 204)
         self.expect(self.bob.delete(thumb), 204)
-        self.assertEqual(self.amy.get(self.path(made)).json["reactions"], [{"emoji": "❤️", "count": 2}])
+        self.assertEqual(self.amy.get(self.path(made)).json["reactions"], [{"emoji": "❤️", "count": 2, "me": True}])
         self.expect(self.bob.put(self.path(made) + "/reactions/" + "x" * 65), 422, "invalid_fields")
         for n in range(19):
             self.expect(self.cat.put(self.path(made) + "/reactions/" + str(n)), 204)

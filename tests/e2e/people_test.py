@@ -179,8 +179,8 @@ class Friends(NodeTest):
         self.expect(ben.delete(self.friend("ann")), 204)
         self.becomes(ann, {})
         self.becomes(ben, {})
-        self.say(ann, conversation, 404)  # it went with the friendship
-        self.assertEqual(ann.get("/v1/direct").json["items"], [])
+        self.say(ann, conversation)  # it outlives the friendship
+        self.assertEqual([item["id"] for item in ann.get("/v1/direct").json["items"]], [conversation])
 
     def test_whom_one_cannot_ask(self):
         cat, = self.people("cat")

@@ -299,7 +299,7 @@ def list_operations(description):
 
 # Every list that is not named here must return a full page, so a new one needs data or a place in these sets.
 SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "listGroups", "listInvitations", "listPins",
-         "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserSessions"}
+         "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserSessions", "suggestPeople"}
 EMPTY = {"listApiKeys", "listUserApiKeys",
          "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails",
          "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations"}
@@ -312,7 +312,7 @@ def without_clocks(page):
 def test_every_list(site, data):
     counts, client = {}, site.gateway.client(data.ada.token)
     for name, template, parameters in list_operations(client.get("/openapi.json").json):
-        query = {"limit": PAGE} if "limit" in parameters else {}
+        query = {"limit": PAGE} if "limit" in parameters and name != "suggestPeople" else {}
         query |= {"q": "hello"} if name.startswith("search") else {}
         query |= {"scope": "assigned"} if name == "listReminders" else {}
         for number in range(1, 6):
@@ -332,6 +332,11 @@ def test_every_list(site, data):
 def test_timeline_of_many_followees(site, data):
     path = f"/v1/timeline?limit={PAGE}"
     assert site.within(LIST, data.fan, "GET", path)["items"] == call(data.fan, "GET", path)["items"]
+
+
+def test_conversations_by_last_message(site, data):
+    path = f"/v1/direct?sort=last_message&limit={PAGE}"
+    assert site.within(LIST, data.ada, "GET", path)["items"] == call(data.ada, "GET", path)["items"]
 
 
 def test_list_that_skips_most_rows(site, data):

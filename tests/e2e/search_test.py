@@ -52,7 +52,7 @@ class Words(SearchTest):
         school, city = "L'École est fermée", "我家在上海东边"
         for text in (school, city, "Ask @ben, please"):
             self.write(self.ada, text)
-        for q, found in (("ecole", [school]), ("FERMEE école", [school]), ("ecol", []), ("ecole 上海", []), ("上海", [city]), ("海", [city]),
+        for q, found in (("ecole", [school]), ("FERMEE école", [school]), ("ecol", [school]), ("cole", []), ("ecole 上海", []), ("上海", [city]), ("海", [city]),
                          ("海上", []), ("please ben!", ["Ask <@%s>, please" % self.ben.user["id"]])):
             self.assertEqual(self.search(self.cat, q), found, q)
 
@@ -68,8 +68,7 @@ class Words(SearchTest):
 
     def test_bad_questions(self):
         for path in ("/v1/channels/%s/search" % self.general, "/v1/spaces/%s/search" % self.space):
-            for query, code in (("", "required"), ("?q=", "too_short"), ("?q=" + "a" * 201, "too_long"), ("?q=%21%3F", "no_words"),
-                                ("?q=a+b+c+d+e+f+g+h+i", "too_many_words")):
+            for query, code in (("", "required"), ("?q=", "too_short"), ("?q=" + "a" * 1001, "too_long"), ("?q=%21%3F", "no_words")):
                 for client in (self.ben, self.dan):  # who may not see the place is told the same
                     errors = self.expect(client.get(path + query), 422).json["errors"]
                     self.assertEqual([(e["pointer"], e["code"]) for e in errors], [("?q", code)])

@@ -90,6 +90,26 @@ int m_heir(const struct model *m, const struct m_space *space, int but)
     return heir;
 }
 
+int m_successor(const struct model *m, const struct m_space *space, int but)
+{
+    int best = NONE;
+    int64_t best_rank = -1;
+    for (int who = 0; who < PEOPLE; who++) {
+        int64_t rank = m_admin(space, who) ? INT64_MAX : 0;
+        for (int role = 1; role < ROLES; role++) {
+            if (space->has[who][role] && space->roles[role].rights != 0 && space->roles[role].position > rank) {
+                rank = space->roles[role].position;
+            }
+        }
+        if (who != but && space->member[who] &&
+            (rank > best_rank || (rank == best_rank && id_less(m->people[who], m->people[best])))) {
+            best = who;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
 void m_forget_history(struct m_space *space, int who)
 {
     for (int i = 0; i < CHANNELS; i++) {

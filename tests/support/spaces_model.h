@@ -66,6 +66,8 @@ unsigned m_rights(const struct m_space *space, const struct m_channel *channel, 
 int64_t m_position(const struct m_space *space, int who);
 /* Another administrator, with the oldest account; NONE. */
 int m_heir(const struct model *m, const struct m_space *space, int but);
+/* Who inherits from a deleted owner: that administrator, or else another member; NONE. */
+int m_successor(const struct model *m, const struct m_space *space, int but);
 /* Anything, anywhere. */
 bool m_allows(const struct m_space *space, int role);
 bool m_denies(const struct m_space *space, int role);

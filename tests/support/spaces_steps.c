@@ -540,7 +540,11 @@ void model_replace_person(struct model *m, int who)
     world_end_account(&m->world, m->people[who]);
     for (int i = 0; i < SPACES; i++) {
         struct m_space *space = &m->spaces[i];
-        space->live = space->live && !(space->member[who] && is_last(m, space, who));
+        if (space->live && space->owner == who) {
+            int successor = m_successor(m, space, who);
+            space->live = successor != NONE;
+            space->owner = space->live ? successor : who;
+        }
         m_leave(m, space, who);
         memset(space->kept[who], 0, sizeof space->kept[who]);
         space->banned[who] = false;

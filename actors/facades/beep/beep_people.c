@@ -231,7 +231,7 @@ static enum err part_ask(struct procedure *p)
     TRY(find_state(p, &state));
     TRY(state == CONTACT_FRIEND ? OK : ERR_NOT_FOUND);
     st->pages = CONTACT_NONE;
-    return pair_ask(p, PEOPLE_DELETE_FRIEND);
+    return pair_ask(p, PEOPLE_PART);
 }
 
 enum { PAIR_SETTLE = 2 };

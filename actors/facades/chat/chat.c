@@ -236,7 +236,7 @@ static enum err send_talk(struct procedure *p)
     struct account account = {0};
     struct procedure_context ctx;
     enum err err = find_account(procedure_context(&ctx, p), st->number, &account);
-    if (err == ERR_NOT_FOUND) {
+    if (err == ERR_NOT_FOUND || (err == OK && id_eq(account.id, p->caller.account))) {
         procedure_goto(p, SEND_NEXT);
         return OK;
     }

@@ -1,0 +1,170 @@
+/* Adapts stored messages to their reader. */
+#include "actors/messages/view.h"
+
+#include "actors/auth/auth.h"
+#include "actors/messages/inner.h"
+#include "actors/shared/intersect.h"
+#include "node/base/emoji.h"
+
+enum err message_viewer_open(struct query_context *ctx, struct message_viewer *out)
+{
+    out->ctx = ctx;
+    out->arena = ctx->arena;
+    return blocks_open(ctx, &out->blocks);
+}
+
+/* ---- reactions ---- */
+
+static enum err view_count(const struct message_viewer *viewer, struct rows *rows, struct id message,
+                           struct reaction_count *count)
+{
+    const struct id *reader = &viewer->ctx->caller.account;
+    uint8_t key[2 * sizeof(struct id) + 1 + LIMIT_EMOJI_BYTES]; /* of TABLE_REACTION */
+    size_t prefix = sizeof message.b + 1 + count->emoji.len;
+    struct bytes value;
+    TRY(count->emoji.len <= LIMIT_EMOJI_BYTES ? OK : ERR_CORRUPT);
+    memcpy(key, message.b, sizeof message.b);
+    key[sizeof message.b] = (uint8_t)count->emoji.len;
+    memcpy(key + sizeof message.b + 1, count->emoji.ptr, count->emoji.len);
+    memcpy(key + prefix, reader->b, sizeof reader->b);
+    enum err err = id_is_none(*reader)
+                       ? ERR_NOT_FOUND
+                       : rows_get(rows, TABLE_REACTION, bytes_of(key, prefix + sizeof reader->b), &value);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    count->me = err == OK;
+    if (viewer->blocks.rows == NULL) {
+        return OK;
+    }
+    const struct id_index both[] = {{viewer->blocks.rows, TABLE_BLOCKED, id_bytes(reader)},
+                                    {rows, TABLE_REACTION, bytes_of(key, prefix)}};
+    struct id blocked = {{0}};
+    while ((err = intersect_next(both, ARRAY_LEN(both), &blocked)) == OK) {
+        count->count--;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static struct bytes pack_counts(struct arena *arena, struct reaction_count *counts, size_t len)
+{
+    struct buf list = {0};
+    for (size_t i = 0; i < len; i++) {
+        if (counts[i].me) {
+            FIELD_SET(reaction_count_fields, &counts[i], struct reaction_count, me, true);
+        }
+        if (counts[i].count > 0) {
+            field_objects_add(&list, reaction_count_fields, &counts[i]);
+        }
+    }
+    struct bytes out = arena_copy(arena, buf_bytes(&list));
+    buf_free(&list);
+    return out;
+}
+
+/* Release 0.1.0 and imports store the forms of one emoji apart; they are added up. */
+static enum err view_reactions(const struct message_viewer *viewer, struct rows *rows, struct message *message)
+{
+    struct reaction_count counts[LIMIT_REACTIONS];
+    struct bytes rest = message->reactions, item;
+    size_t len = 0;
+    while (len < ARRAY_LEN(counts) && field_objects_next(&rest, &item)) {
+        struct reaction_count count = {0};
+        size_t same = 0;
+        TRY(field_unpack(reaction_count_fields, item, &count));
+        TRY(view_count(viewer, rows, message->id, &count));
+        while (same < len && !emoji_eq(counts[same].emoji, count.emoji)) {
+            same++;
+        }
+        if (same == len) {
+            counts[len++] = count;
+        } else {
+            counts[same].count += count.count;
+            counts[same].me |= count.me;
+        }
+    }
+    message->reactions = pack_counts(viewer->arena, counts, len);
+    if (message->reactions.len == 0) {
+        MESSAGE_CLEAR(message, reactions);
+    }
+    return OK;
+}
+
+/* ---- mentions ---- */
+
+static enum err view_mentions(struct arena *arena, struct rows *rows, struct message *message)
+{
+    struct bytes rest = message->mentions, item, name;
+    struct buf list = {0};
+    struct id space;
+    enum err err = space_of_channel(rows, message->channel, &space);
+    while (err == OK && field_objects_next(&rest, &item)) {
+        struct mention mention = {0};
+        err = field_unpack(mention_fields, item, &mention);
+        if (err == OK && !mention.role &&
+            space_member_name(rows, id_is_none(space) ? message->channel : space, mention.id, &name) == OK) {
+            mention.username = name;
+        }
+        field_objects_add(&list, mention_fields, &mention);
+    }
+    message->mentions = arena_copy(arena, buf_bytes(&list));
+    buf_free(&list);
+    return err;
+}
+
+enum err message_view(const struct message_viewer *viewer, const struct message *message, struct bytes *packed)
+{
+    if (!message_view_varies(message)) {
+        return OK;
+    }
+    struct query_context *ctx = viewer->ctx;
+    struct rows *rows = ctx->rows(ctx, id_partition(message->channel));
+    struct message shown = *message;
+    struct buf out = {0};
+    bool on_wall = id_eq(message->author_id, message->channel); /* which has no members */
+    TRY(shown.reactions.len > 0 ? view_reactions(viewer, rows, &shown) : OK);
+    TRY(shown.mentions.len > 0 && !on_wall ? view_mentions(viewer->arena, rows, &shown) : OK);
+    field_pack(&out, message_fields, &shown);
+    *packed = arena_copy(viewer->arena, buf_bytes(&out));
+    buf_free(&out);
+    return OK;
+}
+
+/* ---- walls ---- */
+
+static enum err is_disabled(struct rows *rows, struct id id, bool *out)
+{
+    struct account account;
+    enum err err = account_find(rows, id, &account);
+    *out = err == OK && account.disabled;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err wall_is_withheld(struct query_context *ctx, const struct channel_access *access, bool *out)
+{
+    *out = false;
+    if (access->type != CHANNEL_WALL || ctx->caller.role == ROLE_ADMIN) {
+        return OK;
+    }
+    return is_disabled(ctx->rows(ctx, id_partition(access->channel)), access->channel, out);
+}
+
+static enum err view_post(const struct message_viewer *viewer, const struct page_row *row, struct bytes *out_packed,
+                          bool *out_listed)
+{
+    struct message message;
+    bool blocked, disabled;
+    TRY(message_of_row(row, &message, out_packed));
+    TRY(blocks_has(&viewer->blocks, message.author_id, &blocked));
+    if (message.deleted || message.hidden || blocked) {
+        return OK;
+    }
+    TRY(is_disabled(row->rows, message.channel, &disabled));
+    *out_listed = !disabled;
+    return disabled ? OK : message_view(viewer, &message, out_packed);
+}
+
+bool messages_want_viewed_post(void *viewer, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
+{
+    bool listed = false;
+    *out_err = view_post(viewer, row, out_packed, &listed);
+    return *out_err == OK && listed;
+}

@@ -1,0 +1,95 @@
+/* An account's setting of who may start a conversation with it. */
+#include "actors/auth/auth.h"
+#include "actors/people/inner.h"
+#include "actors/shared/intersect.h"
+#include "actors/spaces/record.h"
+
+enum { FROM_EVERYONE, FROM_COMMUNITIES, FROM_FRIENDS };
+static const char *const senders[] = {"everyone", "communities", "friends", NULL};
+
+#define DIRECT_MESSAGES FIELD_ENUM(1, privacy, direct_messages, senders, FIELD_REQUIRED)
+const struct field privacy_fields[] = {DIRECT_MESSAGES, FIELDS_NAMED("Privacy")};
+const struct field privacy_in_fields[] = {DIRECT_MESSAGES, FIELDS_NAMED("NewPrivacy")};
+
+static enum err load(struct rows *rows, struct id account, struct privacy *out)
+{
+    *out = (struct privacy){0};
+    FIELD_SET(privacy_fields, out, struct privacy, direct_messages, FROM_EVERYONE);
+    enum err err = record_load(rows, NULL, TABLE_PRIVACY, id_bytes(&account), privacy_fields, out);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err privacy_query(struct query_context *ctx, const void *in, struct reply *reply)
+{
+    struct privacy privacy;
+    (void)in;
+    TRY(load(ctx->rows(ctx, id_partition(ctx->caller.account)), ctx->caller.account, &privacy));
+    reply_struct(reply, privacy_fields, &privacy);
+    return OK;
+}
+
+enum err privacy_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    struct account account;
+    enum err err = account_find(ctx->rows, ctx->caller.account, &account);
+    TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
+    reply_struct(reply, privacy_fields, in);
+    return record_store(ctx->rows, TABLE_PRIVACY, id_bytes(&ctx->caller.account), privacy_fields, in);
+}
+
+static enum err send_put(struct procedure *p)
+{
+    struct address address;
+    TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &address));
+    procedure_command(p, KIND_PEOPLE, PEOPLE_SET_PRIVACY, address, p->in, true);
+    return OK;
+}
+
+const struct step put_privacy_steps[] = {{"command", send_put, false}, {"answer", procedure_answer, false}, {0}};
+
+enum err privacy_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)
+{
+    enum err err = *out_erased < limit ? rows_del(ctx->rows, TABLE_PRIVACY, id_bytes(&account)) : ERR_NOT_FOUND;
+    *out_erased += err == OK;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* ERR_NOT_FOUND: the caller and the other user share no community. */
+static enum err find_shared_community(struct procedure *p, struct id other)
+{
+    for (unsigned partition = 1; partition <= p->partitions; partition++) {
+        struct rows *rows = procedure_rows(p, partition);
+        const struct id_index theirs[] = {{rows, TABLE_SPACE_BY_MEMBER, id_bytes(&p->caller.account)},
+                                          {rows, TABLE_SPACE_BY_MEMBER, id_bytes(&other)}};
+        struct id space = {{0}};
+        enum err err;
+        while ((err = intersect_next(theirs, ARRAY_LEN(theirs), &space)) == OK) {
+            err = space_find_member(rows, space, other); /* the community may be deleted */
+            if (err != ERR_NOT_FOUND) {
+                return err;
+            }
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+    }
+    return ERR_NOT_FOUND;
+}
+
+enum err privacy_admit(struct procedure *p, const struct direct_member *user)
+{
+    struct rows *rows = procedure_rows(p, id_partition(user->account));
+    struct privacy privacy;
+    TRY(load(rows, user->account, &privacy));
+    if (privacy.direct_messages == FROM_EVERYONE) {
+        return OK;
+    }
+    enum err err = contact_find_friend(rows, user->account, p->caller.account);
+    if (err == ERR_NOT_FOUND && privacy.direct_messages == FROM_COMMUNITIES) {
+        err = find_shared_community(p, user->account);
+    }
+    if (err != ERR_NOT_FOUND) {
+        return err;
+    }
+    return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                       "%.*s does not accept conversations from strangers: send a friend request first",
+                       (int)user->username.len, (const char *)user->username.ptr);
+}

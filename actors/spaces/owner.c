@@ -1,0 +1,120 @@
+/* Changes a community's owner: by transfer, or by inheritance when the owner goes. */
+#include "actors/spaces/inner.h"
+#include "node/base/walk.h"
+
+const struct field space_transfer_fields[] = {FIELD_ID(1, member_in, id, FIELD_QUERY | FIELD_REQUIRED),
+                                              FIELD_ID(2, member_in, member, FIELD_REQUIRED), FIELDS_NAMED("NewOwner")};
+
+static enum err store_member(struct rows *rows, struct id space, const struct member *member)
+{
+    struct id_pair key = id_pair(space, member->id);
+    return record_store(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, member);
+}
+
+static enum err set_owner(struct command_context *ctx, struct id space, struct id account)
+{
+    struct id_pair key = id_pair(space, account);
+    struct member owner = {0};
+    struct space row = {0};
+    TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &owner));
+    TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE, id_bytes(&space), space_fields, &row));
+    MEMBER_SET(&owner, owner, true);
+    SPACE_SET(&row, owner, owner.username);
+    SPACE_SET(&row, owner_id, account);
+    TRY(store_member(ctx->rows, space, &owner));
+    TRY(record_store(ctx->rows, TABLE_SPACE, id_bytes(&space), space_fields, &row));
+    TRY(announce_member_roles(ctx, space, account));
+    TRY(announce_space(ctx, space));
+    return space_audit(ctx, space, AUDIT_OWNER_CHANGED, account, BYTES_NONE);
+}
+
+/* ---- inheritance ---- */
+
+/* The oldest account below the prefix, other than `but`. Errors: ERR_NOT_FOUND. */
+static enum err first_account(struct rows *rows, uint8_t table, struct bytes prefix, struct id but, struct id *out)
+{
+    struct walk walk = walk_of(rows, table, prefix);
+    struct bytes rest, value;
+    do {
+        TRY(walk_next(&walk, &rest, &value));
+        memcpy(out->b, rest.ptr, sizeof out->b);
+    } while (id_eq(*out, but));
+    return OK;
+}
+
+/* Administrators rank alike, above all positions. 0: the role makes no heir, as one that only denies. */
+static int64_t rank_of(const struct space_role *role, bool anybody)
+{
+    if ((role->rights & RIGHT_ADMINISTRATOR) != 0) {
+        return LIMIT_SPACE_POSITION + 1;
+    }
+    return anybody && role->rights != 0 ? role->position : 0;
+}
+
+/* The oldest account among those of the highest rank. Errors: ERR_NOT_FOUND. */
+static enum err find_heir(struct rows *rows, struct id space, struct id but, bool anybody, struct id *out)
+{
+    struct walk walk = walk_of(rows, TABLE_SPACE_ROLE, id_bytes(&space));
+    struct bytes rest, value;
+    int64_t best = 0;
+    enum err err;
+    while ((err = walk_next(&walk, &rest, &value)) == OK) {
+        struct space_role role = {0};
+        struct id holder;
+        TRY(field_unpack(space_role_fields, value, &role));
+        struct id_pair holders = id_pair(space, role.id);
+        int64_t rank = rank_of(&role, anybody);
+        if (rank == 0 || rank < best) {
+            continue;
+        }
+        err = first_account(rows, TABLE_SPACE_HOLDER, id_pair_bytes(&holders), but, &holder);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (err == OK && (rank > best || id_less(holder, *out))) {
+            *out = holder;
+            best = rank;
+        }
+    }
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (best > 0) {
+        return OK;
+    }
+    return anybody ? first_account(rows, TABLE_SPACE_MEMBER, id_bytes(&space), but, out) : ERR_NOT_FOUND;
+}
+
+enum err member_inherit(struct command_context *ctx, struct id space, struct id from, bool anybody)
+{
+    struct id heir = {{0}};
+    TRY(find_heir(ctx->rows, space, from, anybody, &heir));
+    return set_owner(ctx, space, heir);
+}
+
+/* ---- transfer ---- */
+
+enum err space_transfer(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct member_in *in = raw;
+    struct standing who;
+    TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, 0, &who));
+    TRY(who.member.owner ? OK : ERR_FORBIDDEN);
+    enum err err = space_find_member(ctx->rows, in->id, in->member);
+    if (err == ERR_NOT_FOUND) {
+        return reply_invalid(reply, "/member", "not_a_member", "The new owner must be a member of the community");
+    }
+    TRY(err);
+    if (!id_eq(in->member, ctx->caller.account)) {
+        MEMBER_SET(&who.member, owner, false);
+        TRY(store_member(ctx->rows, in->id, &who.member));
+        TRY(announce_member_roles(ctx, in->id, ctx->caller.account));
+        TRY(set_owner(ctx, in->id, in->member));
+        TRY(standing_save(ctx, &who, true));
+    }
+    return space_answer(ctx->rows, ctx->arena, in->id, &ctx->caller, reply);
+}
+
+static enum err send_transfer(struct procedure *p)
+{
+    return spaces_send(p, SPACE_TRANSFER);
+}
+
+const struct step space_transfer_steps[] = {
+    {"command", send_transfer, false}, {"answer", procedure_answer, false}, {0}};
