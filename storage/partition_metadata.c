@@ -9,7 +9,10 @@ void partition_metadata_pack(struct buf *out, const struct state_partition *meta
     buf_add_char(out, PARTITION_METADATA_NUMBERS);
     buf_add(out, metadata, 8 * (size_t)PARTITION_METADATA_NUMBERS);
     for (unsigned table = 1; table < STATE_TABLES; table++) {
-        if (metadata->counts[table] != 0) {
+        const uint64_t *counts = &metadata->counts[table];
+        if (table + 4 <= STATE_TABLES && (counts[0] | counts[1] | counts[2] | counts[3]) == 0) {
+            table += 3; /* most tables are empty */
+        } else if (counts[0] != 0) {
             buf_add_char(out, (char)table);
             buf_add(out, &metadata->counts[table], COUNT_BYTES);
         }

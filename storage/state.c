@@ -1,3 +1,4 @@
+#include "storage/key_order.h"
 #include "storage/partition_metadata.h"
 #include "storage/state_inner.h"
 
@@ -54,11 +55,17 @@ static enum err load_slots_and_books(struct state *state, MDB_txn *txn)
     return OK;
 }
 
+static int compare_keys(const MDB_val *a, const MDB_val *b)
+{
+    return key_order(bytes_of(a->mv_data, a->mv_size), bytes_of(b->mv_data, b->mv_size));
+}
+
 static enum err load(struct state *state)
 {
     MDB_txn *txn;
     TRY(state_err_of(mdb_txn_begin(state->env, NULL, state->options.read_only ? MDB_RDONLY : 0, &txn)));
     enum err err = state_err_of(mdb_dbi_open(txn, NULL, 0, &state->writer.dbi));
+    err = err == OK ? state_err_of(mdb_set_compare(txn, state->writer.dbi, compare_keys)) : err;
     err = err == OK ? load_slots_and_books(state, txn) : err;
     mdb_txn_abort(txn);
     return err;

@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "storage/key_order.h"
+
 enum err state_err_of(int rc)
 {
     switch (rc) {
@@ -91,6 +93,22 @@ enum err state_cursor_of(struct view_owner *owner, MDB_cursor **out)
     return OK;
 }
 
+/* Through the cursor: a put of the same key often follows, and then begins on this page. */
+static enum err writer_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
+{
+    struct view *view = view_of(rows);
+    MDB_cursor *cursor;
+    uint8_t raw_key[ROW_KEY_MAX];
+    uint64_t sum;
+    if (key.len > ROW_KEY_MAX - ROW_PREFIX_BYTES) {
+        return ERR_NOT_FOUND;
+    }
+    TRY(state_cursor_of(view->owner, &cursor));
+    MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key}, v;
+    TRY(state_told(view, state_err_of(mdb_cursor_get(cursor, &k, &v, MDB_SET))));
+    return state_told(view, state_open_value(k, v, out, &sum));
+}
+
 /* The row under the cursor, if it is one of this table. */
 static enum err found(struct view *view, uint8_t table, MDB_val k, MDB_val v, struct bytes *out_key,
                       struct bytes *out_value)
@@ -106,9 +124,34 @@ static enum err found(struct view *view, uint8_t table, MDB_val k, MDB_val v, st
     return state_told(view, state_open_value(k, v, out_value, &sum));
 }
 
+/* Whether `next` is the key with a zero appended, as in a walk, or with its last byte one greater, as with numbers. */
+static bool follows_closely(struct bytes key, struct bytes next)
+{
+    if (next.len == key.len + 1) {
+        return next.ptr[key.len] == 0 && bytes_start_with(next, key);
+    }
+    return next.len == key.len && key.len > 0 && next.ptr[key.len - 1] == key.ptr[key.len - 1] + 1 &&
+           memcmp(next.ptr, key.ptr, key.len - 1) == 0;
+}
+
+/* Most seeks want the row behind the cursor's. A step there is cheaper than a search. False: it takes a search. */
+static bool step_to(MDB_cursor *cursor, MDB_val *k, MDB_val *v)
+{
+    MDB_val at;
+    if (mdb_cursor_get(cursor, &at, NULL, MDB_GET_CURRENT) != 0 || !follows_closely(bytes_val(at), bytes_val(*k)) ||
+        mdb_cursor_get(cursor, &at, v, MDB_NEXT) != 0 || key_order(bytes_val(at), bytes_val(*k)) < 0) {
+        return false;
+    }
+    *k = at;
+    return true;
+}
+
 /* Moves the cursor to the first row from the key on, or to the last one before it. Returns what LMDB returns. */
 static int seek(MDB_cursor *cursor, bool back, MDB_val *k, MDB_val *v)
 {
+    if (!back && step_to(cursor, k, v)) {
+        return 0;
+    }
     int rc = mdb_cursor_get(cursor, k, v, MDB_SET_RANGE);
     return back ? mdb_cursor_get(cursor, k, v, rc == MDB_NOTFOUND ? MDB_LAST : MDB_PREV) : rc;
 }
@@ -301,7 +344,7 @@ static enum err reader_seek_lt(struct rows *rows, uint8_t table, struct bytes be
 }
 
 const struct rows_ops state_reader_ops = {reader_get, reader_seek_ge, reader_seek_lt, NULL, NULL};
-const struct rows_ops state_writer_ops = {view_get, view_seek_ge, view_seek_lt, view_put, view_del};
+const struct rows_ops state_writer_ops = {writer_get, view_seek_ge, view_seek_lt, view_put, view_del};
 
 void state_owner_init(struct view_owner *owner, const struct state *state, const struct rows_ops *ops, MDB_dbi dbi,
                       unsigned views)

@@ -173,7 +173,8 @@ enum err queue_append(struct queue *queue, struct queue_message message)
     message.flags =
         (uint8_t)((message.flags & ~QUEUE_MESSAGE_OUT_OF_ORDER) | (out_of_order ? QUEUE_MESSAGE_OUT_OF_ORDER : 0));
     TRY(out_of_order ? find_priority(queue, &message.priority) : OK);
-    TRY(queue_index(queue, number, &message));
+    bool is_plain = !out_of_order && message.expires_at == 0 && message.key_hash == 0; /* no index has it */
+    TRY(is_plain ? OK : queue_index(queue, number, &message));
     struct queue_key key = queue_message_key(queue->tid, number);
     queue_message_add(&image, &message);
     enum err err = rows_put(queue->rows, TABLE_QUEUE_MESSAGE, key_of(&key), buf_bytes(&image));

@@ -20,13 +20,13 @@ static bool dedups(const struct queue *queue, const struct publish_head *head)
 /* The id it was published under within the window; 0: it was not. */
 static enum err find_duplicate(struct queue *queue, const struct publish_head *head, uint64_t *out)
 {
-    struct queue_key key = dedup_key(queue, head->dedup);
     struct dedup_row row;
     struct bytes value;
     *out = 0;
     if (!dedups(queue, head)) {
         return OK;
     }
+    struct queue_key key = dedup_key(queue, head->dedup);
     enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
     if (err == OK) {
         TRY(value.len == sizeof row ? OK : ERR_CORRUPT);
