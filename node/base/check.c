@@ -47,9 +47,16 @@ void *mem_alloc(size_t size)
     return allocated(malloc(size > 0 ? size : 1));
 }
 
+/* glibc's calloc passes by the thread's cache of small blocks, and takes the arena's lock. */
 void *mem_zalloc(size_t size)
 {
-    return allocated(calloc(1, size > 0 ? size : 1));
+    enum { CACHED_BYTES = 1024 };
+    if (size > CACHED_BYTES) {
+        return allocated(calloc(1, size));
+    }
+    void *ptr = mem_alloc(size);
+    explicit_bzero(ptr, size); /* with memset, compilers would make a calloc of both */
+    return ptr;
 }
 
 void *mem_realloc(void *ptr, size_t size)

@@ -38,16 +38,27 @@ static const struct field *field_of(const struct field *fields, const struct fie
     return fields;
 }
 
+/* Nearly all tags are positive fixints, whose one byte is the number. */
+static inline int64_t next_tag(struct reader *reader)
+{
+    if (LIKELY(!reader->bad && reader->left.len > 0 && reader->left.ptr[0] <= INT8_MAX)) {
+        reader->left.len--;
+        return *reader->left.ptr++;
+    }
+    struct value tag = next(reader);
+    reader->bad = reader->bad || tag.type != VALUE_INT;
+    return tag.number;
+}
+
 /* The next pair of a map: its field (name NULL: unknown) and its value. */
 UNPACK_INLINE const struct field *next_pair(struct reader *reader, const struct field *fields,
                                             const struct field *guess, struct value *out)
 {
-    struct value tag = unpack_next(reader);
-    reader->bad = reader->bad || tag.type != VALUE_INT;
+    int64_t tag = next_tag(reader);
     const uint8_t *at = reader->left.ptr;
     *out = unpack_next(reader);
     out->at = at;
-    return field_of(fields, guess, tag.number);
+    return field_of(fields, guess, tag);
 }
 
 static bool is_choice(const struct field *field, int64_t number_)

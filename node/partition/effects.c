@@ -53,7 +53,8 @@ struct node_apply {
     struct apply_batch batch;
     struct worker_message deliver_outcomes, done; /* messages to the home worker, in this order */
     struct partition *partition;
-    struct outcome **outcomes; /* by entry; NULL if the batch failed before it had outcomes */
+    struct outcome **outcomes; /* by entry; NULL if nobody awaits them, or the batch failed before */
+    bool is_awaited;           /* this node leads, or has proposed one of the entries */
 };
 
 static void add_span(struct partition *partition, const struct submission *submission, const struct outcome *outcome)
@@ -113,22 +114,42 @@ static void entries_applied(struct worker *base, struct worker_message *message)
     free(apply);
 }
 
-/* On the state writer's thread. */
+/* Frees on the thread that allocated: a free on another one takes a lock, and leaves the memory out of its cache. Only
+ * notices and the texts of an error point into the arena. */
+static struct outcome *keep_outcome(const struct node_apply *apply, struct outcome *outcome)
+{
+    if (!apply->is_awaited) {
+        outcome_free(outcome);
+        return NULL;
+    }
+    if (outcome->err == OK && outcome->reply.code == NULL) {
+        outcome->notices_len = 0;
+        arena_close(&outcome->arena);
+    }
+    return outcome;
+}
+
+/* On the state writer's thread. A follower's worker is not woken. */
 static void on_outcomes(struct apply_batch *batch)
 {
     struct node_apply *apply = container_of(batch, struct node_apply, batch);
     struct node *node = apply->partition->node;
-    apply->outcomes = mem_alloc(batch->len * sizeof(struct outcome *));
+    apply->outcomes = apply->is_awaited ? mem_alloc(batch->len * sizeof(struct outcome *)) : NULL;
     for (size_t i = 0; i < batch->len; i++) {
         struct outcome *outcome = batch->entries[i].outcome;
-        apply->outcomes[i] = outcome;
         batch->entries[i].outcome = NULL;
         if (outcome != NULL) {
             node->listener->carried_out(apply->partition, outcome);
+            outcome = keep_outcome(apply, outcome);
+        }
+        if (apply->is_awaited) {
+            apply->outcomes[i] = outcome;
         }
     }
     atomic_store_explicit(&apply->partition->answered, batch->entries[batch->len - 1].index, memory_order_release);
-    worker_post(&apply->partition->home->worker, &apply->deliver_outcomes);
+    if (apply->is_awaited) {
+        worker_post(&apply->partition->home->worker, &apply->deliver_outcomes);
+    }
 }
 
 /* On the state writer's thread, after the commit. */
@@ -149,7 +170,6 @@ static void apply_done(struct apply_batch *batch)
 static void on_apply(void *ctx, struct raft_group *group, const struct raft_group_entry *entry)
 {
     struct partition *partition = ctx;
-    (void)group;
     if (partition->stopped) {
         return; /* a sole voter commits at once whatever its log holds at the start */
     }
@@ -165,6 +185,9 @@ static void on_apply(void *ctx, struct raft_group *group, const struct raft_grou
         partition->building_cap = 0;
     }
     struct apply_batch *batch = partition->building;
+    if (raft_group_is_leader(group) || partition->proposals[entry->index % PARTITION_PROPOSALS] != NULL) {
+        container_of(batch, struct node_apply, batch)->is_awaited = true;
+    }
     if (batch->len == partition->building_cap) {
         partition->building_cap = partition->building_cap == 0 ? 16 : partition->building_cap * 2;
         batch->entries = mem_realloc(batch->entries, partition->building_cap * sizeof *batch->entries);
