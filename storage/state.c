@@ -387,11 +387,27 @@ static struct overlay *take_shown(struct state *state)
     return overlay;
 }
 
+/* LMDB reads the newest transaction's number, and then its meta page. After two commits in between, a snapshot has the
+ * number that fits the overlay, but later rows. That cannot have happened while the overlay is still shown. */
+static enum err renew_txn(struct state_reader *reader, struct overlay **out)
+{
+    for (;;) {
+        *out = take_shown(reader->state); /* first: a commit in between has all that the overlay has */
+        TRY(state_err_of(mdb_txn_renew(reader->owner.txn)));
+        atomic_thread_fence(memory_order_acquire);
+        if (*out == NULL || *out == reader->state->shown) {
+            return OK;
+        }
+        mdb_txn_reset(reader->owner.txn);
+        overlay_let_go(*out);
+    }
+}
+
 enum err state_reader_renew(struct state_reader *reader)
 {
+    struct overlay *overlay;
     state_reader_reset(reader);
-    struct overlay *overlay = take_shown(reader->state); /* first: a commit in between has all that the overlay has */
-    enum err err = state_err_of(mdb_txn_renew(reader->owner.txn));
+    enum err err = renew_txn(reader, &overlay);
     if (err == OK && overlay != NULL && overlay_base(overlay) == mdb_txn_id(reader->owner.txn)) {
         reader->owner.overlay = overlay;
         reader->owner.step = overlay_step(overlay);
