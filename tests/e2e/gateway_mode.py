@@ -18,7 +18,8 @@ SUITES = """
     account_stream console_chat daily_chat pictures
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
-    receive_ack reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
+    receive_ack
+    reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     console_notifications push
     tasks tenants text_files user_content views waits webhooks ws""".split()
 
