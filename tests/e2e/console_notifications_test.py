@@ -72,7 +72,7 @@ class User:
         self.page.wait("document.querySelector('nav') !== null")
 
     def module(self, name, call):
-        self.page.js("import(document.querySelector('script').src.replace('main', '%s')).then(m => m.%s)" % (name, call))
+        self.page.js(f"import(document.querySelector('script').src.replace('main', '{name}')).then(m => m.{call})")
 
     def remind(self, title, **more):
         body = {"title": title, "due_at": datetime.now(timezone.utc).isoformat(timespec="milliseconds"), **more}
@@ -154,7 +154,7 @@ def worker(user, browser):
         yield found
 
 
-def test_a_push_shows_and_its_actions_work_with_no_page_open(user, worker):
+def test_a_push_shows_and_its_actions_work_with_no_page_open(node, user, worker):
     assert [one["endpoint"] for one in user.subscriptions()] == [user.service.url]
     user.page.close()
     user.page = None
@@ -186,6 +186,15 @@ def test_a_push_shows_and_its_actions_work_with_no_page_open(user, worker):
     worker.js(CLICK % "done")
     assert user.client.get(path).json == following
     worker.shows_nothing()
+
+    friend = node.signup("friend")
+    chat = friend.post("/v1/direct", {"usernames": [user.name]}).json["id"]
+    friend.post(f"/v1/channels/{chat}/messages", {"text": "Lunch?"})
+    wait("the message is pushed", lambda: "friend" in user.service.titles())
+    worker.deliver(user.service.received()[-1])
+    worker.shows(["friend", "Lunch?", []])
+    assert worker.js("registration.getNotifications().then(([one]) => one.data.address)") == "#/talks/" + chat
+    worker.js("registration.getNotifications().then(([one]) => one.close())")
     assert worker.js("caches.keys()") == []
 
 

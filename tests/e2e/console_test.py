@@ -203,7 +203,7 @@ class Console(BrowserTest):
         due = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=2 * SLOW)
         self.expect(elsewhere.post("/v1/reminders", {"title": "Tea is ready", "due_at": due.isoformat()}), 201)
         page.wait("document.querySelector('.reminders .title')?.textContent == 'Tea is ready'")
-        page.wait("document.querySelector('.news span')?.textContent.includes('Tea is ready')")
+        page.wait("document.querySelector('.ringing strong')?.textContent == 'Tea is ready'")
 
     def test_two_people_chat_and_the_node_of_one_dies(self):
         """Bob's browser knows two addresses of the cluster, and goes on at the other one by itself."""
