@@ -16,10 +16,10 @@ enum {
 
 struct scan {
     struct procedure *p;
+    struct id channel;
     struct named_role *roles; /* of the channel's community */
     size_t roles_len;
-    bool may;        /* the caller may name them */
-    struct id space; /* set if so */
+    bool may; /* the caller may name them */
     struct bytes text;
     size_t at, mention_end; /* the latter: behind the last mention; 0: there is none */
     struct buf out, mentions;
@@ -40,10 +40,9 @@ static enum err find_account(struct procedure *p, struct id id, struct mention *
     HINT(rows, PROBE_SCRIPT, .account = id, .number = SCRIPT_MENTION);
     TRY(contact_blocks(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, id, &blocked));
     TRY(account_find(rows, id, &account));
-    TRY(blocked ? ERR_FORBIDDEN : OK);
     FIELD_SET(mention_fields, out, struct mention, id, id);
     FIELD_SET(mention_fields, out, struct mention, username, account.username);
-    return OK;
+    return blocked ? ERR_FORBIDDEN : OK;
 }
 
 static enum err find_name(struct scan *scan, struct bytes name, struct mention *out)
@@ -158,9 +157,6 @@ static void load_roles(struct scan *scan, struct id channel)
     }
     scan->may = scan->roles_len > 0 && channel_access(rows, channel, &p->caller, &access) == OK &&
                 (access.rights & RIGHT_MENTION_ALL) != 0;
-    if (scan->may) {
-        scan->space = access.space;
-    }
 }
 
 /* <@id>, as a text that was read and is sent back has it. */
@@ -184,53 +180,69 @@ static bool take_id(struct scan *scan)
     return true;
 }
 
-/* The longest username that begins at `from` and does not end before `least`. Errors: ERR_NOT_FOUND, ERR_FORBIDDEN. */
-static enum err find_longest(struct scan *scan, size_t from, size_t least, struct mention *out, size_t *out_end)
+/* Of the channel's community, or of the conversation. */
+static bool is_member(const struct scan *scan, struct id account)
+{
+    struct rows *rows = procedure_rows(scan->p, id_partition(scan->channel));
+    struct id space;
+    return space_of_channel(rows, scan->channel, &space) == OK &&
+           space_find_member(rows, id_is_none(space) ? scan->channel : space, account) == OK;
+}
+
+struct candidate {
+    struct mention mention;
+    size_t end;
+    bool blocked;
+};
+
+/* The longest username that begins at `from` and does not end before `least`. A member goes before a stranger with a
+ * longer name, or anybody could take the mentions of `bob` by signing up as `bob can`. */
+static bool find_user(struct scan *scan, size_t from, size_t least, struct candidate *out)
 {
     size_t ends[NAME_ENDS];
     size_t count = mention_ends(scan->text, from, ends, scan->names < NAMES_IN_FULL ? NAME_ENDS : NAME_ENDS_LATER);
-    enum err err = ERR_NOT_FOUND;
+    bool found = false;
     scan->names += (unsigned)count;
-    for (; count > 0 && ends[count - 1] >= least && err == ERR_NOT_FOUND; count--) {
-        *out_end = ends[count - 1];
-        err = find_name(scan, bytes_of(scan->text.ptr + from, *out_end - from), out);
+    for (; count > 0 && ends[count - 1] >= least; count--) {
+        struct candidate next = {.end = ends[count - 1]};
+        enum err err = find_name(scan, bytes_of(scan->text.ptr + from, next.end - from), &next.mention);
+        if (err != OK && err != ERR_FORBIDDEN) {
+            continue;
+        }
+        next.blocked = err == ERR_FORBIDDEN;
+        scan->missed = scan->missed || found; /* the members may be old */
+        if (!found || (!is_member(scan, out->mention.id) && is_member(scan, next.mention.id))) {
+            *out = next;
+        }
+        found = true;
     }
-    return err;
-}
-
-/* Of a user and a role with the same name, the user is meant, unless the writer can call the role and the user is no
- * member: a stranger's username takes no mentions from a role. */
-static bool outranks_role(const struct scan *scan, struct id account)
-{
-    return !scan->may ||
-           space_find_member(procedure_rows(scan->p, id_partition(scan->space)), scan->space, account) == OK;
+    return found;
 }
 
 /* An at sign, and the longest name of a user or role that follows it. */
 static bool take_name(struct scan *scan)
 {
-    struct mention mention = {0};
-    size_t from = scan->at + mention_sign(scan->text, scan->at), role_end, end = from;
+    size_t from = scan->at + mention_sign(scan->text, scan->at), role_end;
     if (from == scan->at) {
         return false;
     }
+    struct candidate user = {.end = from};
     bool listed = scan->mention_end > 0 && scan->at == scan->mention_end + 1 &&
                   scan->text.ptr[scan->mention_end] == '/'; /* @amy/@bob */
     if ((!listed && mention_is_embedded(scan->text, scan->at)) || scan->tries++ >= TRIES) {
         return false;
     }
     const struct named_role *role = find_role(scan, from, &role_end);
-    enum err err = find_longest(scan, from, role_end, &mention, &end);
-    bool ties = role != NULL && end == role_end;
-    if (role != NULL && (err == ERR_NOT_FOUND || (ties && (err != OK || !outranks_role(scan, mention.id))))) {
+    bool found = find_user(scan, from, role_end, &user);
+    if (role != NULL && (!found || (scan->may && !is_member(scan, user.mention.id)))) { /* before a stranger, too */
         return take_role(scan, role, role_end);
     }
-    if (err != OK || !add(scan, &mention, end)) {
+    if (!found || user.blocked || !add(scan, &user.mention, user.end)) {
         scan->missed = true;
         return false;
     }
-    scan->missed = scan->missed || ties; /* permissions and members may be old */
-    scan->at = end;
+    scan->missed = scan->missed || role != NULL; /* permissions and members may be old */
+    scan->at = user.end;
     return true;
 }
 
@@ -253,7 +265,7 @@ bool mentions_possible(struct bytes text)
 bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
                       struct bytes *out_mentions)
 {
-    struct scan scan = {.p = p, .text = text};
+    struct scan scan = {.p = p, .channel = channel, .text = text};
     *out_text = text;
     *out_mentions = BYTES_NONE;
     if (!mentions_possible(text)) {

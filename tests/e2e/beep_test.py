@@ -327,6 +327,7 @@ class Steps(FacadeTest):
     def test_29_part(self):
         self.expect(self.ada.delete("/friends/" + self.grace.me), 200)
         self.assertEqual(self.ada.get("/v1/users/@me/friends").json, [])
+        self.assertEqual(self.ada.get("/v1/users/@me/channels").json, [])  # Beep erases their conversation
 
     def test_30_invitation_to_a_private_server(self):
         self.expect(self.ada.send("POST", "/servers", name="Secret Engine", description="", visibility="private", icon=("i.png", "image/png", png())), 201)

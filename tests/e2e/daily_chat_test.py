@@ -9,10 +9,11 @@ from urllib.parse import quote
 import pytest
 
 from belfry import Node
-from chat_users import (MANAGE_MEMBERS, MANAGE_MESSAGES, MANAGE_SPACE, MANAGE_WEBHOOKS, PASSWORD, Community, User,
-                        expect, path_of)
+from chat_users import (MANAGE_MEMBERS, MANAGE_MESSAGES, MANAGE_SPACE, MANAGE_WEBHOOKS, Community, User, expect,
+                        path_of)
 from events import Stream
 from harness import Cluster, wait
+from harness.hooks import advance
 from scenario import operate
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -311,6 +312,18 @@ def test_a_banned_users_messages_and_reactions_are_deleted(garden, amy, ben, cat
     assert len(texts(amy, staff)) == len(cat.items(f"/channels/{elsewhere.general}/messages")[0]["reactions"]) == 1
 
 
+def test_older_messages_of_a_banned_user_stay():
+    with contextlib.closing(Node("--partitions", "1")) as node:
+        amy, ben = User(node.start()), User(node)
+        garden = Community(amy, ben)
+        ben.say(garden.general, "two hours ago")
+        garden.ban(ben)
+        advance(node, hours=2)
+        amy.sign_in(node)
+        for hours, deleted in ((1, 0), (3, 1)):
+            assert amy.call(200, "DELETE", f"{garden.path}/bans/{ben.id}/messages?hours={hours}")["messages"] == deleted
+
+
 def test_a_ban_deletes_the_users_webhooks(server, garden, amy, ben):
     garden.role(ben, rights=MANAGE_WEBHOOKS)
     path = f"/channels/{garden.general}/webhooks"
@@ -341,8 +354,7 @@ def test_posts_of_a_disabled_account_are_withheld(server, amy, ben, cat):
         return sum(post["id"] in [item["id"] for item in amy.items(path)] for path in paths)
 
     operate(server.holder, "admin", cat.name)
-    login = server.client().post("/v1/auth/login", {"login": cat.name, "password": PASSWORD})
-    cat.client.token = login.json["access_token"]
+    cat.sign_in(server)
     post = ben.say(ben.id, "spam")
     ben.call(200, "PUT", path_of(post) + "/pin")
     amy.call(204, "PUT", f"/users/{ben.name}/follow")
@@ -374,7 +386,7 @@ def test_mentions(server, amy, ben):
         return message["text"], [mention["id"] for mention in message.get("mentions", [])]
 
     users = {name: User(server, name) for name in (
-        "bob", "ada", "Ada Lovelace", "tom", "types", "dev.ops", "张三", "张三丰", "Иван", "mods")}
+        "bob", "ada", "Ada Lovelace", "tom", "types", "dev.ops", "张三", "张三丰", "Иван", "mods", "tom hi", "dev hi")}
     garden = Community(amy, ben, users["tom"])
     roles = {name: garden.role(name=name) for name in ("tom", "dev", "mods", "bob fans", "Админы")}
     for text in UNCHANGED:
