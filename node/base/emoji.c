@@ -39,7 +39,8 @@ bool emoji_is_single(struct bytes text)
         return is_of_class(take(&text), UTF8PROC_BOUNDCLASS_REGIONAL_INDICATOR) && take(&text) == 0;
     }
     if (code == '#' || code == '*' || (code >= '0' && code <= '9')) {
-        return take(&text) == KEYCAP && take(&text) == 0;
+        code = take(&text);
+        return code == KEYCAP && take(&text) == 0;
     }
     for (; is_pictograph(code); code = take(&text)) {
         int tags = code == BLACK_FLAG ? REGION_TAGS : 0;
