@@ -1,4 +1,4 @@
-"""The console's libraries in a browser, under its content security policy: Markdown, the emoji picker and short codes."""
+"""The console's libraries under its content security policy: Markdown, the emoji picker and short codes."""
 import pytest
 
 from browser import BrowserTest
@@ -22,7 +22,8 @@ DRAW = """async (texts, id) => {
 RAFT = "https://en.wikipedia.org/wiki/Raft_(algorithm)"
 MARKDOWN = [
     (RAFT, f'<p><a href="{RAFT}">{RAFT}</a></p>'),
-    ("(see https://example.org/a_b_c).", '<p>(see <a href="https://example.org/a_b_c">https://example.org/a_b_c</a>).</p>'),
+    ("(see https://example.org/a_b_c).",
+     '<p>(see <a href="https://example.org/a_b_c">https://example.org/a_b_c</a>).</p>'),
     ("```js\nlet a = *b*\n```", "<pre><code>let a = *b*</code></pre>"),
     ("[text](https://example.org/)", '<p><a href="https://example.org/">text</a></p>'),
     ("- a\n- b", "<ul><li>a</li><li>b</li></ul>"),
@@ -34,7 +35,8 @@ MARKDOWN = [
     ("-", "-"),
     ("<b>x</b> &lt;", "<p>&lt;b&gt;x&lt;/b&gt; &amp;lt;</p>"),
     ("![x](https://example.org/x.png)", '<p>!<a href="https://example.org/x.png">x</a></p>'),
-    ("[x](javascript:alert(1)) [y](data:text/html,a) [z](/v1)", "<p>[x](javascript:alert(1)) [y](data:text/html,a) [z](/v1)</p>"),
+    ("[x](javascript:alert(1)) [y](data:text/html,a) [z](/v1)",
+     "<p>[x](javascript:alert(1)) [y](data:text/html,a) [z](/v1)</p>"),
     (">" * 500 + " deep", "&gt;" * 500 + " deep"),
 ]
 PICKER = "document.querySelector('emoji-picker')?.shadowRoot"
@@ -53,7 +55,8 @@ class Libraries(BrowserTest):
     def test_short_codes(self):
         page, same = self.door(), "`:smile:` https://example.org/:smile: 10:100:00 :no_such_emoji:"
         emoji = "(%s)('emoji')" % LOAD
-        self.assertEqual(page.js("text => %s.then(({withEmoji}) => withEmoji(text))" % emoji, ":smile::tada: " + same), "😄🎉 " + same)
+        self.assertEqual(page.js("text => %s.then(({withEmoji}) => withEmoji(text))" % emoji, ":smile::tada: " + same),
+                         "😄🎉 " + same)
         self.assertIn(["tomato", "🍅"], page.js("%s.then(({suggest}) => suggest('toma'))" % emoji))
 
     def test_the_picker_works_in_both_languages_and_asks_only_this_node(self):
@@ -65,12 +68,15 @@ class Libraries(BrowserTest):
             page.open(page.js("location.href"))
             page.js("""async () => {
                 const [{html, render}, {View}] = await Promise.all(["preact", "emoji"].map(%s))
-                render(html`<${View} pick=${emoji => { window.picked = emoji }} />`, document.body.appendChild(document.createElement("div")))
+                render(html`<${View} pick=${emoji => { window.picked = emoji }} />`,
+                    document.body.appendChild(document.createElement("div")))
             }""" % LOAD, None)
             page.wait(PICKER + "?.querySelector('.emoji-menu button')")
             self.assertEqual(page.js("getComputedStyle(%s.querySelector('.emoji-menu')).display" % PICKER), "grid")
             page.js(PICKER + ".querySelector('input').focus()")
             page.call("Input.insertText", text=word)
-            page.wait("(button => button && (button.click(), true))([...%s.querySelectorAll('[role=option]')].find(one => one.textContent.includes('🍅')))" % PICKER)
+            page.wait("(button => button && (button.click(), true))([...%s.querySelectorAll('[role=option]')]"
+                      ".find(one => one.textContent.includes('🍅')))" % PICKER)
             self.assertEqual(page.wait("window.picked"), "🍅")
-            self.assertEqual(page.js("performance.getEntriesByType('resource').map(one => one.name).filter(name => !name.startsWith(location.origin))"), [])
+            self.assertEqual(page.js("performance.getEntriesByType('resource').map(one => one.name)"
+                                     ".filter(name => !name.startsWith(location.origin))"), [])

@@ -10,8 +10,6 @@ from cluster import Cluster
 from village import GO, Village
 from views_test import Looks
 
-pytestmark = pytest.mark.release
-
 
 class Work(Looks):
     def enter(self, node, name):
@@ -20,7 +18,8 @@ class Work(Looks):
         page = self.page(width=1280, height=800).open_as_stranger("http://127.0.0.1:%d/" % node.port)
         if name == "root":
             subprocess.run([BINARY, "admin", "--data", node.data, name], check=True, stdout=subprocess.DEVNULL)
-            token = node.client().post("/v1/auth/login", {"login": name, "password": "correct horse"}).json["access_token"]
+            login = node.client().post("/v1/auth/login", {"login": name, "password": "correct horse"})
+            token = login.json["access_token"]
         page.js("""login => import(document.querySelector("script").src.replace("main", "api"))
             .then(({enter}) => enter("login", {login, password: "correct horse"}))""", name)
         page.wait("document.querySelector('.quick')")
@@ -31,7 +30,8 @@ class Work(Looks):
         Village.settle(page, selector)
 
     def shows(self, page, selector, texts):
-        page.wait("JSON.stringify([...document.querySelectorAll(%s)].map(one => one.textContent.trim())) == JSON.stringify(%s)"
+        page.wait("JSON.stringify([...document.querySelectorAll(%s)].map(one => one.textContent.trim()))"
+                  " == JSON.stringify(%s)"
                   % (json.dumps(selector), json.dumps(texts)))
 
     def send(self, page, form, **fields):
@@ -48,11 +48,13 @@ class Work(Looks):
         self.check(page, name)
         for width in (390, 1280):
             page.look(width=width, height=800)
-            self.assertEqual(page.js("(part => part.scrollWidth - part.clientWidth)(document.querySelector('main'))"), 0, name)
+            overflow = page.js("(part => part.scrollWidth - part.clientWidth)(document.querySelector('main'))")
+            self.assertEqual(overflow, 0, name)
             if os.environ.get("SCREENSHOTS"):
                 page.screenshot("%s/%s-%d.png" % (os.environ["SCREENSHOTS"], name, width))
 
 
+@pytest.mark.release
 class OneNode(Work):
     @classmethod
     def setUpClass(cls):
@@ -79,7 +81,8 @@ class OneNode(Work):
         page.sees("Schedule not understood")
         page.press("Enter")
         page.wait("document.querySelectorAll('.reminders li').length == 3")
-        self.assertEqual([(one["title"], "due_at" in one, one.get("recurrence")) for one in api().get("/v1/reminders").json["items"]],
+        self.assertEqual([(one["title"], "due_at" in one, one.get("recurrence"))
+                          for one in api().get("/v1/reminders").json["items"]],
                          [("Pills every day at 8am and 8pm", False, None), ("Read The Day After Tomorrow", False, None),
                           ("Team retro", True, "FREQ=MONTHLY;BYDAY=-1FR")])
 
@@ -99,9 +102,11 @@ class OneNode(Work):
         self.expect_errors("status of 422")
         boss = self.node.signup("boss").token
         page, api = self.enter(self.node, "worker")
-        self.expect(self.node.client(boss).post("/v1/reminders", {"title": "Theirs", "assignee": "worker", "due_at": "2099-01-01"}), 201)
+        self.expect(self.node.client(boss).post("/v1/reminders", {"title": "Theirs", "assignee": "worker",
+                                                                  "due_at": "2099-01-01"}), 201)
         page.sees("by boss")
-        self.assertEqual(page.js("[...document.querySelectorAll('.reminders .menu > button')].map(one => one.title)"), ["Snooze"])
+        self.assertEqual(page.js("[...document.querySelectorAll('.reminders .menu > button')].map(one => one.title)"),
+                         ["Snooze"])
         self.expect(api().post("/v1/reminders", {"title": "Mine"}), 201)
         page.click("[aria-labelledby=group-noDate] .what")
         self.send(page, ".editing form", assignee="nobody")
@@ -109,7 +114,8 @@ class OneNode(Work):
         self.look(page, "reminder-editor")
         self.send(page, ".editing form", assignee="boss")
         page.sees("to boss")
-        self.assertEqual([one["title"] for one in self.node.client(boss).get("/v1/reminders?scope=assigned").json["items"]], ["Mine"])
+        assigned = self.node.client(boss).get("/v1/reminders?scope=assigned").json["items"]
+        self.assertEqual([one["title"] for one in assigned], ["Mine"])
 
     def test_an_owner_who_is_no_administrator_manages_a_topic(self):
         self.expect_errors("status of (404 .*/webhook|412)")
@@ -120,15 +126,17 @@ class OneNode(Work):
         self.send(page, ".topic-settings form", visibility_ms="2.5", max_attempts="1", consume="reader, owner")
         wait_until("the settings are saved", lambda: api().get("/v1/topics/mails").json["max_attempts"] == 1)
         topic = api().get("/v1/topics/mails").json
-        self.assertEqual((topic["visibility_ms"], sorted(topic["consume"]), topic["retention_ms"]), (2500, ["owner", "reader"], 7 * 86400000))
+        self.assertEqual((topic["visibility_ms"], sorted(topic["consume"]), topic["retention_ms"]),
+                         (2500, ["owner", "reader"], 7 * 86400000))
         self.send(page, ".publish form", body="hello")
         self.shows(page, ".bodies pre", ["hello"])
-        receipt = api().post("/v1/topics/mails/groups/g/receive", {"visibility_ms": 600000}).json["messages"][0]["receipt"]
+        received = api().post("/v1/topics/mails/groups/g/receive", {"visibility_ms": 600000})
+        receipt = received.json["messages"][0]["receipt"]
         self.expect(api().post("/v1/topics/mails/groups/g/nack", {"receipts": [receipt]}), 200)
         url = "http://127.0.0.1:%d/livez" % self.node.port
         self.send(page, ".webhook form", name="hooked", url=url)
         self.assertRegex(page.wait("document.querySelector('.share input')?.value"), "^whsec_")
-        page.wait("document.querySelector('.lines a[href$=\"/g\"]')?.innerText.replace(/\\s+/g, ' ') == 'Group g 1 dead letter'")
+        self.shows(page, ".lines a[href$='/g']", ["Group g 1 dead letter"])
         self.look(page, "topic")
         self.go(page, "me/topics/mails/hooked", ".webhook")
         page.js("document.querySelector('.webhook').open = true")
@@ -146,7 +154,8 @@ class OneNode(Work):
         self.go(page, "operate/invitations", "[name=uses]")
         self.send(page, ".operators form", note="for the team", uses="3")
         self.assertIn("/#/signup/", page.wait("document.querySelector('.share input')?.value"))
-        self.assertEqual([(one["note"], one["max_uses"]) for one in api().get("/v1/auth/invitations").json["items"]], [("for the team", 3)])
+        self.assertEqual([(one["note"], one["max_uses"]) for one in api().get("/v1/auth/invitations").json["items"]],
+                         [("for the team", 3)])
         self.look(page, "operate-invitations")
         page.click("td button")
         page.sees("No active invitations.")
@@ -159,8 +168,15 @@ class OneNode(Work):
         page.click("td button")
         page.sees("No communities.")
         self.assertEqual(api().get("/v1/cluster/spaces").json["items"], [])
+        page.js("""outage => {
+            const real = fetch, body = {since: outage.from, writes_s: 9, missed_s: 1, outages: [outage]}
+            window.fetch = (url, ...rest) => url.endsWith("/availability") ? Response.json(body) : real(url, ...rest)
+        }""", {"from": "2020-01-01T12:00:00.000Z", "to": "2020-01-01T12:00:01.010Z", "why": "x", "reason": "leaders"})
+        page.js(GO, "/operate")
+        page.sees("2020 · unavailable for 1.01 sec · cause: leaders")
 
 
+@pytest.mark.release
 class ThreeNodes(Work):
     @classmethod
     def setUpClass(cls):
@@ -168,36 +184,46 @@ class ThreeNodes(Work):
         cls.addClassCleanup(cls.cluster.close)
         cls.origins = ["http://127.0.0.1:%d" % node.port for node in cls.cluster.nodes]
         for node in cls.cluster.nodes:
-            node.flags += ["--cors-origins", " ".join(["https://app.example.org", *cls.origins])]  # like tools/up
+            node.flags += ["--cors-origins", " ".join(cls.origins)]  # like tools/up
         cls.cluster.start()
         cls.start_browser()
         cls.load_axe()
-
-    def test_only_origins_of_this_host_may_be_called_and_send_cookies(self):
-        client = self.cluster.nodes[1].client()
-        policy = client.get("/", headers={"Accept": "text/html"}).headers["Content-Security-Policy"]
-        self.assertEqual(policy.split(";")[0].split(), ["connect-src", "'self'", *[kind + one[4:] for one in self.origins for kind in ("http", "ws")]])
-        for origin, allowed in ((self.origins[0], "true"), ("https://app.example.org", None), ("http://127.0.0.1:1", None)):
-            self.assertEqual(client.get("/v1/timeline/public", headers={"Origin": origin}).headers.get("Access-Control-Allow-Credentials"), allowed)
 
     def test_the_page_goes_on_at_another_node_and_comes_back(self):
         self.expect_errors("net::ERR_|WebSocket connection|status of 50[34]")
         page, api = self.enter(self.cluster.nodes[0], "ada")
         self.go(page, "talks", ".panes")
         self.go(page, "reminders", ".quick")
-        page.wait("['quick', 'markdown'].every(name => performance.getEntriesByType('resource').some(one => one.name.endsWith(`/${name}.js`)))")
-        page.js("Promise.all(['quick', 'markdown'].map(name => import(document.querySelector('script').src.replace('main', name)))).then(() => 0)")
+        page.wait("['quick', 'markdown'].every(name => performance.getEntriesByType('resource')"
+                  ".some(one => one.name.endsWith(`/${name}.js`)))")
+        page.js("Promise.all(['quick', 'markdown'].map(name => "
+                "import(document.querySelector('script').src.replace('main', name)))).then(() => 0)")
         page.type(".quick input", "Tea tomorrow")
         self.cluster.kill(0)
         page.sees("This node is down. Connected to")
         other = self.cluster.nodes[2]
-        wait_until("a write succeeds", lambda: api(other).post("/v1/reminders", {"title": "From elsewhere"}, headers={"Idempotency-Key": "1"}).status == 201)
+        body, key = {"title": "From elsewhere"}, {"Idempotency-Key": "1"}
+        wait_until("a write succeeds", lambda: api(other).post("/v1/reminders", body, headers=key).status == 201)
         page.press("Enter")
         self.shows(page, ".reminders .title", ["Tea", "From elsewhere"])
         self.go(page, "talks", ".panes")
-        self.assertEqual(page.wait("""(banner => banner && (main => [main.scrollHeight - main.clientHeight,
-            banner.getBoundingClientRect().bottom <= main.querySelector(".panes").getBoundingClientRect().top])(document.querySelector("main")))(document.querySelector(".elsewhere"))"""), [0, True])
+        self.assertEqual(page.wait("""(([main, banner, panes]) => banner && [main.scrollHeight - main.clientHeight,
+            banner.getBoundingClientRect().bottom <= panes.getBoundingClientRect().top
+        ])(["main", ".elsewhere", ".panes"].map(selector => document.querySelector(selector)))"""), [0, True])
         self.look(page, "elsewhere")
         self.cluster.launch(0)
         self.cluster.wait_ready(0)
         page.wait("!document.querySelector('.unreached')")
+
+
+def test_only_origins_of_this_host_may_be_called_and_send_cookies():
+    own, others = "http://127.0.0.1:8081", ["https://app.example.org", "http://127.0.0.10:8081", "app://127.0.0.1"]
+    node = Node("--cors-origins", " ".join([*others, own])).start()
+    try:
+        policy = node.client().get("/", headers={"Accept": "text/html"}).headers["Content-Security-Policy"]
+        assert policy.split(";")[0] == "connect-src 'self' http://127.0.0.1:8081 ws://127.0.0.1:8081"
+        for origin in (own, *others, "http://127.0.0.1:8082"):
+            headers = node.client().get("/v1/timeline/public", headers={"Origin": origin}).headers
+            assert headers.get("Access-Control-Allow-Credentials") == ("true" if origin == own else None), origin
+    finally:
+        node.close()

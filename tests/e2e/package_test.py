@@ -48,6 +48,8 @@ class Package(unittest.TestCase):
         copyright = self.read("usr/share/doc/belfry/copyright")
         for part in ("libraft-dev", "liblmdb-dev", "libuv1-dev", "libsodium-dev", "node-llhttp"):
             self.assertIn("==== %s " % part, copyright)
+        for library in ("preact", "chrono-node", "markdown-it", "emoji-picker-element", "emoji-picker-element-data"):
+            self.assertIn("==== npm: %s\n" % library, copyright)
 
     def test_a_development_version_sorts_between_releases(self):
         version = run(BINARY, "version").split()[1]

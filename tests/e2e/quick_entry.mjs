@@ -2,7 +2,10 @@
 import { readFileSync } from "node:fs"
 
 const [folder, locale] = process.argv.slice(2)
-for (const [name, value] of Object.entries({ localStorage: { getItem: () => null }, navigator: { languages: [locale] } })) {
+for (const [name, value] of Object.entries({
+  localStorage: { getItem: () => null },
+  navigator: { languages: [locale] },
+})) {
   Object.defineProperty(globalThis, name, { value })
 }
 const { understand } = await import(folder + "/quick.js")

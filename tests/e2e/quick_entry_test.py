@@ -109,7 +109,8 @@ def test_the_server_takes_each_schedule_and_rings_on_its_days(node, modules):
     def go_to(moment):
         advance(node, seconds=moment.timestamp() - now_ms(node) / 1000)
         settle(node)
-        return node.client(node.client().post("/v1/auth/login", {"login": "ada", "password": "correct horse"}).json["access_token"])
+        login = node.client().post("/v1/auth/login", {"login": "ada", "password": "correct horse"})
+        return node.client(login.json["access_token"])
 
     node.signup("ada")
     ada, made = go_to(start), {}
@@ -124,10 +125,13 @@ def test_the_server_takes_each_schedule_and_rings_on_its_days(node, modules):
 
     for days in (*range(8), 14, 21, *range(28, 290, 28)):  # beyond February
         if days == 56:  # a long jump is an outage, after which frequent series skip occurrences
-            made = {id_: fields for id_, fields in made.items() if not re.search("HOURLY|DAILY|WEEKLY", fields.get("recurrence", ""))}
+            made = {id_: fields for id_, fields in made.items()
+                    if not re.search("HOURLY|DAILY|WEEKLY", fields.get("recurrence", ""))}
         evening = start.replace(hour=23, minute=30) + timedelta(days=days)
         ada = go_to(evening)
         expected = {id_: last and last.strftime("%Y-%m-%dT%H:%M" if "T" in fields["due_at"] else "%Y-%m-%d")
                     for id_, fields in made.items() for last in [rings(fields).before(evening)]}
-        stored = {one["id"]: local(one["due_at"]) if "fired_at" in one else None for one in ada.get("/v1/reminders?limit=200").json["items"]}
-        assert [(fields, stored[id_], expected[id_]) for id_, fields in made.items() if stored[id_] != expected[id_]] == [], evening
+        stored = {one["id"]: local(one["due_at"]) if "fired_at" in one else None
+                  for one in ada.get("/v1/reminders?limit=200").json["items"]}
+        assert [(fields, stored[id_], expected[id_])
+                for id_, fields in made.items() if stored[id_] != expected[id_]] == [], evening

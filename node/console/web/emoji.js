@@ -9,13 +9,19 @@ const data = code => new URL(`emoji_${code}.json`, import.meta.url).href
 export function View({ pick, close }) {
   const place = useRef()
   useEffect(() => {
-    const picker = new Picker({ locale: language, dataSource: data(language), ...(language === "fr" && { i18n: french }) })
+    const picker = new Picker({
+      locale: language,
+      dataSource: data(language),
+      ...(language === "fr" && { i18n: french }),
+    })
     place.current.append(picker)
     const frame = requestAnimationFrame(() => picker.shadowRoot.querySelector("input")?.focus({ preventScroll: true }))
     return () => cancelAnimationFrame(frame)
   }, [])
   useEffect(() => {
-    const box = place.current, chosen = event => pick(event.detail.unicode), away = event => box.contains(event.target) || close?.()
+    const box = place.current,
+      chosen = event => pick(event.detail.unicode),
+      away = event => box.contains(event.target) || close?.()
     box.addEventListener("emoji-click", chosen)
     addEventListener("pointerdown", away)
     return () => {
@@ -28,18 +34,29 @@ export function View({ pick, close }) {
 
 let loading = null
 /** Short code -> emoji. The codes are the English ones in every language. */
-const codes = () => loading ??= fetch(data("en")).then(response => response.json())
-  .then(all => new Map(all.flatMap(one => (one.shortcodes ?? []).map(code => [code, one.emoji]))), () => {
-    loading = null
-    return new Map()
-  })
+const codes = () =>
+  (loading ??= fetch(data("en"))
+    .then(response => response.json())
+    .then(
+      all => new Map(all.flatMap(one => (one.shortcodes ?? []).map(code => [code, one.emoji]))),
+      () => {
+        loading = null
+        return new Map()
+      },
+    ))
 
 /** [[short code, emoji], …] that begin with these letters, shortest first. */
-export const suggest = async (letters, count = 8) => [...await codes()].filter(([code]) => code.startsWith(letters.toLowerCase()))
-  .sort(([a], [b]) => a.length - b.length).slice(0, count)
+export const suggest = async (letters, count = 8) =>
+  [...(await codes())]
+    .filter(([code]) => code.startsWith(letters.toLowerCase()))
+    .sort(([a], [b]) => a.length - b.length)
+    .slice(0, count)
 
 /** The text with emoji in place of short codes. Code, links and times such as 10:100:00 stay as they are. */
 export async function withEmoji(text) {
   const known = await codes()
-  return text.replace(/```[^]*?(?:```|$)|`[^`\n]*`|\w+:\/\/\S+|(?<![\p{L}\p{N}]):([\w+-]+):(?![\p{L}\p{N}])/gu, (all, code) => known.get(code) ?? all)
+  return text.replace(
+    /```[^]*?(?:```|$)|`[^`\n]*`|\w+:\/\/\S+|(?<![\p{L}\p{N}]):([\w+-]+):(?![\p{L}\p{N}])/gu,
+    (all, code) => known.get(code) ?? all,
+  )
 }

@@ -1,18 +1,26 @@
-/* Other nodes on this host, as tools/up starts them: the page's calls go to one of them while its own node is down. They are
- * the origins that the page's content security policy lists (console.c). Nodes on other hosts need a name that they share. */
+/* Other nodes on this host, as tools/up starts them: the page's calls go to one of them while its own node is down.
+ * They are
+ * the origins that the page's content security policy lists (console.c). Nodes on other hosts need a name that they
+ * share. */
 import { html } from "./preact.js"
 import { elsewhere, failover, reached } from "./api.js"
 import { say } from "./words.js"
 
-const PROBE_MS = 2000, BACK_MS = 10000
-let others = [], looking = null, again = 0
+const PROBE_MS = 2000,
+  BACK_MS = 10000
+let others = [],
+  looking = null,
+  again = 0
 
-const isReady = origin => fetch(origin + "/readyz", { signal: AbortSignal.timeout(PROBE_MS) })
-  .then(response => response.ok && response.headers.has("X-Belfry-Node"), () => false)
+const isReady = origin =>
+  fetch(origin + "/readyz", { signal: AbortSignal.timeout(PROBE_MS) }).then(
+    response => response.ok && response.headers.has("X-Belfry-Node"),
+    () => false,
+  )
 
 async function choose() {
   for (const origin of new Set(["", elsewhere.get(), ...others])) {
-    if (!await isReady(origin)) continue
+    if (!(await isReady(origin))) continue
     if (origin !== elsewhere.get()) elsewhere.set(origin)
     break
   }
@@ -20,11 +28,16 @@ async function choose() {
   if (elsewhere.get()) again = setTimeout(look, BACK_MS)
 }
 
-const look = () => looking ??= choose().finally(() => { looking = null })
+const look = () =>
+  (looking ??= choose().finally(() => {
+    looking = null
+  }))
 
 export async function learnNodes() {
   const page = await fetch("/", { method: "HEAD", headers: { Accept: "text/html" } }).catch(() => null)
-  others = (page?.headers.get("Content-Security-Policy")?.match(/https?:\/\/[^\s;]+/g) ?? []).filter(origin => origin !== location.origin)
+  others = (page?.headers.get("Content-Security-Policy")?.match(/https?:\/\/[^\s;]+/g) ?? []).filter(
+    origin => origin !== location.origin,
+  )
   if (others.length === 0) return
   failover.look = look
   // Modules come from the page's own node only.
@@ -32,7 +45,15 @@ export async function learnNodes() {
 }
 
 export function Elsewhere() {
-  const origin = elsewhere.use(), works = reached.use()
-  return origin && works && html`<p class="unreached elsewhere" role="status">${say("connectedElsewhere")} <a href=${origin + "/" + location.hash}
-    onClick=${event => { event.currentTarget.hash = location.hash }}>${new URL(origin).host}</a></p>`
+  const origin = elsewhere.use(),
+    works = reached.use()
+  return (
+    origin &&
+    works &&
+    html`<p class="unreached elsewhere" role="status">${say("connectedElsewhere")} <a
+      href=${origin + "/" + location.hash}
+    onClick=${event => {
+      event.currentTarget.hash = location.hash
+    }}>${new URL(origin).host}</a></p>`
+  )
 }

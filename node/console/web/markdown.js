@@ -6,8 +6,19 @@ const DEEPEST = 20 // levels of elements; what is nested deeper is shown without
 const ELEMENTS = ["p", "blockquote", "ul", "ol", "li", "strong", "em", "s", "a"]
 
 /* Without HTML, images, headings and tables. Indented lines, "&amp;" and "[1]: …" stay as typed. */
-const parser = new MarkdownIt("zero", { linkify: true })
-  .enable(["blockquote", "fence", "list", "newline", "escape", "backticks", "emphasis", "strikethrough", "link", "autolink", "linkify"])
+const parser = new MarkdownIt("zero", { linkify: true }).enable([
+  "blockquote",
+  "fence",
+  "list",
+  "newline",
+  "escape",
+  "backticks",
+  "emphasis",
+  "strikethrough",
+  "link",
+  "autolink",
+  "linkify",
+])
 parser.validateLink = address => /^(?:https?:\/\/|mailto:)/i.test(address)
 parser.normalizeLinkText = text => text // a link shows its host as it was typed
 parser.linkify.set({ fuzzyLink: false, fuzzyEmail: false }) // README.md is no address
@@ -22,7 +33,8 @@ function attributes(token) {
 
 function leaf(token, words) {
   if (token.type === "inline") return tree(token.children, words)
-  if (token.type === "fence") return html`<pre tabindex="0"><code>${words(token.content.replace(/\n$/, ""))}</code></pre>`
+  if (token.type === "fence")
+    return html`<pre tabindex="0"><code>${words(token.content.replace(/\n$/, ""))}</code></pre>`
   if (token.type === "code_inline") return html`<code>${words(token.content)}</code>`
   return token.tag === "br" ? "\n" : words(token.content)
 }
@@ -36,7 +48,12 @@ function element({ token, children, inWord }, depth) {
 function tree(tokens, words) {
   const open = [{ children: [] }]
   tokens.forEach((token, i) => {
-    if (token.nesting > 0) return open.push({ token, children: [], inWord: token.tag === "em" && /[a-z\d]$/i.test(tokens[i - 1]?.content ?? "") })
+    if (token.nesting > 0)
+      return open.push({
+        token,
+        children: [],
+        inWord: token.tag === "em" && /[a-z\d]$/i.test(tokens[i - 1]?.content ?? ""),
+      })
     const made = token.nesting < 0 ? element(open.pop(), open.length) : leaf(token, words)
     open.at(-1).children.push(made)
   })
@@ -46,6 +63,9 @@ function tree(tokens, words) {
 /** The elements of a text. words(text) draws what has no markup. */
 export function draw(text, words) {
   const tokens = parser.parse(text, {})
-  const isLost = token => token.type === "fence" && !token.content // ```js alone, or "-" and ">" with nothing behind them
-  return tokens.some(token => token.content) && !tokens.some(isLost) && tokens.every(token => token.level < DEEPEST - 1) ? tree(tokens, words) : words(text)
+  // An empty code block, or "-" and ">" with nothing behind them, stay as typed.
+  const isLost = token => token.type === "fence" && !token.content
+  return tokens.some(token => token.content) && !tokens.some(isLost) && tokens.every(token => token.level < DEEPEST - 1)
+    ? tree(tokens, words)
+    : words(text)
 }

@@ -6,28 +6,42 @@ import { Field, Share, Waiting, complain, tell, useSubmit } from "./parts.js"
 import { explain, explainField, say } from "./words.js"
 
 /* [setting, text, milliseconds of the unit that the form shows] */
-const NUMBERS = [["visibility_ms", "visibilitySeconds", 1000], ["max_attempts", "maxAttempts", 1], ["retention_ms", "retentionHours", 3600000],
-  ["max_messages", "maxMessages", 1], ["dedup_window_ms", "dedupSeconds", 1000]]
-const PERMISSIONS = [["publish", "mayPublish"], ["consume", "mayConsume"]]
+const NUMBERS = [
+  ["visibility_ms", "visibilitySeconds", 1000],
+  ["max_attempts", "maxAttempts", 1],
+  ["retention_ms", "retentionHours", 3600000],
+  ["max_messages", "maxMessages", 1],
+  ["dedup_window_ms", "dedupSeconds", 1000],
+]
+const PERMISSIONS = [
+  ["publish", "mayPublish"],
+  ["consume", "mayConsume"],
+]
 
-export const pathOf = (topic, group) => `/topics/${encodeURIComponent(topic)}` + (group ? `/groups/${encodeURIComponent(group)}` : "")
+export const pathOf = (topic, group) =>
+  `/topics/${encodeURIComponent(topic)}` + (group ? `/groups/${encodeURIComponent(group)}` : "")
 
 /** In the server's words, which name the setting and the cause. */
-const Refusal = ({ problem, fields = [] }) => problem && !fields.some(name => explainField(problem, name)) &&
+const Refusal = ({ problem, fields = [] }) =>
+  problem &&
+  !fields.some(name => explainField(problem, name)) &&
   html`<p class="error" role="alert">${problem.errors?.[0]?.detail ?? explain(problem)}</p>`
 
 const Name = props => html`<${Field} autocomplete="off" autocapitalize="none" spellcheck=${false} ...${props} />`
 
 export function NewTopic({ open }) {
   const [busy, problem, submit] = useSubmit(async ({ topic, partitions }) => {
-    await call("PUT", pathOf(topic.trim()), { partitions: Number(partitions) }, { "If-None-Match": "*" }).catch(refusal => {
-      throw [403, 412].includes(refusal.status) ? new Problem({ code: "taken", detail: say("topicExists") }) : refusal
-    })
+    await call("PUT", pathOf(topic.trim()), { partitions: Number(partitions) }, { "If-None-Match": "*" }).catch(
+      refusal => {
+        throw [403, 412].includes(refusal.status) ? new Problem({ code: "taken", detail: say("topicExists") }) : refusal
+      },
+    )
     open(topic.trim())
   })
   return html`<details class="new-topic"><summary>${say("newTopic")}</summary><form onSubmit=${submit}>
     <div class="row"><${Name} name="topic" label=${say("name")} required pattern=".*[^\\s.].*" />
-      <${Field} name="partitions" type="number" min="1" required defaultValue="1" label=${say("partitionCount")} hint=${say("cannotChange")} /></div>
+      <${Field} name="partitions" type="number" min="1" required defaultValue="1" label=${say("partitionCount")}
+        hint=${say("cannotChange")} /></div>
     <${Refusal} problem=${problem} /><button disabled=${busy}>${say("create")}</button></form></details>`
 }
 
@@ -35,12 +49,18 @@ export function NewTopic({ open }) {
 function changes(topic, fields) {
   const wanted = { overflow: fields.overflow }
   for (const [name, , unit] of NUMBERS) wanted[name] = Math.round(Number(fields[name]) * unit)
-  for (const [name] of PERMISSIONS) wanted[name] = fields[name].split(",").map(one => one.trim()).filter(Boolean)
+  for (const [name] of PERMISSIONS)
+    wanted[name] = fields[name]
+      .split(",")
+      .map(one => one.trim())
+      .filter(Boolean)
   return Object.fromEntries(Object.entries(wanted).filter(([name, value]) => String(value) !== String(topic[name])))
 }
 
 export function Settings({ topic: current, again, gone }) {
-  const [topic, setTopic] = useState(current), path = pathOf(topic.name), [sure, setSure] = useState(false)
+  const [topic, setTopic] = useState(current),
+    path = pathOf(topic.name),
+    [sure, setSure] = useState(false)
   const [busy, problem, submit] = useSubmit(async fields => {
     const wanted = changes(topic, fields)
     await call("PATCH", path, wanted)
@@ -49,27 +69,44 @@ export function Settings({ topic: current, again, gone }) {
     tell(say("saved"))
   })
   return html`<details class="topic-settings"><summary>${say("topicSettings")}</summary><form onSubmit=${submit}>
-    <div class="settings">${NUMBERS.map(([name, text, unit]) => html`<${Field} key=${name} name=${name} type="number" min="0" step=${unit > 1 ? "any" : 1} required
-        label=${say(text)} defaultValue=${topic[name] / unit} error=${explainField(problem, name)} />`)}
-      <${Field} as="select" name="overflow" label=${say("whenFull")}>${["reject", "drop_oldest"].map(value => html`
-        <option value=${value} defaultSelected=${value === topic.overflow}>${say("overflow_" + value)}</option>`)}<//>
-      ${PERMISSIONS.map(([name, text]) => html`<${Name} key=${name} name=${name} label=${say(text)} defaultValue=${topic[name].join(", ")}
-        hint=${say("permissionHint")} error=${explainField(problem, name)} />`)}</div>
+    <div class="settings">${NUMBERS.map(
+      ([
+        name,
+        text,
+        unit,
+      ]) => html`<${Field} key=${name} name=${name} type="number" min="0" step=${unit > 1 ? "any" : 1} required
+        label=${say(text)} defaultValue=${topic[name] / unit} error=${explainField(problem, name)} />`,
+    )}
+      <${Field} as="select" name="overflow" label=${say("whenFull")}>${["reject", "drop_oldest"].map(
+        value => html`
+        <option value=${value} defaultSelected=${value === topic.overflow}>${say("overflow_" + value)}</option>`,
+      )}<//>
+      ${PERMISSIONS.map(
+        ([
+          name,
+          text,
+        ]) => html`<${Name} key=${name} name=${name} label=${say(text)} defaultValue=${topic[name].join(", ")}
+        hint=${say("permissionHint")} error=${explainField(problem, name)} />`,
+      )}</div>
     <${Refusal} problem=${problem} fields=${[...NUMBERS, ...PERMISSIONS].map(([name]) => name)} />
     <p class="buttons"><button disabled=${busy}>${say("save")}</button>
-      <button type="button" class="second bad" onBlur=${() => setSure(false)} onClick=${event => sure && event.detail < 2 ? call("DELETE", path).then(gone, complain) : setSure(true)}>
+      <button type="button" class="second bad" onBlur=${() => setSure(false)}
+        onClick=${event => (sure && event.detail < 2 ? call("DELETE", path).then(gone, complain) : setSure(true))}>
         ${say(sure ? "reallyDeleteTopic" : "deleteTopic")}</button></p></form></details>`
 }
 
 export function Publish({ topic, published }) {
   const [busy, problem, submit] = useSubmit(async ({ body, key }, form) => {
-    const { ids } = await call("POST", pathOf(topic) + "/messages", { messages: [{ body, dedup_id: random(), ...(key && { key }) }] })
+    const { ids } = await call("POST", pathOf(topic) + "/messages", {
+      messages: [{ body, dedup_id: random(), ...(key && { key }) }],
+    })
     form.reset()
     tell(say("publishedAs", { id: ids[0] }))
     published()
   })
   return html`<details class="publish"><summary>${say("testMessage")}</summary><form onSubmit=${submit}>
-    <${Field} as="textarea" name="body" rows="3" required label=${say("messageBody")} hint=${say("testMessageHint")} spellcheck=${false} />
+    <${Field} as="textarea" name="body" rows="3" required label=${say("messageBody")} hint=${say("testMessageHint")}
+      spellcheck=${false} />
     <${Name} name="key" label=${say("keyIfWanted")} />
     <${Refusal} problem=${problem} /><button disabled=${busy}>${say("publish")}</button></form></details>`
 }
@@ -78,13 +115,19 @@ export function Publish({ topic, published }) {
 function WebhookForm({ topic, group, hook, saved }) {
   const [secret, setSecret] = useState(null)
   const [busy, problem, submit] = useSubmit(async ({ url, name = group }) => {
-    const made = await call("PUT", pathOf(topic, name.trim()) + "/webhook", { url, ...(hook && { retry_ms: hook.retry_ms }) })
+    const made = await call("PUT", pathOf(topic, name.trim()) + "/webhook", {
+      url,
+      ...(hook && { retry_ms: hook.retry_ms }),
+    })
     made.secret ? setSecret(made.secret) : tell(say("saved"))
     saved(made)
   })
-  return html`<form onSubmit=${submit}><div class="row">${!group && html`<${Name} name="name" label=${say("group")} required pattern=".*[^\\s.].*" />`}
-      <${Name} name="url" type="url" label=${say("webhookUrl")} required defaultValue=${hook?.url} error=${explainField(problem, "url")} /></div>
-    <${Refusal} problem=${problem} fields=${["url"]} /><button disabled=${busy}>${say(hook?.disabled_at ? "resumeWebhook" : "save")}</button></form>
+  return html`<form onSubmit=${submit}><div class="row">${!group && html`<${Name} name="name"
+    label=${say("group")} required pattern=".*[^\\s.].*" />`}
+      <${Name} name="url" type="url" label=${say("webhookUrl")} required defaultValue=${hook?.url}
+        error=${explainField(problem, "url")} /></div>
+    <${Refusal} problem=${problem} fields=${["url"]} /><button disabled=${busy}>
+      ${say(hook?.disabled_at ? "resumeWebhook" : "save")}</button></form>
     ${secret && html`<${Share} address=${secret} text=${say("webhookSecret")} close=${() => setSecret(null)} />`}`
 }
 
@@ -92,16 +135,23 @@ export const NewWebhook = ({ topic, again }) => html`<details class="webhook"><s
   <p class="hint">${say("webhookHint")}</p><${WebhookForm} topic=${topic} saved=${again} /></details>`
 
 function Webhook({ topic, group }) {
-  const path = pathOf(topic, group) + "/webhook", [hook, setHook] = useState()
-  useEffect(() => { call("GET", path).then(setHook, problem => problem.status === 404 ? setHook(null) : complain(problem)) }, [])
+  const path = pathOf(topic, group) + "/webhook",
+    [hook, setHook] = useState()
+  useEffect(() => {
+    call("GET", path).then(setHook, problem => (problem.status === 404 ? setHook(null) : complain(problem)))
+  }, [])
   if (hook === undefined) return html`<${Waiting} />`
-  return html`<p class="hint">${say("webhookHint")}</p>${hook?.disabled_at && html`<p class="error">${say("webhookDisabled")}</p>`}
-    ${hook?.failure && html`<p class="error">${say("webhookFailed", { when: past(new Date(hook.failed_at)) })} <bdi lang="en">${hook.failure}</bdi></p>`}
+  return html`<p class="hint">${say("webhookHint")}</p>${hook?.disabled_at && html`<p class="error">
+    ${say("webhookDisabled")}</p>`}
+    ${hook?.failure && html`<p class="error">${say("webhookFailed", { when: past(new Date(hook.failed_at)) })} <bdi
+      lang="en">${hook.failure}</bdi></p>`}
     <${WebhookForm} topic=${topic} group=${group} hook=${hook} saved=${setHook} />
-    ${hook && html`<p><button type="button" class="second bad" onClick=${() => call("DELETE", path).then(() => setHook(null), complain)}>${say("deleteWebhook")}</button></p>`}`
+    ${hook && html`<p><button type="button" class="second bad"
+      onClick=${() => call("DELETE", path).then(() => setHook(null), complain)}>${say("deleteWebhook")}</button></p>`}`
 }
 
 export function GroupWebhook(props) {
   const [open, setOpen] = useState(false)
-  return html`<details class="webhook" onToggle=${event => setOpen(event.target.open)}><summary>${say("groupWebhook")}</summary>${open && html`<${Webhook} ...${props} />`}</details>`
+  return html`<details class="webhook" onToggle=${event => setOpen(event.target.open)}><summary>
+    ${say("groupWebhook")}</summary>${open && html`<${Webhook} ...${props} />`}</details>`
 }

@@ -1,4 +1,5 @@
-/* The field for a new reminder. It marks the words that quick.js takes for the schedule; a click turns them back into text. */
+/* The field for a new reminder. It marks the words that quick.js takes for the schedule; a click turns them back into
+ * text. */
 import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
 import { call } from "./api.js"
 import { dueInWords, dueOf, isOverdue, repeatInWords, timeInWords } from "./dates.js"
@@ -11,28 +12,45 @@ const DAY_RINGS_HOUR = 9 // when a reminder without a time rings (docs/reference
 
 /** quick.js, which loads at the first letter. */
 const parser = store(null)
-const loadParser = () => parser.get() ?? import("./quick.js").then(module => (parser.set(module), module), () => null)
+const loadParser = () =>
+  parser.get() ??
+  import("./quick.js").then(
+    module => (parser.set(module), module),
+    () => null,
+  )
 
 export function When({ reminder }) {
   const due = dueOf(reminder)
   return html`
-    ${due && html`<span class=${isOverdue(due) && !reminder.completed ? "overdue" : ""}><${Icon} name="clock" />${dueInWords(due)}</span>`}
+    ${due && html`<span class=${isOverdue(due) && !reminder.completed ? "overdue" : ""}><${Icon} name="clock" />
+      ${dueInWords(due)}</span>`}
     ${reminder.recurrence && html`<span><${Icon} name="repeat" />${repeatInWords(reminder.recurrence)}</span>`}`
 }
 
 function Understood({ found, keepAsText }) {
-  const { at, allDay } = dueOf(found), rings = new Date(new Date(at).setHours(DAY_RINGS_HOUR))
-  return html`<button type="button" class="when" title=${say("keepAsText")} onClick=${keepAsText}><${When} reminder=${found} />
+  const { at, allDay } = dueOf(found),
+    rings = new Date(new Date(at).setHours(DAY_RINGS_HOUR))
+  return html`<button type="button" class="when" title=${say("keepAsText")} onClick=${keepAsText}>
+    <${When} reminder=${found} />
     ${allDay && rings > new Date() && html`<span>${say("ringsAt", { time: timeInWords(rings) })}</span>`}
     <span class="hidden">${say("keepAsText")}</span><${Icon} name="close" /></button>`
 }
 
-const marked = (text, spans = []) => [...spans.map(({ start, end }, i) => [text.slice(spans[i - 1]?.end ?? 0, start), html`<mark>${text.slice(start, end)}</mark>`]),
-  text.slice(spans.at(-1)?.end ?? 0)]
+const marked = (text, spans = []) => [
+  ...spans.map(({ start, end }, i) => [
+    text.slice(spans[i - 1]?.end ?? 0, start),
+    html`<mark>${text.slice(start, end)}</mark>`,
+  ]),
+  text.slice(spans.at(-1)?.end ?? 0),
+]
 
 export function QuickEntry({ put }) {
-  const [text, setText] = useState(""), [isText, setIsText] = useState(false), field = useRef(), marks = useRef()
-  const module = parser.use(), found = !isText && module ? module.understand(text) : {}
+  const [text, setText] = useState(""),
+    [isText, setIsText] = useState(false),
+    field = useRef(),
+    marks = useRef()
+  const module = parser.use(),
+    found = !isText && module ? module.understand(text) : {}
   const type = ({ target: { value } }) => {
     loadParser()
     setText(value)
@@ -59,16 +77,25 @@ export function QuickEntry({ put }) {
       complain(problem)
     }
   }
-  const follow = () => { marks.current.firstChild.style.translate = -field.current.scrollLeft + "px" }
+  const follow = () => {
+    marks.current.firstChild.style.translate = -field.current.scrollLeft + "px"
+  }
   useLayoutEffect(follow)
-  useEffect(() => { if (!matchMedia("(pointer: coarse)").matches) field.current.focus() }, []) // on phones the keyboard would hide the list
+  useEffect(() => {
+    if (!matchMedia("(pointer: coarse)").matches) field.current.focus()
+  }, []) // on phones the keyboard would hide the list
   return html`<form class="quick" onSubmit=${add}>
     <input ref=${field} value=${text} onInput=${type} onScroll=${follow} aria-label=${say("newReminder")}
-      placeholder=${say("newReminderExample")} maxlength="200" autocomplete="off" enterkeyhint="done" aria-describedby="understood" />
+      placeholder=${say("newReminderExample")} maxlength="200" autocomplete="off" enterkeyhint="done"
+        aria-describedby="understood" />
     <div class="marks" ref=${marks} aria-hidden="true"><div>${found.spans && marked(text, found.spans)}</div></div>
     <button aria-label=${say("add")}><${Icon} name="plus" /></button>
-    <p id="understood" aria-live="polite">${found.due_at ? html`<${Understood} found=${found} keepAsText=${keepAsText} />`
-      : isText ? html`<button type="button" class="when" onClick=${() => setIsText(false)}>${say("findDate")}</button>`
-      : found.unclear && html`<span class="overdue">${say("dateUnclear")}</span>`}</p>
+    <p id="understood" aria-live="polite">${
+      found.due_at
+        ? html`<${Understood} found=${found} keepAsText=${keepAsText} />`
+        : isText
+          ? html`<button type="button" class="when" onClick=${() => setIsText(false)}>${say("findDate")}</button>`
+          : found.unclear && html`<span class="overdue">${say("dateUnclear")}</span>`
+    }</p>
   </form>`
 }
