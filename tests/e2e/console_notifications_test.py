@@ -56,7 +56,8 @@ def browser(node):
 
 
 class User:
-    """A new user, signed in to a tab."""
+    """A new user, signed in to a tab. Errors of the page fail the test, unless they contain an `expected` text."""
+    expected = ()
 
     def __init__(self, node, browser):
         self.browser, self.name, self.origin = browser, next(names), f"http://127.0.0.1:{node.port}"
@@ -93,7 +94,7 @@ class User:
         if self.page:
             self.page.close()
         self.service.close()
-        assert self.browser.errors == []
+        assert [error for error in self.browser.errors if not any(part in error for part in self.expected)] == []
 
 
 @pytest.fixture
@@ -207,11 +208,11 @@ def test_the_switch_and_signing_out_end_the_subscription(user, worker):
     user.page.js("document.hasFocus = () => false")  # visible, behind another window
     user.module("ring", "notify('bob', 'private words', 'channel', '#/talks', 'message')")
     worker.shows(["bob", "private words", []])
+    user.expected = ("401", "WebSocket")  # of requests that cross the sign-out
     user.module("api", "leave()")
     assert user.subscriptions() == []
     user.page.wait("!localStorage.subscribed")
     worker.shows_nothing()
-    user.browser.errors[:] = [error for error in user.browser.errors if "401" not in error]  # calls under way
 
 
 def test_reminders_ring_until_they_are_handled(user):
