@@ -30,7 +30,7 @@ PUSH_MANAGER = """if (window.PushManager) {
 }"""
 # Chromium forgets a notification that is listed while it is still being shown, so the tests first wait for that.
 COUNT_SHOWN = """{
-    const show = registration.showNotification.bind(registration)
+    const show = ServiceWorkerRegistration.prototype.showNotification.bind(registration)
     self.shownCount = 0
     registration.showNotification = (...note) => show(...note).then(() => { shownCount++ })
 }"""
