@@ -25,6 +25,7 @@
 #include "node/console/console.h"
 #include "node/core/metrics.h"
 #include "node/crypto/token.h"
+#include "node/http/gzip.h"
 #include "node/time/stamp.h"
 
 static int livez(struct node *node, const struct http_request *request, struct page_out *out)
@@ -87,11 +88,30 @@ static int backup_now(struct node *node, const struct http_request *request, str
     return backup_last(node, request, out) == 200 ? 202 : 409;
 }
 
+struct openapi_document {
+    struct buf plain;
+    struct buf gzip;       /* made by the first request for it, so that a start does not wait for it */
+    pthread_mutex_t mutex; /* protects the making of `gzip` */
+};
+
+static struct bytes openapi_gzip(struct openapi_document *document)
+{
+    CHECK(pthread_mutex_lock(&document->mutex) == 0);
+    if (document->gzip.len == 0) {
+        gzip_compress(&document->gzip, buf_bytes(&document->plain));
+    }
+    CHECK(pthread_mutex_unlock(&document->mutex) == 0);
+    return buf_bytes(&document->gzip);
+}
+
 static int openapi(struct node *node, const struct http_request *request, struct page_out *out)
 {
-    (void)request;
+    struct openapi_document *document = module_state(node, &pages_module);
+    bool gzip = gzip_is_accepted(request);
     out->kept_s = PAGE_KEPT_SHORTLY;
-    buf_add_bytes(&out->body, buf_bytes(module_state(node, &pages_module)));
+    buf_add_lit(out->headers, "Vary: Accept-Encoding\r\n");
+    buf_add_str(out->headers, gzip ? "Content-Encoding: gzip\r\n" : "");
+    buf_add_bytes(&out->body, gzip ? openapi_gzip(document) : buf_bytes(&document->plain));
     return 200;
 }
 
@@ -180,16 +200,20 @@ static const char *path_of(const void *router, unsigned route)
 static void *create(struct node *node)
 {
     struct router *router = router_new(page_routes);
-    struct buf *document = mem_zalloc(sizeof *document);
+    struct openapi_document *document = mem_zalloc(sizeof *document);
+    CHECK(pthread_mutex_init(&document->mutex, NULL) == 0);
     module_set_state(node, &router_module, router);
     node->metrics = metrics_new(router, router_paths(router), path_of);
-    openapi_write(router, document);
+    openapi_write(router, &document->plain);
     return document;
 }
 
-static void destroy(void *document)
+static void destroy(void *state)
 {
-    buf_free(document);
+    struct openapi_document *document = state;
+    buf_free(&document->plain);
+    buf_free(&document->gzip);
+    (void)pthread_mutex_destroy(&document->mutex);
     free(document);
 }
 

@@ -23,6 +23,7 @@
 #include "node/exec/audit.h"
 #include "node/http/cors.h"
 #include "node/http/event_stream.h"
+#include "node/http/gzip.h"
 #include "node/http/websocket.h"
 #include "node/modules/voice/call_socket.h"
 #include "node/partition/partition.h"
@@ -43,18 +44,22 @@ static bool serves_file(struct request *request)
     if (file == NULL) {
         return false;
     }
+    bool gzip = file->gzip.len > 0 && gzip_is_accepted(request->http);
+    uint64_t tag = file->tag - gzip; /* each coding has its own strong tag */
     struct preconditions sent = decode_preconditions(request->http, &request->arena);
-    bool known = preconditions_any(&sent) && preconditions_read(&sent, (struct tagged){true, file->tag}) == ETAG_KNOWN;
+    bool known = preconditions_any(&sent) && preconditions_read(&sent, (struct tagged){true, tag}) == ETAG_KNOWN;
     bool page = bytes_is(http_header(request->http, "sec-fetch-mode"), "navigate");
     request->match = (struct route_match){.unclear = page}; /* some pages have the token of a mail in their path */
     request->status = known ? 304 : 200;
     request->type = file->type;
     request->kept_s = file->lasts ? PAGE_KEPT_FOR_EVER : 1; /* then browsers ask whether it is still so */
-    etag_add(&request->headers, file->tag);
+    etag_add(&request->headers, tag);
     buf_add_lit(&request->headers,
                 "X-Content-Type-Options: nosniff\r\nContent-Security-Policy: frame-ancestors 'none'\r\n");
+    buf_add_str(&request->headers, file->gzip.len > 0 ? "Vary: Accept-Encoding\r\n" : "");
     if (!known) {
-        buf_add_bytes(&request->body, file->bytes);
+        buf_add_str(&request->headers, gzip ? "Content-Encoding: gzip\r\n" : "");
+        buf_add_bytes(&request->body, gzip ? file->gzip : file->bytes);
     }
     return true;
 }

@@ -9,12 +9,14 @@
 #include "node/base/digest.h"
 #include "node/base/endian.h"
 #include "node/base/map.h"
+#include "node/http/gzip.h"
 
 enum { DEPTH = 16 };
 
 struct entry {
     struct web_file file;
     struct buf name, content; /* the path below the directory, without a slash before it */
+    struct buf gzip;
 };
 
 struct web_root {
@@ -57,6 +59,32 @@ static const char *type_of(struct bytes name)
     return "application/octet-stream";
 }
 
+/* These formats have a compression of their own. */
+static bool is_compressed(const char *type)
+{
+    static const char *const types[] = {"image/png", "image/jpeg", "image/gif", "image/webp",
+                                        "font/woff", "font/woff2", "audio/mpeg"};
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        if (strcmp(type, types[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Keeps a compressed copy if it saves a tenth. */
+static void add_gzip(struct entry *entry)
+{
+    struct web_file *file = &entry->file;
+    if (!is_compressed(file->type)) {
+        gzip_compress(&entry->gzip, file->bytes);
+    }
+    if (entry->gzip.len > file->bytes.len - file->bytes.len / 10) {
+        buf_free(&entry->gzip);
+    }
+    file->gzip = buf_bytes(&entry->gzip);
+}
+
 /* ---- reading the directory: only plain files, no links, nothing that is hidden ---- */
 
 static enum err read_all(int fd, struct buf *out)
@@ -96,8 +124,9 @@ static enum err add_file(struct web_root *root, int dir, const char *file, const
     buf_add_bytes(&entry->name, buf_bytes(name));
     struct bytes key = buf_bytes(&entry->name), content = buf_bytes(&entry->content);
     struct digest digest = digest_of(key, content);
-    entry->file = (struct web_file){type_of(key), content, get_be(digest.b, 8) >> 1 | 1,
+    entry->file = (struct web_file){type_of(key), content, BYTES_NONE, get_be(digest.b, 8) >> 1 | 1,
                                     bytes_start_with(key, BYTES_LIT("assets/"))};
+    add_gzip(entry);
     map_add(&root->files, map_hash(key), entry);
     root->bytes += content.len;
     return err != OK ? err : root->bytes > WEB_ROOT_BYTES || root->files.len > WEB_ROOT_FILES ? ERR_TOO_LARGE : OK;
@@ -168,6 +197,7 @@ void web_root_free(struct web_root *root)
     for (struct entry *entry = map_next(&root->files, &at); entry != NULL; entry = map_next(&root->files, &at)) {
         buf_free(&entry->name);
         buf_free(&entry->content);
+        buf_free(&entry->gzip);
         free(entry);
     }
     map_close(&root->files);

@@ -16,6 +16,7 @@ void web_root_free(struct web_root *root);
 struct web_file {
     const char *type;
     struct bytes bytes;
+    struct bytes gzip; /* the same content; empty: compression gains nothing */
     uint64_t tag;
     bool lasts; /* its name changes with its content */
 };

@@ -2,6 +2,7 @@
 
 #include "node/console/files.h"
 #include "node/http/cors.h"
+#include "node/http/gzip.h"
 
 /* Scripts, styles and calls come from this node alone, and no script stands in the page itself or is made of a text.
  * Pictures may also be made by the page: it shows a file before it is sent. */
@@ -20,21 +21,9 @@ static const struct console_file *find(struct bytes name)
     return file->name == NULL ? NULL : file;
 }
 
-/* All browsers do; Brotli they take over TLS only. */
-static bool takes_gzip(const struct http_request *request)
-{
-    struct bytes left = http_header(request, "accept-encoding");
-    while (left.len > 0) {
-        if (bytes_is_nocase(bytes_trim(bytes_cut(&left, ',')), "gzip")) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int answer(const struct console_file *file, const struct http_request *request, struct page_out *out)
 {
-    bool gzip = takes_gzip(request);
+    bool gzip = gzip_is_accepted(request);
     out->type = file->type;
     buf_add_lit(out->headers, "X-Content-Type-Options: nosniff\r\n");
     if (gzip) {
@@ -102,7 +91,7 @@ int console_file(struct node *node, const struct http_request *request, struct p
         out->type = "";
         return 307;
     }
-    out->tag = file->tag + takes_gzip(request); /* strong tags are of bytes, not of contents */
+    out->tag = file->tag + gzip_is_accepted(request); /* strong tags are of bytes, not of contents */
     out->kept_s = PAGE_KEPT_FOR_EVER;
     buf_add_lit(out->headers, "Vary: Accept-Encoding\r\n");
     return answer(file, request, out);

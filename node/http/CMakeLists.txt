@@ -1,1 +1,1 @@
-belfry_module(USES node/codec node/net LIBRARIES llhttp ${LIB_WSLAY} ${LIB_MD})
+belfry_module(USES node/codec node/net LIBRARIES llhttp ${LIB_WSLAY} ${LIB_MD} ${LIB_Z})

@@ -526,7 +526,8 @@ class Cors(NodeTest):
         self.assertIsNone(client.get("/livez", headers={"Origin": "https://c.example"}).headers["Access-Control-Allow-Origin"])
         self.assertEqual(client.get("/livez", headers={"Origin": "https://a.example"}).headers["Access-Control-Allow-Origin"], "https://a.example")
         for headers in ({}, {"Origin": "https://a.example"}, {"Origin": "https://c.example"}):
-            self.assertEqual(client.get("/openapi.json", headers=headers).headers["Vary"], "Origin")
+            vary = client.get("/openapi.json", headers=headers).headers.get_all("Vary")
+            self.assertEqual(vary, ["Accept-Encoding", "Origin"])
 
     def test_a_page_may_ask_for_what_is_not_there(self):
         """A browser asks first; were that a 404, the page would not see the one of its request."""
