@@ -1,6 +1,7 @@
 /* Renders the activities of messages as the events that the caller may see. */
 #include "actors/messages/activity_stream.h"
 #include "actors/messages/inner.h"
+#include "actors/messages/view.h"
 #include "actors/spaces/announce.h"
 #include "node/base/json_out.h"
 
@@ -43,7 +44,7 @@ static enum err find_message(struct query_context *ctx, struct rows *rows, const
     struct id account = ctx->caller.account, channel;
     struct channel_access access;
     struct message message;
-    struct blocks blocks;
+    struct message_viewer viewer;
     struct bytes packed;
     enum notify_level level;
     bool listed, mentioned, direct = activity->type == ACTIVITY_DIRECT_MESSAGE;
@@ -51,16 +52,17 @@ static enum err find_message(struct query_context *ctx, struct rows *rows, const
     struct told row = {id_is_none(activity->account) ? activity->space : account, activity->at};
     TRY(find_channel(rows, activity, &channel));
     enum err found = message_find(rows, channel, activity->message, &message, &packed);
-    TRY(blocks_open(ctx, &blocks));
+    TRY(message_viewer_open(ctx, &viewer));
     TRY(channel_access(rows, channel, &ctx->caller, &access));
     TRY(found); /* only now, so that remote rows share a round trip */
-    TRY(message_is_listed(&message, &access, &ctx->caller, &blocks, &listed));
+    TRY(message_is_listed(&message, &access, &ctx->caller, &viewer.blocks, &listed));
     TRY(notify_level(rows, &access, account, ctx->wall_ms, &level));
     TRY(mention_row_tells(rows, &row, &message, account, &mentioned));
     bool muted = level == NOTIFY_NOTHING || (level == NOTIFY_MENTIONS && !mentioned);
     if (!listed || id_less(activity->at, access.joined) || (!direct && (muted || !mentioned))) {
         return ERR_NOT_FOUND;
     }
+    TRY(message_view(&viewer, &message, &packed));
     *out = (struct activity_message){message, packed, space_of_access(&access), muted};
     return OK;
 }
