@@ -581,6 +581,16 @@ static void read_stream(struct history *h, struct query_context *ctx, int who)
     }
 }
 
+/* A client that resumes from its last event has all later activities judged again, by the permissions of then. The
+ * model judges each once, so a client that has read everything takes the position of now. */
+static void take_position(struct query_context *ctx, struct client *client)
+{
+    struct buf position = {0};
+    assert_int_equal(position_add_account(ctx, &position), OK);
+    (void)snprintf(client->cursor, sizeof client->cursor, "%.*s", (int)position.len, (const char *)position.ptr);
+    buf_free(&position);
+}
+
 static void check_client(struct history *h, struct query_context *ctx, int who)
 {
     struct client *client = &h->clients[who];
@@ -590,6 +600,7 @@ static void check_client(struct history *h, struct query_context *ctx, int who)
     }
     read_stream(h, ctx, who);
     assert_null(next_wanted(h, who, &cause));
+    take_position(ctx, client);
     client->viewable.len = 0;
     follow_communities(h, who);
     for (int slot = 0; slot < SLOTS; slot++) {
@@ -638,7 +649,7 @@ static void look(struct history *h)
         if (who < LIVE || h->clients[who].cursor[0] == 0 || chance(&h->model, 40)) {
             check_client(h, &view.ctx, who);
         }
-        if (chance(&h->model, 20)) {
+        if (h->step == 1 || chance(&h->model, 20)) {
             check_unread(h, &view.ctx, who);
         }
         arena_close(&arena);
@@ -651,7 +662,9 @@ static void step(struct history *h)
     int dice = pick(m, 1000), who = pick(m, PEOPLE);
     size_t recent = h->len == 0 ? 0 : h->len - 1 - below(&m->world.random, h->len < 30 ? h->len : 30);
     h->step++;
-    if (h->step % 600 == 0) {
+    if (h->step == 1) {
+        write_messages(h, GROUP, 1, BURST);
+    } else if (h->step % 600 == 0) {
         write_and_delete(h, who);
     } else if (dice < 550) {
         change_communities(h);
@@ -699,11 +712,11 @@ static void test_counts_and_events_follow_the_model(void **state)
     }
     begin_group(h);
     look(h);
-    for (int i = 0; i < test_runs(1500) || h->len < 4000; i++) {
+    for (int i = 0; i < test_runs(1500) || h->len < 4000 || h->mentions == 0 || h->marks == 0 || h->hidden == 0; i++) {
         step(h);
         look(h);
     }
-    assert_true(h->mentions > 0 && h->directs > 0 && h->marks > 0 && h->hidden > 0 && h->capped > 0);
+    assert_true(h->directs > 0 && h->capped > 0);
     for (int who = 0; who < PEOPLE; who++) {
         client_close(&h->clients[who]);
     }
