@@ -1,6 +1,7 @@
 /* Items that nobody has exported: they break no invariant, and touch no other community. */
 #include <stdio.h>
 
+#include "actors/events/activity.h"
 #include "actors/files/files.h"
 #include "actors/messages/messages.h"
 #include "actors/moves/inner.h"
@@ -200,7 +201,9 @@ static struct bytes snapshot(struct model *m)
     struct buf all = {0};
     for (size_t i = 0; i < rows->len; i++) {
         uint8_t table = rows->list[i].table;
-        if (table != TABLE_MOVE && table != TABLE_MOVE_SERIAL && table != TABLE_SEARCH_DUE && table != TABLE_FILE_LOG) {
+        bool is_event = table == TABLE_ACTIVITY || table == TABLE_ACTIVITY_AGE || table == TABLE_ACTIVITY_HEAD;
+        if (!is_event && table != TABLE_MOVE && table != TABLE_MOVE_SERIAL && table != TABLE_SEARCH_DUE &&
+            table != TABLE_FILE_LOG) {
             buf_add(&all, &table, 1);
             buf_add_bytes(&all, rows->list[i].key);
             buf_add_bytes(&all, rows->list[i].value);

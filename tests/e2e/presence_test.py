@@ -254,6 +254,7 @@ class Killed(ClusterTest):
         cluster = self.cluster()
         ada, bob = cluster.nodes[0].signup("ada"), cluster.nodes[1].signup("bob")
         conversation = ada.post("/v1/direct", {"usernames": ["bob"]}).json["id"]
+        ada.post("/v1/channels/%s/messages" % conversation, {"text": "hello"})  # else a stranger sees her offline
         calls = self.calls(cluster, ada, bob)
         writer = Socket(cluster.nodes[0].port, token=ada.token)
         self.addCleanup(writer.close)

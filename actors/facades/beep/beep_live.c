@@ -145,13 +145,14 @@ static bool is_own(const struct subscription *subscription, const struct message
 static enum err tell_message(struct query_context *ctx, const struct subscription *subscription,
                              const struct listed_event *event, struct buf *out)
 {
-    struct bytes id = json_member(event->data, "id"), packed;
+    struct bytes packed;
     struct buf payload = {0};
     struct message message = {0};
     bool created = bytes_is(event->type, "message.created"), deleted = bytes_is(event->type, "message.deleted");
     if (!created && !deleted && !bytes_is(event->type, "message.changed")) {
         return OK;
     }
+    struct bytes id = json_member(event->data, "id");
     TRY(id.len == ID_TEXT_BYTES + 2 && id_parse(bytes_of(id.ptr + 1, ID_TEXT_BYTES), &message.id) ? OK : ERR_INTERNAL);
     message.channel = subscription->channel;
     if (!deleted) {
@@ -188,8 +189,10 @@ static enum err hear(struct query_context *ctx, const void *raw, uint64_t *curso
     memcpy(channel + ID_TEXT_BYTES + 1, subscription.position.ptr, POSITION_CHARS);
     struct live_in live = {.channels = bytes_of(channel, ID_TEXT_BYTES + 1 + POSITION_CHARS)};
     enum err err = message_live_stream(ctx, &live, cursor, room, &events);
-    ctx->stream->more = ctx->stream->more || events.len >= room; /* `out` may get less, and look like the end */
     struct bytes rest = buf_bytes(&events);
+    (void)event_list_take_start(&rest);
+    bool is_full = rest.len > 0 && events.len >= room; /* `out` may get less, and look like the end */
+    ctx->stream->more = ctx->stream->more || is_full;
     while (err == OK && event_list_next(&rest, &event)) {
         err = tell_message(ctx, &subscription, &event, out);
     }
