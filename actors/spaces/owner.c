@@ -116,5 +116,4 @@ static enum err send_transfer(struct procedure *p)
     return spaces_send(p, SPACE_TRANSFER);
 }
 
-const struct step space_transfer_steps[] = {
-    {"command", send_transfer, false}, {"answer", procedure_answer, false}, {0}};
+const struct step space_transfer_steps[] = {{"command", send_transfer, false}, {"done", procedure_done, false}, {0}};

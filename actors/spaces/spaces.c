@@ -47,7 +47,7 @@ static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
 #define ASK_WEBHOOK IN(channel_webhook_ask_fields, channel_webhook_in)
 #define PUT_NOTIFY IN(notify_put_fields, notify_in), .out = notify_fields
 #define PUT_QUOTA IN(space_quota_put_fields, space_quota_in)
-#define TRANSFER IN(space_transfer_fields, member_in), .out = space_fields, .since = 2
+#define TRANSFER IN(space_transfer_fields, member_in), .since = 2
 #define LIST_OF_SPACE IN(list_of_space_fields, list_of_space_in)
 static const struct op ops[] = {
     {SPACE_CREATE, OP_PROCEDURE, 0, ROLE_USER, 201, "create_space", METHOD_POST, "/v1/spaces", "Create a community",
@@ -175,7 +175,7 @@ static const struct op ops[] = {
     {SPACE_QUOTA_PUT, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "put_space_quota", METHOD_PUT, "/v1/spaces/{id}/quota",
      "Set a community's quotas; omitted ones use the cluster's defaults", PUT_QUOTA, .out = space_usage_fields,
      .steps = space_quota_put_steps},
-    {SPACE_TRANSFER, OP_PROCEDURE, 0, ROLE_USER, 200, "transfer_space", METHOD_PUT, "/v1/spaces/{id}/owner",
+    {SPACE_TRANSFER, OP_PROCEDURE, 0, ROLE_USER, 204, "transfer_space", METHOD_PUT, "/v1/spaces/{id}/owner",
      "Transfer a community to another member", TRANSFER, .steps = space_transfer_steps},
     {SPACES_ERASE, OP_PROCEDURE, .name = "erase", .state_size = sizeof(struct erase_state),
      .steps = spaces_erase_steps},
@@ -226,7 +226,8 @@ static const struct op ops[] = {
      .reduce = notify_delete},
     {SPACES_DO + SPACE_QUOTA_PUT, OP_COMMAND, OP_WHEN_FULL, .name = "do_put_quota", PUT_QUOTA,
      .reduce = space_quota_put},
-    {SPACES_DO + SPACE_TRANSFER, OP_COMMAND, .name = "do_transfer_space", TRANSFER, .reduce = space_transfer},
+    {SPACES_DO + SPACE_TRANSFER, OP_COMMAND, .name = "do_transfer_space", TRANSFER, .out = space_fields,
+     .reduce = space_transfer},
     {SPACES_DO_ERASE, OP_COMMAND, OP_WHEN_FULL, .name = "do_erase", .in = spaces_erase_fields,
      .in_size = sizeof(struct fieldset), .reduce = spaces_erase},
     {0}};

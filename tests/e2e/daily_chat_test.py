@@ -99,7 +99,8 @@ def test_a_community_is_transferred(server, garden, amy, ben):
     ben.call(403, "PUT", garden.path + "/owner", {"member": ben.id})
     error, = amy.call(422, "PUT", garden.path + "/owner", {"member": User(server).id})["errors"]
     assert (error["pointer"], error["code"]) == ("/member", "not_a_member")
-    assert amy.call(200, "PUT", garden.path + "/owner", {"member": ben.id})["owner"] == ben.name
+    amy.call(204, "PUT", garden.path + "/owner", {"member": ben.id})
+    assert amy.get(garden.path)["owner"] == ben.name
     assert [member["id"] for member in amy.items(garden.path + "/members") if member["owner"]] == [ben.id]
     amy.call(403, "DELETE", garden.path)
     amy.call(204, "DELETE", garden.path + "/members/me")
