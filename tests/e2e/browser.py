@@ -39,6 +39,7 @@ FLAGS = ["--headless", "--no-sandbox",  # in containers tests run as root, and t
          # Nobody sees the window. Its tabs and address bar cost CPU for each page, and the bar's lists are pages in a process of their own.
          "--kiosk", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup",
          "--remote-debugging-pipe"]
+NO_ERROR = r"status of 404 .*/v1/users/me/auto-reply$"  # how the API says that none is set
 
 
 class Refused(AssertionError):
@@ -171,7 +172,7 @@ class Page:
             error = " ".join(str(arg.get("value", arg.get("description"))) for arg in params["args"])
         elif method == "Log.entryAdded" and params["entry"]["level"] == "error":
             error = "%s %s" % (params["entry"]["text"], params["entry"].get("url", ""))
-        if error:
+        if error and not re.search(NO_ERROR, error):
             self.browser.errors.append(error)
 
     def arrive(self, go, what):

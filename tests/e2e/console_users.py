@@ -1,7 +1,10 @@
 """Users of the console for browser tests: each has an API client and, if wanted, a tab."""
+import functools
 import itertools
 import json
+import subprocess
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 from browser import Browser, Page
@@ -12,7 +15,21 @@ SIGN_IN = """async (login, password) => {
     const {enter} = await import(document.querySelector("script").src.replace("main", "api"))
     await enter("login", {login, password})
 }"""
+AXE = """async selector => (await axe.run(selector, {resultTypes: ["violations"]})).violations
+    .flatMap(({id, nodes}) => nodes.map(node => [id, node.html, node.failureSummary]))"""
+FILL = """fields => Object.entries(fields).forEach(([name, value]) => {
+    const field = (document.querySelector("dialog") ?? document).querySelector(`[name=${name}]`)
+    field[typeof value === "boolean" ? "checked" : "value"] = value
+    for (const type of ["input", "change"]) field.dispatchEvent(new Event(type, {bubbles: true}))
+})"""
 numbers = itertools.count()
+
+
+@functools.cache
+def axe_source() -> str:
+    deps = Path(__file__).resolve().parents[2] / "tools/deps"
+    modules = subprocess.run([deps, "--npm"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+    return Path(modules, "axe-core/axe.min.js").read_text(encoding="utf-8")
 
 
 class User:
@@ -81,6 +98,29 @@ class Tab(Page):  # type: ignore[misc]  # browser.py has no annotations
         """Opens the menu in an element, and chooses an item."""
         self.push("", menu + " .menu > button")
         self.push(text, "[role=menuitem]")
+
+    def fill(self, **fields: str | bool) -> None:
+        """Sets fields by name, in the dialog if one is open."""
+        for name, value in fields.items():
+            self.wait(f"!!(document.querySelector('dialog') ?? document).querySelector('[name={name}]')")
+            self.js(FILL, {name: value})
+
+    def submit(self, **fields: str | bool) -> None:
+        """Fills in the dialog's form, and sends it."""
+        self.has("dialog")
+        self.fill(**fields)
+        self.push("", "dialog form button:not([type])")
+
+    def texts(self, selector: str) -> Any:
+        return self.js("all => [...document.querySelectorAll(all)].map(one => one.textContent.trim())", selector)
+
+    def check(self, selector: str = "dialog") -> None:
+        """Waits for a part of the page, in which axe-core must find nothing."""
+        self.has(selector)
+        self.lacks(".waiting")
+        if not self.js("'axe' in window"):
+            self.js(axe_source())
+        assert self.js(AXE, selector) == []
 
     @staticmethod
     def find(selector: str, text: str) -> str:

@@ -106,7 +106,7 @@ class Views(Looks):
         for link in (None, "main p a", "main p button"):  # sign up, sign in, a new password
             if link:
                 page.click(link)
-            page.wait("document.querySelector('form')")
+            page.wait("document.querySelector('form, main [role=status]')")  # without a mail server there is no form to ask for a new password
             self.check(page, link)
             self.walk(page, link)
 

@@ -113,6 +113,7 @@ class Village(Cluster):
         for name in ("bob", "cleo", "dan"):
             self.ask(self.people["ada"], "PUT", "/users/%s/follow" % name)
             self.ask(self.people[name], "PUT", "/users/ada/follow")
+            self.ask(self.people[name], "PUT", "/friends/ada")
         for name, text in POSTS:
             self.ask(self.people[name], "POST", "/users/me/posts", {"text": text})
         self.talk = self.ask(self.people["ada"], "POST", "/direct", {"usernames": ["bob"]})["id"]
@@ -186,7 +187,8 @@ class Village(Cluster):
         return [
             ("reminders", "/#/reminders", None), ("reminder", "/#/reminders", (".what", ".reminders form")),
             ("conversations", "/#/talks", None), ("conversation", "/#/talks/" + self.talk, None),
-            ("mentions", "/#/talks/mentions", None), ("home", "/#/home", None), ("person", "/#/home/bob", None),
+            ("mentions", "/#/talks/mentions", None), ("search", "/#/talks/search/tomato", None), ("friends", "/#/talks/friends", None),
+            ("home", "/#/home", None), ("person", "/#/home/bob", None),
             ("communities", "/#/spaces", None), ("community", "/#/spaces/%s/%s" % (self.space, self.channel), None),
             *[("community-" + view, "/#/spaces/%s/%s" % (self.space, view), None) for view in ("members", "settings")],
             ("account", "/#/me", None), ("scripts", "/#/me/scripts", None), ("script", "/#/me/scripts/incoming", (".trial button:enabled", ".trial [role=status] > *")),

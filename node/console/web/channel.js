@@ -7,6 +7,7 @@ import { Message } from "./message.js"
 import { Empty, Menu, Waiting, complain, tell } from "./parts.js"
 import { to } from "./route.js"
 import { Thread } from "./thread.js"
+import { look } from "./unread.js"
 import { explain, say } from "./words.js"
 
 const LEVELS = { all: "tellAll", mentions: "tellMentions", nothing: "tellNothing" }
@@ -15,7 +16,7 @@ const LEVELS = { all: "tellAll", mentions: "tellMentions", nothing: "tellNothing
 export function Found({ path, address, empty }) {
   const [state, setState] = useState({}), change = how => setState(now => ({ ...now, list: how(now.list) }))
   const drop = id => change(list => list.filter(one => one.id !== id))
-  const put = message => change(list => [...list, message].sort((a, b) => a.id < b.id ? 1 : -1)) // it was dropped before
+  const put = message => change(list => list.map(one => one.id === message.id ? message : one))
   const load = cursor => call("GET", path + (cursor ? "&cursor=" + encodeURIComponent(cursor) : "")).then(({ items, next_cursor }) => {
     setState(now => ({ list: [...(cursor ? now.list : []), ...items], cursor: next_cursor }))
     return items.length === 0 && next_cursor && load(next_cursor) // a page may be empty before the end
@@ -30,16 +31,18 @@ export function Found({ path, address, empty }) {
     ${cursor && html`<button type="button" class="second" onClick=${() => load(cursor).catch(complain)}>${say("showMore")}</button>`}`
 }
 
-function Search({ path, address, close }) {
-  const [asked, ask] = useState(""), field = useRef()
+/** first: what to search for at once. */
+export function Search({ path, address, close, first = "", hint }) {
+  const [asked, ask] = useState(first), field = useRef()
   useEffect(() => field.current.focus(), [])
   const search = event => {
     event.preventDefault()
     ask(field.current.value.trim())
   }
-  return html`<form class="search" role="search" onSubmit=${search} onKeyDown=${event => event.key === "Escape" && close()}>
-      <input ref=${field} type="search" dir="auto" aria-label=${say("search")} placeholder=${say("search")} maxlength="200" enterkeyhint="search" />
+  return html`<form class="search" role="search" onSubmit=${search} onKeyDown=${event => event.key === "Escape" && close?.()}>
+      <input ref=${field} type="search" defaultValue=${first} dir="auto" aria-label=${say("search")} placeholder=${say("search")} maxlength="200" enterkeyhint="search" />
       <button class="second">${say("find")}</button></form>
+    ${!asked && hint && html`<p class="hint">${hint}</p>`}
     ${asked && html`<${Found} key=${asked} path=${`${path}/search?limit=30&q=${encodeURIComponent(asked)}`} address=${address} empty=${say("nothingFound")} />`}`
 }
 
@@ -49,6 +52,7 @@ function useLevel(id) {
   useEffect(() => { call("GET", path).then(now => setLevel(now.level), () => {}) }, [id])
   const choose = next => call("PUT", path, { level: next }).then(() => {
     setLevel(next)
+    look()
     tell(say("saved"))
   }, complain)
   return Object.entries(LEVELS).map(([name, text]) => [(name === level ? "✓ " : "") + say(text), () => choose(name)])

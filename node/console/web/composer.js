@@ -1,6 +1,8 @@
 /* Where messages are written. */
 import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
 import { upload } from "./api.js"
+import { openLater } from "./dialog.js"
+import { draftOf, saveDraft } from "./drafts.js"
 import { Icon } from "./icons.js"
 import { typing } from "./live.js"
 import { Face, Name, complain } from "./parts.js"
@@ -8,7 +10,6 @@ import { plain } from "./text.js"
 import { say } from "./words.js"
 
 const TYPING_MS = 3000, OFFERED = 6
-const drafts = new Map() // what was not sent yet, by channel
 
 /** Files of the next message, which are on their way while it is written: [{name, picture?, sent?}]. */
 export function useFiles(channel) {
@@ -36,25 +37,37 @@ const Attached = ({ files, remove }) => html`<p class="attached">${files.map(fil
   <button type="button" class="quiet" aria-label=${say("remove", { name: file.name })} onClick=${() => remove(file)}><${Icon} name="close" /></button></span>`)}
   ${files.some(file => !file.sent) && html`<span role="status">${say("sending")}</span>`}</p>`
 
-/** Offers names behind an @. people(start) finds those that begin so: [username]. */
+/** What can follow "@" or ":": [{label, text: what takes its place, id: of a user}]. */
+async function completions(typed, people) {
+  const start = typed.slice(1)
+  if (typed[0] === "@") return (await people?.(start) ?? []).map(({ id, username }) => ({ id, label: username, text: "@" + username }))
+  const { suggest } = await import("./emoji.js")
+  return (await suggest(start)).map(([name, emoji]) => ({ label: `${emoji} :${name}:`, text: emoji }))
+}
+
+/** Puts something in place of a part of the field's text, and the cursor behind it. */
+function insert(field, write, piece, from = field.selectionStart, to = field.selectionEnd) {
+  field.setRangeText(piece, from, to, "end")
+  field.focus()
+  write(field.value)
+}
+
+/** Offers names behind an @, and emoji behind a colon. people(start) finds those that begin so: [{id, username}]. */
 function useNames(field, text, write, people) {
-  const [names, setNames] = useState([]), [chosen, choose] = useState(0)
-  const start = /(?:^|\s)@([^\s@]{0,64})$/.exec(text.slice(0, field.current?.selectionStart ?? text.length))?.[1]
+  const [found, setFound] = useState({}), [chosen, choose] = useState(0), setNames = names => setFound({ typed, names })
+  const typed = /(?:^|\s)(@[^\s@]{0,64}|:[a-z+][\w+-]{1,30})$/.exec(text.slice(0, field.current?.selectionStart ?? text.length))?.[1]
+  const names = typed && typed[0] === found.typed?.[0] ? found.names : []
   useEffect(() => {
     let left = false
     choose(0)
-    if (start === undefined || !people) setNames([])
-    else people(start).then(found => left || setNames(found.slice(0, OFFERED)), () => {})
+    if (typed) completions(typed, people).then(all => left || setNames(all.slice(0, OFFERED)), () => {})
+    else setNames([])
     return () => { left = true }
-  }, [start])
-  const take = name => {
-    const at = field.current.selectionStart, before = text.slice(0, at - start.length) + name + " "
-    write(before + text.slice(at))
+  }, [typed])
+  const take = ({ text }) => {
+    const at = field.current.selectionStart
+    insert(field.current, write, text + " ", at - typed.length, at)
     setNames([])
-    requestAnimationFrame(() => {
-      field.current.focus()
-      field.current.setSelectionRange(before.length, before.length)
-    })
   }
   /** True: the key was meant for the list. */
   const key = event => {
@@ -67,19 +80,19 @@ function useNames(field, text, write, people) {
     event.preventDefault()
     return true
   }
-  const list = names.length > 0 && html`<ul class="names" role="listbox" id="names" aria-label=${say("people")}>${names.map((name, i) => html`
-    <li key=${name} id=${"name-" + i} role="option" aria-selected=${String(i === chosen)} onPointerDown=${event => { event.preventDefault(); take(name) }}>
-      <${Face} name=${name} /><${Name}>${name}<//></li>`)}</ul>`
+  const list = names.length > 0 && html`<ul class="names" role="listbox" id="names" aria-label=${say(typed[0] === "@" ? "people" : "emoji")}>${names.map((name, i) => html`
+    <li key=${name.label} id=${"name-" + i} role="option" aria-selected=${String(i === chosen)} onPointerDown=${event => { event.preventDefault(); take(name) }}>
+      ${name.id && html`<${Face} name=${name.label} id=${name.id} />`}<${Name}>${name.label}<//></li>`)}</ul>`
   return [list, key, names.length > 0 ? "name-" + chosen : null]
 }
 
 /** editLast: the user wants to change what he wrote last. */
 export function Composer({ channel, send, answers, stopAnswering, attached, people, editLast }) {
-  const [text, setText] = useState(drafts.get(channel) ?? ""), [isReady, setReady] = useState(false)
+  const [text, setText] = useState(() => draftOf(channel)), [isReady, setReady] = useState(false)
   const field = useRef(), said = useRef(0), { files } = attached, waits = files.some(file => !file.sent)
   const write = next => {
     setText(next)
-    drafts.set(channel, next)
+    saveDraft(channel, next)
     if (next && Date.now() - said.current > TYPING_MS) {
       said.current = Date.now()
       typing(channel)
@@ -122,6 +135,8 @@ export function Composer({ channel, send, answers, stopAnswering, attached, peop
       <input type="file" class="hidden" multiple onChange=${event => { attached.add(event.target.files); event.target.value = "" }} /></label>
     <textarea ref=${field} rows="1" dir="auto" value=${text} aria-label=${say("write")} placeholder=${say("write")} aria-controls=${names ? "names" : null}
       aria-activedescendant=${active} onInput=${event => write(event.target.value)} onKeyDown=${key} onPaste=${paste}></textarea>
+    <button type="button" class="quiet emoji" aria-label=${say("emoji")} title=${say("emoji")}
+      onClick=${() => openLater(import("./message_dialogs.js"), "pickEmoji", emoji => insert(field.current, write, emoji))}><${Icon} name="smile" /></button>
     <button aria-label=${say("send")} disabled=${isReady}><${Icon} name="send" /></button>
   </form>`
 }

@@ -85,7 +85,7 @@ function Person({ name }) {
   const block = () => call("PUT", path + "/block").then(() => tell(say("blocked", { name }), () => call("DELETE", path + "/block").then(load, complain)), complain).then(load)
   if (problem) return html`<${Empty} title=${problem.status === 404 ? say("noSuchUser") : explain(problem)} />`
   if (!about) return html`<${Waiting} />`
-  return html`<header class="person"><${Face} name=${about.username} />
+  return html`<header class="person"><${Face} name=${about.username} id=${about.id} />
       <div><h1><${Name}>${about.username}<//></h1>
         <p><bdi>${[about.first_name, about.last_name].filter(Boolean).join(" ")}</bdi></p>
         <p class="hint">${say("follows", { n: about.following })} · ${say("followers", { n: about.followers })}${about.follows_you ? " · " + say("followsYou") : ""}</p></div>

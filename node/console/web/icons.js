@@ -25,6 +25,8 @@ const SHAPES = {
   file: "M6 3h8l4 4v14H6zM14 3v4h4",
   pulse: "M2.5 12H7l3-8 4 16 3-8h4.5",
   voice: "M4 9h4l5-4v14l-5-4H4zM17 8a6 6 0 0 1 0 8",
+  lock: "M6 11h12v9H6zM8.5 11V8a3.5 3.5 0 0 1 7 0v3",
+  smile: "M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18zM8.5 14.5c2 2.2 5 2.2 7 0M9 9.5v.5M15 9.5v.5",
   hash: "M9 4L7 20M17 4l-2 16M4 9h17M3 15h17",
 }
 

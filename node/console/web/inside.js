@@ -5,14 +5,16 @@ import { Reminders } from "./reminders.js"
 import { Talks } from "./talks.js"
 import { Home } from "./home.js"
 import { Spaces } from "./spaces.js"
-import { Me } from "./me.js"
+import { watchAccount } from "./account_events.js"
+import { Dialogs } from "./dialog.js"
 import { Elsewhere, learnNodes } from "./failover.js"
 import { Bell, Icon } from "./icons.js"
 import { Jump } from "./jump.js"
+import { later } from "./later.js"
 import { Unloaded, Unreached, Waiting, tell } from "./parts.js"
-import { ring } from "./ring.js"
+import { ring, ringing } from "./ring.js"
 import { route, to } from "./route.js"
-import { unread, watchUnread } from "./unread.js"
+import { Count, countInWords, sumOf, unread } from "./unread.js"
 import { store } from "./store.js"
 import { say } from "./words.js"
 
@@ -22,7 +24,7 @@ const PLACES = [
   ["talks", "talk", "talks", Talks, channel => !channel.space],
   ["home", "home", "home", Home],
   ["spaces", "people", "spaces", Spaces, channel => channel.space],
-  ["me", "person", "me", Me],
+  ["me", "person", "me", later(() => import("./me.js"))],
 ]
 
 /** The operators' place, for administrators. null: there is none; undefined: it is not loaded yet; false: its modules have not come. */
@@ -44,17 +46,12 @@ function placeOf(name) {
 }
 
 function Navigation({ at }) {
-  const counts = unread.use(), places = operators.use() ? [...PLACES.slice(0, -1), operators.get(), PLACES.at(-1)] : PLACES
+  const places = operators.use() ? [...PLACES.slice(0, -1), operators.get(), PLACES.at(-1)] : PLACES
   return html`<nav aria-label=${say("places")}>
     <a class="brand" href=${to("reminders")}><${Bell} />belfry</a>
     <${Jump} places=${places} />
-    ${places.map(([place, icon, name, , counted, Mark]) => {
-      const count = counted ? [...counts.values()].filter(counted).reduce((sum, channel) => sum + channel.unread, 0) : 0
-      return html`<a key=${place} class="place" href=${to(place)} aria-current=${at === place ? "page" : null}>
-        <${Icon} name=${icon} /><span>${say(name)}</span>
-        ${count > 0 && html`<b class="count" aria-label=${say("unread", { n: count })}>${count > 99 ? "99+" : count}</b>`}${Mark && html`<${Mark} />`}
-      </a>`
-    })}
+    ${places.map(([place, icon, name, , counted, Mark]) => html`<a key=${place} class="place" href=${to(place)} aria-current=${at === place ? "page" : null}>
+      <${Icon} name=${icon} /><span>${say(name)}</span>${counted && html`<${Count} of=${counted} />`}${Mark && html`<${Mark} />`}</a>`)}
   </nav>`
 }
 
@@ -65,11 +62,23 @@ function Safely({ children }) {
     <button onClick=${again}>${say("tryAgain")}</button></div>` : children
 }
 
+/** The title counts unread messages and ringing reminders. It is set without a render, which a hidden tab delays. */
+function keepTitle(name) {
+  const show = () => {
+    const sum = sumOf(unread.get()), count = sum.unread + ringing.get().size
+    if (user.get()) document.title = (count ? `(${countInWords({ ...sum, unread: count })}) ` : "") + say(name) + " · belfry"
+    navigator.setAppBadge?.(count).catch(() => {}) // only an installed app has one
+  }
+  const stops = [unread.hear(show), ringing.hear(show)]
+  show()
+  return () => stops.forEach(stop => stop())
+}
+
 export function Inside() {
   const [place = "reminders", ...rest] = route.use()
   const [, , name, View] = placeOf(place)
-  useEffect(() => { document.title = say(name) + " · belfry" }, [name])
-  useEffect(watchUnread, [])
+  useEffect(() => keepTitle(name), [name])
+  useEffect(watchAccount, [])
   useEffect(askForOperators, [])
   useEffect(ring, [])
   useEffect(() => { learnNodes() }, [])
@@ -80,5 +89,6 @@ export function Inside() {
       <${Unreached} /><${Elsewhere} />
       <${Safely} key=${place}><${View} at=${rest} /><//>
     </main>
+    <${Dialogs} />
   </div>`
 }

@@ -1,40 +1,65 @@
 /* Ctrl+K: to any place by a few letters of its name, and a new reminder from everywhere. */
 import { html, useEffect, useRef, useState } from "./preact.js"
-import { call, user } from "./api.js"
+import { communities } from "./account_events.js"
+import { call } from "./api.js"
 import { dueInWords, dueOf } from "./dates.js"
 import { Icon } from "./icons.js"
 import { complain, tell } from "./parts.js"
 import { go } from "./route.js"
+import { placeOfMessage, title } from "./talks.js"
+import { plain } from "./text.js"
 import { talks } from "./unread.js"
-import { list, say } from "./words.js"
+import { say } from "./words.js"
 
-const SHOWN = 8
+const SHOWN = 8, MESSAGES = 4
+const PAUSE_MS = 250 // in typing, before messages are searched
 
 async function remind(text) {
   const { reminderFrom, understand } = await import("./quick.js"), reminder = await call("POST", "/reminders", reminderFrom(text))
   tell(understand(text).unclear ? say("savedWithoutDate") : say("reminderMade", { title: reminder.title }) + (reminder.due_at ? " · " + dueInWords(dueOf(reminder)) : ""))
 }
 
-/** [[icon, text, act], …] */
-function choices(places, spaces, text) {
-  const typed = text.trim(), others = talk => talk.members.filter(member => member.id !== user.get().id).map(member => member.username)
+/** [[icon, text, act], …]. Messages come last, because they come late. */
+function choices(places, spaces, messages, typed) {
+  const channels = space => space.channels.filter(channel => channel.type !== "folder")
+    .map(channel => [channel.type === "voice" ? "voice" : "hash", `${channel.name} · ${space.name}`, () => go("spaces", space.id, channel.id)])
   const all = [
     ...places.map(([place, icon, name]) => [icon, say(name), () => go(place)]),
-    ...(talks.get() ?? []).map(talk => ["talk", list(others(talk)), () => go("talks", talk.id)]),
+    ...(talks.get() ?? []).map(talk => ["talk", title(talk), () => go("talks", talk.id)]),
     ...spaces.map(space => ["people", space.name, () => go("spaces", space.id)]),
+    ...spaces.flatMap(channels),
   ]
-  const fitting = all.filter(([, name]) => name.toLowerCase().includes(typed.toLowerCase())).slice(0, SHOWN)
+  const fitting = all.filter(([, name]) => name.toLowerCase().includes(typed.replace(/^[#@]/, "").toLowerCase())).slice(0, SHOWN)
   return !typed ? fitting : [...fitting, ["bell", say("remindMe", { text: typed }), () => remind(typed).catch(complain)],
-    ["person", say("personNamed", { name: typed }), () => go("home", typed)]]
+    ["person", say("personNamed", { name: typed }), () => go("home", typed)],
+    ["search", say("searchFor", { text: typed }), () => go("talks", "search", typed)],
+    ...messages.map(message => ["talk", `${message.author ?? say("deletedUser")}: ${plain(message).slice(0, 200) || message.files?.[0].name}`, () => go(...placeOfMessage(message))])]
+}
+
+/** The newest messages with these words. */
+function useMessagesWith(typed) {
+  const [found, setFound] = useState({})
+  useEffect(() => {
+    let left = false
+    const search = async cursor => {
+      const { items, next_cursor } = await call("GET", "/search?" + new URLSearchParams({ q: typed, limit: MESSAGES, ...(cursor && { cursor }) }))
+      if (left) return
+      setFound({ typed, items })
+      if (items.length === 0 && next_cursor) await search(next_cursor) // a page may be empty before the end
+    }
+    const timer = /[\p{L}\p{N}]{2}/u.test(typed) && setTimeout(() => search().catch(() => {}), PAUSE_MS) // without them it still leads elsewhere
+    return () => {
+      left = true
+      clearTimeout(timer)
+    }
+  }, [typed])
+  return found.typed === typed ? found.items : []
 }
 
 function Choices({ places, close }) {
-  const [text, setText] = useState(""), [at, setAt] = useState(0), [spaces, setSpaces] = useState([]), box = useRef()
-  useEffect(() => {
-    box.current.showModal()
-    call("GET", "/spaces?limit=200").then(({ items }) => setSpaces(items), () => {}) // without them it still leads elsewhere
-  }, [])
-  const found = choices(places, spaces, text)
+  const [text, setText] = useState(""), [at, setAt] = useState(0), box = useRef()
+  useEffect(() => box.current.showModal(), [])
+  const found = choices(places, communities.use() ?? [], useMessagesWith(text.trim()), text.trim())
   const take = ([, , act]) => {
     box.current.close()
     act()

@@ -1,9 +1,12 @@
 /* The own account. */
 import { html, useEffect, useState } from "./preact.js"
+import { AutoReply, Privacy, changeUsername } from "./account_chat.js"
 import { call, forget, leave, user } from "./api.js"
 import { inFull, past } from "./dates.js"
+import { confirmFirst } from "./dialog.js"
 import { later } from "./later.js"
-import { Field, Name, Waiting, complain, tell, useLoaded, useSubmit } from "./parts.js"
+import { Field, Name, Waiting, complain, tell, useEmailDelivery, useLoaded, useSubmit } from "./parts.js"
+import { PictureField } from "./picture_field.js"
 import { to } from "./route.js"
 import { AppPasswords, Proof, SecondFactor } from "./second_factor.js"
 import { explain, explainField, language, say, speak } from "./words.js"
@@ -21,14 +24,16 @@ function Profile() {
   })
   return html`<form class="card" onSubmit=${submit}><h2>${say("profile")}</h2>
     <p class="hint"><bdi>${me.username}</bdi> · <a href=${to("home", me.username)}>${say("myPosts")}</a></p>
-    <div class="row"><${Field} name="first_name" label=${say("firstName")} value=${me.first_name ?? ""} autocomplete="given-name" error=${explainField(problem, "first_name")} />
-      <${Field} name="last_name" label=${say("lastName")} value=${me.last_name ?? ""} autocomplete="family-name" error=${explainField(problem, "last_name")} /></div>
+    <${PictureField} id=${me.id} name=${me.username} kind="profile" />
+    <div class="row"><${Field} name="first_name" label=${say("firstName")} defaultValue=${me.first_name ?? ""} autocomplete="given-name" error=${explainField(problem, "first_name")} />
+      <${Field} name="last_name" label=${say("lastName")} defaultValue=${me.last_name ?? ""} autocomplete="family-name" error=${explainField(problem, "last_name")} /></div>
     ${problem && !problem.errors && html`<p class="error" role="alert">${explain(problem)}</p>`}
-    <button disabled=${busy}>${say("save")}</button></form>`
+    <p class="buttons"><button disabled=${busy}>${say("save")}</button>
+      <button type="button" class="second" onClick=${changeUsername}>${say("changeUsername")}</button></p></form>`
 }
 
 function Email() {
-  const [state, setState] = useState(null), [changing, setChanging] = useState(false)
+  const [state, setState] = useState(null), [changing, setChanging] = useState(false), mails = useEmailDelivery()
   const path = "/users/me/email", load = () => call("GET", path).then(setState, complain)
   useEffect(() => { load() }, [])
   const save = async ({ email, password }) => {
@@ -42,10 +47,10 @@ function Email() {
   return html`<section class="card"><h2>${say("email")}</h2>${!state ? html`<${Waiting} />` : changing
     ? html`<${Proof} optional act=${save} button=${say("save")} close=${() => setChanging(false)}>
         <${Field} name="email" type="email" label=${say("newEmail")} value=${state.wanted ?? state.email ?? ""} autocomplete="email" required /><//>`
-    : html`<p><bdi>${state.wanted ?? state.email ?? say("noEmail")}</bdi>${isOpen && html`<br /><small>${say("notVerified")}</small>`}</p>
-      ${state.verified && html`<label class="choice"><input type="checkbox" checked=${state.reminders} onChange=${remind} /> ${say("remindByMail")}</label>`}
+    : html`<p><bdi>${state.wanted ?? state.email ?? say("noEmail")}</bdi>${isOpen && mails !== undefined && html`<br /><small>${say(mails ? "notVerified" : "cannotVerify")}</small>`}</p>
+      ${state.verified && mails && html`<label class="choice"><input type="checkbox" checked=${state.reminders} onChange=${remind} /> ${say("remindByMail")}</label>`}
       <p class="buttons"><button type="button" class="second" onClick=${() => setChanging(true)}>${say("change")}</button>
-        ${isOpen && html`<button type="button" class="second" onClick=${again}>${say("verifyAgain")}</button>`}</p>`}</section>`
+        ${isOpen && mails && html`<button type="button" class="second" onClick=${again}>${say("verifyAgain")}</button>`}</p>`}</section>`
 }
 
 function Password() {
@@ -112,19 +117,20 @@ function Data() {
     setBusy(true)
     takeAlong().catch(complain).finally(() => setBusy(false))
   }
-  const remove = () => tell(say("deletingAccount"), () => {}, () => call("DELETE", "/users/me").then(forget, complain))
+  const remove = () => confirmFirst({ title: say("endAccount"), text: say("deletingAccount"), act: () => call("DELETE", "/users/me").then(forget) })
   return html`<section class="card"><h2>${say("yourData")}</h2><p class="hint">${say("yourDataHint")}</p>
     <p class="buttons"><button type="button" class="second" disabled=${busy} onClick=${take}>${say("takeAlong")}</button>
       <button type="button" class="second bad" onClick=${remove}>${say("endAccount")}</button></p></section>`
 }
 
-export function Me({ at: [part, event] }) {
+export function View({ at: [part, event] }) {
   if (part === "topics") return html`<${Topics} />`
   if (part === "scripts") return html`<${Scripts} event=${event} />`
   return html`<div class="column"><h1>${say("me")}</h1>
     <${Profile} /><p class="buttons"><a class="second button" href=${to("me", "scripts")}>${say("programs")}</a>
       <a class="second button" href=${to("me", "topics")}>${say("ownTopics")}</a></p>
-    <${Notifications} /><${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${Sessions} /><${Calendar} /><${Blocked} /><${Data} />
+    <${Notifications} /><${Privacy} /><${AutoReply} />
+    <${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${Sessions} /><${Calendar} /><${Blocked} /><${Data} />
     <section class="card"><h2>${say("language")}</h2><p class="buttons">${Object.entries(LANGUAGES).map(([code, name]) => html`
       <button type="button" lang=${code} class=${code === language ? "" : "second"} aria-pressed=${String(code === language)} onClick=${() => speak(code)}>${name}</button>`)}</p></section>
   </div>`

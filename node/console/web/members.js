@@ -1,10 +1,12 @@
 /* Who belongs to a community, and what those who look after it can do with a member. */
 import { html, useEffect, useMemo, useState } from "./preact.js"
 import { call, user } from "./api.js"
+import { ban } from "./community_dialogs.js"
+import { confirmFirst } from "./dialog.js"
 import { listen } from "./live.js"
-import { Face, Menu, Name, Waiting, complain, tell, useLoaded } from "./parts.js"
+import { Face, Menu, Name, Waiting, complain, useLoaded } from "./parts.js"
 import { go, to } from "./route.js"
-import { MANAGE_ROLES, THROW_OUT, may } from "./space_settings.js"
+import { MANAGE_ROLES, THROW_OUT, may } from "./permissions.js"
 import { say } from "./words.js"
 
 const SHOWN = 100 // as many as one can be told of
@@ -18,40 +20,29 @@ function useOnline(space, members) {
 }
 
 /** What the user may do with a member. */
-function actionsOf(space, member, roles, again, drop) {
+function actionsOf(space, member, roles, again) {
   const path = `/spaces/${space.id}/members/${member.id}`, isMe = member.id === user.get().id
   const talk = () => call("POST", "/direct", { usernames: [member.username] }).then(made => go("talks", made.id), complain)
   const give = role => () => call(member.roles.includes(role.id) ? "DELETE" : "PUT", `${path}/roles/${role.id}`).then(again, complain)
-  const away = (text, method, path) => () => {
-    drop(member.id)
-    tell(say(text, { name: member.username }), again, () => call(method, path, method === "PUT" ? {} : undefined).then(again, problem => {
-      complain(problem)
-      again()
-    }))
-  }
+  const name = member.username, remove = () => confirmFirst({ title: say("throwOut"), text: say("removeMemberText", { name }), done: say("thrownOut", { name }),
+    act: () => call("DELETE", path).then(again) })
   return [
     ...(isMe ? [] : [[say("talk"), talk]]),
     ...(may(space, MANAGE_ROLES) ? roles.filter(role => role.id !== space.id).map(role => [(member.roles.includes(role.id) ? "✓ " : "") + role.name, give(role)]) : []),
-    ...(may(space, THROW_OUT) && !isMe && !member.owner ? [
-      [say("throwOut"), away("thrownOut", "DELETE", path)],
-      [say("ban"), away("banned", "PUT", `/spaces/${space.id}/bans/${member.id}`)]] : []),
+    ...(may(space, THROW_OUT) && !isMe && !member.owner ? [[say("throwOut"), remove], [say("ban"), () => ban(space, member, again)]] : []),
   ]
 }
 
-export function Members({ space }) {
-  const [asked, ask] = useState(""), [gone, setGone] = useState([])
-  const [page, , load] = useLoaded(`/spaces/${space.id}/members?limit=${SHOWN}` + (asked && "&q=" + encodeURIComponent(asked)))
+export function View({ space }) {
+  const [asked, ask] = useState("")
+  const [page, , again] = useLoaded(`/spaces/${space.id}/members?limit=${SHOWN}` + (asked && "&q=" + encodeURIComponent(asked)))
   const [roles] = useLoaded(`/spaces/${space.id}/roles`), names = useMemo(() => new Map(roles?.items.map(role => [role.id, role.name])), [roles])
-  const members = page?.items.filter(member => !gone.includes(member.id)), online = useOnline(space.id, page?.items)
-  const again = () => {
-    setGone([])
-    return load()
-  }
+  const members = page?.items, online = useOnline(space.id, page?.items)
   const about = member => [member.owner && say("owner"), ...member.roles.map(id => names.get(id))].filter(Boolean).join(", ")
   return html`<input type="search" aria-label=${say("findMember")} placeholder=${say("findMember")} onInput=${event => ask(event.target.value.trim())} maxlength="100" />
-    ${!members ? html`<${Waiting} />` : html`<ul class="found">${members.map(member => html`<li key=${member.id}><${Face} name=${member.username} />
+    ${!members ? html`<${Waiting} />` : html`<ul class="found">${members.map(member => html`<li key=${member.id}><${Face} name=${member.username} id=${member.id} />
       <div><a href=${to("home", member.username)}><${Name}>${member.nickname ?? member.username}<//></a> ${online.get(member.id) === "online" && html`<small class="online">${say("online")}</small>`}
         <p class="hint" dir="auto">${about(member)}</p></div>
-      <${Menu} label=${say("more")} icon="more" actions=${actionsOf(space, member, roles?.items ?? [], again, id => setGone(now => [...now, id]))} /></li>`)}</ul>`}
+      <${Menu} label=${say("more")} icon="more" actions=${actionsOf(space, member, roles?.items ?? [], again)} /></li>`)}</ul>`}
     ${page?.next_cursor && html`<p class="hint">${say("moreMembers")}</p>`}`
 }

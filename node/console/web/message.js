@@ -1,11 +1,13 @@
-import { html, useState } from "./preact.js"
+import { html, useEffect, useState } from "./preact.js"
 import { call, user } from "./api.js"
 import { inFull, timeInWords } from "./dates.js"
+import { confirmFirst, openLater } from "./dialog.js"
 import { Icon } from "./icons.js"
-import { Face, Menu, Name, complain, tell } from "./parts.js"
+import { Face, Menu, Name, complain, copy } from "./parts.js"
 import { to } from "./route.js"
+import { store } from "./store.js"
 import { Text, plain } from "./text.js"
-import { explain, say } from "./words.js"
+import { explain, list, say } from "./words.js"
 
 const EMOJI = ["👍", "❤️", "😂", "🎉", "😮", "😢"]
 const edits = new Map() // by message: what is being changed; a message that is scrolled away and back still has it
@@ -48,25 +50,42 @@ function Change({ message, close }) {
     <button>${say("save")}</button> <button type="button" class="second" onClick=${close}>${say("cancel")}</button></form>`
 }
 
-function Reactions({ message, react }) {
+const bare = emoji => emoji.replaceAll("\ufe0f", "") // with and without this selector it is one reaction
+const ownOf = ({ reactions = [] }) => reactions.filter(one => one.me).map(one => bare(one.emoji))
+
+/** By message: the user's own reactions. Events do not say which these are, so they are remembered from responses. */
+const own = store(new Map())
+const remember = message => own.set(new Map(own.get()).set(message.id, ownOf(message)))
+user.hear(() => user.get() || own.get().clear())
+
+/** Each button names who reacted, once the pointer or the focus is on it. */
+function Reactions({ message, path, react }) {
+  const [who, setWho] = useState({}), mine = own.use().get(message.id) ?? ownOf(message)
+  useEffect(() => { if (ownOf(message).length > 0) remember(message) }, [message])
+  const ask = emoji => call("GET", `${path}/reactions?limit=20&emoji=${encodeURIComponent(emoji)}`).then(({ items, next_cursor }) => {
+    setWho({ [emoji]: list(items.map(one => one.username ?? say("deletedUser"))) + (next_cursor ? "…" : "") })
+  }, () => {})
   return html`<p class="reactions">${message.reactions.map(({ emoji, count }) => html`
-    <button type="button" class="second" key=${emoji} title=${say("react")} onClick=${() => react(emoji)}><bdi>${emoji}</bdi> ${count}</button>`)}</p>`
+    <button type="button" class="second" key=${emoji} title=${who[emoji]} aria-pressed=${String(mine.includes(bare(emoji)))} onClick=${() => react(emoji)}
+      onPointerEnter=${() => ask(emoji)} onFocus=${() => ask(emoji)}><bdi>${emoji}</bdi> ${count}</button>`)}</p>`
 }
 
 /** What the user may do with a message that is stored. */
 function actionsOf(message, path, tools, edit) {
   const mine = message.author_id === user.get().id, change = (method, what, body) => () => call(method, path + what, body).catch(complain)
-  const remove = () => {
-    tools.drop(message.id)
-    tell(say("deleted"), () => tools.put(message), () => call("DELETE", path).catch(problem => {
-      tools.put(message)
-      complain(problem)
-    }))
-  }
+  const remove = () => confirmFirst({ title: say("deleteMessage"), text: say("deleteMessageText"), button: say("delete"), done: say("deleted"),
+    act: () => call("DELETE", path).then(() => tools.drop(message.id)) })
+  const open = (name, ...more) => () => openLater(import("./message_dialogs.js"), name, ...more)
+  const link = location.origin + "/" + (tools.address?.(message.id) ?? to("spaces", "at", message.channel, message.id))
   return [
-    ...EMOJI.map(emoji => [emoji, () => react(path, emoji)]),
+    ...EMOJI.map(emoji => [emoji, () => react(path, emoji, tools)]),
+    [say("moreEmoji"), open("pickEmoji", emoji => react(path, emoji, tools))],
+    ...(message.reactions?.length ? [[say("reactions"), open("showReactors", path, tools.manages || message.channel === user.get().id)]] : []),
     ...(tools.reply ? [[say("reply"), () => tools.reply(message)]] : []),
     ...(mine ? [[say("edit"), edit]] : []),
+    [say("copyLink"), () => copy(link)],
+    ...(tools.unreadFrom && !mine ? [[say("markUnread"), () => tools.unreadFrom(message)]] : []),
+    [say("remindOfThis"), open("remindOf", message, link)],
     ...(tools.pins ? [[say(message.pinned ? "unpin" : "pin"), change(message.pinned ? "DELETE" : "PUT", "/pin")]] : []),
     ...(tools.manages && !mine ? [[say(message.hidden ? "unhide" : "hide"), change("PATCH", "", { hidden: !message.hidden })]] : []),
     ...(mine || tools.manages ? [[say("delete"), remove]] : []),
@@ -74,11 +93,12 @@ function actionsOf(message, path, tools, edit) {
 }
 
 /** Whoever has reacted with it already takes it back. */
-async function react(path, emoji) {
-  const address = `${path}/reactions/${encodeURIComponent(emoji)}`
+async function react(path, emoji, { put, isLive }) {
   try {
-    const { items } = await call("GET", `${path}/reactions?limit=200`)
-    await call(items.some(one => one.emoji === emoji && one.account === user.get().id) ? "DELETE" : "PUT", address)
+    await call(ownOf(await call("GET", path)).includes(bare(emoji)) ? "DELETE" : "PUT", `${path}/reactions/${encodeURIComponent(emoji)}`)
+    const now = await call("GET", path)
+    remember(now)
+    if (!isLive) put(now) // a live list may know better already
   } catch (problem) {
     complain(problem)
   }
@@ -86,7 +106,7 @@ async function react(path, emoji) {
 
 function By({ message, waits }) {
   const at = new Date(message.created_at), name = html`<${Name}>${message.author ?? say("deletedUser")}<//>`
-  return html`<${Face} name=${message.author ?? "?"} />
+  return html`<${Face} name=${message.author ?? "?"} id=${message.author_id ?? message.webhook} />
     <p class="by">${message.author_id && !waits ? html`<a href=${to("home", message.author)}>${name}</a>` : name}
       <time datetime=${message.created_at} title=${inFull(at)}>${timeInWords(at)}</time></p>`
 }
@@ -96,7 +116,7 @@ function Answers({ message, answered, tools }) {
   return tools.address ? html`<a class="answers" href=${tools.address(message.reply_to)}>${text}</a>` : html`<p class="answers">${text}</p>`
 }
 
-/** tools: {put, drop} of the list that it is in, and what the user may do there: {reply, pins, manages}, and address(message): where one is shown. */
+/** tools: {put, drop, isLive} of the list that it is in, and what the user may do there: {reply, pins, manages, unreadFrom}, and address(message): where one is shown. */
 export function Message({ message, first, answered, found, tools }) {
   const [editing, setEditing] = useState(edits.has(message.id)), [whole, showWhole] = useState(false), waits = !message.id
   const path = `/channels/${message.channel}/messages/${message.id}`
@@ -117,7 +137,7 @@ export function Message({ message, first, answered, found, tools }) {
     ${message.files && html`<${Files} files=${message.files} />`}
     ${(message.edited_at || message.pinned || message.hidden) && html`<small>${[message.pinned && say("pinned"), message.hidden && say("hidden"), message.edited_at && say("edited")]
       .filter(Boolean).join(" · ")}</small>`}
-    ${message.reactions && html`<${Reactions} message=${message} react=${emoji => react(path, emoji)} />`}
+    ${message.reactions && html`<${Reactions} message=${message} path=${path} react=${emoji => react(path, emoji, tools)} />`}
     ${message.problem && html`<p class="error" role="alert">${explain(message.problem)}
       <button type="button" class="second" onClick=${message.again}>${say("tryAgain")}</button></p>`}
     ${!waits && html`<${Menu} label=${say("more")} icon="more" actions=${actionsOf(message, path, tools, edit)} />`}

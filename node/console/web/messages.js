@@ -46,6 +46,9 @@ function within(now, first, last) {
   return { ...now, known: now.known.slice(from, to), ...(from > 0 && { older: "&before=" + first }), ...(to < now.known.length && { newer: "&after=" + last }) }
 }
 
+/** Replaces :smile: and its like. Without the list of emoji the text goes as it was typed. */
+const withEmoji = text => /:[\w+-]*[a-z+][\w+-]*:|:(?:-1|100):/.test(text) ? import("./emoji.js").then(emoji => emoji.withEmoji(text), () => text) : text
+
 const goOn = cursor => cursor ? "&cursor=" + encodeURIComponent(cursor) : null
 
 /** around: a message to begin at; without it, one begins with the newest.
@@ -95,7 +98,7 @@ export function useMessages(channel, around) {
     const go = async () => {
       say(null)
       try {
-        put(await call("POST", `/channels/${channel}/messages`, { ...fields, files: fields.files?.map(file => file.id), nonce: message.nonce }))
+        put(await call("POST", `/channels/${channel}/messages`, { ...fields, text: await withEmoji(fields.text), files: fields.files?.map(file => file.id), nonce: message.nonce }))
       } catch (problem) {
         if (problem.code === "unreachable" || problem.status === 503) return go() // it waits as long as it takes
         say(problem)

@@ -1,6 +1,6 @@
 /* What several views are made of. */
-import { html, useEffect, useRef, useState } from "./preact.js"
-import { call, elsewhere, reached } from "./api.js"
+import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
+import { call, elsewhere, reached, user } from "./api.js"
 import { Icon } from "./icons.js"
 import { store } from "./store.js"
 import { explain, say } from "./words.js"
@@ -23,10 +23,28 @@ export const Empty = ({ title, children }) => html`<div class="empty"><p><strong
 /** A name that somebody has chosen: its direction and length do no harm to what stands around it. */
 export const Name = ({ children }) => html`<bdi class="name" title=${children}>${children}</bdi>`
 
+/** By the id of an account, a community or a webhook: {file, address}, or null if it has no picture. */
+export const pictures = store(new Map())
+export const setPicture = (id, picture) => pictures.set(new Map(pictures.get()).set(id, picture))
+const sought = new Set()
+let seeking = Promise.resolve() // one at a time, so that a long list of names does not delay other calls
+
+function seekPicture(id) {
+  if (!id || sought.has(id)) return
+  sought.add(id)
+  seeking = seeking.then(() => user.get() ? call("GET", "/pictures/" + id) : Promise.reject()).then(found => {
+    const kind = ["profile", "icon", "webhook"].find(kind => found[kind])
+    if (kind && !pictures.get().has(id)) setPicture(id, { file: found[kind], address: `/v1/pictures/${id}/${kind}` })
+  }, () => sought.delete(id))
+}
+
 const HUES = 12
-export function Face({ name }) {
-  const hue = [...name].reduce((sum, letter) => sum + letter.codePointAt(0), 0) % HUES
-  return html`<span class="face hue-${hue}" aria-hidden="true">${[...name][0]?.toUpperCase()}</span>`
+/** The picture of who has this id, or else the first letter of the name. */
+export function Face({ name, id }) {
+  const hue = [...name].reduce((sum, letter) => sum + letter.codePointAt(0), 0) % HUES, picture = pictures.use().get(id)
+  useEffect(() => seekPicture(id), [id])
+  return picture ? html`<img class="face" src=${picture.address} alt="" onError=${() => setPicture(id, null)} />`
+    : html`<span class="face hue-${hue}" aria-hidden="true">${[...name][0]?.toUpperCase()}</span>`
 }
 
 /** A word that appears only if the wait is long enough to be noticed. */
@@ -44,10 +62,17 @@ export function Unloaded() {
 
 const isShort = text => !/[\p{L}\p{N}]/u.test(text) // an emoji
 
+/** The pixels above or below an element, within the list that scrolls it. */
+function roomOf(element, above) {
+  const own = element.getBoundingClientRect(), box = element.closest(".messages")?.getBoundingClientRect() ?? { top: 0, bottom: innerHeight }
+  return above ? own.top - box.top : box.bottom - own.bottom
+}
+
 /** A button that opens a list of actions: [[text, action], …]. Escape and a click elsewhere close it. */
 export function Menu({ label, icon, actions }) {
   const [open, setOpen] = useState(false), place = useRef()
   const isLow = place.current?.getBoundingClientRect().bottom > innerHeight / 2
+  useLayoutEffect(() => { if (open) place.current.lastElementChild.style.maxHeight = roomOf(place.current, isLow) + "px" }, [open])
   useEffect(() => {
     if (!open) return
     place.current.querySelector("[role=menuitem]").focus({ preventScroll: true })
@@ -77,24 +102,39 @@ export function Menu({ label, icon, actions }) {
 
 /** What a path gives: [content, problem, again]. again() asks anew; again(change) first shows a list's items as change(items) says. */
 export function useLoaded(path) {
-  const [state, setState] = useState({})
-  const again = change => typeof change === "function" ? setState(({ content }) => ({ content: { ...content, items: change(content.items) } }))
-    : call("GET", path).then(content => setState({ content }), problem => setState({ problem }))
+  const [state, setState] = useState({}), turns = useRef({ asked: 0, shown: 0 }).current
+  const load = () => {
+    const turn = ++turns.asked, show = next => {
+      if (turn < turns.shown) return // a later response has overtaken this one
+      turns.shown = turn
+      setState(next)
+    }
+    return call("GET", path).then(content => show({ content }), problem => show({ problem }))
+  }
+  const again = change => typeof change === "function" ? setState(({ content }) => ({ content: { ...content, items: change(content.items) } })) : load()
   useEffect(() => { again() }, [path])
   return [state.content, state.problem, again]
+}
+
+/** Whether this server sends email; undefined until that is known. */
+export const useEmailDelivery = () => useLoaded("/auth/options")[0]?.email_delivery
+
+export function copy(text) {
+  if (navigator.clipboard) return navigator.clipboard.writeText(text).then(() => tell(say("copied")), complain)
+  const field = Object.assign(document.createElement("textarea"), { value: text, className: "hidden" }), before = document.activeElement
+  ;(document.querySelector("dialog[open]") ?? document.body).append(field) // pages without TLS have no clipboard
+  field.select()
+  tell(document.execCommand("copy") ? say("copied") : text)
+  field.remove()
+  before.focus()
 }
 
 /** An address that the user sends to somebody. */
 export function Share({ address, text, close }) {
   const field = useRef()
   useEffect(() => field.current.select(), [])
-  const copy = () => {
-    field.current.select()
-    if (navigator.clipboard) navigator.clipboard.writeText(address).then(() => tell(say("copied")), complain)
-    else if (document.execCommand("copy")) tell(say("copied")) // pages without TLS have no clipboard
-  }
   return html`<div class="card share"><label>${text}<input readonly ref=${field} value=${address} onFocus=${event => event.target.select()} /></label>
-    <p class="buttons"><button type="button" onClick=${copy}>${say("copy")}</button>
+    <p class="buttons"><button type="button" onClick=${() => copy(address)}>${say("copy")}</button>
       ${navigator.share && html`<button type="button" class="second" onClick=${() => navigator.share({ url: address }).catch(() => {})}>${say("share")}</button>`}
       <button type="button" class="second" onClick=${close}>${say("close")}</button></p></div>`
 }

@@ -2,7 +2,7 @@
 import { html, useEffect, useState } from "./preact.js"
 import { LEFT, call, enter } from "./api.js"
 import { Bell } from "./icons.js"
-import { Field, useSubmit } from "./parts.js"
+import { Field, useEmailDelivery, useSubmit } from "./parts.js"
 import { Providers, useProviders } from "./providers.js"
 import { go, route } from "./route.js"
 import { explain, explainField, say } from "./words.js"
@@ -29,14 +29,14 @@ function useForm(action, slips = () => []) {
 }
 
 /** invitation: the code of the address that brought somebody here. Others are asked for one if they need it. */
-function SignUp({ invitation }) {
+function SignUp({ invitation, mails }) {
   const { busy, submit, wrong, alert } = useForm("signup", slipsOf)
   const [invited, setInvited] = useState(false)
   useEffect(() => { if (invitation || wrong("invitation")) setInvited(true) })
   return html`<form onSubmit=${submit} novalidate>
     <${Field} name="username" label=${say("username")} error=${wrong("username")} autocomplete="username" autocapitalize="none"
       spellcheck=${false} required />
-    <${Field} name="email" type="email" label=${say("emailIfWanted")} error=${wrong("email")} hint=${say("emailHint")} autocomplete="email" />
+    <${Field} name="email" type="email" label=${say("emailIfWanted")} error=${wrong("email")} hint=${mails === undefined ? "\u00a0" : say(mails ? "emailHint" : "emailHintNoMail")} autocomplete="email" />
     <${Field} name="password" type="password" label=${say("password")} error=${wrong("password")} hint=${say("passwordHint")}
       autocomplete="new-password" required />
     ${invited && html`<${Field} name="invitation" label=${say("signupCode")} error=${wrong("invitation")} defaultValue=${invitation}
@@ -63,13 +63,13 @@ function SignIn({ directory }) {
 }
 
 /** A mail brings a link for a new password; it leads to the node's page /link. */
-function Forgot({ back }) {
+function Forgot({ back, mails }) {
   const [sent, setSent] = useState(false)
   const [busy, problem, submit] = useSubmit(async ({ email }) => {
     await call("POST", "/auth/forgot", { email })
     setSent(true)
   })
-  return html`<h2>${say("forgot")}</h2>${sent ? html`<p role="status">${say("mailSent")}</p>` : html`<form onSubmit=${submit} novalidate>
+  return html`<h2>${say("forgot")}</h2>${sent || mails === false ? html`<p role="status">${say(sent ? "mailSent" : "noMails")}</p>` : html`<form onSubmit=${submit} novalidate>
     <${Field} name="email" type="email" label=${say("email")} autocomplete="email" required
       error=${explainField(problem, "email") ?? (problem && (problem.status === 409 ? say("noMails") : explain(problem)))} />
     <button disabled=${busy}>${say("sendMail")}</button></form>`}
@@ -85,7 +85,7 @@ export function Door() {
     setNew(true)
     go() // the address of an invitation does not stay in sight
   }, [place, code])
-  const providers = useProviders(), directory = providers.find(({ provider }) => provider === "ldap")
+  const providers = useProviders(), mails = useEmailDelivery(), directory = providers.find(({ provider }) => provider === "ldap")
   const other = event => {
     event.preventDefault()
     setNew(!isNew)
@@ -93,9 +93,9 @@ export function Door() {
   return html`<main class="door">
     <h1><${Bell} />belfry</h1>
     <p class="lead">${say(INVITED.test(location.hash) ? "leadInvited" : "lead")}</p>
-    ${forgot ? html`<${Forgot} back=${() => setForgot(false)} />` : html`
+    ${forgot ? html`<${Forgot} mails=${mails} back=${() => setForgot(false)} />` : html`
       <h2>${say(isNew ? "signUp" : "signIn")}</h2>
-      ${isNew ? html`<${SignUp} key=${invitation} invitation=${invitation} />` : html`<${SignIn} directory=${directory} />
+      ${isNew ? html`<${SignUp} key=${invitation} invitation=${invitation} mails=${mails} />` : html`<${SignIn} directory=${directory} />
         <p><button type="button" class="quiet wide" onClick=${() => setForgot(true)}>${say("forgot")}</button></p>`}
       <${Providers} all=${providers} />
       <p>${say(isNew ? "haveAccount" : "noAccount")} <a href="#" onClick=${other}>${say(isNew ? "signIn" : "signUp")}</a></p>`}

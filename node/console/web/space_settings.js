@@ -1,28 +1,29 @@
 /* What those who look after a community can change: its name, roles, invitations and bans. */
 import { html, useState } from "./preact.js"
-import { call } from "./api.js"
-import { past } from "./dates.js"
+import { call, user } from "./api.js"
+import { OwnerButtons } from "./community_dialogs.js"
+import { dueInWords, past } from "./dates.js"
+import { confirmFirst } from "./dialog.js"
 import { Field, Name, Waiting, complain, tell, useLoaded, useSubmit } from "./parts.js"
+import { ALL, CHANGE, CHANNELS, INVITE, MANAGE_ROLES, THROW_OUT, VIEW, WEBHOOKS, WRITE, may } from "./permissions.js"
+import { PictureField } from "./picture_field.js"
 import { explain, say } from "./words.js"
 
-/* docs/reference/communities.md */
-const ALL = 1
-export const CHANGE = 2, MANAGE_ROLES = 4, INVITE = 8, CHANNELS = 0x10, WRITE = 0x80, THROW_OUT = 0x1000
-const RIGHTS = [[ALL, "all"], [CHANGE, "change"], [MANAGE_ROLES, "roles"], [INVITE, "invite"], [CHANNELS, "channels"], [0x40, "view"], [WRITE, "write"], [0x800, "attach"],
+const RIGHTS = [[ALL, "all"], [CHANGE, "change"], [MANAGE_ROLES, "roles"], [INVITE, "invite"], [CHANNELS, "channels"], [WEBHOOKS, "webhooks"], [VIEW, "view"], [WRITE, "write"], [0x800, "attach"],
   [0x4000, "react"], [0x2000, "everyone"], [0x400, "messages"], [THROW_OUT, "ban"]]
 
-/** thing: a community or channel. */
-export const may = (thing, right) => (thing.rights & (right | ALL)) !== 0
-
 function About({ space, again }) {
-  const [busy, problem, submit] = useSubmit(async ({ name, description, open }) => {
-    await call("PATCH", "/spaces/" + space.id, { name, description, public: open === "on" })
+  const [busy, problem, submit] = useSubmit(async ({ name, description, open, emoji }) => {
+    await call("PATCH", "/spaces/" + space.id, { name, description, public: open === "on",
+      ...(!!emoji !== (space.reactions === "emoji") && { reactions: emoji ? "emoji" : "any" }) })
     await again()
     tell(say("saved"))
   })
-  return html`<form class="card" onSubmit=${submit}><${Field} name="name" label=${say("name")} value=${space.name} maxlength="100" required error=${problem && explain(problem)} />
-    <${Field} as="textarea" name="description" label=${say("description")} value=${space.description ?? ""} rows="2" dir="auto" />
-    <label class="choice"><input type="checkbox" name="open" checked=${space.public} /> ${say("publicSpace")}</label>
+  return html`<form class="card" onSubmit=${submit}><${PictureField} id=${space.id} name=${space.name} kind="icon" />
+    <${Field} name="name" label=${say("name")} defaultValue=${space.name} maxlength="100" required error=${problem && explain(problem)} />
+    <${Field} as="textarea" name="description" label=${say("description")} defaultValue=${space.description ?? ""} rows="2" dir="auto" />
+    <label class="choice"><input type="checkbox" name="open" defaultChecked=${space.public} /> ${say("publicSpace")}</label>
+    <label class="choice"><input type="checkbox" name="emoji" defaultChecked=${space.reactions === "emoji"} /> ${say("onlyEmoji")}</label>
     <button disabled=${busy}>${say("save")}</button></form>`
 }
 
@@ -34,15 +35,12 @@ function Role({ space, role, again }) {
     setOpen(false)
     again()
   })
-  const remove = () => {
-    again(items => items.filter(one => one !== role))
-    tell(say("deleted"), () => again(), () => call("DELETE", path).then(() => again(), complain))
-  }
+  const remove = () => confirmFirst({ title: say("delete"), text: say("deleteRoleText", role), done: say("deleted"), act: () => call("DELETE", path).then(again) })
   if (!open) return html`<li><div><${Name}>${isEverybody ? say("allMembers") : role.name}<//></div><button type="button" class="second" onClick=${() => setOpen(true)}>${say("change")}</button>
     ${!isEverybody && html`<button type="button" class="second" onClick=${remove}>${say("delete")}</button>`}</li>`
-  return html`<li><form class="role" onSubmit=${submit}>${!isEverybody && html`<${Field} name="name" label=${say("name")} value=${role.name} maxlength="100" required />`}
+  return html`<li><form class="role" onSubmit=${submit}>${!isEverybody && html`<${Field} name="name" label=${say("name")} defaultValue=${role.name} maxlength="100" required />`}
     <fieldset><legend>${say("rights")}</legend>${RIGHTS.map(([number, name]) => html`<label class="choice" key=${name}>
-      <input type="checkbox" value=${number} checked=${(role.rights & number) !== 0} /> ${say("may_" + name)}</label>`)}</fieldset>
+      <input type="checkbox" value=${number} defaultChecked=${(role.rights & number) !== 0} /> ${say("may_" + name)}</label>`)}</fieldset>
     ${problem && html`<p class="error" role="alert">${explain(problem)}</p>`}
     <p class="buttons"><button disabled=${busy}>${say("save")}</button><button type="button" class="second" onClick=${() => setOpen(false)}>${say("cancel")}</button></p></form></li>`
 }
@@ -62,20 +60,21 @@ function Roles({ space }) {
 /** A list whose entries can only be ended: invitations, bans. */
 function Ends({ path, title, hint, name, end }) {
   const [all, , again] = useLoaded(path + "?limit=200")
-  const remove = one => {
-    again(items => items.filter(other => other !== one))
-    tell(say("ended"), () => again(), () => call("DELETE", `${path}/${one.id}`).then(() => again(), complain))
-  }
+  const remove = one => call("DELETE", `${path}/${one.id}`).then(() => tell(say("ended")), complain).then(again)
   return html`<section class="card"><h2>${title}</h2>${!all ? html`<${Waiting} />` : all.items.length === 0 ? html`<p class="hint">${hint}</p>` : html`
     <ul class="found">${all.items.map(one => html`<li key=${one.id}><div>${name(one)}</div><button type="button" class="second" onClick=${() => remove(one)}>${end}</button></li>`)}</ul>`}</section>`
 }
 
-export function Settings({ space, again }) {
+const limitsOf = ({ max_uses, expires_at }) => [max_uses && say("inviteLimit", { n: max_uses }), expires_at && say("inviteUntil", { when: dueInWords({ at: new Date(expires_at) }) })]
+  .filter(Boolean).join(", ")
+
+export function View({ space, again }) {
   const path = "/spaces/" + space.id
   return html`${may(space, CHANGE) && html`<${About} space=${space} again=${again} />`}
     ${may(space, MANAGE_ROLES) && html`<${Roles} space=${space.id} />`}
     ${may(space, INVITE) && html`<${Ends} path=${path + "/invitations"} title=${say("invitations")} hint=${say("noInvitations")} end=${say("end")}
-      name=${one => say("invitationUsed", { n: one.uses, when: past(new Date(one.created_at)) })} />`}
+      name=${one => html`${say("invitationUsed", { n: one.uses, when: past(new Date(one.created_at)) })}<p class="hint">${limitsOf(one)}</p>`} />`}
     ${may(space, THROW_OUT) && html`<${Ends} path=${path + "/bans"} title=${say("bans")} hint=${say("noBans")} end=${say("letIn")}
-      name=${one => html`<${Name}>${one.username}<//><p class="hint" dir="auto">${one.reason}</p>`} />`}`
+      name=${one => html`<${Name}>${one.username}<//><p class="hint" dir="auto">${one.reason}</p>`} />`}
+    ${space.owner === user.get().username && html`<section class="card"><h2>${say("ownership")}</h2><${OwnerButtons} space=${space} done=${again} /></section>`}`
 }

@@ -1,21 +1,23 @@
 /* Communities and their channels. */
 import { html, useEffect, useState } from "./preact.js"
+import { communities, communityOf } from "./account_events.js"
 import { call } from "./api.js"
 import { Channel } from "./channel.js"
+import { openLater } from "./dialog.js"
 import { Icon } from "./icons.js"
 import { later } from "./later.js"
-import { Members } from "./members.js"
-import { Empty, Face, Field, Menu, Name, Share, Waiting, complain, tell, useLoaded, useSubmit } from "./parts.js"
+import { listen } from "./live.js"
+import { Empty, Face, Field, Menu, Name, Waiting, complain, useLoaded, useSubmit } from "./parts.js"
+import { CHANGE, CHANNELS, INVITE, MANAGE_ROLES, THROW_OUT, WEBHOOKS, WRITE, isPrivate, may } from "./permissions.js"
 import { go, to } from "./route.js"
-import { CHANGE, CHANNELS, INVITE, MANAGE_ROLES, Settings, WRITE, may } from "./space_settings.js"
-import { unread } from "./unread.js"
+import { Count } from "./unread.js"
 import { explain, say } from "./words.js"
 
 // ---- which community ----
 
 function Found({ space }) {
   const join = () => call("POST", `/spaces/${space.id}/join`).then(() => go("spaces", space.id), complain)
-  return html`<li><${Face} name=${space.name} /><div><${Name}>${space.name}<//><p class="hint" dir="auto">${space.description || say("memberCount", { n: space.members })}</p></div>
+  return html`<li><${Face} name=${space.name} id=${space.id} /><div><${Name}>${space.name}<//><p class="hint" dir="auto">${space.description || say("memberCount", { n: space.members })}</p></div>
     <button type="button" class="second" onClick=${join}>${say("join")}</button></li>`
 }
 
@@ -42,15 +44,13 @@ function Create() {
 }
 
 function All() {
-  const [mine, problem] = useLoaded("/spaces?limit=200"), counts = unread.use()
-  if (problem) return html`<${Empty} title=${explain(problem)} />`
-  const count = space => [...counts.values()].filter(one => one.space === space.id).reduce((sum, one) => sum + one.unread, 0)
+  const mine = communities.use()
   return html`<div class="column"><h1>${say("spaces")}</h1>
-    ${!mine ? html`<${Waiting} />` : mine.items.length === 0 ? html`<${Empty} title=${say("noSpaces")}><p>${say("noSpacesNext")}</p><//>` : html`
-      <ul class="choices large">${mine.items.map(space => html`<li key=${space.id}><a href=${to("spaces", space.id)}><${Face} name=${space.name} />
-        <${Name}>${space.name}<//>${count(space) > 0 && html`<b class="count" aria-label=${say("unread", { n: count(space) })}>${count(space)}</b>`}</a></li>`)}</ul>`}
+    ${!mine ? html`<${Waiting} />` : mine.length === 0 ? html`<${Empty} title=${say("noSpaces")}><p>${say("noSpacesNext")}</p><//>` : html`
+      <ul class="choices large">${mine.map(space => html`<li key=${space.id}><a href=${to("spaces", space.id)}><${Face} name=${space.name} id=${space.id} />
+        <${Name}>${space.name}<//><${Count} of=${one => one.space === space.id} /></a></li>`)}</ul>`}
     <${Create} />
-    ${mine && html`<${Discover} own=${mine.items} />`}</div>`
+    ${mine && html`<${Discover} own=${mine} />`}</div>`
 }
 
 /** An invitation's address leads here. */
@@ -62,88 +62,89 @@ function Invitation({ code }) {
     <p dir="auto">${space.description}</p><p>${say("memberCount", { n: space.members })}</p><button type="button" onClick=${join}>${say("join")}</button></div></div>`
 }
 
-/** Who knows a channel alone is led to its community. */
+/** Who knows a channel alone is led to its community, conversation or wall. */
 function Lead({ channel, message }) {
-  const [found, problem] = useLoaded("/channels/" + channel)
-  useEffect(() => { if (found) location.replace(to("spaces", found.space, channel, message)) }, [found])
+  const [problem, setProblem] = useState(null), path = "/channels/" + encodeURIComponent(channel)
+  const find = async () => {
+    const { type, space } = await call("GET", path), rest = [channel, message].filter(Boolean)
+    if (type === "wall") return to("home", (await call("GET", `${path}/messages/${encodeURIComponent(message)}`)).author)
+    return type === "direct" ? to("talks", ...rest) : to("spaces", space, ...rest)
+  }
+  useEffect(() => {
+    const from = location.hash
+    find().then(address => location.hash === from && location.replace(address), setProblem)
+  }, [])
   return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
 }
 
 // ---- one community ----
 
-function NewChannel({ space, done }) {
-  const [busy, problem, submit] = useSubmit(async ({ name, type }) => done(await call("POST", `/spaces/${space}/channels`, { name, type })))
-  return html`<form onSubmit=${submit} class="card"><${Field} name="name" label=${say("newChannel")} maxlength="100" required error=${problem && explain(problem)} />
-    <label class="choice"><input type="checkbox" name="type" value="voice" /> ${say("voiceChannel")}</label>
-    <button disabled=${busy}>${say("create")}</button></form>`
+const channelDialog = (name, ...more) => () => openLater(import("./channel_dialogs.js"), name, ...more)
+const communityDialog = (name, ...more) => () => openLater(import("./community_dialogs.js"), name, ...more)
+
+/** What can be done with a channel or a folder by those who manage it. */
+function channelActions(channel, folders, again) {
+  const isFolder = channel.type === "folder"
+  return [
+    ...(may(channel, CHANNELS) ? [[say(isFolder ? "editFolder" : "editChannel"), channelDialog("editChannel", channel, folders, again)]] : []),
+    ...(may(channel, WEBHOOKS) && channel.type === "text" ? [[say("channelWebhooks"), channelDialog("showWebhooks", channel)]] : []),
+    ...(may(channel, CHANNELS) ? [[say(isFolder ? "deleteFolder" : "deleteChannel"), channelDialog("deleteChannel", channel, again)]] : []),
+  ]
 }
 
-function Invite({ space, close }) {
-  const [address, setAddress] = useState(null)
-  useEffect(() => {
-    call("POST", `/spaces/${space}/invitations`, {}).then(({ code }) => setAddress(location.origin + "/" + to("spaces", "join", code)), problem => {
-      complain(problem)
-      close()
-    })
-  }, [])
-  return address && html`<${Share} address=${address} text=${say("invitation")} close=${close} />`
+/** Channels outside folders, then each folder with its own. */
+function ChannelList({ channels, folders, current, again }) {
+  const link = one => html`<li key=${one.id}><a href=${to("spaces", one.space, one.id)} aria-current=${one === current ? "true" : null}>
+    <${Icon} name=${one.type === "voice" ? "voice" : "hash"} /><${Name}>${one.name}<//>${one.type === "voice" && html`<span class="hidden">${say("voiceChannel")}</span>`}
+    ${isPrivate(one) && lock}<${Count} of=${count => count.channel === one.id} /></a></li>`
+  const lock = html`<small class="lock" title=${say("privateChannel")}><${Icon} name="lock" /><span class="hidden">${say("privateChannel")}</span></small>`
+  const within = folder => channels.filter(one => folders.find(({ id }) => id === one.parent) === folder).map(link)
+  return html`<ul class="choices">${within(undefined)}${folders.map(folder => {
+    const actions = channelActions(folder, folders, again)
+    return html`<li key=${folder.id} class="folder"><div><${Name}>${folder.name}<//>${isPrivate(folder) && lock}
+      ${actions.length > 0 && html`<${Menu} label=${`${say("more")}: ${folder.name}`} icon="more" actions=${actions} />`}</div><ul>${within(folder)}</ul></li>`
+  })}</ul>`
 }
 
-/** What can be done with a channel by those who manage channels. */
-function channelActions(channel, again) {
-  const path = "/channels/" + channel.id
-  const rename = name => name && call("PATCH", path, { name }).then(again, complain)
-  const remove = () => {
-    again(items => items.filter(one => one.id !== channel.id))
-    tell(say("deleted"), () => again(), () => call("DELETE", path).then(() => again(), complain))
-  }
-  return !may(channel, CHANNELS) ? [] : [[say("rename"), () => rename(prompt(say("name"), channel.name))], [say("deleteChannel"), remove]]
-}
-
-const PANELS = { members: Members, settings: Settings }
+/* In place of a channel's id: [icon, view, the permissions of which it needs one]. */
+const PANELS = new Map([
+  ["members", ["people", later(() => import("./members.js"))]],
+  ["settings", ["pen", later(() => import("./space_settings.js")), CHANGE | MANAGE_ROLES | INVITE | THROW_OUT]],
+  ["audit", ["clock", later(() => import("./audit_log.js")), CHANGE]],
+])
 const Voice = later(() => import("./voice_view.js"))
 
 function Space({ id, at, around }) {
-  const [space, problem, again] = useLoaded("/spaces/" + id), [channels, , channelsAgain] = useLoaded(`/spaces/${id}/channels`)
-  const [open, setOpen] = useState(null), counts = unread.use(), close = () => setOpen(null)
-  if (problem) return html`<${Empty} title=${explain(problem)} />`
+  const [space, problem, spaceAgain] = useLoaded("/spaces/" + id), [channels, unlisted, channelsAgain] = useLoaded(`/spaces/${id}/channels`)
+  const again = () => Promise.all([spaceAgain(), channelsAgain()])
+  useEffect(() => listen("events", (event, data) => (event === "stream.gap" || communityOf(event, data) === id) && again()), [])
+  if (problem ?? unlisted) return html`<${Empty} title=${explain(problem ?? unlisted)} />`
   if (!space || !channels) return html`<${Waiting} />`
-  const readable = channels.items.filter(one => one.type !== "folder"), Panel = PANELS[at]
-  const channel = Panel ? null : readable.find(one => one.id === at) ?? (matchMedia("(min-width: 50rem)").matches ? readable.find(one => one.type === "text") : null)
-  const leave = () => {
-    go("spaces")
-    tell(say("left"), () => go("spaces", id), () => call("DELETE", `/spaces/${id}/members/me`).catch(complain))
-  }
-  const made = one => {
-    close()
-    channelsAgain()
-    go("spaces", id, one.id)
-  }
-  const manages = may(space, CHANGE) || may(space, MANAGE_ROLES) || may(space, INVITE)
-  const actions = [...(may(space, CHANNELS) ? [[say("newChannel"), () => setOpen("channel")]] : []), [say("leave"), leave]]
-  const people = async start => (await call("GET", `/spaces/${id}/members?limit=6` + (start && "&q=" + encodeURIComponent(start)))).items.map(one => one.username)
-  const place = (name, icon) => html`<li><a href=${to("spaces", id, name)} aria-current=${at === name ? "true" : null}><${Icon} name=${icon} />${say(name)}</a></li>`
+  const folders = channels.items.filter(one => one.type === "folder"), readable = channels.items.filter(one => one.type !== "folder"), Panel = PANELS.get(at)?.[1]
+  const channel = Panel ? null : at ? readable.find(one => one.id === at) : matchMedia("(min-width: 50rem)").matches && readable.find(one => one.type === "text")
+  const made = one => channelsAgain().then(() => one.type !== "folder" && go("spaces", id, one.id))
+  const actions = [...(may(space, CHANNELS) ? [[say("newChannel"), channelDialog("createChannel", id, folders, made)]] : []), [say("leave"), communityDialog("leave", space, again)]]
+  const people = async start => (await call("GET", `/spaces/${id}/members?limit=6` + (start && "&q=" + encodeURIComponent(start)))).items
+  const place = ([name, [icon, , needs]]) => (!needs || may(space, needs)) && html`<li key=${name}><a href=${to("spaces", id, name)} aria-current=${at === name ? "true" : null}>
+    <${Icon} name=${icon} />${say(name)}</a></li>`
+  const back = html`<a class="back quiet button" href=${to("spaces", id)} aria-label=${say("back")}><${Icon} name="back" /></a>`
   return html`<div class=${"panes" + (at ? " chosen" : "")}>
-    <aside><header><a class="quiet button" href=${to("spaces")} aria-label=${say("spaces")}><${Icon} name="back" /></a><h1><${Name}>${space.name}<//></h1>
+    <aside><header><a class="quiet button" href=${to("spaces")} aria-label=${say("spaces")}><${Icon} name="back" /></a><${Face} name=${space.name} id=${id} /><h1><${Name}>${space.name}<//></h1>
         <${Menu} label=${say("more")} icon="more" actions=${actions} /></header>
-      ${may(space, INVITE) && open !== "invite" && html`<p class="begin"><button type="button" class="second" onClick=${() => setOpen("invite")}><${Icon} name="plus" />${say("invite")}</button></p>`}
-      ${open === "invite" && html`<${Invite} space=${id} close=${close} />`}
-      ${open === "channel" && html`<${NewChannel} space=${id} done=${made} />`}
-      <ul class="choices">${readable.map(one => html`<li key=${one.id}><a href=${to("spaces", id, one.id)} aria-current=${one === channel ? "true" : null}>
-        <${Icon} name=${one.type === "voice" ? "voice" : "hash"} /><${Name}>${one.name}<//>${one.type === "voice" && html`<span class="hidden">${say("voiceChannel")}</span>`}
-        ${one !== channel && counts.has(one.id) && html`<b class="count" aria-label=${say("unread", { n: counts.get(one.id).unread })}>
-          ${counts.get(one.id).unread}</b>`}</a></li>`)}${place("members", "people")}${manages && place("settings", "pen")}</ul></aside>
-    ${Panel ? html`<section class="pane"><header><a class="back quiet button" href=${to("spaces", id)} aria-label=${say("back")}><${Icon} name="back" /></a><h2>${say(at)}</h2></header>
+      ${may(space, INVITE) && html`<p class="begin"><button type="button" class="second" onClick=${communityDialog("invite", space)}><${Icon} name="plus" />${say("invite")}</button></p>`}
+      <${ChannelList} channels=${readable} folders=${folders} current=${channel} again=${again} />
+      <ul class="choices panels">${[...PANELS].map(place)}</ul></aside>
+    ${Panel ? html`<section class="pane" key=${at}><header>${back}<h2>${say(at)}</h2></header>
         <div class="panel whole"><${Panel} space=${space} again=${again} /></div></section>`
-      : channel?.type === "voice" ? html`<${Voice} key=${channel.id} channel=${channel} back=${to("spaces", id)} actions=${channelActions(channel, channelsAgain)} />`
+      : channel?.type === "voice" ? html`<${Voice} key=${channel.id} channel=${channel} back=${to("spaces", id)} actions=${channelActions(channel, folders, again)} />`
       : channel ? html`<${Channel} key=${channel.id} channel=${channel} place=${["spaces", id, channel.id]} back=${to("spaces", id)} space=${id} around=${around} people=${people}
-          mayWrite=${may(channel, WRITE)} title=${html`# <${Name}>${channel.name}<//>`} about=${html`<bdi>${channel.topic}</bdi>`} actions=${channelActions(channel, channelsAgain)} />`
-        : html`<section class="pane"><${Empty} title=${say("noChannels")} /></section>`}
+          mayWrite=${may(channel, WRITE)} title=${html`# <${Name}>${channel.name}<//>`} about=${html`<bdi title=${channel.topic}>${channel.topic}</bdi>`} actions=${channelActions(channel, folders, again)} />`
+        : html`<section class="pane"><${Empty} title=${say("noChannels")}>${back}<//></section>`}
   </div>`
 }
 
 export function Spaces({ at: [id, more, around] }) {
   if (id === "join") return html`<${Invitation} key=${more} code=${more} />`
-  if (id === "at") return html`<${Lead} key=${more} channel=${more} message=${around} />`
+  if (id === "at") return html`<${Lead} key=${more + around} channel=${more} message=${around} />`
   return id ? html`<${Space} key=${id} id=${id} at=${more} around=${around} />` : html`<${All} />`
 }

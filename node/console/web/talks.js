@@ -1,20 +1,24 @@
 /* Direct conversations. */
 import { html, useEffect, useState } from "./preact.js"
 import { call, user } from "./api.js"
-import { Channel, Found } from "./channel.js"
+import { Channel, Found, Search } from "./channel.js"
+import { inFull, past } from "./dates.js"
+import { confirmFirst } from "./dialog.js"
 import { Icon } from "./icons.js"
+import { later } from "./later.js"
 import { listen } from "./live.js"
-import { Empty, Face, Field, Name, Share, Waiting, complain, useSubmit } from "./parts.js"
+import { NameField } from "./name_field.js"
+import { Empty, Face, Name, Share, Waiting, complain, useSubmit } from "./parts.js"
 import { Offer } from "./ring.js"
 import { go, to } from "./route.js"
-import { look, talks, unread } from "./unread.js"
+import { Count, look, talks } from "./unread.js"
 import { explain, list, say } from "./words.js"
 
-/* In place of a conversation's id: messages that name the user; and where a friend is led who was given the user's address. */
-const NAMED = "mentions", WITH = "with"
+/* In place of a conversation's id: the panels below; and where a friend is led who was given the user's address. */
+const WITH = "with"
 
 const others = talk => talk.members.filter(member => member.id !== user.get().id)
-const title = talk => list(others(talk).map(member => member.username)) || user.get().username
+export const title = talk => list(others(talk).map(member => member.username)) || user.get().username
 
 function useOnline(talk) {
   const [online, setOnline] = useState(new Map()), ids = talk ? others(talk).map(member => member.id).join() : ""
@@ -33,27 +37,35 @@ function Begin() {
     go("talks", talk.id)
   })
   return html`<form class="begin" onSubmit=${submit}>
-    <${Field} name="names" label=${say("talkTo")} placeholder=${say("talkToExample")} autocapitalize="none" spellcheck=${false}
-      autocomplete="off" required error=${problem && (problem.status === 404 || problem.errors ? say("noSuchFriend") : explain(problem))} />
+    <${NameField} name="names" label=${say("talkTo")} placeholder=${say("talkToExample")}
+      error=${problem && (problem.status === 404 || problem.errors ? say("noSuchFriend") : problem.code === "forbidden" ? say("noStrangers") : explain(problem))} />
     <button disabled=${busy}>${say("begin")}</button>
   </form>`
 }
 
+function previewOf(talk) {
+  const { author, author_id, text, files } = talk.last_message
+  const who = author_id === user.get().id ? say("you") : talk.group && author
+  return html`${who && html`<bdi>${who}</bdi>: `}<bdi>${text || say("fileCount", { n: files })}</bdi>`
+}
+
 function List({ all, at }) {
-  const counts = unread.use()
-  const sorted = [...all].sort((a, b) => (counts.has(b.id) ? 1 : 0) - (counts.has(a.id) ? 1 : 0))
-  return html`<ul class="choices">${sorted.map(talk => {
-    const count = talk.id === at ? 0 : counts.get(talk.id)?.unread ?? 0
+  return html`<ul class="choices chats">${all.map(talk => {
+    const last = talk.last_message, when = last && new Date(last.created_at)
     return html`<li key=${talk.id}><a href=${to("talks", talk.id)} aria-current=${talk.id === at ? "true" : null}>
-      <${Face} name=${title(talk)} /><${Name}>${title(talk)}<//>
-      ${count > 0 && html`<b class="count" aria-label=${say("unread", { n: count })}>${count}</b>`}</a></li>`
+      <${Face} name=${title(talk)} id=${others(talk).length > 1 ? null : (others(talk)[0] ?? user.get()).id} /><${Name}>${title(talk)}<//>
+      ${last && html`<time datetime=${last.created_at} title=${inFull(when)}>${past(when)}</time><small>${previewOf(talk)}</small>`}
+      <${Count} of=${one => one.channel === talk.id} /></a></li>`
   })}</ul>`
 }
 
 function Talk({ id, talk, around }) {
   const isOnline = useOnline(talk), back = to("talks")
-  const people = async start => others(talk).map(one => one.username).filter(name => name.toLowerCase().startsWith(start.toLowerCase()))
+  const people = async start => others(talk).filter(one => one.username.toLowerCase().startsWith(start.toLowerCase()))
+  const leave = () => confirmFirst({ title: say("leaveGroup"), text: say("leaveGroupText"),
+    act: () => call("DELETE", `/spaces/${id}/members/me`).then(look).then(() => go("talks")) })
   return html`<${Channel} channel=${{ id }} place=${["talks", id]} back=${back} around=${around} pins=${true} people=${talk && people}
+    actions=${talk?.group ? [[say("leaveGroup"), leave]] : []}
     title=${talk && html`<${Name}>${title(talk)}<//>`} about=${isOnline && html`<span class="online">${say("online")}</span>`} />`
 }
 
@@ -70,25 +82,37 @@ function With({ name }) {
   return html`<section class="pane"><${Empty} title=${html`<${Name}>${name}<//>`}><p>${say("wantsToTalk")}</p><button type="button" onClick=${begin}>${say("chatTogether")}</button><//></section>`
 }
 
-function Named() {
-  const address = message => talks.get()?.some(talk => talk.id === message.channel) ? to("talks", message.channel, message.id) : to("spaces", "at", message.channel, message.id)
-  return html`<section class="pane"><header><a class="back quiet button" href=${to("talks")} aria-label=${say("back")}><${Icon} name="back" /></a><h2>${say("mentions")}</h2></header>
-    <div class="panel whole"><${Found} path="/inbox?limit=50" address=${address} empty=${say("noMentions")} /></div></section>`
+/** Where a message of any channel is shown. */
+export const placeOfMessage = ({ channel, id }) => talks.get()?.some(talk => talk.id === channel) ? ["talks", channel, id] : ["spaces", "at", channel, id]
+const address = message => to(...placeOfMessage(message))
+
+/* In place of an id: [icon, title, view]. */
+const PANELS = new Map([
+  ["mentions", ["at", "mentions", () => html`<${Found} path="/inbox?limit=50" address=${address} empty=${say("noMentions")} />`]],
+  ["search", ["search", "searchAll", ({ text }) => html`<${Search} key=${text} path="" first=${text} address=${address} hint=${say("searchHint")} />`]],
+  ["friends", ["person", "friends", later(() => import("./friends.js"))]],
+])
+
+function Panel({ id, text }) {
+  const [, name, View] = PANELS.get(id)
+  return html`<section class="pane"><header><a class="back quiet button" href=${to("talks")} aria-label=${say("back")}><${Icon} name="back" /></a><h2>${say(name)}</h2></header>
+    <div class="panel whole"><${View} text=${text} /></div></section>`
 }
 
 export function Talks({ at: [id, around] }) {
   const all = talks.use()
-  useEffect(() => { look().catch(() => {}) }, [id])
+  useEffect(() => { if (id && !PANELS.has(id) && !all?.some(talk => talk.id === id)) look() }, [id])
   return html`<div class=${"panes" + (id ? " chosen" : "")}>
     <aside>
       <h1>${say("talks")}</h1>
       <${Begin} /><${Invite} />
-      <ul class="choices"><li><a href=${to("talks", NAMED)} aria-current=${id === NAMED ? "true" : null}><span class="face"><${Icon} name="at" /></span>${say("mentions")}</a></li></ul>
+      <ul class="choices panels">${[...PANELS].map(([place, [icon, name]]) => html`<li><a href=${to("talks", place)} aria-current=${id === place ? "true" : null}>
+        <${Icon} name=${icon} />${say(name)}</a></li>`)}</ul>
       ${!all ? html`<${Waiting} />` : all.length > 0 ? html`<${List} all=${all} at=${id} />`
         : html`<${Empty} title=${say("noTalks")}><p>${say("noTalksNext")}</p><//>`}
       ${all?.length > 0 && html`<${Offer} text=${say("mayTell")} />`}
     </aside>
-    ${id === NAMED ? html`<${Named} />` : id === WITH ? html`<${With} name=${around} />` : id ? html`<${Talk} key=${id} id=${id} talk=${all?.find(talk => talk.id === id)} around=${around} />`
+    ${PANELS.has(id) ? html`<${Panel} key=${id} id=${id} text=${around} />` : id === WITH ? html`<${With} name=${around} />` : id ? html`<${Talk} key=${id} id=${id} talk=${all?.find(talk => talk.id === id)} around=${around} />`
       : html`<section class="pane">${all?.length > 0 && html`<${Empty} title=${say("chooseTalk")} />`}</section>`}
   </div>`
 }

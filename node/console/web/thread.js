@@ -10,11 +10,12 @@ import { Message } from "./message.js"
 import { keyOf, placeOf, useMessages } from "./messages.js"
 import { Empty, Waiting, complain } from "./parts.js"
 import { go, to } from "./route.js"
-import { markRead, storeMark, unread } from "./unread.js"
+import { markRead, markUnread, setReading, unread } from "./unread.js"
 import { explain, list as listed, say } from "./words.js"
 
 const CLOSE_MS = 5 * 60000 // messages of one author in this time stand together
 const MANAGES = 0x401      // rights to delete messages of others: that one, or all
+const FOCUS_EVENTS = ["focus", "blur", "visibilitychange"]
 const LOAD_ROWS = 50      // so close to what is loaded, more is loaded
 const SPARE_ROWS = 200    // so many are kept on each side of those that are drawn: more than LOAD_ROWS and a page
 
@@ -30,11 +31,11 @@ function useRows(known, all, keys, { from, to }, around, readTo, tools) {
     const newDay = !before || isoDay(new Date(before.created_at)) !== isoDay(at)
     const isNew = readTo && before?.id === readTo && message.author_id !== user.get().id
     const first = newDay || isNew || before.author !== message.author || at - new Date(before.created_at) > CLOSE_MS
-    const answered = message.reply_to && find(message.reply_to)
-    if (old && old.message === message && old.newDay === newDay && old.isNew === isNew && old.first === first && old.answered === answered) return [key, old]
-    return [key, { message, newDay, isNew, first, answered, row: html`<li key=${key}>
+    const answered = message.reply_to && find(message.reply_to), found = !!around && message.id === around
+    if (old && old.message === message && old.tools === tools && old.found === found && old.newDay === newDay && old.isNew === isNew && old.first === first && old.answered === answered) return [key, old]
+    return [key, { message, tools, found, newDay, isNew, first, answered, row: html`<li key=${key}>
       ${newDay && html`<p class="day"><span>${dayInWords(at)}</span></p>`}${isNew && html`<p class="day new"><span>${say("new")}</span></p>`}
-      <${Message} message=${message} first=${first} answered=${answered} found=${message.id === around} tools=${tools} /></li>` }]
+      <${Message} message=${message} first=${first} answered=${answered} found=${found} tools=${tools} /></li>` }]
   })
   drawn.current = new Map(rows)
   return rows.map(([, { row }]) => row)
@@ -89,15 +90,22 @@ function useDrop(add) {
   }]
 }
 
-/** Marks what the user has seen: all, while he is at the end of the list and looks at the page. */
+/** Marks what the user has seen: all, while the list is at its end and the window has the focus.
+ * Returns a ref that holds this off, for a user who has marked a message as unread. */
 function useReadMark(channel, newest, atEnd) {
+  const held = useRef(false)
   useEffect(() => {
-    const read = () => !document.hidden && atEnd && newest && newest.author_id !== user.get()?.id && markRead(channel, newest.id)
+    const read = () => {
+      const reads = atEnd && newest && !held.current && !document.hidden && document.hasFocus()
+      setReading(channel, reads)
+      if (reads && newest.author_id !== user.get()?.id) markRead(channel, newest.id)
+    }
     read()
-    document.addEventListener("visibilitychange", read)
-    return () => document.removeEventListener("visibilitychange", read)
+    FOCUS_EVENTS.forEach(name => addEventListener(name, read))
+    return () => FOCUS_EVENTS.forEach(name => removeEventListener(name, read))
   }, [newest?.id, atEnd])
-  useEffect(() => storeMark, [atEnd]) // when he stops reading
+  useEffect(() => () => setReading(channel, false), [])
+  return held
 }
 
 /** channel: {id, rights?}; place: where it is shown, for to(); around: a message to begin at; people(start): who can be named here. */
@@ -108,17 +116,22 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
   const attached = useFiles(channel.id), [over, drops] = useDrop(attached.add)
   const list = useLongList(keys, at && keys[placeOf(known, at)], at)
   const manages = (channel.rights & MANAGES) !== 0
-  const tools = useMemo(() => ({ put, drop, manages, pins: pins || manages, reply: mayWrite && setAnswers, address: id => to(...place, id) }), [channel.id, manages])
+  const held = useReadMark(channel.id, known?.at(-1), list.atEnd && !newer)
+  const unreadFrom = message => {
+    held.current = true
+    markUnread(message).catch(complain)
+  }
+  const tools = useMemo(() => ({ put, drop, isLive: true, manages, unreadFrom, pins: pins || manages, reply: mayWrite && setAnswers, address: id => to(...place, id) }), [channel.id, manages, mayWrite])
   const rows = useRows(known ?? [], all ?? [], keys, list, at, readTo, tools)
   useMore(list, keys.length, older, newer)
   useBound(list, known, keep)
-  useReadMark(channel.id, known?.at(-1), list.atEnd && !newer)
   const toNewest = () => {
     if (newer && around) return go(...place)
     if (newer) newest()
     list.toEnd()
   }
   const write = fields => {
+    held.current = false
     toNewest()
     send(fields)
   }

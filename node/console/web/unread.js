@@ -1,96 +1,105 @@
-/* How much the user has not read yet, of all conversations and communities. */
+/* How much the user has not read yet, of all conversations and communities. account_events.js keeps it current. */
+import { html } from "./preact.js"
 import { call, user } from "./api.js"
-import { listen } from "./live.js"
-import { notify } from "./ring.js"
-import { to } from "./route.js"
+import { unnotify } from "./ring.js"
 import { store } from "./store.js"
-import { plain } from "./text.js"
+import { say } from "./words.js"
 
 /** By channel: {channel, space?, unread, mentions}. */
 export const unread = store(new Map())
-/** The conversations, newest first: [{id, members}]. */
+/** The conversations, by their last message: [{id, members, last_message?}]. */
 export const talks = store(null)
 
-const LOOK_MS = 30000, CHANNELS = 100 // of one event stream
-const COMMUNITIES = 10 // so many tell at once; of the others the page hears when it looks
-const told = new Map() // by channel: its newest message that this page was told of since it last looked
 const MARK_MS = 3000 // between two marks of what is read
-let mark = null, resting = 0 // {channel, message, isSent}: read, and not yet stored
+const RETRY_MS = 5000
+let mark = null, resting = 0 // {channel, message, sent}: read, and not yet stored
+let reading = null // the channel whose end the user is looking at
 
-export async function look() {
-  const read = mark?.channel // the cluster still counts what is read there
-  const [counts, conversations] = await Promise.all([call("GET", "/unread?limit=200"), call("GET", "/direct?limit=200")])
-  unread.set(new Map(counts.items.filter(({ channel }) => channel !== read).map(channel => [channel.channel, channel])))
-  const known = talks.get()?.map(talk => talk.id).join()
-  if (known !== conversations.items.map(talk => talk.id).join()) talks.set(conversations.items)
-  for (const [channel, message] of told) { // what the user does not want to be told of is not counted
-    const { space } = unread.get().get(channel) ?? {}
-    if (unread.get().has(channel)) notify(message.author ?? "belfry", plain(message), channel, space ? to("spaces", space, channel) : to("talks", channel))
-  }
-  told.clear()
+/** The items of all pages of a list. */
+export async function allOf(path, cursor) {
+  const { items, next_cursor } = await call("GET", path + (cursor ? "&cursor=" + encodeURIComponent(cursor) : ""))
+  return next_cursor ? [...items, ...await allOf(path, next_cursor)] : items
 }
 
-async function communityChannels() {
-  const { items } = await call("GET", "/spaces?limit=" + COMMUNITIES)
-  const lists = await Promise.all(items.map(space => call("GET", `/spaces/${space.id}/channels`)))
-  return lists.flatMap(list => list.items).filter(channel => channel.type === "text").map(channel => channel.id)
+/** Makes a function that runs work() soon, but never twice at once. Its promise ends with a run that began after the call.
+ * A run that fails for a passing reason is repeated. */
+export function coalesced(work) {
+  let last = Promise.resolve(), next = null
+  const run = () => next ??= last = last.then(() => {
+    next = null
+    return user.get() && work()
+  }).catch(problem => {
+    if (problem.retryable) setTimeout(run, RETRY_MS)
+    else if (!problem.status) console.error(problem)
+  })
+  return run
 }
 
-/** Listens to channels: always to those that it was last given. */
-function ears() {
-  let stop = () => {}, listened = "", asked = 0
-  const hear = (event, message) => {
-    if (event !== "message.created" && event !== "stream.gap") return
-    if (message?.channel && message.author_id !== user.get()?.id) told.set(message.channel, message)
-    clearTimeout(asked)
-    asked = setTimeout(() => look().catch(() => {}), 200) // the next look is as good
-  }
-  return channels => {
-    const next = channels.slice(0, CHANNELS).join()
-    if (next === listened) return
-    stop()
-    listened = next
-    stop = next ? listen("events?channels=" + next, hear) : () => {}
-  }
+export const look = coalesced(async () => {
+  const owner = user.get().id, read = mark?.channel // the cluster still counts what is read there
+  const [counts, conversations] = await Promise.all([allOf("/unread?limit=200"), call("GET", "/direct?sort=last_message&limit=200")])
+  if (owner !== user.get()?.id) return
+  unread.set(new Map(counts.filter(({ channel }) => ![read, mark?.channel, reading].includes(channel)).map(one => [one.channel, one])))
+  talks.set(conversations.items)
+})
+
+/** Forgets the user who has signed out. */
+export function reset() {
+  mark = reading = null
+  unread.set(new Map())
+  talks.set(null)
 }
 
-/** Nothing tells of a new conversation, so the page looks now and then; of messages in those it knows it hears at once. */
-export function watchUnread() {
-  const hearTalks = ears(), hearCommunities = ears()
-  const again = async () => {
-    if (document.hidden) return
-    await look().catch(() => {})
-    hearTalks((talks.get() ?? []).map(talk => talk.id))
-  }
-  again().then(communityChannels).then(hearCommunities, () => {})
-  const timer = setInterval(again, LOOK_MS)
-  document.addEventListener("visibilitychange", again)
-  return () => {
-    clearInterval(timer)
-    document.removeEventListener("visibilitychange", again)
-    hearTalks([])
-    hearCommunities([])
-  }
+/** {unread, mentions} of those channels that pass the test. */
+export const sumOf = (counts, test = () => true) => [...counts.values()].filter(test)
+  .reduce((sum, one) => ({ unread: sum.unread + Math.max(one.unread, one.mentions), mentions: sum.mentions + one.mentions }), { unread: 0, mentions: 0 })
+
+export const countInWords = ({ unread, mentions }) => (mentions > 0 ? "@" : "") + (unread > 99 ? "99+" : unread)
+
+/** The badge of the channels that pass the test `of`. */
+export function Count({ of }) {
+  const sum = sumOf(unread.use(), of), label = say("unread", { n: sum.unread }) + (sum.mentions ? ", " + say("mentionCount", { n: sum.mentions }) : "")
+  return sum.unread > 0 && html`<b class=${sum.mentions ? "count named" : "count"} role="img" aria-label=${label}>${countInWords(sum)}</b>`
+}
+
+/** Says whether the user is looking at the end of this channel. */
+export function setReading(channel, reads) {
+  if (reads) reading = channel
+  if (reads || reading !== channel) return
+  reading = null
+  storeMark()
+  look() // a message may have come that the page has not shown
 }
 
 /** Each mark is a write to the disks of the cluster. So the first is stored at once, and of those that follow it closely only the last. */
 export function markRead(channel, message) {
   const left = new Map(unread.get())
   if (left.delete(channel)) unread.set(left)
+  unnotify(channel)
   if (mark && mark.channel !== channel) storeMark()
   mark = { channel, message }
   if (!resting) storeMark()
 }
 
 /** Stores the mark that waits, if one does. */
-export function storeMark() {
+function storeMark() {
   const own = mark
   clearTimeout(resting)
   resting = 0
-  if (!own || own.isSent) return
-  own.isSent = true
+  if (!own || own.sent) return
   resting = setTimeout(storeMark, MARK_MS)
-  call("PUT", `/channels/${own.channel}/read`, { message: own.message }).catch(() => {}) // the next one marks it, too
-    .then(() => { if (mark === own) mark = null })
+  own.sent = call("PUT", `/channels/${own.channel}/read`, { message: own.message }).catch(() => {}) // the next one marks it, too
+    .then(() => {
+      if (mark === own) mark = null
+      if (reading !== own.channel) look()
+    })
 }
 document.addEventListener("visibilitychange", () => document.hidden && storeMark())
+
+/** This message and all later ones are unread again. */
+export async function markUnread({ channel, id }) {
+  setReading(channel, false)
+  await mark?.sent
+  await call("PUT", `/channels/${channel}/unread`, { message: id })
+  await look()
+}

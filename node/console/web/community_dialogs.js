@@ -1,0 +1,92 @@
+/* Dialogs about a community: inviting, banning, leaving, handing it over and deleting it. */
+import { html, useState } from "./preact.js"
+import { call, user } from "./api.js"
+import { DialogForm, confirmFirst, openDialog } from "./dialog.js"
+import { NameField } from "./name_field.js"
+import { Field, Share, tell } from "./parts.js"
+import { go, to } from "./route.js"
+import { allOf } from "./unread.js"
+import { say } from "./words.js"
+import "./community_words.js"
+
+const HOUR_MS = 3600000
+
+/** A choice of periods in hours, whose first option is none. */
+const Period = ({ none, ...field }) => html`<${Field} as="select" name="hours" ...${field}>
+  <option value="">${none}</option>
+  ${[1, 24, 168].map(hours => html`<option value=${hours}>${say("period_" + hours)}</option>`)}<//>`
+
+function Invite({ space, close }) {
+  const [code, setCode] = useState(null)
+  const act = async ({ hours, uses }) => setCode((await call("POST", `/spaces/${space.id}/invitations`, {
+    ...(hours && { expires_at: new Date(Date.now() + hours * HOUR_MS) }), ...(uses && { max_uses: Number(uses) }),
+  })).code)
+  if (code) {
+    return html`<${Share} address=${`${location.origin}/${to("spaces", "join", code)}`} text=${say("invitation")}
+      close=${close} />`
+  }
+  return html`<${DialogForm} act=${act} button=${say("makeAddress")} close=${close} stays>
+    <${Period} label=${say("inviteExpires")} none=${say("noLimit")} />
+    <${Field} name="uses" type="number" min="1" max="100000" label=${say("inviteUses")} placeholder=${say("noLimit")} />
+  <//>`
+}
+
+export const invite = space => openDialog(say("invite"), Invite, { space })
+
+export function ban(space, { id, username: name }, done) {
+  const path = `/spaces/${space.id}/bans/${id}`
+  confirmFirst({
+    title: say("ban"), text: say("banText", { name }), done: say("banned", { name }),
+    children: html`<${Field} name="reason" label=${say("banReason")} maxlength="200" />
+      <${Period} label=${say("banDeletes")} none=${say("banDeletesNothing")} />`,
+    act: async ({ reason, hours }) => {
+      await call("PUT", path, reason ? { reason } : {})
+      if (hours) await call("DELETE", `${path}/messages?hours=${hours}`)
+      await done()
+    },
+  })
+}
+
+export const deleteCommunity = ({ id, name }) => confirmFirst({
+  title: say("deleteCommunity"), text: say("deleteCommunityText", { name }), done: say("deleted"),
+  children: html`<${Field} name="name" label=${say("typeItsName")} autocomplete="off" required />`,
+  act: async typed => {
+    if (typed.name.trim() !== name.trim()) throw new Error(say("notItsName"))
+    await call("DELETE", "/spaces/" + id)
+    go("spaces")
+  },
+})
+
+export function handOver(space, done) {
+  const members = `/spaces/${space.id}/members`
+  confirmFirst({
+    title: say("handOver"), text: say("handOverText"),
+    children: html`<${NameField} name="owner" path=${members} label=${say("newOwner")} />`,
+    act: async ({ owner }) => {
+      const name = owner.trim().replace(/^@/, ""), found = await allOf(`${members}?q=${encodeURIComponent(name)}`)
+      const member = found.find(one => one.username.toLowerCase() === name.toLowerCase())
+      if (!member) throw new Error(say("noSuchMember"))
+      await call("PUT", `/spaces/${space.id}/owner`, { member: member.id })
+      await done()
+      tell(say("handedOver", { name: member.username }))
+    },
+  })
+}
+
+/** What only the owner can do. */
+export const OwnerButtons = ({ space, done }) => html`<p class="buttons">
+  ${space.members > 1 && html`<button type="button" class="second" onClick=${() => handOver(space, done)}>
+    ${say("handOver")}</button>`}
+  <button type="button" class="second bad" onClick=${() => deleteCommunity(space)}>
+    ${say("deleteCommunity")}</button></p>`
+
+const OwnerStays = ({ space, done }) => html`<p>${say(space.members > 1 ? "ownerStays" : "ownerAlone")}</p>
+  <${OwnerButtons} space=${space} done=${done} />`
+
+export function leave(space, done) {
+  if (space.owner === user.get().username) return openDialog(say("leave"), OwnerStays, { space, done })
+  confirmFirst({
+    title: say("leave"), text: say(space.public ? "leavePublic" : "leavePrivate", space), done: say("left"),
+    act: () => call("DELETE", `/spaces/${space.id}/members/me`).then(() => go("spaces")),
+  })
+}
