@@ -17,9 +17,19 @@ VIEW = 0x40
 numbers = itertools.count()
 
 
+def wait_for_version_2(cluster):
+    """A new cluster is ready a moment before its nodes know each other's versions, and has no chat events so long."""
+    user = cluster.signup(0, "early")
+    path, body = f"/v1/channels/{user.user['id']}/unread", {"message": user.user["id"]}
+    for node in range(len(cluster.nodes)):
+        with contextlib.closing(cluster.at(node, user)) as client:
+            cluster.wait("the node takes commands of version 2", lambda: client.put(path, body).status == 404)
+
+
 @pytest.fixture(scope="module")
 def three():
     with Cluster(3, "--partitions", "4") as cluster:
+        wait_for_version_2(cluster)
         yield cluster
 
 
@@ -148,6 +158,16 @@ def test_channels_are_named_only_to_those_who_may_view_them(team):
     assert expect(stream, "channel.shown")["id"] == channel
     ok(amy.delete("/v1/channels/" + channel))
     assert expect(stream, "channel.deleted") == {"id": channel, "space": team.space}
+
+
+def test_a_later_role_does_not_reveal_a_deleted_channel(team):
+    amy, cursor = team.amy, team.listen_after_join().cursor
+    role = ok(amy.post(f"/v1/spaces/{team.space}/roles", {"name": "board"}))["id"]
+    secret = team.channel("secret", overrides=[{"role": team.space, "deny": VIEW}, {"role": role, "allow": VIEW}])
+    ok(amy.delete("/v1/channels/" + secret))
+    ok(amy.put(f"/v1/spaces/{team.space}/members/{team.bob.id}/roles/{role}"))
+    stream = team.listen(team.bob, cursor=cursor)
+    assert [stream.next(30).name for _ in range(2)] == ["space.changed", "space.roles_changed"]
 
 
 def test_membership(team):
@@ -320,10 +340,11 @@ def test_a_stranger_sees_presence_only_after_an_answer(team):
 @pytest.mark.failover
 def test_a_stream_resumes_at_another_node_when_the_leader_dies():
     with Cluster(3, "--partitions", "2") as cluster, contextlib.ExitStack() as stack:
-        team = Team(cluster, stack)
-        direct, victim = team.direct(), cluster.most_leading()
+        wait_for_version_2(cluster)
+        team, victim = Team(cluster, stack), cluster.most_leading()
         survivor = (victim + 1) % 3
         stream, amy = team.listen_after_join(victim), cluster.at(survivor, team.amy)
+        direct = team.direct()
         expect(stream, "conversation.created")
 
         def send(channel, nonce):
