@@ -162,6 +162,9 @@ static enum err add_space(struct exporting *e)
     COPY(moved_space, &out, &space, public);
     MOVE_SET(moved_space, &out, owner, owner);
     COPY(moved_space, &out, &space, created_at);
+    if (space.reactions != REACTIONS_ANY) {
+        COPY(moved_space, &out, &space, reactions);
+    }
     MOVE_SET(moved_space, &out, clock_ms,
              e->at.until_ms + LIMIT_STAMP_AHEAD_MS); /* ids may be so far ahead of the time */
     ADD_ITEM(e, space, out);

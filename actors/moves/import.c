@@ -101,6 +101,9 @@ static enum err found(struct taking *taking, const struct move_in *in, struct re
     SPACE_SET(&space, owner, owner->username);
     SPACE_SET(&space, owner_id, owner->account);
     SPACE_SET(&space, created_at, from->created_at);
+    if (from->reactions != REACTIONS_ANY) {
+        SPACE_SET(&space, reactions, from->reactions);
+    }
     TRY(space_import_begin(ctx, &space));
     MOVE_SET(move, &taking->move, space, space.id);
     MOVE_SET(move, &taking->move, done, 1);

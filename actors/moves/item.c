@@ -27,6 +27,7 @@ const struct field moved_space_fields[] = {FIELD_INT(1, moved_space, format, MOV
                                            PERSON(6, moved_space, owner, FIELD_REQUIRED),
                                            FIELD_TIME(7, moved_space, created_at, FIELD_REQUIRED),
                                            MS(8, moved_space, clock_ms, FIELD_REQUIRED),
+                                           FIELD_REACTIONS(9, moved_space),
                                            FIELDS_END};
 
 const struct field moved_role_fields[] = {FIELD_ID(1, moved_role, id, FIELD_REQUIRED),

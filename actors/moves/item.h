@@ -22,6 +22,7 @@ struct moved_space {
     struct moved_person owner;
     int64_t created_at;
     int64_t clock_ms; /* no id of the export is later */
+    int reactions;    /* only if they are restricted, so that older releases read other exports */
 };
 
 struct moved_role {

@@ -88,7 +88,7 @@ def test_every_operation_refuses_a_key_without_its_scope(cluster):
     ada = sign_up(cluster)
     elsewhere = with_key(cluster, ada, "topics:read:other", "topics:write:other", "channels:read:" + ada.user["id"],
                          "channels:write:" + ada.user["id"])
-    without = {scope: with_key(cluster, ada, *(other for other in ALL_SCOPES if other != scope)) for scope in ALL_SCOPES}
+    without = {scope: with_key(cluster, ada, *(set(ALL_SCOPES) - {scope})) for scope in ALL_SCOPES}
     named = set()
     for method, template, path in operations(ada):
         for scope in re.findall(r"\w+:(?:read|write)", refusal(elsewhere, method, path)):
@@ -133,7 +133,8 @@ def test_scopes_grant_what_they_name(cluster):
 
 
 @pytest.mark.parametrize("body, code", (
-    ({"scopes": []}, "too_few"), ({"scopes": ["topics:read"] * 33}, "too_many"), ({"scopes": ["topics"]}, "not_a_scope"),
+    ({"scopes": []}, "too_few"), ({"scopes": ["topics:read"] * 33}, "too_many"),
+    ({"scopes": ["topics"]}, "not_a_scope"),
     ({"scopes": ["topics:read:*"]}, "not_a_scope"), ({"scopes": ["channels:read:general"]}, "not_a_scope"),
     ({"scopes": ["reminders:readonly"]}, "not_a_scope"), ({"expires_at": "2020-01-01T00:00:00Z"}, "in_the_past")))
 def test_bad_input_is_refused(cluster, body, code):

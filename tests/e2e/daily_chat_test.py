@@ -325,6 +325,16 @@ def test_older_messages_of_a_banned_user_stay():
             assert amy.call(200, "DELETE", f"{garden.path}/bans/{ben.id}/messages?hours={hours}")["messages"] == deleted
 
 
+def test_a_moved_community_keeps_its_rule_for_reactions(server, amy, tmp_path):
+    space = amy.call(201, "POST", "/spaces", {"name": "Strict", "reactions": "emoji"})["id"]
+    export, people = str(tmp_path / "strict.space"), tmp_path / "strict.people"
+    operate(server, "spaces", "export", space, export)
+    people.write_text(operate(server, "spaces", "people", export, "--same-names"))
+    operate(server, "spaces", "import", export, str(people))
+    wait("the user is in both", lambda: len(amy.items("/spaces")) == 2)
+    assert [amy.get("/spaces/" + item["id"]).get("reactions") for item in amy.items("/spaces")] == ["emoji", "emoji"]
+
+
 def test_a_ban_deletes_the_users_webhooks(server, garden, amy, ben):
     garden.role(ben, rights=MANAGE_WEBHOOKS)
     path = f"/channels/{garden.general}/webhooks"

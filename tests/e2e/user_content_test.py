@@ -102,7 +102,8 @@ def test_motion_jpeg_keeps_its_frames(ada):
 def multipart(*parts):
     body = b"".join(b"--cut\r\nContent-Disposition: form-data; " + names.encode() + b"\r\n\r\n" + value + b"\r\n"
                     for names, value in parts)
-    return {"body": body + b"--cut--\r\n", "raw": True, "headers": {"Content-Type": "multipart/form-data; boundary=cut"}}
+    headers = {"Content-Type": "multipart/form-data; boundary=cut"}
+    return {"body": body + b"--cut--\r\n", "raw": True, "headers": headers}
 
 
 @pytest.mark.parametrize("query, name", (("", "50% é.txt"), ("?name=other.txt", "other.txt")))
