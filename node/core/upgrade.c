@@ -5,6 +5,7 @@
 
 #include "actors/system/members.h"
 #include "actors/versions.h"
+#include "node/core/metrics.h"
 
 enum { RELEASE_BYTES = 33 };
 
@@ -174,4 +175,11 @@ bool upgrade_members(const struct node *node, struct buf *out)
     return held;
 }
 
-struct module upgrade_module = {.create = upgrade_new, .destroy = upgrade_free};
+static void add_metrics(struct node *node, struct buf *out)
+{
+    metrics_single(out, "belfry_upgrade_pending", "gauge",
+                   "1 while features of this release wait until all nodes are known to run it.",
+                   upgrade_version(node) < version_own());
+}
+
+struct module upgrade_module = {.create = upgrade_new, .destroy = upgrade_free, .metrics = add_metrics};

@@ -17,19 +17,9 @@ VIEW = 0x40
 numbers = itertools.count()
 
 
-def wait_for_version_2(cluster):
-    """A new cluster is ready a moment before its nodes know each other's versions, and has no chat events so long."""
-    user = cluster.signup(0, "early")
-    path, body = f"/v1/channels/{user.user['id']}/unread", {"message": user.user["id"]}
-    for node in range(len(cluster.nodes)):
-        with contextlib.closing(cluster.at(node, user)) as client:
-            cluster.wait("the node takes commands of version 2", lambda: client.put(path, body).status == 404)
-
-
 @pytest.fixture(scope="module")
 def three():
     with Cluster(3, "--partitions", "4") as cluster:
-        wait_for_version_2(cluster)
         yield cluster
 
 
@@ -340,7 +330,6 @@ def test_a_stranger_sees_presence_only_after_an_answer(team):
 @pytest.mark.failover
 def test_a_stream_resumes_at_another_node_when_the_leader_dies():
     with Cluster(3, "--partitions", "2") as cluster, contextlib.ExitStack() as stack:
-        wait_for_version_2(cluster)
         team, victim = Team(cluster, stack), cluster.most_leading()
         survivor = (victim + 1) % 3
         stream, amy = team.listen_after_join(victim), cluster.at(survivor, team.amy)

@@ -53,13 +53,23 @@ class Cluster:
 
     def start(self, order: Iterable[int] | None = None, pause: Callable[[], float] = lambda: 0.0) -> float:
         """Starts the nodes that are down, in this order. Returns the seconds from the last launch to readiness."""
+        is_new = all(node.process is None and node.binary is None for node in self.nodes)
         for i in order or range(len(self.nodes)):
             if not self.is_running(i):
                 time.sleep(pause())
                 self.launch(i)
         launched = time.monotonic()
         self.wait_ready(*self.running())
-        return time.monotonic() - launched
+        seconds = time.monotonic() - launched
+        if is_new and len(self.running()) == len(self.nodes):
+            self.wait_upgraded()
+        return seconds
+
+    def wait_upgraded(self) -> None:
+        """A new cluster is ready a moment before its nodes know each other's releases, which new features need."""
+        for i in self.running():
+            self.wait(f"node {i} has all features",
+                      lambda: "\nbelfry_upgrade_pending 1" not in self.get(i, "/metrics")[1])
 
     def is_running(self, i: int) -> bool:
         return self.nodes[i].is_running()
