@@ -27,6 +27,8 @@ MARKDOWN = [
     ("```js\nlet a = *b*\n```", "<pre><code>let a = *b*</code></pre>"),
     ("[text](https://example.org/)", '<p><a href="https://example.org/">text</a></p>'),
     ("- a\n- b", "<ul><li>a</li><li>b</li></ul>"),
+    ("1. a\n2. b", '<ol start="1"><li>a</li><li>b</li></ol>'),
+    ("0. a", '<ol start="0"><li>a</li></ol>'),
     ("3. a\n4. b", '<ol start="3"><li>a</li><li>b</li></ol>'),
     ("_a_ **b** ~~c~~\n`d`", "<p><em>a</em> <strong>b</strong> <s>c</s>\n<code>d</code></p>"),
     ("> question\nanswer", "<blockquote><p>question</p></blockquote><p>answer</p>"),

@@ -26,7 +26,7 @@ parser.linkify.set({ fuzzyLink: false, fuzzyEmail: false }) // README.md is no a
 parser.block.ruler.push("end_of_quote", (state, first, last, probing) => probing, { alt: ["blockquote"] })
 
 function attributes(token) {
-  if (token.tag === "ol") return { start: token.attrGet("start") }
+  if (token.tag === "ol") return { start: token.attrGet("start") ?? 1 }
   const href = token.attrGet("href")
   return href ? { href, title: href, target: "_blank", rel: "noopener noreferrer nofollow" } : {}
 }
