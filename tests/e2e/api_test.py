@@ -26,7 +26,7 @@ class Accounts(NodeTest):
         self.assertEqual(login.headers["Cache-Control"], "no-store")
         self.expect(self.node.client().post("/v1/auth/login", {"login": "alice@example.org", "password": "correct horse"}), 200)
         profile = self.expect(self.node.client().get("/v1/users/alice"), 200).json
-        self.assertEqual(sorted(profile), ["created_at", "username"])
+        self.assertEqual(sorted(profile), ["created_at", "id", "username"])
         self.expect(self.node.client().get("/v1/users/nobody"), 404, "not_found")
 
     def test_names_are_unique_without_regard_to_case(self):

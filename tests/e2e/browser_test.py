@@ -240,7 +240,11 @@ class OneAfterTheOther(BrowserTest):
         for path, body in (("scripts/incoming", {"source": "-- by " + name}), ("auto-reply", {"text": name + " is away"})):
             self.assertIn(client.put("/v1/users/me/" + path, body).status, (200, 201))
         _, client.codes = FactorTest.enrol(self, client)
-        client.things = {"/v1/reminders/{id}": reminder, "/v1/topics/{topic}": "topic-of-" + name,
+        keys = {"p256dh": "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4",
+                "auth": "BTBZMqHH6r4Tts7J_aSIgg"}  # RFC 8291's example; nothing is pushed
+        subscription = client.post("/v1/push/subscriptions", {"endpoint": "https://push.invalid/" + name, "keys": keys})
+        client.things = {"/v1/push/subscriptions/{id}": self.expect(subscription, 201).json["id"],
+                         "/v1/reminders/{id}": reminder, "/v1/topics/{topic}": "topic-of-" + name,
                          "/v1/topics/{topic}/groups/{group}": "group", "/v1/topics/{topic}/messages/{id}": message,
                          "/v1/spaces/{id}": space, "/v1/cluster/spaces/{id}": space, "/v1/channels/{id}": channel, "/v1/channels/{id}/messages/{message}": said,
                          "/v1/invitations/{code}": invitation, "/v1/users/{username}": name, "/v1/files/{id}": file,

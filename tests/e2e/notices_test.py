@@ -59,7 +59,7 @@ class Webhooks(Community):
         self.assertEqual(self.expect(self.post(webhook, "once more", nonce="1"), 201).json, made)
         self.assertEqual(self.listed(self.bob, self.path + "/messages"), [made])
         self.assertEqual(self.inbox(self.bob), [made["id"]])
-        self.assertEqual(self.listed(self.amy, self.path + "/webhooks"), [webhook])  # the address can be seen again
+        self.assertEqual(self.listed(self.amy, self.path + "/webhooks"), [{**webhook, "creator": "amy"}])  # the address can be seen again
         key = webhook["address"].split("/")[-1]
         for path in (self.path + "/messages", "/v1/spaces/%s/audit" % self.space):
             self.assertNotIn(key, self.amy.get(path).text)
@@ -81,7 +81,7 @@ class Webhooks(Community):
             self.expect(client.patch("%s/webhooks/%s" % (self.path, webhook["id"]), {"name": "x"}), status)
             self.expect(client.delete("%s/webhooks/%s" % (self.path, webhook["id"])), status)
         self.expect(self.amy.put("%s/overrides/%s" % (self.path, self.space), {"allow": MANAGE_WEBHOOKS}), 200)
-        self.assertEqual(self.listed(self.bob, self.path + "/webhooks"), [webhook])
+        self.assertEqual(self.listed(self.bob, self.path + "/webhooks"), [{**webhook, "creator": "amy"}])
         self.expect(self.bob.get("/v1/channels/%s/webhooks" % other), 403)
         self.expect(self.amy.delete("/v1/channels/%s/webhooks/%s" % (other, webhook["id"])), 404)  # it is not of that channel
         self.expect(self.amy.post("/v1/channels/%s/webhooks" % self.amy.user["id"], {"name": "x"}), 403)  # her wall
@@ -139,7 +139,7 @@ class Mentions(Community):
         self.assertEqual((self.inbox(self.bob), self.unread(self.bob)), ([made["id"]], (1, 1)))
         self.assertEqual(self.inbox(self.amy), [])  # who wrote it knows it
         self.expect(self.dan.post("/v1/spaces/%s/join" % self.space), 200)
-        self.assertEqual(self.unread(self.dan), (1, 0))  # he came later
+        self.assertEqual(self.unread(self.dan), (0, 0))  # counts begin at the join
         again = self.say("more for @everyone")
         self.assertEqual((self.inbox(self.dan), self.inbox(self.bob)), ([again["id"]], [again["id"], made["id"]]))
         self.expect(self.dan.delete("/v1/spaces/%s/members/me" % self.space), 204)

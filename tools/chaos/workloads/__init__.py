@@ -7,10 +7,11 @@ from chaos.workloads.events import Events
 from chaos.workloads.files import Files
 from chaos.workloads.follows import Follows
 from chaos.workloads.messages import Messages
+from chaos.workloads.push import Push
 from chaos.workloads.queue import Queue
 from chaos.workloads.reminders import Reminders
 from chaos.workloads.scripts import Scripts
 from chaos.workloads.webhooks import Webhooks
 
 WORKLOADS: tuple[type[Workload], ...] = (Accounts, Chain, Communities, Events, Files, Follows, Memberships, Messages,
-                                         Queue, Reminders, Scripts, Webhooks)
+                                         Push, Queue, Reminders, Scripts, Webhooks)
