@@ -40,6 +40,29 @@ FLAGS = ["--headless", "--no-sandbox",  # in containers tests run as root, and t
          "--kiosk", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup",
          "--remote-debugging-pipe"]
 NO_ERROR = r"status of 404 .*/v1/users/me/auto-reply$"  # how the API says that none is set
+# Returns the element's middle. A press or release that lands elsewhere is kept from the page, and endAim() says so.
+AIM = """selector => {
+    const element = document.querySelector(selector);
+    element.scrollIntoView({block: "center", behavior: "instant"});
+    const box = element.getClientRects()[0];
+    if (!box) throw new Error("not to be seen: " + selector);
+    const at = [box.x + box.width / 2, box.y + box.height / 2], hit = document.elementFromPoint(...at);
+    if (!element.contains(hit)) throw new Error(selector + " is covered by " + (hit && hit.outerHTML.slice(0, 100)));
+    const aim = new AbortController();
+    let missed = false;
+    const guard = event => {
+        if (event.type === "pointerdown") missed = !document.querySelector(selector)?.contains(event.target);
+        if (event.type === "pointerup" && element.isConnected) missed ||= !element.contains(event.target);
+        if (!missed) return event.type === "click" && aim.abort();
+        event.preventDefault();
+        event.stopImmediatePropagation();
+    };
+    for (const type of ["pointerdown", "mousedown", "pointerup", "mouseup", "click"]) {
+        addEventListener(type, guard, {capture: true, signal: aim.signal});
+    }
+    window.endAim = () => (aim.abort(), delete window.endAim, missed);
+    return at;
+}"""
 
 
 class Refused(AssertionError):
@@ -235,20 +258,23 @@ class Page:
         self.wait("document.body?.innerText.includes(%s)" % json.dumps(text))
 
     def click(self, selector):
-        """With the mouse, in the element's middle."""
+        """With the mouse, in the element's middle. If the page shifts under the mouse, it follows the element."""
+        until = time.monotonic() + TIMEOUT_S
+        while not self.click_in_place(selector):
+            if time.monotonic() > until:
+                raise AssertionError(selector + " never stays in one place")
+
+    def click_in_place(self, selector):
+        """False: the element has moved away, and the page got no click."""
         self.wait("document.querySelector(%s) !== null" % json.dumps(selector))
         self.call("Page.bringToFront")  # a tab behind another takes no events, until each has waited five seconds
-        x, y = self.js("""selector => {
-            const element = document.querySelector(selector);
-            element.scrollIntoView({block: "center", behavior: "instant"});
-            const box = element.getClientRects()[0];
-            if (!box) throw new Error("not to be seen: " + selector);
-            const at = [box.x + box.width / 2, box.y + box.height / 2], hit = document.elementFromPoint(...at);
-            if (!element.contains(hit)) throw new Error(selector + " is covered by " + (hit && hit.outerHTML.slice(0, 100)));
-            return at;
-        }""", selector)
+        x, y = self.js(AIM, selector)
         for kind in ("mouseMoved", "mousePressed", "mouseReleased"):
             self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="none" if kind == "mouseMoved" else "left", clickCount=1)
+        try:
+            return not self.js("window.endAim?.()")
+        except Refused:  # the click has led to another document
+            return True
 
     def follow(self, selector):
         """Clicks on what leads to another document."""

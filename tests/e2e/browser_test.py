@@ -38,6 +38,20 @@ class StartPage(BrowserTest):
             page.back()
             self.assertEqual(page.js("location.pathname"), "/start")
 
+    def test_a_click_follows_an_element_that_moves(self):
+        page = self.page(self.address())
+        for moment in ("pointermove", "pointerdown"):
+            page.js("""moment => {
+                const [above, wanted] = ["above", "wanted"].map(id => Object.assign(document.createElement("p"), {id}))
+                wanted.textContent = "wanted"
+                document.body.replaceChildren(above, wanted)
+                addEventListener(moment, () => { above.style.height = "200px" }, {once: true})
+                window.clicked = []
+                onclick = event => clicked.push(event.target.id)
+            }""", moment)
+            page.click("#wanted")
+            self.assertEqual(page.js("clicked"), ["wanted"])
+
     def test_a_link_in_the_log_makes_the_first_administrator(self):
         wait_until("the log has a link", lambda: "/administrator#" in self.node.log_text())
         page = self.page(re.search(r"http://\S+/administrator#[\w-]+", self.node.log_text()).group())
