@@ -1,5 +1,6 @@
 """Chats and communities in the console, in a real browser."""
 import contextlib
+import re
 import uuid
 
 import pytest
@@ -10,6 +11,8 @@ from harness import Node, wait
 
 pytestmark = [pytest.mark.release, pytest.mark.heavy]
 
+# A WebSocket is refused if it reconnects between the end of its session and the response to the sign-out.
+REFUSED = "status of 4|WebSocket connection .*(Authentication failed|response code: 401)"
 # From now on the page's timers never fire, so whatever it still learns was pushed to it.
 STOP_TIMERS = """() => {
     const last = setTimeout(() => {})
@@ -53,7 +56,7 @@ def tab(browser):
     browser.errors.clear()
     with contextlib.ExitStack() as tabs:
         yield lambda user, view: tabs.enter_context(contextlib.closing(Tab(browser, user, view)))
-    assert [error for error in browser.errors if "status of 4" not in error] == []
+    assert [error for error in browser.errors if not re.search(REFUSED, error)] == []
 
 
 def test_a_message_that_overtakes_the_list_is_not_lost(tab, ada, bob):
@@ -123,7 +126,7 @@ def test_chats_follow_their_last_message_and_are_read_only_with_the_focus(tab, s
     page.lacks(".chats li:first-child .count")
     page.choose(".message", "Mark as unread")
     page.has(".chats li:first-child .count", "1")
-    assert bob.call("GET", f"/channels/{older}/read")["unread"] == 1
+    bob.until(f"/channels/{older}/read", lambda read: read["unread"] == 1)
     ada.call("DELETE", f"/channels/{older}/messages/{secret}")
     page.lacks(".chats", "hunter2")
     bob.call("PUT", f"/channels/{newer}/read", {"message": cleo.write(newer, "read elsewhere")})
