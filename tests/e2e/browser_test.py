@@ -199,7 +199,7 @@ ASK = """async (url, token, method, body) => {
     if ((answer.headers.get("Content-Type") || "").startsWith("text/event-stream")) {
         const {value} = await answer.body.getReader().read();
         stop.abort();
-        return [answer.status, new TextDecoder().decode(value)];
+        return [answer.status, "stream: " + new TextDecoder().decode(value)];
     }
     return [answer.status, await answer.text()];
 }"""
@@ -320,7 +320,7 @@ class OneAfterTheOther(BrowserTest):
         for tab in (page, self.page(start)):
             for path in paths:
                 status, text = tab.js(ASK, api + path, token)
-                if text.startswith("retry:"):  # a stream
+                if text.startswith("stream: "):
                     self.assertNotIn(ann.name, text)
                 else:
                     own = self.node.client(token).get(path)  # without a browser
