@@ -108,6 +108,7 @@ def community(owner, *members):
     space = owner.call("POST", "/spaces", {"name": next(names), "public": True})["id"]
     for member in members:
         member.call("POST", f"/spaces/{space}/join")
+    settle(owner.node)
     return space, owner.call("POST", f"/spaces/{space}/channels", {"name": "news"})["id"]
 
 
@@ -122,6 +123,7 @@ def test_direct_messages_are_pushed_unless_own_muted_or_blocked(node, devices):
     ada.call("PUT", f"/channels/{pair}/notifications", {"level": "nothing"})
     ada.call("PUT", f"/channels/{group}/notifications", {"level": "mentions"})
     ada.call("PUT", f"/users/{cleo.name}/block")
+    settle(node)
     say(bob, pair, f"muted @{ada.name}")
     say(bob, group, "no mention")
     say(cleo, group, f"blocked @{ada.name}")
@@ -175,6 +177,7 @@ def test_everyone_reaches_more_subscribers_than_one_step_takes():
             member = node.signup(next(names))
             assert member.post(f"/v1/spaces/{space}/join").status < 300
             assert member.post(SUBSCRIPTIONS, owner.service.subscription()).status == 201
+        settle(node)
         say(owner, channel, "@everyone")
         wait("all are pushed", lambda: len(owner.service.received()) >= 105, timeout=60)
         settle(node)

@@ -186,6 +186,7 @@ def test_an_upgraded_cluster_keeps_all_copies_until_an_administrator_changes_tha
         cluster.stop(5)
         cluster.nodes[5].binary = None
         cluster.start()
+        cluster.wait_upgraded()
         assert "run belfry copies 3" in cluster.wait(
             "the flag is reported", lambda: next(cluster.logged("--copies is ignored", 0), None))[1]
         assert cluster.operate(0, "copies").startswith("copies = all:")
