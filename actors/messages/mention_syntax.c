@@ -7,7 +7,8 @@
 enum {
     FENCE_MOST =
         8, /* a longer run of backticks or tildes begins no code: each length may cost a look at the whole text */
-    HOST_BYTES = 253 /* of a link's scheme or host */
+    HOST_BYTES = 253,     /* of a link's scheme or host */
+    EMPHASIS_BYTES = 1024 /* from the underscore that opens an emphasis to a name that ends with it */
 };
 
 static uint8_t byte_at(struct bytes text, size_t at)
@@ -73,6 +74,42 @@ static size_t line_end(struct bytes text, size_t at)
 {
     const uint8_t *end = memchr(text.ptr + at, '\n', text.len - at);
     return end == NULL ? text.len : (size_t)(end - text.ptr);
+}
+
+/* The run of three or more backticks or tildes with which the line at `at` begins, after at most three spaces. */
+static struct bytes fence_at(struct bytes text, size_t at)
+{
+    size_t indent = run_of(text, at, ' ');
+    uint8_t c = byte_at(text, at + indent);
+    size_t len = indent <= 3 && (c == '`' || c == '~') ? run_of(text, at + indent, c) : 0;
+    return len >= 3 ? bytes_of(text.ptr + at + indent, len) : BYTES_NONE;
+}
+
+static struct bytes line_after(struct bytes text, struct bytes fence)
+{
+    size_t from = (size_t)(fence.ptr - text.ptr) + fence.len;
+    size_t end = line_end(text, from);
+    return bytes_of(text.ptr + from, end - from - (text.ptr[end - 1] == '\r'));
+}
+
+/* The end of the code block that the line at `at` opens, or `at`. Without a closing fence it ends with the text. */
+static size_t block_end(struct bytes text, size_t at)
+{
+    struct bytes open = fence_at(text, at);
+    if (open.len == 0 || line_end(text, at) == text.len) {
+        return at;
+    }
+    struct bytes info = line_after(text, open);
+    if (open.ptr[0] == '`' && memchr(info.ptr, '`', info.len) != NULL) {
+        return at;
+    }
+    for (size_t line = line_end(text, at) + 1; line < text.len; line = line_end(text, line) + 1) {
+        struct bytes close = fence_at(text, line);
+        if (bytes_start_with(close, open) && bytes_trim(line_after(text, close)).len == 0) {
+            return line_end(text, line);
+        }
+    }
+    return text.len;
 }
 
 static bool is_indented(struct bytes text, size_t at)
@@ -143,7 +180,15 @@ size_t mention_skip_verbatim(struct bytes text, size_t at)
 {
     uint8_t c = text.ptr[at], before = at > 0 ? text.ptr[at - 1] : '\n';
     bool after_empty_line = before == '\n' && (at < 2 || text.ptr[at - 2] == '\n');
-    if (c == '`' || (before == '\n' && run_of(text, at, '~') >= 3)) {
+    uint8_t next = byte_at(text, at + 1);
+    size_t block = before == '\n' ? block_end(text, at) : at;
+    if (block > at) {
+        return block;
+    }
+    if (c == '\\' && (next == '@' || next == '`' || next == '\\')) {
+        return at + 2;
+    }
+    if (c == '`') {
         return code_end(text, at);
     }
     if (before == '\n' && c == '>') {
@@ -168,7 +213,31 @@ size_t mention_sign(struct bytes text, size_t at)
 
 bool mention_is_embedded(struct bytes text, size_t at)
 {
+    while (at > 0 && text.ptr[at - 1] == '_') { /* _@bob_, but not amy_@bob */
+        at--;
+    }
     return at > 0 && (text.ptr[at - 1] == '/' || class_before(text, at) == CHAR_WORD);
+}
+
+/* Whether the underscores at `at` end a word, and an earlier word of the line begins with one that is still open. */
+static bool closes_emphasis(struct bytes text, size_t at)
+{
+    if (text.ptr[at - 1] == '_' || class_at(text, at + run_of(text, at, '_')) == CHAR_WORD) {
+        return false;
+    }
+    for (size_t i = at - 1; i > 0 && at - i < EMPHASIS_BYTES && text.ptr[i] != '\n'; i--) {
+        if (text.ptr[i - 1] != '_' || text.ptr[i] == '_') {
+            continue;
+        }
+        bool ends_word = class_at(text, i) != CHAR_WORD;
+        if (!mention_is_embedded(text, i) && class_at(text, i) != CHAR_SPACE) {
+            return true;
+        }
+        if (ends_word) {
+            return false;
+        }
+    }
+    return false;
 }
 
 /* Not inside bob.smith, bob-smith, types/node or bob@example.org. */
@@ -178,6 +247,9 @@ bool mention_may_end(struct bytes text, size_t end)
     bool dotted;
     if (c == '.' || c == '-' || c == '/') {
         return class_at(text, end + 1) != CHAR_WORD;
+    }
+    if (c == '_' && closes_emphasis(text, end)) {
+        return true;
     }
     if (c == '@') {
         (void)host_end(text, end + 1, &dotted);

@@ -4,7 +4,7 @@
 
 #include "node/base/bytes.h"
 
-/* The end of the link, code or quoted line that begins at `at`, in which nothing is a mention; `at` if none does. */
+/* The end of the link, code, escape or quoted line that begins at `at`, which holds no mention; `at` if none does. */
 size_t mention_skip_verbatim(struct bytes text, size_t at);
 /* The bytes of the at sign, @ or its full-width form, that stands at `at`; 0: none does. */
 size_t mention_sign(struct bytes text, size_t at);

@@ -381,11 +381,15 @@ UNCHANGED = [
     "https://example.org/@bob/123", "https://example.org/@everyone/x", "https://example.org/?user=@bob",
     "example.org/?a=1&b=@bob", "www.example.org?u=@bob", "[a post](https://example.org/@bob)", "npm i @types/node",
     "node_modules/@types", "josé@bob", "张三@bob.org", "@bob@example.org", "@bobby", "@bob-smith", "@bob.smith",
-    "@bobé", "`@bob`", "```\n@bob\n```", "~~~\n@bob\n~~~", "code:\n\n    x\n    @bob", "> @bob", "@ bob", "@"]
+    "@bobé", "`@bob`", "```\n@bob\n```", "~~~\n@bob\n~~~", "code:\n\n    x\n    @bob", "> @bob", "@ bob", "@",
+    "```\n@bob", "a\n ~~~\n@bob", "````\n```\n@bob", "```\na ``` @bob", "\\@bob", "\\@everyone", "amy_@bob", "@bob_",
+    "_a_ @bob_", "_@bob_smith_"]
 NAMED = [  # {} is the mention
     *[("bob", "@bob", text) for text in (
         "{}'s idea", "{}’s", "{}…", "{}👍", "{},look", "{}\u00a0hi", "{}，你好", "{}さん", "交给{}处理", "({})", "{}.",
-        "**{}**", "see https://example.org {}", "见https://example.org，{}", "{} - hi", "a\n    {}")],
+        "**{}**", "see https://example.org {}", "见https://example.org，{}", "{} - hi", "a\n    {}",
+        "_{}_", "__{}__", "_ask a_b or {}_.", "_{} knows_", "```\na\n````\n{}", "```a``` b\n{}", "\\\\{}", "\\`{}`",
+        "```\r\na\r\n```\r\n{}")],
     ("bob", "＠bob", "{}"), ("bob", "@BOB", "{}"), ("Ada Lovelace", "@Ada Lovelace", "{} hi"),
     ("ada", "@Ada", "{} Lovelaces"), ("dev.ops", "@dev.ops", "{} hi"), ("tom", "@tom", "{} hi"),
     ("张三丰", "@张三丰", "请{}看一下"), ("张三", "@张三", "请{}看一下"), ("Иван", "@иван", "{}, привет")]
