@@ -255,7 +255,7 @@ enum err channel_delete(struct command_context *ctx, const void *raw, struct rep
     unsigned rights;
     (void)reply;
     TRY(channel_manage(ctx, in->id, &who, &channel, &rights));
-    TRY(guard_command(ctx, guard_folder, in));
+    TRY(guard_folder_command(ctx, in));
     TRY(announce_channel(ctx, who.space, channel.id, NULL));
     TRY(channel_erase(ctx->rows, &channel));
     if (channel.type == CHANNEL_FOLDER) {

@@ -111,6 +111,15 @@ enum err guard_command(struct command_context *ctx, space_guard guard, const voi
     return ctx->known >= GUARDS_SINCE ? guard(ctx->rows, ctx->caller.account, in) : OK;
 }
 
+enum err guard_folder_command(struct command_context *ctx, const void *in)
+{
+    enum err err = guard_command(ctx, guard_folder, in);
+    if (err != ERR_FORBIDDEN) {
+        return err;
+    }
+    return context_limit(ctx, err, "This folder holds a channel that you cannot manage: ask an administrator");
+}
+
 /* ---- while the cluster has an older command version ---- */
 
 /* The local row may lag, but the version never falls: at worst a request is checked twice. */

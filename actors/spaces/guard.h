@@ -19,6 +19,9 @@ enum err guard_role_give(struct rows *rows, struct id account, const void *in) M
 
 /* In a reducer, before it writes. */
 enum err guard_command(struct command_context *ctx, space_guard guard, const void *in) MUST_USE;
+/* The same for guard_folder, with the cause in the response. Call it only once the caller is known to manage the
+ * folder: to that caller the refusal itself tells as much. */
+enum err guard_folder_command(struct command_context *ctx, const void *in) MUST_USE;
 /* In a procedure: guard_read is a step, and the next step calls guard_request before it sends the command. */
 enum err guard_read(struct procedure *p);
 enum err guard_request(struct procedure *p, space_guard guard) MUST_USE;

@@ -233,7 +233,7 @@ enum err override_put(struct command_context *ctx, const void *raw, struct reply
     TRY(record_load(ctx->rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role));
     TRY(role.position < who.position ? OK : ERR_FORBIDDEN);
     TRY(check_words(in, reply));
-    TRY(guard_command(ctx, guard_folder, in));
+    TRY(guard_folder_command(ctx, in));
     enum err err = say(ctx, in, &role, rights, &before, &channel);
     buf_free(&before.others);
     return err == OK ? channel_store(ctx, &channel, &who, AUDIT_CHANNEL_CHANGED, reply) : err;

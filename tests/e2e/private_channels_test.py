@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from beep import ORIGIN, Beep
-from harness import Cluster, Node, free_ports
+from harness import Cluster, Node, free_ports, wait
 from scenario import operate
 
 pytestmark = pytest.mark.release
@@ -226,6 +226,19 @@ def check_roles_of_hidden_channel(garden):
 
 def test_a_folder_with_a_hidden_channel(garden):
     check_folder_with_hidden_channel(garden)
+
+
+def test_only_who_manages_a_folder_is_told_why_it_cannot_be_deleted(garden):
+    managed = garden.channel(type="folder")
+    other = garden.channel({"role": garden.id, "deny": MANAGE_CHANNELS}, type="folder")
+    for folder in (managed, other):
+        garden.channel(garden.private, parent=folder)
+
+    def names_cause(folder):
+        return "holds a channel" in expect(garden.bob.delete("/v1/channels/" + folder), 403).get("detail", "")
+
+    wait("the cluster has the command version that names it", lambda: names_cause(managed))
+    assert not names_cause(other)
 
 
 def test_the_roles_of_a_hidden_channel(garden):
