@@ -26,7 +26,7 @@ def read_phrases(path):
         if line.startswith("@"):
             now = line[2:]
         elif line and not line.startswith("#"):
-            text, title, due, rule = [*line.removeprefix("! ").split(" | "), None, None, None][:4]
+            text, title, due, rule = [*re.sub(r"^[!?] ", "", line).split(" | "), None, None, None][:4]
             phrases.append((text, now, (title or text, due, rule and "FREQ=" + rule), line.startswith("!")))
     return phrases
 
@@ -89,6 +89,18 @@ def test_it_says_which_words_it_took_and_when_it_understood_a_part(modules):
     whole, part, none = understand(modules, [(text, "2030-06-05T14:00") for text in texts])
     assert [texts[0][span["start"]:span["end"]] for span in whole["spans"]] == ["tomorrow", "at 5pm"]
     assert part == {"title": texts[1], "unclear": True} and not none["unclear"]
+
+
+def test_it_warns_of_a_schedule_that_it_does_not_understand(modules):
+    texts = re.findall(r"^\? (.*)", (HERE / "quick_phrases.txt").read_text(), re.MULTILINE)
+    found = understand(modules, [(text, "2030-06-05T11:45") for text in texts])
+    assert texts and found == [{"title": text, "unclear": True} for text in texts]
+
+
+def test_it_says_whether_a_day_still_rings(modules):
+    found = understand(modules, [("buy milk today", "2030-06-05T08:00"), ("buy milk today", "2030-06-05T11:45"),
+                                 ("call this morning", "2030-06-05T11:45"), ("call tomorrow", "2030-06-05T11:45")])
+    assert [one["alert"]["isPast"] for one in found] == [False, True, True, False]
 
 
 @pytest.mark.parametrize("locale, day", [("en-US", "2030-07-08"), ("en-GB", "2030-08-07"), ("fr-FR", "2030-08-07")])

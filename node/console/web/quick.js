@@ -57,6 +57,20 @@ const LIMITS = words(
     `feries|summer|winter|ete|hiver`,
 )
 const TIMES = words("\\d+ ?[ap]\\.?m|(?:at|à) \\d+[:h.]\\d+|o'clock")
+/* A time of day that has no hour. */
+const VAGUE_TIMES = words(
+  "(?:after|before|around|during|by) (?:breakfast|lunch|dinner|supper|work|school|class|bed)|first thing|" +
+    "(?:at|around|by|before|after) (?:lunchtime|dawn|dusk|sunrise|sunset|bedtime)|at (?:breakfast|lunch|dinner)|" +
+    "(?:apres|avant|pendant) (?:le |l')(?:petit[- ]dejeuner|dejeuner|diner|repas|travail|ecole)|à l'aube",
+)
+/* Words that name a schedule even where no piece counts. */
+const SCHEDULES = words(
+  "(?:once|twice|times) (?:a |an |per )(?:hour|day|week|month|year)|(?:twice|times) (?:dai|week|month)ly|fois par|" +
+    "(?:dai|night|week|month|year)ly (?:except|unless|until|till|during|after|before)|next (?:year|weekend)|" +
+    `(?:end|start|beginning|middle) of (?:the |this |next )?(?:day|week|month|year|${MONTH})|` +
+    `(?:in|en|until|before|early|mid|late|next|fin|debut|mi)[ -]${MONTH}|by (?!jan\\b)${MONTH}`,
+)
+const DAY_RINGS_HOUR = 9 // when a reminder without a time rings (docs/reference/reminders.md)
 
 /** A word, and each word that has one letter less. Two words that differ by one slip of the hand share one of these. */
 const variants = word => [word, ...[...word].map((_, i) => word.slice(0, i) + word.slice(i + 1))]
@@ -149,6 +163,7 @@ function isPartial(found, rest, others) {
   if (
     REPEATS.test(rest) ||
     TIMES.test(rest) ||
+    (!found.time && !found.at && VAGUE_TIMES.test(rest)) ||
     (isSeries && LIMITS.test(rest)) ||
     ((isSeries || !hasDay) && (DAYS.test(rest) || SHORT_DAY.test(rest) || hasMisspeltDay(rest)))
   )
@@ -163,6 +178,7 @@ function isPartial(found, rest, others) {
 }
 
 /** {title, due_at?, recurrence?} as /v1 takes them, with spans: [{start, end}, …] of the words that make the schedule.
+ * alert: {at, isPast}, for a day without a time.
  * unclear: the text seems to name a schedule, but not all of it is understood. */
 export function understand(typed, now = new Date()) {
   const quoted = typed.match(QUOTED)?.[0] === typed.trim() && typed.trim().slice(1, -1).trim()
@@ -177,7 +193,10 @@ export function understand(typed, now = new Date()) {
     .replace(/^[\s,;:–-]+|[\s,;:–-]+$/g, "")
   if (pieces.length === 0 || !title)
     // "tomorrow" alone is a title
-    return { title: typed.trim(), unclear: pieces.length === 0 && REPEATS.test(text) && /\d/.test(text) }
+    return {
+      title: typed.trim(),
+      unclear: pieces.length === 0 && ((REPEATS.test(text) && /\d/.test(text)) || SCHEDULES.test(text)),
+    }
   const found = merged(withRoles(pieces, now))
   const isHabit = found && pieces.some(one => one.isHabit) && !has(found, ["every", "day", "monthday", "week"])
   const whole =
@@ -190,10 +209,12 @@ export function understand(typed, now = new Date()) {
     ) &&
     schedule(found, title, now)
   if (!whole) return { title: typed.trim(), unclear: true }
+  const rings = new Date(new Date(whole.first).setHours(DAY_RINGS_HOUR))
   return {
     title,
     due_at: whole.timed ? whole.first.toISOString() : isoDay(whole.first),
     ...(whole.rule && { recurrence: whole.rule }),
+    ...(!whole.timed && { alert: { at: rings, isPast: rings <= now } }),
     spans: pieces.map(({ start, end }) => ({ start, end })),
   }
 }

@@ -8,8 +8,6 @@ import { complain, tell } from "./parts.js"
 import { store } from "./store.js"
 import { say } from "./words.js"
 
-const DAY_RINGS_HOUR = 9 // when a reminder without a time rings (docs/reference/reminders.md)
-
 /** quick.js, which loads at the first letter. */
 const parser = store(null)
 const loadParser = () =>
@@ -28,11 +26,10 @@ export function When({ reminder }) {
 }
 
 function Understood({ found, keepAsText }) {
-  const { at, allDay } = dueOf(found),
-    rings = new Date(new Date(at).setHours(DAY_RINGS_HOUR))
+  const { alert } = found
   return html`<button type="button" class="when" title=${say("keepAsText")} onClick=${keepAsText}>
     <${When} reminder=${found} />
-    ${allDay && rings > new Date() && html`<span>${say("ringsAt", { time: timeInWords(rings) })}</span>`}
+    ${alert && html`<span>${say(alert.isPast ? "ringsNot" : "ringsAt", { time: timeInWords(alert.at) })}</span>`}
     <span class="hidden">${say("keepAsText")}</span><${Icon} name="close" /></button>`
 }
 

@@ -80,6 +80,10 @@ const fraction = words =>
     ? 0
     : (/moins/i.test(words) ? -1 : 1) *
       (/quart/i.test(words) ? 15 : /demi/i.test(words) ? 30 : Number(words.match(/\d+/)))
+/** Today or later. Day 0 is the last one of the month before. */
+const nextDate = (now, month, day) =>
+  [0, 1].map(ahead => new Date(now.getFullYear() + ahead, month, day)).find(date => date >= midnight(now))
+const holiday = (now, month, day) => ({ day: nextDate(now, month, day), weak: true, alone: true })
 const FRACTION = "( et demie?| et quart| moins le quart| moins \\d\\d?| ?\\d\\d)?"
 
 const IDIOMS = table([
@@ -92,7 +96,22 @@ const IDIOMS = table([
     }),
   ],
   ["(?:the )?day after tomorrow|apres[- ]demain", now => ({ day: later(now, 2) })],
-  ["(?:a|one) week from (today|tomorrow)", (now, day) => ({ day: later(now, /today/i.test(day) ? 7 : 8) })],
+  [
+    `(?<!(?:times|once|twice) )(?:in )?(${NUMBER}) weeks? from (?:(today)|(tomorrow)|(${DAY}))`,
+    (now, weeks, today, tomorrow, name) => ({
+      day: later(now, 7 * numberOf(weeks) + (today ? 0 : tomorrow ? 1 : (weekdayOf(name) - now.getDay() + 7) % 7)),
+    }),
+  ],
+  ["new year'?s eve", now => holiday(now, 11, 31)],
+  ["new year'?s day", now => holiday(now, 0, 1)],
+  ["christmas (?:(eve)|day)", (now, eve) => holiday(now, 11, eve ? 24 : 25)],
+  [
+    `(?:the )?end of (${MONTH})`,
+    (now, name) => {
+      const month = READERS.en.parse("1 " + name, now)[0]?.start.get("month")
+      return month && { day: nextDate(now, month, 0), weak: true }
+    },
+  ],
   [`(${DAY}) en huit`, (now, name) => ({ day: later(now, ((weekdayOf(name) - now.getDay() + 7) % 7) + 7) })],
   ["tonight|ce soir|cette nuit", now => ({ day: now, part: "night" })],
   [`(?:this|cet?) (${PART})`, (now, name) => ({ day: now, part: partOf(name) })],
@@ -120,9 +139,9 @@ const IDIOMS = table([
   ["dans une demie?[- ]heure", now => inMinutes(now, 30)],
   ["dans un quart d'heure|in a quarter of an hour", now => inMinutes(now, 15)],
   ["dans un an", now => ({ day: monthsLater(now, 12) })],
-  ["(?:12 )?noon|midday", () => clock(12, 0, true)],
+  ["(?:12 )?noon|midday", () => ({ ...clock(12, 0, true), weak: true })],
   [`midi${FRACTION}`, (now, more) => clock(12, fraction(more), true)],
-  ["(?:12 )?midnight|minuit", () => clock(24, 0, true)],
+  ["(?:12 )?midnight|minuit", () => ({ ...clock(24, 0, true), weak: true })], // midnight snack
   [
     `(?:à|a|vers) (${NUMBER}) ?(?:h|heures?)${FRACTION}`,
     (now, hour, more) => ({ ...clock(numberOf(hour), fraction(more), false), literal: true }),

@@ -132,6 +132,7 @@ const WORDS = {
   assignTo: ["Assign to", "Attribuer à"],
   assignedTo: ["assigned to", "attribué à"],
   assignedBy: ["assigned by", "attribué par"],
+  ringsNot: ["no alert today: it is past {time}", "pas d’alerte aujourd’hui : il est plus de {time}"],
   ringsAt: ["alert at {time}", "alerte à {time}"],
   mayRing: ["Get a notification when a reminder is due.", "Recevez une notification à l’échéance d’un rappel."],
   allow: ["Allow notifications", "Autoriser les notifications"],
@@ -405,12 +406,12 @@ let conjunction // made when it is needed: the first format of a page is slow, a
 /** "Ada, Bob and Eve" */
 export const list = names => (conjunction ??= new Intl.ListFormat(locale, { type: "conjunction" })).format(names)
 
-const LIMITS = ["limit_reached", "space_full", "too_large", "too_long"]
+const DETAILED = ["forbidden", "limit_reached", "space_full", "too_large", "too_long"]
 
-/** The text for a code. The server's detail of a limit names the number, but exists only in English. */
+/** The text for a code. The server's detail names a limit's number or a refusal's cause, but exists only in English. */
 function inWords(code, { detail, title }) {
   const text = choose(PROBLEMS[code])
-  if (!LIMITS.includes(code) || !detail || detail === title) return text
+  if (!DETAILED.includes(code) || !detail || detail === title) return text
   return language === "en" ? detail : `${text} (${detail})`
 }
 
