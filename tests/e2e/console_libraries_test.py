@@ -54,6 +54,16 @@ class Libraries(BrowserTest):
         drawn = self.door().js(DRAW, [text for text, _ in MARKDOWN], ID)
         self.assertEqual(drawn, [expected for _, expected in MARKDOWN])
 
+    def test_previews_have_no_markup(self):
+        shown = self.door().js("""async text => {
+            const [{html, render}, {Preview}] = await Promise.all(["preact", "text"].map(%s))
+            const box = document.createElement("div")
+            render(html`<${Preview} text=${text} />`, box)
+            while (box.innerHTML === text) await new Promise(done => setTimeout(done, 20))
+            return box.innerHTML
+        }""" % LOAD, "**bold** _it_ 2*3*4\n- [a](https://example.org/)\n- `*b*`")
+        self.assertEqual(shown, "bold it 2*3*4 a *b*")
+
     def test_short_codes(self):
         page, same = self.door(), "`:smile:` https://example.org/:smile: 10:100:00 :no_such_emoji:"
         emoji = "(%s)('emoji')" % LOAD

@@ -190,10 +190,10 @@ def test_a_push_shows_and_its_actions_work_with_no_page_open(node, user, worker)
 
     friend = node.signup("friend")
     chat = friend.post("/v1/direct", {"usernames": [user.name]}).json["id"]
-    friend.post(f"/v1/channels/{chat}/messages", {"text": "Lunch?"})
+    friend.post(f"/v1/channels/{chat}/messages", {"text": "**Lunch** _at_ [Mo](https://example.org/)? `*a*` 2*3*4"})
     wait("the message is pushed", lambda: "friend" in user.service.titles())
     worker.deliver(user.service.received()[-1])
-    worker.shows(["friend", "Lunch?", []])
+    worker.shows(["friend", "Lunch at Mo? *a* 2*3*4", []])
     assert worker.js("registration.getNotifications().then(([one]) => one.data.address)") == "#/talks/" + chat
     worker.js("registration.getNotifications().then(([one]) => one.close())")
     assert worker.js("caches.keys()") == []
@@ -221,6 +221,7 @@ def test_reminders_ring_until_they_are_handled(user):
     page.wait(RINGING % json.dumps(",".join(paths)))
     page.arrive(lambda: page.call("Page.reload"), "the reload")
     page.wait(RINGING % json.dumps(",".join(paths)))
+    page.wait("document.querySelector('.ringing .total')?.textContent === '4 reminders are due'")
     modules = subprocess.run([DEPS, "--npm"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
     with open(modules + "/axe-core/axe.min.js") as source:
         page.js(source.read())

@@ -6,7 +6,7 @@ import { draftOf, saveDraft } from "./drafts.js"
 import { Icon } from "./icons.js"
 import { typing } from "./live.js"
 import { Face, Name, complain } from "./parts.js"
-import { plain } from "./text.js"
+import { Preview, plain } from "./text.js"
 import { say } from "./words.js"
 
 const TYPING_MS = 3000, OFFERED = 6
@@ -128,7 +128,7 @@ export function Composer({ channel, send, answers, stopAnswering, attached, peop
     attached.add(event.clipboardData.files)
   }
   return html`<form class="composer" onSubmit=${go}>${names}
-    ${answers && html`<p class="answers"><${Icon} name="back" /><${Name}>${answers.author}<//>: <bdi>${plain(answers).slice(0, 200)}</bdi>
+    ${answers && html`<p class="answers"><${Icon} name="back" /><${Name}>${answers.author}<//>: <bdi><${Preview} text=${plain(answers)} /></bdi>
       <button type="button" class="quiet" aria-label=${say("cancel")} onClick=${stopAnswering}><${Icon} name="close" /></button></p>`}
     ${files.length > 0 && html`<${Attached} files=${files} remove=${attached.remove} />`}
     <label class="quiet button" title=${say("attach")}><${Icon} name="picture" /><span class="hidden">${say("attach")}</span>

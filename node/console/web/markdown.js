@@ -69,3 +69,11 @@ export function draw(text, words) {
     ? tree(tokens, words)
     : words(text)
 }
+
+function textOf(node) {
+  if (Array.isArray(node)) return node.map(textOf).join("")
+  return node?.props ? textOf(node.props.children) + (/^(?:p|li|pre)$/.test(node.type) ? " " : "") : (node ?? "")
+}
+
+/** What draw() shows, as a string. */
+export const withoutMarkup = text => textOf(draw(text, part => part)).trim()

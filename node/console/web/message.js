@@ -6,7 +6,7 @@ import { Icon } from "./icons.js"
 import { Face, Menu, Name, complain, copy } from "./parts.js"
 import { to } from "./route.js"
 import { store } from "./store.js"
-import { Text, plain } from "./text.js"
+import { Preview, Text, plain } from "./text.js"
 import { explain, list, say } from "./words.js"
 
 const EMOJI = ["👍", "❤️", "😂", "🎉", "😮", "😢"]
@@ -112,7 +112,7 @@ function By({ message, waits }) {
 }
 
 function Answers({ message, answered, tools }) {
-  const text = html`<${Icon} name="back" />${answered ? html`<${Name}>${answered.author ?? say("deletedUser")}<//>: <bdi>${plain(answered).slice(0, 200)}</bdi>` : say("earlier")}`
+  const text = html`<${Icon} name="back" />${answered ? html`<${Name}>${answered.author ?? say("deletedUser")}<//>: <bdi><${Preview} text=${plain(answered)} /></bdi>` : say("earlier")}`
   return tools.address ? html`<a class="answers" href=${tools.address(message.reply_to)}>${text}</a>` : html`<p class="answers">${text}</p>`
 }
 

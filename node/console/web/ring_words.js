@@ -3,6 +3,7 @@ import { learn } from "./words.js"
 
 learn({
   ringingReminders: ["Reminders that are due", "Rappels arrivés à échéance"],
+  ringingCount: ["{n} reminders are due", "{n} rappels sont arrivés à échéance"],
   ringingFrom: ["assigned by {name}", "attribué par {name}"],
   ringingDone: ["Done", "Terminé"],
   ringingSnooze: ["Snooze 10 min", "Reporter de 10 min"],

@@ -48,6 +48,7 @@ function Ringing({ reminder }) {
 function Bar() {
   const all = [...ringing.use().values()].reverse()
   return all.length > 0 && html`<section class="ringing" aria-label=${say("ringingReminders")}>
+    ${all.length > 1 && html`<p class="total">${say("ringingCount", { n: all.length })}</p>`}
     <div role="alert"><ul>${all.map(one => html`<${Ringing} key=${one.id} reminder=${one} />`)}</ul></div></section>`
 }
 

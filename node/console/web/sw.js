@@ -12,12 +12,21 @@ const TEXTS = {
 const FILES = "/console/current/" // redirects to the node's version
 const SNOOZE_MS = 600000, RETRY_MS = [250, 1000, 3000], TIMEOUT_MS = 10000
 
+/* Code, addresses and escapes, whose content stays as it is; then links, and emphasis. markdown.js is exact, but a
+ * classic script cannot import it. */
+const MARKUP = new RegExp([
+  /^```[^`\n]*\n([^]+?)(?:\n```$|(?![^]))|`+([^`\n]+)`+|(https?:\/\/\S*[^\s*_~])|\\([!-/:-@[-`{-~])/.source,
+  /\[([^\]\n]+)\]\((?:https?:|mailto:)[^\s)]+\)|(?<![\w*])(\*{1,3}|_{1,3}|~~)(?=[^\s*_]|[*_]\w)(.*?\S)\6(?!\w)/.source,
+].join("|"), "gm")
+const withoutMarkup = text => text.replace(MARKUP, (all, block, code, address, escaped, label, sign, inner) =>
+  block ?? code ?? address ?? escaped ?? withoutMarkup(label ?? inner))
+
 /** note: {type, id, title, body, tag, address, due_at}. It replaces the one with the same tag, silently if it is the
  * same message or occurrence. */
 async function display(note) {
   const [shown] = await self.registration.getNotifications({ tag: note.tag }), isReminder = note.type === "reminder"
   await self.registration.showNotification(note.title, {
-    body: note.body || (isReminder ? TEXTS.due : ""),
+    body: isReminder ? note.body || TEXTS.due : withoutMarkup(note.body ?? ""),
     tag: note.tag,
     data: note,
     lang: LANGUAGE,

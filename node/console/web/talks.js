@@ -11,6 +11,7 @@ import { NameField } from "./name_field.js"
 import { Empty, Face, Name, Share, Waiting, complain, useSubmit } from "./parts.js"
 import { Offer } from "./ring.js"
 import { go, to } from "./route.js"
+import { Preview } from "./text.js"
 import { Count, look, talks } from "./unread.js"
 import { explain, list, say } from "./words.js"
 
@@ -46,7 +47,7 @@ function Begin() {
 function previewOf(talk) {
   const { author, author_id, text, files } = talk.last_message
   const who = author_id === user.get().id ? say("you") : talk.group && author
-  return html`${who && html`<bdi>${who}</bdi>: `}<bdi>${text || say("fileCount", { n: files })}</bdi>`
+  return html`${who && html`<bdi>${who}</bdi>: `}<bdi><${Preview} text=${text || say("fileCount", { n: files })} /></bdi>`
 }
 
 function List({ all, at }) {

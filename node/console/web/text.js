@@ -30,5 +30,12 @@ export function Text({ message, whole, showWhole }) {
     ${cut && html`<button type="button" class="quiet wide" onClick=${showWhole}>${say("showAll")}</button>`}</div>`
 }
 
+/** The beginning of a text, without markup. */
+export function Preview({ text }) {
+  const shown = text.slice(0, LONG), markdown = parser.use(), marked = MARKUP.test(shown)
+  if (marked) loadParser()
+  return (marked && markdown ? markdown.withoutMarkup(shown) : shown).slice(0, 200)
+}
+
 /** The text as its author typed it, with names in place of ids. */
 export const plain = message => message.text.replace(new RegExp(NAME, "g"), (all, id) => "@" + (namesIn(message)[id] ?? say("somebody")))
