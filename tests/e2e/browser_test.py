@@ -38,6 +38,20 @@ class StartPage(BrowserTest):
             page.back()
             self.assertEqual(page.js("location.pathname"), "/start")
 
+    def test_a_click_follows_an_element_that_moves(self):
+        page = self.page(self.address())
+        for moment in ("pointermove", "pointerdown"):
+            page.js("""moment => {
+                const [above, wanted] = ["above", "wanted"].map(id => Object.assign(document.createElement("p"), {id}))
+                wanted.textContent = "wanted"
+                document.body.replaceChildren(above, wanted)
+                addEventListener(moment, () => { above.style.height = "200px" }, {once: true})
+                window.clicked = []
+                onclick = event => clicked.push(event.target.id)
+            }""", moment)
+            page.click("#wanted")
+            self.assertEqual(page.js("clicked"), ["wanted"])
+
     def test_a_link_in_the_log_makes_the_first_administrator(self):
         wait_until("the log has a link", lambda: "/administrator#" in self.node.log_text())
         page = self.page(re.search(r"http://\S+/administrator#[\w-]+", self.node.log_text()).group())
@@ -185,7 +199,7 @@ ASK = """async (url, token, method, body) => {
     if ((answer.headers.get("Content-Type") || "").startsWith("text/event-stream")) {
         const {value} = await answer.body.getReader().read();
         stop.abort();
-        return [answer.status, new TextDecoder().decode(value)];
+        return [answer.status, "stream: " + new TextDecoder().decode(value)];
     }
     return [answer.status, await answer.text()];
 }"""
@@ -240,7 +254,11 @@ class OneAfterTheOther(BrowserTest):
         for path, body in (("scripts/incoming", {"source": "-- by " + name}), ("auto-reply", {"text": name + " is away"})):
             self.assertIn(client.put("/v1/users/me/" + path, body).status, (200, 201))
         _, client.codes = FactorTest.enrol(self, client)
-        client.things = {"/v1/reminders/{id}": reminder, "/v1/topics/{topic}": "topic-of-" + name,
+        keys = {"p256dh": "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4",
+                "auth": "BTBZMqHH6r4Tts7J_aSIgg"}  # RFC 8291's example; nothing is pushed
+        subscription = client.post("/v1/push/subscriptions", {"endpoint": "https://push.invalid/" + name, "keys": keys})
+        client.things = {"/v1/push/subscriptions/{id}": self.expect(subscription, 201).json["id"],
+                         "/v1/reminders/{id}": reminder, "/v1/topics/{topic}": "topic-of-" + name,
                          "/v1/topics/{topic}/groups/{group}": "group", "/v1/topics/{topic}/messages/{id}": message,
                          "/v1/spaces/{id}": space, "/v1/cluster/spaces/{id}": space, "/v1/channels/{id}": channel, "/v1/channels/{id}/messages/{message}": said,
                          "/v1/invitations/{code}": invitation, "/v1/users/{username}": name, "/v1/files/{id}": file,
@@ -302,7 +320,7 @@ class OneAfterTheOther(BrowserTest):
         for tab in (page, self.page(start)):
             for path in paths:
                 status, text = tab.js(ASK, api + path, token)
-                if text.startswith("retry:"):  # a stream
+                if text.startswith("stream: "):
                     self.assertNotIn(ann.name, text)
                 else:
                     own = self.node.client(token).get(path)  # without a browser

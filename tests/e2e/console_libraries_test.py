@@ -27,6 +27,8 @@ MARKDOWN = [
     ("```js\nlet a = *b*\n```", "<pre><code>let a = *b*</code></pre>"),
     ("[text](https://example.org/)", '<p><a href="https://example.org/">text</a></p>'),
     ("- a\n- b", "<ul><li>a</li><li>b</li></ul>"),
+    ("1. a\n2. b", '<ol start="1"><li>a</li><li>b</li></ol>'),
+    ("0. a", '<ol start="0"><li>a</li></ol>'),
     ("3. a\n4. b", '<ol start="3"><li>a</li><li>b</li></ol>'),
     ("_a_ **b** ~~c~~\n`d`", "<p><em>a</em> <strong>b</strong> <s>c</s>\n<code>d</code></p>"),
     ("> question\nanswer", "<blockquote><p>question</p></blockquote><p>answer</p>"),
@@ -51,6 +53,16 @@ class Libraries(BrowserTest):
     def test_markdown(self):
         drawn = self.door().js(DRAW, [text for text, _ in MARKDOWN], ID)
         self.assertEqual(drawn, [expected for _, expected in MARKDOWN])
+
+    def test_previews_have_no_markup(self):
+        shown = self.door().js("""async text => {
+            const [{html, render}, {Preview}] = await Promise.all(["preact", "text"].map(%s))
+            const box = document.createElement("div")
+            render(html`<${Preview} text=${text} />`, box)
+            while (box.innerHTML === text) await new Promise(done => setTimeout(done, 20))
+            return box.innerHTML
+        }""" % LOAD, "**bold** _it_ 2*3*4\n- [a](https://example.org/)\n- `*b*`")
+        self.assertEqual(shown, "bold it 2*3*4 a *b*")
 
     def test_short_codes(self):
         page, same = self.door(), "`:smile:` https://example.org/:smile: 10:100:00 :no_such_emoji:"

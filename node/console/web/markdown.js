@@ -26,7 +26,7 @@ parser.linkify.set({ fuzzyLink: false, fuzzyEmail: false }) // README.md is no a
 parser.block.ruler.push("end_of_quote", (state, first, last, probing) => probing, { alt: ["blockquote"] })
 
 function attributes(token) {
-  if (token.tag === "ol") return { start: token.attrGet("start") }
+  if (token.tag === "ol") return { start: token.attrGet("start") ?? 1 }
   const href = token.attrGet("href")
   return href ? { href, title: href, target: "_blank", rel: "noopener noreferrer nofollow" } : {}
 }
@@ -69,3 +69,11 @@ export function draw(text, words) {
     ? tree(tokens, words)
     : words(text)
 }
+
+function textOf(node) {
+  if (Array.isArray(node)) return node.map(textOf).join("")
+  return node?.props ? textOf(node.props.children) + (/^(?:p|li|pre)$/.test(node.type) ? " " : "") : (node ?? "")
+}
+
+/** What draw() shows, as a string. */
+export const withoutMarkup = text => textOf(draw(text, part => part)).trim()
