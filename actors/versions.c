@@ -1,5 +1,6 @@
 #include "actors/versions.h"
 
+#include "actors/queue/request.h"
 #include "actors/reminders/body.h"
 
 /* The release that brought each command version, from 1 on. */
@@ -37,6 +38,8 @@ unsigned version_needed(const struct op *op, const void *in)
         return own;
     }
     unsigned fields = field_since(op->in, in), values = reminder_version_needed(op->in, in);
+    unsigned bodies = queue_version_needed(op->in, in);
     own = own > fields ? own : fields;
+    own = own > bodies ? own : bodies;
     return own > values ? own : values;
 }

@@ -224,7 +224,9 @@ static enum err begin(struct query_context *ctx, const struct live_in *in, struc
     struct channel_place *channels = arena_alloc(ctx->arena, LIMIT_LIVE_CHANNELS * sizeof *channels);
     struct id *given = arena_alloc(ctx->arena, 2 * ctx->partitions * sizeof *given), *at = given + ctx->partitions;
     struct place place = {.said_ms = ctx->now_ms, .at = at, .channels = channels};
-    struct bytes events = bytes_cut(&cursor, '.');
+    bool is_position = cursor.len == POSITION_CHARS && position_parse(cursor, ctx->partitions, given) == OK &&
+                       cursor.ptr[0] > '9'; /* of a message list: the account's events begin now */
+    struct bytes events = is_position ? BYTES_NONE : bytes_cut(&cursor, '.');
     size_t given_len = 0, at_len = 0, channels_len = 0;
     TRY(begin_account(ctx, events, &place, reader, out_gap));
     TRY(in->cursor.len > 0 ? parse_cursor(ctx, cursor, given, &given_len) : OK);
@@ -236,6 +238,10 @@ static enum err begin(struct query_context *ctx, const struct live_in *in, struc
         TRY(begin_channel(ctx, channel, position, &channels[channels_len++]));
     }
     TRY(begin_partitions(ctx, channels, channels_len, given, given_len, at, &at_len));
+    if (is_position && find_partition(at, at_len, id_partition(given[0])) == NULL) {
+        return reply_limit(ctx->stream->first_reply, ctx->arena, ERR_INVALID_CURSOR,
+                           "This is the position of a message list: follow its channel with events?channels=ID");
+    }
     place.partitions_len = (uint32_t)at_len;
     place.channels_len = (uint32_t)channels_len;
     keep_place(out, &place);

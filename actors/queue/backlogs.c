@@ -5,10 +5,11 @@
 #include "actors/hint.h"
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
+#include "node/base/text.h"
 
 const struct field backlogs_in_fields[] = {
     FIELD_STRING(1, backlogs_in, topic, 1, LIMIT_TOPIC_BYTES, FIELD_QUERY | FIELD_IN_BYTES),
-    FIELD_INT(2, backlogs_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
+    FIELD_INT(2, backlogs_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELD_CURSOR(3, backlogs_in), FIELDS_END};
 
 struct backlog {
     struct fieldset set;
@@ -41,6 +42,7 @@ struct survey {
     struct row *groups; /* of the topic at hand */
     size_t groups_len;
     int64_t published;
+    const struct row *after; /* the last one of the page before; NULL: none */
 };
 
 static int by_trouble(const void *a, const void *b)
@@ -141,6 +143,9 @@ static enum err look_at_topic(struct survey *survey, unsigned home, struct bytes
         if (row->group[0] == 0 && survey->groups_len > 1) {
             continue; /* a partition of which no group has read yet */
         }
+        if (survey->after != NULL && by_trouble(row, survey->after) <= 0) {
+            continue;
+        }
         if (survey->best_len == 2 * survey->wanted) {
             cut(survey);
         }
@@ -181,10 +186,42 @@ static void answer(const struct row *row, struct reply *reply)
     buf_free(&packed);
 }
 
+/* A cursor is a row's place in the order. It has the oldest message's time, because its age changes. */
+static void add_cursor(struct buf *out, const struct row *row, int64_t now_ms)
+{
+    int64_t age_ms = row->sum.oldest_age_ms;
+    buf_printf(out, "%lld:%lld:%lld:%s:%s", (long long)(age_ms == 0 ? 0 : now_ms - age_ms),
+               (long long)row->sum.dead_letters, (long long)row->sum.depth, row->topic, row->group);
+}
+
+static enum err parse_cursor(struct bytes text, int64_t now_ms, struct row *out)
+{
+    int64_t *const numbers[] = {&out->sum.oldest_age_ms, &out->sum.dead_letters, &out->sum.depth};
+    for (size_t i = 0; i < ARRAY_LEN(numbers); i++) {
+        uint64_t number;
+        TRY(text_parse_u64(bytes_cut(&text, ':'), &number) && number <= INT64_MAX ? OK : ERR_INVALID_CURSOR);
+        *numbers[i] = (int64_t)number;
+    }
+    struct bytes topic = bytes_cut(&text, ':');
+    if (!topic_name_is_good(topic) || (text.len > 0 && !topic_name_is_good(text))) {
+        return ERR_INVALID_CURSOR;
+    }
+    memcpy(out->topic, topic.ptr, topic.len);
+    if (text.len > 0) {
+        memcpy(out->group, text.ptr, text.len);
+    }
+    int64_t oldest_at = out->sum.oldest_age_ms;
+    out->sum.oldest_age_ms = oldest_at == 0 || oldest_at > now_ms ? 0 : now_ms - oldest_at;
+    return OK;
+}
+
 enum err backlogs_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct backlogs_in *in = raw;
-    struct survey survey = {.ctx = ctx, .wanted = in->limit > 0 ? (size_t)in->limit : LIMIT_PAGE_DEFAULT};
+    size_t limit = in->limit > 0 ? (size_t)in->limit : LIMIT_PAGE_DEFAULT;
+    struct row after = {0};
+    struct survey survey = {.ctx = ctx, .wanted = limit + 1, .after = in->cursor.len > 0 ? &after : NULL};
+    TRY(in->cursor.len > 0 ? parse_cursor(in->cursor, ctx->now_ms, &after) : OK);
     survey.best = arena_alloc(ctx->arena, 2 * survey.wanted * sizeof *survey.best);
     survey.groups = arena_alloc(ctx->arena, ((size_t)LIMIT_QUEUE_GROUPS + 1) * ctx->partitions * sizeof *survey.groups);
     for (unsigned p = 1; p <= ctx->partitions; p++) {
@@ -192,8 +229,11 @@ enum err backlogs_query(struct query_context *ctx, const void *raw, struct reply
     }
     cut(&survey);
     reply->fields = backlog_fields;
-    for (size_t i = 0; i < survey.best_len; i++) {
+    for (size_t i = 0; i < survey.best_len && i < limit; i++) {
         answer(&survey.best[i], reply);
+    }
+    if (survey.best_len > limit) {
+        add_cursor(&reply->cursor, &survey.best[limit - 1], ctx->now_ms);
     }
     return OK;
 }

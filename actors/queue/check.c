@@ -1,4 +1,5 @@
 /* The invariants of the queue's rows in a partition. */
+#include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/webhook.h"
 #include "actors/shared/quota.h"
@@ -126,7 +127,7 @@ static enum err check_delays(struct rows *rows, uint64_t tid, const struct topic
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct queue_key dedup = queue_key(tid, ROW_DEDUP);
         key_bytes_add(&dedup, bytes_of(rest.ptr + 8, rest.len - 8));
-        MUST(rows_get(rows, TABLE_QUEUE, key_of(&dedup), &value) == OK && value.len == sizeof row);
+        MUST(rows_get(rows, TABLE_QUEUE, key_of(&dedup), &value) == OK && value.len >= sizeof row);
         memcpy(&row, value.ptr, sizeof row);
         MUST(row.at == (int64_t)key_read_u64(rest.ptr));
     }
@@ -137,7 +138,18 @@ static enum err check_delays(struct rows *rows, uint64_t tid, const struct topic
 
 struct tally {
     uint64_t in_flight, ready, parked, waiting, dead, holds, consumers, flying, marks; /* flying: to a consumer */
+    uint64_t last_errors;
 };
+
+/* Only a message that is in flight, pending or dead has one. */
+static enum err count_last_error(struct queue *queue, const struct queue_group *group, uint64_t number,
+                                 struct tally *tally)
+{
+    struct bytes text = BYTES_NONE;
+    TRY(group->state.last_errors > 0 ? last_error_find(queue->rows, queue->tid, group->gid, number, &text) : OK);
+    tally->last_errors += text.len > 0;
+    return OK;
+}
 
 /* The message is kept and the group has taken it. */
 static enum err must_be_taken(struct queue *queue, struct queue_group *group, uint64_t number,
@@ -175,6 +187,7 @@ static enum err check_place(struct queue *queue, struct queue_group *group, uint
     bool waits;
     TRY(must_be_taken(queue, group, number, &message));
     MUST(message.key_hash == pending->key_hash);
+    TRY(count_last_error(queue, group, number, tally));
     if (pending->state == PENDING_PARKED) {
         key = queue_group_key(queue->tid, group->gid, ROW_PARKED);
         key_u64_add(&key, pending->key_hash);
@@ -232,6 +245,7 @@ static enum err check_delivery(struct queue *queue, struct queue_group *group, c
         MUST(entry->marked || !kept || message.expires_at == 0);
         MUST(!entry->marked || flight_find(queue, group, entry->number, &redriven) == OK);
         tally->marks += entry->marked;
+        TRY(count_last_error(queue, group, entry->number, tally));
         TRY(must_hold(queue, group, entry->number, entry->key_hash, tally));
         MUST(queue_group_pending(queue, group, entry->number, &pending) == ERR_NOT_FOUND);
         MUST(queue_group_dead(queue, group, entry->number, &dead) == ERR_NOT_FOUND);
@@ -297,6 +311,7 @@ static enum err check_dead(struct queue *queue, struct queue_group *group, struc
         MUST(value.len == sizeof(struct dead));
         MUST(queue_group_pending(queue, group, number, &pending) == ERR_NOT_FOUND);
         tally->dead++;
+        TRY(count_last_error(queue, group, number, tally));
         struct dead dead;
         memcpy(&dead, value.ptr, sizeof dead);
         struct queue_key buried = buried_key(queue, group, dead.order, number);
@@ -376,7 +391,9 @@ static enum err check_group(struct queue *queue, struct bytes name, uint32_t gid
     TRY(check_priority_cursors(queue, group));
     TRY(check_consumers(queue, group, &tally));
     TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_FLIGHT), tally.marks));
-    MUST(tally.marks == g->marks);
+    MUST(tally.marks == g->marks && tally.last_errors == g->last_errors && g->revoked <= LIMIT_REVOKED);
+    TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_LAST_ERROR), g->last_errors));
+    TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_REVOKED), g->revoked));
     TRY(count_untaken(queue, group, &untaken));
     MUST(tally.ready == g->ready && tally.parked == g->parked && tally.waiting == g->waiting);
     MUST(tally.in_flight == g->in_flight && tally.dead == g->dead);

@@ -52,7 +52,7 @@ enum err client_load_for(struct procedure *p, enum topic_use use)
         procedure_goto(p, p->next - 1); /* this step again */
         return OK;
     }
-    return err;
+    return err == ERR_FORBIDDEN ? client_refuse(p, use) : err;
 }
 
 static enum err find_for(struct procedure *p, enum topic_use use)
@@ -116,6 +116,17 @@ enum err client_may(struct procedure *p, enum topic_use use)
 {
     const struct client *st = p->state;
     return topic_allows(&st->topic, &p->caller, use) ? OK : ERR_FORBIDDEN;
+}
+
+enum err client_refuse(struct procedure *p, enum topic_use use)
+{
+    if (use == USE_MANAGE) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                           "This request needs the topic's owner or an administrator: ask one of them to send it");
+    }
+    const char *name = use == USE_PUBLISH ? "publish" : "consume";
+    return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                       "You lack the %s permission: ask the topic's owner to add you to its \"%s\" list", name, name);
 }
 
 unsigned client_some_shard(struct procedure *p)

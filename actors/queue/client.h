@@ -4,6 +4,7 @@
 #define BELFRY_ACTORS_QUEUE_CLIENT_H
 
 #include "actors/queue/queue.h"
+#include "actors/queue/request.h"
 
 struct topic_in {
     struct fieldset set;
@@ -21,6 +22,8 @@ struct put_in {
     bool retain_acked;
     int64_t idle_group_ms;
     struct bytes publish, consume;
+    int64_t backoff_ms, backoff_max_ms;
+    struct bytes owner; /* a username or an account's id */
 };
 struct topic_out {
     struct fieldset set;
@@ -33,6 +36,7 @@ struct topic_out {
     int64_t created_at, updated_at;
     struct id owner;
     int64_t messages, delayed, bytes, published, duplicates, dropped, groups;
+    int64_t backoff_ms, backoff_max_ms;
 };
 struct queue_group_out {
     struct fieldset set;
@@ -50,11 +54,13 @@ struct queue_message_in {
 struct publish_in {
     struct fieldset set;
     struct bytes topic, messages;
+    struct publish_key idempotency;
 };
 struct raw_in {
     struct fieldset set;
     struct bytes topic, body, headers, key, dedup_id;
     int64_t delay_ms, deliver_at, ttl_ms, priority;
+    struct publish_key idempotency;
 };
 struct ids_out {
     struct fieldset set;
@@ -68,7 +74,7 @@ struct receive_in {
 };
 struct queue_message_out { /* for the description of the API; answers are written by json.c */
     struct fieldset set;
-    struct bytes id, body, key, headers, receipt;
+    struct bytes id, body, key, headers, receipt, last_error;
     int encoding, reason;
     int64_t attempt, attempts, published_at, priority, expires_at, died_at;
 };
@@ -83,13 +89,14 @@ struct subscribe_in {
 };
 struct settle_in {
     struct fieldset set;
-    struct bytes topic, group, receipts, acks;
+    struct bytes topic, group, receipts, acks, reason;
     int64_t delay_ms, visibility_ms;
 };
 struct ack_one { /* and how the message goes on */
     struct fieldset set;
     struct bytes receipt, body, headers;
     int encoding;
+    bool is_json; /* found by the procedure */
 };
 struct results_out {
     struct fieldset set;
@@ -97,7 +104,7 @@ struct results_out {
 };
 struct browse_in {
     struct fieldset set;
-    struct bytes topic, from;
+    struct bytes topic, from, cursor;
     int64_t limit;
 };
 struct queue_message_id_in {
@@ -120,6 +127,11 @@ struct seek_in {
     int to;
     int64_t time;
 };
+struct queue_groups_in {
+    struct fieldset set;
+    struct bytes topic, cursor;
+    int64_t limit;
+};
 struct list_topics {
     struct fieldset set;
     int64_t limit;
@@ -129,6 +141,7 @@ struct backlogs_in {
     struct fieldset set;
     struct bytes topic; /* a part of its name */
     int64_t limit;
+    struct bytes cursor;
 };
 extern const struct field topic_in_fields[], queue_group_in_fields[], put_in_fields[], topic_out_fields[],
     queue_group_out_fields[], queue_message_in_fields[], publish_in_fields[], raw_in_fields[], ids_out_fields[],
@@ -171,6 +184,8 @@ struct publish_state {
     unsigned *shards;    /* and where it goes */
     uint64_t *ids;
     unsigned shard; /* the one at hand */
+    const struct publish_key *key;
+    bool has_stored; /* a shard did not know the key */
 };
 struct settle_state {
     struct client client;
@@ -180,6 +195,7 @@ struct settle_state {
     const char *ok, *gone;   /* of a facade: the answer to one receipt, as text. NULL: JSON */
     uint8_t *room;           /* for what a round sends */
     size_t room_len;
+    struct bytes reason;     /* of a nack */
     size_t len, slips;       /* slips: of them, those that go on, and are not settled yet */
     const struct step *then; /* of a receive that acknowledges: its steps, which go on in place of an answer */
     unsigned then_step;
@@ -244,6 +260,8 @@ void client_settings(struct topic_out *out, const struct topic *topic);
 /* The topic as the operation's answer: its settings, what else was put into out, and the settings' tag. */
 void client_answer(struct procedure *p, struct topic_out *out, const struct topic *topic);
 enum err client_may(struct procedure *p, enum topic_use use);
+/* ERR_FORBIDDEN, with a detail that names the missing permission. */
+enum err client_refuse(struct procedure *p, enum topic_use use) MUST_USE;
 
 /* ---- a receive that acknowledges; its state is struct settle_state ---- */
 
@@ -268,6 +286,8 @@ enum err client_deliver(struct procedure *p, struct rows *rows, const struct rec
 /* One message that is only looked at: the members, in braces. dead NULL: it is no dead letter. */
 void json_message(struct procedure *p, unsigned partition, const struct queue_message *message,
                   const struct dead *dead);
+/* Adds a member to the dead letter that was just written, unless the text is empty. */
+void json_last_error(struct procedure *p, struct bytes text);
 /* A message's id: "partition-number", the number that it was published with. */
 void queue_message_id_add(struct buf *out, unsigned partition, uint64_t id);
 /* The same as a member, or with the name NULL as an element. */

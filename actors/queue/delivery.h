@@ -19,7 +19,7 @@ struct taken delivery_taken(const struct delivery_entry *entry);
 
 struct delivery {
     uint64_t smallest; /* of the numbers when it was made */
-    uint64_t id;       /* never given twice in a partition */
+    uint64_t id;       /* no later command gives it again: receipts.h */
     uint64_t consumer; /* 0: a plain receive */
     bool alone;        /* a new one: its consumer gets nothing beside it */
     int64_t next;      /* first deadline; the time row's */

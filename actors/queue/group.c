@@ -34,11 +34,17 @@ enum err queue_open_tid(struct queue *queue, struct command_context *ctx, uint64
     return field_unpack(topic_fields, arena_copy(ctx->arena, packed), &queue->topic);
 }
 
+void queue_group_row_add(struct buf *row, const struct queue_group_state *state, struct bytes name)
+{
+    bool has_grown = (state->receipts_from | state->revoked | state->last_errors) != 0;
+    state_row_add(row, state, has_grown ? sizeof *state : offsetof(struct queue_group_state, receipts_from), name);
+}
+
 static enum err put_group(struct queue *queue, const struct queue_group *group)
 {
     struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_GROUP);
     struct buf value = {0};
-    state_row_add(&value, &group->state, sizeof group->state, group->name);
+    queue_group_row_add(&value, &group->state, group->name);
     enum err err = rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), buf_bytes(&value));
     buf_free(&value);
     return err;
@@ -222,7 +228,8 @@ enum err queue_group_end(struct queue *queue, struct queue_group *group)
 
 static bool is_refusal(enum err err)
 {
-    return err == ERR_FORBIDDEN || err == ERR_LIMIT_REACHED || err == ERR_TOPIC_FULL || err == ERR_BAD_REQUEST;
+    return err == ERR_FORBIDDEN || err == ERR_LIMIT_REACHED || err == ERR_TOPIC_FULL || err == ERR_BAD_REQUEST ||
+           err == ERR_IDEMPOTENCY_KEY_REUSE;
 }
 
 enum err queue_reduce_joined(struct command_context *ctx, const struct coalesced *in,

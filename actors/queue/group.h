@@ -21,6 +21,9 @@ struct queue_group_state {
     int64_t paused_at;
     uint64_t marks; /* in flight, and found by their numbers: delivery.h */
     uint64_t idle;  /* 1: nobody reads it any more: retention.c */
+    /* Since command version 2. A row has them only if one is not 0. */
+    uint64_t receipts_from, revoked; /* receipts.h: a delivery's id, or 0; rows */
+    uint64_t last_errors;            /* last_error.h: rows */
 };
 
 struct queue_group {
@@ -93,6 +96,7 @@ enum err queue_all_groups(struct queue *queue) MUST_USE;
 enum err queue_group_end(struct queue *queue, struct queue_group *group) MUST_USE;
 enum err queue_group_find(struct rows *rows, uint64_t tid, uint32_t gid, struct queue_group_state *out,
                           struct bytes *out_name) MUST_USE;
+void queue_group_row_add(struct buf *row, const struct queue_group_state *state, struct bytes name);
 int64_t queue_group_paused_until(struct bytes row); /* of a ROW_GROUP */
 enum err queue_group_find_gid(struct rows *rows, uint64_t tid, struct bytes name, uint32_t *out) MUST_USE;
 
@@ -108,6 +112,8 @@ enum err queue_append(struct queue *queue, struct queue_message message) MUST_US
 void queue_undate(const struct queue *queue, struct queue_message *message);
 /* The delayed one with that id becomes available. Errors: ERR_NOT_FOUND. */
 enum err queue_undelay(struct queue *queue, uint64_t id) MUST_USE;
+/* Erases the delayed one with that id. Errors: ERR_NOT_FOUND. */
+enum err queue_delete_delayed(struct queue *queue, uint64_t id) MUST_USE;
 /* A group is paused until then; 0: it is not. */
 enum err queue_resume_at(struct queue *queue, struct queue_group *group, int64_t at) MUST_USE;
 /* When the oldest message is looked at. */

@@ -4,6 +4,7 @@
 
 #include "actors/hint.h"
 #include "actors/queue/client.h"
+#include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 #include "actors/system/past_dates.h"
 #include "node/base/limits.h"
@@ -17,7 +18,7 @@ static enum err inspect_found(struct procedure *p)
 {
     TRY(client_found(p));
     if (client_may(p, USE_CONSUME) != OK) {
-        return client_may(p, USE_PUBLISH) == OK ? ERR_FORBIDDEN : ERR_NOT_FOUND;
+        return client_may(p, USE_PUBLISH) == OK ? client_refuse(p, USE_CONSUME) : ERR_NOT_FOUND;
     }
     return OK;
 }
@@ -111,6 +112,10 @@ void client_settings(struct topic_out *out, const struct topic *topic)
     OUT(consume, topic->consume);
     OUT(created_at, topic->created_at);
     OUT(updated_at, topic->updated_at);
+    if (topic->backoff_ms > 0 || topic->backoff_max_ms > 0) { /* else a client could not send it back to 0.1.0 */
+        OUT(backoff_ms, topic->backoff_ms);
+        OUT(backoff_max_ms, topic_backoff_max_ms(topic));
+    }
     if (!id_is_none(topic->owner)) {
         OUT(owner, topic->owner);
     }
@@ -433,11 +438,30 @@ static enum err queue_groups_inspect(struct procedure *p)
     return OK;
 }
 
+static int by_group(const void *a, const void *b)
+{
+    return bytes_cmp(((const struct queue_group_out *)a)->group, ((const struct queue_group_out *)b)->group);
+}
+
+/* Without a limit, all of them. */
 static enum err groups_answer(struct procedure *p)
 {
+    const struct queue_groups_in *in = p->in;
     struct queue_group_list *st = p->state;
+    size_t first = 0;
+    if (in->cursor.len > 0 && !topic_name_is_good(in->cursor)) {
+        return ERR_INVALID_CURSOR;
+    }
+    qsort(st->groups, st->len, sizeof *st->groups, by_group);
+    while (in->cursor.len > 0 && first < st->len && bytes_cmp(st->groups[first].group, in->cursor) <= 0) {
+        first++;
+    }
+    size_t end = in->limit > 0 ? MIN(first + (size_t)in->limit, st->len) : st->len;
+    if (end < st->len) {
+        buf_add_bytes(&p->reply->cursor, st->groups[end - 1].group);
+    }
     p->reply->fields = queue_group_out_fields;
-    for (size_t i = 0; i < st->len; i++) {
+    for (size_t i = first; i < end; i++) {
         struct buf packed = {0};
         field_pack(&packed, queue_group_out_fields, &st->groups[i]);
         reply_item(p->reply, queue_group_out_fields, buf_bytes(&packed));
@@ -537,7 +561,8 @@ static size_t limit_of(int64_t given)
 
 static enum err browse_begin(struct procedure *p)
 {
-    return begin_list(p, ((const struct browse_in *)p->in)->from);
+    const struct browse_in *in = p->in;
+    return begin_list(p, in->cursor.len > 0 ? in->cursor : in->from);
 }
 
 static enum err browse_inspect(struct procedure *p)
@@ -628,11 +653,11 @@ static enum err dead_begin(struct procedure *p)
 }
 
 /* One that came back from its next topic is whole; of the others the message is kept. */
-static enum err add_dead(struct procedure *p, uint64_t tid, uint64_t number, struct bytes value)
+static enum err add_dead(struct procedure *p, uint64_t tid, uint32_t gid, uint64_t number, struct bytes value)
 {
     struct client *st = p->state;
     struct queue_key key = queue_message_key(tid, number);
-    struct bytes row;
+    struct bytes row, error;
     struct queue_message message;
     struct dead dead;
     TRY(value.len >= sizeof dead ? OK : ERR_CORRUPT);
@@ -642,6 +667,10 @@ static enum err add_dead(struct procedure *p, uint64_t tid, uint64_t number, str
     TRY(queue_message_read(row, &message));
     st->count++;
     json_message(p, client_partition(p, st->shard), &message, &dead);
+    if (value.len == sizeof dead) {
+        TRY(last_error_find(shard_rows(p), tid, gid, number, &error));
+        json_last_error(p, error);
+    }
     return OK;
 }
 
@@ -663,7 +692,7 @@ static enum err dead_rows(struct procedure *p, uint64_t tid, uint32_t gid, size_
         if (*out_ended) {
             return OK;
         }
-        TRY(add_dead(p, tid, st->at++ & ~DEAD_CURSOR_RETURNED, value));
+        TRY(add_dead(p, tid, gid, st->at++ & ~DEAD_CURSOR_RETURNED, value));
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 
 const struct field job_ask_fields[] = {FIELD_STRING(1, job_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
@@ -95,22 +96,6 @@ enum err job_find(struct queue *queue, struct queue_group *group, uint64_t messa
 
 /* ---- deleting ---- */
 
-static enum err delete_delayed(struct queue *queue, uint64_t id)
-{
-    struct queue_key key = queue_key(queue->tid, ROW_DELAYED);
-    struct queue_message message;
-    struct bytes row;
-    uint8_t table;
-    key_u64_add(&key, id);
-    TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &row));
-    TRY(queue_message_read(row, &message));
-    struct queue_key time = delayed_time(queue->tid, &message, &table);
-    queue->state.delayed--;
-    queue->changed = true;
-    TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&key)));
-    return rows_del(queue->rows, table, key_of(&time));
-}
-
 /* Out of its turn. */
 static enum err delete_untaken(struct queue *queue, struct queue_group *group, uint64_t number)
 {
@@ -125,6 +110,7 @@ static enum err delete_untaken(struct queue *queue, struct queue_group *group, u
 static enum err delete_pending(struct queue *queue, struct queue_group *group, const struct job_found *job)
 {
     TRY(queue_group_unpend(queue, group, job->number, &job->pending));
+    TRY(last_error_forget(queue, group, job->number));
     group->state.acked++;
     queue->moves++;
     /* First: later ones of its key look for one before them. */
@@ -139,7 +125,7 @@ static enum err delete_job(struct queue *queue, struct queue_group *group, uint6
     group->state.deleted += job->state == JOB_DELAYED || job->state == JOB_DEAD; /* which are not acknowledged */
     group->changed = true;
     switch (job->state) {
-    case JOB_DELAYED: return delete_delayed(queue, message);
+    case JOB_DELAYED: return queue_delete_delayed(queue, message);
     case JOB_UNTAKEN: return delete_untaken(queue, group, job->number);
     case JOB_READY:
     case JOB_PARKED:

@@ -50,6 +50,8 @@ static void add_body(struct buf *out, const struct queue_message *message)
         text_base64_add(out, message->body);
         buf_add_char(out, '"');
         json_out_word(out, "encoding", BYTES_LIT("base64"));
+    } else if (UNLIKELY((message->flags & QUEUE_MESSAGE_JSON) != 0)) {
+        buf_add_bytes(out, message->body);
     } else {
         json_text_add(out, message->body);
     }
@@ -96,6 +98,16 @@ void json_message(struct procedure *p, unsigned partition, const struct queue_me
         json_out_time(out, "died_at", past_date(p, dead->at));
     }
     buf_add_char(out, '}');
+}
+
+void json_last_error(struct procedure *p, struct bytes text)
+{
+    struct buf *out = &p->reply->body;
+    if (text.len > 0) {
+        out->len--; /* reopen the object */
+        json_out_text(out, "last_error", text);
+        buf_add_char(out, '}');
+    }
 }
 
 static void delivered(struct buf *out, struct procedure *p, unsigned partition, const struct queue_message *message,

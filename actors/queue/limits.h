@@ -11,6 +11,11 @@
 #define LIMIT_DEDUP_ID_BYTES 256
 #define LIMIT_DEDUP_MS (24LL * 3600 * 1000)
 #define LIMIT_DEDUP_DEFAULT_MS (120LL * 1000)
+#define LIMIT_PUBLISH_KEY_MS (120LL * 1000) /* an Idempotency-Key is kept at least so long */
+#define LIMIT_BACKOFF_MS (24LL * 3600 * 1000)
+#define LIMIT_BACKOFF_MAX_DEFAULT_MS (600LL * 1000)
+#define LIMIT_NACK_REASON_BYTES 1024   /* 422 */
+#define LIMIT_REVOKED 10000            /* receipts of a group that were nacked or timed out: the oldest is forgotten */
 #define LIMIT_DELAY_MS 4294967295000LL /* 136 years, beanstalkd's longest */
 #define LIMIT_VISIBILITY_MS (12LL * 3600 * 1000)
 #define LIMIT_VISIBILITY_DEFAULT_MS (30LL * 1000)

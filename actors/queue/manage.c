@@ -9,7 +9,9 @@
 
 const struct field put_topic_fields[] = {FIELD_BLOB(1, put_topic, topic, LIMIT_BODY_BYTES),
                                          FIELD_INT(2, put_topic, how, PUT_ANY, PUT_MAKE, 0),
-                                         FIELD_INT(3, put_topic, quota, 0, INT64_MAX, 0), FIELDS_END};
+                                         FIELD_INT(3, put_topic, quota, 0, INT64_MAX, 0),
+                                         {FIELD_AT(TYPE_ID, 4, put_topic, owner, 0), .since = 2},
+                                         FIELDS_END};
 const struct field no_input_fields[] = {FIELDS_END};
 const struct field dead_ask_fields[] = {FIELD_STRING(1, dead_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
                                         FIELD_BLOB(2, dead_ask, ids, LIMIT_BODY_BYTES),
@@ -114,7 +116,7 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
     return write_topic(ctx, topic, reply);
 }
 
-/* ERR_LIMIT_REACHED if the caller may not have another topic here (actors/shared/quota.h). */
+/* ERR_LIMIT_REACHED if its owner may not have another topic here (actors/shared/quota.h). */
 static enum err is_in_quota(struct command_context *ctx, const struct put_topic *in, const struct topic *topic)
 {
     int64_t used, wanted = TOPIC_GIVEN(topic, partitions) ? topic->partitions : 1;
@@ -161,7 +163,9 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
                              "partition and one group");
     }
     if (!from_home) {
-        FIELD_SET(topic_fields, &topic, struct topic, owner, queue.topic.owner);
+        struct id owner = id_is_none(in->owner) ? queue.topic.owner : in->owner;
+        FIELD_SET(topic_fields, &topic, struct topic, owner, owner);
+        TRY(id_eq(owner, queue.topic.owner) ? OK : is_in_quota(ctx, in, &topic));
     }
     return change_topic(ctx, &queue, &topic, reply);
 }

@@ -64,6 +64,8 @@ static void fill_topic(const struct put_in *in, const struct caller *caller, str
     TAKE(retain_acked);
     TAKE(idle_group_ms);
     TAKE(partitions);
+    TAKE(backoff_ms);
+    TAKE(backoff_max_ms);
     if (!id_is_none(caller->account)) {
         SET_TOPIC(owner, caller->account);
     }
@@ -117,6 +119,30 @@ static enum err resolve(struct procedure *p, const char *pointer, struct bytes n
     return found ? OK : no_such_user(p, pointer);
 }
 
+/* A PUT skips an id, which is what responses show: a client may send back, or copy, a topic that it has read. */
+static enum err resolve_owner(struct procedure *p, struct bytes name)
+{
+    struct client *st = p->state;
+    struct topic *topic = &st->topic;
+    struct account account = {0};
+    struct id owner;
+    enum err err = ERR_NOT_FOUND;
+    if (name.len > 0 && !id_parse(name, &owner)) {
+        err = find_user(p, name, &owner);
+    } else if (name.len == 0 || st->put.how == PUT_ANY) {
+        return OK;
+    } else if (id_is_placed(owner, p->partitions)) {
+        err = account_find(procedure_rows(p, id_partition(owner)), owner, &account);
+    }
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? reply_invalid(p->reply, "/owner", "no_such_user", "This user does not exist")
+                                    : err;
+    }
+    SET_TOPIC(owner, owner);
+    FIELD_SET(put_topic_fields, &st->put, struct put_topic, owner, owner);
+    return OK;
+}
+
 static enum err put_resolve(struct procedure *p)
 {
     const struct put_in *in = p->in;
@@ -139,11 +165,12 @@ static enum err put_resolve(struct procedure *p)
         SET_TOPIC(consume_ids, ids);
         SET_TOPIC(consume_all, all);
     }
+    TRY(resolve_owner(p, in->owner));
     struct buf packed = {0};
     field_pack(&packed, topic_fields, topic);
     FIELD_SET(put_topic_fields, &st->put, struct put_topic, topic, arena_copy(p->arena, buf_bytes(&packed)));
     buf_free(&packed);
-    TRY(quota_left(p, QUOTA_TOPICS, TABLE_TOPIC_COUNT, st->home, &quota));
+    TRY(quota_left_of(p, topic->owner, QUOTA_TOPICS, TABLE_TOPIC_COUNT, st->home, &quota));
     if (quota != INT64_MAX) {
         FIELD_SET(put_topic_fields, &st->put, struct put_topic, quota, quota);
     }
@@ -158,7 +185,13 @@ static bool is_same(const struct topic *a, const struct topic *b)
            a->dedup_window_ms == b->dedup_window_ms && a->retain_acked == b->retain_acked &&
            a->partitions == b->partitions && a->idle_group_ms == b->idle_group_ms &&
            bytes_eq(a->publish_ids, b->publish_ids) && bytes_eq(a->consume_ids, b->consume_ids) &&
-           a->publish_all == b->publish_all && a->consume_all == b->consume_all;
+           a->publish_all == b->publish_all && a->consume_all == b->consume_all && id_eq(a->owner, b->owner) &&
+           a->backoff_ms == b->backoff_ms && topic_backoff_max_ms(a) == topic_backoff_max_ms(b);
+}
+
+static bool is_user(const struct topic *topic, const struct caller *caller)
+{
+    return topic_allows(topic, caller, USE_PUBLISH) || topic_allows(topic, caller, USE_CONSUME);
 }
 
 static enum err put_same(struct procedure *p)
@@ -170,10 +203,11 @@ static enum err put_same(struct procedure *p)
             return OK;
         }
         enum err err = topic_find(procedure_rows(p, client_partition(p, shard)), st->topic.name, &before);
-        if (err != OK || !topic_allows(&before, &p->caller, USE_MANAGE)) {
+        if (err != OK || !is_user(&before, &p->caller)) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
         topic_complete(&wish, &before); /* of the home, which comes first */
+        wish.owner = shard == 0 && id_is_none(st->put.owner) ? before.owner : wish.owner;
         if (!is_same(&before, &wish)) {
             return OK;
         }
@@ -192,6 +226,15 @@ static enum err put_send(struct procedure *p)
 static enum err put_sent(struct procedure *p)
 {
     struct client *st = p->state;
+    if (p->err == ERR_FORBIDDEN) {
+        return client_refuse(p, USE_MANAGE);
+    }
+    if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL && !id_eq(st->topic.owner, p->caller.account)) {
+        return reply_limit(
+            p->reply, p->arena, p->err,
+            "The new owner's quota is %lld topics, counted once per partition: that account must delete one first",
+            (long long)p->quotas->list[QUOTA_TOPICS]);
+    }
     if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL) {
         return reply_limit(p->reply, p->arena, p->err,
                            "The account's quota is %lld topics, counted once per partition: delete one first",
@@ -261,7 +304,7 @@ static enum err delete_found(struct procedure *p)
 {
     const struct client *st = p->state;
     TRY(client_found(p));
-    TRY(client_may(p, USE_MANAGE));
+    TRY(client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE));
     procedure_check(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->none);
     return OK;
 }

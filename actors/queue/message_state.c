@@ -1,5 +1,6 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
 #include "actors/queue/delivery.h"
+#include "actors/queue/last_error.h"
 
 bool queue_message_is_out_of_order(const struct queue_message *message)
 {
@@ -261,6 +262,7 @@ enum err queue_group_expire(struct queue *queue, struct queue_group *group, uint
 {
     group->state.expired++;
     group->changed = true;
+    TRY(last_error_forget(queue, group, number));
     TRY(queue_group_release(queue, group, number, key_hash));
     return queue_let_go(queue, number);
 }
@@ -305,6 +307,7 @@ enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct
         TRY(dead.order != 0 ? rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&buried), BYTES_NONE) : OK);
     } else if (err == ERR_NOT_FOUND) {
         group->state.dropped++; /* retention took it while it was in flight */
+        TRY(last_error_forget(queue, group, taken.number));
     } else {
         return err;
     }
@@ -343,6 +346,7 @@ enum err queue_group_finish(struct queue *queue, struct queue_group *group, stru
 {
     TRY(leave_flight(queue, group, &taken));
     group->state.acked++;
+    TRY(group->state.last_errors > 0 ? last_error_forget(queue, group, taken.number) : OK);
     TRY(queue_group_release(queue, group, taken.number, taken.key_hash));
     if (queue->topic.retain_acked) {
         return taken.marked ? queue_let_go(queue, taken.number) : OK;
@@ -370,6 +374,7 @@ enum err queue_group_undead(struct queue *queue, struct queue_group *group, uint
     struct queue_key buried = buried_key(queue, group, out->order, number);
     struct queue_key time = dead_time_key(queue->tid, group->gid, number, out);
     TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
+    TRY(last_error_forget(queue, group, number));
     group->state.dead--;
     group->changed = true;
     enum err err = rows_del(queue->rows, TABLE_QUEUE_TIME, key_of(&time));

@@ -1,5 +1,6 @@
 /* The messages of a topic: becoming available, and being erased. */
 #include "actors/queue/group.h"
+#include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 
 /* Large messages count for more: a command moves some megabytes at most. */
@@ -230,6 +231,22 @@ enum err queue_undelay(struct queue *queue, uint64_t id)
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* half of it is written */
 }
 
+enum err queue_delete_delayed(struct queue *queue, uint64_t id)
+{
+    struct queue_key key = queue_key(queue->tid, ROW_DELAYED);
+    struct queue_message message;
+    struct bytes row;
+    uint8_t table;
+    key_u64_add(&key, id);
+    TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &row));
+    TRY(queue_message_read(row, &message));
+    struct queue_key time = delayed_time(queue->tid, &message, &table);
+    queue->state.delayed--;
+    queue->changed = true;
+    TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&key)));
+    return rows_del(queue->rows, table, key_of(&time));
+}
+
 /* What a group still had to do with it ends. */
 static enum err group_lose(struct queue *queue, struct queue_group *group, uint64_t number,
                            const struct queue_message *message, bool expired)
@@ -248,6 +265,7 @@ static enum err group_lose(struct queue *queue, struct queue_group *group, uint6
         enum err err = queue_group_pending(queue, group, number, &pending);
         if (err == OK) {
             TRY(queue_group_unpend(queue, group, number, &pending));
+            TRY(last_error_forget(queue, group, number));
             (*lost)++;
             return queue_group_release(queue, group, number, pending.key_hash);
         }

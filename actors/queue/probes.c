@@ -2,6 +2,7 @@
 #include "actors/queue/probes.h"
 
 #include "actors/queue/client.h"
+#include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 
 /* A topic in one of its partitions. */
@@ -121,7 +122,10 @@ static enum err read_list(const struct shard *shard, uint8_t table, struct queue
             return err == ERR_NOT_FOUND ? OK : err;
         }
         if (table == TABLE_QUEUE_GROUP && value.len == sizeof(struct dead) && rest.len == sizeof from) {
-            struct queue_key key = queue_message_key(shard->tid, key_read_u64(rest.ptr));
+            uint64_t dead = key_read_u64(rest.ptr);
+            struct queue_key key = queue_message_key(shard->tid, dead);
+            TRY(last_error_find(shard->rows, shard->tid, key_read_u32(prefix.b + sizeof shard->tid), dead, &value));
+            room->bytes -= (int64_t)value.len;
             TRY(rows_get(shard->rows, TABLE_QUEUE_MESSAGE, key_of(&key), &value));
         }
         room->bytes -= (int64_t)value.len;

@@ -29,7 +29,7 @@ static enum err find_duplicate(struct queue *queue, const struct publish_head *h
     struct queue_key key = dedup_key(queue, head->dedup);
     enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
     if (err == OK) {
-        TRY(value.len == sizeof row ? OK : ERR_CORRUPT);
+        TRY(value.len >= sizeof row ? OK : ERR_CORRUPT);
         memcpy(&row, value.ptr, sizeof row);
         *out = row.at + queue->topic.dedup_window_ms > queue->ctx->now_ms ? row.id : 0;
     }
@@ -44,24 +44,25 @@ static struct queue_key dedup_time_key(const struct queue *queue, int64_t at, co
     return key;
 }
 
-static enum err keep_dedup(struct queue *queue, const struct publish_head *head, uint64_t id)
+/* whole: the row, which begins with a struct dedup_row of that time. */
+static enum err keep_dedup(struct queue *queue, const uint8_t digest[16], int64_t at, struct bytes whole)
 {
-    struct queue_key key = dedup_key(queue, head->dedup);
-    struct dedup_row row = {queue->ctx->now_ms, id}, old;
+    struct queue_key key = dedup_key(queue, digest);
+    struct dedup_row old;
     struct bytes value;
     enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
     if (err == OK) { /* its window is over, and it was not erased yet */
-        TRY(value.len == sizeof old ? OK : ERR_CORRUPT);
+        TRY(value.len >= sizeof old ? OK : ERR_CORRUPT);
         memcpy(&old, value.ptr, sizeof old);
-        struct queue_key time = dedup_time_key(queue, old.at, head->dedup);
+        struct queue_key time = dedup_time_key(queue, old.at, digest);
         TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&time)));
     } else if (err == ERR_NOT_FOUND) {
-        TRY(queue->state.dedups++ == 0 ? queue_dedup_at(queue, row.at + queue->topic.dedup_window_ms) : OK);
+        TRY(queue->state.dedups++ == 0 ? queue_dedup_at(queue, at + queue->topic.dedup_window_ms) : OK);
     } else {
         return err;
     }
-    struct queue_key time = dedup_time_key(queue, row.at, head->dedup);
-    TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), bytes_of(&row, sizeof row)));
+    struct queue_key time = dedup_time_key(queue, at, digest);
+    TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), whole));
     return rows_put(queue->rows, TABLE_QUEUE, key_of(&time), BYTES_NONE);
 }
 
@@ -172,8 +173,8 @@ enum err queue_make_room(struct queue *queue, uint64_t count)
 
 /* ---- publishing ---- */
 
-/* available_at says when it will be. */
-static enum err put_delayed(struct queue *queue, const struct queue_message *message)
+/* available_at says when it will be. The row of that time names the publisher, who may cancel it. */
+static enum err put_delayed(struct queue *queue, const struct caller *caller, const struct queue_message *message)
 {
     uint8_t table;
     struct queue_key key = queue_key(queue->tid, ROW_DELAYED), time = delayed_time(queue->tid, message, &table);
@@ -185,7 +186,8 @@ static enum err put_delayed(struct queue *queue, const struct queue_message *mes
     queue->state.delayed++;
     queue->changed = true;
     TRY(err);
-    return rows_put(queue->rows, table, key_of(&time), BYTES_NONE);
+    return rows_put(queue->rows, table, key_of(&time),
+                    queue->ctx->known >= 2 ? id_bytes(&caller->account) : BYTES_NONE);
 }
 
 /* Procedures see to it that times are within their bounds; a command that comes otherwise does no harm. */
@@ -218,7 +220,7 @@ static enum err publish_new(struct queue *queue, const struct caller *caller, co
         return queue_append(queue, message);
     }
     message.id = queue->state.next++;
-    return put_delayed(queue, &message);
+    return put_delayed(queue, caller, &message);
 }
 
 static enum err publish_one(struct queue *queue, const struct caller *caller, const struct publish_head *head,
@@ -231,7 +233,11 @@ static enum err publish_one(struct queue *queue, const struct caller *caller, co
         return OK;
     }
     TRY(publish_new(queue, caller, head, row, out_id));
-    return dedups(queue, head) ? keep_dedup(queue, head, *out_id) : OK;
+    if (!dedups(queue, head)) {
+        return OK;
+    }
+    const struct dedup_row kept = {queue->ctx->now_ms, *out_id};
+    return keep_dedup(queue, head->dedup, kept.at, bytes_of(&kept, sizeof kept));
 }
 
 static void add_run(struct id_run *run, uint64_t id, struct buf *out)
@@ -276,4 +282,75 @@ static enum err publish(struct queue *queue, const struct caller *caller, struct
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
     return queue_reduce_joined(ctx, in, publish, reply);
+}
+
+/* ---- with an Idempotency-Key ---- */
+
+/* The runs of ids that the key's first request got; empty: there was none. Errors: ERR_IDEMPOTENCY_KEY_REUSE. */
+static enum err find_first_answer(struct queue *queue, const struct publish_once *once, struct bytes *out)
+{
+    struct queue_key key = dedup_key(queue, once->key.b);
+    struct dedup_row row;
+    struct bytes value;
+    const size_t head = sizeof row + sizeof once->body;
+    *out = BYTES_NONE;
+    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
+    if (err != OK || value.len <= head) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    memcpy(&row, value.ptr, sizeof row);
+    if (row.at + queue->topic.dedup_window_ms <= queue->ctx->now_ms) {
+        return OK;
+    }
+    *out = bytes_of(value.ptr + head, value.len - head);
+    return memcmp(value.ptr + sizeof row, once->body.b, sizeof once->body) == 0 ? OK : ERR_IDEMPOTENCY_KEY_REUSE;
+}
+
+/* If the topic's window is too short, the row is dated ahead. */
+static enum err keep_answer(struct queue *queue, const struct publish_once *once, struct bytes runs)
+{
+    int64_t ahead_ms = LIMIT_PUBLISH_KEY_MS - queue->topic.dedup_window_ms;
+    const struct dedup_row row = {queue->ctx->now_ms + (ahead_ms > 0 ? ahead_ms : 0), queue->state.next - 1};
+    struct buf whole = {0};
+    buf_add(&whole, &row, sizeof row);
+    buf_add(&whole, &once->body, sizeof once->body);
+    buf_add_bytes(&whole, runs);
+    queue->changed = true;
+    enum err err = keep_dedup(queue, once->key.b, row.at, buf_bytes(&whole));
+    buf_free(&whole);
+    return err;
+}
+
+static void count_duplicates(struct queue *queue, struct bytes runs)
+{
+    struct id_run run;
+    for (size_t at = 0; at + sizeof run <= runs.len; at += sizeof run) {
+        memcpy(&run, runs.ptr + at, sizeof run);
+        queue->state.duplicates += run.count;
+    }
+    queue->changed = true;
+}
+
+static enum err publish_once(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct publish_once once;
+    struct bytes first;
+    TRY(queue != NULL ? OK : ERR_NOT_FOUND);
+    TRY(topic_allows(&queue->topic, caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
+    TRY(item.len > sizeof once ? OK : ERR_BAD_REQUEST);
+    memcpy(&once, item.ptr, sizeof once);
+    TRY(find_first_answer(queue, &once, &first));
+    buf_add_char(out, (char)(first.len > 0));
+    if (first.len > 0) {
+        count_duplicates(queue, first);
+        buf_add_bytes(out, first);
+        return OK;
+    }
+    TRY(publish(queue, caller, bytes_of(item.ptr + sizeof once, item.len - sizeof once), out));
+    return keep_answer(queue, &once, bytes_of(out->ptr + 1, out->len - 1));
+}
+
+enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, publish_once, reply);
 }

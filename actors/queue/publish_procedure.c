@@ -6,6 +6,7 @@
 #include "actors/system/api_key_scopes.h"
 #include "node/base/digest.h"
 #include "node/base/text.h"
+#include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
 
 static struct bytes keep(struct procedure *p, struct buf *buf)
@@ -98,6 +99,15 @@ static struct bytes with_trace(struct procedure *p, struct bytes headers)
     return field_map_end(&draft, p->arena);
 }
 
+/* The request's body is part of the id, so that a reused key loses no message. */
+static void dedup_by_key(const struct publish_key *key, uint64_t at, struct publish_head *head)
+{
+    struct digest request = digest_of(digest_bytes(&key->key), digest_bytes(&key->body));
+    struct digest digest = digest_of(digest_bytes(&request), bytes_of(&at, sizeof at));
+    head->has_dedup = 1;
+    memcpy(head->dedup, digest.b, sizeof head->dedup);
+}
+
 /* One message, as commands have it. raw: its body is any bytes. */
 static enum err encode_message(struct procedure *p, size_t at, const struct queue_message_in *in, bool raw)
 {
@@ -105,7 +115,9 @@ static enum err encode_message(struct procedure *p, size_t at, const struct queu
     struct bytes body = in->body;
     struct publish_head head = {0};
     bool base64 = raw || in->encoding == 1;
+    bool is_json = !raw && field_any_take_json(&body);
     if (!raw && in->encoding == 1) {
+        TRY(is_json ? refuse_message(p, at, "body", "not_base64", "A body in base64 must be a string") : OK);
         TRY(decode_base64(p, at, &body));
     }
     if (body.len > LIMIT_QUEUE_MESSAGE_BYTES) {
@@ -132,7 +144,9 @@ static enum err encode_message(struct procedure *p, size_t at, const struct queu
     head.deliver_at = in->deliver_at;
     struct bytes destinations;
     TRY(encode_destinations(p, at, in->destinations, &destinations));
-    struct queue_message message = {.flags = base64 ? QUEUE_MESSAGE_BASE64 : 0,
+    struct queue_message message = {.flags = base64    ? QUEUE_MESSAGE_BASE64
+                                             : is_json ? QUEUE_MESSAGE_JSON
+                                                       : 0,
                                     .priority = HAS(in, priority) ? (uint32_t)in->priority : PRIORITY_DEFAULT,
                                     .expires_at = in->ttl_ms,
                                     .key_hash = queue_message_key_hash(in->key),
@@ -140,19 +154,25 @@ static enum err encode_message(struct procedure *p, size_t at, const struct queu
                                     .headers = with_trace(p, in->headers),
                                     .destinations = destinations,
                                     .body = body};
+    st->shards[at] = shard_of(st, &message, &head);
+    if (UNLIKELY(st->key->use == PUBLISH_KEY_OF_MESSAGES) && head.has_dedup == 0) {
+        dedup_by_key(st->key, at, &head);
+    }
     size_t size = sizeof head + queue_message_bytes(&message);
     struct buf item = {.ptr = arena_alloc(p->arena, size), .cap = size}; /* the exact size, so it never grows */
     publish_add(&item, head, &message);
     st->items[at] = buf_bytes(&item);
-    st->shards[at] = shard_of(st, &message, &head);
     return OK;
 }
 
-static void publish_room(struct procedure *p, size_t count)
+/* A request with an Idempotency-Key goes to the same shards each time. */
+static void publish_room(struct procedure *p, size_t count, const struct publish_key *key)
 {
     struct publish_state *st = p->state;
     st->count = count;
-    st->client.first = client_some_shard(p);
+    st->key = key;
+    st->client.first =
+        key->use == PUBLISH_KEY_NONE ? client_some_shard(p) : key_read_u32(key->key.b) % st->client.shards;
     st->items = arena_zalloc(p->arena, count * sizeof *st->items);
     st->shards = arena_zalloc(p->arena, count * sizeof *st->shards);
     st->ids = arena_zalloc(p->arena, count * sizeof *st->ids);
@@ -166,7 +186,7 @@ static enum err publish_encode(struct procedure *p)
     while (field_objects_next(&rest, &item)) {
         count++;
     }
-    publish_room(p, count);
+    publish_room(p, count, &in->idempotency);
     rest = in->messages;
     for (size_t at = 0; field_objects_next(&rest, &item); at++) {
         struct queue_message_in message = {0};
@@ -194,7 +214,7 @@ static enum err publish_raw_encode(struct procedure *p)
     RAW_COPY(ttl_ms);
     RAW_COPY(priority);
     RAW_COPY(dedup_id);
-    publish_room(p, 1);
+    publish_room(p, 1, &in->idempotency);
     return encode_message(p, 0, &message, true);
 }
 
@@ -225,6 +245,16 @@ static struct bytes join_items(struct procedure *p)
     return bytes_of(all, size);
 }
 
+static struct bytes with_key(struct procedure *p, struct bytes messages)
+{
+    const struct publish_state *st = p->state;
+    const struct publish_once once = {st->key->key, st->key->body};
+    uint8_t *item = arena_alloc(p->arena, sizeof once + messages.len);
+    memcpy(item, &once, sizeof once);
+    memcpy(item + sizeof once, messages.ptr, messages.len);
+    return bytes_of(item, sizeof once + messages.len);
+}
+
 /* To one shard what goes there. */
 static enum err publish_send(struct procedure *p)
 {
@@ -238,7 +268,9 @@ static enum err publish_send(struct procedure *p)
         procedure_goto(p, PUBLISH_SEND + 2);
         return OK;
     }
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_PUBLISH, client_address(p, st->shard), all);
+    bool once = st->key->use == PUBLISH_KEY_OF_REQUEST;
+    procedure_coalesce(p, KIND_QUEUE, once ? QUEUE_DO_PUBLISH_ONCE : QUEUE_DO_PUBLISH, client_address(p, st->shard),
+                       once ? with_key(p, all) : all);
     return OK;
 }
 
@@ -266,6 +298,11 @@ static enum err publish_sent(struct procedure *p)
     struct bytes runs = buf_bytes(&p->answer.body);
     struct id_run run = {0};
     TRY(p->err == OK ? OK : publish_refuse(p));
+    if (st->key->use == PUBLISH_KEY_OF_REQUEST) {
+        TRY(runs.len > 0 ? OK : ERR_INTERNAL);
+        st->has_stored = st->has_stored || runs.ptr[0] == 0;
+        runs = bytes_of(runs.ptr + 1, runs.len - 1);
+    }
     for (size_t i = 0; i < st->count; i++) {
         if (st->shards[i] != st->shard) {
             continue;
@@ -293,6 +330,9 @@ static enum err publish_answer(struct procedure *p)
     struct buf *out = &p->reply->body;
     p->reply->type = "application/json";
     p->reply->status = 201;
+    if (st->key->use == PUBLISH_KEY_OF_REQUEST && !st->has_stored) {
+        buf_add_lit(&p->reply->headers, "Idempotency-Replayed: true\r\n");
+    }
     buf_add_lit(out, "{\"ids\":[");
     for (size_t i = 0; i < st->count; i++) {
         json_message_id(out, NULL, client_partition(p, st->shards[i]), st->ids[i]);

@@ -1,5 +1,6 @@
 #include "actors/queue/queue.h"
 
+#include "actors/queue/cancel.h"
 #include "actors/queue/client.h"
 #include "actors/queue/job.h"
 #include "actors/queue/limits.h"
@@ -7,6 +8,7 @@
 #include "actors/queue/webhook.h"
 #include "actors/shared/coalesced.h"
 #include "node/base/limits.h"
+#include "node/codec/field_any.h"
 
 #define NAME_QUERY (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)
 const struct field topic_in_fields[] = {FIELD_STRING(1, topic_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY), FIELDS_END};
@@ -24,9 +26,15 @@ const struct field queue_group_in_fields[] = {FIELD_STRING(1, queue_group_in, to
         FIELD_INT(7, put_in, dedup_window_ms, 0, LIMIT_DEDUP_MS, 0), FIELD_BOOL(8, put_in, retain_acked, 0), \
         FIELD_INT(12, put_in, idle_group_ms, 1000, LIMIT_RETENTION_MS, 0),                                   \
         FIELD_INT(9, put_in, partitions, 1, ID_PARTITION_MAX, 0), FIELD_STRINGS(10, put_in, publish, 0),     \
-        FIELD_STRINGS(11, put_in, consume, 0)
-const struct field put_in_fields[] = {SETTING_FIELDS, FIELDS_NAMED("TopicSettings")};
-static const struct field patch_in_fields[] = {SETTING_FIELDS, FIELDS_NAMED("TopicPatch")};
+        FIELD_STRINGS(11, put_in, consume, 0),                                                               \
+        {FIELD_AT(TYPE_INT, 13, put_in, backoff_ms, 0), .max = LIMIT_BACKOFF_MS, .since = 2},                \
+    {                                                                                                        \
+        FIELD_AT(TYPE_INT, 14, put_in, backoff_max_ms, 0), .min = 1, .max = LIMIT_BACKOFF_MS, .since = 2     \
+    }
+const struct field put_in_fields[] = {SETTING_FIELDS, FIELD_STRING(15, put_in, owner, 0, 0, FIELD_NULLABLE),
+                                      FIELDS_NAMED("TopicSettings")};
+static const struct field patch_in_fields[] = {SETTING_FIELDS, FIELD_STRING(15, put_in, owner, 1, 0, 0),
+                                               FIELDS_NAMED("TopicPatch")};
 
 const struct field topic_out_fields[] = {FIELD_STRING(1, topic_out, name, 0, 0, FIELD_REQUIRED),
                                          FIELD_INT(2, topic_out, visibility_ms, 0, INT64_MAX, FIELD_REQUIRED),
@@ -50,6 +58,8 @@ const struct field topic_out_fields[] = {FIELD_STRING(1, topic_out, name, 0, 0, 
                                          FIELD_INT(24, topic_out, duplicates, 0, INT64_MAX, 0),
                                          FIELD_INT(25, topic_out, dropped, 0, INT64_MAX, 0),
                                          FIELD_INT(26, topic_out, groups, 0, INT64_MAX, 0),
+                                         FIELD_INT(16, topic_out, backoff_ms, 0, INT64_MAX, 0),
+                                         FIELD_INT(17, topic_out, backoff_max_ms, 0, INT64_MAX, 0),
                                          FIELDS_NAMED("Topic")};
 
 const struct field queue_group_out_fields[] = {
@@ -77,8 +87,8 @@ const struct field queue_group_out_fields[] = {
 
 static const char *const encodings[] = {"utf8", "base64", NULL};
 #define MESSAGE_FIELDS(body_flags, from)                                                                 \
-    FIELD_STRING(1, queue_message_in, body, 0, LIMIT_QUEUE_MESSAGE_BYTES / 3 * 4 + 4,                    \
-                 FIELD_IN_BYTES | FIELD_TEXT | body_flags),                                              \
+    FIELD_ANY(1, queue_message_in, body, LIMIT_QUEUE_MESSAGE_BYTES / 3 * 4 + 4,                          \
+              FIELD_IN_BYTES | FIELD_TEXT | body_flags),                                                 \
         FIELD_ENUM(2, queue_message_in, encoding, encodings, 0),                                         \
         FIELD_STRING(3, queue_message_in, key, 1, LIMIT_QUEUE_MESSAGE_KEY_BYTES, FIELD_IN_BYTES | from), \
         FIELD_INT(6, queue_message_in, delay_ms, 0, LIMIT_DELAY_MS, from),                               \
@@ -121,7 +131,7 @@ const struct field subscribe_in_fields[] = {
 /* A message as it is kept; what is delivered or dead says more. */
 #define SHOWN_FIELDS                                                                                                \
     FIELD_STRING(1, queue_message_out, id, 0, 0, FIELD_REQUIRED),                                                   \
-        FIELD_STRING(2, queue_message_out, body, 0, 0, FIELD_TEXT | FIELD_REQUIRED),                                \
+        FIELD_ANY(2, queue_message_out, body, 0, FIELD_TEXT | FIELD_REQUIRED),                                      \
         FIELD_ENUM(3, queue_message_out, encoding, encodings, 0), FIELD_STRING(4, queue_message_out, key, 0, 0, 0), \
         FIELD_MAP(5, queue_message_out, headers, 0, FIELD_TEXT),                                                    \
         FIELD_INT(9, queue_message_out, priority, 0, UINT32_MAX, 0),                                                \
@@ -132,9 +142,12 @@ static const struct field delivery_out_fields[] = {
     SHOWN_FIELDS, FIELD_INT(6, queue_message_out, attempt, 1, INT64_MAX, FIELD_REQUIRED),
     FIELD_STRING(7, queue_message_out, receipt, 0, 0, FIELD_REQUIRED), FIELDS_NAMED("Delivery")};
 static const struct field dead_out_fields[] = {
-    SHOWN_FIELDS, FIELD_INT(11, queue_message_out, attempts, 0, INT64_MAX, FIELD_REQUIRED),
+    SHOWN_FIELDS,
+    FIELD_INT(11, queue_message_out, attempts, 0, INT64_MAX, FIELD_REQUIRED),
     FIELD_ENUM(12, queue_message_out, reason, death_names + 1, FIELD_REQUIRED),
-    FIELD_TIME(13, queue_message_out, died_at, FIELD_REQUIRED), FIELDS_NAMED("DeadLetter")};
+    FIELD_TIME(13, queue_message_out, died_at, FIELD_REQUIRED),
+    FIELD_STRING(14, queue_message_out, last_error, 0, 0, FIELD_TEXT),
+    FIELDS_NAMED("DeadLetter")};
 const struct field queue_messages_out_fields[] = {
     FIELD_OBJECTS(1, queue_messages_out, messages, delivery_out_fields, struct queue_message_out, 0, LIMIT_RECEIVE,
                   FIELD_REQUIRED),
@@ -142,7 +155,7 @@ const struct field queue_messages_out_fields[] = {
 
 const struct field ack_one_fields[] = {
     FIELD_STRING(1, ack_one, receipt, 1, 128, FIELD_REQUIRED | FIELD_IN_BYTES),
-    FIELD_STRING(2, ack_one, body, 0, LIMIT_QUEUE_MESSAGE_BYTES / 3 * 4 + 4, FIELD_IN_BYTES | FIELD_TEXT),
+    FIELD_ANY(2, ack_one, body, LIMIT_QUEUE_MESSAGE_BYTES / 3 * 4 + 4, FIELD_IN_BYTES | FIELD_TEXT),
     FIELD_ENUM(3, ack_one, encoding, encodings, 0),
     FIELD_MAP(4, ack_one, headers, LIMIT_QUEUE_MESSAGE_HEADERS, FIELD_TEXT), FIELDS_END};
 #define SETTLE_FIELDS                                                    \
@@ -150,7 +163,10 @@ const struct field ack_one_fields[] = {
         FIELD_STRING(2, settle_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY), FIELD_STRINGS(3, settle_in, receipts, 0)
 const struct field ack_in_fields[] = {
     SETTLE_FIELDS, FIELD_OBJECTS(6, settle_in, acks, ack_one_fields, struct ack_one, 1, LIMIT_BATCH, 0), FIELDS_END};
-const struct field nack_in_fields[] = {SETTLE_FIELDS, FIELD_INT(4, settle_in, delay_ms, 0, LIMIT_DELAY_MS, 0),
+const struct field nack_in_fields[] = {SETTLE_FIELDS,
+                                       FIELD_INT(4, settle_in, delay_ms, 0, LIMIT_DELAY_MS, 0),
+                                       {FIELD_AT(TYPE_STRING, 7, settle_in, reason, FIELD_IN_BYTES | FIELD_TEXT),
+                                        .min = 1, .max = LIMIT_NACK_REASON_BYTES, .since = 2},
                                        FIELDS_END};
 const struct field extend_in_fields[] = {SETTLE_FIELDS,
                                          FIELD_INT(5, settle_in, visibility_ms, 0, LIMIT_VISIBILITY_MS, 0), FIELDS_END};
@@ -159,7 +175,11 @@ const struct field results_out_fields[] = {FIELD_STRINGS(1, results_out, results
 
 const struct field browse_in_fields[] = {FIELD_STRING(1, browse_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                          FIELD_STRING(2, browse_in, from, 1, 64, FIELD_QUERY),
-                                         FIELD_INT(3, browse_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
+                                         FIELD_INT(3, browse_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
+                                         FIELD_CURSOR(4, browse_in), FIELDS_END};
+static const struct field queue_groups_in_fields[] = {
+    FIELD_STRING(1, queue_groups_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY), FIELD_CURSOR(2, queue_groups_in),
+    FIELD_INT(3, queue_groups_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
 const struct field queue_message_id_fields[] = {
     FIELD_STRING(1, queue_message_id_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
     FIELD_STRING(2, queue_message_id_in, id, 1, 64, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
@@ -224,9 +244,12 @@ static const struct op ops[] = {
     {QUEUE_MESSAGE, OP_PROCEDURE, 0, ROLE_USER, 200, "get_message", METHOD_GET, TOPIC "/messages/{id}",
      "Get a retained message", IN(queue_message_id_fields, queue_message_id_in), STATE, .out = queue_message_out_fields,
      .steps = queue_message_steps},
+    {QUEUE_CANCEL, OP_PROCEDURE, 0, ROLE_USER, 204, "cancel_message", METHOD_DELETE, TOPIC "/messages/{id}",
+     "Cancel a delayed message", IN(queue_message_id_fields, queue_message_id_in),
+     .state_size = sizeof(struct cancel_state), .steps = cancel_steps, .since = 2},
     {QUEUE_GROUPS, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_groups", METHOD_GET, TOPIC "/groups",
-     "List a topic's consumer groups", IN(topic_in_fields, topic_in), .state_size = sizeof(struct queue_group_list),
-     .out = queue_group_out_fields, .steps = queue_groups_steps},
+     "List a topic's consumer groups", IN(queue_groups_in_fields, queue_groups_in),
+     .state_size = sizeof(struct queue_group_list), .out = queue_group_out_fields, .steps = queue_groups_steps},
     {QUEUE_GROUP, OP_PROCEDURE, 0, ROLE_USER, 200, "get_group", METHOD_GET, GROUP, "Get a consumer group's statistics",
      IN(queue_group_in_fields, queue_group_in), .state_size = sizeof(struct queue_group_list),
      .out = queue_group_out_fields, .steps = queue_group_steps},
@@ -277,6 +300,10 @@ static const struct op ops[] = {
      .etag = topic_tag, .reduce = delete_topic_reduce},
     {QUEUE_DO_PUBLISH, OP_COMMAND, .name = "do_publish", IN(coalesced_fields, coalesced), .reduce = publish_reduce,
      .brings = topic_watch_id},
+    {QUEUE_DO_PUBLISH_ONCE, OP_COMMAND, .name = "do_publish_once", IN(coalesced_fields, coalesced),
+     .reduce = publish_once_reduce, .brings = topic_watch_id, .since = 2},
+    {QUEUE_DO_CANCEL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_cancel", IN(cancel_ask_fields, cancel_ask),
+     .reduce = cancel_reduce, .since = 2},
     {QUEUE_DO_RECEIVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_receive", IN(coalesced_fields, coalesced),
      .reduce = receive_reduce},
     {QUEUE_DO_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL | OP_PATIENT, .name = "do_settle",
@@ -317,7 +344,7 @@ static const struct export_part exports[] = {{"topic", TABLE_TOPIC_USER, topic_f
 
 const struct kind queue_kind = {.id = KIND_QUEUE,
                                 .name = "queue",
-                                .repeatable = true, /* dedup_id, receipts */
+                                .repeatable = true, /* dedup_id, receipts; and see request.h */
                                 .tables = tables,
                                 .ops = ops,
                                 .parcels = slip_parcels,

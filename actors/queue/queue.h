@@ -37,6 +37,7 @@ enum queue_op {
     QUEUE_WEBHOOK_DELETE,
     QUEUE_WEBHOOK_RUN,
     QUEUE_BACKLOGS,
+    QUEUE_CANCEL,
     QUEUE_DO_PUT = 32,
     QUEUE_DO_DELETE,
     QUEUE_DO_PUBLISH,
@@ -48,7 +49,9 @@ enum queue_op {
     QUEUE_DO_JOB,
     QUEUE_DO_LEFT,
     QUEUE_DO_WEBHOOK,
-    QUEUE_DO_ACK_RECEIVE
+    QUEUE_DO_ACK_RECEIVE,
+    QUEUE_DO_PUBLISH_ONCE,
+    QUEUE_DO_CANCEL
 };
 
 /* ---- what coalesced commands hold (actors/shared/coalesced.h) ---- */
@@ -56,6 +59,10 @@ enum queue_op {
 /* DO_PUBLISH: struct publish_head and message, one behind another. The answer: runs of ids. */
 struct id_run {
     uint64_t first, count;
+};
+/* DO_PUBLISH_ONCE: this, then an item of DO_PUBLISH. The answer: a byte that is 1 for a repeated request, then runs. */
+struct publish_once {
+    struct digest key, body;
 };
 /* DO_RECEIVE: this, then the group's name. The answer: struct received. */
 struct receive_ask {
@@ -78,12 +85,12 @@ enum settle_verb {
 };
 struct settle_ask {
     uint32_t verb, name_len;
-    int64_t ms;       /* nack: delay; extend: from now on; -1: the topic's visibility */
+    int64_t ms;       /* nack: delay; extend: from now on; -1: the topic's back-off or visibility */
     int64_t priority; /* nack, bury: a new one; -1: as it was */
 };
 struct settle_one {
     uint32_t gid, target;         /* partition of where the message goes next; 0: it is not said */
-    uint32_t image_len, reserved; /* behind this: the message as it goes there (routing_slip.h) */
+    uint32_t image_len, reserved; /* behind this: the message as it goes there (routing_slip.h), or a nack's reason */
     uint64_t smallest, id, number;
 };
 enum settle_result { SETTLED_GONE, SETTLED_OK, SETTLED_SLIP /* it has destinations: where they are must be said */ };
@@ -97,6 +104,7 @@ bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_i
  * the topic is to be saved all the same. */
 enum err queue_make_room(struct queue *queue, uint64_t count) MUST_USE;
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 /* What the group would get next: nothing is written, but the open group's cursor may come further. Number 0: there is
  * too much to look at. Errors: ERR_NOT_FOUND: nothing. */
 enum err receive_peek(struct queue *queue, struct queue_group *group, uint64_t *out_number,
@@ -150,7 +158,9 @@ struct put_topic {
     struct fieldset set;
     struct bytes topic; /* packed struct topic */
     int64_t how;
-    int64_t quota; /* how many topics the caller may have in this partition, if this one has to be made (quota.h) */
+    int64_t
+        quota; /* how many topics the owner may have in this partition, if this one is new to that account (quota.h) */
+    struct id owner; /* the topic passes to this account */
 };
 extern const struct field put_topic_fields[];
 enum err topic_tag(const struct command_context *ctx, const void *in, uint64_t *out);

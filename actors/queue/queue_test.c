@@ -1,7 +1,9 @@
 /* The queue's reducers beside a model that is as plain as can be: arrays that are searched from one end to the other.
  * Random commands go to two replicas and to the model: answers and numbers must agree, the invariants must hold, and
  * the replicas must have the same rows. SEED chooses the commands, STEPS says how many. */
+#include "actors/queue/cancel.h"
 #include "actors/queue/job.h"
+#include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/routing_slip.h"
@@ -19,15 +21,19 @@ struct m_message {
     uint32_t priority;
     int64_t published_at, available_at, expires_at, published_date, available_date;
     size_t size;
-    uint32_t lease_s; /* of a job */
-    bool slip;        /* it goes on to another topic */
-    bool woken;       /* the end of its time to live was carried out */
-    bool dated;       /* delayed until a date: available_at and expires_at are dates until then */
+    uint32_t lease_s;    /* of a job */
+    bool slip;           /* it goes on to another topic */
+    bool woken;          /* the end of its time to live was carried out */
+    bool dated;          /* delayed until a date: available_at and expires_at are dates until then */
+    struct id publisher; /* of a delayed one; none: not known */
 };
 struct m_dedup {
     uint8_t digest[16];
     int64_t at;
     uint64_t id;
+    uint8_t body; /* of an Idempotency-Key, as are the ids */
+    uint64_t ids[BATCH];
+    size_t ids_len;
 };
 /* Where a message is in a group; one that is nowhere was not taken. */
 enum m_where { NOWHERE, READY, PARKED, WAITING, FLIGHT, DEAD, DONE };
@@ -41,6 +47,7 @@ struct m_place {
     int64_t dead_until;
     uint32_t crashes;
     bool redriven, alone;
+    bool repeatable; /* in flight: its acknowledgement will succeed again */
     uint64_t consumer;
 };
 struct m_job_stats {
@@ -57,6 +64,9 @@ struct m_group {
     size_t returned_len;
     struct m_job_stats job_stats[PLACES]; /* of jobs to which something happened */
     size_t pasts_len;
+    struct settle_one acks[PLACES]; /* that succeed again */
+    uint64_t reasons[PLACES];       /* numbers of messages that were nacked with one */
+    size_t acks_len, reasons_len;
     uint64_t timeouts;
     uint64_t delivered, redelivered, acked, expired, dropped, died;
     int64_t created_at, active_at, paused_until;
@@ -68,6 +78,8 @@ struct m_topic {
     uint64_t swept, aged;
     int64_t swept_at;
     int64_t visibility_ms, max_attempts, retention_ms, max_messages, dedup_window_ms, idle_group_ms;
+    int64_t backoff_ms, backoff_max_ms; /* the second is 0 if neither is set */
+    uint64_t ordinal;
     bool drop_oldest, retain_acked;
     int owner; /* -1: nobody */
     bool publish[USERS], consume[USERS], publish_all, consume_all;
@@ -92,7 +104,8 @@ struct world {
     struct arena arenas[2];
     struct random random;
     int64_t now;
-    uint64_t index;
+    uint64_t index, ordinals;
+    unsigned known; /* the command version */
     bool modelled;
     bool alone; /* the second replica gets nothing */
     struct m_topic topics[TOPICS];
@@ -105,6 +118,7 @@ struct world {
     uint64_t results[ERR_COUNT];
     uint64_t seen_delivered, seen_parked, seen_expired, seen_dead, seen_dropped, seen_gone, seen_settled, seen_slips,
         seen_suspects, seen_idle, seen_pasts, seen_ack_receives, seen_jobs[JOB_RESERVE + 1];
+    uint64_t seen_repeated_acks, seen_backoffs, seen_dead_reasons, seen_cancels, seen_replays, seen_transfers;
 };
 
 static int64_t ahead; /* is wall_ms of now_ms */
@@ -156,7 +170,8 @@ static enum err apply(struct world *world, int which, uint8_t tag, struct bytes 
                                   .now_ms = world->now,
                                   .wall_ms = world->now + ahead,
                                   .order_ms = world->now,
-                                  .version = world->index};
+                                  .version = world->index,
+                                  .known = world->known};
     enum err err = op->reduce(&ctx, in, reply);
     world->touched.len = 0;
     buf_add_bytes(&world->touched, buf_bytes(&ctx.touched));
@@ -220,7 +235,7 @@ static bool topic_is(struct world *world, int topic, struct topic *out)
 
 static void world_open(struct world *world, uint64_t seed, bool modelled)
 {
-    *world = (struct world){.now = 1800000000000, .modelled = modelled};
+    *world = (struct world){.now = 1800000000000, .known = 2, .modelled = modelled};
     random_init_seed(&world->random, seed);
     model_rows_init(&world->replicas[0].rows);
     model_rows_init_strict(&world->replicas[1].rows);
@@ -429,6 +444,31 @@ static void m_put_job_stats(struct m_topic *topic, struct m_group *group, uint64
         assert_true(group->pasts_len < PLACES);
         group->job_stats[group->pasts_len++] = (struct m_job_stats){number, stats};
     }
+}
+
+static bool m_has_reason(const struct m_group *group, uint64_t number)
+{
+    for (size_t i = 0; i < group->reasons_len; i++) {
+        if (group->reasons[i] == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void m_forget_reason(struct m_group *group, uint64_t number)
+{
+    for (size_t i = 0; i < group->reasons_len; i++) {
+        if (group->reasons[i] == number) {
+            group->reasons[i] = group->reasons[--group->reasons_len];
+            return;
+        }
+    }
+}
+
+static uint64_t m_delivery_id(const struct world *world, const struct m_topic *topic, unsigned before)
+{
+    return world->index * LIMIT_DELIVERIES_EACH + (world->known >= 2 ? topic->ordinal % LIMIT_DELIVERIES_EACH : before);
 }
 
 static void m_erase(struct m_topic *topic, uint64_t number)
@@ -751,12 +791,13 @@ static void m_consider(struct m_event *best, struct m_event event)
     }
 }
 
-static int64_t m_lease_end(const struct m_group *group, uint64_t delivery)
+static int64_t m_lease_end(const struct m_group *group, uint64_t smallest, uint64_t delivery)
 {
     int64_t end = INT64_MAX;
     for (size_t i = 0; i < group->places_len; i++) {
         const struct m_place *place = &group->places[i];
-        if (place->where == FLIGHT && place->delivery == delivery && place->until < end) {
+        if (place->where == FLIGHT && place->delivery == delivery && place->smallest == smallest &&
+            place->until < end) {
             end = place->until;
         }
     }
@@ -769,7 +810,7 @@ static void m_group_events(struct m_topic *topic, struct m_group *group, struct 
     for (size_t i = 0; i < group->places_len; i++) {
         const struct m_place *place = &group->places[i];
         if (place->where == FLIGHT) {
-            event.at = m_lease_end(group, place->delivery);
+            event.at = m_lease_end(group, place->smallest, place->delivery);
             event.type = TIME_LEASE;
             event.b = place->smallest;
             event.c = place->delivery;
@@ -843,7 +884,8 @@ static void m_lease_ends(const struct m_event *event, int64_t now)
         again = false;
         for (size_t i = 0; i < group->places_len && !again; i++) {
             struct m_place *place = &group->places[i];
-            if (place->where == FLIGHT && place->delivery == event->c && place->until <= event->at) {
+            if (place->where == FLIGHT && place->delivery == event->c && place->smallest == event->b &&
+                place->until <= event->at) {
                 m_retry(event->topic, group, place, now, 0, JOB_EVENT_TIMEOUT);
                 again = true;
             }
@@ -960,6 +1002,22 @@ static void m_run_due(struct world *world, bool dates)
 
 /* ---- comparing ---- */
 
+static void compare_reasons(struct world *world, const struct m_topic *topic, const struct m_group *group,
+                            uint64_t rows)
+{
+    for (size_t i = 0; i < group->places_len; i++) {
+        const struct m_place *place = &group->places[i];
+        struct bytes text;
+        if (place->where != DONE && m_has_reason(group, place->number)) {
+            assert_int_equal(last_error_find(rows_of(world), topic->tid, group->gid, place->number, &text), OK);
+            assert_true(bytes_eq(text, buf_bytes(&world->image)));
+            world->seen_dead_reasons += place->where == DEAD;
+            rows--;
+        }
+    }
+    assert_int_equal(rows, 0);
+}
+
 static void compare_group(struct world *world, struct m_topic *topic, int g)
 {
     struct m_group *group = &topic->groups[g];
@@ -1003,6 +1061,8 @@ static void compare_group(struct world *world, struct m_topic *topic, int g)
         assert_memory_equal(&stats, &expected, sizeof stats);
         world->seen_pasts += expected.kicks > 0;
     }
+    compare_reasons(world, topic, group, s.last_errors);
+    assert_true(world->known >= 2 || s.receipts_from + s.revoked + s.last_errors == 0); /* the row is that of 0.1.0 */
     world->seen_parked += s.parked;
     world->seen_dead += s.dead;
 }
@@ -1032,6 +1092,7 @@ static void compare_topic(struct world *world, int t)
         return;
     }
     assert_int_equal(settings.tid, topic->tid);
+    assert_true(id_eq(settings.owner, caller_of(topic->owner < 0 ? NOBODY : topic->owner).account));
     assert_int_equal(topic_state_find(rows_of(world), topic->tid, &s, &name), OK);
     assert_true(bytes_is(name, topic_names_of[t]));
     uint64_t groups = 0, bytes = 0;
@@ -1162,12 +1223,18 @@ static void random_message(struct world *world, int topic, struct p_message *out
     out->message.size = QUEUE_MESSAGE_HEAD_BYTES + message.key.len + message.destinations.len + message.body.len;
 }
 
-static void random_publish(struct world *world, int topic, struct p_part *part, struct buf *items)
+/* With `once`, an item of DO_PUBLISH_ONCE. */
+static void random_publish(struct world *world, int topic, const struct publish_once *once, struct p_part *part,
+                           struct buf *items)
 {
     struct buf item = {0};
+    if (once != NULL) {
+        buf_add(&item, once, sizeof *once);
+    }
     part->len = 1 + below(&world->random, BATCH);
     for (size_t i = 0; i < part->len; i++) {
         random_message(world, topic, &part->messages[i], &item);
+        part->messages[i].message.publisher = caller_of(world->known >= 2 ? part->caller : NOBODY).account;
     }
     part->whole = !chance(world, 40);
     item.len -= !part->whole;
@@ -1313,7 +1380,7 @@ static void step_publish(struct world *world, int topic)
     enum err err;
     for (size_t i = 0; i < len; i++) {
         parts[i].caller = some_caller(world);
-        random_publish(world, topic, &parts[i], &items);
+        random_publish(world, topic, NULL, &parts[i], &items);
     }
     assert_int_equal(run_coalesced(world, QUEUE_DO_PUBLISH, topic, &items, &reply), OK);
     struct bytes rest = buf_bytes(&reply.body), part;
@@ -1331,6 +1398,88 @@ static void step_publish(struct world *world, int topic)
     assert_int_equal(rest.len, 0);
     reply_close(&reply);
     buf_free(&items);
+}
+
+/* *out has the ids of the key's first request. */
+static enum err m_publish_once(struct m_topic *topic, const struct publish_once *once, const struct p_part *part,
+                               int64_t now, struct m_dedup *out, bool *out_replayed)
+{
+    struct m_dedup *kept = m_find_dedup(topic, once->key.b);
+    *out_replayed = topic->is && m_allows(topic, part->caller, USE_PUBLISH) && kept != NULL &&
+                    kept->at + topic->dedup_window_ms > now;
+    if (*out_replayed) {
+        *out = *kept;
+        topic->duplicates += kept->body == once->body.b[0] ? kept->ids_len : 0;
+        return kept->body == once->body.b[0] ? OK : ERR_IDEMPOTENCY_KEY_REUSE;
+    }
+    *out = (struct m_dedup){
+        .at = now + LIMIT_PUBLISH_KEY_MS - topic->dedup_window_ms, .body = once->body.b[0], .ids_len = part->len};
+    memcpy(out->digest, once->key.b, sizeof out->digest);
+    TRY(m_publish(topic, part, now, out->ids));
+    topic->dedup_at = topic->dedups_len == 0 ? now + LIMIT_PUBLISH_KEY_MS : topic->dedup_at;
+    *(kept != NULL ? kept : &topic->dedups[topic->dedups_len++]) = *out;
+    return OK;
+}
+
+static void step_publish_once(struct world *world, int topic)
+{
+    struct publish_once once = {.key.b[0] = (uint8_t)(1 + below(&world->random, 6)), .body.b[0] = chance(world, 4)};
+    struct p_part part = {.caller = some_caller(world)};
+    struct buf items = {0};
+    struct reply reply = {0};
+    struct m_dedup first;
+    bool replayed;
+    enum err err;
+    random_publish(world, topic, &once, &part, &items);
+    assert_int_equal(run_coalesced(world, QUEUE_DO_PUBLISH_ONCE, topic, &items, &reply), OK);
+    struct bytes rest = buf_bytes(&reply.body), answer;
+    assert_true(coalesced_part(&rest, &err, &answer));
+    world->results[err]++;
+    if (world->modelled) {
+        assert_int_equal(err, m_publish_once(&world->topics[topic], &once, &part, world->now, &first, &replayed));
+        if (err == OK) {
+            assert_int_equal(answer.ptr[0], replayed);
+            compare_ids(bytes_of(answer.ptr + 1, answer.len - 1), first.ids, first.ids_len);
+            world->seen_replays += replayed;
+        }
+    }
+    reply_close(&reply);
+    buf_free(&items);
+}
+
+static enum err m_cancel(struct m_topic *topic, int caller, uint64_t id, int64_t now)
+{
+    TRY(!topic->is ? ERR_NOT_FOUND : m_allows(topic, caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
+    for (size_t i = 0; i < topic->delayed_len; i++) {
+        if (topic->delayed[i].id == id) {
+            bool may = m_allows(topic, caller, USE_MANAGE) || id_eq(topic->delayed[i].publisher, user_id(caller));
+            TRY(may ? OK : ERR_FORBIDDEN);
+            (void)m_take_delayed(topic, i, now);
+            return OK;
+        }
+    }
+    for (size_t i = 0; i < topic->messages_len; i++) {
+        TRY(topic->messages[i].id == id ? ERR_CONFLICT : OK);
+    }
+    return ERR_NOT_FOUND;
+}
+
+static void step_cancel(struct world *world, int t)
+{
+    struct m_topic *topic = &world->topics[t];
+    struct cancel_ask ask = {0};
+    struct reply reply = {0};
+    int caller = (int)below(&world->random, CALLERS);
+    uint64_t id = topic->delayed_len > 0 && !chance(world, 4)
+                      ? topic->delayed[below(&world->random, topic->delayed_len)].id
+                      : below(&world->random, topic->next + 30);
+    FIELD_SET(cancel_ask_fields, &ask, struct cancel_ask, message, (int64_t)id);
+    enum err err = run(world, QUEUE_DO_CANCEL, t, caller, &ask, &reply);
+    if (world->modelled) {
+        assert_int_equal(err, m_cancel(topic, caller, id, world->now));
+        world->seen_cancels += err == OK;
+    }
+    reply_close(&reply);
 }
 
 /* ---- receiving ---- */
@@ -1479,7 +1628,7 @@ static void compare_received(struct world *world, struct m_topic *topic, int t, 
         smallest = taken[i]->number < smallest ? taken[i]->number : smallest;
     }
     m_is_active(topic, group, world->now);
-    assert_int_equal(received->id, world->index * LIMIT_DELIVERIES_EACH + (*deliveries)++);
+    assert_int_equal(received->id, m_delivery_id(world, topic, (*deliveries)++));
     assert_int_equal(received->smallest, smallest);
     read_delivery(world, t, received, &delivery);
     assert_int_equal(delivery.len, len);
@@ -1490,6 +1639,7 @@ static void compare_received(struct world *world, struct m_topic *topic, int t, 
         taken[i]->until = world->now + (own ? (int64_t)message->lease_s * 1000 : visibility);
         taken[i]->smallest = smallest;
         taken[i]->delivery = received->id;
+        taken[i]->repeatable = world->known >= 2;
         taken[i]->consumer = part->ask.consumer;
         assert_int_equal(delivery.entries[i].number, taken[i]->number);
         assert_int_equal(delivery.entries[i].attempts, taken[i]->attempts);
@@ -1600,6 +1750,7 @@ static struct settle_one random_receipt(struct world *world, int topic, int grou
         }
     }
     if (chance(world, 15)) {
+        one.reserved = 1; /* forged */
         switch (below(&world->random, 4)) {
         case 0: one.number += below(&world->random, 3); break;
         case 1: one.id ^= 1; break;
@@ -1620,10 +1771,11 @@ static void random_settle(struct world *world, int topic, const struct receive_a
                                      SETTLE_NACK, SETTLE_EXTEND, SETTLE_BURY, SETTLE_RETURN};
     part->group = (int)below(&world->random, GROUPS);
     part->whole = !chance(world, 40);
-    part->settle = (struct settle_ask){.verb = verbs[below(&world->random, ARRAY_LEN(verbs))],
-                                       .name_len = (uint32_t)strlen(group_names_of[part->group]),
-                                       .ms = chance(world, 2) ? 0 : (int64_t)below(&world->random, 150) - 1,
-                                       .priority = chance(world, 3) ? (int64_t)below(&world->random, 3000) : -1};
+    part->settle =
+        (struct settle_ask){.verb = verbs[below(&world->random, ARRAY_LEN(verbs))],
+                            .name_len = (uint32_t)strlen(group_names_of[part->group]),
+                            .ms = chance(world, 2) ? -(int64_t)chance(world, 2) : (int64_t)below(&world->random, 150),
+                            .priority = chance(world, 3) ? (int64_t)below(&world->random, 3000) : -1};
     if (receive != NULL) {
         part->settle.verb = chance(world, 10) ? part->settle.verb : SETTLE_ACK;
         buf_add(&item, receive, sizeof *receive);
@@ -1685,12 +1837,47 @@ static bool m_go_on(struct m_topic *topic, struct m_group *group, const struct s
     return false;
 }
 
-static enum settle_result m_settle_one(struct m_topic *topic, struct m_group *group, const struct settle_ask *ask,
-                                       const struct settle_one *one, int64_t now, uint64_t index)
+enum { GONE_OR_OK = 255 }; /* a forged receipt may pass for one that was acknowledged; it changes nothing */
+
+static uint8_t m_ack_again(struct world *world, const struct m_group *group, const struct settle_one *one)
 {
+    for (size_t i = 0; group->is && i < group->acks_len; i++) {
+        const struct settle_one *ack = &group->acks[i];
+        if (ack->gid == one->gid && ack->id == one->id && ack->number == one->number) {
+            world->seen_repeated_acks++;
+            return SETTLED_OK;
+        }
+    }
+    return one->reserved != 0 && world->known >= 2 ? GONE_OR_OK : SETTLED_GONE;
+}
+
+static void m_nack(struct world *world, struct m_topic *topic, struct m_group *group, struct m_place *place,
+                   int64_t delay_ms, bool has_reason)
+{
+    if (world->known >= 2 && has_reason && !m_has_reason(group, place->number)) {
+        assert_true(group->reasons_len < PLACES);
+        group->reasons[group->reasons_len++] = place->number;
+    }
+    if (delay_ms < 0 && topic->backoff_ms > 0) {
+        delay_ms = topic->backoff_ms << (place->attempts < 20 ? place->attempts - 1 : 20);
+        delay_ms = delay_ms < topic->backoff_max_ms ? delay_ms : topic->backoff_max_ms;
+        world->seen_backoffs++;
+    }
+    m_retry(topic, group, place, world->now, delay_ms, JOB_EVENT_RELEASE);
+}
+
+static void assert_settled(uint8_t result, uint8_t expected)
+{
+    assert_int_equal(result, expected != GONE_OR_OK ? expected : result == SETTLED_OK ? SETTLED_OK : SETTLED_GONE);
+}
+
+static uint8_t m_settle_one(struct world *world, struct m_topic *topic, struct m_group *group,
+                            const struct settle_ask *ask, const struct settle_one *one)
+{
+    int64_t now = world->now;
     struct m_place *place = group->is && group->gid == one->gid ? m_place(group, one->number) : NULL;
     if (place == NULL || place->where != FLIGHT || place->delivery != one->id || place->smallest != one->smallest) {
-        return SETTLED_GONE;
+        return ask->verb == SETTLE_ACK ? m_ack_again(world, group, one) : SETTLED_GONE;
     }
     if (ask->verb == SETTLE_ACK && m_go_on(topic, group, one)) {
         return SETTLED_SLIP;
@@ -1701,18 +1888,21 @@ static enum settle_result m_settle_one(struct m_topic *topic, struct m_group *gr
         return SETTLED_OK;
     }
     place->priority = ask->priority >= 0 ? (uint32_t)ask->priority : place->priority;
+    if (ask->verb == SETTLE_ACK && place->repeatable) {
+        assert_true(group->acks_len < PLACES);
+        group->acks[group->acks_len++] = *one;
+    }
     switch ((enum settle_verb)ask->verb) {
-    case SETTLE_NACK: m_retry(topic, group, place, now, ask->ms, JOB_EVENT_RELEASE); break;
+    case SETTLE_NACK: m_nack(world, topic, group, place, ask->ms, one->image_len > 0); break;
     case SETTLE_RETURN: m_retry(topic, group, place, now, 0, JOB_EVENT_NOTHING); break;
-    case SETTLE_BURY: m_bury(topic, group, place, index, now); break;
+    case SETTLE_BURY: m_bury(topic, group, place, world->index, now); break;
     case SETTLE_ACK:
     case SETTLE_EXTEND: m_finish(topic, group, place, now); break;
     }
     return SETTLED_OK;
 }
 
-static enum err m_settle(struct m_topic *topic, const struct p_part *part, int64_t now, uint64_t index,
-                         uint8_t out[BATCH])
+static enum err m_settle(struct world *world, struct m_topic *topic, const struct p_part *part, uint8_t out[BATCH])
 {
     if (!part->whole) {
         return ERR_BAD_REQUEST;
@@ -1724,7 +1914,7 @@ static enum err m_settle(struct m_topic *topic, const struct p_part *part, int64
         return ERR_FORBIDDEN;
     }
     for (size_t i = 0; i < part->len; i++) {
-        out[i] = (uint8_t)m_settle_one(topic, &topic->groups[part->group], &part->settle, &part->ones[i], now, index);
+        out[i] = m_settle_one(world, topic, &topic->groups[part->group], &part->settle, &part->ones[i]);
     }
     return OK;
 }
@@ -1750,10 +1940,10 @@ static void step_settle(struct world *world, int topic)
             allow(world, topic, err);
             continue;
         }
-        assert_int_equal(err, m_settle(&world->topics[topic], &parts[i], world->now, world->index, results));
+        assert_int_equal(err, m_settle(world, &world->topics[topic], &parts[i], results));
         assert_int_equal(part.len, err == OK ? parts[i].len : 0);
         for (size_t n = 0; n < part.len; n++) {
-            assert_int_equal(part.ptr[n], results[n]);
+            assert_settled(part.ptr[n], results[n]);
             world->seen_settled += results[n] == SETTLED_OK;
             world->seen_gone += results[n] == SETTLED_GONE;
             world->seen_slips += results[n] == SETTLED_SLIP;
@@ -1769,8 +1959,10 @@ static void compare_ack_receive(struct world *world, int t, const struct p_part 
     struct m_topic *topic = &world->topics[t];
     uint8_t expected[BATCH] = {0};
     unsigned deliveries = 0;
-    assert_int_equal(m_settle(topic, part, world->now, world->index, expected), OK);
-    assert_memory_equal(results.ptr, expected, results.len);
+    assert_int_equal(m_settle(world, topic, part, expected), OK);
+    for (size_t i = 0; i < results.len; i++) {
+        assert_settled(results.ptr[i], expected[i]);
+    }
     if (memchr(expected, SETTLED_SLIP, results.len) != NULL) {
         assert_int_equal(received->id, 0);
         return;
@@ -1821,6 +2013,8 @@ static void random_settings(struct world *world, int t, struct m_topic *out)
     out->max_messages = 5 + (int64_t)below(&world->random, 60);
     out->dedup_window_ms = chance(world, 3) ? 0 : (int64_t)below(&world->random, 500);
     out->idle_group_ms = chance(world, 2) ? 1000 : 3600000;
+    out->backoff_max_ms = world->known >= 2 && !chance(world, 3) ? 1 + (int64_t)below(&world->random, 150) : 0;
+    out->backoff_ms = out->backoff_max_ms > 0 ? (int64_t)below(&world->random, 40) : 0;
     out->drop_oldest = chance(world, 2);
     out->retain_acked = t == 3 ? chance(world, 5) : !chance(world, 6);
     out->publish_all = chance(world, 6);
@@ -1874,6 +2068,10 @@ static void pack_settings(const struct m_topic *wish, const char *name, int owne
     SETTING(consume, buf_bytes(&lists[3]));
     SETTING(publish_all, wish->publish_all);
     SETTING(consume_all, wish->consume_all);
+    if (wish->backoff_max_ms > 0) {
+        SETTING(backoff_ms, wish->backoff_ms);
+        SETTING(backoff_max_ms, wish->backoff_max_ms);
+    }
     if (owner < USERS) {
         SETTING(owner, user_id(owner));
     }
@@ -1889,6 +2087,7 @@ static enum err m_put(struct world *world, struct m_topic *topic, const struct m
         memset(topic, 0, sizeof *topic);
         topic->is = true;
         topic->tid = world->index;
+        topic->ordinal = ++world->ordinals;
         topic->next = 1;
         topic->owner = caller < USERS ? caller : -1;
     } else if (!m_allows(topic, caller, USE_MANAGE)) {
@@ -1904,6 +2103,10 @@ static enum err m_put(struct world *world, struct m_topic *topic, const struct m
     topic->max_messages = wish->max_messages;
     topic->dedup_window_ms = wish->dedup_window_ms;
     topic->idle_group_ms = wish->idle_group_ms;
+    if (wish->backoff_max_ms > 0) {
+        topic->backoff_ms = wish->backoff_ms;
+        topic->backoff_max_ms = wish->backoff_max_ms;
+    }
     topic->drop_oldest = wish->drop_oldest;
     topic->retain_acked = wish->retain_acked;
     topic->publish_all = wish->publish_all;
@@ -1913,19 +2116,32 @@ static enum err m_put(struct world *world, struct m_topic *topic, const struct m
     return OK;
 }
 
-static void put(struct world *world, int t, int caller, const struct m_topic *wish)
+/* heir: the topic passes to this user; NOBODY: it stays with its owner. */
+static void put_for(struct world *world, int t, int caller, int heir, const struct m_topic *wish)
 {
     struct buf packed = {0};
     struct put_topic in = {0};
     struct reply reply = {0};
-    pack_settings(wish, topic_names_of[t], caller, &packed);
+    pack_settings(wish, topic_names_of[t], heir != NOBODY ? heir : caller, &packed);
     FIELD_SET(put_topic_fields, &in, struct put_topic, topic, buf_bytes(&packed));
+    if (heir != NOBODY) {
+        FIELD_SET(put_topic_fields, &in, struct put_topic, owner, user_id(heir));
+    }
     enum err err = run(world, QUEUE_DO_PUT, t, caller, &in, &reply);
     if (world->modelled) {
         assert_int_equal(err, m_put(world, &world->topics[t], wish, caller));
     }
+    if (err == OK && heir != NOBODY) {
+        world->seen_transfers += world->topics[t].owner != heir;
+        world->topics[t].owner = heir;
+    }
     reply_close(&reply);
     buf_free(&packed);
+}
+
+static void put(struct world *world, int t, int caller, const struct m_topic *wish)
+{
+    put_for(world, t, caller, NOBODY, wish);
 }
 
 static void step_put(struct world *world, int t)
@@ -1933,7 +2149,8 @@ static void step_put(struct world *world, int t)
     static struct m_topic wish;
     int caller = (int)below(&world->random, NOBODY);
     random_settings(world, t, &wish);
-    put(world, t, caller, &wish);
+    put_for(world, t, caller, world->known >= 2 && chance(world, 4) ? (int)below(&world->random, USERS) : NOBODY,
+            &wish);
 }
 
 static void step_delete(struct world *world, int t)
@@ -2035,6 +2252,7 @@ static void m_settle_dead(struct m_topic *topic, struct m_group *group, enum dea
                           int64_t now)
 {
     uint64_t number = place->number;
+    m_forget_reason(group, number);
     if (verb == DEAD_REDRIVE) {
         struct job_stats stats = m_job_stats(group, number);
         stats.kicks++;
@@ -2343,7 +2561,11 @@ static struct m_place *m_reserve_job(struct world *world, struct m_job *job, uin
     place->crashes = taken.where == DEAD ? 0 : taken.crashes;
     place->redriven = taken.redriven || taken.where == DEAD;
     place->smallest = place->number;
-    place->delivery = world->index * LIMIT_DELIVERIES_EACH;
+    place->delivery = m_delivery_id(world, topic, 0);
+    place->repeatable = world->known >= 2;
+    if (taken.where == DEAD) {
+        m_forget_reason(group, place->number);
+    }
     place->until = world->now + (message.lease_s > 0 ? (int64_t)message.lease_s * 1000 : topic->visibility_ms);
     group->delivered++;
     group->redelivered += taken.attempts > 0;
@@ -2508,8 +2730,12 @@ static void step_repair(struct world *world)
         }
         for (int g = 0; g < GROUPS; g++) {
             for (size_t i = 0; i < topic->groups[g].places_len; i++) {
-                topic->groups[g].places[i].alone = false;
+                topic->groups[g].places[i].alone = topic->groups[g].places[i].repeatable = false;
             }
+            topic->groups[g].acks_len = 0;
+        }
+        for (size_t i = 0; i < topic->delayed_len; i++) {
+            topic->delayed[i].publisher = (struct id){{0}};
         }
         topic->dedup_at = 0;
         for (size_t i = 0; i < topic->dedups_len; i++) {
@@ -2599,7 +2825,10 @@ static void step(struct world *world)
     int topic = (int)below(&world->random, TOPICS);
     pass_time(world);
     note_any(world, before);
-    switch (below(&world->random, 40)) {
+    switch (below(&world->random, world->known >= 2 ? 43 : 40)) {
+    case 40: step_publish_once(world, topic); break;
+    case 41:
+    case 42: step_cancel(world, topic); break;
     case 0: step_put(world, topic); break;
     case 1: chance(world, 8) ? step_delete(world, topic) : step_put(world, topic); break;
     case 2:
@@ -2662,6 +2891,9 @@ static bool has_met_all(const struct world *world)
                world->seen_pasts > 0 && world->seen_suspects > 0 && results[ERR_FORBIDDEN] > 10 &&
                results[ERR_TOPIC_FULL] > 10 && results[ERR_CONFLICT] > 0 && results[ERR_LIMIT_REACHED] > 0 &&
                results[ERR_BAD_REQUEST] > 10 && world->seen_ack_receives > 5;
+    met = met && world->seen_repeated_acks > 5 && world->seen_backoffs > 0 && world->seen_dead_reasons > 0 &&
+          world->seen_cancels > 0 && world->seen_replays > 0 && world->seen_transfers > 0 &&
+          results[ERR_IDEMPOTENCY_KEY_REUSE] > 0;
     for (size_t verb = JOB_DELETE; verb <= JOB_RESERVE; verb++) {
         met = met && world->seen_jobs[verb] > 0;
     }
@@ -2675,6 +2907,7 @@ static void test_commands_agree_with_the_model(void **state)
     world_open(world, test_seed(__func__), true);
     int steps = steps_of(2000);
     for (int n = 0; n < steps; n++) {
+        world->known = n < steps / 4 ? 1 : 2; /* the cluster is upgraded */
         step(world);
     }
     for (int n = 0; steps >= 2000 && !has_met_all(world); n++) { /* some of it depends on settings that come rarely */
@@ -3519,6 +3752,49 @@ static void test_memory_of_a_command_is_bounded(void **state)
     world_close(world);
 }
 
+static uint8_t ack_again(struct world *world, const struct received *received)
+{
+    struct settle_ask ask = {.verb = SETTLE_ACK, .name_len = (uint32_t)strlen(group_names_of[0]), .priority = -1};
+    struct settle_one one = {
+        .gid = received->gid, .smallest = received->smallest, .id = received->id, .number = received->smallest};
+    struct caller caller = caller_of(ADMIN);
+    struct buf item = {0}, items = {0};
+    struct reply reply = {0};
+    buf_add(&item, &ask, sizeof ask);
+    buf_add_str(&item, group_names_of[0]);
+    buf_add(&item, &one, sizeof one);
+    coalesced_add(&items, &caller, buf_bytes(&item));
+    assert_int_equal(run_coalesced(world, QUEUE_DO_SETTLE, RICH, &items, &reply), OK);
+    uint8_t result = reply.body.ptr[reply.body.len - 1];
+    reply_close(&reply);
+    buf_free(&item);
+    buf_free(&items);
+    return result;
+}
+
+static void test_revoked_receipts_are_bounded_and_stay_gone(void **state)
+{
+    (void)state;
+    struct world *world = large_world(&large);
+    struct received acked = {0}, first = {0}, last = {0};
+    bool more;
+    assert_int_equal(publish_many(world, RICH, 2, (struct publish_head){0}, usual, NULL), OK);
+    assert_int_equal(receive_some(world, 1, &acked, &more), 1);
+    settle_last(world, &acked, SETTLE_ACK, -1);
+    for (int n = 0; n <= LIMIT_REVOKED; n++) {
+        assert_int_equal(n == LIMIT_REVOKED ? ack_again(world, &acked) : SETTLED_OK, SETTLED_OK);
+        assert_int_equal(receive_some(world, 1, &last, &more), 1);
+        settle_last(world, &last, SETTLE_NACK, -1);
+        first = n == 0 ? last : first;
+    }
+    assert_int_equal(first_group(world).revoked, LIMIT_REVOKED);
+    assert_int_equal(ack_again(world, &first), SETTLED_GONE);
+    assert_int_equal(ack_again(world, &last), SETTLED_GONE);
+    assert_int_equal(ack_again(world, &acked), SETTLED_GONE);
+    check_rows(world);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_commands_agree_with_the_model),
@@ -3538,6 +3814,7 @@ int main(void)
                                        cmocka_unit_test(test_with_one_attempt_redriving_tells_which_is_poison),
                                        cmocka_unit_test(test_retention_of_a_dead_letter_begins_with_its_death),
                                        cmocka_unit_test(test_wild_times_do_no_harm),
+                                       cmocka_unit_test(test_revoked_receipts_are_bounded_and_stay_gone),
                                        cmocka_unit_test(test_a_clock_that_is_set_ends_nothing),
                                        cmocka_unit_test(test_memory_of_a_command_is_bounded)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,7 @@
 /* DO_RECEIVE and DO_ACK_RECEIVE: what consumers of a topic's groups get. */
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/receipts.h"
 
 /* One consumer's receive. */
 struct pick {
@@ -292,9 +293,8 @@ static enum err pick_all(struct pick *pick)
 static enum err deliver(struct pick *pick, uint64_t consumer, struct received *out)
 {
     struct queue *queue = pick->queue;
-    struct command_context *ctx = queue->ctx;
     struct delivery delivery = {.smallest = UINT64_MAX,
-                                .id = ctx->version * LIMIT_DELIVERIES_EACH + queue->deliveries++,
+                                .id = receipt_next_delivery(queue, pick->group),
                                 .consumer = consumer,
                                 .alone = pick->alone,
                                 .entries = pick->entries,

@@ -1,16 +1,30 @@
 /* Moves message numbers beyond those of a lost history. */
 #include "actors/queue/renumber.h"
 
-#include "actors/queue/topic.h"
+#include "actors/queue/receipts.h"
 #include "actors/restored.h"
+
+/* A receipt of the lost history must not pass for one that was acknowledged. */
+static enum err skip_in_context(struct command_context *ctx, uint64_t tid, uint64_t count)
+{
+    struct queue queue;
+    TRY(queue_open_tid(&queue, ctx, tid));
+    TRY(queue_all_groups(&queue));
+    for (struct queue_group *group = queue.groups; group != NULL; group = group->next) {
+        TRY(receipts_forget(ctx->rows, tid, group));
+    }
+    queue.state.next += count;
+    queue.changed = true;
+    return queue_save(&queue);
+}
 
 static enum err skip_in_topic(struct rows *rows, uint64_t tid, uint64_t count)
 {
-    struct topic_state state;
-    struct bytes name;
-    TRY(topic_state_find(rows, tid, &state, &name));
-    state.next += count;
-    return topic_state_put(rows, tid, &state, name);
+    struct arena arena = {0};
+    struct command_context ctx = {.rows = rows, .arena = &arena};
+    enum err err = skip_in_context(&ctx, tid, count);
+    arena_close(&arena);
+    return err;
 }
 
 enum err queue_skip_numbers(struct rows *rows, uint64_t count)

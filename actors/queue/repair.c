@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "actors/queue/queue.h"
+#include "actors/queue/receipts.h"
 #include "actors/shared/quota.h"
 #include "node/base/endian.h"
 
@@ -252,7 +253,7 @@ static enum err repair_dedups(struct repair *repair)
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct queue_key time = queue_key(queue->tid, ROW_DEDUP_TIME);
         struct dedup_row row;
-        TRY(value.len == sizeof row ? OK : ERR_CORRUPT);
+        TRY(value.len >= sizeof row ? OK : ERR_CORRUPT);
         memcpy(&row, value.ptr, sizeof row);
         key_u64_add(&time, (uint64_t)row.at);
         key_bytes_add(&time, rest);
@@ -481,6 +482,26 @@ static enum err repair_job_stats(struct repair *repair)
     return end_of(err);
 }
 
+/* Those of messages that are in no place go. */
+static enum err repair_last_errors(struct repair *repair)
+{
+    struct walk walk = walk_group(repair, ROW_LAST_ERROR);
+    struct bytes rest, value;
+    enum err err;
+    repair->group->state.last_errors = 0;
+    while ((err = walk_next(&walk, &rest, &value)) == OK) {
+        struct pending pending;
+        struct dead dead;
+        uint64_t number = key_read_u64(rest.ptr);
+        bool stays = is_flying(repair, number) ||
+                     queue_group_pending(repair->queue, repair->group, number, &pending) == OK ||
+                     queue_group_dead(repair->queue, repair->group, number, &dead) == OK;
+        repair->group->state.last_errors += stays;
+        TRY(stays ? OK : rows_del(repair->rows, TABLE_QUEUE_GROUP, walk_key(&walk)));
+    }
+    return end_of(err);
+}
+
 static enum err repair_buried(struct repair *repair)
 {
     struct walk walk = walk_group(repair, ROW_DEAD);
@@ -606,6 +627,8 @@ static enum err repair_group(struct repair *repair)
         TRY(erase_group_rows(repair, indexes[i]));
     }
     TRY(repair_job_stats(repair));
+    TRY(repair_last_errors(repair));
+    TRY(receipts_forget(repair->rows, repair->queue->tid, repair->group));
     TRY(repair_buried(repair));
     TRY(repair_holds(repair));
     TRY(repair_places(repair));

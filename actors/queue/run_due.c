@@ -2,6 +2,7 @@
  */
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/receipts.h"
 
 const struct field run_due_ask_fields[] = {FIELD_INT(1, run_due_ask, max, 1, LIMIT_QUEUE_DUE_ALONE, FIELD_REQUIRED),
                                            FIELD_BOOL(2, run_due_ask, dates, 0), FIELDS_END};
@@ -134,6 +135,7 @@ static enum err lease_ends(struct due_run *run, int64_t time, struct bytes rest)
             delivery.entries[kept++] = *entry;
             continue;
         }
+        TRY(must(receipt_revoke(queue, group, delivery.id, entry->number)));
         TRY(must(queue_group_retry(queue, group, delivery_taken(entry), 0, JOB_EVENT_TIMEOUT)));
     }
     delivery.len = kept;

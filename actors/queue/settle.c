@@ -1,6 +1,8 @@
 /* DO_SETTLE: acknowledgements, refusals and longer leases. */
+#include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/receipts.h"
 #include "actors/queue/routing_slip.h"
 
 bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_image)
@@ -64,8 +66,18 @@ static void remove_entry(struct delivery *delivery, struct delivery_entry *entry
     delivery->len--;
 }
 
+static enum err nack(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,
+                     struct bytes reason)
+{
+    if (queue->ctx->known >= 2) {
+        delay_ms = delay_ms < 0 ? topic_backoff_ms(&queue->topic, taken.attempts) : delay_ms;
+        TRY(reason.len > 0 ? last_error_put(queue, group, taken.number, reason) : OK);
+    }
+    return queue_group_retry(queue, group, taken, delay_ms, JOB_EVENT_RELEASE);
+}
+
 static enum err settle_entry(struct queue *queue, struct queue_group *group, const struct settle_ask *ask,
-                             struct delivery *delivery, struct delivery_entry *entry)
+                             struct delivery *delivery, struct delivery_entry *entry, struct bytes image)
 {
     struct taken taken = delivery_taken(entry);
     if (ask->verb == SETTLE_EXTEND) {
@@ -76,14 +88,25 @@ static enum err settle_entry(struct queue *queue, struct queue_group *group, con
         taken.priority = (uint32_t)ask->priority;
     }
     remove_entry(delivery, entry);
+    TRY(ask->verb == SETTLE_ACK ? OK : receipt_revoke(queue, group, delivery->id, taken.number));
     switch ((enum settle_verb)ask->verb) {
-    case SETTLE_NACK: return queue_group_retry(queue, group, taken, ask->ms, JOB_EVENT_RELEASE);
+    case SETTLE_NACK: return nack(queue, group, taken, ask->ms, image);
     case SETTLE_RETURN: return queue_group_retry(queue, group, taken, 0, JOB_EVENT_NOTHING);
     case SETTLE_BURY: return queue_group_bury(queue, group, taken, DEATH_BURIED);
     case SETTLE_ACK:
     case SETTLE_EXTEND: break;
     }
     return queue_group_finish(queue, group, taken);
+}
+
+/* The receipt is not in flight. Only a repeated acknowledgement succeeds. */
+static enum err settle_again(struct queue *queue, struct queue_group *group, const struct settle_ask *ask,
+                             const struct settle_one *one, enum settle_result *out)
+{
+    bool was_acked = false;
+    TRY(ask->verb == SETTLE_ACK ? receipt_was_acked(queue, group, one, &was_acked) : OK);
+    *out = was_acked ? SETTLED_OK : SETTLED_GONE;
+    return OK;
 }
 
 /* A lease that is over counts until the message is taken back: nobody else has it yet. */
@@ -94,17 +117,13 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
     struct queue_group *group;
     *out = SETTLED_GONE;
     enum err err = queue_group_load(queue, one->gid, &group);
-    if (err == OK && bytes_eq(group->name, name)) {
-        err = open_delivery(queue, group, one, open);
-    } else if (err == OK) {
-        err = ERR_NOT_FOUND;
-    }
-    if (err != OK) {
+    if (err != OK || !bytes_eq(group->name, name)) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    struct delivery_entry *entry = find_entry(&open->delivery, one->number);
+    err = open_delivery(queue, group, one, open);
+    struct delivery_entry *entry = err == OK ? find_entry(&open->delivery, one->number) : NULL;
     if (entry == NULL) {
-        return OK;
+        return err == OK || err == ERR_NOT_FOUND ? settle_again(queue, group, ask, one, out) : err;
     }
     if (ask->verb == SETTLE_ACK && queue->state.slips > 0) {
         bool waits;
@@ -117,7 +136,7 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
     *out = SETTLED_OK;
     open->changed = true;
     queue_group_is_active(queue, group);
-    err = settle_entry(queue, group, ask, &open->delivery, entry);
+    err = settle_entry(queue, group, ask, &open->delivery, entry, image);
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* of what the entry says all must be there */
 }
 
@@ -175,6 +194,7 @@ static enum err take_back(struct queue *queue, struct queue_group *group, uint64
     struct delivery delivery;
     TRY(delivery_open(queue, group->gid, smallest, id, &delivery));
     for (size_t i = 0; i < delivery.len; i++) {
+        TRY(receipt_revoke(queue, group, id, delivery.entries[i].number));
         TRY(queue_group_retry(queue, group, delivery_taken(&delivery.entries[i]), 0, JOB_EVENT_TIMEOUT));
     }
     delivery.len = 0;

@@ -5,6 +5,7 @@
 #include "actors/queue/routing_slip.h"
 #include "actors/shared/coalesced.h"
 #include "node/base/text.h"
+#include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
 
 enum {
@@ -73,7 +74,10 @@ static enum err take_receipts(struct procedure *p, struct bytes receipts)
 /* The body with which a message goes on, as bytes. */
 static enum err take_body(struct procedure *p, struct ack_one *ack)
 {
-    if (ACK_HAS(ack, body) && ack->encoding == 1) {
+    if (field_any_take_json(&ack->body)) {
+        TRY(ack->encoding == 1 ? refuse(p, "/acks", "not_base64", "A body in base64 must be a string") : OK);
+        ack->is_json = true;
+    } else if (ACK_HAS(ack, body) && ack->encoding == 1) {
         size_t len, cap = ack->body.len / 4 * 3 + 3;
         uint8_t *raw = arena_alloc(p->arena, cap);
         if (!text_base64_decode(ack->body, raw, cap, &len)) {
@@ -147,7 +151,7 @@ static void add_receipts(struct procedure *p, struct buf *item)
     const struct settle_state *st = p->state;
     for (size_t i = 0; i < st->len; i++) {
         if (is_here(p, i)) {
-            add_one(item, &st->receipts[i], 0, BYTES_NONE);
+            add_one(item, &st->receipts[i], 0, st->reason);
         }
     }
 }
@@ -186,7 +190,9 @@ static enum err ack_send(struct procedure *p)
 static enum err nack_send(struct procedure *p)
 {
     const struct settle_in *in = p->in;
-    return settle_send(p, SETTLE_NACK, in->delay_ms);
+    struct settle_state *st = p->state;
+    st->reason = in->reason;
+    return settle_send(p, SETTLE_NACK, FIELD_HAS(nack_in_fields, in, struct settle_in, delay_ms) ? in->delay_ms : -1);
 }
 
 static enum err extend_send(struct procedure *p)
@@ -311,8 +317,8 @@ static void change_body(const struct ack_one *ack, struct queue_message *message
 {
     if (ACK_HAS(ack, body)) {
         message->body = ack->body;
-        message->flags &= (uint8_t)~QUEUE_MESSAGE_BASE64;
-        message->flags |= ack->encoding == 1 ? QUEUE_MESSAGE_BASE64 : 0;
+        message->flags &= (uint8_t) ~(QUEUE_MESSAGE_BASE64 | QUEUE_MESSAGE_JSON);
+        message->flags |= ack->encoding == 1 ? QUEUE_MESSAGE_BASE64 : ack->is_json ? QUEUE_MESSAGE_JSON : 0;
     }
 }
 

@@ -6,27 +6,30 @@
 
 const char *const topic_overflows[] = {"reject", "drop_oldest", NULL};
 
-const struct field topic_fields[] = {FIELD_STRING(1, topic, name, 1, LIMIT_TOPIC_BYTES, 0),
-                                     FIELD_INT(2, topic, visibility_ms, 0, LIMIT_VISIBILITY_MS, 0),
-                                     FIELD_INT(3, topic, max_attempts, 0, LIMIT_ATTEMPTS, 0),
-                                     FIELD_INT(4, topic, retention_ms, 1000, LIMIT_RETENTION_MS, 0),
-                                     FIELD_INT(5, topic, max_messages, 1, LIMIT_TOPIC_MESSAGES, 0),
-                                     FIELD_ENUM(6, topic, overflow, topic_overflows, 0),
-                                     FIELD_INT(7, topic, dedup_window_ms, 0, LIMIT_DEDUP_MS, 0),
-                                     FIELD_BOOL(8, topic, retain_acked, 0),
-                                     FIELD_INT(9, topic, partitions, 1, ID_PARTITION_MAX, 0),
-                                     FIELD_INT(20, topic, idle_group_ms, 1000, LIMIT_RETENTION_MS, 0),
-                                     FIELD_STRINGS(10, topic, publish, 0),
-                                     FIELD_STRINGS(11, topic, consume, 0),
-                                     FIELD_TIME(12, topic, created_at, 0),
-                                     FIELD_TIME(13, topic, updated_at, 0),
-                                     FIELD_ID(14, topic, owner, 0),
-                                     FIELD_BLOB(15, topic, publish_ids, 0),
-                                     FIELD_BLOB(16, topic, consume_ids, 0),
-                                     {FIELD_AT(TYPE_BOOL, 17, topic, publish_all, FIELD_HIDDEN)},
-                                     {FIELD_AT(TYPE_BOOL, 18, topic, consume_all, FIELD_HIDDEN)},
-                                     {FIELD_AT(TYPE_INT, 19, topic, tid, FIELD_HIDDEN), .min = 0, .max = INT64_MAX},
-                                     FIELDS_END};
+const struct field topic_fields[] = {
+    FIELD_STRING(1, topic, name, 1, LIMIT_TOPIC_BYTES, 0),
+    FIELD_INT(2, topic, visibility_ms, 0, LIMIT_VISIBILITY_MS, 0),
+    FIELD_INT(3, topic, max_attempts, 0, LIMIT_ATTEMPTS, 0),
+    FIELD_INT(4, topic, retention_ms, 1000, LIMIT_RETENTION_MS, 0),
+    FIELD_INT(5, topic, max_messages, 1, LIMIT_TOPIC_MESSAGES, 0),
+    FIELD_ENUM(6, topic, overflow, topic_overflows, 0),
+    FIELD_INT(7, topic, dedup_window_ms, 0, LIMIT_DEDUP_MS, 0),
+    FIELD_BOOL(8, topic, retain_acked, 0),
+    FIELD_INT(9, topic, partitions, 1, ID_PARTITION_MAX, 0),
+    FIELD_INT(20, topic, idle_group_ms, 1000, LIMIT_RETENTION_MS, 0),
+    FIELD_STRINGS(10, topic, publish, 0),
+    FIELD_STRINGS(11, topic, consume, 0),
+    FIELD_TIME(12, topic, created_at, 0),
+    FIELD_TIME(13, topic, updated_at, 0),
+    FIELD_ID(14, topic, owner, 0),
+    FIELD_BLOB(15, topic, publish_ids, 0),
+    FIELD_BLOB(16, topic, consume_ids, 0),
+    {FIELD_AT(TYPE_BOOL, 17, topic, publish_all, FIELD_HIDDEN)},
+    {FIELD_AT(TYPE_BOOL, 18, topic, consume_all, FIELD_HIDDEN)},
+    {FIELD_AT(TYPE_INT, 19, topic, tid, FIELD_HIDDEN), .min = 0, .max = INT64_MAX},
+    {FIELD_AT(TYPE_INT, 21, topic, backoff_ms, 0), .max = LIMIT_BACKOFF_MS, .since = 2},
+    {FIELD_AT(TYPE_INT, 22, topic, backoff_max_ms, 0), .min = 1, .max = LIMIT_BACKOFF_MS, .since = 2},
+    FIELDS_END};
 
 static bool holds(struct bytes ids, struct id account)
 {
@@ -50,6 +53,23 @@ bool topic_allows(const struct topic *topic, const struct caller *caller, enum t
     case USE_MANAGE: break;
     }
     return false;
+}
+
+int64_t topic_backoff_max_ms(const struct topic *topic)
+{
+    return topic->backoff_max_ms > 0 ? topic->backoff_max_ms : LIMIT_BACKOFF_MAX_DEFAULT_MS;
+}
+
+int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt)
+{
+    int64_t delay = topic->backoff_ms, most = topic_backoff_max_ms(topic);
+    if (delay <= 0 || most > LIMIT_BACKOFF_MS) {
+        return 0;
+    }
+    for (uint32_t n = 1; n < attempt && delay < most; n++) {
+        delay *= 2;
+    }
+    return delay < most ? delay : most;
 }
 
 bool topic_name_is_good(struct bytes name)
@@ -223,6 +243,12 @@ void topic_complete(struct topic *topic, const struct topic *as_it_is)
     COMPLETE(consume);
     COMPLETE(consume_ids);
     COMPLETE(consume_all);
+    if (FIELD_HAS(topic_fields, from, struct topic, backoff_ms)) {
+        COMPLETE(backoff_ms);
+    }
+    if (FIELD_HAS(topic_fields, from, struct topic, backoff_max_ms)) {
+        COMPLETE(backoff_max_ms);
+    }
 }
 
 void state_row_add(struct buf *row, const void *state, size_t size, struct bytes name)

@@ -35,6 +35,7 @@ struct topic {
     int64_t partitions;
     struct bytes publish, consume; /* usernames, as packed strings; "*": every account */
     int64_t created_at, updated_at;
+    int64_t backoff_ms, backoff_max_ms; /* missing until they are set: release 0.1.0 does not know them */
     /* Not shown. */
     struct id owner;                       /* none: only administrators manage it */
     struct bytes publish_ids, consume_ids; /* accounts, one behind another */
@@ -46,6 +47,9 @@ enum overflow { OVERFLOW_REJECT, OVERFLOW_DROP_OLDEST };
 extern const char *const topic_overflows[];
 enum topic_use { USE_PUBLISH, USE_CONSUME, USE_MANAGE };
 bool topic_allows(const struct topic *topic, const struct caller *caller, enum topic_use use);
+/* How long a message waits after a nack of that attempt, if the nack names no delay. */
+int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt);
+int64_t topic_backoff_max_ms(const struct topic *topic);
 /* Letters, digits and -+/;.$_()  up to LIMIT_TOPIC_BYTES, as beanstalkd has them; but not "." and "..", which clients
  * take out of a path. */
 bool topic_name_is_good(struct bytes name);
@@ -87,7 +91,7 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_KEYED = 'k',      /* key hash, number: the messages of a key */
                  ROW_DELAYED = 'd',    /* id -> the message */
                  ROW_MOVED = 'm',      /* id -> number, where they differ */
-                 ROW_DEDUP = 'u',      /* digest -> time, id */
+                 ROW_DEDUP = 'u',      /* digest -> struct dedup_row */
                  ROW_DEDUP_TIME = 't', /* time, digest */
                  ROW_GROUP_NAME = 'g', /* name -> gid */
                  /* Of no topic: behind tid 0. */
@@ -101,6 +105,8 @@ enum queue_group_row { /* in TABLE_QUEUE_GROUP, behind tid and gid */
                                               itself (routing_slip.h) */
                        ROW_HOLD = 'h',     /* key hash -> number of the message that later ones wait for */
                        ROW_PRIORITY_CURSOR = 'l', /* priority -> number of the last one taken from there */
+                       ROW_LAST_ERROR = 'n',      /* number -> text (last_error.h) */
+                       ROW_REVOKED = 'x',         /* delivery, number (receipts.h) */
                        ROW_PENDING = 'p',         /* number */
                        ROW_PARKED = 'q',          /* key hash, number */
                        ROW_BURIED = 'b',    /* order, number: dead letters that were buried, in the order of that */
@@ -152,7 +158,7 @@ struct queue_key time_key(int64_t at, enum queue_time type, uint64_t tid);
 /* Of a delayed message. Those with a date stand in TABLE_QUEUE_DATE, which goes by wall_ms and has such keys too. */
 struct queue_key delayed_time(uint64_t tid, const struct queue_message *message, uint8_t *out_table);
 
-/* ROW_DEDUP */
+/* ROW_DEDUP. That of an Idempotency-Key goes on with the digest of the request's body, and its runs of ids. */
 struct dedup_row {
     int64_t at;
     uint64_t id;

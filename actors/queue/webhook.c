@@ -101,7 +101,7 @@ static enum err get_answer(struct procedure *p)
     struct webhook_state *st = p->state;
     struct bytes packed;
     TRY(client_found(p));
-    TRY(client_may(p, USE_MANAGE));
+    TRY(client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE));
     name_webhook(p, WEBHOOK_PUT);
     TRY(rows_get(procedure_rows(p, st->client.home), TABLE_QUEUE_WEBHOOK, key_of(&st->key), &packed));
     reply_record(p->reply, webhook_fields, packed, TABLE_QUEUE_WEBHOOK, key_of(&st->key));

@@ -98,6 +98,12 @@ enum err quota_check(struct rows *rows, uint8_t table, int64_t all)
 
 enum err quota_left(struct procedure *p, enum quota quota, uint8_t table, unsigned home, int64_t *out)
 {
+    return quota_left_of(p, p->caller.account, quota, table, home, out);
+}
+
+enum err quota_left_of(struct procedure *p, struct id account, enum quota quota, uint8_t table, unsigned home,
+                       int64_t *out)
+{
     *out = INT64_MAX;
     if (id_is_none(p->caller.account) || p->caller.role == ROLE_ADMIN || p->quotas == NULL ||
         p->quotas->list[quota] == INT64_MAX) {
@@ -107,7 +113,7 @@ enum err quota_left(struct procedure *p, enum quota quota, uint8_t table, unsign
     for (unsigned partition = 1; partition <= p->partitions; partition++) {
         int64_t used = 0;
         if (partition != home) {
-            TRY(quota_used(procedure_rows(p, partition), table, p->caller.account, &used));
+            TRY(quota_used(procedure_rows(p, partition), table, account, &used));
         }
         *out = used < *out ? *out - used : 0;
     }

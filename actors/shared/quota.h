@@ -48,6 +48,9 @@ enum err quota_check(struct rows *rows, uint8_t table, int64_t all) MUST_USE;
 /* In the step after procedure_read of all partitions: how many things the caller may have in the partition `home`.
  * INT64_MAX for administrators, and for callers without an account. */
 enum err quota_left(struct procedure *p, enum quota quota, uint8_t table, unsigned home, int64_t *out) MUST_USE;
+/* The same for an account to which the caller gives a thing. */
+enum err quota_left_of(struct procedure *p, struct id account, enum quota quota, uint8_t table, unsigned home,
+                       int64_t *out) MUST_USE;
 
 /* What a community may have, unless an administrator has said otherwise. INT64_MAX: any number. */
 int64_t quota_of_spaces(const struct procedure *p, enum quota quota);

@@ -88,7 +88,8 @@ static uint8_t access_of(enum method method, const char *path)
         return SCOPE_READ;
     }
     bool is_part = method == METHOD_PUT && strcmp(path, "/v1/files/{id}") == 0;
-    return is_part || (method == METHOD_POST && ends_with_any(path, sending)) ? SCOPE_WRITE : SCOPE_BOTH;
+    bool is_cancel = method == METHOD_DELETE && strcmp(path, "/v1/topics/{topic}/messages/{id}") == 0;
+    return is_part || is_cancel || (method == METHOD_POST && ends_with_any(path, sending)) ? SCOPE_WRITE : SCOPE_BOTH;
 }
 
 struct scope_need scope_need_of(enum method method, const char *path)

@@ -1,10 +1,12 @@
 #include "node/api/idempotency.h"
 
+#include "actors/queue/request.h"
 #include "node/api/decode.h"
 
 bool idempotency_counts(const struct kind *kind, const struct op *op)
 {
-    return op->method == METHOD_POST && op->role != ROLE_NONE && (op->flags & OP_SECRET) == 0 && !kind->repeatable;
+    return op->method == METHOD_POST && op->role != ROLE_NONE && (op->flags & OP_SECRET) == 0 &&
+           (!kind->repeatable || publish_takes_key(op));
 }
 
 enum err idempotency_digests(const struct http_request *http, const struct route *route, void *in, struct id account,
@@ -27,4 +29,17 @@ enum err idempotency_digests(const struct http_request *http, const struct route
     *out_key = arena_copy(arena, digest_bytes(&key_digest));
     *out_body = arena_copy(arena, digest_bytes(&body_digest));
     return OK;
+}
+
+void idempotency_hand_over(const struct op *op, void *in, struct id account, bool has_old_members, struct bytes *key,
+                           struct bytes *body)
+{
+    if (!publish_takes_key(op)) {
+        return;
+    }
+    struct publish_key *own = publish_key_of(op, in);
+    own->use = has_old_members ? PUBLISH_KEY_OF_MESSAGES : PUBLISH_KEY_OF_REQUEST;
+    own->key = digest_of(id_bytes(&account), *key);
+    memcpy(own->body.b, body->ptr, sizeof own->body.b);
+    *key = *body = BYTES_NONE;
 }

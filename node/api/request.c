@@ -261,8 +261,14 @@ static enum err decode(struct request *request)
     struct call *call = &request->call;
     TRY(decode_operation(request->http, &request->match, &request->arena, &request->in, &call->local,
                          &request->errors));
-    return idempotency_digests(request->http, request->match.route, request->in, request->caller.account,
-                               &request->arena, &call->idem_key, &call->idem_body);
+    TRY(idempotency_digests(request->http, request->match.route, request->in, request->caller.account, &request->arena,
+                            &call->idem_key, &call->idem_body));
+    if (call->idem_key.len > 0) {
+        bool has_old_members = upgrade_version(node_of(request)) < 2 && !upgrade_is_unknown(node_of(request));
+        idempotency_hand_over(request->match.route->op, request->in, request->caller.account, has_old_members,
+                              &call->idem_key, &call->idem_body);
+    }
+    return OK;
 }
 
 static enum flow_next request_decode(struct flow *flow)

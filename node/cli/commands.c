@@ -53,8 +53,8 @@ static const struct column spaces[] = {{"ID", "id"},
 static const struct column messages[] = {
     {"ID", "id"}, {"PUBLISHED", "published_at"}, {"PRIORITY", "priority"}, {"KEY", "key"}, {"BODY", "body"}, {0}};
 static const struct column dead_letters[] = {
-    {"ID", "id"}, {"DIED", "died_at"}, {"REASON", "reason"}, {"ATTEMPTS", "attempts"}, {"KEY", "key"}, {"BODY", "body"},
-    {0}};
+    {"ID", "id"},   {"DIED", "died_at"}, {"REASON", "reason"},         {"ATTEMPTS", "attempts"},
+    {"KEY", "key"}, {"BODY", "body"},    {"LAST-ERROR", "last_error"}, {0}};
 
 static const struct command commands[] = {
     {"login", "USERNAME", "sign in to a remote node, for the other commands",

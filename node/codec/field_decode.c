@@ -7,6 +7,7 @@
 #include "node/base/limits.h"
 #include "node/base/text.h"
 #include "node/base/when.h"
+#include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
 
 enum { POINTER_BYTES = 256, DETAIL_BYTES = 256, NAME_SHOWN = 100 };
@@ -26,6 +27,8 @@ struct decoder {
     const char *header;        /* the header whose value this is, as clients write its name; NULL: not a header */
     const struct field *shown; /* members of the body itself that are skipped; NULL: none */
     bool in_item;              /* the values are packed at once, so strings need no copy */
+    const struct json_node *root;
+    struct json_source source; /* for FIELD_ANY */
 };
 
 static void *member(void *out, const struct field *field)
@@ -351,8 +354,27 @@ static bool decode_map(struct decoder *d, const struct field *field, const struc
     return d->errors->len == errors;
 }
 
+/* The items of a list, packed into arena memory that never grows by itself. */
+struct packed_items {
+    struct buf buf;
+    struct arena *arena;
+    size_t source_node, source_len; /* when the list began; source_len is 0 once there is room for that text */
+};
+
+/* packed_size_max does not know the text of a FIELD_ANY's value. With the first one, the list gets room for all. */
+static void make_room_for_json(const struct decoder *d, struct packed_items *packed)
+{
+    if (UNLIKELY(d->source.node != packed->source_node) && packed->source_len > 0) {
+        size_t cap = packed->buf.cap + packed->source_len;
+        packed->buf.ptr = memcpy(arena_alloc(packed->arena, cap), packed->buf.ptr, packed->buf.len);
+        packed->buf.cap = cap;
+        packed->source_len = 0;
+    }
+}
+
 /* Decodes one item into a struct, which the next item overwrites, and packs it. */
-static void decode_item(struct decoder *d, const struct field *field, const struct json_node *json, struct buf *packed)
+static void decode_item(struct decoder *d, const struct field *field, const struct json_node *json,
+                        struct packed_items *packed)
 {
     if (json->type != JSON_NODE_OBJECT) {
         complain_here(d, "wrong_type", "The item must be an object");
@@ -369,7 +391,8 @@ static void decode_item(struct decoder *d, const struct field *field, const stru
         }
     }
     if (d->errors->len == 0) {
-        field_objects_add(packed, field->sub, item);
+        make_room_for_json(d, packed);
+        field_objects_add(&packed->buf, field->sub, item);
     }
 }
 
@@ -392,7 +415,7 @@ static bool decode_objects(struct decoder *d, const struct field *field, const s
     struct place list = {d->place, field->name, 0}, item = {&list, NULL, 0};
     struct arena *outer = d->arena, scratch = {0};
     size_t errors = d->errors->len, room = packed_size_max(json);
-    struct buf packed = {arena_alloc(outer, room), 0, room}; /* it never grows */
+    struct packed_items packed = {{arena_alloc(outer, room), 0, room}, outer, d->source.node, d->source.rest.len};
     uint64_t items = json->len;
     bool in_item = d->in_item;
     d->in_item = true;
@@ -410,7 +433,7 @@ static bool decode_objects(struct decoder *d, const struct field *field, const s
     } else if (items > (uint64_t)field->max) {
         explain(d, field, "too_many", "There are too many items: at most %lld", (long long)field->max);
     }
-    *out = buf_bytes(&packed);
+    *out = buf_bytes(&packed.buf);
     arena_close(&scratch);
     return d->errors->len == errors;
 }
@@ -432,6 +455,20 @@ static bool decode_strings(struct decoder *d, const struct field *field, const s
     *out = arena_copy(d->arena, buf_bytes(&texts));
     buf_free(&texts);
     return d->errors->len == errors;
+}
+
+static bool decode_any(struct decoder *d, const struct field *field, const struct json_node *json, struct bytes *out)
+{
+    struct buf text = {0};
+    field_any_add(&text, &d->source, (size_t)(json - d->root));
+    bool fits = field->max == 0 || text.len - 1 <= (size_t)field->max;
+    if (fits) {
+        *out = arena_copy(d->arena, buf_bytes(&text));
+    } else {
+        too_long(d, field);
+    }
+    buf_free(&text);
+    return fits;
 }
 
 static bool decode_value(struct decoder *d, const struct field *field, const struct json_node *json, void *to)
@@ -458,6 +495,9 @@ static bool decode_value(struct decoder *d, const struct field *field, const str
     if (json->type == JSON_NODE_ARRAY && field->type == TYPE_STRINGS) {
         return decode_strings(d, field, json, to);
     }
+    if (field->sub == field_any) {
+        return decode_any(d, field, json, to);
+    }
     wrong_type(d, field);
     return false;
 }
@@ -465,8 +505,9 @@ static bool decode_value(struct decoder *d, const struct field *field, const str
 enum err field_decode_tree(const struct field *fields, const struct field *shown, const struct json_tree *tree,
                            struct arena *arena, void *out, struct field_errors *errors)
 {
-    struct decoder d = {.arena = arena, .errors_arena = arena, .errors = errors, .shown = shown};
     const struct json_node *root = json_tree_at(tree, 0);
+    struct decoder d = {
+        .arena = arena, .errors_arena = arena, .errors = errors, .shown = shown, .root = root, .source = {tree->text}};
     if (root->type == JSON_NODE_OBJECT) {
         decode_object(&d, fields, root, out);
     } else {

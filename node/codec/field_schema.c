@@ -2,6 +2,7 @@
 
 #include "node/base/json_out.h"
 #include "node/base/limits.h"
+#include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
 #include "node/codec/field_nulls.h"
 
@@ -42,7 +43,12 @@ static void open_type(struct buf *out, const char *type, bool null)
 static void add_string(struct buf *out, const struct field *field, enum schema_side side)
 {
     bool in_bytes = (field->flags & FIELD_IN_BYTES) != 0 && field->max > 0;
-    open_type(out, "string", may_be_null(field, side));
+    if (field->sub == field_any) {
+        json_out_open(out, NULL, '{');
+        json_out_raw(out, "type", BYTES_LIT("[\"string\",\"object\",\"array\",\"number\",\"boolean\",\"null\"]"));
+    } else {
+        open_type(out, "string", may_be_null(field, side));
+    }
     if (field->min > 0) {
         json_out_int(out, "minLength", field->min);
     }

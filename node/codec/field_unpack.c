@@ -4,6 +4,7 @@
 #include "node/base/json_text.h"
 #include "node/base/when.h"
 #include "node/codec/field.h"
+#include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
 #include "node/codec/unpack.h"
 
@@ -278,7 +279,13 @@ static void json_string_map(struct reader *reader, struct buf *out, struct value
 static void json_value(struct reader *reader, struct buf *out, const struct field *field, struct value value)
 {
     switch ((enum field_type)field->type) {
-    case TYPE_STRING: json_text_add(out, value.bytes); return;
+    case TYPE_STRING:
+        if (UNLIKELY(field->sub == field_any) && field_any_take_json(&value.bytes)) {
+            buf_add_bytes(out, value.bytes);
+        } else {
+            json_text_add(out, value.bytes);
+        }
+        return;
     case TYPE_BOOL:
         if (value.number != 0) {
             buf_add_lit(out, "true");

@@ -229,6 +229,7 @@ bool json_tree_scan(struct json_tree *tree, struct bytes text)
     }
     struct scanner s = {.at = text.ptr, .end = text.ptr + text.len, .tree = tree};
     if (peek(&s) == '{' && scan_value(&s, LIMIT_JSON_DEPTH) && peek(&s) == 0 && s.at == s.end) {
+        tree->text = text;
         return true;
     }
     json_tree_close(tree);

@@ -79,6 +79,7 @@ bool json_tree_parse(struct json_tree *tree, struct bytes text, struct arena *ar
 {
     json_error_t why;
     CHECK(text.len <= UINT32_MAX);
+    tree->text = text;
     values_arena = &tree->strings; /* so the result must never go to json_decref */
     json_t *json = json_parse(text, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &why);
     values_arena = NULL;

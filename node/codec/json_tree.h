@@ -28,6 +28,7 @@ struct json_node {
 struct json_tree {
     struct buf nodes;
     struct arena strings;
+    struct bytes text; /* what was parsed */
 };
 
 /* The fast parser. It accepts only texts that json_tree_parse accepts, and builds the same tree. If it returns false,

@@ -326,7 +326,7 @@ static enum err mark_if_expiring(const struct group_row *row, struct delivery_en
     TRY(queue_group_find(row->rows, row->tid, row->gid, &group, &found));
     group.marks++;
     entry->marked = 1;
-    state_row_add(&value, &group, sizeof group, found);
+    queue_group_row_add(&value, &group, found);
     TRY(put_buf(row->rows, TABLE_QUEUE_GROUP, key_of(&group_key), &value));
     key_u64_add(&flight_key, entry->number);
     return rows_put(row->rows, TABLE_QUEUE_GROUP, key_of(&flight_key), bytes_of(&redriven, sizeof redriven));

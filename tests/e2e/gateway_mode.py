@@ -18,7 +18,7 @@ SUITES = """
     account_stream console_chat daily_chat pictures
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
-    receive_ack
+    queue_traps receive_ack
     reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     console_notifications push
     tasks tenants text_files user_content views waits webhooks ws""".split()
@@ -28,7 +28,8 @@ LEFT_OUT: dict[str, str] = {
     "they run release 0.1.0, which has no gateways": """
         calendar_input.test_the_first_release ldap.test_accounts_of_release_0_1_0
         daily_chat.test_data_of_release
-        private_channels.test_a_new_node_fails_safe receive_ack.test_beside_release""",
+        private_channels.test_a_new_node_fails_safe receive_ack.test_beside_release
+        queue_traps.test_beside_release""",
     "they kill or drain a partition's leader or its majority, and a gateway is neither": """
         events.Three.test_a_node_without_the_others files.ThreeNodes.test_without_a_majority
         mail.Failures.test_a_node_that_leads_no_longer mail.Failures.test_each_mail_comes_once

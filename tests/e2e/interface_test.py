@@ -18,9 +18,14 @@ ROOT = Path(__file__).resolve().parents[2]
 LISTS = ROOT / "tests/fixtures/interface"
 RELEASES = sorted({"173472af", "0.1.0"} | {path.stem for path in LISTS.glob("*.txt")})
 
+JSON_BODIES = {
+    r"\w+ /v1/topics/\S+: response\S*\.body type null is new":
+        "A body is any JSON value, but only if its publisher sends one. Earlier publishers send strings.",
+}
 # For each release: a regular expression for the differences, and why they are accepted. CHANGELOG.md tells users.
 DELIBERATE = {
     "173472af": {
+        **JSON_BODIES,
         r".*: operationId [a-z]+_\w+ is missing":
             "An operation has one id, and 0.1.0 gave each another.",
         r"DELETE /v1/cluster/nodes/\{id\}/drain: status 200 is missing":
@@ -31,6 +36,7 @@ DELIBERATE = {
             "A mistake in its description: only deliveries had these members.",
     },
     "0.1.0": {
+        **JSON_BODIES,
         r"sample GET /v1/cluster\?format=table: (response[. ](?!header).*|returns application/json is missing)":
             "It ignored the parameter. The table of 173472af is back.",
         r"\w+ /v1/cluster(/backup)?: response\.(last|partitions\[\]\.leader) type null is new":

@@ -100,13 +100,13 @@ def test_a_batch_takes_one_log_entry(ada):
     assert min(log_index(later) - log_index(earlier) for earlier, later in zip(batches, batches[1:])) == 1
 
 
-def test_a_repeated_request_finds_its_receipts_gone(ada):
+def test_a_repeated_request_acknowledges_once(ada):
     topic = Topic(ada)
     topic.publish(*"abcd")
     a, b = receipts(topic.receive(max=2))
     assert topic.receive(ack=[a])["results"] == ["ok"]
     again = topic.receive(ack=[a, b, b])
-    assert (bodies(again), again["results"]) == (["d"], ["gone", "ok", "gone"])
+    assert (bodies(again), again["results"]) == (["d"], ["ok", "ok", "ok"])
     assert topic.counts() == (2, 2)
 
 

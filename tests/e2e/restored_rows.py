@@ -8,6 +8,7 @@ from harness import settings
 
 METADATA, DATES, RESTORED_INDEX = 0, 14, 1 << 40
 NEXT_NUMBER = slice(4, 12)  # in the row of a topic's state
+GROUP_ROWS, GROUP_STATE_BYTES = 59, 192  # the table; a group's state before its numbers for receipts and last errors
 
 
 def run(*words: str) -> bytes:
@@ -24,6 +25,18 @@ def check_metadata(key: bytes, old: bytes, new: bytes) -> int:
     return int(new_index - index) % RESTORED_INDEX
 
 
+def group_row_type(key: bytes) -> bytes:
+    return key[15:16] if key[2] == GROUP_ROWS else b""
+
+
+def without_receipts(row: bytes) -> bytes:
+    """A group's state after it has forgotten which receipts were acknowledged (actors/queue/receipts.h)."""
+    size, = struct.unpack_from("<I", row)
+    state, last_errors, name = row[4:4 + GROUP_STATE_BYTES], row[20 + GROUP_STATE_BYTES:4 + size], row[4 + size:]
+    state += bytes(16) + last_errors if any(last_errors) else b""
+    return struct.pack("<I", len(state)) + state + name
+
+
 def check_restored_rows(backup: str, key_file: str, data: str) -> None:
     """Call it before a node has started in `data`."""
     assert run("verify", "--data", data).startswith(b"whole\n")
@@ -38,7 +51,11 @@ def check_restored_rows(backup: str, key_file: str, data: str) -> None:
 
     gap, = {check_metadata(key, row, after.rows[key]) for key, row in before.rows.items() if key[2] == METADATA} - {0}
     for key, row in before.rows.items():
-        if key[2] != METADATA and after.rows[key] != row:
+        if group_row_type(key) == b"x":  # a revoked receipt
+            assert key not in after.rows
+        elif group_row_type(key) == b"a":
+            assert after.rows[key] == without_receipts(row), key
+        elif key[2] != METADATA and after.rows[key] != row:
             expected = bytearray(row)
             expected[NEXT_NUMBER] = (int.from_bytes(row[NEXT_NUMBER], "little") + gap).to_bytes(8, "little")
             assert after.rows[key] == expected, key

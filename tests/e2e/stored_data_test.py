@@ -103,8 +103,9 @@ def check_logins(node, recorded, years_later):
 
 def check_queue(ada, held):
     group = held["group"]
-    settled = ok(ada.post(group + "/ack", {"receipts": [held["in_flight"], held["settled"]]}))
-    assert settled["results"] == ["ok", "gone"]
+    settled = ok(ada.post(group + "/ack", {"receipts": [held["in_flight"]]}))
+    assert settled["results"] == ["ok"]
+    assert ok(ada.post(group + "/nack", {"receipts": [held["settled"]]}))["results"] == ["gone"]
     ok(ada.post("/v1/topics/orders/messages", {"messages": [{"body": "again", "dedup_id": "d"}, {"body": "new"}]}), 201)
     messages = ok(ada.post(group + "/receive", {"max": 100}))["messages"]
     assert [message["body"] for message in messages] == [

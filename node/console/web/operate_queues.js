@@ -64,9 +64,11 @@ function All() {
 // ---- messages ----
 
 function Message({ message, children }) {
-  const [open, setOpen] = useState(false), { body, encoding, id, key, headers, published_at, reason, attempts } = message
+  const [open, setOpen] = useState(false), { encoding, id, key, headers, published_at, reason, attempts, last_error } = message
+  const body = typeof message.body === "string" ? message.body : JSON.stringify(message.body)
   return html`<li><p><b class="code">${id}</b> <time title=${inFull(new Date(published_at))}>${past(new Date(published_at))}</time>
       ${key !== undefined && html` <small>${say("key")} <bdi>${key}</bdi></small>`}${reason && html` <small class="late">${say("death_" + reason)} ${say("attempts", { n: attempts })}</small>`}${children}</p>
+    ${last_error && html`<p class="late"><bdi>${last_error}</bdi></p>`}
     <pre dir="auto">${open ? body : body.slice(0, LONG)}${!open && body.length > LONG && "…"}</pre>
     ${encoding === "base64" && html`<small>base64 </small>`}${Object.entries(headers ?? {}).map(([name, value]) => html`<small class="code"><bdi>${name}</bdi>: <bdi>${value}</bdi></small> `)}
     ${!open && body.length > LONG && html`<button type="button" class="quiet wide" onClick=${() => setOpen(true)}>${say("showAll")}</button>`}</li>`

@@ -1,0 +1,24 @@
+/* What the node must know of a queue request beyond its field table: the command version that its values need, and
+ * where its Idempotency-Key goes. */
+#ifndef BELFRY_ACTORS_QUEUE_REQUEST_H
+#define BELFRY_ACTORS_QUEUE_REQUEST_H
+
+#include "actors/kind.h"
+
+/* 2 if a message body in it is JSON and no string, else 1. */
+unsigned queue_version_needed(const struct field *fields, const void *in);
+
+/* The Idempotency-Key of a publish. The topic keeps it with its deduplication ids, so an account may use any number. */
+struct publish_key {
+    enum {
+        PUBLISH_KEY_NONE,
+        PUBLISH_KEY_OF_REQUEST, /* DO_PUBLISH_ONCE */
+        PUBLISH_KEY_OF_MESSAGES /* a member lacks that command: each message gets a deduplication id from the key */
+    } use;
+    struct digest key, body; /* the first of path, key and account */
+};
+bool publish_takes_key(const struct op *op);
+/* In the input of such an operation. */
+struct publish_key *publish_key_of(const struct op *op, void *in);
+
+#endif
