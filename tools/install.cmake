@@ -5,6 +5,8 @@ install(DIRECTORY docs TYPE DOC)
 install(FILES tools/debian/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME belfry)
 install(FILES tools/monitoring/belfry.rules.yml tools/monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/monitoring)
+install(FILES bench/jmeter/reminders.jmx bench/jmeter/jmeter.bsh DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
+install(PROGRAMS bench/jmeter/run DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
 
 # The rest depends on the prefix, which `cmake --install --prefix` may change, or on what the binary prints.
 string(CONFIGURE [[

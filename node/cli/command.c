@@ -42,6 +42,14 @@ static const struct {
                                "has aws_access_key_id and aws_secret_access_key; default: the environment"},
     [OPTION_S3_ADDRESSING] = {"--s3-addressing", "STYLE", NULL,
                               "where URLs name the bucket: auto (default), path or virtual"},
+    [OPTION_URLS] = {"--url", "URL[,URL]...", NULL, "the nodes to load; the connections are spread over them"},
+    [OPTION_SECONDS] = {"--seconds", "N", NULL, "duration of the load; default: 10"},
+    [OPTION_CONNECTIONS] = {"--connections", "N", NULL, "connections, each with one request in flight; default: 64"},
+    [OPTION_RATE] = {"--rate", "N", NULL, "operations per second; default: as many as the nodes complete"},
+    [OPTION_THREADS] = {"--threads", "N", NULL, "client threads; default: half of this machine's cores"},
+    [OPTION_INVITATION] = {"--invitation", "CODE", NULL, "a sign-up invitation with 16 uses, for --signup invite"},
+    [OPTION_AB] = {"--ab", NULL, NULL,
+                   "print a shell command that runs the load with ab, and then removes its account"},
 };
 
 #define COMMON (WITH(DATA) | WITH(URL) | WITH(TOKEN_FILE) | WITH(CA_FILE) | WITH(FORM))
@@ -76,7 +84,7 @@ static void print_commands(const struct command *own, const struct command_set *
                "Exit status: 0 success, 1 rejected or not found, 2 usage error, 3 node unreachable, 4 not signed in.");
 }
 
-static void print_options(uint32_t which)
+static void print_options(uint64_t which)
 {
     for (unsigned i = 0; i < OPTIONS; i++) {
         if ((which >> i & 1) != 0) {
@@ -88,7 +96,7 @@ static void print_options(uint32_t which)
     }
 }
 
-static void print_command(const struct command *command, uint32_t shown)
+static void print_command(const struct command *command, uint64_t shown)
 {
     shown &= command->options;
     (void)printf("usage: belfry %s%s%s%s\n", command->name, command->words[0] == 0 ? "" : " ", command->words,
@@ -146,10 +154,10 @@ static bool read_option(struct line *line, char **argv, int *at)
     const char *text = argv[*at], *equals = strchr(text, '=');
     size_t len = equals == NULL ? strlen(text) : (size_t)(equals - text);
     unsigned i = 0;
-    while (i < OPTIONS && (strlen(options[i].name) != len || strncmp(options[i].name, text, len) != 0)) {
+    while (i < OPTIONS && ((line->command->options >> i & 1) == 0 || !bytes_is(bytes_of(text, len), options[i].name))) {
         i++;
     }
-    if (i == OPTIONS || (line->command->options >> i & 1) == 0) {
+    if (i == OPTIONS) {
         (void)fprintf(stderr, "belfry: %s has no option %.*s\n", line->command->name, (int)len, text);
         return false;
     }
@@ -238,7 +246,7 @@ static int run(const struct command *command, const struct command_set *set, cha
     if (command_wants_help(argv)) {
         char group[64];
         (void)snprintf(group, sizeof group, "%s ", command->name);
-        print_command(command, ~UINT32_C(0));
+        print_command(command, ~UINT64_C(0));
         (void)putchar('\n');
         print_list(set->commands, group);
         return END_GOOD;

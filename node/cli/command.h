@@ -44,9 +44,16 @@ enum option {
     OPTION_S3_REGION,
     OPTION_S3_CREDENTIALS,
     OPTION_S3_ADDRESSING,
+    OPTION_URLS,
+    OPTION_SECONDS,
+    OPTION_CONNECTIONS,
+    OPTION_RATE,
+    OPTION_THREADS,
+    OPTION_INVITATION,
+    OPTION_AB,
     OPTIONS
 };
-#define WITH(option) (UINT32_C(1) << OPTION_##option)
+#define WITH(option) (UINT64_C(1) << OPTION_##option)
 
 struct column; /* node/cli/operator_table.h */
 struct operator_client;
@@ -66,7 +73,7 @@ struct command {
     const char *words;          /* what follows, as the usage shows it; words in brackets can be left out */
     const char *summary;        /* for the list of all commands; NULL: not for people */
     const char *example, *more; /* more: further lines for --help, or NULL */
-    uint32_t options;           /* WITH(...) of each */
+    uint64_t options;           /* WITH(...) of each */
     int (*run)(struct line *line);
     int (*main)(int argc, char **argv); /* instead of run, for commands that read their arguments themselves */
     /* For operator_call, which sends one request. {} in a text stands for the next word of the line. */

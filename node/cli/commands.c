@@ -1,4 +1,5 @@
 /* The operator's commands. A row with a method and a path is one request of the API. */
+#include "node/cli/bench.h"
 #include "node/cli/operator.h"
 #include "node/cli/operator_compact.h"
 #include "node/cli/operator_copies.h"
@@ -138,6 +139,13 @@ static const struct command commands[] = {
      .missing = "this node runs an older release"},
     {"api", "METHOD PATH [JSON]", "send any API request; /docs on a node lists the endpoints",
      "api GET '/v1/topics?limit=3'", NULL, NODE, operator_api},
+    {"bench", "WORKLOAD", "measure throughput and latency", "bench write --url http://localhost:8080 --seconds 30",
+     "WORKLOAD is read, write, queue or chat. It creates up to 16 accounts, and removes them and their data "
+     "afterwards.\n"
+     "  The first error ends the run. With --rate, latency counts from when an operation was due.",
+     WITH(URLS) | WITH(CA_FILE) | WITH(FORM) | WITH(SECONDS) | WITH(CONNECTIONS) | WITH(RATE) | WITH(THREADS) |
+         WITH(INVITATION) | WITH(AB),
+     bench_command},
 
     {"accounts", "", "list all accounts, newest first", "accounts --limit 20", NULL, LISTED, operator_call,
      .path = "/v1/users", .columns = accounts, .heading = "Accounts"},

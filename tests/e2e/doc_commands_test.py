@@ -45,6 +45,7 @@ cd ..
 rm -rf checkout
 """
 JMETER = "bench/jmeter/run"
+BENCHMARKING, SHARE = ROOT / "docs/operations/benchmarking.md", "/usr/share/belfry"
 SMALLER_LOADS = {
     "-n 20000 -c 64": "-n 100 -c 4",
     "tools/drill --rounds 3": "tools/drill --rounds 1 --every 1 --away 0.3 --warm-up 0.3 --connections 4 "
@@ -183,6 +184,30 @@ def test_an_install_serves_the_tour_without_its_checkout(installed, clone, binar
     running = Block("for i in 1 2 3; do readlink /proc/$(tools/pid .run/node$i)/exe; done",
                     f"{installed / binary}\n" * 3)
     run(clone, [Block("tools/up"), running, *tour.blocks])
+
+
+def run_benchmarks_twice(clone, blocks):
+    """Against one node with the default rate limits, which tools/up would turn off."""
+    start = Block("PATH=$PWD/build:$PATH; BELFRY_LIMITS=read=300000/60 tools/up 1")
+    limited = Block("curl -si localhost:8080/v1/auth/login --json {} | grep -c '^RateLimit-Policy: .sign-in.;q=300;'")
+    run(clone, [start, limited, *blocks, *blocks])
+
+
+def test_benchmarking(clone):
+    blocks = [block for block in read(BENCHMARKING).blocks if SHARE not in block.commands]  # JMeter needs a JVM
+    assert len(blocks) == 3 and all(block.output for block in blocks)
+    run_benchmarks_twice(clone, [Block(block.commands.replace("--seconds 10", "--seconds 1"), block.output)
+                                 for block in blocks])
+
+
+@pytest.mark.soak
+@pytest.mark.timeout(3600)
+def test_benchmarking_from_the_package_alone(installed, clone):
+    (clone / "bench").unlink()
+    (clone / "build/belfry").unlink()
+    (clone / "build/belfry").symlink_to(installed / "package/usr/bin/belfry")
+    run_benchmarks_twice(clone, [Block(block.commands.replace(SHARE, f"{installed}/package{SHARE}"), block.output)
+                                 for block in read(BENCHMARKING).blocks])
 
 
 def test_the_worker_moves_on_from_a_dead_node(clone):

@@ -69,6 +69,11 @@ class Package(unittest.TestCase):
         self.assertEqual(run("diff", "-r", HERE + "/docs", shipped), "")
         self.assertIn("belfry restore", self.read(shipped + "/operations/restore.md"))
 
+    def test_it_ships_the_jmeter_plan_and_its_launcher(self):
+        shipped = self.root + "/usr/share/belfry/jmeter"
+        self.assertEqual(run("diff", "-r", HERE + "/bench/jmeter", shipped), "")
+        self.assertIn("--duration", run(shipped + "/run", "--help"))
+
     def test_pages_and_completion(self):
         page = run("man", "-l", self.root + "/usr/share/man/man1/belfry-serve.1.gz", env={**os.environ, "MANWIDTH": "120"})
         self.assertIn("--tls-cert-file", page)

@@ -1,0 +1,9 @@
+/* `belfry bench`: a load generator (docs/operations/benchmarking.md). */
+#ifndef BELFRY_BENCH_H
+#define BELFRY_BENCH_H
+
+#include "node/cli/command.h"
+
+int bench_command(struct line *line);
+
+#endif
