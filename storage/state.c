@@ -394,7 +394,9 @@ static enum err renew_txn(struct state_reader *reader, struct overlay **out)
     for (;;) {
         *out = take_shown(reader->state); /* first: a commit in between has all that the overlay has */
         TRY(state_err_of(mdb_txn_renew(reader->owner.txn)));
+#ifndef __SANITIZE_THREAD__ /* which has no fences */
         atomic_thread_fence(memory_order_acquire);
+#endif
         if (*out == NULL || *out == reader->state->shown) {
             return OK;
         }
