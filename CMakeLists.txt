@@ -48,7 +48,7 @@ if(BELFRY_SANITIZE AND MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-# Debian's archives, linked statically: the binary needs libc, libm, libcrypt, the loader, libwslay, libcurl, libldap and OpenSSL alone.
+# Debian's archives, linked statically: the binary needs libc, libm, libcrypt, the loader, libwslay, libcurl, libnghttp2, libldap and OpenSSL alone.
 function(find_archive var)
   find_library(${var} NAMES ${ARGN} REQUIRED)
 endfunction()
@@ -70,6 +70,7 @@ find_archive(LIB_SECCOMP libseccomp.a)
 find_library(LIB_WSLAY wslay REQUIRED) # Debian has no archive of this one,
 find_library(LIB_CURL curl REQUIRED)   # nor of the Kerberos library that libcurl.a needs
 find_library(LIB_IDN2 idn2 REQUIRED)   # libcurl loads it anyway
+find_library(LIB_NGHTTP2 nghttp2 REQUIRED) # this one too
 find_library(LIB_LDAP ldap REQUIRED)
 find_library(LIB_LBER lber REQUIRED)
 find_library(LIB_SSL ssl REQUIRED)     # shared, so that Debian's security updates arrive

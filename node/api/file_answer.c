@@ -88,12 +88,15 @@ static void end(struct file_answer *answer, enum err err)
 
 static void have_part(void *data, enum err err, struct bytes bytes);
 
-/* Asks for the part that has the next byte. Returns false if the node has too much to do. */
+/* Asks for the part that has the next byte, or waits for a slot. Returns false if the node has too much to do. */
 static bool read_next(struct file_answer *answer)
 {
     struct stored_part part;
     uint64_t from = 0;
     size_t i = 0;
+    if (!http_slot_take(answer->request->conn)) {
+        return true;
+    }
     for (;; i++, from += part.len) {
         memcpy(&part, answer->file->parts.ptr + i * sizeof part, sizeof part);
         if (answer->at < from + part.len) {
@@ -127,6 +130,7 @@ static void have_part(void *data, enum err err, struct bytes bytes)
     struct file_answer *answer = data;
     struct request *request = answer->request;
     answer->read = NULL;
+    http_slot_return(request->conn);
     if (err != OK) {
         end(answer, err);
         return;
@@ -147,7 +151,7 @@ static void have_part(void *data, enum err err, struct bytes bytes)
     if (!answer->begun && request->body.len + answer->left > LIMIT_FILE_PART_BYTES) {
         begin(answer);
     }
-    if (!answer->begun || (conn_flush(request->base) && conn_pending(request->base) == 0)) {
+    if (!answer->begun || (http_stream_flush(request->conn) && http_stream_pending(request->conn) == 0)) {
         go_on(answer);
     }
 }

@@ -24,6 +24,7 @@
 #include "node/http/cors.h"
 #include "node/http/event_stream.h"
 #include "node/http/gzip.h"
+#include "node/http/http2.h"
 #include "node/http/websocket.h"
 #include "node/modules/voice/call_socket.h"
 #include "node/partition/partition.h"
@@ -672,7 +673,8 @@ struct http_handler request_handler(struct node_worker *worker)
                                  .gone = on_gone,
                                  .left = on_left,
                                  .taken = on_taken,
-                                 .ctx = worker};
+                                 .ctx = worker,
+                                 .http2 = worker->node->config.no_http2 ? NULL : &http2_protocol};
 }
 
 /* ---- requests inside another protocol ---- */

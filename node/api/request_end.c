@@ -303,6 +303,7 @@ enum flow_next request_stream(struct flow *flow)
     struct stream *stream = mem_zalloc(sizeof *stream);
     *stream = (struct stream){.worker = request->worker,
                               .conn = http_conn_base(request->conn),
+                              .shared = http_conn_is_multiplexed(request->conn) ? request->conn : NULL,
                               .claims = request->facade != NULL && id_is_none(request->caller.account)
                                             ? claims_of_nobody(request)
                                             : request->claims,

@@ -403,10 +403,21 @@ void stream_close(struct stream *stream)
     }
 }
 
+size_t stream_pending(const struct stream *stream)
+{
+    return stream->shared != NULL ? http_stream_pending(stream->shared) : conn_pending(stream->conn);
+}
+
+/* Returns false if the connection is closed, and the stream gone. */
+static bool flush(struct stream *stream)
+{
+    return stream->shared != NULL ? http_stream_flush(stream->shared) : conn_flush(stream->conn);
+}
+
 /* Whether there may be new events, and the client has room for them. */
 static bool may_go_on(const struct stream *stream)
 {
-    return !list_empty(&stream->news) && conn_pending(stream->conn) < LIMIT_STREAM_BYTES;
+    return !list_empty(&stream->news) && stream_pending(stream) < LIMIT_STREAM_BYTES;
 }
 
 void stream_taken(struct stream *stream)
@@ -500,7 +511,7 @@ static enum err read_on(struct stream_source *source)
 {
     struct stream *stream = source->stream;
     struct streams *streams = stream->worker->streams;
-    size_t room = LIMIT_STREAM_BYTES - conn_pending(stream->conn);
+    size_t room = LIMIT_STREAM_BYTES - stream_pending(stream);
     if (awaits_rows(source)) {
         return OK;
     }
@@ -587,7 +598,7 @@ static void called(struct call *call)
         has_news(source);
     }
     buf_free(&out);
-    if (conn_flush(stream->conn) && err == OK && may_go_on(stream)) {
+    if (flush(stream) && err == OK && may_go_on(stream)) {
         set_ready(stream);
     }
 }
@@ -617,7 +628,7 @@ static void run(struct stream *stream)
 {
     /* Output of the owner, such as the head of a response, may still be buffered. It counts against the client's room,
      * and the client cannot take what was never sent. */
-    if (conn_pending(stream->conn) > 0 && !conn_flush(stream->conn)) {
+    if (stream_pending(stream) > 0 && !flush(stream)) {
         return;
     }
     if (!may_read(stream) || !may_go_on(stream)) {
@@ -634,7 +645,7 @@ static void run(struct stream *stream)
     enum err err = read_on(source);
     if (err != OK) {
         fail(source, err);
-    } else if (conn_flush(stream->conn) && may_go_on(stream)) {
+    } else if (flush(stream) && may_go_on(stream)) {
         set_ready(stream); /* the other streams have their turn first */
     }
 }
@@ -666,14 +677,14 @@ static void ask_casual(struct stream_source *source)
 {
     struct stream *stream = source->stream;
     source->asked_ms = stream->worker->worker.now_ms;
-    if (!may_read(stream) || conn_pending(stream->conn) >= LIMIT_STREAM_BYTES) {
+    if (!may_read(stream) || stream_pending(stream) >= LIMIT_STREAM_BYTES) {
         return;
     }
     enum err err = read_on(source);
     if (err != OK) {
         fail(source, err);
     } else {
-        (void)conn_flush(stream->conn);
+        (void)flush(stream);
     }
 }
 
@@ -703,8 +714,8 @@ void streams_turn_end(struct node_worker *worker)
 
 static void note_taken(struct stream *stream, int64_t now_ms)
 {
-    uint64_t taken = conn_taken(stream->conn);
-    if (taken != stream->taken || conn_pending(stream->conn) == 0) {
+    uint64_t taken = stream->shared != NULL ? http_stream_taken(stream->shared) : conn_taken(stream->conn);
+    if (taken != stream->taken || stream_pending(stream) == 0) {
         stream->taken = taken;
         stream->taken_ms = now_ms;
     }
@@ -757,11 +768,11 @@ static void check_stream(struct stream *stream, int64_t cluster_ms)
     if (may_go_on(stream)) {
         set_ready(stream);
     }
-    bool silent = now_ms - stream->written_ms >= LIMIT_STREAM_BEAT_MS && conn_pending(stream->conn) == 0;
+    bool silent = now_ms - stream->written_ms >= LIMIT_STREAM_BEAT_MS && stream_pending(stream) == 0;
     if (silent && stream->beat != NULL) {
         stream->written_ms = now_ms;
         stream->beat(stream);
-        (void)conn_flush(stream->conn);
+        (void)flush(stream);
     }
 }
 

@@ -26,6 +26,7 @@ struct stream {
     /* Set by the owner before stream_open. */
     struct node_worker *worker;
     struct conn *conn;
+    struct http_conn *shared; /* its own part of a connection that it shares (HTTP/2); NULL: it has all of it */
     struct claims claims;
     bool local; /* goes on without contact to the other nodes */
     /* Appends a list of events to the connection's output. `tag` is that of their source. */
@@ -68,6 +69,8 @@ void stream_end_event(struct buf *list, const char *reason);
 void stream_close(struct stream *stream);
 /* The client has taken everything that was written. */
 void stream_taken(struct stream *stream);
+/* The output that the client has not taken yet. */
+size_t stream_pending(const struct stream *stream);
 enum { STREAM_LAST_MS = 1000 }; /* time for the client to take the last events */
 
 /* ---- for a worker ---- */

@@ -40,7 +40,7 @@
     X(ERR_READ_ONLY, 503, "read_only", "The node is read-only", true)                                                  \
     X(ERR_SHUTTING_DOWN, 503, "shutting_down", "The node is shutting down", true)                                      \
     X(ERR_TIMEOUT, 504, "timeout", "The request timed out", true)                                                      \
-    X(ERR_HTTP_VERSION, 505, "http_version", "Only HTTP/1.0 and HTTP/1.1 are supported", false)                        \
+    X(ERR_HTTP_VERSION, 505, "http_version", "This HTTP version is not supported", false)                              \
     X(ERR_DISK_FULL, 507, "disk_full", "The disk is full", true)                                                       \
     X(ERR_IO, 500, "io", "I/O error", true)                                                                            \
     X(ERR_CORRUPT, 500, "corrupt", "Stored data is corrupt", false)                                                    \

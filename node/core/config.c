@@ -229,6 +229,7 @@ static const struct flag flags[] = {
          "FILE (PEM) with CA certificates for mutual TLS: each client must present a certificate that they signed"),
     NUMBER("hsts-max-age-s", hsts_max_age_s, 0, 63072000, 0,
            "max-age of the Strict-Transport-Security header; 0: no such header"),
+    SWITCH("no-http2", no_http2, "speak only HTTP/1 with clients: offer no h2 in ALPN, and refuse prior knowledge"),
     NUMBER("signing-key-every-s", signing_key_every_s, 0, 3153600000, 7776000,
            "rotation interval of the key that signs access tokens; 0: only when the secret changes"),
     NUMBER("backup-every-s", backup_every_s, 0, 31536000, 0, "seconds between backups; 0: only on request"),

@@ -53,6 +53,7 @@ struct config {
     char copies[CONFIG_TEXT], zone[CONFIG_TEXT]; /* copies: 3, 5 or all */
     int64_t move_rate_mib;
     bool gateway; /* this node holds no data partition */
+    bool no_http2;
     bool print_config, example_config, check_config, found;
     unsigned said[CONFIG_SETTINGS]; /* the place where each was set last (config.c) */
 };

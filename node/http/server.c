@@ -3,20 +3,7 @@
 #include <stdlib.h>
 
 #include "node/http/forwarded.h"
-
-struct http_conn {
-    struct conn *conn;
-    const struct http_handler *handler;
-    const void *serves;
-    void *data;
-    struct http_parser *parser;
-    struct http_request request;
-    bool answering;   /* the handler has a request */
-    bool close_after; /* its answer is the last one */
-    bool bad;         /* the message was refused; the client may still be sending it */
-    bool streams, chunked;
-    uint64_t stream_start; /* conn_taken when the stream began */
-};
+#include "node/http/server_inner.h"
 
 /* ---- requests ---- */
 
@@ -64,6 +51,7 @@ static void handle(struct http_conn *http, size_t len)
 {
     conn_hold(http->conn, len);
     http->answering = true;
+    http->has_had_request = true;
     http->request.secure = conn_is_secure(http->conn);
     http->close_after = !http->request.keep_alive || conn_is_stopping(http->conn);
     http->handler->request(http->handler->ctx, http, &http->request);
@@ -77,6 +65,23 @@ static void set_limit(struct http_conn *http)
     }
 }
 
+/* HTTP/2's client preface begins like a request that HTTP/1 refuses (RFC 9113 section 3.4). */
+static bool begins_http2(const struct http_conn *http, struct bytes data)
+{
+    return http->handler->http2 != NULL && !http->has_had_request &&
+           bytes_start_with(data, BYTES_LIT("PRI * HTTP/2.0\r\n\r\n"));
+}
+
+/* HTTP/2 gets all input, with the preface. */
+static void change_to_http2(struct http_conn *http)
+{
+    struct conn *conn = http->conn;
+    const struct service to = {http->handler->http2, (void *)http->handler, http->serves};
+    http_free(http);
+    conn_hold(conn, 0);
+    conn_change(conn, &to);
+}
+
 static int64_t http_input(void *self, struct bytes data)
 {
     struct http_conn *http = self;
@@ -88,6 +93,10 @@ static int64_t http_input(void *self, struct bytes data)
     }
     if (parsed == HTTP_DONE) {
         handle(http, used);
+        return 0;
+    }
+    if (parsed == HTTP_BAD && begins_http2(http, data)) {
+        change_to_http2(http);
         return 0;
     }
     if (parsed == HTTP_BAD) {
@@ -148,7 +157,8 @@ static const struct protocol http_protocol = {.open = http_open,
 
 struct service http_service(struct http_handler *handler, const void *serves)
 {
-    return (struct service){&http_protocol, handler, serves};
+    return (struct service){&http_protocol, handler, serves,
+                            .alpn = handler->http2 == NULL ? NULL : handler->http2->alpn};
 }
 
 /* ---- answers ---- */
@@ -191,6 +201,10 @@ static void write_head(const struct http_conn *http, const struct http_reply *re
 
 void http_reply(struct http_conn *http, const struct http_reply *reply)
 {
+    if (UNLIKELY(http->responder != NULL)) {
+        http->responder->reply(http, reply);
+        return;
+    }
     struct conn *conn = http->conn;
     struct buf *out = conn_out(conn);
     CHECK(http->answering);
@@ -224,6 +238,10 @@ void http_upgrade(struct http_conn *http, struct bytes headers, const struct ser
 
 void http_stream_begin(struct http_conn *http, const struct http_reply *reply)
 {
+    if (UNLIKELY(http->responder != NULL)) {
+        http->responder->stream_begin(http, reply);
+        return;
+    }
     CHECK(http->answering && http->request.method != METHOD_HEAD);
     http->close_after = true;
     http->streams = true;
@@ -236,6 +254,10 @@ void http_stream_begin(struct http_conn *http, const struct http_reply *reply)
 
 void http_stream_write(struct http_conn *http, struct bytes bytes)
 {
+    if (UNLIKELY(http->responder != NULL)) {
+        http->responder->stream_write(http, bytes);
+        return;
+    }
     struct buf *out = conn_out(http->conn);
     CHECK(http->streams);
     if (bytes.len == 0) {
@@ -250,19 +272,50 @@ void http_stream_write(struct http_conn *http, struct bytes bytes)
     }
 }
 
+bool http_stream_flush(struct http_conn *http)
+{
+    return http->responder != NULL || conn_flush(http->conn);
+}
+
+size_t http_stream_pending(const struct http_conn *http)
+{
+    return http->responder != NULL ? http->responder->stream_pending(http) : conn_pending(http->conn);
+}
+
 uint64_t http_stream_taken(const struct http_conn *http)
 {
+    if (UNLIKELY(http->responder != NULL)) {
+        return http->responder->stream_taken(http);
+    }
     return conn_taken(http->conn) - http->stream_start;
 }
 
 void http_stream_end(struct http_conn *http, int64_t within_ms)
 {
+    if (UNLIKELY(http->responder != NULL)) {
+        http->responder->stream_end(http, within_ms);
+        return;
+    }
     CHECK(http->answering && http->streams);
     if (http->chunked) {
         buf_add_lit(conn_out(http->conn), "0\r\n\r\n");
     }
     http->answering = false;
     conn_end(http->conn, CONN_CLOSE, within_ms);
+}
+
+/* ---- slots ---- */
+
+bool http_slot_take(struct http_conn *http)
+{
+    return http->responder == NULL || http->responder->slot_take(http);
+}
+
+void http_slot_return(struct http_conn *http)
+{
+    if (http->responder != NULL) {
+        http->responder->slot_return(http);
+    }
 }
 
 /* ---- facts for handlers ---- */
@@ -287,6 +340,11 @@ struct conn *http_conn_base(const struct http_conn *http)
     return http->conn;
 }
 
+bool http_conn_is_multiplexed(const struct http_conn *http)
+{
+    return http->responder != NULL;
+}
+
 void http_conn_client(const struct http_conn *http, const struct http_request *request, struct http_client *out)
 {
     const struct networks *proxies = conn_proxies(http->conn);
@@ -302,5 +360,8 @@ void http_conn_client(const struct http_conn *http, const struct http_request *r
 
 int64_t http_conn_started_ns(const struct http_conn *http)
 {
+    if (UNLIKELY(http->responder != NULL)) {
+        return http->responder->started_ns(http);
+    }
     return conn_held_ns(http->conn);
 }

@@ -1,6 +1,6 @@
 /* HTTP/1 on a connection (node/net/conn.h). Every request goes to a handler, which answers at once or in a later
  * turn of the same loop. The answer may go on as long as the client listens, or change the connection to another
- * protocol. */
+ * protocol. With HTTP/2 (http2.h) a struct http_conn is one stream of the connection, and carries one request. */
 #ifndef BELFRY_HTTP_SERVER_H
 #define BELFRY_HTTP_SERVER_H
 
@@ -22,11 +22,13 @@ struct http_handler {
     /* The client has closed its side, and its request is not answered yet. True: the client needs no answer, and the
      * connection closes. NULL: the client always gets its answer. */
     bool (*left)(void *ctx, struct http_conn *conn);
-    /* The client has taken everything that was written to a stream. NULL: this handler has no streams. */
+    /* The client has taken everything that was written to a stream, or a slot is free. NULL: this handler has no
+     * streams. */
     void (*taken)(void *ctx, struct http_conn *conn);
     void *ctx;
     int64_t
         hsts_s; /* for so long a browser that came over TLS comes back only that way (RFC 6797); 0: it is not told */
+    const struct protocol *http2; /* &http2_protocol, set before http_service; NULL: clients must speak HTTP/1 */
 };
 
 struct http_reply {
@@ -51,18 +53,30 @@ void http_reply(struct http_conn *conn, const struct http_reply *reply);
 /* Sends the head and the first bytes. From then on only the handler sets deadlines. Bytes from the client are thrown
  * away, and the connection ends when the client closes its side. */
 void http_stream_begin(struct http_conn *conn, const struct http_reply *reply);
-/* Appends bytes. conn_flush sends them; it also tells the handler if the connection is gone. */
+/* Appends bytes. http_stream_flush sends them. */
 void http_stream_write(struct http_conn *conn, struct bytes bytes);
+/* Returns false if the connection is gone; the handler has heard of that then. */
+bool http_stream_flush(struct http_conn *conn);
+/* The bytes that are written and still in our memory. When they have left it, the handler's `taken` is called. */
+size_t http_stream_pending(const struct http_conn *conn);
 /* The bytes of the answer that the client has taken. */
 uint64_t http_stream_taken(const struct http_conn *conn);
 /* Ends the stream. Unsent bytes are sent if the client takes them within_ms. The handler must not use the connection
  * any more. */
 void http_stream_end(struct http_conn *conn, int64_t within_ms);
 
+/* ---- slots: one multiplexed connection must not use up what all clients share, such as the readers of files ---- */
+
+/* Call this before such work. False: the connection has too much of it under way, or too much output waits for its
+ * client; the handler's `taken` is called when this request has its slot. With HTTP/1 it is always true. */
+bool http_slot_take(struct http_conn *conn);
+/* The work is done. The end of the request returns the slot too. */
+void http_slot_return(struct http_conn *conn);
+
 /* ---- another protocol (RFC 9110 section 7.8), instead of http_reply ---- */
 
 /* Answers 101. `headers` has the line Upgrade among others, each with CRLF at its end. The new protocol gets the bytes
- * behind the request. The http_conn is gone. */
+ * behind the request. The http_conn is gone. Only for HTTP/1: a request of HTTP/2 cannot have the header Upgrade. */
 void http_upgrade(struct http_conn *conn, struct bytes headers, const struct service *to);
 
 /* The handler's own state for the present request. */
@@ -77,6 +91,8 @@ struct http_client {
 void http_conn_client(const struct http_conn *conn, const struct http_request *request, struct http_client *out);
 /* The connection below this one. */
 struct conn *http_conn_base(const struct http_conn *conn);
+/* Whether other requests share that connection. Then its output is not this request's, and must be left alone. */
+bool http_conn_is_multiplexed(const struct http_conn *conn);
 /* The time on the boot clock at which the present request was first handled. */
 int64_t http_conn_started_ns(const struct http_conn *conn);
 

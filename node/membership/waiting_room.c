@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "node/http/http2.h"
 #include "node/http/problem.h"
 #include "node/http/server.h"
 #include "node/net/handover.h"
@@ -246,6 +247,7 @@ enum err waiting_room_open(const struct config *config, struct log *log, struct 
     room->entrances_len = entrances_len;
     room->node = node;
     room->handler = (struct http_handler){.request = on_request, .bad = on_bad, .gone = on_gone, .ctx = room};
+    room->handler.http2 = config->no_http2 ? NULL : &http2_protocol;
     CHECK(pthread_mutex_init(&room->progress.mutex, NULL) == 0);
     waiting_room_step(room, "opening the data directory");
     worker_init(&room->worker, 0, clock_system(), log);

@@ -628,7 +628,7 @@ static void read_on(struct conn *conn)
 
 /* After a power failure a client is silent, and without this bound the kernel would send to it for a quarter of an
  * hour. The bound is longer than the time for a slow client, which must still hear why its stream ends. */
-static void bound_silence(struct conn *conn)
+void conn_bound_silence(struct conn *conn)
 {
     int fd = 0, ms = SILENT_MS;
     if (!conn->local && uv_fileno(&conn->uv.handle, &fd) == 0) {
@@ -641,7 +641,7 @@ void conn_one_way(struct conn *conn)
     CHECK(conn->state == CONN_HELD && !conn->closing);
     conn->one_way = true;
     buf_free(&conn->more);
-    bound_silence(conn);
+    conn_bound_silence(conn);
     read_on(conn); /* to notice that the client goes away */
 }
 

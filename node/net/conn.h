@@ -20,6 +20,7 @@ struct service {
     void *ctx;          /* belongs to the protocol; lives longer than the connections */
     const void *serves; /* also the protocol's, for this listening socket */
     bool tls;           /* connections of this listening socket begin with TLS (server_use_tls) */
+    const char *alpn;   /* offered instead of the protocol's, if that may change to another one; NULL: it is not */
 };
 
 struct protocol {
@@ -46,6 +47,10 @@ struct protocol {
     void (*closed)(void *self);
     /* The bytes of memory in self's own buffers. NULL: it has none. */
     size_t (*held)(const void *self);
+    /* For a protocol whose state outlasts its messages (node/net/handover.h): `self` goes on with another connection
+     * and service, on another worker. Its unanswered messages wait for `resume`. NULL: `open` makes a new state. */
+    void (*move)(void *self, struct conn *conn, const struct service *service);
+    void (*resume)(void *self);
     int64_t first_ms; /* until the first byte of a new connection; 0: no limit */
     int64_t idle_ms; /* from the end of a message to the next one's first byte; 0: no limit while the client is alive */
     bool duplex;     /* the protocol also gets input while output waits for the client */
@@ -79,6 +84,9 @@ bool conn_flush(struct conn *conn);
 size_t conn_pending(const struct conn *conn);
 /* Bytes that the client has taken since the connection began. */
 uint64_t conn_taken(const struct conn *conn);
+
+/* Closes the connection if the client's machine does not acknowledge output for twice LIMIT_SEND_MS. */
+void conn_bound_silence(struct conn *conn);
 
 /* ---- the end ---- */
 

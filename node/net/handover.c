@@ -31,6 +31,21 @@ static void begin(struct conn *conn)
     conn_begin(conn);
 }
 
+/* Closes the old connection. */
+static void move_protocol(struct conn *old, struct conn *conn, const struct service *service)
+{
+    if (old->protocol->move == NULL) {
+        conn_close(old);
+        conn_open(conn, service);
+        return;
+    }
+    conn->protocol = old->protocol;
+    conn->self = old->self;
+    conn->protocol->move(conn->self, conn, service);
+    old->protocol = NULL;
+    conn_close(old);
+}
+
 static enum err move_conn(struct conn *old, struct server *to, const struct service *service)
 {
     int fd = duplicate(&old->uv.handle);
@@ -49,8 +64,7 @@ static enum err move_conn(struct conn *old, struct server *to, const struct serv
     old->tls = NULL; /* so closing the old handle sends no close_notify */
     conn->parked = old->state == CONN_HELD;
     move_input(old, conn);
-    conn_close(old);
-    conn_open(conn, service);
+    move_protocol(old, conn, service);
     if (!conn->parked) {
         begin(conn);
     }
@@ -86,6 +100,8 @@ void server_resume_parked(struct server *server)
         struct conn *conn = container_of(link, struct conn, link);
         if (conn->parked && !conn->closing) {
             begin(conn);
+        } else if (!conn->closing && conn->protocol->resume != NULL) {
+            conn->protocol->resume(conn->self);
         }
     }
 }

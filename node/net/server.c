@@ -93,7 +93,8 @@ static void on_connection(uv_stream_t *stream, int status)
     atomic_fetch_add_explicit(&server->stats.accepted, 1, memory_order_relaxed);
     name_peer(conn);
     server->worker->now_ms = clock_boot_ms(server->worker->clock);
-    conn->tls = listener->service.tls ? tls_new(server->tls, listener->service.protocol->alpn) : NULL;
+    const char *alpn = listener->service.alpn != NULL ? listener->service.alpn : listener->service.protocol->alpn;
+    conn->tls = listener->service.tls ? tls_new(server->tls, alpn) : NULL;
     conn_open(conn, &listener->service);
     conn_begin(conn);
 }

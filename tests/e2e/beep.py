@@ -29,7 +29,7 @@ class Events(Stream):
     """The client's event stream: what it hears is a pair of channel and payload."""
 
     def __init__(self, port, uid, cookies):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=30 * SLOW)
+        self.socket = self.wrap_socket(socket.create_connection(("127.0.0.1", port), timeout=30 * SLOW))
         lines = ["GET /__transmit/events?uid=%s HTTP/1.1" % uid, "Host: localhost", "Accept: text/event-stream", "Origin: " + ORIGIN]
         lines += ["Cookie: " + "; ".join("%s=%s" % c for c in cookies.items())] if cookies else []
         self.socket.sendall("\r\n".join([*lines, "", ""]).encode())

@@ -15,6 +15,7 @@ SEED = os.environ.setdefault("SEED", "1")  # before any suite reads it
 import belfry  # noqa: E402
 import gateway_mode  # noqa: E402
 import harness.node  # noqa: E402
+import http2_mode  # noqa: E402
 from markers import MARKERS, SLOWEST  # noqa: E402
 
 BUILD = belfry.SANITIZER or "release"
@@ -23,8 +24,9 @@ DISK_TMP = tempfile.gettempdir()
 MEMORY_TMP = os.environ.get("BELFRY_MEMORY_TMP", DISK_TMP)  # tools/testing/isolate mounts it
 FUNCTIONAL_ELECTION_TIMEOUT_MS = 2000
 
-if gateway_mode.ENABLED:
-    gateway_mode.install()  # before any suite imports Node or Cluster
+MODES = [mode for mode in (gateway_mode, http2_mode) if mode.ENABLED]
+for enabled in MODES:
+    enabled.install()  # before any suite imports Node or Cluster
 
 
 # ---- markers ----
@@ -57,12 +59,12 @@ def apply_markers(items, all_collected):
             item.add_marker(marker)
 
 
-def select_for_gateway(config, items, all_collected):
-    left_out = {item for item in items if suite_of(item) not in gateway_mode.SUITES}
-    for selector in " ".join(gateway_mode.LEFT_OUT.values()).split():
+def select_for_mode(mode, config, items, all_collected):
+    left_out = {item for item in items if suite_of(item) not in mode.SUITES}
+    for selector in " ".join(mode.LEFT_OUT.values()).split():
         selected = {item for item in items if is_selected(item, selector)}
         if all_collected and not selected:
-            raise pytest.UsageError(f"gateway_mode.py: {selector} selects no test")
+            raise pytest.UsageError(f"{mode.__name__}.py: {selector} selects no test")
         left_out |= selected
     config.hook.pytest_deselected(items=list(left_out))
     items[:] = [item for item in items if item not in left_out]
@@ -72,8 +74,8 @@ def select_for_gateway(config, items, all_collected):
 def pytest_collection_modifyitems(config, items):
     all_collected = all(os.path.isdir(arg) for arg in config.args)
     apply_markers(items, all_collected)
-    if gateway_mode.ENABLED:
-        select_for_gateway(config, items, all_collected)
+    for mode in MODES:
+        select_for_mode(mode, config, items, all_collected)
     for item in items:
         if not item.get_closest_marker("release"):
             item.add_marker("asan")
@@ -84,7 +86,8 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_report_header():
-    return f"binary {belfry.BINARY}, SEED={SEED}" + (", at a gateway" if gateway_mode.ENABLED else "")
+    return (f"binary {belfry.BINARY}, SEED={SEED}" + (", at a gateway" if gateway_mode.ENABLED else "")
+            + (", over HTTP/2" if http2_mode.ENABLED else ""))
 
 
 # ---- each test's environment ----

@@ -46,6 +46,7 @@ class Event:
 class Stream:
     """Reads when it is asked to, and not before: a slow client is one that does not ask."""
     with_chat_events = False
+    wrap_socket = staticmethod(lambda connected: connected)  # http2_mode.py replaces it
 
     def __init__(self, port, token, query="", last_id=None, version="1.1", method="GET", headers=(), receive_buffer=None, path="/v1/events"):
         self.socket = socket.socket()
@@ -53,6 +54,8 @@ class Stream:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
         self.socket.settimeout(30 * SLOW)
         self.socket.connect(("127.0.0.1", port))
+        if version == "1.1":
+            self.socket = self.wrap_socket(self.socket)
         lines = ["%s %s%s HTTP/%s" % (method, path, query, version), "Host: belfry", "Accept: text/event-stream"]
         lines += ["Authorization: Bearer " + token] if token else []
         lines += ["Last-Event-ID: " + last_id] if last_id is not None else []

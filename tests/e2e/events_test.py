@@ -71,7 +71,9 @@ class Streams(NodeTest):
         streams = [self.open(alice) for _ in range(4)]  # on both workers, as the kernel likes
         for stream in streams:
             self.assertEqual((stream.status, stream.headers["content-type"], stream.headers["cache-control"]), (200, "text/event-stream", "no-store"))
-            self.assertEqual((stream.headers["transfer-encoding"], stream.headers["connection"], stream.headers["x-accel-buffering"]), ("chunked", "close", "no"))
+            self.assertEqual(stream.headers["x-accel-buffering"], "no")
+            if not stream.head.startswith("HTTP/2"):
+                self.assertEqual((stream.headers["transfer-encoding"], stream.headers["connection"]), ("chunked", "close"))
             self.assertNotIn("content-length", stream.headers)
         self.assertEqual(metric(self.node, "belfry_streams_open"), 4)
         for i in range(1, 51):

@@ -63,6 +63,7 @@ def until_no_majority(ask):
 
 class Product:
     """A client that keeps cookies, or sends a bearer token; a new connection for each request."""
+    connection_class = http.client.HTTPConnection  # http2_mode.py replaces it
 
     def __init__(self, port, token=None, form=False, cookies=None):
         self.port, self.token, self.form = port, token, form
@@ -82,7 +83,7 @@ class Product:
         elif body is not None:
             body = json.dumps(body)
             headers.setdefault("Content-Type", "application/json")
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=30 * SLOW)
+        connection = self.connection_class("127.0.0.1", self.port, timeout=30 * SLOW)
         try:
             connection.request(method, path, body, headers)
             response = connection.getresponse()

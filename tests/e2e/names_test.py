@@ -84,7 +84,7 @@ class Names(TlsTest):
         context.set_alpn_protocols(["h2", "http/1.1"])
         for name in ("localhost", "tasks.test"):
             with self.speak(name, context=context) as s:
-                self.assertEqual(s.selected_alpn_protocol(), "http/1.1")
+                self.assertEqual(s.selected_alpn_protocol(), "h2")
         context.set_alpn_protocols(["smtp"])
         self.assertRaises(ssl.SSLError, self.speak, "localhost", context=context)
 

@@ -43,7 +43,7 @@ class Package(unittest.TestCase):
 
     def test_what_it_says_of_itself(self):
         control = run("dpkg-deb", "-f", self.package)
-        for library in ("libc6", "libssl3", "libcurl4", "libldap-2.5-0", "libwslay1", "tzdata"):
+        for library in ("libc6", "libssl3", "libcurl4", "libldap-2.5-0", "libnghttp2-14", "libwslay1", "tzdata"):
             self.assertRegex(control, r"Depends: .*\b%s\b" % library)
         copyright = self.read("usr/share/doc/belfry/copyright")
         for part in ("libraft-dev", "liblmdb-dev", "libuv1-dev", "libsodium-dev", "node-llhttp"):

@@ -40,6 +40,7 @@ class Client:
     """One keep-alive connection, reopened after the node closes it or before it would. It never retries."""
     refresh_token: str  # Node.signup sets these two
     user: dict[str, Any]
+    connection_class: Any = http.client.HTTPConnection  # the tests over HTTP/2 replace it
 
     def __init__(self, port: int, token: str | None = None, host: str = "127.0.0.1", timeout: float = 30) -> None:
         self.host, self.port, self.token, self.timeout = host, port, token, timeout
@@ -66,7 +67,7 @@ class Client:
         if time.monotonic() - self.used_at > IDLE_S:
             self.close()
         if self.connection is None:
-            self.connection = http.client.HTTPConnection(self.host, self.port, timeout=self.timeout * settings.SLOW)
+            self.connection = self.connection_class(self.host, self.port, timeout=self.timeout * settings.SLOW)
         try:
             self.connection.request(method, path, body, headers)
             received = self.connection.getresponse()

@@ -21,7 +21,7 @@ ADVICE = {
     "file_lost": "See [lost files](../operations/replacing-nodes.md#missing-and-lost-files).",
     "file_unavailable": "Bring back the nodes that are down.",
     "forbidden": "Ask the resource's owner or an administrator for access.",
-    "http_version": "Use HTTP/1.1.",
+    "http_version": "Use HTTP/1.1, or HTTP/2 with ALPN or prior knowledge.",
     "invalid_code": "Enter the next code, or a recovery code.",
     "invalid_credentials": "Check both, or reset the password.",
     "invalid_fields": "`errors` has a pointer and a reason for each.",
