@@ -15,6 +15,7 @@
 #include "node/admin/link_page.h"
 #include "node/admin/logs_page.h"
 #include "node/admin/metrics_page.h"
+#include "node/admin/node_urls.h"
 #include "node/admin/readiness.h"
 #include "node/admin/scrub_page.h"
 #include "node/admin/traffic.h"
@@ -143,6 +144,8 @@ const struct page_route page_routes[] = {
      .ready = kind_metrics_ready, .operators = true},
     {"/.well-known/jwks.json", METHOD_GET, ROLE_NONE, jwks, "Get the public keys that verify access tokens (JWKS)",
      "application/jwk-set+json", "get_keys"},
+    {"/v1/nodes", METHOD_GET, ROLE_NONE, node_urls_page, "Get the public URLs of the cluster's nodes", NULL,
+     "get_node_urls", .out = node_urls_fields},
     {"/v1/cluster/backup", METHOD_POST, ROLE_ADMIN, backup_now, "Start a backup into --backup-dir", NULL, "make_backup",
      .out = backups_fields, .success = 202},
     {"/v1/cluster/backup", METHOD_GET, ROLE_ADMIN, backup_last, "Get the status of the running and the last backup",

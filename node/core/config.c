@@ -58,8 +58,9 @@ struct flag {
 static const struct flag flags[] = {
     TEXT("data", data, "./belfry-data", "DIR: the node's data directory"),
     {"listen", FLAG_LIST, offsetof(struct config, listen), CONFIG_LISTEN, 0, 0, 0, "127.0.0.1:8080",
-     "ADDR:PORT[,host=NAME[,cert=FILE[,key=FILE]]][,facade=NAME][,limits=POLICIES][,tls=off][,redirect[=URL]] HTTP "
-     "address for clients; may be repeated; localhost means 127.0.0.1 and ::1",
+     "ADDR:PORT[,host=NAME[,cert=FILE[,key=FILE]]][,facade=NAME][,limits=POLICIES][,tls=off][,redirect[=URL]]"
+     "[,url=URL] HTTP address for clients; may be repeated; localhost means 127.0.0.1 and ::1; url= announces it to "
+     "client libraries",
      config_listen_is_good},
     CHECKED("admin-listen", admin_listen, "",
             "ADDR:PORT[,limits=POLICIES][,tls=off] address for operators: administrator permissions and /metrics are "

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "actors/facades/facade.h"
+#include "node/core/public_url.h"
 #include "node/core/rate_policies.h"
 
 enum { REASON_BYTES = 256 };
@@ -75,6 +76,9 @@ static bool take_option(struct config_listen *listen, struct bytes name, struct 
         listen->goes_home = true;
         return true;
     }
+    if (bytes_is(name, "url") && value.ptr != NULL) { /* public_url_of_listener reads it */
+        return true;
+    }
     if (bytes_is(name, "tls") && bytes_is(value, "off")) {
         listen->tls = false;
         return true;
@@ -133,10 +137,26 @@ static bool has_good_address(const struct config_listen *listen, struct buf *why
     return good;
 }
 
+static bool has_good_url(const char *value, const struct config_listen *listen, struct buf *why)
+{
+    struct bytes url = public_url_of_listener(value);
+    char text[CONFIG_LISTEN];
+    if (url.ptr == NULL) {
+        return true;
+    }
+    if (url.len == 0 || listen->facade != NULL || listen->redirect[0] != 0 || listen->goes_home) {
+        buf_add_lit(why, "url= needs a URL, and cannot be combined with facade= or redirect");
+        return false;
+    }
+    (void)snprintf(text, sizeof text, "%.*s", (int)url.len, (const char *)url.ptr);
+    return public_url_is_good(text, why);
+}
+
 bool config_listen_is_good(const char *value, struct buf *why)
 {
     struct config_listen listen;
-    return config_listen_read(value, &listen, why) && has_good_address(&listen, why);
+    return config_listen_read(value, &listen, why) && has_good_address(&listen, why) &&
+           has_good_url(value, &listen, why);
 }
 
 bool config_admin_listen_is_good(const char *value, struct buf *why)
@@ -148,7 +168,8 @@ bool config_admin_listen_is_good(const char *value, struct buf *why)
     if (!config_listen_read(value, &listen, why) || !has_good_address(&listen, why)) {
         return false;
     }
-    bool good = listen.facade == NULL && listen.redirect[0] == 0 && !listen.goes_home && listen.host[0] == 0;
+    bool good = listen.facade == NULL && listen.redirect[0] == 0 && !listen.goes_home && listen.host[0] == 0 &&
+                public_url_of_listener(value).ptr == NULL;
     buf_add_str(why, good ? "" : "only limits= and tls=off can follow ADDR:PORT here");
     return good;
 }

@@ -11,6 +11,19 @@ struct bytes public_url_origin(const char *text)
     return url;
 }
 
+struct bytes public_url_of_listener(const char *listen)
+{
+    struct bytes rest = bytes_str(listen), url = {0};
+    while (rest.ptr != NULL) {
+        struct bytes value = bytes_cut(&rest, ','), name = bytes_cut(&value, '=');
+        if (bytes_is(name, "url")) {
+            url = value;
+        }
+    }
+    url.len -= url.len > 0 && url.ptr[url.len - 1] == '/';
+    return url;
+}
+
 static bool ends_with(struct bytes text, const char *end)
 {
     size_t len = strlen(end);

@@ -11,5 +11,7 @@ bool public_url_is_good(const char *text, struct buf *why);
 /* The origin in it, like https://belfry.example.org: a path can follow, and browsers name it so. Borrows the text.
  * Empty: there is no public address. */
 struct bytes public_url_origin(const char *text);
+/* The option url= in a value of --listen, without a slash at the end. Its pointer is NULL if there is none. */
+struct bytes public_url_of_listener(const char *listen);
 
 #endif
