@@ -136,7 +136,7 @@ def run(clone, blocks, files={}):
 
 
 def guides():
-    for path in sorted(GUIDES.glob("*.md")):
+    for path in sorted(set(GUIDES.glob("*.md")) - {GUIDES / "clients.md"}):  # clients_test.py runs that one
         kills = "kill -9" in path.read_text()
         yield pytest.param(path, id=path.stem, marks=[pytest.mark.failover] if kills else [])
 

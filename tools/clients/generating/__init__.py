@@ -1,0 +1,1 @@
+"""Generates the typed parts of the clients from the OpenAPI description."""

@@ -1,0 +1,122 @@
+// The client's types. tools/clients/build generates schema.d.ts and operations.d.ts from /openapi.json.
+import type { OperationName, PagedName } from "./operations.js";
+import type { components, operations } from "./schema.js";
+
+export type Schemas = components["schemas"];
+type Json<Media> = Media extends { "application/json": infer Value } ? Value : never;
+type Fields<Group> = [NonNullable<Group>] extends [never] ? unknown : NonNullable<Group>;
+type Sent<Request> = Request extends { content: infer Media }
+  ? "application/json" extends keyof Media ? Json<Media> : Uint8Array | Blob | string
+  : never;
+type Body<Operation> = Operation extends { requestBody: infer Request } ? { body: Sent<Request> }
+  : Operation extends { requestBody?: infer Request } ? { body?: Sent<Request> } : unknown;
+type Received<Response> = Response extends { content: infer Media }
+  ? "application/json" extends keyof Media ? Json<Media> : Uint8Array
+  : undefined;
+type Success<Responses> = Received<Responses[keyof Responses & (200 | 201 | 202 | 204 | 206)]>;
+
+/** Path and query parameters by name, `body`, and `headers`. */
+export type Input<Name extends OperationName> = Fields<operations[Name]["parameters"]["path"]>
+  & Fields<operations[Name]["parameters"]["query"]> & Body<operations[Name]> & { headers?: Record<string, string> };
+export type Output<Name extends OperationName> = Success<operations[Name]["responses"]>;
+type Arguments<Name extends OperationName> = {} extends Input<Name>
+  ? [input?: Input<Name>, limits?: Limits] : [input: Input<Name>, limits?: Limits];
+type Item<Page> = Page extends { items: (infer Value)[] } ? Value : never;
+
+export interface Limits {
+  /** For each attempt. Default: 10,000. */
+  timeoutMs?: number;
+  /** No attempt begins later than this after the first. Default: 60,000. */
+  retryForMs?: number;
+  signal?: AbortSignal;
+}
+
+export interface Options extends Omit<Limits, "signal"> {
+  /** URLs, as a list or separated by commas. The first is used first. */
+  nodes: string | string[];
+  key?: string;
+  login?: string;
+  password?: string;
+  refreshToken?: string;
+  /** Called after each sign-in and refresh: store the new `refresh_token`. */
+  onSession?: (session: Schemas["Session"]) => unknown;
+  /** false: use only `nodes`. */
+  discover?: boolean;
+}
+
+export interface StreamOptions {
+  /** Start after this event; "0" is the oldest kept one. Default: now. */
+  cursor?: string;
+  /** The ids of channels whose messages to add. */
+  channels?: string[];
+  /** Called when the loop has finished with everything up to a cursor. */
+  onCursor?: (cursor: string) => unknown;
+  /** Use another node after this much silence. Default: 15,000 (the heartbeat) plus `timeoutMs`. */
+  idleMs?: number;
+  /** Ends the loop. */
+  signal?: AbortSignal;
+}
+
+export interface Event {
+  event: string;
+  data: any;
+  cursor?: string;
+}
+
+export type Job = Schemas["Delivery"];
+export type ChannelMessage = Schemas["ChannelMessage"];
+
+export interface WorkerOptions {
+  /** How many handlers run at once. Default: 1. */
+  concurrency?: number;
+  /** The lease, which is extended while a handler runs. Default: the topic's. */
+  visibilityMs?: number;
+  /** The delay after the first failure; it doubles with each attempt. Default: the topic's, or 1,000. */
+  backoffMs?: number;
+  backoffMaxMs?: number;
+  /** Gets each failure that the worker outlives. Default: console.error. */
+  onError?: (error: unknown, job?: Job) => void;
+}
+
+export interface Worker {
+  /** Works until `stop`. Rejects if the credentials or permissions are refused. */
+  run(): Promise<void>;
+  /** Takes no more jobs, and resolves when those that it has are settled. */
+  stop(): Promise<void>;
+}
+
+export class BelfryError extends Error {
+  /** 0: no node responded. */
+  readonly status: number;
+  readonly code: string;
+  readonly problem: Partial<Schemas["Problem"]>;
+  readonly retryAfterMs: number;
+  /** Whether the same request may succeed soon. */
+  readonly transient: boolean;
+  /** Whether the last attempt may have taken effect. */
+  readonly uncertain: boolean;
+}
+
+export class Belfry {
+  constructor(options: Options);
+  /** The given nodes, and those learned from the cluster. */
+  readonly nodes: string[];
+  /** Each operation by its `operationId`; resolves to the response's body. */
+  readonly api: { [Name in OperationName]: (...input: Arguments<Name>) => Promise<Output<Name>> };
+  /** Each list operation; yields the items of all pages. */
+  readonly all: { [Name in PagedName]: (...input: Arguments<Name>) => AsyncGenerator<Item<Output<Name>>> };
+  /** Like `api`, with the response's status and headers. */
+  send<Name extends OperationName>(name: Name, ...input: Arguments<Name>):
+    Promise<{ status: number; headers: Headers; body: Output<Name> }>;
+  /** The account's events, each once and in order, through failures of nodes. */
+  events(options?: StreamOptions): AsyncGenerator<Event>;
+  /** Direct messages, mentions, and the messages of `channels`, except your own and automatic ones. */
+  messages(options?: StreamOptions): AsyncGenerator<ChannelMessage>;
+  /** Replies at most once to a message, however often it is called. */
+  reply(message: ChannelMessage, text: string): Promise<ChannelMessage>;
+  /** Publishes one message, and resolves to its id. */
+  publish(topic: string, body: Schemas["NewMessage"]["body"], fields?: Omit<Schemas["NewMessage"], "body">):
+    Promise<string>;
+  /** A job is acknowledged when `handler` returns, and retried later if it throws. */
+  worker(topic: string, group: string, handler: (job: Job) => unknown, options?: WorkerOptions): Worker;
+}

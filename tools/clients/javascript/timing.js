@@ -1,0 +1,62 @@
+// Waits and timeouts that an AbortSignal can end.
+
+/** Resolves after `ms`, or as soon as the signal aborts. */
+export function sleep(ms, signal) {
+  return new Promise(resolve => {
+    const end = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal?.aborted ? 0 : ms);
+    signal?.addEventListener("abort", end);
+  });
+}
+
+/** The pause after so many failures in a row: exponential, with jitter, at most two seconds. */
+export function backoffMs(failures) {
+  return Math.min(25 * 2 ** failures, 2000) * (0.5 + Math.random() / 2);
+}
+
+/** A signal that aborts with `parent`, or when the time given to `arm` has passed. */
+export class Watchdog {
+  #controller = new AbortController();
+  #abort = () => this.#controller.abort();
+  #parent;
+  #timer;
+  signal = this.#controller.signal;
+
+  constructor(parent) {
+    this.#parent = parent;
+    parent?.addEventListener("abort", this.#abort);
+  }
+
+  arm(ms) {
+    this.disarm();
+    this.#timer = setTimeout(() => this.#controller.abort(new Error(`timed out after ${ms} ms`)), ms);
+  }
+
+  disarm() {
+    clearTimeout(this.#timer);
+  }
+
+  /** Settles like `promise`, or rejects at the abort: Node's fetch does not always end a read that is aborted. */
+  guard(promise) {
+    return new Promise((resolve, reject) => {
+      const abort = () => reject(this.signal.reason);
+      if (this.signal.aborted) abort();
+      this.signal.addEventListener("abort", abort);
+      promise.then(resolve, reject).finally(() => this.signal.removeEventListener("abort", abort));
+    });
+  }
+
+  release() {
+    this.disarm();
+    this.#parent?.removeEventListener("abort", this.#abort);
+  }
+
+  close() {
+    this.release();
+    this.#abort();
+  }
+}

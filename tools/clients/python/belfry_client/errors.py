@@ -1,0 +1,48 @@
+"""The error that every failed call raises."""
+import contextlib
+import json
+import time
+from email.message import Message
+from email.utils import parsedate_to_datetime
+from typing import Any
+
+
+class BelfryError(Exception):
+    """`status` is 0 if no node responded. `problem` is the response's problem document, if it has one."""
+
+    def __init__(self, status: int, problem: dict[str, Any], retry_after: float = 0) -> None:
+        super().__init__(status, problem, retry_after)
+        self.status, self.problem, self.retry_after = status, problem, retry_after
+        self.code: str = problem["code"]
+
+    def __str__(self) -> str:
+        fields = "".join(f"; {error['pointer']}: {error['detail']}" for error in self.problem.get("errors", []))
+        return f"{self.status or 'no response:'} {self.code}: {self.problem.get('detail')}{fields}"
+
+    @property
+    def transient(self) -> bool:
+        """Whether the same request may succeed soon, here or at another node. An upgrade takes an operator."""
+        if self.code == "upgrading" or self.status == 501:
+            return False
+        return self.status in (0, 429) or self.status >= 500 or self.problem.get("retryable") is True
+
+    @property
+    def uncertain(self) -> bool:
+        """Whether the last attempt may have taken effect."""
+        return self.status == 0 or (self.status >= 500 and self.status not in (503, 507))
+
+
+def unreachable(node: str, cause: Exception) -> BelfryError:
+    return BelfryError(0, {"code": "unreachable", "detail": f"{node}: {cause}"})
+
+
+def refusal(status: int, headers: Message, body: bytes) -> BelfryError:
+    """The error for a response that is no success. A proxy's response has no problem document."""
+    problem = {"code": "http_error", "detail": body[:200].decode(errors="replace")}
+    with contextlib.suppress(ValueError, TypeError, KeyError):
+        if isinstance(json.loads(body)["code"], str):
+            problem = json.loads(body)
+    after, seconds = headers.get("Retry-After", "0"), 0.0
+    with contextlib.suppress(ValueError):
+        seconds = int(after) if after.isdigit() else parsedate_to_datetime(after).timestamp() - time.time()
+    return BelfryError(status, problem, max(0, seconds))
