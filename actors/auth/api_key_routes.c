@@ -7,11 +7,12 @@
 #include "actors/system/system.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
+#include "node/codec/field_list.h"
 
 #define USERNAME FIELD_STRING(1, api_key_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_QUERY | FIELD_REQUIRED)
-#define NEW_KEY                                                                                                      \
-    FIELD_STRING(2, api_key_in, name, 1, LIMIT_NAME_CHARS, FIELD_REQUIRED), FIELD_STRINGS(3, api_key_in, scopes, 0), \
-        FIELD_TIME(4, api_key_in, expires_at, 0)
+#define NEW_KEY                                                             \
+    FIELD_STRING(2, api_key_in, name, 1, LIMIT_NAME_CHARS, FIELD_REQUIRED), \
+        FIELD_LIST(3, api_key_in, scopes, 1, LIMIT_SCOPES, 0), FIELD_TIME(4, api_key_in, expires_at, 0)
 #define KEY_ID FIELD_ID(5, api_key_in, id, FIELD_QUERY | FIELD_REQUIRED)
 const struct field new_api_key_fields[] = {NEW_KEY, FIELDS_NAMED("NewApiKey")};
 const struct field new_bot_key_fields[] = {NEW_KEY, USERNAME, FIELDS_NAMED("NewBotApiKey")};

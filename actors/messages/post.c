@@ -11,11 +11,12 @@
 #include "actors/services/typing.h"
 #include "actors/shared/coalesced.h"
 #include "node/base/endian.h"
+#include "node/codec/field_list.h"
 
 #define SEND_FIELDS                                                                                               \
     FIELD_STRING(2, send_in, text, 0, LIMIT_MESSAGE_BYTES, FIELD_IN_BYTES | FIELD_TEXT),                          \
         FIELD_STRING(3, send_in, nonce, 1, LIMIT_NONCE_BYTES, FIELD_IN_BYTES), FIELD_ID(4, send_in, reply_to, 0), \
-        FIELD_STRINGS(5, send_in, files, 0)
+        FIELD_LIST(5, send_in, files, 0, LIMIT_MESSAGE_FILES, 0)
 const struct field message_send_in_fields[] = {FIELD_ID(1, send_in, id, FIELD_QUERY | FIELD_REQUIRED), SEND_FIELDS,
                                                FIELDS_NAMED("NewChannelMessage")};
 const struct field message_send_post_in_fields[] = {FIELD_ID(1, send_in, id, FIELD_HIDDEN), SEND_FIELDS, FIELDS_END};

@@ -6,6 +6,7 @@
 #include "actors/people/inner.h"
 #include "actors/shared/steps.h"
 #include "actors/spaces/limits.h"
+#include "node/codec/field_list.h"
 
 const struct field talker_fields[] = {FIELD_ID(1, talker, id, FIELD_REQUIRED),
                                       FIELD_STRING(2, talker, username, 0, 0, FIELD_REQUIRED), FIELDS_NAMED("Talker")};
@@ -18,7 +19,8 @@ const struct field conversation_fields[] = {
     {FIELD_AT(TYPE_OBJECT, 4, conversation, last_message, 0), .sub = message_preview_fields, .since = 2},
     FIELDS_NAMED("Conversation")};
 const struct field group_in_fields[] = {MEMBERS(group_in, 0), FIELDS_END};
-const struct field direct_in_fields[] = {FIELD_STRINGS(1, direct_in, usernames, FIELD_REQUIRED), FIELDS_END};
+const struct field direct_in_fields[] = {
+    FIELD_LIST(1, direct_in, usernames, 1, LIMIT_DIRECT_MEMBERS - 1, FIELD_REQUIRED), FIELDS_END};
 
 void talker_add(struct buf *out, struct id id, struct bytes username)
 {

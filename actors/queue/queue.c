@@ -9,6 +9,7 @@
 #include "actors/shared/coalesced.h"
 #include "node/base/limits.h"
 #include "node/codec/field_any.h"
+#include "node/codec/field_list.h"
 
 #define NAME_QUERY (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)
 const struct field topic_in_fields[] = {FIELD_STRING(1, topic_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY), FIELDS_END};
@@ -25,8 +26,9 @@ const struct field queue_group_in_fields[] = {FIELD_STRING(1, queue_group_in, to
         FIELD_ENUM(6, put_in, overflow, topic_overflows, 0),                                                 \
         FIELD_INT(7, put_in, dedup_window_ms, 0, LIMIT_DEDUP_MS, 0), FIELD_BOOL(8, put_in, retain_acked, 0), \
         FIELD_INT(12, put_in, idle_group_ms, 1000, LIMIT_RETENTION_MS, 0),                                   \
-        FIELD_INT(9, put_in, partitions, 1, ID_PARTITION_MAX, 0), FIELD_STRINGS(10, put_in, publish, 0),     \
-        FIELD_STRINGS(11, put_in, consume, 0),                                                               \
+        FIELD_INT(9, put_in, partitions, 1, ID_PARTITION_MAX, 0),                                            \
+        FIELD_LIST(10, put_in, publish, 0, LIMIT_TOPIC_USERS, 0),                                            \
+        FIELD_LIST(11, put_in, consume, 0, LIMIT_TOPIC_USERS, 0),                                            \
         {FIELD_AT(TYPE_INT, 13, put_in, backoff_ms, 0), .max = LIMIT_BACKOFF_MS, .since = 2},                \
     {                                                                                                        \
         FIELD_AT(TYPE_INT, 14, put_in, backoff_max_ms, 0), .min = 1, .max = LIMIT_BACKOFF_MS, .since = 2     \
@@ -98,7 +100,7 @@ static const char *const encodings[] = {"utf8", "base64", NULL};
         FIELD_STRING(10, queue_message_in, dedup_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES | from)
 const struct field queue_message_in_fields[] = {
     MESSAGE_FIELDS(FIELD_REQUIRED, 0), FIELD_MAP(4, queue_message_in, headers, LIMIT_QUEUE_MESSAGE_HEADERS, FIELD_TEXT),
-    FIELD_STRINGS(5, queue_message_in, destinations, 0), FIELDS_NAMED("NewMessage")};
+    FIELD_LIST(5, queue_message_in, destinations, 0, LIMIT_DESTINATIONS, 0), FIELDS_NAMED("NewMessage")};
 const struct field publish_in_fields[] = {FIELD_STRING(1, publish_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_OBJECTS(2, publish_in, messages, queue_message_in_fields,
                                                         struct queue_message_in, 1, LIMIT_BATCH, FIELD_REQUIRED),
@@ -116,13 +118,14 @@ const struct field raw_in_fields[] = {
     FIELDS_END};
 const struct field ids_out_fields[] = {FIELD_STRINGS(1, ids_out, ids, FIELD_REQUIRED), FIELDS_NAMED("Published")};
 
-const struct field receive_in_fields[] = {FIELD_STRING(1, receive_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                          FIELD_STRING(2, receive_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                          FIELD_INT(3, receive_in, max, 1, LIMIT_RECEIVE, 0),
-                                          FIELD_INT(4, receive_in, wait_ms, 0, LIMIT_WAIT_MS, 0),
-                                          FIELD_INT(5, receive_in, visibility_ms, 0, LIMIT_VISIBILITY_MS, 0),
-                                          {FIELD_AT(TYPE_STRINGS, 6, receive_in, ack, 0), .since = 2},
-                                          FIELDS_END};
+const struct field receive_in_fields[] = {
+    FIELD_STRING(1, receive_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_STRING(2, receive_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_INT(3, receive_in, max, 1, LIMIT_RECEIVE, 0),
+    FIELD_INT(4, receive_in, wait_ms, 0, LIMIT_WAIT_MS, 0),
+    FIELD_INT(5, receive_in, visibility_ms, 0, LIMIT_VISIBILITY_MS, 0),
+    {FIELD_AT(TYPE_STRINGS, 6, receive_in, ack, 0), .max = LIMIT_BATCH, .since = 2},
+    FIELDS_END};
 const struct field subscribe_in_fields[] = {
     FIELD_STRING(1, subscribe_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
     FIELD_STRING(2, subscribe_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
@@ -158,9 +161,10 @@ const struct field ack_one_fields[] = {
     FIELD_ANY(2, ack_one, body, LIMIT_QUEUE_MESSAGE_BYTES / 3 * 4 + 4, FIELD_IN_BYTES | FIELD_TEXT),
     FIELD_ENUM(3, ack_one, encoding, encodings, 0),
     FIELD_MAP(4, ack_one, headers, LIMIT_QUEUE_MESSAGE_HEADERS, FIELD_TEXT), FIELDS_END};
-#define SETTLE_FIELDS                                                    \
-    FIELD_STRING(1, settle_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY), \
-        FIELD_STRING(2, settle_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY), FIELD_STRINGS(3, settle_in, receipts, 0)
+#define SETTLE_FIELDS                                                        \
+    FIELD_STRING(1, settle_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),     \
+        FIELD_STRING(2, settle_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY), \
+        FIELD_LIST(3, settle_in, receipts, 1, LIMIT_BATCH, 0)
 const struct field ack_in_fields[] = {
     SETTLE_FIELDS, FIELD_OBJECTS(6, settle_in, acks, ack_one_fields, struct ack_one, 1, LIMIT_BATCH, 0), FIELDS_END};
 const struct field nack_in_fields[] = {SETTLE_FIELDS,
@@ -189,7 +193,7 @@ const struct field dead_in_fields[] = {FIELD_STRING(1, dead_in, topic, 1, LIMIT_
                                        FIELD_INT(4, dead_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
 const struct field redrive_in_fields[] = {FIELD_STRING(1, redrive_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_STRING(2, redrive_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                          FIELD_STRINGS(3, redrive_in, ids, 0),
+                                          FIELD_LIST(3, redrive_in, ids, 1, LIMIT_BATCH, 0),
                                           FIELD_INT(4, redrive_in, max, 1, LIMIT_REDRIVE, 0), FIELDS_END};
 static const char *const seeks[] = {"start", "end", "time", NULL};
 const struct field seek_in_fields[] = {FIELD_STRING(1, seek_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),

@@ -3,7 +3,7 @@
 
 #include "actors/system/api_keys.h"
 
-static const char *const area_names[SCOPE_AREAS] = {"topics", "channels", "reminders"};
+const char *const scope_area_names[SCOPE_AREAS] = {"topics", "channels", "reminders"};
 
 static bool take(struct bytes *text, const char *word)
 {
@@ -16,7 +16,7 @@ bool scope_parse(struct bytes text, struct scope *out)
 {
     unsigned area = 0;
     struct id channel;
-    while (area < SCOPE_AREAS && !take(&text, area_names[area])) {
+    while (area < SCOPE_AREAS && !take(&text, scope_area_names[area])) {
         area++;
     }
     bool is_read = take(&text, ":read");
@@ -158,7 +158,7 @@ const char *scope_need_text(const struct scope_need *need, struct arena *arena)
     for (unsigned area = 0; area < SCOPE_AREAS; area++) {
         for (unsigned access = SCOPE_READ; access <= SCOPE_WRITE; access++) {
             if ((need->access[area] & access) != 0) {
-                buf_printf(&text, "%s%s:%s", joint, area_names[area], access == SCOPE_READ ? "read" : "write");
+                buf_printf(&text, "%s%s:%s", joint, scope_area_names[area], access == SCOPE_READ ? "read" : "write");
                 joint = " and ";
             }
         }

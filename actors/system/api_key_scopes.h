@@ -8,6 +8,7 @@
 enum { LIMIT_SCOPES = 32, LIMIT_SCOPE_BYTES = 160 };
 enum scope_area { SCOPE_TOPICS, SCOPE_CHANNELS, SCOPE_REMINDERS, SCOPE_AREAS };
 enum scope_access { SCOPE_READ = 1, SCOPE_WRITE = 2, SCOPE_BOTH = SCOPE_READ | SCOPE_WRITE };
+extern const char *const scope_area_names[SCOPE_AREAS];
 
 struct scope {
     enum scope_area area;

@@ -3,9 +3,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "actors/system/api_key_scopes.h"
 #include "node/api/decode.h"
 #include "node/api/idempotency.h"
+#include "node/api/openapi_errors.h"
 #include "node/api/openapi_parts.h"
+#include "node/api/openapi_texts.h"
 #include "node/base/json_out.h"
 #include "node/codec/field_map.h"
 #include "node/codec/field_schema.h"
@@ -35,6 +38,33 @@ static struct subject subject_of(const struct route *route)
                                    .media = page->media}};
 }
 
+/* ---- texts: a missing one is left out ---- */
+
+static void add_text(struct buf *out, const char *name, const char *text)
+{
+    if (text != NULL) {
+        json_out_str(out, name, text);
+    }
+}
+
+static void add_json(struct buf *out, const char *name, const char *json)
+{
+    if (json != NULL) {
+        json_out_raw(out, name, bytes_str(json));
+    }
+}
+
+static const char *find_rule(const char *owner, const char *member)
+{
+    return openapi_text(owner, "rule", member);
+}
+
+static const char *parameter_text(const struct op *op, const char *key, const struct field *field)
+{
+    const char *own = openapi_text(op->name, key, field->name);
+    return own != NULL ? own : openapi_text("parameters", key, field->name);
+}
+
 /* ---- requests ---- */
 
 static bool in_path(const struct op *op, const char *name)
@@ -56,8 +86,11 @@ static void add_parameter(struct buf *out, const struct op *op, const struct fie
     json_out_str(out, "name", is_header ? header : field->name);
     json_out_str(out, "in", path ? "path" : is_header ? "header" : "query");
     json_out_bool(out, "required", (field->flags & FIELD_REQUIRED) != 0);
+    add_text(out, "description", parameter_text(op, "description", field));
+    add_json(out, "example", parameter_text(op, "example", field));
     json_out_key(out, "schema");
     field_schema_value(out, field, SCHEMA_REQUEST);
+    field_schema_extend(out, find_rule(op->name, field->name));
     buf_add_char(out, '}');
 }
 
@@ -117,9 +150,20 @@ static void add_body_schema(struct buf *out, const struct op *op, const char *me
     if (field_schema_name(op->in) != NULL) {
         field_schema(out, op->in, SCHEMA_REQUEST);
     } else {
-        field_schema_whole(out, op->in, op_passes_over(op), SCHEMA_REQUEST);
+        field_schema_ruled(out, op->in, op_passes_over(op), SCHEMA_REQUEST,
+                           &(struct schema_rules){find_rule, op->name});
     }
+    add_json(out, "example", openapi_text(op->name, "request", NULL));
     buf_add_char(out, '}');
+}
+
+/* The caller adds the media types, and two closing brackets. */
+static void open_body(struct buf *out, const struct op *op, bool required)
+{
+    json_out_open(out, "requestBody", '{');
+    json_out_bool(out, "required", required);
+    json_out_int(out, "x-max-bytes", op->body_max != 0 ? op->body_max : LIMIT_BODY_BYTES);
+    json_out_open(out, "content", '{');
 }
 
 static void add_body(struct buf *out, const struct op *op)
@@ -131,11 +175,12 @@ static void add_body(struct buf *out, const struct op *op)
         required = required || (shown && (field->flags & FIELD_REQUIRED) != 0);
     }
     if ((op->flags & OP_RAW) != 0) {
-        json_out_raw(out, "requestBody", BYTES_LIT("{\"required\":true,\"content\":{\"*/*\":{}}}"));
+        open_body(out, op, true);
+        json_out_open(out, "*/*", '{');
+        add_text(out, "example", openapi_text(op->name, "request", "text"));
+        buf_add_lit(out, "}}}");
     } else if (any) {
-        json_out_open(out, "requestBody", '{');
-        json_out_bool(out, "required", required);
-        json_out_open(out, "content", '{');
+        open_body(out, op, required);
         add_body_schema(out, op, "application/json");
         if ((op->flags & OP_MERGE_PATCH) != 0) {
             add_body_schema(out, op, "application/merge-patch+json");
@@ -158,6 +203,19 @@ static struct page_name page_name(const char *item)
     return name;
 }
 
+/* The operation's own example, or else that of its schema. */
+static void add_response_example(struct buf *out, const struct op *op, const char *schema)
+{
+    const char *own = openapi_text(op->name, "response", NULL);
+    const char *shared = schema == NULL ? NULL : openapi_text(schema, "response", NULL);
+    if (own == NULL && shared != NULL && (op->flags & OP_PAGE) != 0) {
+        json_out_key(out, "example");
+        buf_printf(out, "{\"items\":[%s],\"next_cursor\":null}", shared);
+    } else {
+        add_json(out, "example", own != NULL ? own : shared);
+    }
+}
+
 static void add_content(struct buf *out, const struct op *op)
 {
     const char *media = op->type == OP_STREAM ? "text/event-stream" : op->media;
@@ -171,6 +229,7 @@ static void add_content(struct buf *out, const struct op *op)
         } else {
             field_schema(out, op->out, SCHEMA_ANSWER);
         }
+        add_response_example(out, op, name);
         buf_add_char(out, '}');
     }
     if (media != NULL && strcmp(media, "*/*") == 0) {
@@ -180,7 +239,11 @@ static void add_content(struct buf *out, const struct op *op)
         json_out_open(out, "schema", '{');
         bool lines = strcmp(media, "application/x-ndjson") == 0; /* of JSON: no document */
         json_out_str(out, "type", lines || strncmp(media, "text/", 5) == 0 ? "string" : "object");
-        buf_add_lit(out, "}}");
+        buf_add_char(out, '}');
+        add_text(out, "x-event-schema", openapi_text(op->name, "events", NULL));
+        add_text(out, "example", openapi_text(op->name, "response", "text"));
+        add_json(out, "example", op->out == NULL ? openapi_text(op->name, "response", NULL) : NULL);
+        buf_add_char(out, '}');
     }
     buf_add_char(out, '}');
 }
@@ -209,8 +272,11 @@ static void add_answer(struct buf *out, const struct op *op, int status)
     buf_add_char(out, '}');
 }
 
-static void add_answers(struct buf *out, const struct op *op)
+static void add_answers(struct buf *out, const struct subject *subject)
 {
+    const struct op *op = &subject->op;
+    struct openapi_errors errors = openapi_errors_of(subject->kind, op);
+    openapi_errors_codes(out, &errors);
     json_out_open(out, "responses", '{');
     add_answer(out, op, op->success);
     if (op->also != 0) {
@@ -219,6 +285,7 @@ static void add_answers(struct buf *out, const struct op *op)
     if (op->method == METHOD_GET && op->type != OP_STREAM) {
         add_answer(out, op, 304);
     }
+    openapi_errors_responses(out, &errors);
     json_out_key(out, "default");
     field_schema_refer(out, "responses", "Problem");
     buf_add_char(out, '}');
@@ -244,13 +311,37 @@ static const char *tag_of_op(const struct subject *subject)
     return cluster ? "cluster" : subject->kind == NULL ? "node" : subject->kind->name;
 }
 
-/* The lists name the roles that a call needs (OpenAPI 3.1, section 4.8.30.1). */
-static void add_security(struct buf *out, unsigned role)
+static void add_key_scopes(struct buf *out, const struct scope_need *need)
 {
-    json_out_raw(out, "security",
-                 role == ROLE_NONE    ? BYTES_LIT("[]")
-                 : role == ROLE_ADMIN ? BYTES_LIT("[{\"bearer\":[\"admin\"]},{\"cookie\":[\"admin\"]}]")
-                                      : BYTES_LIT("[{\"bearer\":[]},{\"cookie\":[]}]"));
+    json_out_open(out, NULL, '{');
+    json_out_open(out, "apiKey", '[');
+    if (need->is_unscoped) {
+        json_out_str(out, NULL, "*");
+    }
+    for (unsigned area = 0; area < SCOPE_AREAS; area++) {
+        for (unsigned access = SCOPE_READ; access <= SCOPE_WRITE; access++) {
+            if ((need->access[area] & access) != 0) {
+                json_out_format(out, NULL, "%s:%s", scope_area_names[area], access == SCOPE_READ ? "read" : "write");
+            }
+        }
+    }
+    buf_add_lit(out, "]}");
+}
+
+/* The lists name the roles that a call needs (OpenAPI 3.1, section 4.8.30.1). */
+static void add_security(struct buf *out, const struct op *op)
+{
+    json_out_open(out, "security", '[');
+    if (op->role == ROLE_ADMIN) {
+        buf_add_lit(out, "{\"bearer\":[\"admin\"]},{\"cookie\":[\"admin\"]}");
+    } else if (op->role != ROLE_NONE) {
+        struct scope_need need = scope_need_of(op->method, op->path);
+        buf_add_lit(out, "{\"bearer\":[]},{\"cookie\":[]}");
+        if (!need.is_for_sessions) {
+            add_key_scopes(out, &need);
+        }
+    }
+    buf_add_char(out, ']');
 }
 
 static void add_op(struct buf *out, const struct subject *subject)
@@ -265,13 +356,14 @@ static void add_op(struct buf *out, const struct subject *subject)
     json_out_str(out, NULL, tag_of_op(subject));
     buf_add_char(out, ']');
     json_out_str(out, "summary", op->summary);
+    add_text(out, "description", openapi_text(op->name, "description", NULL));
     if ((op->flags & OP_DEPRECATED) != 0) {
         json_out_bool(out, "deprecated", true);
     }
-    add_security(out, op->role);
+    add_security(out, op);
     add_parameters(out, subject);
     add_body(out, op);
-    add_answers(out, op);
+    add_answers(out, subject);
     buf_add_char(out, '}');
 }
 
@@ -360,12 +452,16 @@ static void add_schemas(struct buf *out, const struct route *routes, size_t len)
     for (size_t i = 0; i < named.len; i++) {
         const char *name = field_schema_name(named.list[i].fields);
         json_out_key(out, name);
-        field_schema_whole(out, named.list[i].fields, named.list[i].passed_over, named.list[i].side);
+        field_schema_ruled(out, named.list[i].fields, named.list[i].passed_over, named.list[i].side,
+                           &(struct schema_rules){find_rule, name});
         if (named.list[i].page) {
             add_page(out, name);
         }
     }
     free(named.list);
+    for (const struct openapi_text *events = openapi_texts("events"); events->key != NULL; events++) {
+        add_json(out, events->key, events->text);
+    }
 }
 
 void openapi_write(const struct router *router, struct buf *out)
@@ -373,7 +469,9 @@ void openapi_write(const struct router *router, struct buf *out)
     size_t len;
     const struct route *routes = router_routes(router, &len);
     buf_add_lit(out, "{\"openapi\":\"3.1.0\",\"info\":{\"title\":\"belfry\",\"version\":\"1\",\"license\":{\"name\":"
-                     "\"Apache-2.0\",\"identifier\":\"Apache-2.0\"}},\"servers\":[{\"url\":\"/\"}]");
+                     "\"Apache-2.0\",\"identifier\":\"Apache-2.0\"}");
+    add_text(out, "description", openapi_text("api", "description", NULL));
+    buf_add_lit(out, "},\"servers\":[{\"url\":\"/\"}]");
     add_paths(out, routes, len);
     json_out_open(out, "components", '{');
     openapi_parts_write(out);

@@ -1,4 +1,5 @@
-/* Writes the OpenAPI 3.1 document. It comes from the tables that route, decode and answer.
+/* Writes the OpenAPI 3.1 document. It comes from the tables that route, decode and answer, and from the
+ * texts in descriptions/.
  * Rules for many operations come from the functions that handle the requests, so the description always agrees with the
  * server. */
 #ifndef BELFRY_OPENAPI_H

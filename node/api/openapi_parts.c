@@ -1,6 +1,8 @@
 #include "node/api/openapi_parts.h"
 
 #include "actors/auth/auth.h"
+#include "node/api/openapi_errors.h"
+#include "node/api/openapi_texts.h"
 #include "node/base/json_out.h"
 #include "node/base/limits.h"
 #include "node/codec/field_schema.h"
@@ -98,7 +100,7 @@ void openapi_parts_refer(struct buf *out)
 static const char problem[] =
     "{\"type\":\"object\",\"properties\":{\"type\":{\"type\":\"string\"},\"title\":{\"type\":\"string\"},"
     "\"status\":{\"type\":\"integer\"},\"detail\":{\"type\":\"string\"},"
-    "\"code\":{\"type\":\"string\",\"description\":\"Stable, machine-readable error code\"},"
+    "\"code\":{\"$ref\":\"#/components/schemas/ErrorCode\"},"
     "\"request_id\":{\"type\":\"string\"},\"retryable\":{\"type\":\"boolean\"},"
     "\"errors\":{\"type\":\"array\",\"description\":\"With 422: the invalid fields\",\"items\":{\"type\":\"object\","
     "\"properties\":{\"pointer\":{\"type\":\"string\"},\"code\":{\"type\":\"string\"},\"detail\":{\"type\":\"string\"}}"
@@ -110,7 +112,7 @@ static void write_problem(struct buf *out)
 {
     json_out_open(out, "responses", '{');
     json_out_open(out, "Problem", '{');
-    json_out_str(out, "description", "A problem (RFC 9457)");
+    openapi_errors_general(out);
     json_out_open(out, "headers", '{');
     openapi_parts_header(out, "Retry-After", "RetryAfter");
     openapi_parts_header(out, "WWW-Authenticate", "Authenticate");
@@ -120,6 +122,7 @@ static void write_problem(struct buf *out)
     json_out_open(out, "application/problem+json", '{');
     json_out_key(out, "schema");
     field_schema_refer(out, "schemas", "Problem");
+    json_out_raw(out, "example", bytes_str(openapi_text("Problem", "response", NULL)));
     buf_add_lit(out, "}}}}");
 }
 
@@ -127,10 +130,16 @@ void openapi_parts_write(struct buf *out)
 {
     json_out_raw(out, "securitySchemes",
                  BYTES_LIT("{\"bearer\":{\"type\":\"http\",\"scheme\":\"bearer\",\"bearerFormat\":\"JWT\"},"
-                           "\"cookie\":{\"type\":\"apiKey\",\"in\":\"cookie\",\"name\":\"" COOKIE_ACCESS "\"}}"));
+                           "\"cookie\":{\"type\":\"apiKey\",\"in\":\"cookie\",\"name\":\"" COOKIE_ACCESS "\"}"));
+    json_out_open(out, "apiKey", '{');
+    json_out_str(out, "type", "http");
+    json_out_str(out, "scheme", "bearer");
+    json_out_str(out, "description", openapi_text("api", "keys", NULL));
+    buf_add_lit(out, "}}");
     write_parameters(out);
     write_headers(out);
     write_problem(out);
     json_out_open(out, "schemas", '{');
     json_out_raw(out, "Problem", BYTES_LIT(problem));
+    openapi_errors_schema(out);
 }

@@ -165,6 +165,10 @@ static void add_value(struct buf *out, const struct field *field, enum schema_si
         return;
     case TYPE_STRINGS:
         open_type(out, "array", null);
+        if (field->max > 0) {
+            json_out_int(out, "minItems", field->min);
+            json_out_int(out, "maxItems", field->max);
+        }
         json_out_raw(out, "items", BYTES_LIT("{\"type\":\"string\"}"));
         buf_add_char(out, '}');
         return;
@@ -211,8 +215,28 @@ static void add_required(struct buf *out, const struct field *fields, enum schem
     buf_add_str(out, any ? "]" : "");
 }
 
+void field_schema_extend(struct buf *out, const char *keywords)
+{
+    if (keywords != NULL) {
+        out->len--; /* reopen the schema object */
+        buf_add_char(out, ',');
+        buf_add_str(out, keywords + 1);
+    }
+}
+
+static void add_rule(struct buf *out, const struct schema_rules *rules, const char *member)
+{
+    field_schema_extend(out, rules == NULL ? NULL : rules->find(rules->owner, member));
+}
+
 void field_schema_whole(struct buf *out, const struct field *fields, const struct field *passed_over,
                         enum schema_side side)
+{
+    field_schema_ruled(out, fields, passed_over, side, NULL);
+}
+
+void field_schema_ruled(struct buf *out, const struct field *fields, const struct field *passed_over,
+                        enum schema_side side, const struct schema_rules *rules)
 {
     open_type(out, "object", false);
     json_out_open(out, "properties", '{');
@@ -224,6 +248,7 @@ void field_schema_whole(struct buf *out, const struct field *fields, const struc
             }
             json_out_key(out, field->name);
             field_schema_value(out, field, side);
+            add_rule(out, rules, field->name);
         }
     }
     for (; passed_over != NULL && passed_over->name != NULL; passed_over++) {
@@ -240,6 +265,7 @@ void field_schema_whole(struct buf *out, const struct field *fields, const struc
         json_out_bool(out, "additionalProperties", false);
     }
     buf_add_char(out, '}');
+    add_rule(out, rules, NULL);
 }
 
 void field_schema_refer(struct buf *out, const char *kind, const char *name)

@@ -15,6 +15,17 @@ void field_schema(struct buf *out, const struct field *fields, enum schema_side 
  * have and that nobody reads (field_decode_json), or NULL. */
 void field_schema_whole(struct buf *out, const struct field *fields, const struct field *passed_over,
                         enum schema_side side);
+/* Keywords for limits that a procedure checks, and that a table cannot state. */
+struct schema_rules {
+    /* Returns a JSON object of keywords for a member, or for the whole if `member` is NULL; NULL if there are none. */
+    const char *(*find)(const char *owner, const char *member);
+    const char *owner;
+};
+/* As field_schema_whole, with these rules unless they are NULL. */
+void field_schema_ruled(struct buf *out, const struct field *fields, const struct field *passed_over,
+                        enum schema_side side, const struct schema_rules *rules);
+/* Adds the members of a JSON object to the schema at the end of `out`. NULL adds nothing. */
+void field_schema_extend(struct buf *out, const char *keywords);
 /* Appends the schema of one field's value, for fields of bodies, queries and headers. */
 void field_schema_value(struct buf *out, const struct field *field, enum schema_side side);
 /* Appends a reference to one of OpenAPI's components, by kind ("schemas", "headers") and name. */

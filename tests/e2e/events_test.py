@@ -141,7 +141,8 @@ class Streams(NodeTest):
         asked = erin.request("OPTIONS", "/v1/events", headers={"Origin": "https://app.example", "Access-Control-Request-Method": "GET"})
         self.assertIn("Last-Event-ID", asked.headers["Access-Control-Allow-Headers"])
         route = erin.get("/openapi.json").json["paths"]["/v1/events"]["get"]
-        self.assertEqual(route["responses"]["200"]["content"], {"text/event-stream": {"schema": {"type": "string"}}})
+        content = route["responses"]["200"]["content"]
+        self.assertEqual((list(content), content["text/event-stream"]["schema"]), (["text/event-stream"], {"type": "string"}))
         cursor, *_, last = route["parameters"]
         self.assertEqual((cursor["name"], cursor["schema"]), ("cursor", {"type": "string", "maxLength": 2048}))  # opaque
         self.assertTrue(last["$ref"].endswith("/LastEventId"))

@@ -126,7 +126,7 @@ def pipelining(port, until):
         s.setblocking(False)
     while time.monotonic() < until:
         for s in batch:
-            sent += send_some(s, b"GET /openapi.json HTTP/1.1\r\nHost: a\r\n\r\n" * 200)
+            sent += send_some(s, b"GET /openapi.json HTTP/1.1\r\nHost: a\r\nAccept-Encoding: gzip\r\n\r\n" * 200)
         time.sleep(0.01)
     for s in batch:
         reset(s)

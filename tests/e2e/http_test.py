@@ -148,8 +148,8 @@ class Http(NodeTest):
         self.assertEqual(out.count(b"HTTP/1.1 201 Created"), 300)
 
     def test_many_large_answers_on_one_connection(self):
-        out, _ = raw(self.node.port, b"GET /openapi.json HTTP/1.1\r\nHost: a\r\n\r\n" * 100)
-        self.assertEqual(out.count(b"HTTP/1.1 200 OK"), 100)
+        out, _ = raw(self.node.port, b"GET /openapi.json HTTP/1.1\r\nHost: a\r\n\r\n" * 50)
+        self.assertEqual(out.count(b"HTTP/1.1 200 OK"), 50)
 
     def test_a_client_that_sends_and_never_reads_costs_bounded_memory(self):
         def resident():
@@ -171,7 +171,7 @@ class Http(NodeTest):
         request = b"GET /openapi.json HTTP/1.1\r\nHost: a\r\n\r\n"
         with socket.create_connection(("127.0.0.1", self.node.port)) as s:
             s.settimeout(20 * SLOW)
-            s.sendall(request * 60 + request.replace(b"Host: a", b"Host: a\r\nConnection: close"))  # more than the sockets hold
+            s.sendall(request * 30 + request.replace(b"Host: a", b"Host: a\r\nConnection: close"))  # more than the sockets hold
             out = bytearray()
             while True:
                 got = s.recv(65536)
@@ -179,7 +179,7 @@ class Http(NodeTest):
                     break
                 out += got
                 time.sleep(0.001)
-        self.assertEqual(out.count(b"HTTP/1.1 200 OK"), 61)
+        self.assertEqual(out.count(b"HTTP/1.1 200 OK"), 31)
         self.assertTrue(out.endswith(b"\r\n\r\n" + self.node.client().get("/openapi.json").body), out[-50:])
 
     def test_targets(self):

@@ -34,6 +34,8 @@ DELIBERATE = {
             "A mistake in its description: this stream ignored the header.",
         r"GET /v1/topics/\S+/(messages|messages/\{id\}|dead-letters): response(\.items\[\])?\.(attempt|receipt) .*":
             "A mistake in its description: only deliveries had these members.",
+        r"POST /v1/topics/\S+/(nack|extend): request\.receipts required is new":
+            "A mistake in its description: the node refused these without receipts.",
     },
     "0.1.0": {
         **JSON_BODIES,
@@ -41,6 +43,10 @@ DELIBERATE = {
             "It ignored the parameter. The table of 173472af is back.",
         r"\w+ /v1/cluster(/backup)?: response\.(last|partitions\[\]\.leader) type null is new":
             "It omitted these members where 173472af sent null. The null is back.",
+        r"POST /v1/cluster/nodes/\{id\}/restart: status 409 is missing":
+            "A mistake in its description: the 409 was a problem document, as it is now.",
+        r"POST /v1/topics/\S+/(nack|extend): request\.receipts required is new":
+            "A mistake in its description: the node refused these without receipts.",
     },
 }
 # The description of 173472af gives the schema of one item for these pages.

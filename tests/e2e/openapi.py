@@ -10,6 +10,7 @@ import json
 import os
 import re
 import urllib.parse
+import warnings
 
 import jsonschema
 
@@ -32,6 +33,11 @@ FOR_PEOPLE = re.compile(r"/|/start|/favicon.ico|/sw.js|/console/.*")  # pages th
 
 class Lie(AssertionError):
     """The node does what its description does not say."""
+
+
+class UnlistedError(UserWarning):
+    """An operation gave an error that its section in node/api/descriptions/ lacks. Some errors come only from races, so
+    this fails a test only where a warning filter says so."""
 
 
 @functools.lru_cache(maxsize=None)
@@ -111,7 +117,9 @@ class Description:
         parameters = [self.resolve(p, False) for p in operation.get("parameters", [])]
         for parameter in parameters:
             parameter["validator"] = self.validator(parameter, False)
-        return {"answers": answers, "body": content, "body_required": body.get("required", False), "parameters": parameters}
+        general = self.at("#/components/responses/Problem").get("x-error-codes")
+        codes = general and {*general, *operation["x-error-codes"]}  # earlier releases list none
+        return {"codes": codes, "answers": answers, "body": content, "body_required": body.get("required", False), "parameters": parameters}
 
     def at_path(self, template):
         return self.document["paths"][template]
@@ -157,6 +165,8 @@ class Description:
         if media not in content and "*/*" not in content:
             raise Lie("%s: Content-Type is %s, described: %s" % (what, media, ", ".join(content)))
         self.check_value(what, "the answer", content.get(media), parse(answer) if media.endswith(("/json", "+json")) else answer.decode("utf-8", "replace"))
+        if media == "application/problem+json" and operation["codes"] and (code := parse(answer)["code"]) not in operation["codes"]:
+            warnings.warn(UnlistedError("%s: the error %s is not listed" % (what, code)))
 
     def check_body(self, what, operation, request, body):
         if not body or body == b"{}" and not operation["body"]:

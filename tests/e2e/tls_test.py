@@ -123,10 +123,10 @@ class Speaks(TlsTest):
             self.assertEqual(status, 201, body[:300])
             self.assertIn(b"x" * size, body)
         with self.connect() as s:
-            s.sendall(GET % b"/openapi.json" * 60 + b"GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
+            s.sendall(GET % b"/openapi.json" * 30 + b"GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
             out = read_to_end(s, 0.0005)  # more than the sockets hold; it ends as TLS says, else recv raises
         _, _, whole = self.ask(connection, "GET", "/openapi.json")
-        self.assertEqual(out.count(whole), 60)
+        self.assertEqual(out.count(whole), 30)
         self.assertTrue(out.endswith(b"ok\n"))
 
     def test_a_stream(self):

@@ -148,9 +148,9 @@ class Views(Looks):
     def test_the_examples_of_all_calls_are_what_the_calls_take(self):
         page, description = self.page(self.village.address("/docs")), openapi.of_binary(BINARY)
         examples = page.js("""async () => {
-            const {groupsOf, example} = await import(document.querySelector("script").src.replace("docs", "docs_shape"))
+            const {groupsOf} = await import(document.querySelector("script").src.replace("docs", "docs_shape"))
             const groups = groupsOf(await (await fetch("/openapi.json")).json())
-            return groups.flatMap(([, calls]) => calls).map(call => [call.path, call.method.toLowerCase(), call.body ? example(call.body) : null])
+            return groups.flatMap(([, calls]) => calls).map(call => [call.path, call.method.toLowerCase(), call.body ? call.example : null])
         }""", None)
         self.assertEqual(len(examples), sum(len(methods) for methods in description.document["paths"].values()))
         for path, method, body in examples:

@@ -1,8 +1,8 @@
 /* GET /docs: all calls of the API, from /openapi.json. This page is in English alone, as the description is. */
 import { html, render, useEffect, useRef, useState } from "./preact.js"
 import { resume, user } from "./api.js"
-import { Call, Method } from "./docs_call.js"
-import { groupsOf } from "./docs_shape.js"
+import { Call, Method, Prose } from "./docs_call.js"
+import { errorsOf, groupsOf } from "./docs_shape.js"
 import { Bell, Icon } from "./icons.js"
 import { go, route, to } from "./route.js"
 
@@ -31,7 +31,8 @@ function Calls({ groups, at }) {
   return html`<aside aria-label="All endpoints"><header><a class="brand" href="/"><${Bell} />belfry</a></header>
     <${Search} text=${text} write=${setText} first=${found[0]?.[1][0]} />
     <p role="status" class="hint">${found.length === 0 ? "No matching endpoints." : ""}</p>
-    <p class="choices"><a href=${to("begin")} aria-current=${at === "begin" ? "page" : null}>Getting started</a></p>
+    <p class="choices"><a href=${to("begin")} aria-current=${at === "begin" ? "page" : null}>Getting started</a>
+      <a href=${to("errors")} aria-current=${at === "errors" ? "page" : null}>Error codes</a></p>
     ${found.map(([name, calls]) => html`<details key=${name + (words.length > 0)} open=${words.length > 0 || calls.some(call => call.id === at)}>
       <summary>${name} <small>${calls.length}</small></summary>
       <ul class="choices">${calls.map(call => html`<li key=${call.id}><a href=${to(call.id)} aria-current=${call.id === at ? "page" : null}>
@@ -39,21 +40,31 @@ function Calls({ groups, at }) {
   </aside>`
 }
 
-function Begin({ calls }) {
+function Begin({ calls, api }) {
   const me = user.use()
   return html`<div class="column"><h1>The API</h1>
     <p>These ${calls.length} endpoints cover everything that belfry does; the console uses them too. Every node serves all of them.</p>
     <p>Most endpoints require a session. <a href=${to("signUp")}>Sign up</a> or <a href=${to("logIn")}>sign in</a>, keep the <code>access_token</code> from the response,
       and send it as <code>Authorization: Bearer TOKEN</code>.</p>
+    ${api.info.description.split("\n\n").slice(1).map(text => html`<p><${Prose} text=${text} /></p>`)}
     <p>Each endpoint has a form that sends a request from here, with curl and JavaScript examples.
       ${me ? html` You are signed in as <bdi>${me.username}</bdi>: requests are sent as this user.` : html` <a href="/">Sign in to the console</a>, and the forms use your session.`}</p>
     <p class="buttons"><a class="button" href=${to("createReminder")}>Try a request</a> <a class="button second" href="/start">Quick start in the shell</a>
       <a class="button second" href="/openapi.json">OpenAPI specification</a></p></div>`
 }
 
+function ErrorCodes({ api }) {
+  const list = isGeneral => html`<ul class="fields">${errorsOf(api).filter(error => error.isGeneral === isGeneral).map(({ code, status, detail, retryable }) => html`
+    <li key=${code}><b>${status}</b> <code>${code}</code> ${retryable && html`<strong>retryable</strong>`}<p>${detail}</p></li>`)}</ul>`
+  return html`<div class="column"><h1>Error codes</h1>
+    <p>An error is a problem document: match on its <code>code</code>. See <a href=${to("begin")}>Getting started</a>.</p>
+    <h2>General errors</h2><p>Any request can get these.</p>${list(true)}
+    <h2>Errors of some endpoints</h2><p>Each endpoint lists its own.</p>${list(false)}</div>`
+}
+
 function Page() {
-  const [groups, setGroups] = useState(null), [problem, setProblem] = useState(false), [at] = route.use(), box = useRef()
-  const load = () => fetch("/openapi.json").then(answer => answer.json()).then(api => setGroups(groupsOf(api)), () => setProblem(true))
+  const [{ api, groups }, setLoaded] = useState({}), [problem, setProblem] = useState(false), [at] = route.use(), box = useRef()
+  const load = () => fetch("/openapi.json").then(answer => answer.json()).then(api => setLoaded({ api, groups: groupsOf(api) }), () => setProblem(true))
   useEffect(() => {
     const look = () => document.hidden || user.get() || resume().catch(() => {}) // somebody may have signed in in another tab
     load()
@@ -64,14 +75,14 @@ function Page() {
   useEffect(() => {
     document.title = (call ? call.summary : "The API") + " · belfry"
     if (at) box.current?.focus()
-  }, [call])
+  }, [call, at])
   if (problem) return html`<main class="door"><p>The API description failed to load.</p><p><a href="/docs">Try again</a></p></main>`
   return groups && html`<div class=${"panes api" + (at ? " chosen" : "")}>
     <a class="skip" href="#main" onClick=${event => { event.preventDefault(); box.current.focus() }}>Skip to the content</a>
     <${Calls} groups=${groups} at=${at ?? "begin"} />
     <main id="main" class="pane" tabindex="-1" ref=${box}>
       <a class="back button quiet" href="#/" aria-label="All endpoints"><${Icon} name="back" /></a>
-      ${call ? html`<${Call} key=${call.id} call=${call} />` : html`<${Begin} calls=${calls} />`}</main>
+      ${call ? html`<${Call} key=${call.id} call=${call} />` : html`<${at === "errors" ? ErrorCodes : Begin} calls=${calls} api=${api} />`}</main>
   </div>`
 }
 

@@ -3,11 +3,21 @@ import { html, useRef, useState } from "./preact.js"
 import { call as ask, user } from "./api.js"
 import { example, inBytes, inWords } from "./docs_shape.js"
 import { asScript, asShell, requestOf, sendIt } from "./docs_request.js"
+import { to } from "./route.js"
 import { store } from "./store.js"
 
 const WHO = { nobody: "No authentication required.", user: "Requires authentication.", admin: "Requires an administrator." }
 
 export const Method = ({ method }) => html`<b class="method ${method.toLowerCase()}">${method}</b>`
+
+/** A text of the description, whose only markup is `code`. */
+export const Prose = ({ text }) => text.split("`").map((part, i) => i % 2 === 1 ? html`<code>${part}</code>` : part)
+
+function keysInWords({ role, scopes }) {
+  if (role === "nobody") return ""
+  if (!scopes) return "API keys are refused."
+  return scopes[0] === "*" ? "An API key must have no scopes." : `An API key needs \`${scopes.join("` and `")}\`.`
+}
 
 // ---- what it takes and gives ----
 
@@ -26,8 +36,8 @@ function Parameter({ about, value, write }) {
   const field = { id, name, required: about.in === "path", "aria-describedby": id + "-type", onInput: event => write(name, event.target.value) }
   return html`<div class="parameter"><label for=${id}><code>${name}</code></label>
     ${choices ? html`<select ...${field}><option value=""></option>${choices.map(one => html`<option selected=${one === value}>${one}</option>`)}</select>`
-      : html`<input ...${field} value=${value} autocomplete="off" spellcheck=${false} />`}
-    <p class="hint" id=${id + "-type"}>${about.description ?? inWords(schema)}${about.required && about.in !== "path" && ", required"}</p></div>`
+      : html`<input ...${field} value=${value} placeholder=${about.example} autocomplete="off" spellcheck=${false} />`}
+    <p class="hint" id=${id + "-type"}>${about.description && html`<${Prose} text=${about.description} /><br />`}${inWords(schema)}${about.required && about.in !== "path" && ", required"}</p></div>`
 }
 
 const PLACES = [["path", "Path"], ["query", "Query"], ["header", "Headers"]]
@@ -51,12 +61,24 @@ function Body({ call, text, write }) {
   }
   return html`<section><h2 id="body">Body</h2>
     <textarea aria-labelledby="body" class="code" rows=${Math.min(16, text.split("\n").length + 1)} spellcheck=${false} value=${text} onInput=${event => write(event.target.value)}></textarea>
+    <p class="hint">At most ${call.maxBytes.toLocaleString("en")} bytes.</p>
     ${call.body && html`<${Fields} schema=${call.body} add=${add} has=${name => known === null || name in known} />`}</section>`
 }
 
+const asText = value => typeof value === "string" ? value : JSON.stringify(value, null, 2)
+const Sample = ({ value }) => html`<pre class="sample">${asText(value)}</pre>`
+
+const Events = ({ events }) => html`<section class="events"><h2>Events</h2>${events.map(({ title, description, data }) => html`
+  <details key=${title}><summary><code>${title}</code></summary><p><${Prose} text=${description} /></p><${Sample} value=${data} /></details>`)}</section>`
+
+const Errors = ({ errors }) => html`<section class="errors"><h2>Errors</h2>
+  <ul class="fields">${errors.map(({ status, text }) => html`<li key=${text}><b>${status}</b> <${Prose} text=${text} /></li>`)}</ul>
+  <p class="hint">Any request can also get the <a href=${to("errors")}>general errors</a>.</p></section>`
+
 function Answers({ answers }) {
-  return html`<section class="answers-of"><h2>Responses</h2>${answers.map(({ status, words, type, schema }) => html`
-    <details key=${status}><summary><b>${status}</b> ${words}</summary>
+  return html`<section class="answers-of"><h2>Responses</h2>${answers.map(({ status, words, type, schema, example }, i) => html`
+    <details key=${status} open=${i === 0}><summary><b>${status}</b> ${words}</summary>
+      ${example !== undefined && html`<${Sample} value=${example} />`}
       ${schema?.properties ? html`<${Fields} schema=${schema} />` : html`<p class="hint">${type ?? "No body"}</p>`}</details>`)}</section>`
 }
 
@@ -117,17 +139,10 @@ function useSending() {
 const typed = new Map()
 const placeOf = (call, name) => call.path.slice(0, call.path.indexOf(`{${name}}`))
 
-function firstBody({ isRaw, body }) {
-  if (isRaw) return "first"
-  if (!body) return ""
-  const [first] = Object.keys(body.properties), needed = example(body)
-  return JSON.stringify(Object.keys(needed).length > 0 || !first ? needed : { [first]: example(body.properties[first], first) }, null, 2)
-}
-
 export function Call({ call }) {
   const me = user.use(), inPath = call.parameters.filter(one => one.in === "path")
   const [values, setValues] = useState(() => Object.fromEntries(inPath.map(({ name }) => [name, typed.get(placeOf(call, name)) ?? ""])))
-  const [body, setBody] = useState(() => firstBody(call)), [answer, problem, send, stop] = useSending()
+  const [body, setBody] = useState(() => asText(call.example ?? "")), [answer, problem, send, stop] = useSending()
   const request = requestOf(call, values, body)
   const write = (name, value) => {
     if (inPath.some(one => one.name === name)) typed.set(placeOf(call, name), value)
@@ -140,10 +155,12 @@ export function Call({ call }) {
   }
   return html`<form class="call" onSubmit=${submit}>
     <div><h1>${call.summary}</h1>
-      <p class="address"><${Method} method=${call.method} /> <code>${call.path}</code></p><p class="hint">${WHO[call.role]}</p>
+      <p class="address"><${Method} method=${call.method} /> <code>${call.path}</code></p><p class="lead"><${Prose} text=${call.description} /></p>
+      <p class="hint">${WHO[call.role]} <${Prose} text=${keysInWords(call)} /></p>
       <${Parameters} call=${call} values=${values} write=${write} />
       ${(call.body || call.isRaw) && html`<${Body} call=${call} text=${body} write=${setBody} />`}
-      <${Answers} answers=${call.answers} /></div>
+      <${Answers} answers=${call.answers} />
+      ${call.answers[0].events && html`<${Events} events=${call.answers[0].events} />`}<${Errors} errors=${call.errors} /></div>
     <div class="try"><${Example} request=${request} />
       <p class="buttons"><button>${me && call.role !== "nobody" ? html`<span>Send as <bdi>${me.username}</bdi></span>` : "Send"}</button></p>
       ${!me && call.role !== "nobody" && html`<p class="hint">Without a session the response will be 401: <a href="/">sign in</a> first.</p>`}

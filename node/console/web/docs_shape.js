@@ -14,14 +14,25 @@ function whole(api, schema) {
 
 const names = schema => [...Object.keys(schema?.properties ?? {}), ...Object.values(schema?.properties ?? {}).flatMap(names), ...(schema?.items ? names(schema.items) : [])]
 
+const eventsOf = (api, name) => api.components.schemas[name].oneOf.map(({ title, description, examples }) => ({ title, description, data: examples[0].data }))
+
+/** Each error code with its status and detail. `isGeneral`: any request can get it. */
+export const errorsOf = ({ components }) => Object.entries(components.schemas.ErrorCode["x-errors"])
+  .map(([code, error]) => ({ ...error, code, isGeneral: components.responses.Problem["x-error-codes"].includes(code) }))
+  .sort((a, b) => a.status - b.status)
+
 function asCall(api, path, method, about) {
   const [media, content] = Object.entries(about.requestBody?.content ?? {})[0] ?? []
   const answers = Object.entries(about.responses).filter(([status]) => status < 400).map(([status, answer]) => {
-    const [type, { schema } = {}] = Object.entries(resolve(api, answer).content ?? {})[0] ?? []
-    return { status, type, words: answer.description, schema: schema && whole(api, schema) }
+    const [type, { schema, example, "x-event-schema": events } = {}] = Object.entries(resolve(api, answer).content ?? {})[0] ?? []
+    return { status, type, example, words: answer.description, schema: schema && whole(api, schema), events: events && eventsOf(api, events) }
   })
+  const errors = Object.entries(about.responses).filter(([status, answer]) => status >= 400 && answer.$ref)
+    .flatMap(([status, { description }]) => description.split("\n").map(line => ({ status, text: line.slice(2) })))
   const call = {
     id: about.operationId, group: about.tags[0], method: method.toUpperCase(), path, summary: about.summary,
+    description: about.description ?? "", errors, example: content?.example, maxBytes: about.requestBody?.["x-max-bytes"],
+    scopes: about.security.find(one => one.apiKey)?.apiKey,
     role: about.security.length === 0 ? "nobody" : about.security[0].bearer[0] ?? "user",
     parameters: about.parameters.map(one => resolve(api, one)),
     media, isRaw: media === "*/*", needsBody: about.requestBody?.required, body: content?.schema && whole(api, content.schema), answers,
@@ -76,7 +87,7 @@ export function inWords(schema) {
 /* What people would write; other texts are made from the field's name. */
 const TEXTS = {
   username: "ada", login: "ada", usernames: "bob", email: "ada@example.org", password: "correct horse", old: "correct horse", new: "battery staple",
-  title: "buy milk", text: "Hello!", name: "garden", body: "first", url: "https://example.org/hook", emoji: "🎉", code: "123456",
+  title: "buy milk", text: "Hello!", name: "garden", body: "first", url: "https://example.org/hook", emoji: "🎉", colour: "#1e90ff", code: "123456",
 }
 
 function exampleText(schema, name) {

@@ -86,7 +86,7 @@ function Person({ name }) {
   if (problem) return html`<${Empty} title=${problem.status === 404 ? say("noSuchUser") : explain(problem)} />`
   if (!about) return html`<${Waiting} />`
   return html`<header class="person"><${Face} name=${about.username} id=${about.id} />
-      <div><h1><${Name}>${about.username}<//></h1>
+      <div><h1><${Name}>${about.username}<//>${about.bot && html`<span class="bot">${say("bot")}</span>`}</h1>
         <p><bdi>${[about.first_name, about.last_name].filter(Boolean).join(" ")}</bdi></p>
         <p class="hint">${say("follows", { n: about.following })} · ${say("followers", { n: about.followers })}${about.follows_you ? " · " + say("followsYou") : ""}</p></div>
       ${!isMe && html`<p class="buttons"><button type="button" class=${about.followed ? "second" : ""} onClick=${follow}>${say(about.followed ? "unfollow" : "follow")}</button>

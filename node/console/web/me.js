@@ -14,6 +14,7 @@ import { explain, explainField, language, say, speak } from "./words.js"
 const LANGUAGES = { en: "English", fr: "Français" }
 const Scripts = later(() => import("./scripts.js"))
 const Notifications = later(() => import("./notifications.js"))
+const ApiKeys = later(() => import("./api_keys.js"))
 const Topics = later(() => import("./operate_own.js"))
 
 function Profile() {
@@ -130,7 +131,7 @@ export function View({ at: [part, event] }) {
     <${Profile} /><p class="buttons"><a class="second button" href=${to("me", "scripts")}>${say("programs")}</a>
       <a class="second button" href=${to("me", "topics")}>${say("ownTopics")}</a></p>
     <${Notifications} /><${Privacy} /><${AutoReply} />
-    <${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${Sessions} /><${Calendar} /><${Blocked} /><${Data} />
+    <${Email} /><${Password} /><${SecondFactor} /><${AppPasswords} /><${ApiKeys} /><${Sessions} /><${Calendar} /><${Blocked} /><${Data} />
     <section class="card"><h2>${say("language")}</h2><p class="buttons">${Object.entries(LANGUAGES).map(([code, name]) => html`
       <button type="button" lang=${code} class=${code === language ? "" : "second"} aria-pressed=${String(code === language)} onClick=${() => speak(code)}>${name}</button>`)}</p></section>
   </div>`

@@ -108,6 +108,7 @@ function By({ message, waits }) {
   const at = new Date(message.created_at), name = html`<${Name}>${message.author ?? say("deletedUser")}<//>`
   return html`<${Face} name=${message.author ?? "?"} id=${message.author_id ?? message.webhook} />
     <p class="by">${message.author_id && !waits ? html`<a href=${to("home", message.author)}>${name}</a>` : name}
+      ${(message.automatic || message.webhook) && html`<span class="bot" title=${say("automaticHint")}>${say("bot")}</span>`}
       <time datetime=${message.created_at} title=${inFull(at)}>${timeInWords(at)}</time></p>`
 }
 

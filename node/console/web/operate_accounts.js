@@ -1,6 +1,7 @@
 /* Accounts: find one, and help or stop whoever has it. */
 import { html, useEffect, useRef, useState } from "./preact.js"
 import { call, random, user } from "./api.js"
+import { ApiKeys } from "./api_keys.js"
 import { inFull, past } from "./dates.js"
 import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useSubmit } from "./parts.js"
 import { go, to } from "./route.js"
@@ -55,6 +56,17 @@ function NewAccount({ add }) {
     <button disabled=${busy}>${say("makeAccount")}</button></form>${link && html`<${Link} link=${link} close=${() => setLink(null)} />`}</details>`
 }
 
+function NewBot({ add }) {
+  const [busy, problem, submit] = useSubmit(async ({ bot }, form) => {
+    add(await call("POST", "/bots", { username: bot }))
+    form.reset()
+  })
+  return html`<details class="new-bot"><summary>${say("newBot")}</summary><form onSubmit=${submit}>
+    <${Field} name="bot" label=${say("botName")} hint=${say("botHint")} error=${problem && explain(problem)}
+      autocomplete="off" autocapitalize="none" spellcheck=${false} required />
+    <button disabled=${busy}>${say("createBot")}</button></form></details>`
+}
+
 function About({ account, change, drop }) {
   const isMe = account.id === user.get().id, name = account.username, path = pathOf(account)
   const patch = (fields, text, back) => call("PATCH", path, fields).then(changed => {
@@ -67,11 +79,12 @@ function About({ account, change, drop }) {
   const remove = () => tell(say("accountDeleted", { name }), () => {}, () => call("DELETE", path).then(drop, complain))
   return html`<div class="about">
     <div class="buttons">${!isMe && html`<button type="button" class="second" onClick=${() => disable(!account.disabled)}>${say(account.disabled ? "enable" : "disable")}</button>
-      <button type="button" class="second" onClick=${() => role(account.role === "admin" ? "user" : "admin")}>${say(account.role === "admin" ? "makeUser" : "makeAdmin")}</button>
+      ${!account.bot && html`<button type="button" class="second" onClick=${() => role(account.role === "admin" ? "user" : "admin")}>${say(account.role === "admin" ? "makeUser" : "makeAdmin")}</button>`}
       ${account.second_factor && html`<button type="button" class="second" onClick=${noFactor}>${say("removeFactor")}</button>`}
       <button type="button" class="second" onClick=${remove}>${say("deleteAccount")}</button>`}
-      <${PasswordLink} account=${account} /></div>
-    <${Sessions} account=${account} />
+      ${!account.bot && html`<${PasswordLink} account=${account} />`}</div>
+    ${!account.bot && html`<${Sessions} account=${account} />`}
+    <h2>${say("apiKeys")}</h2><${ApiKeys} key=${account.disabled} path=${path + "/api-keys"} creates=${account.bot && !account.disabled} />
     <p><a href=${to("operate", "logs", "user=" + account.id)}>${say("whatTheyDid")}</a></p></div>`
 }
 
@@ -79,7 +92,7 @@ function Account({ account, change, drop }) {
   const [open, setOpen] = useState(false), names = [account.first_name, account.last_name].filter(Boolean).join(" ")
   return html`<li class=${account.disabled ? "off" : ""}><button type="button" class="what" aria-expanded=${String(open)} onClick=${() => setOpen(!open)}><${Face} name=${account.username} />
       <span><${Name}>${account.username}<//><small><bdi>${[names, account.email].filter(Boolean).join(" · ")}</bdi></small></span>
-      ${account.role === "admin" && html`<b class="badge">${say("admin")}</b>`}${account.disabled && html`<b class="badge late">${say("disabled")}</b>`}
+      ${account.bot && html`<b class="badge">${say("bot")}</b>`}${account.role === "admin" && html`<b class="badge">${say("admin")}</b>`}${account.disabled && html`<b class="badge late">${say("disabled")}</b>`}
       <time title=${inFull(new Date(account.created_at))}>${say("since", { when: past(new Date(account.created_at)) })}</time></button>
     ${open && html`<${About} account=${account} change=${change} drop=${drop} />`}</li>`
 }
@@ -123,7 +136,7 @@ export function Accounts({ at: [text = ""] }) {
   }
   return html`<div class="search"><input type="search" aria-label=${say("findAccount")} placeholder=${say("findAccount")} defaultValue=${text} maxlength="100" spellcheck=${false} autocapitalize="none" onInput=${search} />
       <select aria-label=${say("whichAccounts")} onChange=${event => setFilter(event.target.value)}>${Object.keys(FILTERS).map(key => html`<option value=${key}>${say("which_" + key)}</option>`)}</select></div>
-    <${NewAccount} add=${add} />
+    <${NewAccount} add=${add} /><${NewBot} add=${add} />
     ${problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : items.length === 0 && !looking ? html`<${Empty} title=${say("noAccounts")} />` : html`
       <ul class="accounts">${items.map(account => html`<${Account} key=${account.id} account=${account} change=${changed => put(account.id, changed)} drop=${() => put(account.id)} />`)}</ul>`}
     ${looking ? html`<${Waiting} />` : cursor && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`

@@ -30,7 +30,7 @@ export function Proof({ act, code, button, close, children, optional }) {
 }
 
 /** What is shown once. */
-function Kept({ text, hint, close }) {
+export function Kept({ text, hint, close }) {
   const copy = () => navigator.clipboard.writeText(text).then(() => tell(say("copied")), complain)
   return html`<div role="status"><p>${hint}</p><pre class="kept">${text}</pre>
     <p class="buttons">${navigator.clipboard && html`<button type="button" class="second" onClick=${copy}>${say("copy")}</button>`}

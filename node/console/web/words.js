@@ -25,6 +25,8 @@ const WORDS = {
   tryAgain: ["Try again", "Réessayer"],
   undo: ["Undo", "Annuler"],
   close: ["Close", "Fermer"],
+  bot: ["Bot", "Bot"],
+  automaticHint: ["Sent by a bot, a script or an auto-reply", "Envoyé par un bot, un script ou une réponse automatique"],
   cancel: ["Cancel", "Annuler"],
   save: ["Save", "Enregistrer"],
   saved: ["Saved.", "Enregistré."],
