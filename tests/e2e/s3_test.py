@@ -12,7 +12,6 @@ import struct
 import subprocess
 import tempfile
 import threading
-import time
 import unittest
 
 from backup_test import hashes, run
@@ -25,7 +24,7 @@ USER, SECRET = "belfry-test", "a secret/with+signs"
 
 
 class Proxy:
-    """Passes bytes on, unless `cut`, `pause` or `spoil` say otherwise."""
+    """Passes bytes on, unless `cut`, `hold` or `spoil` say otherwise."""
 
     def __init__(self, port):
         self.target, self.listener = port, socket.create_server(("127.0.0.1", 0))
@@ -35,7 +34,8 @@ class Proxy:
 
     def well(self):
         self.cut = []          # bytes after which each next connection breaks
-        self.pause = 0         # seconds before each 64 KiB that go up
+        # A part that completes after its upload was aborted stays listed in MinIO, whatever is aborted later.
+        self.hold = None       # bytes of a connection after which nothing more of it goes up
         self.spoil = False     # a bit of each large answer is another one
         self.up = 0            # bytes that went up since
 
@@ -55,15 +55,19 @@ class Proxy:
                 s.shutdown(socket.SHUT_RDWR)
 
     def pass_up(self, near, far, left):
+        passed, is_held = 0, False
         with contextlib.suppress(OSError):
             while data := near.recv(65536):
+                is_held = is_held or (self.hold is not None and passed > self.hold)
+                if is_held:
+                    continue
+                passed += len(data)
                 if left is not None:
                     left -= len(data)
                     if left < 0:
                         near.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
                         near.close()  # a reset
                         break
-                time.sleep(self.pause)
                 self.up += len(data)
                 far.sendall(data)
         self.end(near, far)
@@ -216,7 +220,7 @@ class Commands(StorageTest):
         self.assertFalse(os.path.exists(node.data))
 
     def test_stopped_in_between_nothing_stays(self):
-        storage.proxy.pause = 0.05
+        storage.proxy.hold = 1 << 20
         process = subprocess.Popen([BINARY, "backup", self.where + "/half.backup", "--data", self.node.data, "--key-file", self.key, *self.s3],
                                    stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         wait_until("a part is on its way", lambda: storage.proxy.up > 1 << 20)
@@ -247,13 +251,13 @@ class Nodes(StorageTest):
         self.addCleanup(node.close)
         client = self.admin(node)
         self.expect(client.post("/v1/files?name=a.bin", os.urandom(2 << 20), raw=True), 201)
-        storage.proxy.pause = 0.1
+        storage.proxy.hold = 1 << 19
         self.expect(client.post("/v1/cluster/backup"), 202)
         wait_until("a part is on its way", lambda: storage.proxy.up > 1 << 19)
         child, = [int(p.split("/")[2]) for p in glob.glob("/proc/[0-9]*/cmdline") if self.is_backup(p)]
         os.kill(child, signal.SIGKILL)
-        storage.proxy.pause = 0
         failed = self.ended(client)["last"]
+        storage.proxy.hold = None
         self.assertFalse(failed["ok"])
         self.assertEqual(storage.unfinished(self.bucket, failed["file"].split("/", 3)[3]) + storage.names(self.bucket), [], node.log_text())
         self.assertIn("belfry_backup_failed 1", client.get("/metrics").text)
