@@ -12,7 +12,7 @@ from chaos.stage import Stage
 
 GROWN, SHRUNK, ZONES = 9, 6, 3
 MOVE_RATE_MIB = 1
-BALLAST_BYTES = 640 << 10  # in each partition; at that rate three new holders need two seconds for it
+BALLAST_BYTES = 2 << 20  # in each partition; at that rate a single new holder needs two seconds for it
 UNDER_WAY = ("copying", "catching_up")
 
 
