@@ -258,12 +258,12 @@ static void tell_removed(struct node_worker *worker, struct rows *rows)
             continue;
         }
         (void)peers_send(worker, up[i], PEER_REMOVED, BYTES_NONE);
-        (void)peers_address(worker->node->peers, up[i], address);
+        bool is_known = peers_address(worker->node->peers, up[i], address);
         lock(members);
         bool out =
             members->fresh && raft_group_members_find(&members->list, up[i]) == NULL; /* the system group is the last */
         unlock(members);
-        if (out && refusals_are_news(&worker->peers->refusals, address, "removed", now_ms)) {
+        if (out && is_known && refusals_are_news(&worker->peers->refusals, address, "removed", now_ms)) {
             log_text(worker->node->log, LOG_WARN, "a removed node is still running",
                      "%s: it no longer participates; stop it and delete its data directory", address);
         }
