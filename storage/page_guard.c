@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "storage/page_numbers.h"
 #include "storage/state_inner.h"
 #include "storage/tree.h"
 
@@ -33,20 +34,6 @@ struct page_guard {
 };
 
 /* ---- pages ---- */
-
-static unsigned get16(const uint8_t *at)
-{
-    uint16_t value;
-    memcpy(&value, at, sizeof value);
-    return value;
-}
-
-static uint64_t get64(const uint8_t *at)
-{
-    uint64_t value;
-    memcpy(&value, at, sizeof value);
-    return value;
-}
 
 static unsigned key_count(const uint8_t *page)
 {

@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "storage/page_numbers.h"
+
 enum {
     PAGE = TREE_PAGE_BYTES,
     HEAD = 16,     /* page header */
@@ -88,27 +90,6 @@ static void fault(struct walk *walk, const char *fmt, ...)
         file->visit->fault(file->visit->ctx, text);
     }
     CHECK(pthread_mutex_unlock(&file->mutex) == 0);
-}
-
-static uint64_t get64(const uint8_t *at)
-{
-    uint64_t value;
-    memcpy(&value, at, sizeof value);
-    return value;
-}
-
-static uint32_t get32(const uint8_t *at)
-{
-    uint32_t value;
-    memcpy(&value, at, sizeof value);
-    return value;
-}
-
-static uint16_t get16(const uint8_t *at)
-{
-    uint16_t value;
-    memcpy(&value, at, sizeof value);
-    return value;
 }
 
 static bool is_stopped(const struct walk *walk)

@@ -1,6 +1,7 @@
 /* The rows of push subscriptions and of their outbox. */
 #include "actors/shared/push_outbox.h"
 
+#include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
 
 const char *const push_types[] = {"reminder", "message", "mention", NULL};
@@ -45,16 +46,6 @@ static enum err unless_missing(enum err err)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static enum err put_record(struct rows *rows, uint8_t table, struct bytes key, const struct field *fields,
-                           const void *record)
-{
-    struct buf packed = {0};
-    field_pack(&packed, fields, record);
-    enum err err = rows_put(rows, table, key, buf_bytes(&packed));
-    buf_free(&packed);
-    return err;
-}
-
 struct push_notification push_notification_of(const struct command_context *ctx, enum push_type type, struct id about)
 {
     struct push_notification notification = {0};
@@ -82,7 +73,7 @@ enum err push_queue_find(struct rows *rows, struct bytes key, struct push_queue 
 
 enum err push_queue_store(struct rows *rows, struct bytes key, const struct push_queue *queue)
 {
-    return queue->waiting > 0 ? put_record(rows, TABLE_PUSH_QUEUE, key, push_queue_fields, queue)
+    return queue->waiting > 0 ? packed_row_put(rows, TABLE_PUSH_QUEUE, key, push_queue_fields, queue)
                               : rows_del(rows, TABLE_PUSH_QUEUE, key);
 }
 
@@ -110,7 +101,7 @@ static enum err enqueue(struct rows *rows, struct bytes key, struct id id, const
         queue.waiting--;
     }
     QUEUE_SET(&queue, waiting, queue.waiting + 1);
-    TRY(put_record(rows, TABLE_PUSH_OUTBOX, outbox_key(key, id, room), push_notification_fields, notification));
+    TRY(packed_row_put(rows, TABLE_PUSH_OUTBOX, outbox_key(key, id, room), push_notification_fields, notification));
     return push_queue_store(rows, key, &queue);
 }
 
@@ -131,7 +122,7 @@ enum err push_put(struct command_context *ctx, struct id account, const struct p
 
 enum err push_broadcast_store(struct rows *rows, struct bytes id, const struct push_notification *broadcast)
 {
-    return put_record(rows, TABLE_PUSH_BROADCAST, id, push_notification_fields, broadcast);
+    return packed_row_put(rows, TABLE_PUSH_BROADCAST, id, push_notification_fields, broadcast);
 }
 
 enum err push_broadcast(struct command_context *ctx, const struct push_notification *notification)

@@ -9,22 +9,13 @@
 #include "actors/events/events.h"
 #include "actors/queue/topic.h"
 #include "actors/reminders/reminders.h"
+#include "actors/shared/packed_row.h"
 #include "actors/system/system.h"
 #include "node/crypto/seal.h"
 #include "node/migrate/first_layout_queue.h"
 #include "node/partition/apply.h"
 
 enum { ROWS_PER_TRANSACTION = 5000, COMMAND_VERSION = 1 };
-
-static enum err put_packed(struct rows *rows, uint8_t table, struct bytes key, const struct field *fields,
-                           const void *record)
-{
-    struct buf packed = {0};
-    field_pack(&packed, fields, record);
-    enum err err = rows_put(rows, table, key, buf_bytes(&packed));
-    buf_free(&packed);
-    return err;
-}
 
 /* Seals the key. The sealing secret is derived from the first signing key and the nonce from each key, so that all
  * members of a cluster arrive at the same secret and the same rows without talking to each other. */
@@ -48,7 +39,7 @@ static enum err convert_signing_key(struct secrets *secrets, struct rows *rows, 
     seals_seal_deterministic(seals, &place, key.secret, &sealed);
     seals_free(seals);
     key.secret = buf_bytes(&sealed);
-    enum err err = put_packed(rows, TABLE_KEYS, kid, signing_key_fields, &key);
+    enum err err = packed_row_put(rows, TABLE_KEYS, kid, signing_key_fields, &key);
     buf_free(&sealed);
     return err;
 }
@@ -58,7 +49,7 @@ static enum err convert_account(struct rows *rows, struct bytes key, struct byte
 {
     struct account account = {0};
     TRY(field_unpack(account_fields, value, &account));
-    TRY(put_packed(rows, TABLE_ACCOUNT, key, account_fields, &account));
+    TRY(packed_row_put(rows, TABLE_ACCOUNT, key, account_fields, &account));
     return admins_note(rows, &account);
 }
 
@@ -68,7 +59,7 @@ static enum err convert_session(struct rows *rows, struct bytes key, struct byte
     struct session session = {0};
     TRY(field_unpack(session_fields, value, &session));
     FIELD_SET(session_fields, &session, struct session, exchanged_ms, session.used_at);
-    return put_packed(rows, TABLE_SESSION, key, session_fields, &session);
+    return packed_row_put(rows, TABLE_SESSION, key, session_fields, &session);
 }
 
 /* The row of an unfinished account deletion was empty; it now holds the time at which the deletion began. */
@@ -162,7 +153,7 @@ static enum err put_date_offset(struct rows *system_rows)
 {
     struct tick tick = {0};
     FIELD_SET(tick_fields, &tick, struct tick, offset_ms, 0);
-    return put_packed(system_rows, TABLE_DATES, system_address.key, tick_fields, &tick);
+    return packed_row_put(system_rows, TABLE_DATES, system_address.key, tick_fields, &tick);
 }
 
 enum err first_layout_finish(struct first_layout *conversion, const struct state_partition *old, unsigned partitions,
