@@ -240,7 +240,7 @@ class Streams(NodeTest):
         reminders = [make(c) for c in clients]
         self.wait_closed()
         sums = []
-        for _ in range(1 if SANITIZER else 3):  # what stays behind is the release build's affair
+        for _ in range(1 if SANITIZER else 4):  # what stays behind is the release build's affair
             streams = {i: [Stream(self.node.port, c.token) for _ in range(STREAMS_EACH)] for i, c in enumerate(clients)}
             self.assertEqual(metric(self.node, "belfry_streams_open"), 2000)
             for n in range(1, 301 if SANITIZER else 1001):
@@ -259,7 +259,9 @@ class Streams(NodeTest):
             self.wait_closed()
             sums.append(resident(self.node))
         if not SANITIZER:
-            self.assertLess(sums[2] - sums[0], 4000, "kB, that 2,000 streams leave behind")
+            # A leak grows in every round. Caches and the allocator's peak grow in the first ones, more so at a gateway.
+            growth = [after - before for before, after in zip(sums, sums[1:])]
+            self.assertLess(min(growth), 1000, "kB, that 2,000 streams leave behind: %s" % growth)
 
 
 class Slow(NodeTest):
