@@ -59,6 +59,16 @@ static void count_reset(struct http2_session *session)
 
 /* ---- streams ---- */
 
+/* Browsers ask for their responses one after another, so a stream may get nothing while the client reads at full speed.
+ */
+static bool awaits_its_turn(const struct http2_stream *stream)
+{
+    const struct http2_session *session = stream->session;
+    return stream->phase != HTTP2_SENT && session->last_progress_ms != 0 &&
+           nghttp2_session_get_stream_remote_window_size(session->nghttp2, stream->id) > 0 &&
+           http2_worker(session)->now_ms - session->last_progress_ms < stream->stall_ms;
+}
+
 static void on_stream_deadline(struct timer *timer)
 {
     struct http2_stream *stream = container_of(timer, struct http2_stream, deadline);
@@ -67,6 +77,12 @@ static void on_stream_deadline(struct timer *timer)
         (void)nghttp2_session_terminate_session(nghttp2, NGHTTP2_ENHANCE_YOUR_CALM);
     } else if (stream->phase == HTTP2_BODY) {
         http2_request_refuse(stream, ERR_REQUEST_TIMEOUT);
+    } else if (awaits_its_turn(stream)) {
+        http2_set_deadline(stream, stream->stall_ms);
+    } else if (stream->phase == HTTP2_ANSWERED && conn_is_stopping(stream->session->conn) &&
+               stream->link.next == stream->link.prev) { /* its only stream: the reset would not be read either */
+        conn_close(stream->session->conn);
+        return;
     } else {
         uint32_t code = stream->phase == HTTP2_SENT ? NGHTTP2_NO_ERROR : NGHTTP2_CANCEL;
         (void)nghttp2_submit_rst_stream(nghttp2, 0, stream->id, code);

@@ -18,6 +18,7 @@ enum {
     HTTP2_BODIES_BYTES_MAX = 8 << 20,  /* request bodies beyond their initial windows; further bodies wait */
     HTTP2_UNSENT_BYTES_MAX = 32 << 20, /* responses that the client has not taken; further requests wait */
     HTTP2_SLOTS_MAX = 6,               /* http_slot_take; as many as a browser has connections with HTTP/1 */
+    HTTP2_PROGRESS_BYTES = 16 << 10,   /* a client that takes less of a response within stall_ms has stalled */
     HTTP2_RESETS_MAX = 500,            /* streams that end without a response; more cause a GOAWAY */
     HTTP2_RESETS_PER_S = 25            /* the rate at which that allowance refills */
 };
@@ -51,6 +52,7 @@ struct http2_session {
     unsigned slots_taken;
     int64_t resets_repaid_ms; /* when the allowance of resets is whole again */
     int64_t last_stream_end_ms;
+    int64_t last_progress_ms; /* of any response */
     struct timer send;
     struct timer goaway; /* the end of the idle time, or of the notice */
 };
@@ -81,7 +83,7 @@ struct http2_stream {
     bool has_slot;
     struct buf out;
     size_t out_at; /* the bytes before it are sent */
-    uint64_t taken;
+    uint64_t taken, taken_at_progress;
     uint64_t length;  /* that a streamed response has promised; 0: none */
     int64_t stall_ms; /* for so long the client may take nothing */
 };

@@ -26,8 +26,12 @@ static ssize_t read_body(nghttp2_session *nghttp2, int32_t id, uint8_t *to, size
         stream->taken += len;
         stream->session->unsent_bytes -= len;
     }
-    if (http2_unsent(stream) > 0) {
+    if (stream->taken - stream->taken_at_progress >= HTTP2_PROGRESS_BYTES) {
+        stream->taken_at_progress = stream->taken;
+        stream->session->last_progress_ms = http2_worker(stream->session)->now_ms;
         http2_set_deadline(stream, stream->stall_ms);
+    }
+    if (http2_unsent(stream) > 0) {
         return (ssize_t)len;
     }
     buf_free(&stream->out);

@@ -43,7 +43,9 @@ class Exchange:
 
 class Connection:
     def __init__(self, port: int, context: ssl.SSLContext | None = None, host: str = "127.0.0.1",
-                 timeout: float = 30 * SLOW, window: int = 65535, sock: socket.socket | None = None) -> None:
+                 timeout: float = 30 * SLOW, window: int = 65535, sock: socket.socket | None = None,
+                 connection_window: int = 1 << 30) -> None:
+        """connection_window: what is added to the first 65,535 bytes."""
         self.socket = sock or socket.create_connection((host, port), timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.scheme, self.authority = "https" if context else "http", f"{host}:{port}"
@@ -58,15 +60,17 @@ class Connection:
             normalize_inbound_headers=False))
         self.h2.initiate_connection()
         self.h2.update_settings({h2.settings.SettingCodes.INITIAL_WINDOW_SIZE: window})
-        self.h2.increment_flow_control_window(1 << 30)
+        if connection_window:
+            self.h2.increment_flow_control_window(connection_window)
         self.flush()
 
     def start(self, method: str, path: str, headers: Fields = (), body: bytes = b"", ends: bool = True,
-              flush: bool = True) -> Exchange:
+              flush: bool = True, authority: str | None = None) -> Exchange:
         """Sends the head, and as much of the body as the window allows. `headers` are pairs, sent as they are."""
         exchange = Exchange(self.h2.get_next_available_stream_id(), body, ends and bool(body))
         self.exchanges[exchange.id] = exchange
-        pseudo = [(":method", method), (":scheme", self.scheme), (":authority", self.authority), (":path", path)]
+        pseudo = [(":method", method), (":scheme", self.scheme), (":authority", authority or self.authority),
+                  (":path", path)]
         fields = [(name, str(value).encode("latin-1")) for part in (pseudo, headers) for name, value in part]
         self.h2.send_headers(exchange.id, fields, end_stream=ends and not body)
         if flush:
@@ -154,9 +158,10 @@ class Connection:
 
     def start_translated(self, method: str, path: str, headers: Fields, body: bytes = b"") -> Exchange:
         """Starts a request that has the headers of HTTP/1."""
-        self.authority = next((value for name, value in headers if name.lower() == "host"), self.authority)
+        authority = next((value for name, value in headers if name.lower() == "host"), None)
         fields = [(name.lower(), str(value).strip()) for name, value in headers]
-        return self.start(method, path, [field for field in fields if field[0] not in CONNECTION_SPECIFIC], body)
+        kept = [field for field in fields if field[0] not in CONNECTION_SPECIFIC]
+        return self.start(method, path, kept, body, authority=authority)
 
     def close(self) -> None:
         self.socket.close()

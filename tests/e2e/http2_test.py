@@ -7,6 +7,7 @@ import signal
 import socket
 import ssl
 import subprocess
+import time
 import types
 
 import pytest
@@ -15,6 +16,7 @@ from h2.settings import SettingCodes
 
 from belfry import SLOW, Node, in_time, raw, wait_until
 from browser import Browser
+from harness import wait
 from http2 import Connection
 from ports import free_ports
 from startup_test import HOLD_SECONDS, stalled_start
@@ -325,6 +327,12 @@ def test_a_page_may_load_all_its_images_at_once(site, connection):
     assert {connection.response(image).body for image in images} == {CONTENT[:1000]}
 
 
+def test_a_page_may_upload_all_its_files_at_once(site, connection):
+    uploads = [connection.start("POST", "/v1/files?name=a", site.auth, CONTENT[:100], flush=False)
+               for _ in range(STREAMS_MAX)]
+    assert {connection.response(exchange).status for exchange in uploads} == {201}
+
+
 def test_downloads_wait_while_the_client_takes_nothing(site):
     with contextlib.closing(Connection(site.plain, window=0)) as connection:
         downloads = [connection.start("GET", site.file, site.auth) for _ in range(60)]
@@ -377,6 +385,39 @@ def test_timeouts(site):
     assert idle.goaways == [(ErrorCodes.NO_ERROR, 0)]
     remind(body, site.auth, "after the idle time")
     listening.until(lambda: b"after the idle time" in events.body)
+
+
+@pytest.mark.soak
+def test_a_byte_now_and_then_does_not_keep_a_response(site):
+    with contextlib.closing(Connection(site.plain, window=0)) as connection:
+        slow = connection.start("GET", "/openapi.json")
+        slow.reads = False
+
+        def is_over_after_a_byte():
+            connection.open_window(slow, 1)
+            connection.ping()
+            return slow.is_over()
+        wait("the stream is reset", is_over_after_a_byte, 60, 1)
+        assert slow.reset == ErrorCodes.CANCEL and slow.body
+
+
+@pytest.mark.soak
+def test_a_response_may_wait_behind_another_for_longer_than_the_timeout(site):
+    with contextlib.closing(Connection(site.plain, window=4 * MIB, connection_window=0)) as connection:
+        first, second = (connection.start("GET", "/openapi.json", flush=False) for _ in range(2))
+        first.reads = second.reads = False
+        connection.h2.prioritize(second.id, depends_on=first.id, exclusive=True)
+        connection.until(lambda: first.status and second.status)
+        began = time.monotonic()
+
+        def read_for_longer_than_the_timeout():
+            connection.h2.increment_flow_control_window(4096)
+            connection.ping()
+            return time.monotonic() - began > 35
+        wait("35 s have passed", read_for_longer_than_the_timeout, 60, 1)
+        assert not first.is_over() and not second.is_over() and not second.body
+        connection.h2.increment_flow_control_window(8 * MIB)
+        assert connection.response(second).body == connection.response(first).body
 
 
 # ---- start and stop ----
