@@ -110,6 +110,7 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
     if (!id_eq(queue->topic.owner, topic->owner)) {
         TRY(quota_count(ctx->rows, TABLE_TOPIC_COUNT, queue->topic.owner, -1));
         TRY(quota_count(ctx->rows, TABLE_TOPIC_COUNT, topic->owner, 1));
+        TRY(ctx->known >= 2 ? webhooks_erase(ctx->rows, queue->tid) : OK); /* the former owner's servers */
     }
     TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
     TRY(queue_save(queue));

@@ -73,7 +73,8 @@ class Topic:
 
 @pytest.fixture(scope="module")
 def node():
-    with contextlib.closing(Node("--partitions", "2", "--quotas", "topics=100")) as started:
+    with contextlib.closing(Node("--partitions", "2", "--quotas", "topics=100",
+                                 "--webhook-allow", "127.0.0.0/8")) as started:
         yield started.start()
 
 
@@ -232,6 +233,16 @@ def test_ownership_is_transferred(ada, bob):
     assert len({id.split("-")[0] for id in ids}) == 2
     assert expect(bob.patch(topic.path, {"owner": ada.user["id"]}), 200)["owner"] == ada.user["id"]
     expect(ada.delete(topic.path), 204)
+
+
+def test_a_transfer_deletes_the_former_owners_webhooks(ada, bob):
+    topic = Topic(ada, partitions=2)
+    hook = topic.path + "/groups/g/webhook"
+    assert ada.put(hook, {"url": "http://127.0.0.1/never-called"}).status in (200, 201)
+    expect(ada.put(topic.path, {"max_attempts": 3}), 200)
+    expect(ada.get(hook), 200)
+    expect(ada.put(topic.path, {"owner": "bob"}), 200)
+    expect(bob.get(hook), 404)
 
 
 def test_a_worker_that_comes_first_creates_the_topic_for_the_producer(ada, bob):
