@@ -258,6 +258,33 @@ def test_a_bot_gets_mentions_and_followed_channels_once(app, node, language):
     assert shown == [["plain"], ["twice"], ["last"]]
 
 
+@each_language
+def test_a_bot_gets_the_mentions_from_before_it_followed_a_channel(app, node, language):
+    owner, bot = node.signup(f"early_{language}"), node.signup(f"late_{language}")
+    space = owner.post("/v1/spaces", {"name": "Garden"}).json["id"]
+    channel = owner.post(f"/v1/spaces/{space}/channels", {"name": "a"}).json["id"]
+    assert bot.post("/v1/invitations/" + owner.post(f"/v1/spaces/{space}/invitations", {}).json["code"]).status < 300
+    assert owner.post(f"/v1/channels/{channel}/messages", {"text": f"hi @late_{language}"}).status == 201
+    position = bot.get(f"/v1/channels/{channel}/messages").json["position"]
+    shown = app.run(language, [url(node)], """
+        const messages = new Belfry({ nodes, key }).messages({ cursor: "0", channels: [process.env.CHANNEL] });
+        for await (const { text } of messages) { show(text); break; }
+        """, """
+        show(next(Belfry(nodes, key=key).messages(cursor="0", channels=[os.environ["CHANNEL"]]))["text"])
+        """, bot.token, CHANNEL=f"{channel}.{position}")
+    assert shown == [[f"hi <@{bot.user['id']}>"]]
+
+
+def test_an_async_handler_is_refused_in_python(app):
+    assert app.run("python", ["http://127.0.0.1"], "", """
+        async def handle(job): pass
+        try:
+            Belfry(nodes, key=key).worker("t", "g", handle)
+        except TypeError as error:
+            show("async" in str(error))
+        """) == [[True]]
+
+
 def test_a_browser_fails_over_and_reads_events(app, node, mock):
     package = app.folder / "node_modules/belfry-client"
     files = {f"/{path.name}": path.read_text() for path in package.glob("*.js")}
@@ -307,6 +334,42 @@ def test_a_lost_write_is_repeated_only_if_that_is_safe(app, mock, language):
                       for one in (broken, good))
     assert lost == [*repeated, ("/v1/api-keys", None, {"name": "k"})]
     assert lost[0][0] == "/v1/topics/a%20b/messages" and lost[0][1] != lost[1][1] and lost[2][2]["nonce"]
+
+
+@each_language
+def test_writes_go_on_when_the_accounts_idempotency_keys_are_used_up(app, mock, language):
+    used_up = Reply(422, {"code": "limit_reached", "detail": "An account may use at most 10000 Idempotency-Keys"})
+    full = mock(lambda seen: used_up if seen.headers["Idempotency-Key"] else Reply(201, {"id": "r"}))
+    shown = app.run(language, [full.url], """
+        const { api } = new Belfry({ nodes, key }), body = { title: "tea" };
+        show((await api.createReminder({ body })).id);
+        await api.createReminder({ body, headers: { "Idempotency-Key": "mine" } }).catch(error => show(error.code));
+        """, """
+        belfry = Belfry(nodes, key=key)
+        show(belfry.api.create_reminder({"title": "tea"})["id"])
+        try:
+            belfry.send("create_reminder", {}, {"title": "tea"}, {"Idempotency-Key": "mine"})
+        except BelfryError as error:
+            show(error.code)
+        """)
+    assert shown == [["r"], ["limit_reached"]] and len(full.seen) == 3
+
+
+@each_language
+def test_an_error_after_a_lost_response_is_uncertain(app, mock, language):
+    broken, refusing = mock(lambda seen: None), mock(lambda seen: problem(403, "forbidden"))
+    shown = app.run(language, [broken.url, refusing.url], """
+        const belfry = new Belfry({ nodes, key });
+        for (const _ of [1, 2]) await belfry.publish("t", "job").catch(error => show(error.status, error.uncertain));
+        """, """
+        belfry = Belfry(nodes, key=key)
+        for _ in 1, 2:
+            try:
+                belfry.publish("t", "job")
+            except BelfryError as error:
+                show(error.status, error.uncertain)
+        """)
+    assert shown == [[403, True], [403, False]]
 
 
 @each_language

@@ -10,17 +10,14 @@ export class BelfryError extends Error {
     this.code = problem.code;
     this.problem = problem;
     this.retryAfterMs = retryAfterMs;
+    /** Whether the request may have taken effect, in this attempt or an earlier one. */
+    this.uncertain = status === 0 || (status >= 500 && status !== 503 && status !== 507);
   }
 
   /** Whether the same request may succeed soon, here or at another node. An upgrade takes an operator. */
   get transient() {
     if (this.code === "upgrading" || this.status === 501) return false;
     return this.status === 0 || this.status === 429 || this.status >= 500 || this.problem.retryable === true;
-  }
-
-  /** Whether the request may have taken effect. */
-  get uncertain() {
-    return this.status === 0 || (this.status >= 500 && this.status !== 503 && this.status !== 507);
   }
 }
 

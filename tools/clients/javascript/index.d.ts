@@ -93,7 +93,7 @@ export class BelfryError extends Error {
   readonly retryAfterMs: number;
   /** Whether the same request may succeed soon. */
   readonly transient: boolean;
-  /** Whether the last attempt may have taken effect. */
+  /** Whether the request may have taken effect, in this attempt or an earlier one. */
   readonly uncertain: boolean;
 }
 

@@ -7,9 +7,15 @@ import { Worker } from "./worker.js";
 
 export { BelfryError } from "./errors.js";
 
+const MESSAGE_EVENTS = ["message.created", "message.direct", "message.mentioned"], RECENT_MESSAGES = 10_000;
+
 /** Unique, not secret. Node 18 and pages without TLS have no crypto.randomUUID. */
 function uniqueKey() {
   return [Date.now(), Math.random() * 2 ** 52, Math.random() * 2 ** 52].map(n => Math.floor(n).toString(36)).join("-");
+}
+
+function isOutOfKeys(error) {
+  return error.code === "limit_reached" && !error.uncertain && error.problem.detail.includes("Idempotency-Key");
 }
 
 function targetOf(name, path, parameters) {
@@ -47,15 +53,21 @@ export class Belfry {
   async send(name, { body, headers: given, ...parameters } = {}, limits = {}) {
     if (!Object.hasOwn(operations, name)) throw new TypeError(`the API has no operation ${name}`);
     const { method, path, retry, sends, returnsJson } = operations[name], headers = new Headers(given);
-    if (retry === "key" && !headers.has("Idempotency-Key")) headers.set("Idempotency-Key", uniqueKey());
+    const makesKey = retry === "key" && !headers.has("Idempotency-Key");
+    if (makesKey) headers.set("Idempotency-Key", uniqueKey());
     if (retry === "nonce") body = { ...body, nonce: body?.nonce ?? uniqueKey() };
     if (body !== undefined && !headers.has("Content-Type")) headers.set("Content-Type", sends ?? "application/json");
     const request = {
       timeoutMs: this.#transport.timeoutMs + (body?.wait_ms ?? 0), ...limits, method, retry,
       target: targetOf(name, path, parameters), body: sends === "application/json" ? JSON.stringify(body) : body,
     };
-    const { bytes, ...response } = await this.#credentials.authorized(authorization =>
-      this.#transport.send({ ...request, headers: { ...authorization, ...Object.fromEntries(headers) } }));
+    const attempt = changes => this.#credentials.authorized(authorization =>
+      this.#transport.send({ ...request, ...changes, headers: { ...authorization, ...Object.fromEntries(headers) } }));
+    const { bytes, ...response } = await attempt().catch(error => {
+      if (!makesKey || !isOutOfKeys(error)) throw error;
+      headers.delete("Idempotency-Key");
+      return attempt({ retry: "once" });
+    });
     if (response.status === 204 || response.status === 304) return { ...response, body: undefined };
     const isJson = returnsJson && /[/+]json\b/.test(response.headers.get("Content-Type"));
     return { ...response, body: isJson ? JSON.parse(new TextDecoder().decode(bytes)) : bytes };
@@ -79,11 +91,13 @@ export class Belfry {
     const me = await this.api.getMe({}, { retryForMs: Infinity, signal: options.signal }).catch(error => {
       if (!options.signal?.aborted) throw error;
     });
+    const recent = new Set(); // a mention in a followed channel comes twice
     for await (const { event, data } of this.events(options)) {
-      // A mention in a followed channel comes twice.
-      const followed = options.channels?.some(channel => channel.split(".")[0] === data.channel);
-      const wanted = followed ? ["message.created"] : ["message.direct", "message.mentioned"];
-      if (wanted.includes(event) && data.author_id !== me.id && !data.automatic) yield data;
+      if (!MESSAGE_EVENTS.includes(event) || data.author_id === me.id || data.automatic) continue;
+      const key = `${data.channel} ${data.id}`;
+      if (recent.has(key)) continue;
+      if (recent.add(key).size > RECENT_MESSAGES) recent.delete(recent.values().next().value);
+      yield data;
     }
   }
 

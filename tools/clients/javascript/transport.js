@@ -71,9 +71,9 @@ export class Transport {
         if (retry === "delete" && mayBeDone && error.status === 404) {
           return { status: 204, headers: new Headers(), bytes: new Uint8Array() };
         }
+        error.uncertain = mayBeDone ||= sent && error.uncertain;
         if (!error.transient) throw error;
         if (error.status === 0 || error.status >= 500) this.leave(node);
-        mayBeDone ||= sent && error.uncertain;
         const now = performance.now();
         notBefore.set(node, now + error.retryAfterMs);
         const pauseMs = Math.max(backoffMs(failures), (notBefore.get(this.current) ?? 0) - now);

@@ -12,9 +12,16 @@ from urllib.parse import quote, urlencode
 # tools/clients/build generates this module.
 from belfry_client.api import OPERATIONS, Api, ChannelMessage, Delivery, Lists, Session
 from belfry_client.credentials import Credentials
+from belfry_client.errors import BelfryError
 from belfry_client.stream import Event, EventStream
 from belfry_client.transport import Request, Response, Transport
 from belfry_client.worker import Worker, log_error
+
+MESSAGE_EVENTS, RECENT_MESSAGES = ("message.created", "message.direct", "message.mentioned"), 10_000
+
+
+def is_out_of_keys(error: BelfryError) -> bool:
+    return error.code == "limit_reached" and not error.uncertain and "Idempotency-Key" in error.problem["detail"]
 
 
 def target_of(name: str, path: str, parameters: Mapping[str, object]) -> str:
@@ -71,8 +78,9 @@ class Belfry:
             raise ValueError(f"the API has no operation {name}")
         method, path, retry, sends, returns_json = OPERATIONS[name]
         own = {header.lower(): value for header, value in (headers or {}).items()}
-        if retry == "key":
-            own.setdefault("idempotency-key", str(uuid.uuid4()))
+        makes_key = retry == "key" and "idempotency-key" not in own
+        if makes_key:
+            own["idempotency-key"] = str(uuid.uuid4())
         if retry == "nonce":
             body = {"nonce": str(uuid.uuid4()), **(body or {})}
         if timeout is None and isinstance(body, dict):
@@ -81,13 +89,23 @@ class Belfry:
             own.setdefault("content-type", sends or "application/json")
             body = json.dumps(body, allow_nan=False).encode() if sends == "application/json" else body
         request = Request(target_of(name, path, parameters or {}), method, own, body, retry, timeout, retry_for)
-        response = self._credentials.authorized(lambda authorization: self._transport.send(
-            request if "authorization" in own else dataclasses.replace(request, headers=authorization | own)))
+        try:
+            response = self._attempt(request)
+        except BelfryError as error:
+            if not makes_key or not is_out_of_keys(error):
+                raise
+            del own["idempotency-key"]
+            response = self._attempt(dataclasses.replace(request, headers=own, retry="once"))
         if response.status in (204, 304):
             response.body = None
         elif returns_json and response.headers.get_content_type().endswith(("/json", "+json")):
             response.body = json.loads(response.body)
         return response
+
+    def _attempt(self, request: Request) -> Response:
+        own = dict(request.headers)
+        return self._credentials.authorized(lambda authorization: self._transport.send(
+            request if "authorization" in own else dataclasses.replace(request, headers=authorization | own)))
 
     def _items(self, name: str, parameters: dict[str, object], body: Any,
                headers: Mapping[str, str] | None) -> Iterator[Any]:
@@ -116,13 +134,16 @@ class Belfry:
                  idle: float | None = None) -> Generator[ChannelMessage, None, None]:
         """Direct messages, mentions, and the messages of `channels`, except your own and automatic ones."""
         me = self.send("get_me", retry_for=math.inf).body["id"]
-        followed = {channel.partition(".")[0] for channel in channels}
+        recent: dict[tuple[str, str], None] = {}  # a mention in a followed channel comes twice
         for event in self.events(cursor=cursor, channels=channels, on_cursor=on_cursor, idle=idle):
-            if event.event in ("message.created", "message.direct", "message.mentioned"):
-                message = event.data
-                is_repeat = event.event != "message.created" and message["channel"] in followed
-                if not is_repeat and message.get("author_id") != me and not message.get("automatic"):
-                    yield message
+            message = event.data
+            if event.event not in MESSAGE_EVENTS or message.get("author_id") == me or message.get("automatic"):
+                continue
+            if (key := (message["channel"], message["id"])) not in recent:
+                recent[key] = None
+                if len(recent) > RECENT_MESSAGES:
+                    del recent[next(iter(recent))]
+                yield message
 
     def reply(self, message: ChannelMessage, text: str) -> ChannelMessage:
         """Replies at most once to a message, however often it is called."""

@@ -14,6 +14,8 @@ class BelfryError(Exception):
         super().__init__(status, problem, retry_after)
         self.status, self.problem, self.retry_after = status, problem, retry_after
         self.code: str = problem["code"]
+        # Whether the request may have taken effect, in this attempt or an earlier one.
+        self.uncertain = status == 0 or (status >= 500 and status not in (503, 507))
 
     def __str__(self) -> str:
         fields = "".join(f"; {error['pointer']}: {error['detail']}" for error in self.problem.get("errors", []))
@@ -25,11 +27,6 @@ class BelfryError(Exception):
         if self.code == "upgrading" or self.status == 501:
             return False
         return self.status in (0, 429) or self.status >= 500 or self.problem.get("retryable") is True
-
-    @property
-    def uncertain(self) -> bool:
-        """Whether the last attempt may have taken effect."""
-        return self.status == 0 or (self.status >= 500 and self.status not in (503, 507))
 
 
 def unreachable(node: str, cause: Exception) -> BelfryError:

@@ -128,11 +128,11 @@ class Transport:
             except BelfryError as error:
                 if request.retry == "delete" and may_be_done and error.status == 404:
                     return Response(204, Message(), b"")
+                error.uncertain = may_be_done = may_be_done or (sent and error.uncertain)
                 if not error.transient:
                     raise
                 if error.status == 0 or error.status >= 500:
                     self.leave(node)
-                may_be_done = may_be_done or (sent and error.uncertain)
                 now = time.monotonic()
                 not_before[node] = now + error.retry_after
                 pause = max(backoff(failures), not_before.get(self.current, now) - now)

@@ -1,4 +1,5 @@
 """The queue worker: receives messages, runs a handler for each, extends their leases, and settles them."""
+import inspect
 import logging
 import queue
 import threading
@@ -34,6 +35,8 @@ class Worker:
                  on_error: Callable[[BaseException, Delivery | None], object]) -> None:
         if not 1 <= concurrency <= BATCH_MAX:
             raise ValueError(f"concurrency must be from 1 to {BATCH_MAX}")
+        if inspect.iscoroutinefunction(handler):
+            raise TypeError("the handler runs in a thread and cannot be async: call asyncio.run in a plain function")
         self._send, self._timeout, self._topic, self._group = send, timeout, topic, group
         self._handler, self._concurrency, self._on_error = handler, concurrency, on_error
         self._visibility, self._backoff, self._backoff_max = visibility, backoff, backoff_max
