@@ -403,6 +403,7 @@ static enum flow_next request_submit(struct flow *flow)
     call->request_text = bytes_str(request->id);
     call->facade = request->facade == NULL ? NULL : request->facade->name;
     call->claims = request->facade == NULL || id_is_none(request->caller.account) ? NULL : &request->claims;
+    call->revocable = id_is_none(request->caller.account) ? NULL : &request->claims;
     call->trace = trace_is_none(&request->trace) ? NULL : &request->trace;
     call->tracestate = request->tracestate;
     call->done = call_done;

@@ -7,6 +7,7 @@
 #include "node/core/metrics.h"
 #include "node/core/module.h"
 #include "node/core/public_url.h"
+#include "node/core/revocations.h"
 #include "node/core/sealed.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
@@ -462,6 +463,10 @@ static void note_wait(struct call *call)
 static void wait_over(struct wait *wait)
 {
     struct call *call = container_of(wait, struct call, wait);
+    if (call->revocable != NULL && !revocations_allow(call->worker->node->revocations, call->revocable)) {
+        finish(call, ERR_UNAUTHORIZED);
+        return;
+    }
     note_wait(call);
     run_procedure(call);
 }

@@ -43,6 +43,7 @@ struct call {
     struct bytes request_text;        /* for the audit */
     const char *facade;               /* whose client asks; NULL: one of /v1 */
     const struct claims *claims;      /* of the caller's token, if a facade's client asks and has one; else NULL */
+    const struct claims *revocable;   /* of the caller's token, checked again after each wait; NULL: none */
     const struct trace *trace;        /* NULL: the call is in no trace */
     struct bytes tracestate;          /* goes with it */
     struct preconditions sent;        /* conditions of a change; the owner itself checks those of a read */

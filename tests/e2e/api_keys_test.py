@@ -4,6 +4,7 @@ import datetime
 import itertools
 import json
 import re
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -134,7 +135,7 @@ def test_scopes_grant_what_they_name(cluster):
 
 @pytest.mark.parametrize("body, code", (
     ({"scopes": []}, "too_few"), ({"scopes": ["topics:read"] * 33}, "too_many"),
-    ({"scopes": ["topics"]}, "not_a_scope"),
+    ({"scopes": ["topics"]}, "not_a_scope"), ({"scopes": ["topics:read:a b"]}, "not_a_scope"),
     ({"scopes": ["topics:read:*"]}, "not_a_scope"), ({"scopes": ["channels:read:general"]}, "not_a_scope"),
     ({"scopes": ["reminders:readonly"]}, "not_a_scope"), ({"expires_at": "2020-01-01T00:00:00Z"}, "in_the_past")))
 def test_bad_input_is_refused(cluster, body, code):
@@ -160,6 +161,21 @@ def test_revocation_ends_requests_and_streams(cluster):
     wait_refused(cluster, made["key"])
     expect(ada.post("/v1/auth/logout?everywhere=true"), 204)
     expect(cluster.nodes[0].client(other["key"]).get("/v1/reminders"), 200)
+
+
+def test_a_long_poll_gets_nothing_after_its_key_is_revoked(cluster):
+    ada = sign_up(cluster)
+    made, group = new_key(ada), "/v1/topics/polled/groups/g"
+    expect(ada.put("/v1/topics/polled", {}), 201)
+    with ThreadPoolExecutor(1) as pool:
+        poll = pool.submit(cluster.nodes[1].client(made["key"]).post, group + "/receive", {"wait_ms": 25000})
+        wait("the poll has made its group", lambda: ada.get(group).status == 200)
+        expect(ada.delete("/v1/api-keys/" + made["id"]), 204)
+        wait_refused(cluster, made["key"])
+        expect(ada.post("/v1/topics/polled/messages", {"messages": [{"body": "secret"}]}), 201)
+        expect(poll.result(), 401)
+    message, = expect(ada.post(group + "/receive", {}), 200)["messages"]
+    assert (message["body"], message["attempt"]) == ("secret", 1)
 
 
 @pytest.mark.parametrize("verb", ("disable", "delete"))
