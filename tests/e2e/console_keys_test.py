@@ -56,6 +56,7 @@ def test_a_user_creates_uses_and_revokes_a_key(server, tab):
     page.push("Create", ".new-key button")
     page.has(".new-key .error", "Select at least one scope")
     page.check(".keys")
+    assert page.js("document.scrollingElement.scrollHeight <= innerHeight"), "only the pane scrolls"
     page.fill(topics_write=True, reminders_read=True, only_topics="orders")
     key = take_key(page)
     page.has(".keys li", "never used")
