@@ -2,6 +2,7 @@
 #include "actors/auth/api_key_routes.h"
 
 #include "actors/auth/limits.h"
+#include "actors/queue/topic.h"
 #include "actors/services/tokens.h"
 #include "actors/system/api_key_scopes.h"
 #include "actors/system/system.h"
@@ -46,7 +47,9 @@ static enum err find_account(struct procedure *p)
     if (st->shared.key.len > 0) {
         TRY(name_find(procedure_rows(p, partition_of_name(st->shared.key, p->partitions)), st->shared.key, &account));
     } else if (!id_is_placed(account, p->partitions)) {
-        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN, "The operator's socket has no account: name a user");
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                           "The operator's socket has no account: sign in with `belfry login`, or use `belfry bots "
+                           "key` or `belfry accounts keys`");
     }
     API_KEY_COMMAND_SET(&st->command, account, account);
     procedure_read(p, system_address.partition);
@@ -67,7 +70,8 @@ static enum err check_scopes(struct procedure *p, struct bytes packed)
                              "Give 1 to 32 scopes, or leave the member out for a key without scopes");
     }
     for (size_t i = 0; i < len; i++) {
-        if (!scope_parse(texts[i], &scope)) {
+        if (!scope_parse(texts[i], &scope) ||
+            (scope.area == SCOPE_TOPICS && scope.name.len > 0 && !topic_name_is_good(scope.name))) {
             return reply_invalid(p->reply, "/scopes", "not_a_scope",
                                  "A scope is topics, channels or reminders, then :read or :write, and optionally a "
                                  "colon and one topic's name or channel's id");

@@ -163,6 +163,10 @@ const char *scope_need_text(const struct scope_need *need, struct arena *arena)
             }
         }
     }
+    if (need->has_name) {
+        buf_printf(&text, ". A scope that ends in %s grants it for this one alone",
+                   need->access[SCOPE_TOPICS] != 0 ? "a colon and the topic's name" : "a colon and the channel's id");
+    }
     buf_add_char(&text, 0);
     const char *copy = (const char *)arena_copy(arena, buf_bytes(&text)).ptr;
     buf_free(&text);

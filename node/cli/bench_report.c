@@ -112,7 +112,8 @@ void bench_print_ab(const struct bench_plan *plan, const struct bench_account *a
                  plan->connections, step->body == NULL ? "" : " -p \"$body\" -T application/json", plan->targets[0].url,
                  account->paths[0]);
     (void)puts("    awk '{ print } /^Requests per second/ { ran = 1 } /^Non-2xx|^Failed requests: +[1-9]/ { bad = 1 }\n"
-               "        END { if (bad) print \"FAILED: the figures include errors. A rate limit needs --limits off.\"\n"
+               "        END { if (bad) print \"FAILED: the figures include errors. A rate limit needs --limits off;"
+               " a second run needs a new command.\"\n"
                "              exit bad || !ran }'\n"
                ")");
 }
