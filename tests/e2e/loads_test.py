@@ -35,8 +35,9 @@ def test_beep():
     run_load("beep", PEOPLE=1000, RATE=100, SECONDS=5)
 
 
-@pytest.mark.soak
+@pytest.mark.speed
 def test_scripts():
+    """A run that waits two seconds for a process is skipped by design, so this needs the machine for itself."""
     run_load("scripts", PEOPLE=200, RATE=100, SECONDS=2, ROUNDS=1)
 
 
