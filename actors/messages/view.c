@@ -10,6 +10,7 @@ enum err message_viewer_open(struct query_context *ctx, struct message_viewer *o
 {
     out->ctx = ctx;
     out->arena = ctx->arena;
+    memset(out->enabled, 0, sizeof out->enabled);
     return blocks_open(ctx, &out->blocks);
 }
 
@@ -147,19 +148,24 @@ enum err wall_is_withheld(struct query_context *ctx, const struct channel_access
     return is_disabled(ctx->rows(ctx, id_partition(access->channel)), access->channel, out);
 }
 
-static enum err view_post(const struct message_viewer *viewer, const struct page_row *row, struct bytes *out_packed,
+static enum err view_post(struct message_viewer *viewer, const struct page_row *row, struct bytes *out_packed,
                           bool *out_listed)
 {
     struct message message;
-    bool blocked, disabled;
+    bool blocked, disabled = false;
     TRY(message_of_row(row, &message, out_packed));
     TRY(blocks_has(&viewer->blocks, message.author_id, &blocked));
     if (message.deleted || message.hidden || blocked) {
         return OK;
     }
-    TRY(is_disabled(row->rows, message.channel, &disabled));
-    *out_listed = !disabled;
-    return disabled ? OK : message_view(viewer, &message, out_packed);
+    struct id *enabled = &viewer->enabled[message.channel.b[sizeof message.channel.b - 1] % ARRAY_LEN(viewer->enabled)];
+    TRY(id_eq(*enabled, message.channel) ? OK : is_disabled(row->rows, message.channel, &disabled));
+    if (disabled) {
+        return OK;
+    }
+    *enabled = message.channel;
+    *out_listed = true;
+    return message_view(viewer, &message, out_packed);
 }
 
 bool messages_want_viewed_post(void *viewer, const struct page_row *row, struct bytes *out_packed, enum err *out_err)

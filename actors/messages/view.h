@@ -8,7 +8,8 @@
 struct message_viewer {
     struct query_context *ctx; /* its caller is the reader */
     struct blocks blocks;
-    struct arena *arena; /* for the results; the context's, unless the caller sets another */
+    struct arena *arena;   /* for the results; the context's, unless the caller sets another */
+    struct id enabled[16]; /* walls whose accounts were found enabled, by their last byte */
 };
 enum err message_viewer_open(struct query_context *ctx, struct message_viewer *out) MUST_USE;
 
