@@ -240,7 +240,7 @@ class Streams(NodeTest):
         reminders = [make(c) for c in clients]
         self.wait_closed()
         sums = []
-        for _ in range(1 if SANITIZER else 4):  # what stays behind is the release build's affair
+        for _ in range(1 if SANITIZER else 10):  # what stays behind is the release build's affair
             streams = {i: [Stream(self.node.port, c.token) for _ in range(STREAMS_EACH)] for i, c in enumerate(clients)}
             self.assertEqual(metric(self.node, "belfry_streams_open"), 2000)
             for n in range(1, 301 if SANITIZER else 1001):
@@ -258,10 +258,11 @@ class Streams(NodeTest):
                 chance.choice([reset, Stream.close])(stream)
             self.wait_closed()
             sums.append(resident(self.node))
-        if not SANITIZER:
-            # A leak grows in every round. Caches and the allocator's peak grow in the first ones, more so at a gateway.
-            growth = [after - before for before, after in zip(sums, sums[1:])]
-            self.assertLess(min(growth), 1000, "kB, that 2,000 streams leave behind: %s" % growth)
+            # A leak grows in every round. Caches and the allocator's peak grow in the first ones: in more of them at a
+            # gateway and over HTTP/2.
+            if SANITIZER or (len(sums) > 1 and sums[-1] - sums[-2] < 500):
+                return
+        self.fail("each 2,000 streams leave memory behind; kB after each round: %s" % sums)
 
 
 class Slow(NodeTest):
