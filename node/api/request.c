@@ -297,7 +297,8 @@ static enum flow_next request_slot(struct flow *flow)
     struct request *request = request_of(flow);
     const struct route *route = request->match.route;
     bool is_upload = route->op != NULL && (route->op->flags & OP_RAW) != 0 && route->kind->id == KIND_FILES;
-    return !is_upload || http_slot_take(request->conn) ? FLOW_NEXT : FLOW_WAIT;
+    bool needs_slot = is_upload && request->inner == NULL; /* a WebSocket bounds its own calls */
+    return !needs_slot || http_slot_take(request->conn) ? FLOW_NEXT : FLOW_WAIT;
 }
 
 /* ---- contact: a node that does not hear of revocations accepts no token ---- */

@@ -321,6 +321,14 @@ class Sockets(NodeTest):
         change(fay, make(fay), "heard")
         self.assertEqual(client.event()["data"]["title"], "heard")
 
+    def test_a_call_can_upload_but_not_download(self):
+        uma = self.node.signup("uma")
+        client = self.open(uma)
+        made = client.call("POST", "/v1/files?name=a.json", {"a": 1})
+        self.assertEqual(made["status"], 201)
+        self.assertEqual(json.loads(uma.get(made["headers"]["Location"]).body), {"a": 1})
+        self.assertEqual(client.call("GET", made["headers"]["Location"])["status"], 404)
+
     def test_pages_of_other_sites_need_a_token_for_each_call(self):
         """As over HTTP, where CORS says so: they guess no passwords from the addresses of their visitors."""
         ivy = self.node.signup("ivy")
