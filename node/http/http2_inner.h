@@ -52,7 +52,8 @@ struct http2_session {
     unsigned slots_taken;
     int64_t resets_repaid_ms; /* when the allowance of resets is whole again */
     int64_t last_stream_end_ms;
-    int64_t last_progress_ms; /* of any response */
+    int64_t last_progress_ms; /* of all responses together */
+    size_t taken_since_progress;
     struct timer send;
     struct timer goaway; /* the end of the idle time, or of the notice */
 };

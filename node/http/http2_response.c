@@ -11,6 +11,22 @@ static struct http2_stream *stream_of(const struct http_conn *http)
     return container_of(http, struct http2_stream, http);
 }
 
+static void count_taken(struct http2_stream *stream, size_t len)
+{
+    struct http2_session *session = stream->session;
+    session->unsent_bytes -= len;
+    session->taken_since_progress += len;
+    if (session->taken_since_progress >= HTTP2_PROGRESS_BYTES) {
+        session->taken_since_progress = 0;
+        session->last_progress_ms = http2_worker(session)->now_ms;
+    }
+    stream->taken += len;
+    if (stream->taken - stream->taken_at_progress >= HTTP2_PROGRESS_BYTES) {
+        stream->taken_at_progress = stream->taken;
+        http2_set_deadline(stream, stream->stall_ms);
+    }
+}
+
 /* nghttp2 asks for the payload of the next DATA frame. */
 static ssize_t read_body(nghttp2_session *nghttp2, int32_t id, uint8_t *to, size_t room, uint32_t *flags,
                          nghttp2_data_source *source, void *ctx)
@@ -23,13 +39,7 @@ static ssize_t read_body(nghttp2_session *nghttp2, int32_t id, uint8_t *to, size
     if (len > 0) {
         memcpy(to, stream->out.ptr + stream->out_at, len);
         stream->out_at += len;
-        stream->taken += len;
-        stream->session->unsent_bytes -= len;
-    }
-    if (stream->taken - stream->taken_at_progress >= HTTP2_PROGRESS_BYTES) {
-        stream->taken_at_progress = stream->taken;
-        stream->session->last_progress_ms = http2_worker(stream->session)->now_ms;
-        http2_set_deadline(stream, stream->stall_ms);
+        count_taken(stream, len);
     }
     if (http2_unsent(stream) > 0) {
         return (ssize_t)len;

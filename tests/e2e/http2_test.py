@@ -420,6 +420,25 @@ def test_a_response_may_wait_behind_another_for_longer_than_the_timeout(site):
         assert connection.response(second).body == connection.response(first).body
 
 
+@pytest.mark.soak
+def test_small_responses_count_together_as_progress(site):
+    with contextlib.closing(Connection(site.plain, connection_window=0)) as connection:
+        path = upload(connection, site.auth, CONTENT[:8000])
+        downloads = [connection.start("GET", path, site.auth, flush=False) for _ in range(60)]
+        for download in downloads:
+            download.reads = False
+        began = time.monotonic()
+
+        def read_for_longer_than_the_timeout():
+            connection.h2.increment_flow_control_window(4096)
+            connection.ping()
+            return time.monotonic() - began > 35
+        wait("35 s have passed", read_for_longer_than_the_timeout, 60, 1)
+        assert not all(download.is_over() for download in downloads)
+        connection.h2.increment_flow_control_window(MIB)
+        assert {connection.response(download).body for download in downloads} == {CONTENT[:8000]}
+
+
 # ---- start and stop ----
 
 @pytest.fixture
