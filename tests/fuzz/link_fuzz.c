@@ -65,6 +65,7 @@ struct side {
     unsigned met, frames;
     struct bytes wanted; /* the frame that may come, where it is known */
     bool known, spoilt;  /* spoilt: what comes next is not in its place, or a frame is not whole */
+    struct buf missing;  /* the rest of a frame that was cut */
     enum err err;
 };
 
@@ -200,6 +201,19 @@ static bool greet(struct side *side, struct link_peer *peer, struct bytes *input
     return true;
 }
 
+/* Gives bytes that are not part of a cut frame. Those that happen to equal its rest would make it valid, so they are
+ * preceded by one that does not. */
+static void give_next(struct side *side, struct bytes bytes)
+{
+    size_t len = bytes.len < side->missing.len ? bytes.len : side->missing.len;
+    if (len > 0 && memcmp(bytes.ptr, side->missing.ptr, len) == 0) {
+        uint8_t other = side->missing.ptr[0] ^ 1;
+        give(side, bytes_of(&other, 1));
+    }
+    side->missing.len = len > 0 ? 0 : side->missing.len;
+    give(side, bytes);
+}
+
 /* A frame as it is sealed, then perhaps not as it was. */
 static void say(struct side *side, struct link_peer *peer, enum deed deed, struct bytes *input)
 {
@@ -221,7 +235,10 @@ static void say(struct side *side, struct link_peer *peer, enum deed deed, struc
         frame.ptr[fuzz_take(input, 2) % frame.len] ^= (uint8_t)(fuzz_take(input, 1) | 1);
     }
     size_t cut = deed == SAY_CUT ? (size_t)fuzz_take(input, 2) % frame.len : frame.len;
-    give(side, bytes_of(frame.ptr, cut));
+    give_next(side, bytes_of(frame.ptr, cut));
+    if (cut > 0 && cut < frame.len) {
+        buf_add(&side->missing, frame.ptr + cut, frame.len - cut);
+    }
     if (deed == SAY_TWICE) {
         give(side, buf_bytes(&frame));
         CHECK(side->spoilt || side->err != OK);
@@ -240,7 +257,7 @@ static void do_deeds(struct side *side, struct link_peer *peer, struct bytes inp
         if (deed == RAW_BYTES) {
             size_t len = (size_t)fuzz_take(&input, 1);
             len = len < input.len ? len : input.len;
-            give(side, bytes_of(input.ptr, len));
+            give_next(side, bytes_of(input.ptr, len));
             input = bytes_of(input.ptr + len, input.len - len);
             side->spoilt = side->spoilt || len > 0;
         } else {
@@ -309,6 +326,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     }
     check_link(&side, link_input(side.link, BYTES_NONE));
     link_free(side.link);
+    buf_free(&side.missing);
     return 0;
 }
 
