@@ -2,6 +2,7 @@
 #include "actors/hint.h"
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
+#include "actors/services/known_topics.h"
 
 enum {
     RECEIVE_FIND = 0,
@@ -17,6 +18,21 @@ enum {
     BATCHES_PER_SHARD = 8 /* on average, before a consumer that acknowledges moves on */
 };
 #define RECEIVE_HAS(member) FIELD_HAS(receive_in_fields, in, struct receive_in, member)
+
+/* Reads remote settings. The shards that the topic had last time are fetched in the same round trip, unless the receive
+ * acknowledges, which goes straight to one of them. */
+static enum err load_with_shards(struct procedure *p)
+{
+    const struct receive_in *in = p->in;
+    const struct client *st = p->state;
+    unsigned shards = RECEIVE_HAS(ack) ? 0 : procedure_known_shards(p, in->topic);
+    for (unsigned shard = 1; shard < shards; shard++) {
+        PREFETCH(procedure_rows(p, client_partition(p, shard)), PROBE_GROUP, .topic = in->topic, .group = in->group);
+    }
+    TRY(client_load_for(p, USE_CONSUME));
+    procedure_note_shards(p, in->topic, st->shards);
+    return OK;
+}
 
 /* With remote rows one fetch brings the settings and the group's counters. A receive that may wait must look behind its
  * watch and a barrier, so both come first. */
@@ -34,7 +50,7 @@ static enum err receive_find(struct procedure *p)
         return OK;
     }
     HINT(rows, PROBE_GROUP, .topic = in->topic, .group = in->group);
-    return client_load_for(p, USE_CONSUME);
+    return rows_are_remote(rows) ? load_with_shards(p) : client_load_for(p, USE_CONSUME);
 }
 
 /* The item of DO_RECEIVE, or that of DO_ACK_RECEIVE. */

@@ -187,13 +187,28 @@ def test_receive_of_nothing_writes_nothing(site):
     assert (count, response.json) == (2, {"messages": []})  # the settings, and the look behind a barrier
 
 
-def test_receive_from_one_shard_of_many(site):
-    """The settings must be known before the shards are read, so a cold cache costs one round trip more."""
+@pytest.mark.parametrize("wait_ms", (0, 60000))
+def test_receive_from_one_shard_of_many(site, wait_ms):
+    """A worker learns the number of shards with its first receive, which therefore costs one round trip more."""
     ada = site.user()
     topic = site.topic(ada, partitions=PARTITIONS)
-    call(ada, "POST", topic + "/groups/g/receive", {})
+    paths = [f"{topic}/groups/g{i}/receive" for i in range(3)]  # other groups share no cached rows
+    for path in paths:
+        call(ada, "POST", path, {})
     call(ada, "POST", topic + "/messages", batch(1))
-    assert len(site.within(HOT_PATH + 1, ada, "POST", topic + "/groups/g/receive", {})["messages"]) == 1
+    for path, bound in zip(paths, (HOT_PATH + 1, HOT_PATH, HOT_PATH)):
+        assert len(site.within(bound, ada, "POST", path, {"wait_ms": wait_ms})["messages"]) == 1
+
+
+def test_receive_from_a_topic_that_was_recreated_with_other_shards(site):
+    ada = site.user()
+    topic = site.topic(ada, partitions=2)
+    for number, shards in enumerate((PARTITIONS, 1, 3)):
+        call(site.gateway.client(ada.token), "DELETE", topic)
+        call(site.gateway.client(ada.token), "PUT", topic, {"partitions": shards})
+        call(ada, "POST", topic + "/messages", batch(1))
+        received = call(site.gateway.client(ada.token), "POST", f"{topic}/groups/g{number}/receive", {})
+        assert len(received["messages"]) == 1
 
 
 @pytest.mark.parametrize("verb", ("ack", "nack", "extend"))
