@@ -2,8 +2,8 @@
 #include "actors/auth/api_key_routes.h"
 
 #include "actors/auth/limits.h"
-#include "actors/queue/topic.h"
 #include "actors/services/tokens.h"
+#include "actors/shared/topic_name.h"
 #include "actors/system/api_key_scopes.h"
 #include "actors/system/system.h"
 #include "node/base/text.h"

@@ -2,7 +2,8 @@
 #ifndef BELFRY_ACTORS_QUEUE_LIMITS_H
 #define BELFRY_ACTORS_QUEUE_LIMITS_H
 
-#define LIMIT_TOPIC_BYTES 200                   /* the name of a topic or group */
+#include "actors/shared/topic_name.h"
+
 #define LIMIT_QUEUE_MESSAGE_BYTES (1024 * 1024) /* a body: 422 */
 #define LIMIT_PUBLISH_BYTES (2 * 1024 * 1024)   /* a request that publishes: 413 */
 #define LIMIT_BATCH 1000                        /* messages or receipts in a request: 422 */

@@ -4,6 +4,7 @@
 
 #include "actors/kind.h"
 #include "actors/queue/message.h"
+#include "actors/shared/topic_name.h"
 #include "node/base/walk.h"
 
 /* Never reused. */
@@ -50,9 +51,6 @@ bool topic_allows(const struct topic *topic, const struct caller *caller, enum t
 /* How long a message waits after a nack of that attempt, if the nack names no delay. */
 int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt);
 int64_t topic_backoff_max_ms(const struct topic *topic);
-/* Letters, digits and -+/;.$_()  up to LIMIT_TOPIC_BYTES, as beanstalkd has them; but not "." and "..", which clients
- * take out of a path. */
-bool topic_name_is_good(struct bytes name);
 /* What commands that change what consumers may get touch, for those who wait. */
 struct id topic_watch_id(struct bytes name);
 
