@@ -202,8 +202,8 @@ def test_receive_from_one_shard_of_many(site, wait_ms):
 
 def test_receive_from_a_topic_that_was_recreated_with_other_shards(site):
     ada = site.user()
-    topic = site.topic(ada, partitions=2)
-    for number, shards in enumerate((PARTITIONS, 1, 3)):
+    topic = site.topic(ada)
+    for number, shards in enumerate((2, PARTITIONS, 1, 3)):
         call(site.gateway.client(ada.token), "DELETE", topic)
         call(site.gateway.client(ada.token), "PUT", topic, {"partitions": shards})
         call(ada, "POST", topic + "/messages", batch(1))

@@ -1,4 +1,5 @@
 """From six nodes on each partition lives on a set of nodes, and moves when nodes join, leave, drain or stay lost."""
+import functools
 import json
 import os
 import shutil
@@ -212,6 +213,28 @@ def test_gateways_bootstrap_with_the_others_and_get_no_data_and_no_vote():
         system, *others = cluster.view(0)["partitions"]
         assert (len(system["voters"]), len(system["learners"])) == (1, 2)
         assert all(partition["voters"] == system["voters"] and not partition["learners"] for partition in others)
+
+
+@pytest.mark.soak
+def test_a_recreated_topic_does_not_depend_on_its_former_partitions():
+    with Cluster(7, *SMALL, "--replace-after-s", "3600", start=False) as cluster:
+        cluster.nodes[6].flags.append("--gateway")
+        cluster.start()
+        lost, _ = cluster.wait_placed(2, range(6))
+        data = Data(cluster, users=1)
+        client = cluster.nodes[6].client(data.users[0].token)
+        topics = [f"/v1/topics/topic{i}" for i in range(8)]
+        for topic in topics:
+            for method, path, body in (("PUT", topic, {"partitions": PARTITIONS}),
+                                       ("POST", topic + "/groups/g/receive", {}), ("DELETE", topic, None),
+                                       ("PUT", topic, {"partitions": 1})):
+                assert data.answered(functools.partial(client.request, method, path, body)).status < 300
+        for i in sorted(lost)[:2]:
+            cluster.kill(i)
+        batch = {"messages": [{"body": "job"}]}
+        served = cluster.wait("a topic is served", lambda: next(
+            (topic for topic in topics if client.post(topic + "/messages", batch).status == 201), None))
+        cluster.wait("it delivers", lambda: client.post(served + "/groups/g/receive", {}).json.get("messages"), 20)
 
 
 @pytest.mark.release
