@@ -269,7 +269,8 @@ static void add_headers(struct buf *out, struct bytes lines)
 
 static bool is_json(struct bytes type)
 {
-    return type.len >= 4 && bytes_is(bytes_of(type.ptr + type.len - 4, 4), "json");
+    struct bytes end = type.len >= 5 ? bytes_of(type.ptr + type.len - 5, 5) : BYTES_NONE;
+    return bytes_is(end, "/json") || bytes_is(end, "+json");
 }
 
 void socket_text_result(struct buf *out, struct message_id id, const struct http_reply *reply)

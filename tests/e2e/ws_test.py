@@ -10,6 +10,7 @@ import unittest
 
 import websockets
 
+from accounts_test import administrator
 from belfry import BINARY, Node, NodeTest, SLOW, main
 from cluster import ClusterTest
 from events import Stream
@@ -328,6 +329,11 @@ class Sockets(NodeTest):
         self.assertEqual(made["status"], 201)
         self.assertEqual(json.loads(uma.get(made["headers"]["Location"]).body), {"a": 1})
         self.assertEqual(client.call("GET", made["headers"]["Location"])["status"], 404)
+
+    def test_json_lines_come_as_a_string(self):
+        client = self.open(administrator(self.node, "logs_reader"))
+        lines = client.call("GET", "/v1/logs")["body"].splitlines()
+        self.assertGreater(len([json.loads(line) for line in lines]), 1)
 
     def test_pages_of_other_sites_need_a_token_for_each_call(self):
         """As over HTTP, where CORS says so: they guess no passwords from the addresses of their visitors."""
