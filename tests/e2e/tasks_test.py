@@ -1,15 +1,17 @@
 """The facade `tasks` (docs/reference/facade-tasks.md) as its clients use it: Express and mongoose in shape, belfry behind."""
 import json
+import re
 import socket
 import subprocess
 import tempfile
 import threading
-import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from belfry import BINARY, SANITIZER, SLOW, main
 from facade import FacadeTest, Product, claims, ended, facade_cluster, until_no_majority
-from harness.hooks import settle
+from harness.hooks import advance, hashing_paused, now_ms, settle
+from harness.waiting import wait
 from ports import free_ports
 
 NOT_FOUND = {"erro": "error 404", "message": "not found"}
@@ -209,15 +211,21 @@ class Tokens(TasksTest):
 
 @unittest.skipIf(SANITIZER == "tsan", "a hash of seconds would take minutes beside the suites that run then")
 class SlowLogins(TasksTest):
-    flags = ["--argon2-memory-kib", "65536", "--argon2-passes", "40"]
+    def hashes_in_flight(self):
+        metrics = self.node.client().get("/metrics").text
+        return sum(map(float, re.findall(r"^belfry_balance_outstanding\S* (\S+)$", metrics, re.M)))
 
     def test_a_token_is_as_old_as_the_look_at_the_account(self):
         """Revocations are forgotten when tokens from before them have ended: the password's check does not count."""
         self.signup("abe")
-        before = time.time()
-        answer = self.expect(self.product().post("/users/login", {"email": "abe", "password": "1234"}), 200)
-        after, payload = time.time(), claims(answer.json["token"])[1]
-        self.assertLessEqual(payload["iat"], (before + after) / 2)  # a whole second; the check takes longer
+        with ThreadPoolExecutor(1) as pool, hashing_paused(self.node):
+            before_s = now_ms(self.node) // 1000
+            login = pool.submit(self.product().post, "/users/login", {"email": "abe", "password": "1234"})
+            wait("the password is being checked", self.hashes_in_flight)
+            checking_s = now_ms(self.node) // 1000
+            advance(self.node, minutes=1)
+        payload = claims(self.expect(login.result(), 200).json["token"])[1]
+        self.assertIn(payload["iat"], range(before_s - 1, checking_s + 2))  # a second either way for rounding
         self.assertEqual(payload["exp"] - payload["iat"], 360000)
 
 

@@ -4,11 +4,14 @@ A target is a node or a cluster. Its binary must be a test build: build/belfry_h
 """
 import contextlib
 import http.client
+import os
+import signal
 import socket
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from harness import processes
 from harness.cluster import Cluster
 from harness.node import Node
 from harness.settings import SLOW
@@ -46,6 +49,18 @@ def advance(target: Target, *, seconds: float = 0, minutes: float = 0, hours: fl
 def now_ms(target: Target) -> int:
     """The target's date in milliseconds since 1970: this machine's, plus all advances."""
     return time.time_ns() // 1_000_000 + _offset_ms(target)
+
+
+@contextlib.contextmanager
+def hashing_paused(target: Target) -> Iterator[None]:
+    """Stops the processes that hash passwords, so that a login stays at its password check until the block ends."""
+    pids = [pid for node in _running(target) for pid in node.hashers()]
+    try:
+        processes.halt(*pids)
+        yield
+    finally:
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
 
 
 def settle(target: Target, timeout: float = 20) -> None:

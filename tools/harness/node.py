@@ -124,6 +124,11 @@ class Node(Endpoint):
         """The pids of its `belfry scripts` processes."""
         return processes.children(self._launched().pid, "belfry\0scripts\0")
 
+    def hashers(self) -> list[int]:
+        """The pids of its `belfry hash` processes."""
+        pid = self._launched().pid
+        return processes.children(pid, "belfry\0hash\0") + processes.children(pid, "belfry\0hash\0insist\0")
+
     def client(self, token: str | None = None) -> Client:
         return Client(self.port, token)
 
