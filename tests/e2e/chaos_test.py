@@ -109,7 +109,8 @@ def test_bad_arguments_are_named(arguments, message):
     ("ready-without-files", 3, "replace", 1, "lost files"),
     ("outbox-delivered-twice", 3, "kill", 3, "duplicated "),
     ("backup-without-cut", 3, "restore", 12, "not a consistent cut|lost "),
-    ("restore-reuses-ids", 3, "restore", 6, ", and now names "),
+    # Cursors are reused like ids, and the drill stops at whichever it meets first.
+    ("restore-reuses-ids", 3, "restore", 6, ", and now names |resumes from the time that a restore has undone"),
     ("restore-drops-files", 3, "restore", 1, "lost files"),
     ("free-pages-do-not-count", 3, "full-cluster", 1, "the disks stay full"),
     ("voters-never-replaced", 7, "lose", 1, "takes writes"),
