@@ -82,6 +82,19 @@ static void hold(struct raft_group *group, const struct raft_group_message *mess
     group->held[group->held_len++] = (struct held_message){*message, number};
 }
 
+/* G21: the engine tells the transferee to take over at its first acknowledgement, even if later entries are still in
+ * flight. The transferee would ignore that, and the group would refuse commands for an election timeout. Returns true
+ * if the request must not be sent yet; the engine then repeats it at the next acknowledgement. */
+static bool postpone_timeout_now(struct raft_group *group, const struct raft_message *request)
+{
+    if (!GUARD(21) || raft_state(&group->raft) != RAFT_LEADER ||
+        raft_group_match_index(group, request->server_id) >= request->timeout_now.last_log_index) {
+        return false;
+    }
+    group->raft.leader_state.transferring = false;
+    return true;
+}
+
 void raft_group_send(struct raft_group *group, const struct raft_message *from)
 {
     struct raft_group_message message = {
@@ -99,6 +112,9 @@ void raft_group_send(struct raft_group *group, const struct raft_message *from)
         message.stamp_ns = group->now_ns;
         break;
     case RAFT_TIMEOUT_NOW:
+        if (postpone_timeout_now(group, from)) {
+            return;
+        }
         message.term = from->timeout_now.term;
         message.index = from->timeout_now.last_log_index;
         message.index_term = from->timeout_now.last_log_term;

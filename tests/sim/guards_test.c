@@ -651,6 +651,28 @@ static void test_g17_overtaken_transfer_is_dropped(void **state)
     expect_guarded(17, follows_late);
 }
 
+/* ---- G21: B acknowledges the first of two entries while A waits to transfer leadership to it ---- */
+
+static bool transfer_stalls(struct hand *hand)
+{
+    uint64_t a = hand_found(hand, 3), b = next_id(a, 3);
+    hand_run(hand, 200);
+    assert_true(hand_submit(hand, a, 1));
+    hand_run(hand, 1);
+    hand->cut[a][b] = true;
+    assert_true(hand_submit(hand, a, 1));
+    hand->cut[a][b] = false;
+    assert_int_equal(raft_group_transfer(hand_group(hand, a), b, hand->now_ns), OK);
+    hand_run(hand, HAND_ELECTION_MS * 3 / 4);
+    return hand_leader(hand) != b;
+}
+
+static void test_g21_transfer_waits_for_the_last_entry(void **state)
+{
+    (void)state;
+    expect_guarded(21, transfer_stalls);
+}
+
 /* Whom it told is silent: it may be followed at any time. */
 static void test_no_lease_while_the_heir_is_silent(void **state)
 {
@@ -694,6 +716,7 @@ int main(void)
         cmocka_unit_test(test_g17_overtaken_transfer_is_dropped),
         cmocka_unit_test(test_g19_lost_snapshot_is_requested_again),
         cmocka_unit_test(test_g20_compacted_entries_are_acknowledged),
+        cmocka_unit_test(test_g21_transfer_waits_for_the_last_entry),
         cmocka_unit_test(test_no_lease_while_the_heir_is_silent),
         cmocka_unit_test(test_blank_learner_is_not_promoted),
         cmocka_unit_test(test_two_dead_voters_are_demoted),
