@@ -12,7 +12,7 @@ MARKERS: dict[str, str] = {
     "asan": "waits",
     "tsan": """
         actors api backup events http kill queue reminders remindme tasks.Users tasks.Tokens tasks.Deletions
-        tasks.Tasks tasks.Edges tasks.Clusters waits limits.Rates limits.Guessing ws.Sockets ws.Stops
+        tasks.Tasks tasks.Edges tasks.Clusters tasks.SlowLogins waits limits.Rates limits.Guessing ws.Sockets ws.Stops
         webhooks.Delivery webhooks.Events webhooks.Tls webhooks.Failures
         beanstalkd.SameWords.test_one_node_says_the_same beanstalkd.Failover -backup.Backup.test_a_restore_cut""",
     "failover": """

@@ -8,7 +8,7 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from belfry import BINARY, SANITIZER, SLOW, main
+from belfry import BINARY, SLOW, main
 from facade import FacadeTest, Product, claims, ended, facade_cluster, until_no_majority
 from harness.hooks import advance, hashing_paused, now_ms, settle
 from harness.waiting import wait
@@ -209,7 +209,6 @@ class Tokens(TasksTest):
             self.assertEqual(answer.json["user"]["_id"], second.user["_id"])
 
 
-@unittest.skipIf(SANITIZER == "tsan", "a hash of seconds would take minutes beside the suites that run then")
 class SlowLogins(TasksTest):
     def hashes_in_flight(self):
         metrics = self.node.client().get("/metrics").text
