@@ -6,10 +6,11 @@ import shutil
 import subprocess
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from chaos.traffic import SERVER_FLAGS, Traffic
-from chaos.workloads.api import outcome_of
+from chaos.workloads.api import User, outcome_of
 from chaos.workloads.ledger import Ledger, Outcome
 from harness import Node, settings, wait
 
@@ -26,6 +27,15 @@ NOT_WRITTEN = {
 }
 
 
+def test_every_partition_gets_a_user_however_the_accounts_fall():
+    partitions = iter([1, 4] * 20 + [2, 3])
+    with contextlib.closing(Traffic(list, seed=1)) as traffic:
+        traffic.workloads = [SimpleNamespace(setup=lambda: None)]
+        traffic.api.sign_up = lambda name: User(name, f"01a2bbb9-526e-8{next(partitions):03x}-b624-07683813753d")
+        traffic.setup(partitions=4)
+    assert {user.partition for user in traffic.context.users} == {"001", "002", "003", "004"}
+
+
 # ---- on a node ----
 
 @pytest.fixture
@@ -38,7 +48,7 @@ def server():
 def traffic(server, monkeypatch):
     monkeypatch.setattr("chaos.workloads.api.TIMEOUT_S", 30)  # a stalled machine causes no unknown outcomes
     with contextlib.closing(Traffic(lambda: [server], seed=1, rate=300)) as traffic:
-        traffic.setup()
+        traffic.setup(partitions=2)
         yield traffic
 
 

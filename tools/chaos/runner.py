@@ -46,7 +46,7 @@ class Run:
         try:
             self.lab.found(self.result.nodes)
             self.lab.wait_healthy()
-            self.traffic.setup()
+            self.traffic.setup(len(self.lab.layout().groups) - 1)
             if "scale-out" in self.faults:
                 self.traffic.add_ballast(scaling.BALLAST_BYTES)
             self.began = time.monotonic()

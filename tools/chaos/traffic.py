@@ -26,7 +26,7 @@ SERVER_FLAGS: tuple[str, ...] = ("--limits", "off", "--webhook-allow", "127.0.0.
 
 THREADS = 16
 USERS_MIN = 6
-SIGNUPS_MAX = 48
+SIGNUPS_PER_PARTITION_MAX = 30  # chance alone leaves a partition empty with a probability below e^-30
 
 
 class Traffic:
@@ -46,9 +46,9 @@ class Traffic:
         self.paused, self.sprinting = threading.Event(), threading.Event()
         self.random = random.Random(seed)
 
-    def setup(self) -> None:
+    def setup(self, partitions: int) -> None:
         """Creates the accounts, topics and channels that the load uses. The cluster must be healthy."""
-        self.context.users += self._users_in_many_partitions()
+        self.context.users += self._users_in_all_partitions(partitions)
         self._for_each_workload(lambda workload: workload.setup())
 
     def resume(self) -> None:
@@ -105,11 +105,13 @@ class Traffic:
         self.api.close()
         self.receiver.close()
 
-    def _users_in_many_partitions(self) -> list[User]:
-        """An account lives in a random partition. Returns one for each partition that was hit, then spare ones."""
+    def _users_in_all_partitions(self, partitions: int) -> list[User]:
+        """An account lives in a random data partition. Returns one for each partition, then spare ones."""
         first: dict[str, User] = {}
         spare: list[User] = []
-        while len(first) + len(spare) < SIGNUPS_MAX and len(spare) < max(USERS_MIN, 2 * len(first)):
+        while len(first) < partitions or len(first) + len(spare) < USERS_MIN:
+            if len(first) + len(spare) == SIGNUPS_PER_PARTITION_MAX * partitions:
+                raise RuntimeError(f"new accounts reach only {len(first)} of {partitions} partitions")
             user = self.api.sign_up(self.context.unique())
             if first.setdefault(user.partition, user) is not user:
                 spare.append(user)
