@@ -115,6 +115,7 @@ def clone(stage: Stage) -> None:
         original.halt()
     run("cp", "--archive", original.data, copy.data)
     Path(copy.data, "belfry.sock").unlink(missing_ok=True)
+    run("sync", "--file-system", copy.data)  # cp does not sync, and a power cut may follow
     stage.did(f"started a copy of {original.name} " + ("at the same moment" if at_once else "beside it"))
     if at_once:
         lab.launch(original)
