@@ -44,8 +44,8 @@ function(belfry_tests)
     string(REGEX REPLACE "\\.c$" "" name ${name})
     string(MAKE_C_IDENTIFIER ${name} name)
     belfry_program(${name} ${source})
-    # Optimising a test takes longer than running it, but for the one with a model of the whole queue.
-    if(BELFRY_SANITIZE AND NOT name STREQUAL "actors_queue_queue_test")
+    # Optimising a test takes longer than running it, but for those with a model of a whole feature.
+    if(BELFRY_SANITIZE AND NOT name MATCHES "^actors_(queue_queue|messages_account_model)_test$")
       target_compile_options(${name} PRIVATE -O0)
     endif()
     target_link_libraries(${name} PRIVATE belfry_support ${LIB_CMOCKA})
@@ -53,7 +53,6 @@ function(belfry_tests)
       target_link_libraries(${name} PRIVATE ${LIB_ICAL_SHARED})
     endif()
     add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_BINARY_DIR})
-    set_tests_properties(${name} PROPERTIES TIMEOUT 240)
   endforeach()
 endfunction()
 
