@@ -210,6 +210,8 @@ def test_gateways_bootstrap_with_the_others_and_get_no_data_and_no_vote():
             node.flags.append("--gateway")
         cluster.start()
         Data(cluster, users=1).check(1, 2)
+        # Each node refreshes its view on its own tick, so a gateway can be ready before the founder lists it.
+        cluster.wait("the founder lists all nodes", lambda: len(cluster.view(0)["nodes"]) == 3)
         system, *others = cluster.view(0)["partitions"]
         assert (len(system["voters"]), len(system["learners"])) == (1, 2)
         assert all(partition["voters"] == system["voters"] and not partition["learners"] for partition in others)
