@@ -9,7 +9,7 @@ import format1
 from belfry import Node
 from releases import all_fixtures
 from replay import Replay
-from scenario import operate
+from scenario import features, operate
 
 FIXTURES = all_fixtures()
 READERS = {1: format1}
@@ -40,6 +40,9 @@ NEVER_LOGGED = {
     "files do_expire": "it comes a day after an upload, and deletes rows as do_delete does",
     "auth reseal_factor": "it comes with a new cluster secret, and writes the row that put_factor writes",
 }
+for feature in features():
+    NEVER_AT_REST |= getattr(feature, "NEVER_AT_REST", {})
+    NEVER_LOGGED |= getattr(feature, "NEVER_LOGGED", {})
 
 
 @pytest.fixture(scope="module")

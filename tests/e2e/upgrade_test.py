@@ -130,7 +130,7 @@ class Upgrade(ClusterTest):
         self.change(cluster, 1, NEW)
         # One that is lost counts with what it was.
         cluster.kill(2)
-        cluster.wait("the lost one is named", lambda: self.node_id(nodes[2]) + " (0.2.0-dev, unreachable: belfry remove it if it is permanently lost)" in
+        cluster.wait("the lost one is named", lambda: self.node_id(nodes[2]) + " (0.3.0-dev, unreachable: belfry remove it if it is permanently lost)" in
                      self.upgrading(cluster, 0, client))
         self.assertEqual(cluster.at(0, client).get("/v1/next").code, "upgrading")
         self.operator(nodes[0], "upgrade", "hold")
@@ -209,7 +209,7 @@ class Upgrade(ClusterTest):
         pid = node.process.pid
         shutil.copy(NEW, new)
         os.rename(new, binary)  # as packages do it
-        self.assertIn(" 0.2.0-dev\n", self.operator(node, "nodes"))
+        self.assertIn(" 0.3.0-dev\n", self.operator(node, "nodes"))
         self.assertIn("is restarted", self.operator(node, "restart", "127.0.0.1"))
         self.assertIn(" 9.0.0\n", self.operator(node, "nodes"))
         self.assertEqual((node.process.poll(), node.process.pid), (None, pid))
