@@ -59,14 +59,18 @@ class Nodes:
         self.cluster = harness.Cluster(count, start=False)
         self.ports = [node.port for node in self.cluster.nodes]
         try:
-            for node in self.cluster.nodes:
+            for number, node in enumerate(self.cluster.nodes):
                 node.binary, node.flags = binary, [*(node.flags if count > 1 else []), *flags]
+                self.prepare(number, node)
                 node.launch()
             self.cluster.wait_ready(timeout=SETTLE_TIMEOUT_S)
             self.settle()
         except BaseException:
             self.close()
             raise
+
+    def prepare(self, number: int, node: harness.Node) -> None:
+        """A subclass may change a node before its launch."""
 
     def close(self) -> None:
         self.cluster.close()

@@ -12,18 +12,24 @@ PERIOD_US = 20_000  # short, since a node that has used its quota is stalled for
 SHARE_MIN = 1000 / PERIOD_US  # the kernel's smallest quota is 1 ms
 
 
+def nested(controller: str, name: str) -> str:
+    """The path for a new cgroup. In v1 it nests in ours, so that our own limits still apply."""
+    with open("/proc/self/cgroup") as own:
+        parent = re.search(rf"^\d+:(?:\w+,)*{controller}(?:,\w+)*:/(.*)$", own.read(), re.M)
+    if parent and os.path.isdir(f"/sys/fs/cgroup/{controller}/{parent[1]}"):
+        return os.path.join(parent[1], name)
+    return name
+
+
 class Quotas:
     """Close it after the processes have exited."""
 
     def __init__(self, count: int, share: float) -> None:
         self.groups: list[Cgroup] = []
-        with open("/proc/self/cgroup") as own:  # in v1 the groups nest in ours, so that our own limits still apply
-            parent = re.search(r"^\d+:(?:\w+,)*cpu(?:,\w+)*:/(.*)$", own.read(), re.M)
-        nests = parent and os.path.isdir("/sys/fs/cgroup/cpu/" + parent[1])
         quota = round(share * PERIOD_US)
         with self.explained():
             for i in range(count):
-                name = os.path.join(parent[1] if parent and nests else "", f"belfry-scale-{os.getpid()}-{i}")
+                name = nested("cpu", f"belfry-scale-{os.getpid()}-{i}")
                 self.groups.append(Cgroup(name, ("cpu", {"cpu.cfs_period_us": PERIOD_US, "cpu.cfs_quota_us": quota}),
                                           ("cpu", {"cpu.max": f"{quota} {PERIOD_US}"})))
 

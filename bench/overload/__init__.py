@@ -1,0 +1,1 @@
+"""`bench/run overload`: what nodes do with more work than they can handle."""
