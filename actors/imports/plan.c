@@ -8,6 +8,7 @@
 #include "actors/messages/limits.h"
 #include "actors/messages/messages.h"
 #include "actors/people/people.h"
+#include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/spaces/limits.h"
 #include "node/base/text.h"
@@ -325,6 +326,13 @@ static enum err plan_reminder(struct planner *to)
     }
     body = sent;
     TRY(reminder_schedule(to->p, to->came ? &before : NULL, !to->came, &sent, &body));
+    enum err err = assignment_admit(to->p, to->origin->owner, to->came ? &before : NULL, &body);
+    TRY(err == ERR_FORBIDDEN ? OK : err);
+    if (err != OK || BODY_HAS(&sent, assignee) != BODY_HAS(&body, assignee)) {
+        assignment_remove(&body);
+        to->p->reply->pointer = to->p->reply->code = to->p->reply->detail = NULL;
+        to->plan->note = BYTES_LIT("Imported without its assignee, who does not accept reminders from its owner");
+    }
     set_input(to, reminder_patch_in, &body);
     return OK;
 }

@@ -5,6 +5,7 @@
 #include "actors/people/inner.h"
 #include "actors/shared/page.h"
 #include "actors/shared/steps.h"
+#include "actors/shared/unassign.h"
 #include "node/base/walk.h"
 
 static const char *const states[] = {"friend", "asked", "asks_you", "blocked", NULL};
@@ -78,6 +79,7 @@ enum err contact_take(struct command_context *ctx, struct id account, struct byt
     }
     TRY(rows_put(ctx->rows, TABLE_CONTACT, id_pair_bytes(&key), data));
     TRY(contact.state == CONTACT_ASKS_YOU ? event_add(ctx, account, EVENT_FRIEND_ASKED, data) : OK);
+    TRY(contact.state == CONTACT_BLOCKED ? assignments_end(ctx, contact.id, account) : OK);
     return contact.state == CONTACT_BLOCKED ? follows_cut(ctx, account, contact.id) : OK;
 }
 

@@ -1,4 +1,6 @@
-/* An account's setting of who may start a conversation with it. */
+/* An account's setting of who may start a conversation with it, or assign it a reminder. */
+#include "actors/people/privacy.h"
+
 #include "actors/auth/auth.h"
 #include "actors/people/inner.h"
 #include "actors/shared/intersect.h"
@@ -54,12 +56,12 @@ enum err privacy_forget(struct command_context *ctx, struct id account, unsigned
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-/* ERR_NOT_FOUND: the caller and the other user share no community. */
-static enum err find_shared_community(struct procedure *p, struct id other)
+/* ERR_NOT_FOUND: the two users share no community. */
+static enum err find_shared_community(struct procedure *p, struct id one, struct id other)
 {
     for (unsigned partition = 1; partition <= p->partitions; partition++) {
         struct rows *rows = procedure_rows(p, partition);
-        const struct id_index theirs[] = {{rows, TABLE_SPACE_BY_MEMBER, id_bytes(&p->caller.account)},
+        const struct id_index theirs[] = {{rows, TABLE_SPACE_BY_MEMBER, id_bytes(&one)},
                                           {rows, TABLE_SPACE_BY_MEMBER, id_bytes(&other)}};
         struct id space = {{0}};
         enum err err;
@@ -74,19 +76,41 @@ static enum err find_shared_community(struct procedure *p, struct id other)
     return ERR_NOT_FOUND;
 }
 
-enum err privacy_admit(struct procedure *p, const struct direct_member *user)
+/* Errors: ERR_FORBIDDEN; ERR_NOT_FOUND, only a shared community can admit the sender. */
+static enum err check_setting(struct procedure *p, struct id account, struct id sender)
 {
-    struct rows *rows = procedure_rows(p, id_partition(user->account));
+    struct rows *rows = procedure_rows(p, id_partition(account));
     struct privacy privacy;
-    TRY(load(rows, user->account, &privacy));
+    TRY(load(rows, account, &privacy));
     if (privacy.direct_messages == FROM_EVERYONE) {
         return OK;
     }
-    enum err err = contact_find_friend(rows, user->account, p->caller.account);
-    if (err == ERR_NOT_FOUND && privacy.direct_messages == FROM_COMMUNITIES) {
-        err = find_shared_community(p, user->account);
+    enum err err = contact_find_friend(rows, account, sender);
+    return err == ERR_NOT_FOUND && privacy.direct_messages == FROM_FRIENDS ? ERR_FORBIDDEN : err;
+}
+
+enum err privacy_prepare(struct procedure *p, struct id account)
+{
+    enum err err = check_setting(p, account, p->caller.account);
+    if (err == ERR_NOT_FOUND) {
+        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     }
-    if (err != ERR_NOT_FOUND) {
+    return err == ERR_NOT_FOUND || err == ERR_FORBIDDEN ? OK : err;
+}
+
+enum err privacy_check(struct procedure *p, struct id account, struct id sender)
+{
+    enum err err = check_setting(p, account, sender);
+    if (err == ERR_NOT_FOUND) {
+        err = find_shared_community(p, sender, account);
+    }
+    return err == ERR_NOT_FOUND ? ERR_FORBIDDEN : err;
+}
+
+enum err privacy_admit(struct procedure *p, const struct direct_member *user)
+{
+    enum err err = privacy_check(p, user->account, p->caller.account);
+    if (err != ERR_FORBIDDEN) {
         return err;
     }
     return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,

@@ -4,6 +4,7 @@
 #include "actors/messages/activity_stream.h"
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
+#include "actors/reminders/assignment.h"
 #include "actors/reminders/ringing.h"
 
 static const struct field payload_fields[] = {FIELD_ENUM(1, push_payload, type, push_types, 0),
@@ -49,6 +50,8 @@ static enum err read_reminder(struct procedure *p, struct id account, struct id 
     enum err rings = ringing_find(rows, account, id);
     TRY(reminder_load(rows, id, &reminder, &packed));
     TRY(rings); /* only now, so that remote rows share a round trip */
+    struct procedure_context context;
+    TRY(assignment_check_ringing(procedure_context(&context, p), &reminder, account));
     set_texts(p->arena, reminder.title, reminder.content, out);
     PAYLOAD_SET(due_at, reminder.due_at);
     out->all_day = reminder.all_day;

@@ -2,6 +2,7 @@
 #include "actors/auth/auth.h"
 #include "actors/auth/limits.h"
 #include "actors/events/relay.h"
+#include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/feed.h"
 #include "actors/reminders/ringing.h"
@@ -26,11 +27,6 @@ enum err reminder_store(struct command_context *ctx, struct reminder *r, struct 
 
 /* ---- events ---- */
 
-static bool is_assigned(const struct reminder *r)
-{
-    return !id_is_none(r->assignee_id) && !id_eq(r->assignee_id, r->owner);
-}
-
 /* What it is now is none of theirs. */
 static enum err tell_unassigned(struct command_context *ctx, const struct reminder *before)
 {
@@ -45,7 +41,7 @@ static enum err tell_unassigned(struct command_context *ctx, const struct remind
 enum err reminder_tell(struct command_context *ctx, const struct reminder *before, const struct reminder *after,
                        struct bytes packed)
 {
-    bool was = before != NULL && is_assigned(before), is = is_assigned(after);
+    bool was = before != NULL && reminder_is_assigned(before), is = reminder_is_assigned(after);
     bool same = was && is && id_eq(before->assignee_id, after->assignee_id);
     if (before != NULL) {
         TRY(event_add(ctx, after->owner, EVENT_REMINDER_CHANGED, packed));
@@ -54,7 +50,7 @@ enum err reminder_tell(struct command_context *ctx, const struct reminder *befor
         TRY(tell_unassigned(ctx, before));
     }
     if (is) {
-        TRY(event_add(ctx, after->assignee_id, same ? EVENT_REMINDER_CHANGED : EVENT_REMINDER_ASSIGNED, packed));
+        TRY(assignment_notify(ctx, after, same ? EVENT_REMINDER_CHANGED : EVENT_REMINDER_ASSIGNED, packed));
     }
     return OK;
 }
@@ -247,7 +243,7 @@ enum err reminder_delete(struct command_context *ctx, const void *raw, struct re
     field_pack(&packed, reminder_fields, &r);
     enum err err = erase(ctx, &r);
     err = err == OK ? event_add(ctx, r.owner, EVENT_REMINDER_DELETED, buf_bytes(&packed)) : err;
-    if (err == OK && is_assigned(&r)) {
+    if (err == OK && reminder_is_assigned(&r)) {
         err = event_add(ctx, r.assignee_id, EVENT_REMINDER_DELETED, buf_bytes(&packed));
     }
     buf_free(&packed);
@@ -284,6 +280,18 @@ static enum err unassign(struct command_context *ctx, struct reminder *r)
     return err;
 }
 
+enum err reminder_unassign(struct command_context *ctx, struct reminder *r)
+{
+    TRY(reminder_is_assigned(r) ? tell_unassigned(ctx, r) : OK);
+    return unassign(ctx, r);
+}
+
+/* The creator's account is deleted: clients of the assignee stop showing that the reminder rings. */
+static enum err silence_assignee(struct command_context *ctx, const struct reminder *r)
+{
+    return ctx->known >= ASSIGNMENT_SINCE && reminder_is_assigned(r) ? ringing_dismiss(ctx, r, r->assignee_id) : OK;
+}
+
 _Static_assert(2 * LIMIT_ERASE_STEP <= RELAY_SENDS, "owners and assignees can all be told");
 
 enum err reminders_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)
@@ -291,6 +299,7 @@ enum err reminders_forget(struct command_context *ctx, struct id account, unsign
     struct reminder r;
     enum err err = OK;
     while (*out_erased < limit && (err = first_with(ctx, TABLE_REMINDER_BY_OWNER, account, &r)) == OK) {
+        TRY(silence_assignee(ctx, &r));
         TRY(erase(ctx, &r));
         (*out_erased)++;
     }

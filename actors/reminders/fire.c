@@ -1,6 +1,7 @@
 /* Ringing: what is due, what comes after it, and putting it off. */
 #include "actors/auth/email.h"
 #include "actors/events/relay.h"
+#include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/ringing.h"
@@ -122,13 +123,13 @@ static enum err tell_program(struct command_context *ctx, const struct reminder 
 }
 
 /* The events show the reminder as it is from now on: due_at is the occurrence that rings. */
-static enum err tell(struct command_context *ctx, const struct reminder *r)
+static enum err tell(struct command_context *ctx, const struct reminder *r, bool with_assignee)
 {
     struct buf packed = {0};
     field_pack(&packed, reminder_fields, r);
     enum err err = event_add(ctx, r->owner, EVENT_REMINDER_FIRED, buf_bytes(&packed));
-    if (err == OK && !id_is_none(r->assignee_id) && !id_eq(r->assignee_id, r->owner)) {
-        err = event_add(ctx, r->assignee_id, EVENT_REMINDER_FIRED, buf_bytes(&packed));
+    if (err == OK && with_assignee) {
+        err = assignment_notify(ctx, r, EVENT_REMINDER_FIRED, buf_bytes(&packed));
     }
     buf_free(&packed);
     bool by_mail = false;
@@ -167,8 +168,10 @@ static enum err ring(struct command_context *ctx, const struct due_item *item)
     SET(&r, fired_at, ctx->wall_ms);
     SET(&r, version, (int64_t)ctx->version);
     schedule_rang(&r, item);
-    TRY(tell(ctx, &r));
-    TRY(ringing_start(ctx, &r));
+    bool with_assignee;
+    TRY(assignment_is_active(ctx, &r, &with_assignee));
+    TRY(tell(ctx, &r, with_assignee));
+    TRY(ringing_start(ctx, &r, with_assignee));
     if (REMINDER_HAS(&r, armed_at)) {
         struct due_key key = due_key(r.armed_at, r.id);
         TRY(rows_put(ctx->rows, TABLE_REMINDER_DUE, due_key_bytes(&key), BYTES_NONE));
@@ -221,15 +224,7 @@ enum err reminder_dismiss(struct command_context *ctx, const void *raw, struct r
 {
     const struct reminder_id *in = raw;
     struct reminder r = {0};
-    struct buf packed = {0};
     (void)reply;
     TRY(reminder_load_visible(ctx, in->id, &r));
-    enum err err = ringing_end(ctx->rows, ctx->caller.account, r.id);
-    if (err != OK) {
-        return err == ERR_NOT_FOUND ? OK : err;
-    }
-    field_pack(&packed, reminder_fields, &r);
-    err = event_add(ctx, ctx->caller.account, EVENT_REMINDER_DISMISSED, buf_bytes(&packed));
-    buf_free(&packed);
-    return err;
+    return ringing_dismiss(ctx, &r, ctx->caller.account);
 }

@@ -14,6 +14,7 @@
 #define LIMIT_DONE_AGAIN_MS 120000 /* done of a series that comes again within this is the same done, sent twice */
 #define LIMIT_FIRE_BATCH 64        /* due reminders in one command */
 #define LIMIT_FIRE_SERIES 8        /* of them, series whose next time is computed */
+#define LIMIT_UNASSIGN_STEP 16     /* assignments that a block ends at a time; the rest follows */
 #define LIMIT_MISSED_MS (7LL * 24 * 3600 * 1000) /* occurrences of a series missed longer ago do not ring */
 #define LIMIT_FEED_EVENTS 1000                   /* in an iCalendar feed; feed_choice.c ranks them */
 #define LIMIT_FEED_ROWS 50000                    /* the newest reminders of an account, of which those are chosen */

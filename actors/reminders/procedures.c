@@ -1,5 +1,6 @@
 /* Procedures: what must be known before a command is made. */
 #include "actors/auth/auth.h"
+#include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/recurrence_input.h"
@@ -52,6 +53,7 @@ static enum err write_assignee(struct procedure *p)
     if (!HAS(&st->body, assignee)) {
         return OK;
     }
+    TRY(assignment_prepare(p, st->body.assignee_id));
     enum err err = account_find(procedure_rows(p, id_partition(st->body.assignee_id)), st->body.assignee_id, &account);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? no_such_user(p) : err;
@@ -124,6 +126,7 @@ static enum err create_command(struct procedure *p)
     struct write_state *st = p->state;
     struct address address = {id_partition(st->actor), id_bytes(&st->actor)};
     TRY(reminder_schedule(p, NULL, true, p->in, &st->body));
+    TRY(assignment_admit(p, p->caller.account, NULL, &st->body));
     procedure_command(p, KIND_REMINDERS, REMINDER_DO_CREATE, address, &st->body, true);
     return OK;
 }
@@ -166,6 +169,7 @@ static enum err write_command(struct procedure *p, bool whole, uint8_t op)
     TRY(reminder_may_see(&r, &p->caller) ? OK : ERR_NOT_FOUND);
     TRY(reminder_check_rights(&r, &p->caller, p->in, whole));
     TRY(reminder_schedule(p, &r, whole, p->in, &st->body));
+    TRY(assignment_admit(p, p->caller.account, &r, &st->body));
     change_command(p, op, &st->body);
     return OK;
 }
@@ -226,6 +230,14 @@ static enum err dismiss_command(struct procedure *p)
     return OK;
 }
 
+static enum err decline_command(struct procedure *p)
+{
+    struct reminder r;
+    TRY(find_reminder(p, &r));
+    change_command(p, REMINDER_DO_DECLINE, p->in);
+    return OK;
+}
+
 enum { FIND = 3 }; /* row of put and patch */
 
 /* The reminder was changed between the look and the command, by its own ringing perhaps: once more. */
@@ -254,5 +266,7 @@ const struct step reminder_delete_steps[] = {
     {"find", delete_begin, false}, {"command", delete_command, false}, {"answer", procedure_answer, false}, {0}};
 const struct step reminder_dismiss_steps[] = {
     {"find", delete_begin, false}, {"command", dismiss_command, false}, {"answer", procedure_answer, false}, {0}};
+const struct step reminder_decline_steps[] = {
+    {"find", delete_begin, false}, {"command", decline_command, false}, {"answer", procedure_answer, false}, {0}};
 const struct step reminder_snooze_steps[] = {
     {"find", snooze_begin, false}, {"command", snooze_command, false}, {"answer", procedure_answer, false}, {0}};

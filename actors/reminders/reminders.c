@@ -1,4 +1,5 @@
 #include "actors/reminders/reminders.h"
+#include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/by_due.h"
 #include "actors/reminders/feed.h"
@@ -8,6 +9,7 @@
 #include "actors/auth/limits.h"
 #include "actors/reminders/limits.h"
 #include "actors/reminders/made.h"
+#include "actors/shared/blocks.h"
 #include "actors/shared/page.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
@@ -89,7 +91,7 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
 
 struct filter {
     const struct list_in *in;
-    const struct caller *caller;
+    struct query_context *ctx;
     struct buf needle, hay;
 };
 
@@ -101,14 +103,29 @@ static bool text_matches(struct filter *filter, const struct reminder *r)
            memmem(filter->hay.ptr, filter->hay.len, filter->needle.ptr, filter->needle.len) != NULL;
 }
 
+/* Whether it is an assignment that the caller is to be spared. */
+static bool is_muted(const struct filter *filter, const struct reminder *r)
+{
+    struct query_context *ctx = filter->ctx;
+    struct id me = ctx->caller.account;
+    bool blocks = false;
+    if (!id_eq(r->assignee_id, me) || !reminder_is_assigned(r)) {
+        return false;
+    }
+    if (filter->in->scope == SCOPE_RINGING) {
+        return assignment_check_ringing(ctx, r, me) == ERR_NOT_FOUND;
+    }
+    return contact_blocks(ctx->rows(ctx, id_partition(me)), me, r->owner, &blocks) == OK && blocks;
+}
+
 #define LIST_HAS(member) FIELD_HAS(list_in, in, struct list_in, member)
 static bool matches(void *data, const struct reminder *r)
 {
     struct filter *filter = data;
     const struct list_in *in = filter->in;
     bool due = FIELD_HAS(reminder_fields, r, struct reminder, due_at);
-    return reminder_may_see(r, filter->caller) && (!LIST_HAS(status) || r->status == in->status) &&
-           (!LIST_HAS(completed) || r->completed == in->completed) &&
+    return reminder_may_see(r, &filter->ctx->caller) && !is_muted(filter, r) &&
+           (!LIST_HAS(status) || r->status == in->status) && (!LIST_HAS(completed) || r->completed == in->completed) &&
            (!LIST_HAS(due_before) || (due && schedule_due(r) < in->due_before)) &&
            (!LIST_HAS(due_after) || (due && schedule_due(r) >= in->due_after)) &&
            (filter->needle.len == 0 || text_matches(filter, r));
@@ -123,14 +140,15 @@ static bool list_want(void *ctx, const struct page_row *row, struct bytes *out_p
 
 bool reminders_list_is_long(const struct op *op, const void *in)
 {
-    return op->in == list_in && ((const struct list_in *)in)->sort == SORT_DUE;
+    const struct list_in *list = in;
+    return op->in == list_in && (list->sort == SORT_DUE || list->q.len > 0);
 }
 
 static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct list_in *in = raw;
     struct page page;
-    struct filter filter = {.in = in, .caller = &ctx->caller};
+    struct filter filter = {.in = in, .ctx = ctx};
     int scope = LIST_HAS(scope) ? in->scope : SCOPE_MINE;
     struct bytes account = id_bytes(&ctx->caller.account);
     TRY(page_open(&page, ctx, in->limit, in->sort == SORT_DUE ? BYTES_NONE : in->cursor));
@@ -196,6 +214,9 @@ static const struct op ops[] = {
     {REMINDER_DISMISS, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "dismiss_reminder", METHOD_POST,
      "/v1/reminders/{id}/dismiss", "Stop a reminder from ringing for you, and leave it open", .in = reminder_id_in,
      .in_size = sizeof(struct reminder_id), STATE, .steps = reminder_dismiss_steps, .since = RINGING_SINCE},
+    {REMINDER_DECLINE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "decline_reminder", METHOD_POST,
+     "/v1/reminders/{id}/decline", "Decline a reminder that is assigned to you", .in = reminder_id_in,
+     .in_size = sizeof(struct reminder_id), STATE, .steps = reminder_decline_steps, .since = ASSIGNMENT_SINCE},
     {REMINDER_MADE, OP_STREAM, 0, ROLE_USER, 200, "stream_new_reminders", METHOD_GET, "/v1/reminders/new",
      "Stream the reminders that you create, from any client", .in = made_in_fields, .in_size = sizeof(struct made_in),
      .address = caller_address, .stream = reminders_made_stream},
@@ -213,6 +234,9 @@ static const struct op ops[] = {
      .reduce = reminder_snooze},
     {REMINDER_DO_DISMISS, OP_COMMAND, .name = "do_dismiss", .in = reminder_id_in, .in_size = sizeof(struct reminder_id),
      .etag = reminder_tag, .reduce = reminder_dismiss, .since = RINGING_SINCE},
+    {REMINDER_DO_DECLINE, OP_COMMAND, OP_WHEN_FULL, .name = "do_decline", .in = reminder_id_in,
+     .in_size = sizeof(struct reminder_id), .etag = reminder_tag, .reduce = reminder_decline,
+     .since = ASSIGNMENT_SINCE},
     {REMINDER_DO_FIRE, OP_COMMAND, .name = "do_fire", .in = reminder_fire_in, .in_size = sizeof(struct reminder_fire),
      .reduce = reminder_fire},
     {FEED_MAKE, OP_PROCEDURE, OP_SECRET | OP_TAGGED, ROLE_USER, 201, "make_feed", METHOD_POST, "/v1/reminders/feed",
@@ -269,6 +293,7 @@ const struct kind reminders_kind = {.id = KIND_REMINDERS,
                                     .tables = tables,
                                     .ops = ops,
                                     .events = events,
+                                    .parcels = assignment_parcels,
                                     .alarms = alarms,
                                     .forget = reminders_forget,
                                     .exports = exports,

@@ -15,13 +15,13 @@ static enum err start_for(struct command_context *ctx, struct id account, struct
                : relay_send_record(ctx, account, PARCEL_PUSH, push_notification_fields, &notification);
 }
 
-enum err ringing_start(struct command_context *ctx, const struct reminder *r)
+enum err ringing_start(struct command_context *ctx, const struct reminder *r, bool with_assignee)
 {
     if (ctx->known < RINGING_SINCE) {
         return OK;
     }
     TRY(start_for(ctx, r->owner, r->id));
-    return id_is_none(r->assignee_id) || id_eq(r->assignee_id, r->owner) ? OK : start_for(ctx, r->assignee_id, r->id);
+    return with_assignee ? start_for(ctx, r->assignee_id, r->id) : OK;
 }
 
 enum err ringing_find(struct rows *rows, struct id account, struct id reminder)
@@ -31,10 +31,23 @@ enum err ringing_find(struct rows *rows, struct id account, struct id reminder)
     return rows_get(rows, TABLE_REMINDER_RINGING, id_pair_bytes(&key), &value);
 }
 
-enum err ringing_end(struct rows *rows, struct id account, struct id reminder)
+static enum err ringing_end(struct rows *rows, struct id account, struct id reminder)
 {
     struct id_pair key = id_pair(account, reminder);
     return rows_del(rows, TABLE_REMINDER_RINGING, id_pair_bytes(&key));
+}
+
+enum err ringing_dismiss(struct command_context *ctx, const struct reminder *r, struct id account)
+{
+    struct buf packed = {0};
+    enum err err = ringing_end(ctx->rows, account, r->id);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    field_pack(&packed, reminder_fields, r);
+    err = event_add(ctx, account, EVENT_REMINDER_DISMISSED, buf_bytes(&packed));
+    buf_free(&packed);
+    return err;
 }
 
 static bool may_ring_for(const struct reminder *r, struct id account)

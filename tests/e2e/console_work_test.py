@@ -118,6 +118,17 @@ class OneNode(Work):
         assigned = self.node.client(boss).get("/v1/reminders?scope=assigned").json["items"]
         self.assertEqual([one["title"] for one in assigned], ["Mine"])
 
+    def test_declining(self):
+        boss = self.node.signup("pushy").token
+        page, api = self.enter(self.node, "unwilling")
+        chore = {"title": "Water plants", "assignee": "unwilling", "due_at": "2099-01-01", "recurrence": "FREQ=DAILY"}
+        self.expect(self.node.client(boss).post("/v1/reminders", chore), 201)
+        page.sees("by pushy")
+        self.look(page, "reminder-assigned")
+        page.click(".reminders [name=decline]")
+        self.shows(page, ".reminders .title", [])
+        self.assertEqual(api().get("/v1/reminders?scope=assigned").json["items"], [])
+
     def test_an_owner_who_is_no_administrator_manages_a_topic(self):
         self.expect_errors("status of (404 .*/webhook|412)")
         self.node.signup("reader")

@@ -5,6 +5,7 @@
 
 #include "actors/facades/facade_id.h"
 #include "actors/facades/limits.h"
+#include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"
 #include "actors/shared/steps.h"
@@ -364,7 +365,7 @@ static enum err write_assignee(struct procedure *p)
     TRY(err);
     BODY_SET(&st->sent, assignee, arena_copy(p->arena, account.username));
     BODY_SET(&st->sent, assignee_id, id);
-    return OK;
+    return assignment_prepare(p, id);
 }
 
 static enum err create_command(struct procedure *p)
@@ -377,6 +378,7 @@ static enum err create_command(struct procedure *p)
     st->sent.set.null = 0;
     st->body = st->sent;
     TRY(reminder_schedule(p, NULL, true, &st->sent, &st->body));
+    TRY(assignment_admit(p, p->caller.account, NULL, &st->body));
     procedure_command(p, KIND_REMINDERS, REMINDER_DO_CREATE, address_of_account(&p->caller.account), &st->body, true);
     return OK;
 }
@@ -447,6 +449,8 @@ static enum err change_command(struct procedure *p)
     st->sent.all_day = st->day || (r.all_day && st->sent.due_at == r.due_at); /* a day is shown as its midnight */
     st->body = st->sent;
     TRY(reminder_schedule(p, &r, false, &st->sent, &st->body));
+    TRY(assignment_check_editor(p, &r));
+    TRY(assignment_admit(p, p->caller.account, &r, &st->body));
     procedure_command(p, KIND_REMINDERS, REMINDER_DO_PATCH, actor_of(p, &r), &st->body, true);
     return OK;
 }

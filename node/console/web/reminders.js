@@ -21,7 +21,7 @@ const byDue = (a, b) => (dueOf(a)?.at ?? Infinity) - (dueOf(b)?.at ?? Infinity) 
 
 /** The ids of reminders that the user has created: created_by is the username of that time. */
 const created = new Set()
-/** Whether someone else has assigned it. Then the user can only finish and snooze it. */
+/** Whether someone else has assigned it. Then the user can only finish, snooze and decline it. */
 const isAssigned = one => Boolean(one.assignee) && one.created_by !== user.get().username && !created.has(one.id)
 const contains = (one, words) => (one.title + "\n" + one.content).toLowerCase().includes(words.toLowerCase())
 
@@ -102,6 +102,10 @@ function useActions(reminder, put, drop) {
         complain(problem)
       }
     },
+    decline: () => call("POST", path + "/decline").then(() => {
+      drop(reminder.id)
+      tell(say("declinedReminder"))
+    }, complain),
     async putOff(until) {
       try {
         const fields = { until: until.toISOString() }
@@ -135,6 +139,7 @@ function Reminder({ reminder, put, drop }) {
       <span class="when"><${When} reminder=${reminder} />
         ${reminder.assignee && html`<span><${Icon} name="person" />${say(assigned ? "assignedBy" : "assignedTo")} <bdi>${assigned ? reminder.created_by : reminder.assignee}</bdi></span>`}</span>
     </button>
+    ${assigned && html`<button type="button" name="decline" class="second" onClick=${act.decline}>${say("declineReminder")}</button>`}
     ${!reminder.completed && (reminder.due_at || !assigned) && html`<${Menu} label=${say("putOff")} icon="clock" actions=${puts} />`}
     ${!assigned && html`<${Menu} label=${say("more")} icon="more" actions=${[[say("edit"), () => setEditing(true)], [say("delete"), act.remove]]} />`}
   </li>`

@@ -133,6 +133,8 @@ const WORDS = {
   searchReminders: ["Search reminders", "Rechercher des rappels"],
   assignTo: ["Assign to", "Attribuer à"],
   assignedTo: ["assigned to", "attribué à"],
+  declineReminder: ["Decline", "Refuser"],
+  declinedReminder: ["Declined", "Refusé"],
   assignedBy: ["assigned by", "attribué par"],
   ringsNot: ["no alert today: it is past {time}", "pas d’alerte aujourd’hui : il est plus de {time}"],
   ringsAt: ["alert at {time}", "alerte à {time}"],
