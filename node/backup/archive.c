@@ -430,14 +430,14 @@ int archive_backup(const struct archive_node *node, const struct backup_where *w
     return code;
 }
 
-int archive_list(const struct backup_where *where, const char *key_file)
+int archive_list(const struct backup_where *where, const char *key_file, bool as_json, struct buf *out)
 {
     char why[BACKUP_WHY_BYTES] = "";
     uint8_t key[KEY_FILE_BYTES];
     if (key_file != NULL && !archive_read_key(key_file, key)) {
         return 1;
     }
-    enum err err = backup_catalog_print(where, key_file != NULL ? key : NULL, why);
+    enum err err = backup_catalog_format(where, key_file != NULL ? key : NULL, as_json, out, why);
     sodium_memzero(key, sizeof key);
     return err == OK ? 0 : archive_fail(why, err);
 }

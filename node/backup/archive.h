@@ -26,9 +26,9 @@ int archive_backup(const struct archive_node *node, const struct backup_where *w
 /* Reads a whole backup and prints what it holds. Returns 0 if it is whole, and 1 if it is damaged or the key is
  * wrong. */
 int archive_verify(const struct backup_where *where, const char *key_file);
-/* Prints the names, sizes and clusters of the backups in a directory or a storage, the oldest first. key_file: NULL, or
+/* Writes the names, sizes and clusters of the backups in a directory or a storage, the oldest first. key_file: NULL, or
  * the key that tells the cluster where the name does not. Returns 0, or 1. */
-int archive_list(const struct backup_where *where, const char *key_file);
+int archive_list(const struct backup_where *where, const char *key_file, bool as_json, struct buf *out);
 /* Makes the data directory of a new cluster from a backup. It checks the backup while it writes; if anything is wrong,
  * it deletes what it has written. The directory must be unused (volume.h). with_log: NULL, or the old data directory of
  * the node that made the backup: the last writes in its log are added (node/backup/log_tail.h). */

@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "node/base/json_out.h"
 #include "node/base/when.h"
 #include "storage/backup.h"
 
@@ -194,6 +195,31 @@ static const struct backup_entry *unread_after(const struct backup_catalog *cata
     return NULL;
 }
 
+static struct id youngest_cluster(const struct backup_catalog *catalog)
+{
+    struct id youngest = {0};
+    for (size_t i = 0; i < catalog->len; i++) {
+        if (id_less(youngest, catalog->entries[i].label.cluster)) {
+            youngest = catalog->entries[i].label.cluster;
+        }
+    }
+    return youngest;
+}
+
+/* Whether all other backups are of the cluster's lineage, and from before its restore. An origin that made a backup
+ * afterwards has lived on, so the restored cluster may be only a copy for tests. */
+static bool succeeds_all_others(const struct backup_catalog *catalog, struct id cluster)
+{
+    for (size_t i = 0; i < catalog->len; i++) {
+        const struct backup_label *label = &catalog->entries[i].label;
+        if (!id_eq(label->cluster, cluster) &&
+            (!backup_lineage_is_shared(cluster, label->cluster) || label->made_ms > id_ms(cluster))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static enum err choose(const struct backup_catalog *catalog, const struct backup_where *where, char out_path[PATH_MAX],
                        char *out_why)
 {
@@ -202,7 +228,7 @@ static enum err choose(const struct backup_catalog *catalog, const struct backup
         return ERR_NOT_FOUND;
     }
     bool is_named = !id_is_none(where->cluster);
-    struct id cluster = is_named ? where->cluster : catalog->entries[0].label.cluster;
+    struct id cluster = is_named ? where->cluster : youngest_cluster(catalog);
     const struct backup_entry *newest = newest_of(catalog, cluster);
     const struct backup_entry *unread = is_named ? unread_after(catalog, newest) : NULL;
     if (unread != NULL) {
@@ -216,7 +242,7 @@ static enum err choose(const struct backup_catalog *catalog, const struct backup
         (void)snprintf(out_why, BACKUP_WHY_BYTES, "there is no backup of that cluster in %.200s", where->path);
         return ERR_NOT_FOUND;
     }
-    if (!is_named && count_of(catalog, cluster) < catalog->len) {
+    if (!is_named && !succeeds_all_others(catalog, cluster)) {
         print_clusters(catalog);
         (void)snprintf(out_why, BACKUP_WHY_BYTES,
                        "%.200s has backups of several clusters: choose one with --cluster ID, or name the backup",
@@ -246,18 +272,44 @@ enum err backup_catalog_choose(const struct backup_where *where, const uint8_t *
     return err;
 }
 
-enum err backup_catalog_print(const struct backup_where *where, const uint8_t *key, char *out_why)
+static void add_json(struct buf *out, const struct backup_entry *entry)
+{
+    json_out_open(out, NULL, '{');
+    json_out_str(out, "name", entry->name);
+    json_out_int(out, "bytes", (int64_t)entry->bytes);
+    if (id_is_none(entry->label.cluster)) {
+        json_out_null(out, "cluster");
+    } else {
+        json_out_id(out, "cluster", entry->label.cluster);
+    }
+    if (entry->label.made_ms == 0) {
+        json_out_null(out, "created_at");
+    } else {
+        json_out_time(out, "created_at", entry->label.made_ms);
+    }
+    json_out_bool(out, "manual", entry->label.is_manual);
+    buf_add_char(out, '}');
+}
+
+static void add_line(struct buf *out, const struct backup_entry *entry)
+{
+    char cluster[BACKUP_CLUSTER_TEXT_BYTES];
+    backup_cluster_text(entry->label.cluster, cluster);
+    buf_printf(out, "%s %llu %s\n", entry->name, (unsigned long long)entry->bytes, cluster);
+}
+
+enum err backup_catalog_format(const struct backup_where *where, const uint8_t *key, bool as_json, struct buf *out,
+                               char *out_why)
 {
     struct backup_catalog catalog = {0};
     TRY(read_place(where, key, &catalog, out_why));
+    buf_add_str(out, as_json ? "{\"items\":[" : "");
     for (size_t i = 0; i < catalog.len; i++) {
-        const struct backup_entry *entry = &catalog.entries[i];
-        char cluster[BACKUP_CLUSTER_TEXT_BYTES];
-        backup_cluster_text(entry->label.cluster, cluster);
-        if (id_is_none(where->cluster) || id_eq(entry->label.cluster, where->cluster)) {
-            (void)printf("%s %llu %s\n", entry->name, (unsigned long long)entry->bytes, cluster);
+        if (id_is_none(where->cluster) || id_eq(catalog.entries[i].label.cluster, where->cluster)) {
+            (as_json ? add_json : add_line)(out, &catalog.entries[i]);
         }
     }
+    buf_add_str(out, as_json ? "]}\n" : "");
     backup_catalog_close(&catalog);
     return OK;
 }

@@ -25,11 +25,13 @@ enum err backup_catalog_prune(const struct backup_catalog *catalog, struct backu
                               size_t keep, const char *made, char *out_why) MUST_USE;
 
 /* Finds the backup that a command means: the path itself, or the newest backup of where->cluster in a directory or
- * PREFIX. Errors: ERR_NOT_FOUND; ERR_CONFLICT (no cluster is named, and there are several: stderr lists them). */
+ * PREFIX. Errors: ERR_NOT_FOUND; ERR_CONFLICT (no cluster is named, and none succeeds all others: stderr lists them).
+ */
 enum err backup_catalog_choose(const struct backup_where *where, const uint8_t *key, char out_path[PATH_MAX],
                                char *out_why) MUST_USE;
-/* Prints name, size and cluster of each backup. */
-enum err backup_catalog_print(const struct backup_where *where, const uint8_t *key, char *out_why) MUST_USE;
+/* Appends name, size and cluster of each backup. */
+enum err backup_catalog_format(const struct backup_where *where, const uint8_t *key, bool as_json, struct buf *out,
+                               char *out_why) MUST_USE;
 
 enum { BACKUP_CLUSTER_TEXT_BYTES = ID_TEXT_BYTES + 1 };
 /* Writes the id, or "unknown". */

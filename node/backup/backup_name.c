@@ -45,3 +45,17 @@ struct backup_label backup_name_parse(const char *name)
     label.is_manual = strcmp(rest, BACKUP_NAME_SUFFIX) != 0;
     return !label.is_manual || strcmp(rest, MANUAL BACKUP_NAME_SUFFIX) == 0 ? label : custom;
 }
+
+enum { LINEAGE_AT = 8, LINEAGE_BYTES = 4 };
+
+void backup_lineage_inherit(struct id *cluster, struct id origin)
+{
+    if (!id_is_none(origin)) {
+        memcpy(cluster->b + LINEAGE_AT, origin.b + LINEAGE_AT, LINEAGE_BYTES);
+    }
+}
+
+bool backup_lineage_is_shared(struct id cluster, struct id other)
+{
+    return memcmp(cluster.b + LINEAGE_AT, other.b + LINEAGE_AT, LINEAGE_BYTES) == 0;
+}

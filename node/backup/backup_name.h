@@ -26,4 +26,9 @@ void backup_name_format(const struct backup_label *label, char out[BACKUP_NAME_B
 /* A name of any other form than those above was chosen by an operator: it is manual, without time and cluster. */
 struct backup_label backup_name_parse(const char *name);
 
+/* A restored cluster's id inherits 30 random bits from its origin's, through any number of restores. So the names of
+ * backups show which clusters are of one lineage. */
+void backup_lineage_inherit(struct id *cluster, struct id origin);
+bool backup_lineage_is_shared(struct id cluster, struct id other);
+
 #endif

@@ -4,10 +4,12 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "node/backup/backup_catalog.h"
 #include "node/backup/backup_drill.h"
+#include "node/backup/backup_lock.h"
 #include "node/base/clock.h"
 #include "node/base/log.h"
 #include "node/core/metrics.h"
@@ -19,6 +21,7 @@ enum {
     LATE_MS = 5000,
     SKEW_MS = 60000, /* by so much the wall clock of another node may be ahead */
     FIRST_MS = 10000,
+    LOCK_MS_MIN = 60000, /* a node may hold the directory's lock for an interval, and at least so long */
     AGAIN_MS_MIN = 500,
     AGAIN_MS_MAX = 600000
 };
@@ -42,6 +45,7 @@ struct backups {
     atomic_bool cut;               /* ends what the job asks a storage */
     unsigned undrilled;            /* backups made since the last drill; the job's alone */
     struct backup_catalog catalog; /* as of the last look; the job's alone */
+    struct backup_lock lock;       /* the job's alone */
     struct buf reported;           /* the ids of the foreign clusters that the log has named; the job's alone */
     pthread_mutex_t mutex;         /* protects the members below */
     int64_t every_s, keep, drill_every;
@@ -226,9 +230,6 @@ static void make_one(struct backups *backups)
 {
     char name[BACKUP_NAME_BYTES], file[PATH_MAX], said[BACKUP_SAID_BYTES];
     int64_t now_ms = clock_wall_ms(clock_system()), behind_ms = partitions_behind_ms(backups->node);
-    if (!backup_is_remote(backups->dir)) {
-        (void)mkdir(backups->dir, 0750);
-    }
     int64_t newest_ms = look(backups); /* may be ahead of the clock; the new name must still sort last */
     const struct backup_label label = {.made_ms = now_ms > newest_ms ? now_ms : newest_ms + 1,
                                        .cluster = backups->node->cluster_id};
@@ -236,6 +237,7 @@ static void make_one(struct backups *backups)
     disk_path(backups->dir, name, file);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     backups->running = true;
+    backups->asked = false;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     begin(backups, &backups->last, file);
     const char *const argv[] = {"backup",
@@ -259,6 +261,7 @@ static void make_one(struct backups *backups)
     int64_t drill_every = backups->drill_every;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     uint64_t bytes = tidy(backups, name, good, keep);
+    backup_lock_release(&backups->lock);
     report(backups, good, behind_ms < 0 || behind_ms > LATE_MS, file, said);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     end(&backups->last, good, said);
@@ -278,13 +281,16 @@ static void make_one(struct backups *backups)
 
 /* ---- the schedule ---- */
 
-/* In a directory, each node makes its own backups. In a storage, which all nodes share, the leader of the system
- * partition makes them for all. */
-static bool is_the_one(const struct backups *backups)
+/* In a storage, the leader of the system partition makes the backups for all. A directory may be this node's alone, so
+ * any node makes them; but one that lags waits until the backup is overdue, in case an up-to-date one shares it. */
+static bool is_the_one(const struct backups *backups, bool is_overdue)
 {
     int64_t behind_ms = partitions_behind_ms(backups->node);
-    return !backup_is_remote(backups->dir) ||
-           (atomic_load(&backups->node->partitions[0].leader) && behind_ms >= 0 && behind_ms <= LATE_MS);
+    bool is_current = behind_ms >= 0 && behind_ms <= LATE_MS;
+    if (backup_is_remote(backups->dir)) {
+        return is_current && atomic_load(&backups->node->partitions[0].leader);
+    }
+    return is_current || is_overdue;
 }
 
 /* A backup is due every_s after the newest one, also if that was made before a restart or by another node. After a
@@ -300,7 +306,7 @@ static bool is_due(struct backups *backups, int64_t *out_ms)
     int64_t left_ms = last_ms + every_ms - now_ms, again_ms = every_ms / 10;
     again_ms = again_ms < AGAIN_MS_MIN ? AGAIN_MS_MIN : again_ms > AGAIN_MS_MAX ? AGAIN_MS_MAX : again_ms;
     *out_ms = left_ms > 0 ? left_ms : again_ms;
-    return every_ms > 0 && left_ms <= 0 && is_the_one(backups);
+    return every_ms > 0 && left_ms <= 0 && is_the_one(backups, -left_ms >= 2 * again_ms);
 }
 
 static void first_turn(struct job *job)
@@ -311,16 +317,36 @@ static void first_turn(struct job *job)
     backups->turn_ms = clock_boot_ms(clock_system());
 }
 
+/* Returns false, and plans the next try, while another node makes a backup in the same directory. */
+static bool lock_directory(struct backups *backups, int64_t hold_ms_max)
+{
+    if (backup_is_remote(backups->dir)) {
+        return true;
+    }
+    (void)mkdir(backups->dir, 0750);
+    int64_t stale_ms = clock_wall_ms(clock_system()) - MAX(hold_ms_max, LOCK_MS_MIN);
+    if (backup_lock_try(&backups->lock, backups->dir, backups->node->cluster_id, stale_ms)) {
+        return true;
+    }
+    backups->pause_ms = AGAIN_MS_MIN;
+    return false;
+}
+
 static void take_turn(struct job *job)
 {
     struct backups *backups = container_of(job, struct backups, job);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    bool asked = backups->running = backups->asked;
-    backups->asked = false;
+    bool asked = backups->asked;
+    int64_t every_ms = backups->every_s * 1000;
     backups->planned_s = backups->every_s;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    if (!atomic_load(&backups->cut) && (asked || is_due(backups, &backups->pause_ms))) {
-        make_one(backups);
+    if (!atomic_load(&backups->cut) && (asked || is_due(backups, &backups->pause_ms)) &&
+        lock_directory(backups, asked ? 0 : every_ms)) {
+        /* The lock's last holder may have finished since the first look. */
+        if (asked || !backups->lock.is_held || is_due(backups, &backups->pause_ms)) {
+            make_one(backups);
+        }
+        backup_lock_release(&backups->lock);
     }
     backups->turn_ms = clock_boot_ms(clock_system());
 }
@@ -485,7 +511,8 @@ void backups_figures(struct backups *backups, struct backups_figures *out)
                                     .drilled_ms = backups->drilled_ms,
                                     .every_ms = backups->every_s * 1000,
                                     .foreign = backups->foreign,
-                                    .failed = backups->last.any && !backups->last.good,
+                                    .failed = backups->last.any && !backups->last.good &&
+                                              backups->newest_ms <= backups->last.started_ms,
                                     .drill_failed = backups->drill.any && !backups->drill.good};
     out->drill_ms = backups->drill.any ? backups->drill.finished_ms - backups->drill.started_ms : 0;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
@@ -542,7 +569,8 @@ static void write_backups(struct node *node, struct buf *out)
     metrics_single(out, "belfry_backup_behind_seconds", "gauge",
                    "Replication lag of this node at its last backup; -1: unknown.",
                    figures.behind_ms < 0 ? -1 : (double)figures.behind_ms / 1000);
-    metrics_single(out, "belfry_backup_failed", "gauge", "1 when the last backup of this node failed.", figures.failed);
+    metrics_single(out, "belfry_backup_failed", "gauge",
+                   "1 when the last backup of this node failed, and there is no newer one.", figures.failed);
     metrics_single(out, "belfry_backup_foreign", "gauge", "Backups in --backup-dir from another or an unknown cluster.",
                    (double)figures.foreign);
     metrics_single(out, "belfry_backup_drill_last_success_seconds", "gauge",

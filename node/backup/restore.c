@@ -304,6 +304,7 @@ static enum err finish_directory(struct restore *restore)
     TRY(restore->with_log != NULL ? copy_newer_files(restore) : OK);
     identity_draw(&identity, now_ms);
     identity_found_alone(&identity, manifest->partitions - 1, "", now_ms);
+    backup_lineage_inherit(&identity.cluster, manifest->cluster);
     identity.continues = manifest->cluster;
     TRY(begin_log(restore, &identity));
     TRY(disk_replace(disk, restore->data, "lock", BYTES_NONE));

@@ -25,7 +25,7 @@ static const char no_space[] = "there is no such community; belfry spaces lists 
 static const char no_backups[] = "backups are not configured: the node has no --backup-dir";
 static const char places[] =
     "FILE may be s3://BUCKET/PREFIX/NAME.backup. For a directory or s3://BUCKET/PREFIX, the newest backup is used;\n"
-    "  if several clusters have backups there, choose one with --cluster. - is standard input.";
+    "  if unrelated clusters have backups there, choose one with --cluster. - is standard input.";
 #define NODE_NAMES "NODE is its address, with or without the port, or the first eight or more characters of its id."
 
 static const struct column accounts[] = {{"USERNAME", "username"}, {"EMAIL", "email"},        {"ROLE", "role"},
@@ -267,7 +267,7 @@ static const struct command commands[] = {
     {"backups list", "DIR", "list the backups in a directory, or in s3://BUCKET/PREFIX",
      "backups list s3://backups/belfry",
      "Prints name, bytes and cluster. The cluster of a backup by release 0.1.0 is known only with --key-file.",
-     WITH(KEY_FILE) | WITH(CLUSTER) | STORED, operator_backups},
+     WITH(KEY_FILE) | WITH(CLUSTER) | WITH(FORM) | STORED, operator_backups},
 
     {"backup", "FILE", "back up --data DIR; its node may be running", "backup today.backup --key-file key",
      "The backup is encrypted with the key. FILE may be a directory, s3://BUCKET/PREFIX, or - for standard output.",

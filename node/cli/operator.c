@@ -7,6 +7,7 @@
 
 #include "node/backup/archive.h"
 #include "node/cli/operator_json.h"
+#include "node/cli/operator_page.h"
 #include "node/cli/operator_table.h"
 #include "node/crypto/key_file.h"
 #include "node/data/migrate.h"
@@ -26,23 +27,26 @@ int operator_end(int status)
 /* Prints a problem document as a sentence. */
 static void print_problem(const struct line *line, int status, const struct buf *body)
 {
-    json_t *problem = json_loadb((const char *)body->ptr, body->len, 0, NULL);
+    json_t *problem = json_loadb((const char *)body->ptr, body->len, JSON_ALLOW_NUL, NULL);
     const char *title = json_string_value(json_object_get(problem, "title"));
     const char *detail = json_string_value(json_object_get(problem, "detail"));
     const json_t *errors = json_object_get(problem, "errors");
+    struct buf text = {0};
     if (title == NULL) {
-        (void)fprintf(stderr, "belfry: the node responded with %d: %.*s\n", status, (int)body->len,
-                      (const char *)body->ptr);
+        buf_printf(&text, "belfry: the node responded with %d: %.*s\n", status, (int)body->len,
+                   (const char *)body->ptr);
     } else {
         bool has_title = detail != NULL && bytes_start_with(bytes_str(detail), bytes_str(title));
         bool more = detail != NULL && detail[0] != 0 && !has_title;
-        (void)fprintf(stderr, "belfry: %s%s%s\n", has_title ? detail : title, more ? ": " : "", more ? detail : "");
+        buf_printf(&text, "belfry: %s%s%s\n", has_title ? detail : title, more ? ": " : "", more ? detail : "");
     }
     for (size_t i = 0; i < json_array_size(errors); i++) {
         const json_t *error = json_array_get(errors, i);
-        (void)fprintf(stderr, "  %s: %s\n", json_string_value(json_object_get(error, "pointer")),
-                      json_string_value(json_object_get(error, "detail")));
+        buf_printf(&text, "  %s: %s\n", json_string_value(json_object_get(error, "pointer")),
+                   json_string_value(json_object_get(error, "detail")));
     }
+    operator_write_json_text(stderr, buf_bytes(&text));
+    buf_free(&text);
     if (status == 401 && operator_url(line) != NULL && strcmp(line->command->name, "login") != 0) {
         (void)fprintf(stderr, "  sign in: belfry login --url %s USERNAME\n", operator_shown_url(line));
     }
@@ -51,7 +55,7 @@ static void print_problem(const struct line *line, int status, const struct buf 
 
 static void print_body(const struct line *line, const struct buf *body)
 {
-    json_t *object = line->json ? NULL : json_loadb((const char *)body->ptr, body->len, 0, NULL);
+    json_t *object = line->json ? NULL : json_loadb((const char *)body->ptr, body->len, JSON_ALLOW_NUL, NULL);
     if (json_is_object(object)) {
         listing_print_object(object);
     } else {
@@ -127,7 +131,7 @@ static size_t print_items(const struct line *line, struct listing *listing, cons
     }
     for (size_t i = 0; i < json_array_size(items); i++) {
         (void)fputs(before + i == 0 ? "{\"items\":[" : ",\n", stdout);
-        operator_print_json(json_array_get(items, i));
+        operator_page_print_item(json_array_get(items, i));
     }
     return json_array_size(items);
 }
@@ -150,7 +154,7 @@ int operator_list(struct line *line, const char *path, const struct column *colu
         }
         buf_add_char(&target, 0);
         int status = operator_ask(line, "GET", (const char *)target.ptr, BYTES_NONE, &body);
-        json_t *page = status == 200 ? json_loadb((const char *)body.ptr, body.len, 0, NULL) : NULL;
+        json_t *page = status == 200 ? operator_page_parse(buf_bytes(&body)) : NULL;
         const char *next = json_string_value(json_object_get(page, "next_cursor"));
         if (page == NULL) {
             end = operator_answer(line, status, &body, missing);
@@ -268,7 +272,12 @@ static bool where_of(const struct line *line, struct backup_where *out)
 int operator_backups(struct line *line)
 {
     struct backup_where where;
-    return where_of(line, &where) ? archive_list(&where, line->options[OPTION_KEY_FILE]) : END_USAGE;
+    struct buf list = {0};
+    int end =
+        where_of(line, &where) ? archive_list(&where, line->options[OPTION_KEY_FILE], line->json, &list) : END_USAGE;
+    operator_print_body(buf_bytes(&list));
+    buf_free(&list);
+    return end;
 }
 
 int operator_verify(struct line *line)

@@ -15,26 +15,39 @@ static size_t control_len(struct bytes text, size_t at)
     return c == 0x7f || (c < ' ' && c != '\n' && c != '\r' && c != '\t') ? 1 : 0;
 }
 
-void operator_print_json_text(struct bytes json)
+void operator_add_json_text(struct buf *out, struct bytes json)
 {
-    size_t printed = 0;
     for (size_t at = 0; at < json.len; at++) {
         size_t len = control_len(json, at);
         if (len > 0) {
-            (void)fwrite(json.ptr + printed, 1, at - printed, stdout);
             at += len - 1;
-            (void)printf("\\u%04x", json.ptr[at]); /* the last byte is the code point */
-            printed = at + 1;
+            buf_printf(out, "\\u%04x", json.ptr[at]); /* the last byte is the code point */
+        } else if (json.ptr[at] == '\r' && at + 1 < json.len && json.ptr[at + 1] != '\n') {
+            buf_add_char(out, ' '); /* white space in JSON, but a terminal would overwrite the line */
+        } else {
+            buf_add_char(out, (char)json.ptr[at]);
         }
     }
-    if (printed < json.len) {
-        (void)fwrite(json.ptr + printed, 1, json.len - printed, stdout);
+}
+
+void operator_write_json_text(FILE *file, struct bytes json)
+{
+    struct buf safe = {0};
+    operator_add_json_text(&safe, json);
+    if (safe.len > 0) {
+        (void)fwrite(safe.ptr, 1, safe.len, file);
     }
+    buf_free(&safe);
+}
+
+void operator_print_json_text(struct bytes json)
+{
+    operator_write_json_text(stdout, json);
 }
 
 void operator_print_json(const json_t *value)
 {
-    char *text = json_dumps(value, JSON_COMPACT);
+    char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
     if (text != NULL) {
         operator_print_json_text(bytes_str(text));
     }

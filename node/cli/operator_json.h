@@ -7,6 +7,8 @@
 
 #include "node/base/bytes.h"
 
+void operator_add_json_text(struct buf *out, struct bytes json);
+void operator_write_json_text(FILE *file, struct bytes json);
 /* Both write to stdout, without a line end. */
 void operator_print_json(const json_t *value);
 void operator_print_json_text(struct bytes json);

@@ -16,6 +16,7 @@
 #include "node/base/text.h"
 #include "node/base/text_file.h"
 #include "node/cli/operator.h"
+#include "node/cli/operator_json.h"
 #include "node/codec/json_parse.h"
 #include "node/outbound/json_members.h"
 
@@ -65,7 +66,9 @@ static const char *id_at(const json_t *object, const char *name)
 
 static void write_item(FILE *out, const json_t *item)
 {
-    (void)json_dumpf(item, out, JSON_COMPACT);
+    char *text = json_dumps(item, JSON_COMPACT);
+    operator_write_json_text(out, bytes_str(text));
+    free(text);
     (void)fputc('\n', out);
 }
 

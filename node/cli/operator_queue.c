@@ -4,7 +4,7 @@
 
 #include "node/base/json_out.h"
 #include "node/cli/operator.h"
-#include "node/cli/operator_json.h"
+#include "node/cli/operator_page.h"
 #include "node/cli/operator_table.h"
 
 int operator_peek(struct line *line)
@@ -70,16 +70,20 @@ static int ask_group(struct line *line, const char *what, const struct buf *body
     return status;
 }
 
-static void print_messages(const struct line *line, const json_t *messages)
+/* Returns false if the output was not written. Nothing is cut off, since the messages are not delivered again. */
+static bool print_messages(const struct line *line, const json_t *messages)
 {
-    struct listing listing = {.columns = line->command->columns};
+    struct listing listing = {.columns = line->command->columns, .is_uncut = true};
     if (line->json) {
-        operator_print_json(messages);
-        (void)putchar('\n');
+        for (size_t i = 0; i < json_array_size(messages); i++) {
+            (void)putchar(i == 0 ? '[' : ',');
+            operator_page_print_item(json_array_get(messages, i));
+        }
+        (void)puts("]");
     } else {
         listing_print(&listing, messages);
     }
-    (void)fflush(stdout);
+    return fflush(stdout) == 0 && ferror(stdout) == 0;
 }
 
 int operator_receive(struct line *line)
@@ -88,11 +92,13 @@ int operator_receive(struct line *line)
     struct buf body = {0}, answer = {0}, settled = {0};
     buf_printf(&body, "{\"max\":%s}", max == NULL ? "1" : max);
     int status = ask_group(line, "receive", &body, &answer);
-    json_t *page = status == 200 ? json_loadb((const char *)answer.ptr, answer.len, 0, NULL) : NULL;
+    json_t *page = status == 200 ? operator_page_parse(buf_bytes(&answer)) : NULL;
     const json_t *messages = json_object_get(page, "messages");
     int end = page == NULL ? operator_answer(line, status, &answer, line->command->missing) : END_GOOD;
-    if (json_array_size(messages) > 0) {
-        print_messages(line, messages);
+    if (json_array_size(messages) > 0 && !print_messages(line, messages)) {
+        (void)fputs("belfry: cannot write to standard output, so the messages are not acknowledged\n", stderr);
+        end = END_FAILED;
+    } else if (json_array_size(messages) > 0) {
         body.len = 0;
         json_out_open(&body, NULL, '{');
         json_out_open(&body, "receipts", '[');

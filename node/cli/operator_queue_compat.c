@@ -3,9 +3,13 @@
 
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "node/cli/operator.h"
+#include "node/cli/operator_json.h"
+#include "node/cli/operator_page.h"
 #include "node/cli/operator_table.h"
 
 struct fixed_column {
@@ -19,17 +23,30 @@ static const char *separator(const struct fixed_column *column)
 }
 
 /* Users write keys and bodies, so a terminal gets no control characters. A pipe gets the text unchanged. */
-static void print_text(int width, const char *text)
+static void print_text(int width, struct bytes text)
 {
     struct buf shown = {0};
     if (isatty(STDOUT_FILENO) != 0) {
-        listing_add_text(&shown, text);
+        listing_add_bytes(&shown, text);
     } else {
-        buf_add_str(&shown, text);
+        buf_add_bytes(&shown, text);
     }
-    buf_add_char(&shown, 0);
-    (void)printf("%*s", width, (const char *)shown.ptr);
+    int blanks = MAX(abs(width) - (int)shown.len, 0);
+    (void)printf("%*s", width > 0 ? blanks : 0, "");
+    if (shown.len > 0) {
+        (void)fwrite(shown.ptr, 1, shown.len, stdout);
+    }
+    (void)printf("%*s", width < 0 ? blanks : 0, "");
     buf_free(&shown);
+}
+
+static struct bytes text_of(const json_t *value)
+{
+    if (json_is_string(value)) {
+        return bytes_of(json_string_value(value), json_string_length(value));
+    }
+    const char *verbatim = operator_page_verbatim(value);
+    return bytes_str(verbatim == NULL ? "-" : verbatim);
 }
 
 static void print_table(const struct fixed_column *columns, const json_t *items)
@@ -43,7 +60,7 @@ static void print_table(const struct fixed_column *columns, const json_t *items)
             if (json_is_integer(value)) {
                 (void)printf("%*lld", column->width, (long long)json_integer_value(value));
             } else {
-                print_text(column->width, json_is_string(value) ? json_string_value(value) : "-");
+                print_text(column->width, text_of(value));
             }
             (void)fputs(separator(column), stdout);
         }
@@ -59,13 +76,13 @@ static int request(struct line *line, const char *method, struct buf *path, stru
     int status = operator_ask(line, method, (const char *)path->ptr, body, &response);
     json_t *page = NULL;
     if (status == 200 && columns != NULL && !line->json) {
-        page = json_loadb((const char *)response.ptr, response.len, 0, NULL);
+        page = operator_page_parse(buf_bytes(&response));
     }
     if (page != NULL) {
         print_table(columns, json_object_get(page, "items"));
     } else if (status != 0) {
         buf_add_char(&response, '\n');
-        (void)fwrite(response.ptr, 1, response.len, status == 200 ? stdout : stderr);
+        operator_write_json_text(status == 200 ? stdout : stderr, buf_bytes(&response));
     }
     json_decref(page);
     buf_free(&response);

@@ -6,22 +6,31 @@
 #include <unistd.h>
 
 #include "node/base/text.h"
+#include "node/cli/operator_page.h"
 
 enum { GAP = 2, NARROWEST = 8, NARROWEST_LAST = 20 };
 
+void listing_add_bytes(struct buf *out, struct bytes text)
+{
+    for (size_t at = 0; at < text.len; at++) {
+        const uint8_t *c = text.ptr + at;
+        bool second = c[0] == 0xc2 && at + 1 < text.len && c[1] >= 0x80 && c[1] < 0xa0; /* U+0080 to U+009F */
+        buf_add_char(out, *c < ' ' || *c == 0x7f || second ? ' ' : (char)*c);
+        at += second;
+    }
+}
+
 void listing_add_text(struct buf *out, const char *text)
 {
-    for (const unsigned char *c = (const unsigned char *)text; *c != 0; c++) {
-        bool second = c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0; /* U+0080 to U+009F */
-        buf_add_char(out, *c < ' ' || *c == 0x7f || second ? ' ' : (char)*c);
-        c += second;
-    }
+    listing_add_bytes(out, bytes_str(text));
 }
 
 static void add_value(struct buf *out, const json_t *value)
 {
     if (json_is_string(value)) {
-        listing_add_text(out, json_string_value(value));
+        listing_add_bytes(out, bytes_of(json_string_value(value), json_string_length(value)));
+    } else if (operator_page_verbatim(value) != NULL) {
+        listing_add_text(out, operator_page_verbatim(value));
     } else if (json_is_integer(value)) {
         buf_add_i64(out, json_integer_value(value));
     } else if (json_is_boolean(value)) {
@@ -63,7 +72,7 @@ static void widen(unsigned *width, struct bytes text)
 /* Takes room from the last column, which has the longest texts, and then from the widest ones, until the table fits. */
 static void fit(struct listing *listing, unsigned count)
 {
-    unsigned room = terminal_width(), total = (count - 1) * GAP;
+    unsigned room = listing->is_uncut ? 0 : terminal_width(), total = (count - 1) * GAP;
     for (unsigned i = 0; i < count; i++) {
         total += listing->widths[i];
     }

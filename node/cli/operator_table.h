@@ -17,6 +17,7 @@ enum { LISTING_COLUMNS = 16 };
 struct listing {
     const struct column *columns;
     unsigned widths[LISTING_COLUMNS];
+    bool is_uncut; /* also on a terminal */
     bool begun;
 };
 
@@ -24,6 +25,7 @@ struct listing {
 void listing_print(struct listing *listing, const json_t *items);
 /* Appends text that users may have written, with blanks in place of terminal control characters. */
 void listing_add_text(struct buf *out, const char *text);
+void listing_add_bytes(struct buf *out, struct bytes text);
 /* Prints "name  value" for each member. */
 void listing_print_object(const json_t *object);
 

@@ -9,13 +9,14 @@ import resource
 import shutil
 import signal
 import subprocess
+from datetime import datetime
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
 from fake_s3 import FakeS3
-from harness import Node, settings, wait
+from harness import Cluster, Node, settings, wait
 
 pytestmark = pytest.mark.release
 
@@ -211,6 +212,55 @@ def test_another_clusters_backup_does_not_postpone_the_schedule(tmp_path, source
         config.write_text("backup-every-s = 86400\n")  # a reload looks at once; a start, after ten seconds
         node.send_signal(signal.SIGHUP)
         wait("its first backup", lambda: list(tmp_path.glob(f"*{cluster_of(node)}.backup")))
+
+
+def listed(place):
+    return json.loads(succeeds("backups", "list", place.path, *place.flags, "-o", "json"))["items"]
+
+
+def test_list_as_json(place, source):
+    assert listed(place) == []
+    own = f"belfry-20200102T030405006Z-{source.cluster}.backup"
+    place.write(own, b"12")
+    place.write("belfry-mine.backup", b"1")
+    assert listed(place) == [
+        {"name": own, "bytes": 2, "cluster": source.cluster, "created_at": "2020-01-02T03:04:05.006Z", "manual": False},
+        {"name": "belfry-mine.backup", "bytes": 1, "cluster": None, "created_at": None, "manual": True}]
+
+
+def test_restored_cluster_succeeds_its_origin_unless_that_lives_on(place, source):
+    keyed = ["--key-file", source.key, *place.flags]
+    succeeds("backup", place.path, *source.flags, *place.flags)
+    for _ in range(2):
+        with backing_up_to(place, source) as node:
+            succeeds("restore", place.path, "--data", node.data, *keyed)
+            made_name(node.start())
+            assert f"cluster {cluster_of(node)}" in succeeds("verify", place.path, *keyed)
+    succeeds("backup", place.path, *source.flags, *place.flags)
+    assert "--cluster ID" in fails("verify", place.path, *keyed)
+
+
+# ---- a shared directory ----
+
+def test_nodes_that_share_a_directory_make_one_backup_for_each_interval(tmp_path, source):
+    with Cluster(3, "--partitions", "2", "--backup-dir", str(tmp_path), "--backup-key-file", str(source.key),
+                 "--backup-every-s", "1", "--backup-keep", "3") as cluster:
+        def logs():
+            return "".join(node.log_text() for node in cluster.nodes)
+        cluster.wait("four backups", lambda: logs().count('"backup made') >= 4)
+        assert "(conflict)" not in logs()
+    times = [datetime.fromisoformat(item["created_at"]) for item in listed(Directory(tmp_path))]
+    assert len(times) >= 3 and all((b - a).total_seconds() >= 1 for a, b in zip(times, times[1:])), times
+
+
+@pytest.mark.parametrize("hangs", [False, True])
+def test_lock_of_a_killed_or_hanging_node_stops_no_backup(tmp_path, source, hangs):
+    with backing_up_to(Directory(tmp_path), source) as node:
+        with open(tmp_path / f".belfry-{cluster_of(node.start())}.lock", "w") as lock:
+            if hangs:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                os.utime(lock.name, (0, 0))
+            assert [made_name(node)] == os.listdir(tmp_path)
 
 
 # ---- confirmation and interruption ----

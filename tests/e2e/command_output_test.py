@@ -56,3 +56,47 @@ def test_json_output_escapes_controls():
             assert r'"a\u009b31m\u007f\u001bä"' in text.lower(), words
             found = json.loads(text)
             assert (found["items"] if isinstance(found, dict) else found)[0]["body"] == CONTROLS
+
+
+# The published JSON text, and how a table shows it if not unchanged.
+BODIES = {'{"q":19.99}': None, "0.12345678901234567890": None, "[1,2]": None, "1e2": None, "7": None, "true": None,
+          "false": None, "null": None, "{}": None, r'{"body":[{"body":"},\"\\"}],"n":"\u0000"}': None,
+          '{"$verbatim":"x"}': None, '["\u009b"]': r'["\u009b"]', r'"a\u0000b"': "a b", r'"\"body\":1"': '"body":1'}
+
+
+def publish(node, *bodies):
+    user = node.signup("ada")
+    assert user.put("/v1/topics/t", {"partitions": 1, "max_attempts": 1}).status == 201
+    text = '{"messages":[%s]}' % ",".join('{"body":%s}' % body for body in bodies)
+    sent = user.post("/v1/topics/t/messages", text.encode(), raw=True, headers={"Content-Type": "application/json"})
+    assert sent.status == 201, sent.text
+    return user
+
+
+def acknowledged(user):
+    return {group["group"]: group["acked"] for group in user.get("/v1/topics/t/groups").json["items"]}
+
+
+def test_bodies_are_printed_as_published(node):
+    user = publish(node, *BODIES)
+    received = user.post("/v1/topics/t/groups/dead/receive", {"max": 50}).json["messages"]
+    user.post("/v1/topics/t/groups/dead/nack", {"receipts": [message["receipt"] for message in received]})
+    for command in ("topics peek t --limit 50", "peek t --limit 50", "topics receive t {} --max 50",
+                    "topics dead t dead"):
+        head, *rows = belfry(*command.format("table").split(), "--data", node.data).splitlines()
+        cells = [row[head.index("BODY"):].split("  ")[0] for row in rows]
+        in_pipe = {"a b": "a\0b"} if command.startswith("peek") else {}
+        assert sorted(cells) == sorted(in_pipe.get(shown, shown) or body for body, shown in BODIES.items()), command
+        text = belfry(*command.format("json").split(), "-o", "json", "--data", node.data)
+        assert json.loads(text) and "\u009b" not in text, command
+        for body in BODIES:
+            assert '"body":' + body.replace("\u009b", r"\u009b") in text, command
+    assert acknowledged(user) == {"dead": 0, "table": len(BODIES), "json": len(BODIES)}
+
+
+def test_messages_that_cannot_be_printed_are_not_acknowledged(node):
+    user = publish(node, "1")
+    with open("/dev/full", "w") as full:
+        done = subprocess.run([settings.BINARY, "topics", "receive", "t", "g", "--data", node.data], stdout=full,
+                              timeout=60 * settings.SLOW)
+    assert (done.returncode, acknowledged(user)) == (1, {"g": 0})
