@@ -53,15 +53,48 @@ static bool take_author(struct query_context *ctx, struct bytes *rest, struct se
     return true;
 }
 
+/* Phones and other languages' keyboards type the typographic ones. */
+static bool skip_quotation_mark(struct bytes *text)
+{
+    static const char *const marks[] = {"\"", "“", "”", "„", "«", "»"};
+    for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
+        if (skip(text, bytes_str(marks[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Folds the words between pairs of quotation marks. A mark without a partner is punctuation. */
+static struct bytes fold_quoted(struct arena *arena, struct bytes text)
+{
+    struct buf quoted = {0};
+    const uint8_t *opened = NULL;
+    while (text.len > 0) {
+        const uint8_t *at = text.ptr;
+        if (!skip_quotation_mark(&text)) {
+            text = bytes_of(text.ptr + 1, text.len - 1);
+        } else if (opened == NULL) {
+            opened = text.ptr;
+        } else {
+            words_fold(bytes_of(opened, (size_t)(at - opened)), &quoted);
+            opened = NULL;
+        }
+    }
+    return keep(arena, &quoted);
+}
+
 enum err search_query_parse(struct query_context *ctx, struct bytes q, struct search_query *out, struct reply *reply)
 {
-    struct buf words = {0}, hashes = {0};
+    struct buf words = {0}, hashes = {0}, without_author = {0};
     *out = (struct search_query){0};
     while (q.len > 0) {
         if (take_author(ctx, &q, out)) {
             continue;
         }
         struct bytes term = bytes_cut(&q, ' ');
+        buf_add_bytes(&without_author, term);
+        buf_add_char(&without_author, ' ');
         (void)skip(&term, BYTES_LIT("@"));
         words_fold(term, &words);
         if (term.len > 0 && out->terms_len < ARRAY_LEN(out->terms)) {
@@ -70,6 +103,7 @@ enum err search_query_parse(struct query_context *ctx, struct bytes q, struct se
     }
     words_hash_wanted(buf_bytes(&words), &hashes);
     hashes.len = MIN(hashes.len, LIMIT_SEARCH_HASHES * sizeof(uint16_t));
+    out->quoted = fold_quoted(ctx->arena, keep(ctx->arena, &without_author));
     out->words = keep(ctx->arena, &words);
     out->hashes = keep(ctx->arena, &hashes);
     if (out->hashes.len == 0 && out->from.len == 0) {
@@ -183,5 +217,6 @@ bool search_scope_matches(const struct search_scope *scope, const struct message
     folded->len = 0;
     search_fold(message, folded);
     fold_new_names(scope, message, folded);
-    return words_contain(buf_bytes(folded), scope->query->words);
+    return words_contain(buf_bytes(folded), scope->query->words) &&
+           words_contain_whole(buf_bytes(folded), scope->query->quoted);
 }

@@ -7,6 +7,7 @@
 
 struct search_query {
     struct bytes words, hashes;             /* folded; by which blocks are searched */
+    struct bytes quoted;                    /* folded: those of the words that must be whole */
     struct bytes from;                      /* the author's folded name; empty: anybody */
     struct id from_me;                      /* the caller, for from:me */
     struct bytes terms[LIMIT_SEARCH_NAMES]; /* the first ones, as typed */

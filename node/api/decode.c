@@ -340,7 +340,7 @@ enum err decode_raw(const struct field *fields, const struct http_request *http,
     const struct field *body = named(fields, BYTES_LIT("body"));
     CHECK(body != NULL && body->type == TYPE_BYTES);
     struct bytes content = http->body, type = http_header(http, "content-type");
-    if (named(fields, BYTES_LIT("content_type")) == NULL && form_is_media_type(type, "multipart/form-data")) {
+    if (named(fields, BYTES_LIT("content_type")) == NULL && form_is_multipart(type, content)) {
         TRY(take_form_file(&raw, type, &content));
     }
     if (body->max > 0 && content.len > (size_t)body->max) {

@@ -264,18 +264,28 @@ static size_t prefix_bytes(struct bytes word, size_t count)
 /* A word is hashed by its prefixes of these lengths; a shorter one than the first is found only as a whole. */
 static const size_t prefix_chars[] = {3, 5, 8, 12};
 
-bool words_contain(struct bytes text, struct bytes words)
+static bool contain(struct bytes text, struct bytes words, bool whole)
 {
     struct bytes rest = words, word;
     while (words_next(&rest, &word)) {
         if (!is_joined(word)) { /* with the space before it; a short one also with that behind it */
-            word = bytes_of(word.ptr - 1, word.len + (prefix_bytes(word, prefix_chars[0]) > 0 ? 1 : 2));
+            word = bytes_of(word.ptr - 1, word.len + (!whole && prefix_bytes(word, prefix_chars[0]) > 0 ? 1 : 2));
         }
         if (memmem(text.ptr, text.len, word.ptr, word.len) == NULL) {
             return false;
         }
     }
     return true;
+}
+
+bool words_contain(struct bytes text, struct bytes words)
+{
+    return contain(text, words, false);
+}
+
+bool words_contain_whole(struct bytes text, struct bytes words)
+{
+    return contain(text, words, true);
 }
 
 /* ---- hashes ---- */

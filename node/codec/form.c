@@ -235,6 +235,20 @@ static void add_part(struct form *form, struct arena *arena, struct bytes head, 
     }
 }
 
+bool form_is_multipart(struct bytes content_type, struct bytes body)
+{
+    struct bytes boundary = parameter(content_type, "boundary"), before;
+    if (!form_is_media_type(content_type, "multipart/form-data") || boundary.len == 0) {
+        return false;
+    }
+    struct buf mark = {0};
+    buf_add_lit(&mark, "--");
+    buf_add_bytes(&mark, boundary);
+    bool found = cut_at(&body, buf_bytes(&mark), &before);
+    buf_free(&mark);
+    return found;
+}
+
 enum err form_decode_multipart(struct bytes content_type, struct bytes body, struct arena *arena, struct form *out)
 {
     struct bytes boundary = parameter(content_type, "boundary"), part, head;

@@ -41,6 +41,8 @@ enum err form_decode_json(struct bytes body, struct arena *arena, struct form *o
 /* Takes any text: a % without digits stays as it is, and bytes that are not UTF-8 become U+FFFD. */
 void form_decode_urlencoded(struct bytes body, struct arena *arena, struct form *out);
 
+/* Whether the type is multipart/form-data, with a boundary that the body has. Some clients give raw bytes that type. */
+bool form_is_multipart(struct bytes content_type, struct bytes body) MUST_USE;
 /* A form with files (multipart/form-data, RFC 7578), as browsers send it; content_type has the boundary. Files borrow
  * their bytes from the body. Errors: ERR_BAD_REQUEST. */
 enum err form_decode_multipart(struct bytes content_type, struct bytes body, struct arena *arena,

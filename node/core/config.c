@@ -405,9 +405,8 @@ static void set(struct reading *in, const struct flag *flag, const char *value)
     in->config->said[flag - flags] = in->said;
     if (is_good(flag, value, &why)) {
         take(in, flag, value);
-        why.len = 0;
-        if (flag->check == setting_origins && !setting_origins_all_match(value, &why)) {
-            config_refuse(in->config, in->warnings, flag->name, "%.*s", (int)why.len, (const char *)why.ptr);
+        if (flag->check == setting_origins) {
+            setting_origins_normalize(member(in->config, flag));
         }
     } else {
         config_refuse(in->config, in->refused, flag->name, "%.*s", (int)why.len, (const char *)why.ptr);

@@ -216,16 +216,15 @@ static void test_comments_quotes_and_repeated_settings(void **state)
     expect_lines(&warnings, "--trusted-proxies: given more than once");
 }
 
-static void test_an_origin_with_the_default_port_is_refused(void **state)
+static void test_an_origin_loses_its_default_port(void **state)
 {
     (void)state;
-    assert_int_equal(parse_file(BYTES_LIT("cors-origins = https://a.example.org:443")), ERR_BAD_REQUEST);
-    expect_lines(&refused, "browsers omit the default port: write https://a.example.org\n");
-    assert_int_equal(parse_file(BYTES_LIT("cors-origins = https://a.example http://a.example:80")), OK);
-    expect_lines(&warnings, "conf:1: cors-origins: 'http://a.example:80' never matches");
-    assert_int_equal(parse_file(BYTES_LIT("cors-origins = https://a.example:443 https://a.example")), OK);
+    assert_int_equal(parse_file(BYTES_LIT("cors-origins = https://a.example.org:443")), OK);
+    assert_string_equal(config.cors_origins, "https://a.example.org");
+    assert_int_equal(parse_file(BYTES_LIT("cors-origins = http://a:80 http://b:443 http://c:8080 http://[::1]:80")),
+                     OK);
+    assert_string_equal(config.cors_origins, "http://a http://b:443 http://c:8080 http://[::1]");
     expect_lines(&warnings, "");
-    assert_int_equal(parse_file(BYTES_LIT("cors-origins = http://a.example:443 http://a.example:8080")), OK);
 }
 
 /* ---- names ---- */
@@ -285,7 +284,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_setting_works_by_flag_file_and_environment),
                                        cmocka_unit_test(test_line_ends_and_encodings),
                                        cmocka_unit_test(test_comments_quotes_and_repeated_settings),
-                                       cmocka_unit_test(test_an_origin_with_the_default_port_is_refused),
+                                       cmocka_unit_test(test_an_origin_loses_its_default_port),
                                        cmocka_unit_test(test_variables_that_are_ignored_or_look_wrong_get_a_warning),
                                        cmocka_unit_test(test_a_mistyped_name_gets_a_suggestion)};
     return cmocka_run_group_tests(tests, enter_directory, remove_directory);

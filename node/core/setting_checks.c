@@ -70,34 +70,27 @@ static struct bytes without_default_port(struct bytes origin)
     return origin;
 }
 
-bool setting_origins_all_match(const char *value, struct buf *why)
+void setting_origins_normalize(char *value)
 {
+    char *to = value, *end = value + strlen(value);
     for (struct bytes rest = bytes_str(value); rest.len > 0;) {
-        struct bytes origin = bytes_cut(&rest, ' '), sent = without_default_port(origin);
-        if (sent.len < origin.len && !cors_names(value, sent)) {
-            buf_printf(why, "'%.*s' never matches, because browsers omit the default port: write %.*s", (int)origin.len,
-                       (const char *)origin.ptr, (int)sent.len, (const char *)sent.ptr);
-            return false;
+        struct bytes origin = without_default_port(bytes_cut(&rest, ' '));
+        memmove(to, origin.ptr, origin.len);
+        to += origin.len;
+        if (rest.len > 0) {
+            *to++ = ' ';
         }
     }
-    return true;
+    memset(to, 0, (size_t)(end - to));
 }
 
 bool setting_origins(const char *value, struct buf *why)
 {
-    if (!cors_are_origins(value)) {
-        buf_printf(why,
-                   "'%s' is not * or origins as browsers write them, separated by spaces, like "
-                   "https://app.example.org: lowercase, with nothing after the host and port",
-                   value);
-        return false;
-    }
-    bool has_match = false; /* a list of which a part works only gets a warning */
-    for (struct bytes rest = bytes_str(value); rest.len > 0;) {
-        struct bytes origin = bytes_cut(&rest, ' ');
-        has_match = has_match || (origin.len > 0 && without_default_port(origin).len == origin.len);
-    }
-    return has_match || setting_origins_all_match(value, why);
+    buf_printf(why,
+               "'%s' is not * or origins as browsers write them, separated by spaces, like "
+               "https://app.example.org: lowercase, with nothing after the host and port",
+               value);
+    return cors_are_origins(value);
 }
 
 bool setting_s3_addressing(const char *value, struct buf *why)

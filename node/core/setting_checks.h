@@ -10,8 +10,8 @@ bool setting_peer_listen(const char *value, struct buf *why) MUST_USE;
 bool setting_dialed(const char *value, struct buf *why) MUST_USE;
 bool setting_level(const char *value, struct buf *why) MUST_USE;
 bool setting_origins(const char *value, struct buf *why) MUST_USE;
-/* For good origins: whether none names its default port, which no browser sends. */
-bool setting_origins_all_match(const char *value, struct buf *why);
+/* Drops the default ports of valid origins, as browsers do. Zeroes the bytes that become free. */
+void setting_origins_normalize(char *value);
 bool setting_balance(const char *value, struct buf *why) MUST_USE;
 bool setting_s3_addressing(const char *value, struct buf *why) MUST_USE;
 bool setting_copies(const char *value, struct buf *why) MUST_USE;

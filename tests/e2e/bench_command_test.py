@@ -319,3 +319,16 @@ def test_jmeter_removes_its_accounts_and_fails_on_refusals(node):
     with started("--limits", "sign-in=1/3600") as limited:
         done = run(JMETER, "--users", "3", "127.0.0.1", str(limited.port))
     assert done.returncode == 1 and "--limits off" in done.stdout and "throughput" not in done.stdout
+
+
+@pytest.mark.soak
+def test_jmeter_loops_without_a_duration_make_one_pass_each(tmp_path):
+    home, samples = "/usr/share/jmeter", tmp_path / "samples.csv"
+    with started() as own:
+        done = run("java", "-Djava.awt.headless=true", f"-Djmeter.home={home}", "-cp",
+                   f"{home}/bin/ApacheJMeter.jar:/usr/share/java/bsh.jar", "bsh.Interpreter",
+                   JMETER.with_name("jmeter.bsh"), "-n", "-t", JMETER.with_name("reminders.jmx"), "-l", samples,
+                   "-j", tmp_path / "log", f"-Jfailures={tmp_path}/failures", f"-Jport={own.port}", "-Jthreads=1",
+                   "-Jloops=3", "-Jjmeter.save.saveservice.output_format=csv")
+    steps = [line.split(",")[2] for line in samples.read_text().splitlines() if ",true," in line]
+    assert steps == "signup login create get list patch delete".split() * 3, done.stdout + done.stderr

@@ -48,6 +48,16 @@ class SearchTest(NodeTest):
 
 
 class Words(SearchTest):
+    def test_quotation_marks_mean_whole_words(self):
+        whole, longer = "A black Cat, sleeping 上海市", "black category sleeps"
+        self.write(self.ada, whole)
+        self.write(self.ada, longer)
+        for q in ('"cat"', '“cat”', '« cat »', '"black cat" slee', '"cat black"', 'from:"ada" "CAT"', '"上海"'):
+            self.assertEqual(self.search(self.ben, q), [whole], q)
+        for q in ('cat', '"cat', '"black" cat', 'from:"ada" cat', '"" cat'):
+            self.assertEqual(self.search(self.ben, q), [longer, whole], q)
+        self.assertEqual(self.everywhere(self.ben, '"sleep"'), [])
+
     def test_without_case_accents_and_spaces(self):
         school, city = "L'École est fermée", "我家在上海东边"
         for text in (school, city, "Ask @ben, please"):

@@ -113,6 +113,18 @@ def test_a_form_is_unwrapped(ada, query, name):
     assert (file["name"], ada.get("/v1/files/" + file["id"]).body) == (name, b"notes")
 
 
+@pytest.mark.parametrize("parameter", ("", "; boundary=", "; boundary=cut"))
+def test_raw_bytes_with_the_type_of_a_form_are_stored(ada, parameter):
+    headers = {"Content-Type": "multipart/form-data" + parameter}
+    file = expect(ada.post("/v1/files?name=a", b"uncut -- notes", raw=True, headers=headers), 201).json
+    assert ada.get("/v1/files/" + file["id"]).body == b"uncut -- notes"
+
+
+def test_a_truncated_form_is_refused(ada):
+    form = multipart(('name="a"; filename="a"', b"notes"))
+    expect(ada.post("/v1/files", **{**form, "body": form["body"][:-12]}), 400)
+
+
 def test_a_form_with_two_files_is_refused(ada):
     form = multipart(('name="a"; filename="a"', b"1"), ('name="b"; filename="b"', b"2"))
     assert expect(ada.post("/v1/files", **form), 422).json["errors"][0]["code"] == "not_one_file"
