@@ -275,6 +275,113 @@ def test_a_bot_gets_the_mentions_from_before_it_followed_a_channel(app, node, la
     assert shown == [[f"hi <@{bot.user['id']}>"]]
 
 
+@each_language
+def test_each_text_of_a_reply_is_sent_once(app, node, language):
+    user = node.signup(f"replier_{language}")
+    wall = f"/v1/channels/{user.user['id']}/messages"
+    message = user.post(wall, {"text": "question"})
+    for run in "12":
+        app.run(language, [url(node)], """
+        const belfry = new Belfry({ nodes, key }), message = JSON.parse(process.env.MESSAGE);
+        for (const text of ["working", "done", "done"]) await belfry.reply(message, text);
+        await belfry.reply(message, process.env.RUN, { once: true });
+        """, """
+        belfry, message = Belfry(nodes, key=key), json.loads(os.environ["MESSAGE"])
+        for text in ("working", "done", "done"):
+            belfry.reply(message, text)
+        belfry.reply(message, os.environ["RUN"], once=True)
+        """, user.token, MESSAGE=message.text, RUN=run)
+    assert [item["text"] for item in user.get(wall).json["items"]] == ["1", "done", "working", "question"]
+
+
+@each_language
+def test_a_job_whose_handler_did_not_run_is_not_acknowledged(app, node, language):
+    user, topic = node.signup(f"lazy_{language}"), f"/v1/topics/lazy_{language}"
+    count = {"js": 2, "python": 3}[language]
+    assert user.put(topic, {"max_attempts": 1, "partitions": 1}).status == 201
+    assert user.post(topic + "/messages", {"messages": [{"body": i} for i in range(count)]}).status == 201
+    shown = app.run(language, [url(node)], """
+        const belfry = new Belfry({ nodes, key }), lazy = [function* () {}, async function* () {}];
+        for (const handler of lazy) try { belfry.worker("t", "g", handler); } catch (error) { show(error.name); }
+        const worker = belfry.worker("lazy_js", "g", job => {
+          if (job.body === 1) worker.stop();
+          return lazy[job.body]();
+        }, { onError: error => show(error.name) });
+        await worker.run();
+        """, """
+        def generator(): yield
+        async def async_generator(): yield
+        async def coroutine(): pass
+        belfry, lazy = Belfry(nodes, key=key), [generator, async_generator, coroutine]
+        for handler in lazy:
+            try:
+                belfry.worker("t", "g", handler)
+            except TypeError:
+                show("TypeError")
+        def wrapper(job):
+            if job["body"] == 2:
+                worker.stop()
+            return lazy[job["body"]]()
+        worker = belfry.worker("lazy_python", "g", wrapper, on_error=lambda error, job: show(type(error).__name__))
+        worker.run()
+        """, user.token)
+    assert shown == [["TypeError"]] * 2 * count
+    group, = user.get(topic + "/groups").json["items"]
+    assert (group["acked"], group["dead_letters"]) == (0, count)
+
+
+def test_forked_processes_get_their_own_responses(app, node):
+    assert app.run("python", [url(node)], "", """
+        import multiprocessing
+        belfry = Belfry(nodes, key=key)
+        ids = [belfry.api.create_reminder({"title": str(i)})["id"] for i in range(4)]
+        def wrong(i): return sum(belfry.api.get_reminder(ids[i])["title"] != str(i) for _ in range(50))
+        with multiprocessing.get_context("fork").Pool(4) as pool:
+            show(*pool.map(wrong, range(4), 1), wrong(0))
+        """, node.signup("forker").token) == [[0] * 5]
+
+
+def test_processes_forked_during_a_refresh_never_reuse_a_refresh_token(app, mock):
+    used = []
+
+    def script(seen):
+        if seen.method == "POST":
+            used.append(seen.body["refresh_token"])
+            return Reply(body={"access_token": str(len(used)), "refresh_token": str(len(used))})
+        return problem(401, "unauthorized") if seen.headers["Authorization"] == "Bearer 1" else Reply(body={})
+    assert app.run("python", [mock(script).url], "", """
+        import multiprocessing, threading
+        parent, refreshing, forked = os.getpid(), threading.Event(), threading.Event()
+        def on_session(session):
+            if os.getpid() == parent:
+                refreshing.set()
+                forked.wait()
+        belfry = Belfry(nodes, refresh_token="0", on_session=on_session)
+        threading.Thread(target=belfry.api.get_me).start()
+        refreshing.wait()
+        children = [multiprocessing.get_context("fork").Process(target=belfry.api.get_me, daemon=True) for _ in "abc"]
+        for child in children:
+            child.start()
+        forked.set()
+        show(*(child.join(10 * float(os.environ["SLOW"])) or child.exitcode for child in children))
+        """, SLOW=str(settings.SLOW)) == [[0, 0, 0]]
+    assert used == list("01234")
+
+
+@each_language
+def test_an_overloaded_node_is_tried_again_after_retry_after_and_jitter(app, mock, language):
+    busy = mock(lambda seen: problem(503, "overloaded", 1) if len(busy.seen) == 1 else Reply(201, {"id": "k"}))
+    assert app.run(language, [busy.url], """
+        Math.random = () => 0.5;
+        show((await new Belfry({ nodes, key }).api.createApiKey({ body: { name: "a" } })).id);
+        """, """
+        import random
+        random.random = lambda: 0.5
+        show(Belfry(nodes, key=key).api.create_api_key({"name": "a"})["id"])
+        """) == [["k"]]
+    assert len(busy.seen) == 2 and busy.seen[1].at - busy.seen[0].at > 1.24
+
+
 def test_an_async_handler_is_refused_in_python(app):
     assert app.run("python", ["http://127.0.0.1"], "", """
         async def handle(job): pass

@@ -112,8 +112,8 @@ export class Belfry {
   events(options?: StreamOptions): AsyncGenerator<Event>;
   /** Direct messages, mentions, and the messages of `channels`, except your own and automatic ones. */
   messages(options?: StreamOptions): AsyncGenerator<ChannelMessage>;
-  /** Replies at most once to a message, however often it is called. */
-  reply(message: ChannelMessage, text: string): Promise<ChannelMessage>;
+  /** Sends each text at most once in reply to a message. Of replies with `once`, only the first is sent. */
+  reply(message: ChannelMessage, text: string, options?: { once?: boolean }): Promise<ChannelMessage>;
   /** Publishes one message, and resolves to its id. */
   publish(topic: string, body: Schemas["NewMessage"]["body"], fields?: Omit<Schemas["NewMessage"], "body">):
     Promise<string>;

@@ -14,6 +14,12 @@ function uniqueKey() {
   return [Date.now(), Math.random() * 2 ** 52, Math.random() * 2 ** 52].map(n => Math.floor(n).toString(36)).join("-");
 }
 
+/** FNV-1a of 64 bits. Node 18 and pages without TLS have no crypto.subtle. */
+function fingerprint(text) {
+  const step = (value, byte) => BigInt.asUintN(64, (value ^ BigInt(byte)) * 0x100000001b3n);
+  return new TextEncoder().encode(text).reduce(step, 0xcbf29ce484222325n).toString(16);
+}
+
 function isOutOfKeys(error) {
   return error.code === "limit_reached" && !error.uncertain && error.problem.detail.includes("Idempotency-Key");
 }
@@ -101,8 +107,8 @@ export class Belfry {
     }
   }
 
-  reply(message, text) {
-    const body = { text, reply_to: message.id, nonce: `reply-${message.id}` };
+  reply(message, text, { once = false } = {}) {
+    const body = { text, reply_to: message.id, nonce: `reply-${message.id}` + (once ? "" : `-${fingerprint(text)}`) };
     return this.api.sendChannelMessage({ id: message.channel, body });
   }
 

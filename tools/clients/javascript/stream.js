@@ -1,6 +1,6 @@
 // Reads Server-Sent Events, and resumes them at another node after a failure.
 import { BelfryError, refusal, unreachable } from "./errors.js";
-import { Watchdog, backoffMs, sleep } from "./timing.js";
+import { Watchdog, backoffMs, jitteredMs, sleep } from "./timing.js";
 
 const HEARTBEAT_MS = 15_000;
 
@@ -46,7 +46,7 @@ export async function* events(transport, credentials, { cursor, channels, onCurs
         return open(node, target, { ...headers, ...(cursor && { "Last-Event-ID": cursor }) }, watchdog);
       }).catch(error => {
         if (!(error instanceof BelfryError && error.transient)) throw error;
-        pauseMs = error.retryAfterMs;
+        pauseMs = jitteredMs(error.retryAfterMs);
       });
       if (reader) await transport.discover(node);
       for await (const block of reader ? blocks(reader, watchdog, idleMs ?? HEARTBEAT_MS + transport.timeoutMs) : []) {

@@ -18,6 +18,11 @@ export function backoffMs(failures) {
   return Math.min(25 * 2 ** failures, 2000) * (0.5 + Math.random() / 2);
 }
 
+/** Adds up to half, as far as time is left, so that clients that were refused together do not return together. */
+export function jitteredMs(retryAfterMs, leftMs = Infinity) {
+  return retryAfterMs + Math.random() * Math.max(0, Math.min(retryAfterMs / 2, leftMs - retryAfterMs));
+}
+
 /** A signal that aborts with `parent`, or when the time given to `arm` has passed. */
 export class Watchdog {
   #controller = new AbortController();

@@ -1,6 +1,6 @@
 // Sends requests to a cluster: the list of nodes, timeouts, failover and retries.
 import { BelfryError, refusal, unreachable } from "./errors.js";
-import { Watchdog, backoffMs, sleep } from "./timing.js";
+import { Watchdog, backoffMs, jitteredMs, sleep } from "./timing.js";
 
 const DISCOVER_EVERY_MS = 60_000, DISCOVER_RETRY_MS = 5_000;
 
@@ -75,7 +75,7 @@ export class Transport {
         if (!error.transient) throw error;
         if (error.status === 0 || error.status >= 500) this.leave(node);
         const now = performance.now();
-        notBefore.set(node, now + error.retryAfterMs);
+        notBefore.set(node, now + jitteredMs(error.retryAfterMs, deadline - now));
         const pauseMs = Math.max(backoffMs(failures), (notBefore.get(this.current) ?? 0) - now);
         if ((retry === "once" && mayBeDone) || now + pauseMs > deadline) throw error;
         await sleep(Math.ceil(pauseMs), signal);

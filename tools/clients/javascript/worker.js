@@ -1,5 +1,5 @@
 // The queue worker: receives messages, runs a handler for each, extends their leases, and settles them.
-import { sleep } from "./timing.js";
+import { jitteredMs, sleep } from "./timing.js";
 
 const POLL_MS = 2_000; // a stop waits for the poll: to abort it could strand messages until their leases end
 const RETRY_MS = 1_000, LEASE_MS_MIN = 1_000, BATCH_MAX = 1_000, REASON_BYTES = 1_024;
@@ -7,6 +7,13 @@ const RETRY_MS = 1_000, LEASE_MS_MIN = 1_000, BATCH_MAX = 1_000, REASON_BYTES = 
 function reasonOf(error) {
   const bytes = new TextEncoder().encode(String(error).replaceAll("\0", " ")).subarray(0, REASON_BYTES);
   return new TextDecoder().decode(bytes, { stream: true }) || undefined; // drops a character that is cut
+}
+
+/** Takes a handler, or its result: a wrapper hides that it is a generator. */
+function refuseGenerator(value) {
+  if (/^(Async)?Generator(Function)?$/.test(value?.[Symbol.toStringTag])) {
+    throw new TypeError("the handler cannot be or return a generator: calling one does not run its code");
+  }
 }
 
 export class Worker {
@@ -27,6 +34,7 @@ export class Worker {
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > BATCH_MAX) {
       throw new RangeError(`concurrency must be an integer from 1 to ${BATCH_MAX}`);
     }
+    refuseGenerator(handler);
     this.#api = api;
     this.#timeoutMs = timeoutMs;
     this.#place = { topic, group };
@@ -71,7 +79,7 @@ export class Worker {
       } catch (error) {
         if (!error.transient && error.status !== 404) throw error;
         this.#report(error);
-        await sleep(Math.max(RETRY_MS, error.retryAfterMs), this.#stopping.signal);
+        await sleep(jitteredMs(Math.max(RETRY_MS, error.retryAfterMs)), this.#stopping.signal);
       }
     }
   }
@@ -100,7 +108,7 @@ export class Worker {
   async #process(job) {
     const { receipt, attempt } = job;
     try {
-      await this.#handler(job);
+      refuseGenerator(await this.#handler(job));
     } catch (error) {
       this.#report(error, job);
       return this.#nack(receipt, attempt, reasonOf(error));

@@ -24,6 +24,14 @@ def is_out_of_keys(error: BelfryError) -> bool:
     return error.code == "limit_reached" and not error.uncertain and "Idempotency-Key" in error.problem["detail"]
 
 
+def fingerprint(text: str) -> str:
+    """FNV-1a of 64 bits, as in the JavaScript client."""
+    value = 0xcbf29ce484222325
+    for byte in text.encode(errors="replace"):
+        value = (value ^ byte) * 0x100000001b3 % 2 ** 64
+    return f"{value:x}"
+
+
 def target_of(name: str, path: str, parameters: Mapping[str, object]) -> str:
     rest = {key: json.dumps(value) if isinstance(value, bool) else str(value)
             for key, value in parameters.items() if value is not None}
@@ -38,7 +46,7 @@ def target_of(name: str, path: str, parameters: Mapping[str, object]) -> str:
 
 
 class Belfry:
-    """A client of one cluster and one account. Threads may share it. Times are in seconds.
+    """A client of one cluster and one account. Threads and forked processes may share it. Times are in seconds.
 
     nodes: URLs, as a list or separated by commas; the first is used first.
     on_session: called after each sign-in and refresh, to store the new refresh token.
@@ -145,10 +153,11 @@ class Belfry:
                     del recent[next(iter(recent))]
                 yield message
 
-    def reply(self, message: ChannelMessage, text: str) -> ChannelMessage:
-        """Replies at most once to a message, however often it is called."""
+    def reply(self, message: ChannelMessage, text: str, *, once: bool = False) -> ChannelMessage:
+        """Sends each text at most once in reply to a message. Of replies with `once`, only the first is sent."""
+        nonce = f"reply-{message['id']}" + ("" if once else f"-{fingerprint(text)}")
         return self.api.send_channel_message(
-            message["channel"], {"text": text, "reply_to": message["id"], "nonce": f"reply-{message['id']}"})
+            message["channel"], {"text": text, "reply_to": message["id"], "nonce": nonce})
 
     def publish(self, topic: str, body: Any, **fields: Any) -> str:
         """Publishes one message, and returns its id. `fields` are those of NewMessage, such as delay_ms."""

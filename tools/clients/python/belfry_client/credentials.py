@@ -5,6 +5,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from belfry_client.errors import BelfryError
+from belfry_client.forks import PerProcess, SharedToken
 from belfry_client.transport import Request, Transport
 
 T = TypeVar("T")
@@ -20,38 +21,40 @@ class Credentials:
             raise ValueError("pass either key, or login or refresh_token")
         if bool(login) != bool(password):
             raise ValueError("login and password go together")
-        self._transport, self._token, self._refresh_token = transport, key, refresh_token
+        self._transport, self._token = transport, key
+        self._refresh_token = SharedToken(refresh_token) if login or refresh_token else None
         self._login, self._password, self._on_session = login, password, on_session
-        self._lock = threading.RLock()
+        self._lock = PerProcess(threading.RLock)
 
     def authorized(self, attempt: Callable[[dict[str, str]], T]) -> T:
         """Calls `attempt` with the Authorization header, and once more with a new token if that one is refused."""
-        renewable = self._login or self._refresh_token
-        if renewable and not self._token:
-            self._renew(None)
+        if self._refresh_token and not self._token:
+            self._renew(self._refresh_token, None)
         used = self._token
         try:
             return attempt({"Authorization": f"Bearer {used}"} if used else {})
         except BelfryError as error:
-            if not renewable or error.code != "unauthorized":
+            if not self._refresh_token or error.code != "unauthorized":
                 raise
-        self._renew(used)
+        self._renew(self._refresh_token, used)
         return attempt({"Authorization": f"Bearer {self._token}"})
 
-    def _renew(self, refused: str | None) -> None:
-        """Concurrent requests share one renewal."""
-        with self._lock:
-            if self._token == refused:
-                session = self._new_session()
-                self._token, self._refresh_token = session["access_token"], session["refresh_token"]
+    def _renew(self, refresh_token: SharedToken, refused: str | None) -> None:
+        """Concurrent requests share one renewal. Processes take turns, and each gets its own access token."""
+        with self._lock.get():
+            if self._token != refused:
+                return
+            with refresh_token.locked(self._transport.retry_for + self._transport.timeout):
+                session = self._new_session(refresh_token.value)
+                self._token, refresh_token.value = session["access_token"], session["refresh_token"]
                 if self._on_session:
                     self._on_session(session)
 
-    def _new_session(self) -> Any:
-        if self._refresh_token:
+    def _new_session(self, refresh_token: str | None) -> Any:
+        if refresh_token:
             try:
                 timeout = min(REFRESH_TIMEOUT_S, self._transport.timeout)
-                return self._post("/v1/auth/refresh", {"refresh_token": self._refresh_token}, timeout)
+                return self._post("/v1/auth/refresh", {"refresh_token": refresh_token}, timeout)
             except BelfryError as error:
                 if not self._login or error.status != 401:
                     raise

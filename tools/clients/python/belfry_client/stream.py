@@ -2,6 +2,7 @@
 import contextlib
 import dataclasses
 import json
+import os
 import time
 from collections.abc import Callable, Generator, Iterator, Sequence
 from http.client import HTTPException, HTTPResponse
@@ -10,7 +11,7 @@ from urllib.parse import quote
 
 from belfry_client.credentials import Credentials
 from belfry_client.errors import BelfryError, refusal, unreachable
-from belfry_client.transport import Request, Transport, backoff
+from belfry_client.transport import Request, Transport, backoff, jittered
 
 HEARTBEAT_S = 15
 
@@ -74,13 +75,13 @@ class EventStream:
         failures = 0
         while True:
             with contextlib.ExitStack() as cleanup:
-                response, pause = None, 0.0
+                response, pause, pid = None, 0.0, os.getpid()
                 try:
                     response = self._credentials.authorized(lambda headers: self._open(headers, cleanup))
                 except BelfryError as error:
                     if not error.transient:
                         raise
-                    pause = error.retry_after
+                    pause = jittered(error.retry_after)
                 for block in blocks(response) if response else ():
                     name = block.get("event")
                     if name == "stream.end" or ("" in block and self._is_cut_off()):
@@ -92,6 +93,8 @@ class EventStream:
                         self._cursor = block["id"]
                         if on_cursor:
                             on_cursor(block["id"])
+                    if os.getpid() != pid:  # after a fork, the connection is the parent's
+                        break
             self._transport.leave(self._node)
             time.sleep(max(pause, backoff(failures)))
             failures += 1

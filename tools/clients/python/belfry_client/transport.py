@@ -13,9 +13,11 @@ from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from typing import Any
 
 from belfry_client.errors import BelfryError, refusal, unreachable
+from belfry_client.forks import PerProcess
 
 DISCOVER_EVERY_S, DISCOVER_RETRY_S = 60, 5
 IDLE_S = 30  # a node closes a connection after 75 s without a request
+IdleConnections = dict[str, list[tuple[float, HTTPConnection]]]  # by node, each with the time of its last use
 
 
 @dataclasses.dataclass(frozen=True)
@@ -41,6 +43,11 @@ def backoff(failures: int) -> float:
     return min(0.025 * (1 << min(failures, 7)), 2) * random.uniform(0.5, 1)
 
 
+def jittered(retry_after: float, left: float = math.inf) -> float:
+    """Adds up to half, as far as time is `left`, so that clients that were refused together do not return together."""
+    return retry_after + random.random() * max(0, min(retry_after / 2, left - retry_after))
+
+
 def origin(address: str) -> str:
     if not re.fullmatch(r"https?://(\[[\da-fA-F:.]+\]|[\w.-]+)(:\d{1,5})?/?", address):
         raise ValueError(f"{address!r} is not the URL of a node, like https://n1.example.org or http://localhost:8080")
@@ -48,7 +55,7 @@ def origin(address: str) -> str:
 
 
 class Transport:
-    """Any thread may use it."""
+    """Any thread may use it, also after a fork."""
 
     def __init__(self, nodes: str | Sequence[str], timeout: float, retry_for: float, discover: bool,
                  tls: ssl.SSLContext | None) -> None:
@@ -59,12 +66,16 @@ class Transport:
         self.current = self.nodes[0]
         self.timeout, self.retry_for, self._tls = timeout, retry_for, tls
         self._discover_at = -math.inf if discover else math.inf
-        self._idle: dict[str, list[tuple[float, HTTPConnection]]] = {}
-        self._lock = threading.Lock()
+        self._pool: PerProcess[IdleConnections] = PerProcess(dict)
+        self._lock = PerProcess(threading.Lock)
+
+    @property
+    def _idle(self) -> IdleConnections:
+        return self._pool.get()
 
     def leave(self, node: str) -> None:
         """Moves on from a node that has failed, unless another request has done so."""
-        with self._lock:
+        with self._lock.get():
             for _, connection in self._idle.pop(node, []):
                 connection.close()
             if node == self.current:
@@ -72,7 +83,7 @@ class Transport:
                 self.current = self.nodes[following % len(self.nodes)]
 
     def close(self) -> None:
-        with self._lock:
+        with self._lock.get():
             while self._idle:
                 for _, connection in self._idle.popitem()[1]:
                     connection.close()
@@ -85,7 +96,7 @@ class Transport:
         return HTTPSConnection(address, timeout=timeout, context=self._tls)
 
     def _reuse(self, node: str, timeout: float) -> HTTPConnection | None:
-        with self._lock:
+        with self._lock.get():
             while self._idle.get(node):
                 since, connection = self._idle[node].pop()
                 if connection.sock and time.monotonic() - since < IDLE_S:
@@ -105,7 +116,7 @@ class Transport:
         except (OSError, HTTPException) as error:
             connection.close()
             raise unreachable(node, error) from error
-        with self._lock:
+        with self._lock.get():
             self._idle.setdefault(node, []).append((time.monotonic(), connection))
         if response.status >= 300 and response.status != 304:
             raise refusal(response.status, response.headers, response.body)
@@ -134,7 +145,7 @@ class Transport:
                 if error.status == 0 or error.status >= 500:
                     self.leave(node)
                 now = time.monotonic()
-                not_before[node] = now + error.retry_after
+                not_before[node] = now + jittered(error.retry_after, deadline - now)
                 pause = max(backoff(failures), not_before.get(self.current, now) - now)
                 if (request.retry == "once" and may_be_done) or now + pause > deadline:
                     raise
@@ -152,5 +163,5 @@ class Transport:
             self._discover_at = time.monotonic() + DISCOVER_RETRY_S
             return
         learned = [url for url in urls if url.startswith("https:") or node.startswith("http:")]
-        with self._lock:
+        with self._lock.get():
             self.nodes = list(dict.fromkeys(self._given + learned))

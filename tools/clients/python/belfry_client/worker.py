@@ -10,7 +10,7 @@ from typing import Any
 
 from belfry_client.api import Delivery
 from belfry_client.errors import BelfryError
-from belfry_client.transport import Response
+from belfry_client.transport import Response, jittered
 
 POLL_S = 2  # a stop waits for the poll: to abort it could strand messages until their leases end
 RETRY_S, STOP_CHECK_S, LEASE_S_MIN, BATCH_MAX, REASON_BYTES = 1, 0.1, 1, 1000, 1024
@@ -26,6 +26,15 @@ def reason_of(error: BaseException) -> str:
     return text.encode(errors="replace")[:REASON_BYTES].decode(errors="ignore")
 
 
+def require_finished(result: object) -> None:
+    """A wrapper hides that a handler is async or a generator. Its call then returns before any of its code has run."""
+    if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
+        if inspect.iscoroutine(result):
+            result.close()
+        raise TypeError(f"the handler returned an unfinished {type(result).__name__}, so the job has not run: "
+                        "finish it in the handler, with asyncio.run or a loop")
+
+
 class Worker:
     """Belfry.worker makes one. Handlers run in a pool of threads; one more thread acknowledges, and one extends."""
 
@@ -37,6 +46,8 @@ class Worker:
             raise ValueError(f"concurrency must be from 1 to {BATCH_MAX}")
         if inspect.iscoroutinefunction(handler):
             raise TypeError("the handler runs in a thread and cannot be async: call asyncio.run in a plain function")
+        if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+            raise TypeError("the handler cannot be a generator: calling one does not run its code")
         self._send, self._timeout, self._topic, self._group = send, timeout, topic, group
         self._handler, self._concurrency, self._on_error = handler, concurrency, on_error
         self._visibility, self._backoff, self._backoff_max = visibility, backoff, backoff_max
@@ -90,7 +101,7 @@ class Worker:
                 if not error.transient and error.status != 404:
                     raise
                 self._report(error)
-                retry_at = time.monotonic() + max(RETRY_S, error.retry_after)
+                retry_at = time.monotonic() + jittered(max(RETRY_S, error.retry_after))
         return None
 
     def _report(self, error: BaseException, job: Delivery | None = None) -> None:
@@ -115,7 +126,7 @@ class Worker:
     def _process(self, job: Delivery, delay: float) -> None:
         receipt = job["receipt"]
         try:
-            self._handler(job)
+            require_finished(self._handler(job))
         except BaseException as error:  # also SystemExit, which would only end this task
             self._report(error, job)
             try:
