@@ -58,7 +58,7 @@ class Machines:
     def __init__(self):
         self.dir, self.mounts = tempfile.mkdtemp(prefix="belfry-install-"), []
         self.base = self.dir + "/base"
-        run(HERE + "/tools/package", self.dir, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "DPKG_DEB_COMPRESSOR_TYPE": "none"})
+        run(HERE + "/tools/package", "--no-build", self.dir, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "DPKG_DEB_COMPRESSOR_TYPE": "none"})
         (self.package,) = glob.glob(self.dir + "/belfry_*.deb")
         self.make_base()
 

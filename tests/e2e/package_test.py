@@ -29,7 +29,7 @@ class Package(unittest.TestCase):
     def setUpClass(cls):
         cls.dir = tempfile.TemporaryDirectory(prefix="belfry-")
         cls.root = cls.dir.name + "/root"
-        run(HERE + "/tools/package", cls.dir.name, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "DPKG_DEB_COMPRESSOR_TYPE": "none"})
+        run(HERE + "/tools/package", "--no-build", cls.dir.name, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "DPKG_DEB_COMPRESSOR_TYPE": "none"})
         (cls.package,) = glob.glob(cls.dir.name + "/belfry_*.deb")
         run("dpkg-deb", "-x", cls.package, cls.root)
 
@@ -50,6 +50,15 @@ class Package(unittest.TestCase):
             self.assertIn("==== %s " % part, copyright)
         for library in ("preact", "chrono-node", "markdown-it", "emoji-picker-element", "emoji-picker-element-data"):
             self.assertIn("==== npm: %s\n" % library, copyright)
+
+    def test_an_existing_binary_is_not_packaged_without_a_build(self):
+        with tempfile.TemporaryDirectory() as folder:
+            with open(folder + "/cmake", "w") as f:
+                f.write('#!/bin/sh\n[ "$1" != --build ] || { echo "a.c: error"; exit 1; }\n')
+            os.chmod(folder + "/cmake", 0o755)
+            env = {**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "PATH": folder + ":" + os.environ["PATH"]}
+            done = subprocess.run([HERE + "/tools/package", folder], env=env, capture_output=True, text=True)
+            self.assertEqual((done.returncode, done.stderr, os.listdir(folder)), (1, "a.c: error\n", ["cmake"]))
 
     def test_a_development_version_sorts_between_releases(self):
         version = run(BINARY, "version").split()[1]

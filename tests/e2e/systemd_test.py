@@ -104,7 +104,7 @@ class Machine:
 def machine(tmp_path):
     tree = run(ROOT / "tools/testing/debian-tree", "--systemd").strip()
     build = os.path.dirname(os.path.abspath(BINARY))
-    run(ROOT / "tools/package", tmp_path / "package",
+    run(ROOT / "tools/package", "--no-build", tmp_path / "package",
         env={**os.environ, "BUILD": build, "DPKG_DEB_COMPRESSOR_TYPE": "none"})
     with own_cgroups() as cgroups, open(tmp_path / "console", "w") as console:
         nspawn = subprocess.Popen(["unshare", "--mount", "sh", "-ec", BOOT, "sh", tree, tmp_path,
