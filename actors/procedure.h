@@ -23,6 +23,8 @@ struct procedure {
     struct caller caller;
     int64_t now_ms, wall_ms; /* as in struct command_context, when the step began */
     unsigned partitions;
+    unsigned known; /* the command version of the cluster when the procedure began; its reducers see at least this */
+    const struct id *payer; /* a step may set it: whose storage its commands use, if not the caller's */
     const void *in;
     void *state;                     /* op->state_size bytes, zeroed */
     struct bytes remote, public_url; /* the client's address; the cluster's own (node/core/public_url.h), or empty */

@@ -158,8 +158,8 @@ enum err origins_query(struct query_context *ctx, const void *raw, struct reply 
     uint8_t product = (uint8_t)in->product, at[3 + LIMIT_IMPORT_ID_BYTES] = {0, 1};
     size_t len = 2;
     int64_t left = in->limit > 0 ? in->limit : LIMIT_IMPORT_PAGE;
-    if (in->cursor.len > 0 &&
-        (!text_base64url_decode(in->cursor, at, sizeof at, &len) || len < 2 || get_be(at, 2) == 0)) {
+    if (in->cursor.len > 0 && (!text_base64url_decode(in->cursor, at, sizeof at, &len) || len < 2 ||
+                               get_be(at, 2) == 0 || get_be(at, 2) > ctx->partitions)) {
         return ERR_INVALID_CURSOR;
     }
     reply->fields = origin_out_fields;

@@ -421,7 +421,7 @@ static enum err begin(struct walk *walk, struct bytes cursor)
     if (cursor.len == 0) {
         return OK;
     }
-    if (!text_base64url_decode(cursor, from, sizeof from - 1, &len)) {
+    if (!text_base64url_decode(cursor, from, sizeof from - 1, &len) || len <= sizeof(struct id)) {
         return ERR_INVALID_CURSOR;
     }
     from[len] = 0; /* right behind it */

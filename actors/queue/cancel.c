@@ -47,6 +47,7 @@ enum err cancel_reduce(struct command_context *ctx, const void *raw, struct repl
     }
     TRY(check_publisher(&queue, row));
     TRY(queue_delete_delayed(&queue, id));
+    TRY(queue_release_dedup_id(&queue, id));
     return queue_save(&queue);
 }
 

@@ -1,8 +1,8 @@
 /* The invariants of the queue's rows in a partition. */
 #include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/ownership.h"
 #include "actors/queue/webhook.h"
-#include "actors/shared/quota.h"
 
 static bool has_row(struct rows *rows, uint8_t table, const struct queue_key *key)
 {
@@ -452,33 +452,6 @@ static enum err check_users(struct rows *rows, struct arena *arena)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-/* Each account has as many topics here as are counted for its quota. The rows of an account's topics follow each other.
- */
-static enum err check_counts(struct rows *rows, struct arena *arena)
-{
-    struct walk walk = queue_rows(rows, TABLE_TOPIC_USER, (struct queue_key){.len = 0});
-    struct bytes rest, value;
-    struct id account = {{0}};
-    int64_t owned = 0, used = 0;
-    uint64_t owners = 0;
-    enum err err;
-    while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        struct topic topic;
-        if (memcmp(rest.ptr, account.b, sizeof account.b) != 0) {
-            MUST(owned == used);
-            owned = 0;
-            memcpy(account.b, rest.ptr, sizeof account.b);
-            TRY(quota_used(rows, TABLE_TOPIC_COUNT, account, &used));
-            owners += used > 0;
-        }
-        rest = arena_copy(arena, rest);
-        TRY(topic_find(rows, bytes_of(rest.ptr + sizeof account, rest.len - sizeof account), &topic));
-        owned += id_eq(topic.owner, account);
-    }
-    MUST(owned == used);
-    return err != ERR_NOT_FOUND ? err : must_count(rows, TABLE_TOPIC_COUNT, (struct queue_key){.len = 0}, owners);
-}
-
 /* Each belongs to a topic, and goes with it at once. */
 static enum err check_webhooks(struct rows *rows)
 {
@@ -568,7 +541,7 @@ enum err queue_check(struct rows *rows, struct arena *arena)
     }
     MUST(err == ERR_NOT_FOUND);
     TRY(check_users(rows, arena));
-    TRY(check_counts(rows, arena));
+    TRY(topic_check_counts(rows));
     TRY(check_webhooks(rows));
     for (uint8_t table = TABLE_QUEUE_TIME; table <= TABLE_QUEUE_DATE && err == ERR_NOT_FOUND; table++) {
         walk = queue_rows(rows, table, (struct queue_key){.len = 0});

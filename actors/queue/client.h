@@ -36,6 +36,7 @@ struct topic_out {
     int64_t created_at, updated_at;
     struct id owner;
     int64_t messages, delayed, bytes, published, duplicates, dropped, groups;
+    bool accepted;
     int64_t backoff_ms, backoff_max_ms;
 };
 struct queue_group_out {
@@ -167,6 +168,7 @@ struct client {
     struct buf items; /* arena memory */
     struct bytes item;
     struct put_topic put;
+    bool may_not_create; /* a PUT is sent as PUT_CHANGE */
     struct dead_ask dead;
     struct queue_group_ask ask;
     struct left_ask left_ask;

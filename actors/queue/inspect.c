@@ -116,6 +116,9 @@ void client_settings(struct topic_out *out, const struct topic *topic)
         OUT(backoff_ms, topic->backoff_ms);
         OUT(backoff_max_ms, topic_backoff_max_ms(topic));
     }
+    if (topic->is_given) {
+        OUT(accepted, false);
+    }
     if (!id_is_none(topic->owner)) {
         OUT(owner, topic->owner);
     }
@@ -169,6 +172,28 @@ const struct step get_topic_steps[] = {{"find", client_find_fresh, false},
                                        {"read", inspect_read, false},
                                        {"look", topic_inspect, false},
                                        {0}};
+
+/* ---- cursors of lists by name ---- */
+
+/* A cursor is the last name and this mark. "$" sorts before all other characters of names, so a node of an earlier
+ * release, which takes the whole cursor for a name, continues at the same place. The bare names that such a node hands
+ * out are accepted if the list has them. */
+#define CURSOR_MARK "$$"
+
+static void add_name_cursor(struct buf *out, struct bytes name)
+{
+    buf_add_bytes(out, name);
+    buf_add_lit(out, CURSOR_MARK);
+}
+
+static enum err parse_name_cursor(struct bytes cursor, struct bytes *out_name, bool *out_is_bare)
+{
+    const size_t mark = sizeof CURSOR_MARK - 1;
+    bool is_marked = cursor.len > mark && memcmp(cursor.ptr + cursor.len - mark, CURSOR_MARK, mark) == 0;
+    *out_name = is_marked ? bytes_of(cursor.ptr, cursor.len - mark) : cursor;
+    *out_is_bare = cursor.len > 0 && !is_marked;
+    return cursor.len == 0 || topic_name_is_good(*out_name) ? OK : ERR_INVALID_CURSOR;
+}
 
 /* ---- all topics, by name ---- */
 
@@ -230,18 +255,32 @@ static enum err add_topic(struct query_context *ctx, const struct found_topic *f
     return OK;
 }
 
+static enum err parse_topic_cursor(struct query_context *ctx, struct bytes cursor, struct bytes *out)
+{
+    struct topic topic;
+    bool is_bare;
+    TRY(parse_name_cursor(cursor, out, &is_bare));
+    if (!is_bare) {
+        return OK;
+    }
+    enum err err = topic_find(ctx->rows(ctx, partition_of_name(cursor, ctx->partitions)), cursor, &topic);
+    TRY(err == ERR_NOT_FOUND ? ERR_INVALID_CURSOR : err);
+    bool is_visible =
+        topic_allows(&topic, &ctx->caller, USE_PUBLISH) || topic_allows(&topic, &ctx->caller, USE_CONSUME);
+    return is_visible ? OK : ERR_INVALID_CURSOR;
+}
+
 enum err list_topics_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct list_topics *in = raw;
     size_t limit = in->limit > 0 ? (size_t)in->limit : LIMIT_PAGE_DEFAULT, len = 0;
     struct found_topic *all = arena_alloc(ctx->arena, ctx->partitions * (limit + 1) * sizeof *all);
     struct bytes end = BYTES_NONE, last = BYTES_NONE; /* end: where a partition was not looked through */
-    if (in->cursor.len > 0 && !topic_name_is_good(in->cursor)) {
-        return ERR_INVALID_CURSOR;
-    }
+    struct bytes start;
+    TRY(parse_topic_cursor(ctx, in->cursor, &start));
     reply->fields = topic_out_fields;
     for (unsigned p = 1; p <= ctx->partitions; p++) {
-        struct bytes after = in->cursor;
+        struct bytes after = start;
         size_t looked = 0;
         for (size_t n = 0; n <= limit;) {
             if (looked++ == LIMIT_SCAN_ROWS) { /* of others nothing is known behind the first such place */
@@ -265,9 +304,9 @@ enum err list_topics_query(struct query_context *ctx, const void *raw, struct re
         last = all[i].name;
     }
     if (end.len > 0 && (len <= limit || bytes_cmp(end, all[limit - 1].name) < 0)) {
-        buf_add_bytes(&reply->cursor, end);
+        add_name_cursor(&reply->cursor, end);
     } else if (len > limit) {
-        buf_add_bytes(&reply->cursor, last);
+        add_name_cursor(&reply->cursor, last);
     }
     return OK;
 }
@@ -449,16 +488,19 @@ static enum err groups_answer(struct procedure *p)
     const struct queue_groups_in *in = p->in;
     struct queue_group_list *st = p->state;
     size_t first = 0;
-    if (in->cursor.len > 0 && !topic_name_is_good(in->cursor)) {
-        return ERR_INVALID_CURSOR;
-    }
+    struct bytes after;
+    bool is_bare;
+    TRY(parse_name_cursor(in->cursor, &after, &is_bare));
     qsort(st->groups, st->len, sizeof *st->groups, by_group);
-    while (in->cursor.len > 0 && first < st->len && bytes_cmp(st->groups[first].group, in->cursor) <= 0) {
+    while (in->cursor.len > 0 && first < st->len && bytes_cmp(st->groups[first].group, after) <= 0) {
         first++;
+    }
+    if (is_bare && (first == 0 || !bytes_eq(st->groups[first - 1].group, after))) {
+        return ERR_INVALID_CURSOR;
     }
     size_t end = in->limit > 0 ? MIN(first + (size_t)in->limit, st->len) : st->len;
     if (end < st->len) {
-        buf_add_bytes(&p->reply->cursor, st->groups[end - 1].group);
+        add_name_cursor(&p->reply->cursor, st->groups[end - 1].group);
     }
     p->reply->fields = queue_group_out_fields;
     for (size_t i = first; i < end; i++) {

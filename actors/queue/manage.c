@@ -1,5 +1,6 @@
 /* What is done with topics and groups as a whole: settings, dead letters, beginning anew. */
 #include "actors/queue/limits.h"
+#include "actors/queue/ownership.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/renumber.h"
 #include "actors/queue/routing_slip.h"
@@ -79,7 +80,7 @@ static enum err erase_topic(struct command_context *ctx, struct queue *queue)
     TRY(queue_room_at(queue, 0));
     TRY(webhooks_erase(ctx->rows, queue->tid));
     TRY(topic_index_users(ctx->rows, &queue->topic, false));
-    TRY(quota_count(ctx->rows, TABLE_TOPIC_COUNT, queue->topic.owner, -1));
+    TRY(topic_count(ctx->rows, &queue->topic, -1));
     TRY(ordinal_forget(ctx->rows, queue->state.ordinal));
     TRY(rows_del(ctx->rows, TABLE_TOPIC, ctx->key));
     TRY(rows_del(ctx->rows, TABLE_QUEUE, key_of(&state)));
@@ -97,7 +98,7 @@ static enum err create_topic(struct command_context *ctx, struct topic *topic, s
     }
     FIELD_SET(topic_fields, topic, struct topic, tid, (int64_t)ctx->version);
     reply->status = 201;
-    TRY(quota_count(ctx->rows, TABLE_TOPIC_COUNT, topic->owner, 1));
+    TRY(topic_count(ctx->rows, topic, 1));
     TRY(topic_state_put(ctx->rows, ctx->version, &state, topic->name));
     return write_topic(ctx, topic, reply);
 }
@@ -107,9 +108,11 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
     FIELD_SET(topic_fields, topic, struct topic, created_at, queue->topic.created_at);
     FIELD_SET(topic_fields, topic, struct topic, tid, queue->topic.tid);
     TRY(topic_index_users(ctx->rows, &queue->topic, false));
+    if (!id_eq(*topic_payer(&queue->topic), *topic_payer(topic)) || queue->topic.is_given != topic->is_given) {
+        TRY(topic_count(ctx->rows, &queue->topic, -1));
+        TRY(topic_count(ctx->rows, topic, 1));
+    }
     if (!id_eq(queue->topic.owner, topic->owner)) {
-        TRY(quota_count(ctx->rows, TABLE_TOPIC_COUNT, queue->topic.owner, -1));
-        TRY(quota_count(ctx->rows, TABLE_TOPIC_COUNT, topic->owner, 1));
         TRY(ctx->known >= 2 ? webhooks_erase(ctx->rows, queue->tid) : OK); /* the former owner's servers */
     }
     TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
@@ -117,14 +120,14 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
     return write_topic(ctx, topic, reply);
 }
 
-/* ERR_LIMIT_REACHED if its owner may not have another topic here (actors/shared/quota.h). */
+/* ERR_LIMIT_REACHED if its payer may not have another topic here (actors/shared/quota.h). */
 static enum err is_in_quota(struct command_context *ctx, const struct put_topic *in, const struct topic *topic)
 {
     int64_t used, wanted = TOPIC_GIVEN(topic, partitions) ? topic->partitions : 1;
     if (!FIELD_HAS(put_topic_fields, in, struct put_topic, quota)) {
         return OK;
     }
-    TRY(quota_used(ctx->rows, TABLE_TOPIC_COUNT, topic->owner, &used));
+    TRY(quota_used(ctx->rows, TABLE_TOPIC_COUNT, *topic_payer(topic), &used));
     return wanted <= in->quota - used ? OK : ERR_LIMIT_REACHED;
 }
 
@@ -141,6 +144,9 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
     bool from_home = TOPIC_GIVEN(&topic, created_at);
     enum err err = queue_open(&queue, ctx, ctx->key);
     if (err == ERR_NOT_FOUND && in->how != PUT_CHANGE) {
+        if (!from_home) {
+            topic_choose_payer(ctx, NULL, !id_is_none(in->owner), &topic);
+        }
         TRY(is_in_quota(ctx, in, &topic));
         return create_topic(ctx, &topic, reply);
     }
@@ -166,7 +172,8 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
     if (!from_home) {
         struct id owner = id_is_none(in->owner) ? queue.topic.owner : in->owner;
         FIELD_SET(topic_fields, &topic, struct topic, owner, owner);
-        TRY(id_eq(owner, queue.topic.owner) ? OK : is_in_quota(ctx, in, &topic));
+        topic_choose_payer(ctx, &queue.topic, !id_is_none(in->owner), &topic);
+        TRY(id_eq(*topic_payer(&topic), *topic_payer(&queue.topic)) ? OK : is_in_quota(ctx, in, &topic));
     }
     return change_topic(ctx, &queue, &topic, reply);
 }
@@ -240,6 +247,7 @@ enum err queue_forget(struct command_context *ctx, struct id account, unsigned l
 {
     const struct id nobody = {{0}};
     *out_erased = 0;
+    TRY(topic_forget_giver(ctx, account, limit, out_erased));
     while (*out_erased < limit) {
         struct bytes key, value;
         struct queue queue;
@@ -255,8 +263,9 @@ enum err queue_forget(struct command_context *ctx, struct id account, unsigned l
         TRY(without(ctx, &queue.topic.publish_ids, &queue.topic.publish, account));
         TRY(without(ctx, &queue.topic.consume_ids, &queue.topic.consume, account));
         if (id_eq(queue.topic.owner, account)) {
-            TRY(quota_count(ctx->rows, TABLE_TOPIC_COUNT, account, -1));
+            TRY(topic_count(ctx->rows, &queue.topic, -1));
             queue.topic.owner = nobody;
+            topic_set_payer(&queue.topic, nobody);
             TRY(webhooks_erase(ctx->rows, queue.tid)); /* its servers get no more messages */
         }
         err = write_topic(ctx, &queue.topic, &ignored);

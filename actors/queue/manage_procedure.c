@@ -3,6 +3,7 @@
 #include "actors/auth/auth.h"
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/ownership.h"
 #include "actors/shared/quota.h"
 
 /* ---- settings ---- */
@@ -143,6 +144,36 @@ static enum err resolve_owner(struct procedure *p, struct bytes name)
     return OK;
 }
 
+/* A caller who may not create topics can still change one. */
+static enum err restrict_creation(struct procedure *p)
+{
+    struct client *st = p->state;
+    enum err err = st->put.how == PUT_ANY ? topic_check_creator(p) : OK;
+    if (err != ERR_FORBIDDEN) {
+        return err;
+    }
+    st->may_not_create = true;
+    st->put.how = PUT_CHANGE;
+    return OK;
+}
+
+static enum err check_transfer(struct procedure *p)
+{
+    const struct client *st = p->state;
+    struct id receiver = st->topic.owner;
+    struct topic before;
+    if (p->caller.role == ROLE_ADMIN || id_eq(receiver, p->caller.account)) {
+        return OK;
+    }
+    enum err err = topic_find(procedure_rows(p, st->home), st->topic.name, &before);
+    if (err == ERR_NOT_FOUND) {
+        return topic_check_receiver(p, receiver, st->topic.partitions > 1 ? st->topic.partitions : 1);
+    }
+    TRY(err);
+    bool transfers = topic_allows(&before, &p->caller, USE_MANAGE) && !id_eq(*topic_payer(&before), receiver);
+    return transfers ? topic_check_receiver(p, receiver, before.partitions) : OK;
+}
+
 static enum err put_resolve(struct procedure *p)
 {
     const struct put_in *in = p->in;
@@ -166,11 +197,14 @@ static enum err put_resolve(struct procedure *p)
         SET_TOPIC(consume_all, all);
     }
     TRY(resolve_owner(p, in->owner));
+    TRY(restrict_creation(p));
+    TRY(check_transfer(p));
     struct buf packed = {0};
     field_pack(&packed, topic_fields, topic);
     FIELD_SET(put_topic_fields, &st->put, struct put_topic, topic, arena_copy(p->arena, buf_bytes(&packed)));
     buf_free(&packed);
-    TRY(quota_left_of(p, topic->owner, QUOTA_TOPICS, TABLE_TOPIC_COUNT, st->home, &quota));
+    struct id payer = p->known >= 3 ? p->caller.account : topic->owner;
+    TRY(quota_left_of(p, payer, QUOTA_TOPICS, TABLE_TOPIC_COUNT, st->home, &quota));
     if (quota != INT64_MAX) {
         FIELD_SET(put_topic_fields, &st->put, struct put_topic, quota, quota);
     }
@@ -208,7 +242,8 @@ static enum err put_same(struct procedure *p)
         }
         topic_complete(&wish, &before); /* of the home, which comes first */
         wish.owner = shard == 0 && id_is_none(st->put.owner) ? before.owner : wish.owner;
-        if (!is_same(&before, &wish)) {
+        bool may_accept = before.is_given && topic_allows(&before, &p->caller, USE_MANAGE);
+        if (may_accept || !is_same(&before, &wish)) {
             return OK;
         }
     }
@@ -229,15 +264,14 @@ static enum err put_sent(struct procedure *p)
     if (p->err == ERR_FORBIDDEN) {
         return client_refuse(p, USE_MANAGE);
     }
-    if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL && !id_eq(st->topic.owner, p->caller.account)) {
-        return reply_limit(
-            p->reply, p->arena, p->err,
-            "The new owner's quota is %lld topics, counted once per partition: that account must delete one first",
-            (long long)p->quotas->list[QUOTA_TOPICS]);
+    if (p->err == ERR_NOT_FOUND && st->may_not_create) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                           "You may not create topics (--topic-creators): ask an administrator to create it for you");
     }
     if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL) {
         return reply_limit(p->reply, p->arena, p->err,
-                           "The account's quota is %lld topics, counted once per partition: delete one first",
+                           "The account's quota is %lld topics, counted once per partition: delete one first. A topic "
+                           "that you gave away counts until its owner accepts it",
                            (long long)p->quotas->list[QUOTA_TOPICS]);
     }
     TRY(p->err);

@@ -1,5 +1,6 @@
 /* DO_PUBLISH: messages of many publishers, each request all or nothing. */
 #include "actors/queue/limits.h"
+#include "actors/queue/ownership.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/routing_slip.h"
 
@@ -17,6 +18,24 @@ static bool dedups(const struct queue *queue, const struct publish_head *head)
     return head->has_dedup != 0 && queue->topic.dedup_window_ms > 0;
 }
 
+/* A cancelled message leaves a deduplication row under this key, which outlives the row of its dedup_id. */
+static struct digest cancellation_digest(uint64_t id)
+{
+    return digest_of(BYTES_LIT("cancelled"), bytes_of(&id, sizeof id));
+}
+
+static enum err ignore_cancelled(struct queue *queue, uint64_t *id)
+{
+    struct digest digest = cancellation_digest(*id);
+    struct queue_key key = dedup_key(queue, digest.b);
+    struct bytes value;
+    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
+    if (err == OK) {
+        *id = 0;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 /* The id it was published under within the window; 0: it was not. */
 static enum err find_duplicate(struct queue *queue, const struct publish_head *head, uint64_t *out)
 {
@@ -32,6 +51,7 @@ static enum err find_duplicate(struct queue *queue, const struct publish_head *h
         TRY(value.len >= sizeof row ? OK : ERR_CORRUPT);
         memcpy(&row, value.ptr, sizeof row);
         *out = row.at + queue->topic.dedup_window_ms > queue->ctx->now_ms ? row.id : 0;
+        TRY(*out != 0 ? ignore_cancelled(queue, out) : OK);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -64,6 +84,17 @@ static enum err keep_dedup(struct queue *queue, const uint8_t digest[16], int64_
     struct queue_key time = dedup_time_key(queue, at, digest);
     TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), whole));
     return rows_put(queue->rows, TABLE_QUEUE, key_of(&time), BYTES_NONE);
+}
+
+enum err queue_release_dedup_id(struct queue *queue, uint64_t id)
+{
+    if (queue->ctx->known < 3 || queue->state.dedups == 0) {
+        return OK;
+    }
+    const struct dedup_row row = {queue->ctx->now_ms, id};
+    struct digest digest = cancellation_digest(id);
+    queue->changed = true;
+    return keep_dedup(queue, digest.b, row.at, bytes_of(&row, sizeof row));
 }
 
 /* ---- what a request needs of the topic ---- */
@@ -268,6 +299,9 @@ static enum err publish(struct queue *queue, const struct caller *caller, struct
     }
     TRY(count_need(queue, all, &need));
     TRY(queue_make_room(queue, need.count));
+    if (UNLIKELY(queue->topic.is_given) && id_eq(caller->account, queue->topic.owner)) {
+        TRY(topic_accept(queue));
+    }
     while (publish_next(&rest, &head, &row)) {
         uint64_t id = 0;
         TRY(publish_one(queue, caller, &head, row, &id));
@@ -306,6 +340,20 @@ static enum err find_first_answer(struct queue *queue, const struct publish_once
     return memcmp(value.ptr + sizeof row, once->body.b, sizeof once->body) == 0 ? OK : ERR_IDEMPOTENCY_KEY_REUSE;
 }
 
+/* Since command version 3 the body is part of the key, so a reused key loses no message. The plain key still finds a
+ * request from before the upgrade. */
+static enum err find_repeat(struct queue *queue, struct publish_once *once, struct bytes *out)
+{
+    enum err err = find_first_answer(queue, once, out);
+    if (queue->ctx->known < 3 || (err == OK ? out->len > 0 : err != ERR_IDEMPOTENCY_KEY_REUSE)) {
+        return err;
+    }
+    for (size_t i = 0; i < sizeof once->key.b; i++) {
+        once->key.b[i] ^= once->body.b[i];
+    }
+    return find_first_answer(queue, once, out);
+}
+
 /* If the topic's window is too short, the row is dated ahead. */
 static enum err keep_answer(struct queue *queue, const struct publish_once *once, struct bytes runs)
 {
@@ -339,7 +387,7 @@ static enum err publish_once(struct queue *queue, const struct caller *caller, s
     TRY(topic_allows(&queue->topic, caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
     TRY(item.len > sizeof once ? OK : ERR_BAD_REQUEST);
     memcpy(&once, item.ptr, sizeof once);
-    TRY(find_first_answer(queue, &once, &first));
+    TRY(find_repeat(queue, &once, &first));
     buf_add_char(out, (char)(first.len > 0));
     if (first.len > 0) {
         count_duplicates(queue, first);

@@ -62,6 +62,7 @@ const struct field topic_out_fields[] = {FIELD_STRING(1, topic_out, name, 0, 0, 
                                          FIELD_INT(26, topic_out, groups, 0, INT64_MAX, 0),
                                          FIELD_INT(16, topic_out, backoff_ms, 0, INT64_MAX, 0),
                                          FIELD_INT(17, topic_out, backoff_max_ms, 0, INT64_MAX, 0),
+                                         FIELD_BOOL(18, topic_out, accepted, 0),
                                          FIELDS_NAMED("Topic")};
 
 const struct field queue_group_out_fields[] = {

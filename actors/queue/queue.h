@@ -103,6 +103,8 @@ bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_i
 /* For so many more messages: what all groups are through with goes, or the oldest. Errors: ERR_TOPIC_FULL, after which
  * the topic is to be saved all the same. */
 enum err queue_make_room(struct queue *queue, uint64_t count) MUST_USE;
+/* The delayed message with this id was cancelled: its dedup_id, if any, can be used again. */
+enum err queue_release_dedup_id(struct queue *queue, uint64_t id) MUST_USE;
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 /* What the group would get next: nothing is written, but the open group's cursor may come further. Number 0: there is
@@ -159,7 +161,7 @@ struct put_topic {
     struct bytes topic; /* packed struct topic */
     int64_t how;
     int64_t
-        quota; /* how many topics the owner may have in this partition, if this one is new to that account (quota.h) */
+        quota; /* how many topics the payer may have in this partition, if this one is new to that account (quota.h) */
     struct id owner; /* the topic passes to this account */
 };
 extern const struct field put_topic_fields[];

@@ -3,9 +3,9 @@
  * What an index still knows of a lost row is used first: so that messages are delivered once more, not never. */
 #include <stdlib.h>
 
+#include "actors/queue/ownership.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/receipts.h"
-#include "actors/shared/quota.h"
 #include "node/base/endian.h"
 
 /* Deliveries that were lost: what they held is at or behind these numbers. */
@@ -48,6 +48,7 @@ static enum err repair_states(struct repair *repair)
     enum err err;
     TRY(walk_erase(repair->rows, TABLE_TOPIC_USER, BYTES_NONE));
     TRY(walk_erase(repair->rows, TABLE_TOPIC_COUNT, BYTES_NONE));
+    TRY(queue_rows_erase(repair->rows, TABLE_QUEUE, queue_key(0, ROW_GIVEN)));
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         const struct topic_state none = {.next = 1, .first = 1};
         struct topic topic = {0};
@@ -55,7 +56,7 @@ static enum err repair_states(struct repair *repair)
         struct bytes name;
         TRY(field_unpack(topic_fields, arena_copy(repair->arena, value), &topic));
         TRY(topic_index_users(repair->rows, &topic, true));
-        TRY(quota_count(repair->rows, TABLE_TOPIC_COUNT, topic.owner, 1));
+        TRY(topic_count(repair->rows, &topic, 1));
         err = topic_state_find(repair->rows, (uint64_t)topic.tid, &state, &name);
         if (err == ERR_NOT_FOUND) {
             err = topic_state_put(repair->rows, (uint64_t)topic.tid, &none, topic.name);

@@ -70,7 +70,7 @@ static enum err nack(struct queue *queue, struct queue_group *group, struct take
                      struct bytes reason)
 {
     if (queue->ctx->known >= 2) {
-        delay_ms = delay_ms < 0 ? topic_backoff_ms(&queue->topic, taken.attempts) : delay_ms;
+        delay_ms = delay_ms < 0 ? topic_backoff_ms(&queue->topic, taken.attempts, queue->ctx->known) : delay_ms;
         TRY(reason.len > 0 ? last_error_put(queue, group, taken.number, reason) : OK);
     }
     return queue_group_retry(queue, group, taken, delay_ms, JOB_EVENT_RELEASE);

@@ -1,5 +1,7 @@
 #include "actors/queue/topic.h"
 
+#include <sys/param.h>
+
 #include "actors/queue/limits.h"
 #include "node/base/digest.h"
 #include "node/base/endian.h"
@@ -29,6 +31,8 @@ const struct field topic_fields[] = {
     {FIELD_AT(TYPE_INT, 19, topic, tid, FIELD_HIDDEN), .min = 0, .max = INT64_MAX},
     {FIELD_AT(TYPE_INT, 21, topic, backoff_ms, 0), .max = LIMIT_BACKOFF_MS, .since = 2},
     {FIELD_AT(TYPE_INT, 22, topic, backoff_max_ms, 0), .min = 1, .max = LIMIT_BACKOFF_MS, .since = 2},
+    {FIELD_AT(TYPE_ID, 23, topic, giver, FIELD_HIDDEN), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 24, topic, is_given, FIELD_HIDDEN), .since = 3},
     FIELDS_END};
 
 static bool holds(struct bytes ids, struct id account)
@@ -57,12 +61,15 @@ bool topic_allows(const struct topic *topic, const struct caller *caller, enum t
 
 int64_t topic_backoff_max_ms(const struct topic *topic)
 {
-    return topic->backoff_max_ms > 0 ? topic->backoff_max_ms : LIMIT_BACKOFF_MAX_DEFAULT_MS;
+    return topic->backoff_max_ms > 0 ? topic->backoff_max_ms : MAX(topic->backoff_ms, LIMIT_BACKOFF_MAX_DEFAULT_MS);
 }
 
-int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt)
+int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt, unsigned known)
 {
     int64_t delay = topic->backoff_ms, most = topic_backoff_max_ms(topic);
+    if (known < 3 && topic->backoff_max_ms <= 0) {
+        most = LIMIT_BACKOFF_MAX_DEFAULT_MS;
+    }
     if (delay <= 0 || most > LIMIT_BACKOFF_MS) {
         return 0;
     }

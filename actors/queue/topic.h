@@ -42,6 +42,8 @@ struct topic {
     struct bytes publish_ids, consume_ids; /* accounts, one behind another */
     bool publish_all, consume_all;
     int64_t tid;
+    bool is_given;   /* the owner has not accepted it yet (ownership.h) */
+    struct id giver; /* none: that account was deleted */
 };
 extern const struct field topic_fields[];
 enum overflow { OVERFLOW_REJECT, OVERFLOW_DROP_OLDEST };
@@ -49,7 +51,7 @@ extern const char *const topic_overflows[];
 enum topic_use { USE_PUBLISH, USE_CONSUME, USE_MANAGE };
 bool topic_allows(const struct topic *topic, const struct caller *caller, enum topic_use use);
 /* How long a message waits after a nack of that attempt, if the nack names no delay. */
-int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt);
+int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt, unsigned known);
 int64_t topic_backoff_max_ms(const struct topic *topic);
 /* What commands that change what consumers may get touch, for those who wait. */
 struct id topic_watch_id(struct bytes name);
@@ -92,9 +94,10 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_DEDUP = 'u',      /* digest -> struct dedup_row */
                  ROW_DEDUP_TIME = 't', /* time, digest */
                  ROW_GROUP_NAME = 'g', /* name -> gid */
-                 /* Of no topic: behind tid 0. */
-                 ROW_ORDINAL = 'o', /* ordinal -> tid */
-                 ROW_ORDINALS = 'z' /* the last one that was given */
+                                       /* Of no topic: behind tid 0. */
+                 ROW_GIVEN = 'v',      /* giver, name */
+                 ROW_ORDINAL = 'o',    /* ordinal -> tid */
+                 ROW_ORDINALS = 'z'    /* the last one that was given */
 };
 enum queue_group_row { /* in TABLE_QUEUE_GROUP, behind tid and gid */
                        ROW_GROUP = 'a',

@@ -13,7 +13,8 @@ static const struct {
                       [QUOTA_SPACE_MEMBERS] = {"space-members", OFF, 1},
                       [QUOTA_SPACE_CHANNELS] = {"space-channels", OFF, 1},
                       [QUOTA_SPACE_MESSAGES] = {"space-messages", OFF, 1},
-                      [QUOTA_SPACE_FILE_MIB] = {"space-file-mib", OFF, 1 << 20}};
+                      [QUOTA_SPACE_FILE_MIB] = {"space-file-mib", OFF, 1 << 20},
+                      [QUOTA_STORAGE_MIB] = {"storage-mib", OFF, 1 << 20}};
 
 static bool set_one(struct bytes word, struct quotas *out)
 {
@@ -53,6 +54,19 @@ bool quotas_parse(const char *text, struct quotas *out, struct buf *why)
         }
     }
     return true;
+}
+
+bool topic_creators_parse(const char *text, enum topic_creators *out)
+{
+    static const char *const names[] = {
+        [TOPIC_CREATORS_ALL] = "all", [TOPIC_CREATORS_BOTS] = "bots", [TOPIC_CREATORS_ADMINS] = "admins"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (strcmp(text, names[i]) == 0) {
+            *out = (enum topic_creators)i;
+            return true;
+        }
+    }
+    return false;
 }
 
 enum err quota_used(struct rows *rows, uint8_t table, struct id account, int64_t *out)

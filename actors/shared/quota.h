@@ -26,12 +26,19 @@ enum quota {
     QUOTA_SPACE_CHANNELS,
     QUOTA_SPACE_MESSAGES,
     QUOTA_SPACE_FILE_MIB, /* counted in bytes */
+    QUOTA_STORAGE_MIB,    /* all that an account stores; measured, not counted (node/exec/storage_usage.h) */
     QUOTAS
 };
 
+enum topic_creators { TOPIC_CREATORS_ALL, TOPIC_CREATORS_BOTS, TOPIC_CREATORS_ADMINS };
+
 struct quotas {
-    int64_t list[QUOTAS]; /* INT64_MAX: no limit */
+    int64_t list[QUOTAS];               /* INT64_MAX: no limit */
+    enum topic_creators topic_creators; /* --topic-creators */
 };
+
+/* Reads all, bots or admins. */
+bool topic_creators_parse(const char *text, enum topic_creators *out) MUST_USE;
 
 /* Reads "off", or quotas like "topics=1000" or "topics=off", separated by spaces. A quota that is not named gets its
  * default. Returns false if the text is wrong; *why says where. */

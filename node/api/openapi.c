@@ -117,7 +117,7 @@ static void add_headers(struct buf *out, const struct subject *subject)
         field_schema_refer(out, "parameters", "IfNoneMatch");
     }
     if (subject->kind != NULL && idempotency_counts(subject->kind, op)) {
-        field_schema_refer(out, "parameters", "IdempotencyKey");
+        field_schema_refer(out, "parameters", subject->kind->repeatable ? "PublishKey" : "IdempotencyKey");
     }
     if (subject->kind != NULL && decode_takes_consistency(op)) {
         field_schema_refer(out, "parameters", "Consistency");

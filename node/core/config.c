@@ -111,6 +111,10 @@ static const struct flag flags[] = {
     CHECKED("signup", signup, "open",
             "who can create accounts; open: anyone; invite: users with an invitation; closed: only administrators",
             setting_signup),
+    CHECKED("topic-creators", topic_creators, "all",
+            "who can create topics; all: every account, and beanstalkd clients; bots: bots and administrators; admins: "
+            "only administrators",
+            setting_topic_creators),
     CHECKED("oidc-issuer", oidc_issuer, "", "URL of an OpenID Connect issuer for single sign-on; default: none",
             setting_issuer),
     TEXT("oidc-client-id", oidc_client_id, "", "ID of this cluster as the issuer's OAuth client"),
@@ -250,7 +254,7 @@ _Static_assert(ARRAY_LEN(flags) <= CONFIG_SETTINGS, "each has its place in said"
 static const char *const live[] = {"log-level",      "log-file",        "cors-origins",   "mailbox-limit",
                                    "actor-idle-ms",  "max-connections", "backup-every-s", "backup-keep",
                                    "verify-backups", "limits",          "quotas",         "trusted-proxies",
-                                   "hsts-max-age-s", "signup"};
+                                   "hsts-max-age-s", "signup",          "topic-creators"};
 
 static void *member(struct config *config, const struct flag *flag)
 {

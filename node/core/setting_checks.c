@@ -144,6 +144,13 @@ bool setting_signup(const char *value, struct buf *why)
     return signup_mode_find(value, &mode);
 }
 
+bool setting_topic_creators(const char *value, struct buf *why)
+{
+    enum topic_creators creators;
+    buf_printf(why, "'%s' is not all, bots or admins", value);
+    return topic_creators_parse(value, &creators);
+}
+
 bool setting_oidc_signup(const char *value, struct buf *why)
 {
     buf_printf(why, "'%s' is not as-signup or open", value);

@@ -17,6 +17,7 @@ bool setting_s3_addressing(const char *value, struct buf *why) MUST_USE;
 bool setting_copies(const char *value, struct buf *why) MUST_USE;
 bool setting_zone(const char *value, struct buf *why) MUST_USE;
 bool setting_limits(const char *value, struct buf *why) MUST_USE;
+bool setting_topic_creators(const char *value, struct buf *why) MUST_USE;
 bool setting_signup(const char *value, struct buf *why) MUST_USE;
 bool signup_mode_find(const char *value, enum signup_mode *out) MUST_USE;
 bool setting_oidc_signup(const char *value, struct buf *why) MUST_USE;

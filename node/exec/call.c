@@ -852,6 +852,7 @@ void call_start(struct call *call)
     call->procedure = (struct procedure){.arena = call->arena,
                                          .caller = call->caller,
                                          .partitions = node->data_partitions,
+                                         .known = upgrade_version(node),
                                          .in = call->in,
                                          .state = call->state,
                                          .remote = call->remote,

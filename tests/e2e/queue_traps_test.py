@@ -10,20 +10,12 @@ from urllib.parse import quote
 import pytest
 
 from harness import Cluster, Node, wait
-from harness.settings import BINARY
+from topics import HOUR_MS, Topic, command, expect
 from ws import Socket
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASE_COMMIT = "a8fdf882"  # 0.1.0
-HOUR_MS = 3_600_000
 JSON = {"Content-Type": "application/json"}
-
-numbers = itertools.count()
-
-
-def expect(response, status):
-    assert response.status == status, response.text
-    return response.json if response.body else None
 
 
 def name_of(user):
@@ -40,35 +32,6 @@ def pages(client, path):
             return items
         cursor = "&cursor=" + quote(page["next_cursor"], safe="")
     raise AssertionError("the list does not end")
-
-
-class Topic:
-    def __init__(self, owner, name=None, **settings):
-        self.owner, self.name = owner, name or f"topic{next(numbers)}"
-        self.path = "/v1/topics/" + self.name
-        expect(owner.put(self.path, {"visibility_ms": HOUR_MS, **settings}), 201)
-
-    def send(self, *bodies, by=None, key=None, **fields):
-        messages = [{"body": body, **fields} for body in bodies]
-        headers = {"Idempotency-Key": key} if key else {}
-        return (by or self.owner).post(self.path + "/messages", {"messages": messages}, headers=headers)
-
-    def publish(self, *bodies, **options):
-        return expect(self.send(*bodies, **options), 201)["ids"]
-
-    def receive(self, group="g", **body):
-        return expect(self.owner.post(f"{self.path}/groups/{group}/receive", body), 200)["messages"]
-
-    def take(self, **body):
-        message, = self.receive(wait_ms=25_000, **body)
-        return message
-
-    def settle(self, verb, message, group="g", **body):
-        path = f"{self.path}/groups/{group}/{verb}"
-        return expect(self.owner.post(path, {"receipts": [message["receipt"]], **body}), 200)["results"][0]
-
-    def get(self, rest=""):
-        return expect(self.owner.get(self.path + rest), 200)
 
 
 @pytest.fixture(scope="module")
@@ -88,10 +51,6 @@ def ada(node):
 @pytest.fixture(scope="module")
 def bob(node):
     return node.signup("bob")
-
-
-def command(node, *words):
-    return subprocess.run([BINARY, *words, "--data", node.data], check=True, capture_output=True, text=True).stdout
 
 
 def test_back_off_is_off_unless_set(ada):
@@ -132,7 +91,6 @@ def test_an_idempotency_key_publishes_once(ada, bob, settings):
     for _ in range(6):
         again = topic.send("a", "b", key="k")
         assert (again.status, again.json, again.headers["Idempotency-Replayed"]) == (201, first.json, "true")
-    assert expect(topic.send("a", "c", key="k"), 422)["code"] == "idempotency_key_reuse"
     assert topic.get()["messages"] == 2
     topic.publish("a", "b", key="k", by=bob)
     topic.publish("a", "b", key="other")
@@ -140,6 +98,31 @@ def test_an_idempotency_key_publishes_once(ada, bob, settings):
            for _ in range(2)]
     assert raw[0] == raw[1]
     assert topic.get()["messages"] == 7
+
+
+@pytest.mark.parametrize("key", ["k", "k" * 300], ids=len)
+def test_only_the_same_key_with_the_same_body_is_a_repeat(ada, key):
+    topic = Topic(ada)
+    ids = [topic.publish(body, key=key) for body in "abab"]
+    assert ids[:2] == ids[2:]
+    assert [message["body"] for message in topic.receive(max=9)] == ["a", "b"]
+
+
+def test_an_empty_idempotency_key_is_none(ada):
+    topic = Topic(ada)
+    assert topic.publish("a", key="") != topic.publish("a", key="")
+
+
+@pytest.mark.parametrize("delay", [{"delay_ms": HOUR_MS}, {"deliver_at": "2099-01-01T00:00:00Z"}])
+def test_a_cancelled_job_is_rescheduled_with_its_dedup_id(ada, delay):
+    topic = Topic(ada, partitions=2, dedup_window_ms=HOUR_MS)
+    other = topic.publish("other", dedup_id="o8", **delay)
+    for _ in range(2):
+        cancelled, = topic.publish("old", dedup_id="o7", **delay)
+        expect(ada.delete(f"{topic.path}/messages/{cancelled}"), 204)
+    new = topic.publish("new", dedup_id="o7")
+    assert (topic.publish("repeat", dedup_id="o7"), topic.publish("repeat", dedup_id="o8")) == (new, other)
+    assert [message["body"] for message in topic.receive(max=9)] == ["new"]
 
 
 @pytest.mark.parametrize("retain_acked", [True, False])
@@ -291,6 +274,20 @@ def test_all_lists_page_by_cursor(node, ada):
     assert sorted(item["group"] for item in pages(root, "/v1/cluster/queues?topic=paged&")) == sorted(groups)
     for path in (topic.path + "/messages", topic.path + "/groups", "/v1/cluster/queues"):
         assert root.get(path + "?cursor=1:2:*").code == "invalid_cursor"
+
+
+def test_a_cursor_outlives_its_item_and_those_of_earlier_releases_work(node):
+    user = node.signup("pager")
+    names = ["p" * 200, "q", "r"]
+    *_, topic = [Topic(user, name) for name in names]
+    for name in names:
+        topic.receive(group=name)
+    for path, member in (("/v1/topics", "name"), (topic.path + "/groups", "group")):
+        cursor = expect(user.get(path + "?limit=1"), 200)["next_cursor"]
+        expect(user.delete(f"{path}/{names[0]}"), 204)
+        for given, rest in ((cursor, ["q", "r"]), ("q", ["r"])):
+            assert [item[member] for item in expect(user.get(f"{path}?cursor={given}"), 200)["items"]] == rest
+        assert user.get(path + "?cursor=junk").code == "invalid_cursor"
 
 
 def test_a_body_is_any_json_value(ada):

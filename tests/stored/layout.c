@@ -196,6 +196,7 @@ static const struct {
                  CONSTANT(ROW_GROUP_NAME),
                  CONSTANT(ROW_ORDINAL),
                  CONSTANT(ROW_ORDINALS),
+                 CONSTANT(ROW_GIVEN),
                  CONSTANT(ROW_GROUP),
                  CONSTANT(ROW_DEAD),
                  CONSTANT(ROW_RETURNED),

@@ -2,6 +2,7 @@
 #include "actors/facades/beanstalkd/beanstalkd_procedure.h"
 #include "actors/facades/limits.h"
 #include "actors/hint.h"
+#include "actors/queue/ownership.h"
 #include "actors/queue/probes.h"
 
 enum { DUE_MS = 500, DUE_LOOK_MS = 10, DUE_LOOKS = 1000 };
@@ -163,6 +164,7 @@ static enum err put_make(struct procedure *p)
         return OK;
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(topic_check_creator(p));
     tube_settings(p, tube_input(p)->topic, &st->client.put);
     procedure_command(p, KIND_QUEUE, QUEUE_DO_PUT, (struct address){st->client.home, tube_input(p)->topic},
                       &st->client.put, false);

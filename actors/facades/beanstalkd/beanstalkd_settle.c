@@ -2,6 +2,7 @@
 #include "actors/facades/beanstalkd/beanstalkd_procedure.h"
 #include "actors/facades/limits.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/ownership.h"
 
 enum { ROUNDS = 1000 };
 
@@ -317,6 +318,7 @@ static enum err pause_make(struct procedure *p)
         return tube_say(p, "NOT_FOUND\r\n");
     }
     st->client.shards = 1;
+    TRY(topic_check_creator(p));
     tube_settings(p, tube_input(p)->topic, &st->client.put);
     procedure_command(p, KIND_QUEUE, QUEUE_DO_PUT, (struct address){st->client.home, tube_input(p)->topic},
                       &st->client.put, false);

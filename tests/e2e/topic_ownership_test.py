@@ -1,0 +1,114 @@
+"""Who may create a topic, and whose quota it counts against."""
+import contextlib
+import itertools
+import socket
+
+import pytest
+
+from harness import Node, free_ports, wait
+from topics import Topic, expect, sign_in_admin
+
+names = (f"user{n}" for n in itertools.count())
+
+
+@pytest.fixture(scope="module")
+def node():
+    with contextlib.closing(Node("--partitions", "2", "--quotas", "topics=2")) as started:
+        yield started.start()
+
+
+@pytest.fixture
+def users(node):
+    return node.signup(next(names)), node.signup(next(names))
+
+
+def give(giver, receiver, **settings):
+    topic = Topic(giver, owner=receiver.user["username"], **settings)
+    topic.owner = receiver
+    return topic
+
+
+def room(user):
+    """How many more topics the user can create."""
+    created = [path for path in ("/v1/topics/a", "/v1/topics/b", "/v1/topics/c") if user.put(path, {}).status == 201]
+    for path in created:
+        expect(user.delete(path), 204)
+    return len(created)
+
+
+def test_a_given_topic_counts_against_the_giver_until_it_is_accepted(users):
+    ada, bob = users
+    topic = give(ada, bob, partitions=2)
+    assert topic.get()["accepted"] is False
+    assert (room(ada), room(bob)) == (0, 2)
+    assert "gave away" in expect(ada.put("/v1/topics/more", {"owner": bob.user["username"]}), 422)["detail"]
+    own = Topic(bob)
+    expect(bob.put(topic.path, {}), 422)
+    expect(bob.delete(own.path), 204)
+    assert "accepted" not in expect(bob.put(topic.path, topic.get()), 200)
+    assert (room(ada), room(bob)) == (2, 0)
+
+
+def test_only_the_owners_publish_accepts(users):
+    ada, bob = users
+    topic = Topic(ada, publish=["*"])
+    expect(ada.patch(topic.path, {"owner": bob.user["username"]}), 200)
+    topic.publish("job")
+    expect(ada.put(topic.path, {}), 200)
+    assert (room(ada), room(bob)) == (1, 2)
+    topic.publish("job", by=bob)
+    assert (room(ada), room(bob)) == (2, 1)
+
+
+def test_the_receiver_returns_deletes_and_blocks(users):
+    ada, bob = users
+    returned, deleted = give(ada, bob), give(ada, bob)
+    assert "accepted" not in expect(bob.patch(returned.path, {"owner": ada.user["username"]}), 200)
+    expect(bob.delete(deleted.path), 204)
+    assert (room(ada), room(bob)) == (1, 2)
+    expect(bob.put(f"/v1/users/{ada.user['username']}/block"), 204)
+    wait("the block is listed", lambda: "blocked" in bob.get("/v1/friends?state=blocked").text)
+    for topic in (returned, deleted):
+        expect(ada.put(topic.path, {"owner": bob.user["username"]}), 403)
+
+
+def test_a_deleted_giver_leaves_the_receivers_quota_alone(users):
+    ada, bob = users
+    topic = give(ada, bob, partitions=2)
+    tag = bob.get(topic.path).headers["ETag"]
+    assert ada.delete("/v1/users/me").status < 300
+    wait("the giver is erased", lambda: bob.get(topic.path).headers["ETag"] != tag)
+    assert room(bob) == 2
+
+
+def test_a_topic_from_an_administrator_counts_at_once(node, users):
+    ada, bob = users
+    root, pending = sign_in_admin(node), give(ada, bob)
+    assert "accepted" not in give(root, bob).get()
+    assert expect(root.patch(pending.path, {"max_attempts": 2}), 200)["accepted"] is False
+    assert (room(ada), room(bob)) == (1, 1)
+    expect(root.patch(pending.path, {"owner": bob.user["username"]}), 200)
+    assert (room(ada), room(bob)) == (2, 0)
+
+
+@pytest.mark.parametrize("creators, bot_status", [("bots", 201), ("admins", 403)])
+def test_the_operator_restricts_who_creates_topics(creators, bot_status):
+    port, = free_ports(1)
+    listen = f"127.0.0.1:{port},facade=beanstalkd"
+    with contextlib.closing(Node("--topic-creators", creators, "--listen", listen)) as node:
+        root, ada = sign_in_admin(node.start()), node.signup("ada")
+        expect(root.post("/v1/bots", {"username": "backend"}), 201)
+        bot = node.client(expect(root.post("/v1/users/backend/api-keys", {"name": "key"}), 201)["key"])
+        for body, headers in (({}, {}), ({"owner": "backend"}, {}), ({}, {"If-None-Match": "*"})):
+            assert "--topic-creators" in expect(ada.put("/v1/topics/emails", body, headers=headers), 403)["detail"]
+        expect(ada.patch("/v1/topics/emails", {}), 404)
+        expect(bot.put("/v1/topics/emails", {}), bot_status)
+        expect(ada.put(give(root, ada, partitions=2).path, {"max_attempts": 2}), 200)
+        with socket.create_connection(("127.0.0.1", port), 30) as tube, tube.makefile("rb") as replies:
+            put = b"put 0 0 60 1\r\nx\r\n"
+            for command in (put, b"pause-tube default 1\r\n"):
+                tube.sendall(command)
+                assert replies.readline() == b"INTERNAL_ERROR\r\n"
+            Topic(root, "default", publish=["*"])
+            tube.sendall(put)
+            assert replies.readline().startswith(b"INSERTED")

@@ -1,0 +1,56 @@
+"""A topic as the queue's suites use it."""
+import itertools
+import subprocess
+from typing import Any
+
+from harness import Client, Node
+from harness.settings import BINARY
+
+HOUR_MS = 3_600_000
+
+numbers = itertools.count()
+
+
+def expect(response: Any, status: int) -> Any:
+    assert response.status == status, response.text
+    return response.json if response.body else None
+
+
+def command(node: Node, *words: str) -> str:
+    return subprocess.run([BINARY, *words, "--data", node.data], check=True, capture_output=True, text=True).stdout
+
+
+def sign_in_admin(node: Node) -> Client:
+    node.signup("root")
+    command(node, "admin", "root")
+    login = node.client().post("/v1/auth/login", {"login": "root", "password": "correct horse"})
+    return node.client(expect(login, 200)["access_token"])
+
+
+class Topic:
+    def __init__(self, owner: Any, name: str = "", /, **settings: Any) -> None:
+        self.owner, self.name = owner, name or f"topic{next(numbers)}"
+        self.path = "/v1/topics/" + self.name
+        expect(owner.put(self.path, {"visibility_ms": HOUR_MS, **settings}), 201)
+
+    def send(self, *bodies: Any, by: Any = None, key: str | None = None, **fields: Any) -> Any:
+        messages = [{"body": body, **fields} for body in bodies]
+        headers = {"Idempotency-Key": key} if key is not None else {}
+        return (by or self.owner).post(self.path + "/messages", {"messages": messages}, headers=headers)
+
+    def publish(self, *bodies: Any, **options: Any) -> Any:
+        return expect(self.send(*bodies, **options), 201)["ids"]
+
+    def receive(self, group: str = "g", **body: Any) -> Any:
+        return expect(self.owner.post(f"{self.path}/groups/{group}/receive", body), 200)["messages"]
+
+    def take(self, **body: Any) -> Any:
+        message, = self.receive(wait_ms=25_000, **body)
+        return message
+
+    def settle(self, verb: str, message: Any, group: str = "g", **body: Any) -> Any:
+        path = f"{self.path}/groups/{group}/{verb}"
+        return expect(self.owner.post(path, {"receipts": [message["receipt"]], **body}), 200)["results"][0]
+
+    def get(self, rest: str = "") -> Any:
+        return expect(self.owner.get(self.path + rest), 200)
