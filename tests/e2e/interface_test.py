@@ -1,14 +1,16 @@
-"""Released routes, fields, flags, commands, metrics and error codes keep working.
+"""Released routes, fields, flags, commands, metrics, error codes and names of the clients keep working.
 
 tests/fixtures/interface/ has the list of each release, written by tools/record-interface from its binary. The same
 extraction runs on the binary under test. Add names freely; a name that disappears fails here.
 """
 import re
+import shutil
 from pathlib import Path
 
 import pytest
 
 from belfry import BINARY
+from interface.clients import client_facts
 from interface.extract import extract
 from interface.facts import Fact, breaks, dumps, loads
 
@@ -16,7 +18,7 @@ pytestmark = pytest.mark.release
 
 ROOT = Path(__file__).resolve().parents[2]
 LISTS = ROOT / "tests/fixtures/interface"
-RELEASES = sorted({"173472af", "0.1.0"} | {path.stem for path in LISTS.glob("*.txt")})
+RELEASES = sorted({"173472af", "0.1.0", "0.2.0"} | {path.stem for path in LISTS.glob("*.txt")})
 
 JSON_BODIES = {
     r"\w+ /v1/topics/\S+: response\S*\.body type null is new":
@@ -64,7 +66,7 @@ def released(release):
 
 @pytest.fixture(scope="module")
 def today():
-    return extract(Path(BINARY))
+    return extract(Path(BINARY), ROOT)
 
 
 @pytest.mark.parametrize("release", RELEASES)
@@ -99,6 +101,22 @@ def test_a_list_reads_back_as_written(today):
 ], ids=str)
 def test_a_removal_is_named(fact, today):
     assert breaks(today, today - {fact}) == [f"{fact} is missing"]
+
+
+def test_changes_in_the_source_of_the_clients_are_named(node, today, tmp_path):
+    clients = shutil.copytree(ROOT / "tools/clients", tmp_path / "clients")
+    for file, old, new in (("python/belfry_client/client.py", "def reply(", "def respond("),
+                           ("python/belfry_client/client.py", "concurrency: int = 1", "concurrency: int"),
+                           ("python/belfry_client/errors.py", "self.uncertain", "self.unsure"),
+                           ("javascript/index.js", "async publish(", "async enqueue("),
+                           ("javascript/index.d.ts", "refreshToken?", "token?")):
+        (clients / file).write_text((clients / file).read_text().replace(old, new))
+    before = {fact for fact in today if fact.subject.startswith(("python ", "javascript "))}
+    after = loads(dumps(client_facts(clients, node.client().get("/openapi.json").json)))
+    assert breaks(before, after) == [
+        "javascript Belfry: implements publish is missing", "javascript Options: member refreshToken is missing",
+        "python Belfry.reply is missing", "python Belfry.worker: parameter concurrency required is new",
+        "python BelfryError: attribute uncertain is missing"]
 
 
 @pytest.mark.parametrize("old, new, expected", [

@@ -1,6 +1,7 @@
 """The data directory and the backup of each release open whole in this build (tests/fixtures/README.md)."""
 import contextlib
 import hashlib
+import itertools
 import json
 import os
 import re
@@ -16,7 +17,8 @@ import pytest
 import format1
 from belfry import BINARY, SLOW, Node
 from events import Stream
-from releases import all_fixtures, restored_fixtures
+from make_sharded import settled_layout, sharded_cluster, write_round
+from releases import all_fixtures, fixture_folders
 from restored_rows import check_restored_rows
 from scenario import operate, totp
 
@@ -182,7 +184,7 @@ def test_it_opens_thirty_years_later(fixture, unpacked):
     check_node(unpacked, fixture, years_later=30)
 
 
-@pytest.mark.parametrize("folder", restored_fixtures(), ids=lambda folder: folder.name)
+@pytest.mark.parametrize("folder", fixture_folders("restored"), ids=lambda folder: folder.name)
 def test_a_restored_directory_opens(folder):
     """The writes after its restore are only in the log, so today's reducers must give them the recorded ids."""
     recorded = json.loads((folder / "recorded.json").read_text())
@@ -199,3 +201,32 @@ def test_a_restored_directory_opens(folder):
             with contextlib.closing(Stream(node.port, ada.token, last_id=cursor)) as stream:
                 event = stream.next()
                 assert [event.name, event.id] == first_event
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("folder", fixture_folders("sharded"), ids=lambda folder: folder.name)
+def test_a_sharded_cluster_opens(folder):
+    """Its partitions stay where they were, and every node serves the data of both sets."""
+    recorded = json.loads((folder / "recorded.json").read_text())
+    with sharded_cluster() as cluster, tarfile.open(folder / "files.tar.xz") as archive:
+        first = cluster.nodes[0]
+        archive.extractall(first.dir)
+        for i, node in enumerate(cluster.nodes):
+            os.rename(f"{first.dir}/data{i}", node.data)
+            assert re.match(r"(?s)whole\n.*last run: system crash", operate(node, "verify"))
+        cluster.start()
+        assert settled_layout(cluster) == recorded["layout"]
+        operate(first, "clock", "set")
+        users = resume_sessions(first, recorded)
+        for node, (name, user) in itertools.product(cluster.nodes, users.items()):
+            with contextlib.closing(node.client(user.token)) as client:
+                for path, then in recorded["responses"][name].items():
+                    then = {"items": then["items"]} if "position" in then else then  # moves with the partition's time
+                    assert list(differences(then, ok(client.get(path)), path)) == []
+        for name, user in users.items():
+            for path in write_round(user, name):
+                assert name in str(ok(cluster.at(5, user).get(path)))
+        cluster.stop_all()
+        for node in cluster.nodes:
+            assert operate(node, "verify").startswith("whole\n")
+            assert not re.findall(r'.*(?:"level":"error"|damage|is corrupt|a corrupt ).*', node.log_text())
