@@ -3,13 +3,12 @@ import contextlib
 import datetime
 import re
 import shutil
-import subprocess
 
 import pytest
 
 from harness import Cluster, Node, wait
 from harness import client as harness_client
-from rolling_upgrade_test import RELEASE_COMMIT, ROOT
+from releases import release_binary
 
 ZONES = "/usr/share/zoneinfo"
 
@@ -83,12 +82,11 @@ def test_a_full_feed_keeps_what_is_still_to_come(node):
 
 @pytest.mark.release
 def test_the_first_release_evaluates_what_this_one_stores(monkeypatch):
-    built = subprocess.run([ROOT / "tools/release-binary", RELEASE_COMMIT], capture_output=True, text=True, check=True)
     monkeypatch.setattr(harness_client, "observers", [])  # its responses need not fit this build's OpenAPI description
     with Cluster(3, "--partitions", "2", start=False) as cluster:
         old, new = cluster.nodes[0], cluster.nodes[2]
         for member in cluster.nodes:
-            member.binary = built.stdout.strip()
+            member.binary = release_binary("0.1.0")
         cluster.start()
         token = old.signup("eve").token
         new.stop()

@@ -1,8 +1,7 @@
-"""A cluster of release 0.1.0, built from git history, is upgraded to this build node by node under load."""
+"""A cluster of each release, built from git history, is upgraded to this build node by node under load."""
 import contextlib
 import http.client
 import itertools
-import subprocess
 import threading
 import unittest
 from pathlib import Path
@@ -14,13 +13,14 @@ from calls import Caller, channel_at
 from cluster import Cluster
 from events import Stream
 from harness import client as harness_client
+from make_sharded import settled_layout
 from presence_test import Listener
+from releases import release_binary
 from replay import Replay
 from scenario import Scenario, operate
 from ws import Socket
 
-RELEASE, RELEASE_COMMIT, RELEASE_VERSION = "0.1.0", "a8fdf882", 1
-ROOT = Path(__file__).resolve().parents[2]
+pytestmark = pytest.mark.release
 UNAVAILABLE = ("no_quorum", "overloaded", "shutting_down")
 
 
@@ -31,9 +31,13 @@ class Abandoned(Exception):
 class Writer(threading.Thread):
     """A client of one node. It repeats each write until it is acknowledged, in a way that stores it once."""
 
-    def __init__(self, node, token, channel):
+    def __init__(self, node, name):
+        """Each has its own account, community and topic, and the topic spans four partitions."""
         super().__init__(daemon=True)
-        self.client, self.channel = node.client(token), channel
+        self.client, self.topic = node.signup(name), "/v1/topics/" + name
+        space = self.client.post("/v1/spaces", {"name": name}).json["id"]
+        self.channel = self.client.post(f"/v1/spaces/{space}/channels", {"name": "load"}).json["id"]
+        assert self.client.put(self.topic, {"partitions": 4, "dedup_window_ms": 3_600_000}).status == 201
         self.stopping, self.abandoned = threading.Event(), False
         self.files = {}  # of each finished round: its name -> the id of its file
 
@@ -59,7 +63,7 @@ class Writer(threading.Thread):
         for count in itertools.count():
             name = f"{self.client.port}-{count}"
             self.write("/v1/reminders", {"title": name}, name)
-            self.write("/v1/topics/load/messages", {"messages": [{"body": name, "dedup_id": name}]})
+            self.write(self.topic + "/messages", {"messages": [{"body": name, "dedup_id": name}]})
             file = self.write(f"/v1/files?channel={self.channel}&name={name}", name.encode(), name, raw=True)["id"]
             self.write(f"/v1/channels/{self.channel}/messages", {"text": name, "nonce": name, "files": [file]})
             self.files[name] = file
@@ -76,28 +80,28 @@ def items(client, path):
     return found
 
 
-@pytest.mark.release
-class RollingUpgrade(unittest.TestCase):
-    def setUp(self):
-        built = subprocess.run([ROOT / "tools/release-binary", RELEASE_COMMIT], capture_output=True, text=True)
-        self.assertEqual(built.returncode, 0, built.stderr)
+class UpgradeTest(unittest.TestCase):
+    """A cluster of the release, with a writer at each node."""
+
+    def start(self, release, count, *flags):
+        self.release, self.old_binary = release, release_binary(release)
         # Responses of the release need not fit this build's OpenAPI description.
         self.addCleanup(harness_client.observers.extend, harness_client.observers[:])
         harness_client.observers.clear()
 
-        self.cluster = self.enterContext(Cluster(3, "--partitions", "5", start=False))
+        self.cluster = self.enterContext(Cluster(count, *flags, start=False))
         self.nodes = self.cluster.nodes
         for node in self.nodes:
-            node.binary = built.stdout.strip()
+            node.binary = self.old_binary
         self.cluster.start()
+
+    def start_writers(self):
         self.users = [self.nodes[0].signup(f"user{i}") for i in range(3)]
         owner = self.users[0]
         self.space = owner.post("/v1/spaces", {"name": "Load", "public": True}).json["id"]
         for user in self.users[1:]:
             self.assertLess(user.post(f"/v1/spaces/{self.space}/join").status, 300)
-        self.channel = self.new_channel("load")
-        self.assertEqual(owner.put("/v1/topics/load", {"partitions": 3, "dedup_window_ms": 3_600_000}).status, 201)
-        self.writers = [Writer(node, owner.token, self.channel) for node in self.nodes]
+        self.writers = [Writer(node, f"writer{i}") for i, node in enumerate(self.nodes)]
         self.addCleanup(self.stop_writers, abandon=True)
         for writer in self.writers:
             writer.start()
@@ -121,29 +125,25 @@ class RollingUpgrade(unittest.TestCase):
         goals = [(writer, len(writer.files) + 2) for writer in self.writers]
         self.cluster.wait("writes at each node", lambda: all(len(writer.files) >= goal for writer, goal in goals))
 
-    def upgrade(self, i, *flags):
+    def restart(self, i, binary, *flags, while_stopped=lambda node: None):
         node = self.nodes[i]
         self.wait_for_writes()
         node.stop()
-        if i > 0:  # it has applied entries that this build wrote, and must have got this build's rows
-            self.assertEqual(Replay(Path(node.data), RELEASE_VERSION).differences(), [])
-        node.binary = BINARY
+        while_stopped(node)
+        node.binary = binary
         node.launch(*flags)
         self.cluster.wait_ready(i)
-        self.cluster.wait("each node leads two partitions", lambda: self.cluster.wait_led(6) == [2, 2, 2])
-        self.assertEqual(operate(self.nodes[0], "nodes").count(f" {RELEASE}\n"), 2 - i)
+        old = sum(node.binary == self.old_binary for node in self.nodes)
+        self.cluster.wait(f"{old} nodes are listed as {self.release}",
+                          lambda: operate(self.nodes[0], "nodes").count(f" {self.release}") == old)
 
-    def test_node_by_node(self):
-        with contextlib.closing(Scenario(self.nodes[0])) as scenario:
-            self.upgrade(0, *scenario.flags)
-            scenario.run()  # this build encodes every kind of command, and the release applies it
-        self.check_live_events()
-        self.check_calls()
-        self.upgrade(1)
-        self.upgrade(2)
+    def finish(self):
+        self.cluster.wait_upgraded()
         self.wait_for_writes()
         self.stop_writers()
-        self.check_writes()
+        for writer in self.writers:
+            self.check_writes(writer)
+        print(4 * sum(len(writer.files) for writer in self.writers), "acknowledged writes are there, each once")
         self.cluster.stop_all()
         for node in self.nodes:
             self.assertNotRegex(node.log_text(),
@@ -195,17 +195,68 @@ class RollingUpgrade(unittest.TestCase):
             first.socket.close()
             second.socket.close()
 
-    def check_writes(self):
+    def check_writes(self, writer):
         """Each acknowledged write is there, once."""
-        files = {name: file for writer in self.writers for name, file in writer.files.items()}
+        files = writer.files
         for node in self.nodes:
-            client = node.client(self.users[0].token)
+            client = node.client(writer.client.token)
             self.assertEqual(sorted(item["title"] for item in items(client, "/v1/reminders")), sorted(files))
-            messages = items(client, f"/v1/channels/{self.channel}/messages")
+            messages = items(client, f"/v1/channels/{writer.channel}/messages")
             self.assertEqual(sorted((item["text"], item["files"][0]["id"]) for item in messages), sorted(files.items()))
             for name, file in files.items():
                 self.assertEqual(client.get("/v1/files/" + file).text, name)
         received = []
-        while batch := client.post("/v1/topics/load/groups/g/receive", {"max": 1000}).json["messages"]:
+        while batch := client.post(writer.topic + "/groups/g/receive", {"max": 1000}).json["messages"]:
             received += [message["body"] for message in batch]
         self.assertEqual(sorted(received), sorted(files))
+
+
+class RollingUpgrade(UpgradeTest):
+    def upgrade_three_nodes(self, release, version, *scenario_parts):
+        def check_rows(node):
+            """It has applied entries that this build wrote, and must have got this build's rows."""
+            self.assertEqual(Replay(Path(node.data), version).differences(), [])
+
+        def upgrade(i, *flags, **options):
+            self.restart(i, BINARY, *flags, **options)
+            self.cluster.wait("each node leads two partitions", lambda: self.cluster.wait_led(6) == [2, 2, 2])
+
+        self.start(release, 3, "--partitions", "5")
+        self.start_writers()
+        with contextlib.closing(Scenario(self.nodes[0])) as scenario:
+            upgrade(0, *scenario.flags)
+            for part in scenario_parts:  # this build encodes every kind of command, and the release applies it
+                part(scenario)
+        self.check_live_events()
+        self.check_calls()
+        upgrade(1, while_stopped=check_rows)
+        upgrade(2, while_stopped=check_rows)
+        self.finish()
+
+    def test_from_0_1_0(self):
+        self.upgrade_three_nodes("0.1.0", 1, Scenario.run)
+
+    def test_from_0_2_0(self):
+        self.upgrade_three_nodes("0.2.0", 2, Scenario.run, Scenario.run_version_2)
+
+    def test_a_sharded_cluster_from_0_2_0(self):
+        """No node holds all partitions, so each release serves remote reads, files and events to the other."""
+        self.start("0.2.0", 6, "--partitions", "4", "--workers", "1", "--replace-after-s", "3600")
+        layout = settled_layout(self.cluster)
+        self.start_writers()
+        self.restart(0, BINARY)
+        self.restart(0, self.old_binary)  # a rollback
+        for i in range(6):
+            self.restart(i, BINARY)
+            if i == 1:
+                self.check_live_events()
+            self.check_latest_writes()
+        self.assertEqual(settled_layout(self.cluster), layout)
+        self.finish()
+
+    def check_latest_writes(self):
+        """Each node serves the last file that each writer got acknowledged."""
+        for writer, node in itertools.product(self.writers, self.nodes):
+            name, file = writer.files.copy().popitem()
+            with contextlib.closing(node.client(writer.client.token)) as client:
+                self.assertEqual(client.get("/v1/files/" + file).text, name)
