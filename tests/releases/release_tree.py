@@ -1,0 +1,105 @@
+"""A checkout of a release, and pytest sessions on edited copies of it."""
+import os
+import shutil
+import subprocess
+import time
+import tomllib
+from dataclasses import dataclass, field
+from pathlib import Path
+from xml.etree import ElementTree
+
+from differences import Difference
+from releases import COMMITS, ROOT, release_binary
+
+HERE = Path(__file__).resolve().parent
+SUITES = tomllib.loads((HERE / "suites.toml").read_text())
+LEFT_OUT: list[str] = " ".join(SUITES["left_out"].values()).split()
+SLOWEST: list[str] = SUITES["slowest"].split()
+# The seed and sizes of the releases' own gates.
+ENVIRONMENT = {"SEED": "1", "CUTS": "15", "BELFRY_LOG_SEGMENT_MIB": "4", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+TEST_TIMEOUT_S = 600
+
+
+@dataclass
+class Result:
+    """Tests are named SUITE::Class::test, or SUITE::test."""
+    seconds: float
+    passed: set[str] = field(default_factory=set)
+    failed: dict[str, str] = field(default_factory=dict)  # the start of each message
+
+    def read_junit(self, report: Path) -> None:
+        """A skip counts as a failure."""
+        for case in ElementTree.parse(report).iter("testcase"):
+            module, *classes = case.attrib["classname"].split(".")
+            test = "::".join([module.removesuffix("_test"), *classes, case.attrib["name"]])
+            problems = [child.get("message", "") for child in case if child.tag in ("failure", "error", "skipped")]
+            if problems:
+                self.failed[test] = " ".join(problems[0].split())[:300]
+            else:
+                self.passed.add(test)
+
+
+def pytest_id(selector: str) -> str:
+    suite, separator, rest = selector.partition("::")
+    return f"{suite}_test.py{separator}{rest}"
+
+
+def replace(target: Path, source: Path) -> None:
+    if source.is_dir():
+        shutil.rmtree(target)
+        shutil.copytree(source, target)
+    else:
+        target.unlink(missing_ok=True)
+        shutil.copy(source, target)
+
+
+class ReleaseTree:
+    def __init__(self, release: str, binary: Path, work: Path) -> None:
+        self.work, self.checkout = work, work / "trees/checkout"
+        # A clone, not an archive: some tests find earlier releases in the history.
+        subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", ROOT, self.checkout], check=True)
+        subprocess.run(["git", "-C", self.checkout, "checkout", "--quiet", "--detach", COMMITS[release]], check=True)
+        for earlier in list(COMMITS)[:list(COMMITS).index(release)]:
+            release_binary(earlier)
+
+        # Tests have no network, so they get the third-party programs that today's tools/deps has installed.
+        replace(self.checkout / "tools/deps", ROOT / "tools/deps")
+        node_modules = Path(subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip())
+        self.environment = {"BELFRY_SLOW": "2", **os.environ, **ENVIRONMENT, "BELFRY": str(binary),
+                            "BELFRY_FAILURE_LOGS": str(work / "nodes"), "BEANSTALKD_CLIENTS": str(node_modules.parent)}
+        if release == "0.1.0":
+            replace(self.checkout / "tests/e2e/conftest.py", HERE / "conftest_0_1_0.py")
+
+    def suites(self) -> list[str]:
+        """All that are not left out, the slowest first."""
+        found = {path.name.removesuffix("_test.py") for path in self.checkout.glob("tests/e2e/*_test.py")}
+        return [suite for suite in dict.fromkeys(SLOWEST + sorted(found)) if suite in found and suite not in LEFT_OUT]
+
+    def copy(self, name: str, differences: list[Difference], todays: list[str]) -> Path:
+        """Returns a copy with these edits, and with today's version of the paths in `todays`."""
+        tree = self.checkout.with_name(name)
+        subprocess.run(["cp", "--archive", "--link", self.checkout, tree], check=True)
+        for difference in differences:
+            difference.apply(tree)
+        for path in todays:
+            replace(tree / path, ROOT / path)
+        return tree
+
+    def run(self, name: str, selectors: list[str], differences: list[Difference], todays: list[str],
+            patient: bool = True) -> Result:
+        """Without `patient`, timeouts are not stretched: for tests that are expected to wait in vain."""
+        tree, report, began = self.copy(name, differences, todays), self.work / f"{name}.xml", time.monotonic()
+        command = [str(ROOT / "tools/testing/isolate"), "-m", "pytest", "-p", "pytest_timeout", "--tb=short",
+                   "-p", "no:cacheprovider", "--rootdir=tests/e2e", f"--timeout={TEST_TIMEOUT_S}",
+                   f"--junitxml={report}", "-m", "not soak and not speed",
+                   *(f"--deselect={pytest_id(selector)}" for selector in LEFT_OUT if "::" in selector),
+                   *(f"tests/e2e/{pytest_id(selector)}" for selector in selectors)]
+        with open(self.work / f"{name}.txt", "wb") as output:
+            status = subprocess.run(command, cwd=tree, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                                    env=self.environment | ({} if patient else {"BELFRY_SLOW": "1"})).returncode
+        result = Result(time.monotonic() - began)
+        if report.exists():
+            result.read_junit(report)
+        if status != 0 and not result.failed:
+            result.failed[name] = f"pytest exited with status {status}"
+        return result
