@@ -85,6 +85,21 @@ def pytest_collection_modifyitems(config, items):
     items.sort(key=lambda item: -1 if item.get_closest_marker("heavy") else rank.get(suite_of(item), len(rank)))
 
 
+class Half:
+    """HALF=1 or 2 keeps every second suite of those that the markers have selected."""
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_collection_modifyitems(self, config, items):
+        suites = list(dict.fromkeys(map(suite_of, items)))[int(os.environ["HALF"]) - 1::2]
+        config.hook.pytest_deselected(items=[item for item in items if suite_of(item) not in suites])
+        items[:] = [item for item in items if suite_of(item) in suites]
+
+
+def pytest_configure(config):
+    if "HALF" in os.environ:
+        config.pluginmanager.register(Half())
+
+
 def pytest_report_header():
     return (f"binary {belfry.BINARY}, SEED={SEED}" + (", at a gateway" if gateway_mode.ENABLED else "")
             + (", over HTTP/2" if http2_mode.ENABLED else ""))

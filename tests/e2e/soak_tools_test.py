@@ -1,0 +1,42 @@
+"""tools/soak names its parts, and tests/releases/run fails for a difference that is not listed and for a stale one."""
+import os
+import subprocess
+import tempfile
+
+import pytest
+
+from belfry import BINARY
+from releases import COMMITS, ROOT
+
+pytestmark = [pytest.mark.release, pytest.mark.disk]  # the runner's own namespaces would hide this worker's tmpfs
+TEST = "conflict_texts::test_a_conflict_names_its_cause"
+
+
+def run(*command, **environment):
+    done = subprocess.run(command, cwd=ROOT, env=os.environ | environment, capture_output=True, text=True)
+    return done.returncode, done.stdout + done.stderr
+
+
+def test_each_release_has_a_part():
+    status, output = run("tools/soak", "--list")
+    assert status == 0
+    assert {f"release-{release}" for release in COMMITS} <= {line.split()[0] for line in output.splitlines()}
+
+
+def test_an_unknown_part_is_named():
+    status, output = run("tools/soak", "simulator", "simulater")
+    assert status == 2 and "no part 'simulater'" in output
+
+
+@pytest.mark.parametrize("edit, by_chance, expected_status, expected", [
+    (["409", "410"], "true", 1, f"FAILED {TEST}"),
+    (["409", "(400 + 9)"], "false", 1, f"stale entry: {TEST} passes without its entry"),
+    (["no such text", ""], "false", 2, "does not contain 'no such text'")], ids=["status", "needless", "missing"])
+def test_the_run_of_a_release_fails(edit, by_chance, expected_status, expected):
+    with tempfile.TemporaryDirectory() as folder:
+        with open(folder + "/list.toml", "w") as file:
+            file.write(f"[[difference]]\nreleases = ['0.2.0']\nkind = 'corrected'\nreason = 'Planted.'\n"
+                       f"tests = ['{TEST}']\nedits = [{edit}]\nby_chance = {by_chance}\n")
+        status, output = run("tests/releases/run", "0.2.0", "conflict_texts", "--binary", os.path.abspath(BINARY),
+                             "--differences", file.name, TMPDIR=folder)
+    assert status == expected_status and expected in output, output
