@@ -1,6 +1,7 @@
 /* The list of kinds: a new one has its header and a line here. The process checks at its start that all their numbers
  * fit together (kind_check.h). */
 #include "actors/auth/auth.h"
+#include "actors/delegations/delegations.h"
 #include "actors/events/events.h"
 #include "actors/files/files.h"
 #include "actors/imports/imports.h"
@@ -36,6 +37,7 @@ const struct kind *const kinds[] = {
     &scripts_kind,   /* people's own programs */
     &imports_kind,   /* what came from other products' databases */
     &push_kind,      /* Web Push subscriptions, and notifications that wait for them */
+    &delegations_kind,
 #ifdef TEST_KIND
     &TEST_KIND,
 #endif

@@ -90,6 +90,18 @@ enum err account_find(struct rows *rows, struct id id, struct account *out)
     return out->deleted ? ERR_NOT_FOUND : OK;
 }
 
+enum err account_reply_own(struct reply *reply, const struct caller *caller, struct bytes packed)
+{
+    struct account account = {0};
+    reply_record(reply, account_fields, packed, TABLE_ACCOUNT, id_bytes(&caller->account));
+    if (!id_is_none(caller->session) && id_partition(caller->session) == 0) { /* only keys are system data */
+        TRY(field_unpack(account_fields, packed, &account));
+        FIELD_CLEAR(account_fields, &account, struct account, email);
+        reply_struct(reply, account_fields, &account);
+    }
+    return OK;
+}
+
 static enum err key_id(struct bytes key, struct id *out)
 {
     if (key.len != sizeof *out) {

@@ -24,8 +24,7 @@ static enum err me_query(struct query_context *ctx, const void *in, struct reply
     struct rows *rows = ctx->rows(ctx, id_partition(ctx->caller.account));
     TRY(account_find(rows, ctx->caller.account, &account));
     TRY(rows_get(rows, TABLE_ACCOUNT, id_bytes(&ctx->caller.account), &value));
-    reply_record(reply, account_fields, value, TABLE_ACCOUNT, id_bytes(&ctx->caller.account));
-    return OK;
+    return account_reply_own(reply, &ctx->caller, value);
 }
 
 static enum err sessions_query(struct query_context *ctx, const void *in, struct reply *reply)

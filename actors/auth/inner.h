@@ -4,6 +4,8 @@
 
 #include "actors/auth/ask.h"
 
+/* Replies with the caller's packed account; to an API key without the email address. */
+enum err account_reply_own(struct reply *reply, const struct caller *caller, struct bytes packed) MUST_USE;
 /* Answers with the account's sessions. */
 enum err sessions_list(struct rows *rows, struct id account, struct reply *reply) MUST_USE;
 
@@ -66,7 +68,7 @@ struct list_users {
     int64_t limit;
     struct bytes cursor, q; /* q: a part of a name or an address */
     int role;
-    bool disabled;
+    bool disabled, bot;
 };
 struct delete_in {
     struct fieldset set;

@@ -1,5 +1,6 @@
 #include "actors/auth/invite.h"
 
+#include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
 #include "actors/shared/page.h"
 #include "node/base/limits.h"
@@ -191,13 +192,24 @@ enum err invite_read(struct procedure *p, struct bytes text, struct invite_code 
     return OK;
 }
 
-enum err invite_check(struct procedure *p, const struct invite_code *code)
+enum err invite_check(struct procedure *p, const struct invite_code *code, struct id *out_creator)
 {
     struct invite invite;
     struct digest digest = digest_of_code(code);
     enum err err = load(procedure_rows(p, id_partition(code->id)), code->id, p->arena, &invite);
     bool good = err == OK && digest_same(invite.digest, digest_bytes(&digest)) && is_good(&invite, p->wall_ms);
-    return err != OK && err != ERR_NOT_FOUND ? err : good ? OK : ERR_INVALID_INVITATION;
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(good ? OK : ERR_INVALID_INVITATION);
+    *out_creator = invite.by;
+    delegation_read(p, invite.by);
+    return OK;
+}
+
+enum err invite_authorize(struct procedure *p, struct id creator)
+{
+    struct caller caller;
+    enum err err = delegation_caller(p, creator, &caller);
+    return err == ERR_NOT_FOUND || (err == OK && caller.role != ROLE_ADMIN) ? ERR_INVALID_INVITATION : err;
 }
 
 /* ---- what administrators do ---- */

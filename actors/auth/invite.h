@@ -54,8 +54,10 @@ enum err invite_drop(struct command_context *ctx, const void *in, struct reply *
 
 /* Reads the code, and asks for the rows that invite_check needs. Errors: ERR_INVALID_INVITATION. */
 enum err invite_read(struct procedure *p, struct bytes text, struct invite_code *out) MUST_USE;
-/* In the next step: whether the invitation is good. Errors: ERR_INVALID_INVITATION. */
-enum err invite_check(struct procedure *p, const struct invite_code *code) MUST_USE;
+/* In the next step: whether the invitation is good; asks for its creator's account. Errors: ERR_INVALID_INVITATION. */
+enum err invite_check(struct procedure *p, const struct invite_code *code, struct id *out_creator) MUST_USE;
+/* In the step after that: whether the creator may still invite. Errors: ERR_INVALID_INVITATION. */
+enum err invite_authorize(struct procedure *p, struct id creator) MUST_USE;
 /* The name that stands for the use of the invitation by this account. Arena memory. */
 struct bytes invite_use(struct id invite, struct id account, struct arena *arena);
 

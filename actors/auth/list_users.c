@@ -11,6 +11,7 @@ const struct field list_users_fields[] = {
     FIELD_STRING(3, list_users, q, 1, LIMIT_EMAIL_BYTES, FIELD_QUERY | FIELD_IN_BYTES | FIELD_TEXT),
     FIELD_ENUM(4, list_users, role, account_roles, FIELD_QUERY),
     FIELD_BOOL(5, list_users, disabled, FIELD_QUERY),
+    FIELD_BOOL(6, list_users, bot, FIELD_QUERY),
     FIELDS_END};
 #define HAS(member) FIELD_HAS(list_users_fields, in, struct list_users, member)
 
@@ -44,7 +45,7 @@ static bool want(void *ctx, const struct page_row *row, struct bytes *out_packed
     }
     *out_err = err;
     return err == OK && !account.deleted && (!HAS(role) || account.role == in->role) &&
-           (!HAS(disabled) || account.disabled == in->disabled) &&
+           (!HAS(disabled) || account.disabled == in->disabled) && (!HAS(bot) || account.bot == in->bot) &&
            (filter->needle.len == 0 || is_named(filter, &account));
 }
 

@@ -110,6 +110,12 @@ static enum err signup_check(struct procedure *p)
     return st->is_invited ? invite_read(p, in->invitation, &st->invited) : OK;
 }
 
+static enum err signup_inviter(struct procedure *p)
+{
+    struct login_state *st = p->state;
+    return st->is_invited ? invite_check(p, &st->invited, &st->inviter) : OK;
+}
+
 /* Nothing is hashed for an invitation that is not good. */
 static enum err signup_hash(struct procedure *p)
 {
@@ -117,7 +123,7 @@ static enum err signup_hash(struct procedure *p)
     if (st->identity != NULL || st->is_bot) {
         return OK;
     }
-    TRY(st->is_invited ? invite_check(p, &st->invited) : OK);
+    TRY(st->is_invited ? invite_authorize(p, st->inviter) : OK);
     st->job.password = st->signup->password;
     procedure_password(p, &st->job, false);
     return OK;
@@ -144,7 +150,7 @@ static enum err signup_email(struct procedure *p)
     return OK;
 }
 
-enum { SIGNUP_UNDO_ABORT = 6, SIGNUP_CONFIRM = 9 }; /* rows of signup_saga_steps */
+enum { SIGNUP_UNDO_ABORT = 7, SIGNUP_CONFIRM = 10 }; /* rows of signup_saga_steps */
 
 /* The last step was to reserve something. If somebody else has it, the names are given back; after any other error the
  * outcome is not known, and the alarm `settle names` settles it. */
@@ -284,6 +290,7 @@ static enum err signup_made(struct procedure *p)
 }
 
 const struct step signup_saga_steps[] = {{"check", signup_check, false},
+                                         {"inviter", signup_inviter, false},
                                          {"hash", signup_hash, false},
                                          {"username", signup_username, false},
                                          {"email", signup_email, false},

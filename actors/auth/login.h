@@ -52,6 +52,7 @@ struct login_state {
     struct end_session end;
     struct auth_forget none;
     struct invite_code invited;
+    struct id inviter;
     bool is_invited;
     struct bytes invite_use;
     int product, alias_tries; /* of actors/facades/imported_login.c */

@@ -228,8 +228,7 @@ static enum err patch_me_command(struct procedure *p)
 
 static enum err patch_me_answer(struct procedure *p)
 {
-    reply_record(p->reply, account_fields, buf_bytes(&p->answer.body), TABLE_ACCOUNT, id_bytes(&p->caller.account));
-    return OK;
+    return account_reply_own(p->reply, &p->caller, buf_bytes(&p->answer.body));
 }
 
 const struct step patch_me_steps[] = {{"command", patch_me_command, false}, {"answer", patch_me_answer, false}, {0}};

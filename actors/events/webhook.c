@@ -1,6 +1,7 @@
 #include "actors/events/webhook.h"
 
 #include "actors/auth/auth.h"
+#include "actors/auth/delegation.h"
 #include "actors/events/events.h"
 #include "actors/events/relay.h"
 #include "actors/system/past_dates.h"
@@ -147,8 +148,13 @@ static enum err look(struct procedure *p)
     struct event_webhook_run *run = p->state;
     struct buf list = {0};
     struct listed_event event;
-    enum err err =
-        events_write(procedure_rows(p, run->errand->partition), run->account, &run->cursor, 1 /* one event */, &list);
+    struct caller caller;
+    enum err err = delegation_caller(p, run->account, &caller); /* one snapshot has the account and its events */
+    *run->errand->again_ms = err == OK ? 0 : WEBHOOK_LOOK_MS;
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? procedure_done(p) : err;
+    }
+    err = events_write(procedure_rows(p, run->errand->partition), run->account, &run->cursor, 1 /* one event */, &list);
     struct bytes rest = buf_bytes(&list);
     if (err == OK && event_list_next(&rest, &event)) {
         write_post(p, &event);

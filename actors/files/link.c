@@ -1,5 +1,6 @@
 /* Addresses of files for what sends no token, as a page's <img> does. A link is signed for one file and one account,
- * and gives it what the account may see when the link is used (node/api/signed_link.h). */
+ * and gives it what the account may see when the link is used (node/api/signed_link.h). It ends with the session or the
+ * API key that asked for it. */
 #include "actors/files/inner.h"
 #include "actors/services/tokens.h"
 
@@ -26,8 +27,8 @@ static enum err make(struct procedure *p)
     }
     file_link_name(in->id, name);
     id_format(in->id, id);
-    struct facade_claims claims = {name, p->caller.account, procedure_stamp(p, p->caller.account), LIMIT_LINK_S,
-                                   BYTES_NONE};
+    struct facade_claims claims = {name,         p->caller.account, procedure_stamp(p, p->caller.account),
+                                   LIMIT_LINK_S, BYTES_NONE,        p->caller.session};
     enum err err = procedure_sign_facade(p, &claims, &token);
     if (err == OK) {
         buf_add_lit(&url, "/v1/files/");

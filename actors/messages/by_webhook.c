@@ -2,8 +2,10 @@
  */
 #include "actors/messages/by_webhook.h"
 
+#include "actors/auth/delegation.h"
 #include "actors/messages/inner.h"
 #include "actors/services/rate_limit.h"
+#include "actors/spaces/delegations.h"
 
 const struct field message_by_webhook_in_fields[] = {
     FIELD_ID(1, by_webhook_in, id, FIELD_QUERY | FIELD_REQUIRED),
@@ -22,16 +24,32 @@ static enum err begin(struct procedure *p)
     return OK;
 }
 
-/* Only what comes with the key counts, so nobody else can use up what the webhook may post. */
-static enum err admit(struct procedure *p)
+static enum err find(struct procedure *p)
 {
-    static const struct bucket_rate rate = {LIMIT_WEBHOOK_POSTS, 60 * 1000000000LL};
     const struct by_webhook_in *in = p->in;
     struct by_webhook_state *st = p->state;
     struct channel_webhook webhook;
     TRY(channel_webhook_find(procedure_rows(p, id_partition(in->id)), in->id, &webhook));
     TRY(channel_webhook_has_key(&webhook, in->key) ? OK : ERR_NOT_FOUND);
     st->channel = webhook.channel;
+    TRY(channel_webhook_creator(procedure_rows(p, id_partition(in->id)), &webhook, &st->creator));
+    delegation_read(p, st->creator);
+    return OK;
+}
+
+/* Only what comes with the key counts, so nobody else can use up what the webhook may post. */
+static enum err admit(struct procedure *p)
+{
+    static const struct bucket_rate rate = {LIMIT_WEBHOOK_POSTS, 60 * 1000000000LL};
+    const struct by_webhook_in *in = p->in;
+    const struct by_webhook_state *st = p->state;
+    enum err err = channel_webhook_authorize(p, st->channel, st->creator);
+    if (err == ERR_FORBIDDEN) {
+        return reply_limit(p->reply, p->arena, err,
+                           "The webhook is paused, because its creator may no longer manage this channel's webhooks: "
+                           "create a new one");
+    }
+    TRY(err);
     return procedure_limit(p, in->id, &rate);
 }
 
@@ -73,5 +91,6 @@ static enum err answer(struct procedure *p)
     return OK;
 }
 
-const struct step message_by_webhook_steps[] = {
-    {"begin", begin, false}, {"admit", admit, false}, {"send", send, false}, {"answer", answer, true}, {0}};
+const struct step message_by_webhook_steps[] = {{"begin", begin, false},  {"find", find, false},
+                                                {"admit", admit, false},  {"send", send, false},
+                                                {"answer", answer, true}, {0}};

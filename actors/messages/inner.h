@@ -120,7 +120,7 @@ enum err message_carry_out(struct command_context *ctx, struct id channel, const
 
 struct by_webhook_state {
     struct message_post post;
-    struct id channel;
+    struct id channel, creator;
 };
 extern const struct step message_by_webhook_steps[];
 

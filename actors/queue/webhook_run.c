@@ -1,5 +1,6 @@
 /* The errand of a webhook: takes messages for its group, sends them to its server, and settles them by its answers. One
  * run sends what one receive gives. The topic's home partition runs it. */
+#include "actors/auth/delegation.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/probes.h"
 #include "actors/queue/webhook.h"
@@ -9,11 +10,12 @@
 
 enum {
     LEFT_LOOK = 3,
-    LOOK = 6,
-    WAITED = 9,
-    JUDGE = 10,
-    REFUSE = 11,
-    NOTE = 13,
+    READ_ACCOUNT = 6,
+    LOOK = 8,
+    WAITED = 11,
+    JUDGE = 12,
+    REFUSE = 13,
+    NOTE = 15,
     CONSUMER = 2, /* streams have odd numbers (node/api/streams.c) */
     BUSY_MS = 1000,
     GONE = 410
@@ -99,7 +101,7 @@ static enum err left_look(struct procedure *p)
         return OK;
     }
     client->shard = 0;
-    procedure_goto(p, LOOK);
+    procedure_goto(p, READ_ACCOUNT);
     return OK;
 }
 
@@ -125,6 +127,30 @@ static enum err left_sent(struct procedure *p)
 }
 
 /* ---- receiving ---- */
+
+static enum err read_account(struct procedure *p)
+{
+    const struct webhook_run *run = run_of(p);
+    delegation_read(p, webhook_account(&run->webhook, run->settle.client.topic.owner));
+    return OK;
+}
+
+/* A paused webhook receives nothing, so its messages use up no attempts. */
+static enum err authorize(struct procedure *p)
+{
+    const struct webhook_run *run = run_of(p);
+    const struct topic *topic = &run->settle.client.topic;
+    struct caller caller;
+    struct bytes row;
+    TRY(rows_get(procedure_rows(p, run->errand->partition), TABLE_QUEUE_WEBHOOK, run->errand->key, &row));
+    if (!bytes_eq(row, run->row)) {
+        return procedure_done(p); /* the next run begins with the webhook as it is now */
+    }
+    enum err err = delegation_caller(p, webhook_account(&run->webhook, topic->owner), &caller);
+    bool is_paused = err == ERR_NOT_FOUND || (err == OK && !topic_allows(topic, &caller, USE_MANAGE));
+    *run->errand->again_ms = is_paused ? WEBHOOK_LOOK_MS : 0;
+    return is_paused ? procedure_done(p) : err;
+}
 
 static unsigned this_shard(const struct client *client)
 {
@@ -174,13 +200,11 @@ static enum err got(struct procedure *p)
 static enum err waited(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    struct bytes row;
-    TRY(rows_get(procedure_rows(p, run->errand->partition), TABLE_QUEUE_WEBHOOK, run->errand->key, &row));
-    if (!p->woken || p->draining || !bytes_eq(row, run->row)) {
-        return procedure_done(p); /* the next run begins with the webhook as it is now */
+    if (!p->woken || p->draining) {
+        return procedure_done(p);
     }
     run->settle.client.shard = 0;
-    procedure_goto(p, LOOK);
+    procedure_goto(p, READ_ACCOUNT);
     return OK;
 }
 
@@ -394,6 +418,8 @@ const struct step run_webhook_steps[] = {{"find", find, false},
                                          {"left_look", left_look, false},
                                          {"left_send", left_send, false},
                                          {"left_sent", left_sent, true},
+                                         {"read_account", read_account, false},
+                                         {"authorize", authorize, false},
                                          {"look", look, false},
                                          {"got", got, false},
                                          {"send", send, false},

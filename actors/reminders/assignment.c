@@ -1,7 +1,7 @@
 /* Applies blocks and the privacy setting to assignments, and lets an assignee decline. */
 #include "actors/reminders/assignment.h"
 
-#include "actors/auth/auth.h"
+#include "actors/auth/delegation.h"
 #include "actors/events/relay.h"
 #include "actors/people/privacy.h"
 #include "actors/reminders/limits.h"
@@ -71,8 +71,7 @@ enum err assignment_check_editor(struct procedure *p, const struct reminder *r)
 static enum err check_creator(struct rows *rows, const struct reminder *r)
 {
     struct account creator = {0};
-    TRY(account_find(rows, r->owner, &creator));
-    return creator.disabled ? ERR_NOT_FOUND : OK;
+    return account_find_enabled(rows, r->owner, &creator);
 }
 
 enum err assignment_check_ringing(struct query_context *ctx, const struct reminder *r, struct id account)

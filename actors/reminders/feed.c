@@ -1,6 +1,7 @@
 #include "actors/reminders/feed.h"
 
 #include "actors/auth/auth.h"
+#include "actors/auth/delegation.h"
 #include "actors/reminders/feed_choice.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -190,10 +191,10 @@ static enum err check_token(struct rows *rows, const struct feed_token *token)
         err = field_unpack(feed_fields, value, &feed);
         kept = feed.secret.len == sizeof nothing ? feed.secret : kept;
     }
-    enum err found = account_find(rows, token->account, &account);
+    enum err found = account_find_enabled(rows, token->account, &account);
     bool same = digest_same(digest_bytes(&given), kept);
     err = err == OK ? found : err;
-    return err == OK && (!same || account.disabled) ? ERR_NOT_FOUND : err;
+    return err == OK && !same ? ERR_NOT_FOUND : err;
 }
 
 enum err feed_ics_query(struct query_context *ctx, const void *raw, struct reply *reply)

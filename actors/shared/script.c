@@ -1,6 +1,7 @@
 #include "actors/shared/script.h"
 
 #include "actors/auth/auth.h"
+#include "actors/auth/delegation.h"
 #include "actors/events/relay.h"
 #include "actors/procedure.h"
 #include "node/base/text.h"
@@ -118,8 +119,7 @@ static enum err find(struct rows *rows, struct id owner, enum script_event event
 static enum err check_enabled(struct procedure *p, struct id owner)
 {
     struct account account;
-    TRY(account_find(procedure_rows(p, id_partition(owner)), owner, &account));
-    return account.disabled ? ERR_NOT_FOUND : OK;
+    return account_find_enabled(procedure_rows(p, id_partition(owner)), owner, &account);
 }
 
 enum err auto_reply_find(struct procedure *p, struct id owner, struct bytes *out)

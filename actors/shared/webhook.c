@@ -2,7 +2,7 @@
 
 #include "node/base/text.h"
 
-enum { OVERLAP_SINCE = 2 }; /* command version */
+enum { OVERLAP_SINCE = 2, PUT_BY_SINCE = 3 }; /* command versions */
 
 const struct field webhook_fields[] = {
     FIELD_STRING(1, webhook, url, 0, 0, FIELD_REQUIRED),
@@ -17,6 +17,7 @@ const struct field webhook_fields[] = {
     FIELD_INT(10, webhook, cursor, 0, INT64_MAX, FIELD_HIDDEN),
     {FIELD_AT(TYPE_BYTES, 11, webhook, previous, FIELD_HIDDEN), .max = 1024, .since = OVERLAP_SINCE},
     {FIELD_AT(TYPE_INT, 12, webhook, previous_until, FIELD_HIDDEN), .max = INT64_MAX, .since = OVERLAP_SINCE},
+    {FIELD_AT(TYPE_ID, 13, webhook, put_by, FIELD_HIDDEN), .since = PUT_BY_SINCE},
     FIELDS_NAMED("Webhook")};
 
 const struct field webhook_ask_fields[] = {
@@ -87,6 +88,9 @@ static void put(const struct command_context *ctx, const struct webhook_ask *in,
     if (fresh) {
         SET(created_at, ctx->wall_ms);
         SET(cursor, in->cursor);
+    }
+    if (ctx->known >= PUT_BY_SINCE) {
+        SET(put_by, ctx->caller.account);
     }
     SET(updated_at, ctx->wall_ms);
     CLEAR(disabled_at);
@@ -242,6 +246,11 @@ bool webhook_ask_reseal(struct procedure *p, const struct sealed_secret *secret,
 }
 
 /* ---- sending ---- */
+
+struct id webhook_account(const struct webhook *webhook, struct id owner)
+{
+    return FIELD_HAS(webhook_fields, webhook, struct webhook, put_by) ? webhook->put_by : owner;
+}
 
 struct bytes webhook_previous_secret(const struct procedure *p, const struct webhook *webhook)
 {

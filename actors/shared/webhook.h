@@ -28,6 +28,7 @@ struct webhook {
     int64_t cursor;         /* not shown, an account's: the server has taken the events up to here */
     struct bytes previous;  /* not shown: the secret that `sealed` replaced, */
     int64_t previous_until; /* and the now_ms at which it stops signing */
+    struct id put_by;       /* not shown: who sent the last PUT; none for the operator. Since command version 3 */
 };
 extern const struct field webhook_fields[];
 
@@ -74,6 +75,8 @@ bool webhook_ask_reseal(struct procedure *p, const struct sealed_secret *secret,
 
 /* ---- sending ---- */
 
+/* The account that it acts for (actors/auth/delegation.h). `owner` counts if an earlier release stored it. */
+struct id webhook_account(const struct webhook *webhook, struct id owner);
 /* For webhook_post.previous. */
 struct bytes webhook_previous_secret(const struct procedure *p, const struct webhook *webhook);
 bool webhook_has_taken(const struct webhook_post *post);

@@ -2,6 +2,7 @@
 #include "actors/auth/auth.h"
 #include "actors/hint.h"
 #include "actors/spaces/record.h"
+#include "actors/spaces/seal.h"
 #include "node/base/walk.h"
 
 enum {
@@ -175,8 +176,8 @@ static enum err pass(const struct standing *who, const struct channel *channel, 
     return OK;
 }
 
-enum err standing_in(struct rows *rows, const struct standing *who, const struct channel *channel, unsigned *out_rights,
-                     int64_t *out_from_ms)
+static enum err standing_in_unsealed(struct rows *rows, const struct standing *who, const struct channel *channel,
+                                     unsigned *out_rights, int64_t *out_from_ms)
 {
     struct passing passing = {who->rights, who->from_ms};
     struct channel folder = {0};
@@ -206,6 +207,27 @@ enum err standing_in(struct rows *rows, const struct standing *who, const struct
         *out_from_ms = passing.from_ms > folder_ms ? passing.from_ms : folder_ms;
     }
     return OK;
+}
+
+enum err standing_in(struct rows *rows, const struct standing *who, const struct channel *channel, unsigned *out_rights,
+                     int64_t *out_from_ms)
+{
+    TRY(standing_in_unsealed(rows, who, channel, out_rights, out_from_ms));
+    if (channel->seals.len == 0 || *out_rights == 0) {
+        return OK;
+    }
+    if ((who->rights & RIGHT_ADMINISTRATOR) != 0) { /* only their other permissions open sealed history */
+        struct standing plain = {.space = who->space, .member = who->member};
+        unsigned rights;
+        TRY(add_roles(rows, &plain));
+        TRY(add_restrictions(rows, &plain));
+        plain.rights &= ~(unsigned)RIGHT_ADMINISTRATOR;
+        TRY(standing_in_unsealed(rows, &plain, channel, &rights, out_from_ms));
+        if (rights == 0) {
+            *out_from_ms = INT64_MAX;
+        }
+    }
+    return seals_apply(channel, who, out_from_ms);
 }
 
 enum err standing_may_view(const struct standing *who, struct bytes path, bool *out)

@@ -1,8 +1,10 @@
 /* Webhooks that post into a channel. The key in an address is a keyed hash of the row's seed: those who manage the
  * webhook are shown it again, and nobody who reads log or state learns it. Whoever posts is known by the digest of the
  * key, so an address stays good when the operator changes the cluster's secret. */
+#include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
 #include "actors/services/secrets.h"
+#include "actors/spaces/delegations.h"
 #include "actors/spaces/inner.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -164,6 +166,28 @@ static enum err load_with_creator(struct rows *rows, struct arena *arena, struct
         }
     }
     return OK;
+}
+
+enum err channel_webhook_creator(struct rows *rows, const struct channel_webhook *webhook, struct id *out)
+{
+    struct id space;
+    *out = webhook->creator_id;
+    if (!id_is_none(*out)) {
+        return OK;
+    }
+    TRY(space_of_channel(rows, webhook->channel, &space));
+    return audit_find_creator(rows, space, webhook, out);
+}
+
+enum err channel_webhook_authorize(struct procedure *p, struct id channel, struct id creator)
+{
+    struct caller caller;
+    struct id space;
+    enum err err = delegation_caller(p, creator, &caller);
+    if (err == OK && !id_is_none(creator)) {
+        err = check_manager(procedure_rows(p, id_partition(channel)), channel, &caller, &space);
+    }
+    return err == ERR_NOT_FOUND ? ERR_FORBIDDEN : err;
 }
 
 static enum err revoke_in(struct command_context *ctx, struct id space, struct bytes channel, struct id account)

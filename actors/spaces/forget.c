@@ -1,5 +1,6 @@
 /* An account is deleted: it leaves all spaces. Another member inherits what it owned. */
 #include "actors/spaces/inner.h"
+#include "actors/spaces/seal.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
 
@@ -53,7 +54,8 @@ enum err member_check_gone(struct rows *rows, struct id account)
 
 /* ---- leaving ---- */
 
-static enum err leave(struct command_context *ctx, struct id space, struct id account)
+/* Adds the channels that an inheritance may seal to *work. */
+static enum err leave(struct command_context *ctx, struct id space, struct id account, unsigned *work)
 {
     struct standing who;
     struct member member = {0};
@@ -65,6 +67,9 @@ static enum err leave(struct command_context *ctx, struct id space, struct id ac
     }
     TRY(err);
     err = who.member.owner ? member_inherit(ctx, space, account, ctx->known >= 2 && !who.state.closed) : OK;
+    if (who.member.owner && ctx->known >= SEALS_SINCE) {
+        *work += (unsigned)who.state.channels;
+    }
     bool last = err == ERR_NOT_FOUND || who.state.members == 1;
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(audit_erase_nicknames(ctx, space, &who.member));
@@ -96,13 +101,13 @@ static enum err first_space(struct rows *rows, uint8_t table, struct id account,
     return OK;
 }
 
-static enum err forget_one(struct command_context *ctx, struct id account)
+static enum err forget_one(struct command_context *ctx, struct id account, unsigned *work)
 {
     struct id space;
     enum err err = first_space(ctx->rows, TABLE_SPACE_BY_MEMBER, account, &space);
     err = err == ERR_NOT_FOUND ? first_space(ctx->rows, TABLE_SPACE_DIRECT, account, &space) : err;
     if (err != ERR_NOT_FOUND) {
-        return err == OK ? leave(ctx, space, account) : err;
+        return err == OK ? leave(ctx, space, account, work) : err;
     }
     err = first_space(ctx->rows, TABLE_SPACE_LEFT_BY, account, &space);
     if (err != ERR_NOT_FOUND) {
@@ -116,10 +121,11 @@ enum err spaces_forget(struct command_context *ctx, struct id account, unsigned 
 {
     TRY(remember(ctx, account));
     for (*out_erased = 0; *out_erased < limit; ++*out_erased) {
-        enum err err = forget_one(ctx, account);
+        enum err err = forget_one(ctx, account, out_erased);
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
     }
+    *out_erased = limit;
     return OK;
 }

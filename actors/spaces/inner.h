@@ -137,18 +137,18 @@ enum err invitation_create(struct command_context *ctx, const void *in, struct r
 enum err invitation_delete(struct command_context *ctx, const void *in, struct reply *reply);
 enum err invitation_accept(struct command_context *ctx, const void *in, struct reply *reply);
 enum err invitation_list_query(struct query_context *ctx, const void *in, struct reply *reply);
-enum err invitation_get_query(struct query_context *ctx, const void *in, struct reply *reply);
 /* struct op.address: the code names the partition. */
-enum err invitation_address(const struct caller *caller, const void *in, struct arena *arena, unsigned partitions,
-                            struct address *out);
 enum err invitation_erase(struct rows *rows, struct id space, const struct invitation *invitation) MUST_USE;
 enum { INVITATION_CODE_BYTES = 2 + 16 };
 struct invitation_state {
     struct invitation_in in;
     uint8_t code[INVITATION_CODE_BYTES]; /* partition (2), secret */
     struct digest digest;
+    struct address address;
+    struct id space, creator;
 };
-extern const struct step invitation_create_steps[], invitation_delete_steps[], invitation_accept_steps[];
+extern const struct step invitation_create_steps[], invitation_get_steps[], invitation_delete_steps[],
+    invitation_accept_steps[];
 
 /* export.c */
 extern const struct export_part spaces_exports[];

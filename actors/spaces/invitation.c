@@ -1,6 +1,7 @@
 /* Invitations: whoever has the code becomes a member. The code is the partition and 128 random bits; only a digest of
  * it is stored. An invitation is good as long as its maker may invite. */
 #include "actors/auth/auth.h"
+#include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/inner.h"
@@ -182,28 +183,15 @@ static bool parse_code(struct bytes text, unsigned partitions, struct digest *ou
     return *out_partition >= 1 && *out_partition <= partitions;
 }
 
-enum err invitation_address(const struct caller *caller, const void *raw, struct arena *arena, unsigned partitions,
-                            struct address *out)
+static enum err invitation_address(const void *raw, struct arena *arena, unsigned partitions, struct address *out)
 {
     const struct invitation_in *in = raw;
     struct digest digest;
-    (void)caller;
     if (!parse_code(in->code, partitions, &digest, &out->partition)) {
         return ERR_NOT_FOUND;
     }
     out->key = arena_copy(arena, digest_bytes(&digest));
     return OK;
-}
-
-enum err invitation_get_query(struct query_context *ctx, const void *raw, struct reply *reply)
-{
-    struct address address;
-    struct invitation invitation;
-    struct id space;
-    TRY(invitation_address(&ctx->caller, raw, ctx->arena, ctx->partitions, &address));
-    struct rows *rows = ctx->rows(ctx, address.partition);
-    TRY(find(rows, ctx->arena, address.key, ctx->wall_ms, &space, &invitation));
-    return space_answer_invited(rows, ctx->arena, space, &ctx->caller, reply);
 }
 
 static enum err use(struct command_context *ctx, struct id space, struct invitation *invitation)
@@ -267,6 +255,44 @@ static enum err send_delete(struct procedure *p)
     return spaces_send(p, INVITATION_DELETE);
 }
 
+static enum err read_invitation(struct procedure *p)
+{
+    struct invitation_state *st = p->state;
+    TRY(invitation_address(p->in, p->arena, p->partitions, &st->address));
+    procedure_read(p, st->address.partition);
+    return OK;
+}
+
+static enum err read_creator(struct procedure *p)
+{
+    struct invitation_state *st = p->state;
+    struct invitation invitation;
+    TRY(find(procedure_rows(p, st->address.partition), p->arena, st->address.key, p->wall_ms, &st->space, &invitation));
+    st->creator = invitation.by;
+    delegation_read(p, st->creator);
+    return OK;
+}
+
+static enum err authorize(struct procedure *p)
+{
+    const struct invitation_state *st = p->state;
+    struct caller creator;
+    return delegation_caller(p, st->creator, &creator);
+}
+
+/* A request may repeat the one that used the invitation up, so only the command says that there is none. */
+static enum err accept_read_creator(struct procedure *p)
+{
+    enum err err = read_creator(p);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err preview(struct procedure *p)
+{
+    const struct invitation_state *st = p->state;
+    return space_answer_invited(procedure_rows(p, st->address.partition), p->arena, st->space, &p->caller, p->reply);
+}
+
 static enum err accept_read(struct procedure *p)
 {
     struct address address;
@@ -279,8 +305,7 @@ static enum err accept_send(struct procedure *p)
 {
     struct invitation_state *st = p->state;
     struct account account;
-    struct address address;
-    TRY(invitation_address(&p->caller, p->in, p->arena, p->partitions, &address));
+    struct address address = st->address;
     enum err err = account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account);
     TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
     FIELD_SET(invitation_accept_fields, &st->in, struct invitation_in, digest, address.key);
@@ -294,5 +319,15 @@ static enum err accept_send(struct procedure *p)
 const struct step invitation_create_steps[] = {{"command", create_send, false}, {"answer", create_answer, false}, {0}};
 const struct step invitation_delete_steps[] = {
     {"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
-const struct step invitation_accept_steps[] = {
-    {"read", accept_read, false}, {"command", accept_send, false}, {"answer", procedure_answer, false}, {0}};
+const struct step invitation_get_steps[] = {{"invitation", read_invitation, false},
+                                            {"creator", read_creator, false},
+                                            {"authorize", authorize, false},
+                                            {"preview", preview, false},
+                                            {0}};
+const struct step invitation_accept_steps[] = {{"invitation", read_invitation, false},
+                                               {"creator", accept_read_creator, false},
+                                               {"authorize", authorize, false},
+                                               {"read", accept_read, false},
+                                               {"command", accept_send, false},
+                                               {"answer", procedure_answer, false},
+                                               {0}};

@@ -1,5 +1,7 @@
 /* Changes a community's owner: by transfer, or by inheritance when the owner goes. */
+#include "actors/shared/blocks.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/seal.h"
 #include "node/base/walk.h"
 
 const struct field space_transfer_fields[] = {FIELD_ID(1, member_in, id, FIELD_QUERY | FIELD_REQUIRED),
@@ -85,6 +87,7 @@ enum err member_inherit(struct command_context *ctx, struct id space, struct id 
 {
     struct id heir = {{0}};
     TRY(find_heir(ctx->rows, space, from, anybody, &heir));
+    TRY(ctx->known >= SEALS_SINCE ? seals_add(ctx, space, heir) : OK);
     return set_owner(ctx, space, heir);
 }
 
@@ -111,9 +114,35 @@ enum err space_transfer(struct command_context *ctx, const void *raw, struct rep
     return space_answer(ctx->rows, ctx->arena, in->id, &ctx->caller, reply);
 }
 
+static enum err read_space(struct procedure *p)
+{
+    struct address address;
+    TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
+    procedure_read(p, address.partition);
+    return OK;
+}
+
+/* Only a transfer that would succeed is refused here, so nobody else can probe for blocks. */
+static enum err refuse_if_blocked(struct procedure *p)
+{
+    const struct member_in *in = p->in;
+    struct rows *rows = procedure_rows(p, id_partition(in->id));
+    struct standing who;
+    bool is_blocked = false;
+    if (standing_find(rows, NULL, in->id, p->caller.account, &who) == OK && who.member.owner &&
+        space_find_member(rows, in->id, in->member) == OK) {
+        TRY(contact_blocks(procedure_rows(p, id_partition(in->member)), in->member, p->caller.account, &is_blocked));
+    }
+    return is_blocked ? reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                                    "This member does not accept the community: choose another")
+                      : OK;
+}
+
 static enum err send_transfer(struct procedure *p)
 {
+    TRY(refuse_if_blocked(p));
     return spaces_send(p, SPACE_TRANSFER);
 }
 
-const struct step space_transfer_steps[] = {{"command", send_transfer, false}, {"done", procedure_done, false}, {0}};
+const struct step space_transfer_steps[] = {
+    {"read", read_space, false}, {"command", send_transfer, false}, {"done", procedure_done, false}, {0}};

@@ -1,6 +1,7 @@
 #include "actors/spaces/record.h"
 
 #include "actors/auth/limits.h"
+#include "actors/spaces/seal.h"
 
 static const char *const channel_types[] = {"text", "voice", "folder", "wall", "direct", NULL};
 
@@ -81,6 +82,7 @@ const struct field channel_fields[] = {
     FIELD_TIME(10, channel, updated_at, FIELD_REQUIRED),
     FIELD_INT(11, channel, from_ms, 0, INT64_MAX, FIELD_HIDDEN),
     FIELD_PERMISSIONS(12, channel, FIELD_REQUIRED),
+    {FIELD_AT(TYPE_BYTES, 13, channel, seals, FIELD_HIDDEN), .since = SEALS_SINCE},
     FIELDS_NAMED("Channel")};
 
 const struct field invitation_fields[] = {FIELD_ID(1, invitation, id, FIELD_REQUIRED),

@@ -100,8 +100,9 @@ struct channel {
     int64_t position;
     struct bytes overrides; /* TYPE_OBJECTS of struct override */
     int64_t created_at, updated_at;
-    int64_t from_ms; /* when it was opened to everybody the last time: they read messages from then on */
-    int64_t rights;  /* added to each answer, not stored: what the caller may do here */
+    int64_t from_ms;    /* when it was opened to everybody the last time: they read messages from then on */
+    int64_t rights;     /* added to each answer, not stored: what the caller may do here */
+    struct bytes seals; /* a list of struct history_seal (seal.h) */
 };
 extern const struct field channel_fields[];
 

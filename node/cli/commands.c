@@ -1,6 +1,7 @@
 /* The operator's commands. A row with a method and a path is one request of the API. */
 #include "node/cli/bench.h"
 #include "node/cli/operator.h"
+#include "node/cli/operator_accounts.h"
 #include "node/cli/operator_compact.h"
 #include "node/cli/operator_copies.h"
 #include "node/cli/operator_keys.h"
@@ -28,8 +29,13 @@ static const char places[] =
     "  if unrelated clusters have backups there, choose one with --cluster. - is standard input.";
 #define NODE_NAMES "NODE is its address, with or without the port, or the first eight or more characters of its id."
 
-static const struct column accounts[] = {{"USERNAME", "username"}, {"EMAIL", "email"},        {"ROLE", "role"},
-                                         {"DISABLED", "disabled"}, {"CREATED", "created_at"}, {0}};
+static const struct column accounts[] = {{"USERNAME", "username"},
+                                         {"EMAIL", "email"},
+                                         {"ROLE", "role"},
+                                         {"DISABLED", "disabled"},
+                                         {"CREATED", "created_at"},
+                                         {"BOT", "bot"},
+                                         {0}};
 static const struct column sessions[] = {
     {"ID", "id"}, {"FROM", "remote"}, {"SINCE", "created_at"}, {"LAST-USED", "used_at"}, {0}};
 static const struct column keys[] = {
@@ -151,9 +157,9 @@ static const struct command commands[] = {
      .path = "/v1/users", .columns = accounts, .heading = "Accounts"},
     {"accounts show", "USERNAME", "show an account", "accounts show ada", NULL, SHOWN, operator_call, .method = "GET",
      .path = "/v1/users/{}", .missing = no_account},
-    {"accounts disable", "USERNAME", "disable an account and keep its data", "accounts disable ada", NULL, SHOWN,
-     operator_call, .method = "PATCH", .path = "/v1/users/{}", .body = "{\"disabled\":true}", .done = "{} is disabled",
-     .missing = no_account},
+    {"accounts disable", "USERNAME", "disable an account and keep its data", "accounts disable ada",
+     "Its sessions and API keys end. Its webhooks, invitations, feed and scripts pause, and are listed.", SHOWN,
+     operator_disable_account, .path = "/v1/users/{}", .missing = no_account},
     {"accounts enable", "USERNAME", "re-enable a disabled account", "accounts enable ada", NULL, SHOWN, operator_call,
      .method = "PATCH", .path = "/v1/users/{}", .body = "{\"disabled\":false}", .done = "{} can sign in again",
      .missing = no_account},
@@ -162,6 +168,9 @@ static const struct command commands[] = {
      .done = "{} is deleted", .missing = no_account},
     {"accounts sessions", "USERNAME", "list an account's sessions", "accounts sessions ada", NULL, SHOWN, operator_call,
      .path = "/v1/users/{}/sessions", .columns = sessions, .missing = no_account},
+    {"accounts delegations", "USERNAME", "list an account's webhooks, invitations and scripts",
+     "accounts delegations ada", NULL, LISTED, operator_call, .path = "/v1/users/{}/delegations",
+     .columns = delegation_columns, .missing = no_account},
     {"accounts sign-out", "USERNAME", "end all sessions of an account", "accounts sign-out ada", NULL, SHOWN,
      operator_call, .method = "DELETE", .path = "/v1/users/{}/sessions", .done = "{} is signed out everywhere",
      .missing = no_account},
@@ -181,6 +190,8 @@ static const struct command commands[] = {
     {"keys revoke", "ID", "revoke one of your API keys", "keys revoke ID --url https://belfry.example.org", NULL, SHOWN,
      operator_call, .method = "DELETE", .path = "/v1/api-keys/{}", .done = "the key is revoked",
      .missing = "there is no such key; belfry keys lists them"},
+    {"bots", "", "list the bots, newest first", "bots", NULL, LISTED, operator_call, .path = "/v1/users?bot=true",
+     .columns = accounts},
     {"bots create", "USERNAME", "create a bot: an account without a password", "bots create mailer", NULL, SHOWN,
      operator_create_bot, .path = "/v1/bots", .missing = no_keys},
     {"bots key", "USERNAME NAME [SCOPES]", "create an API key for a bot", "bots key mailer production topics:read",

@@ -13,7 +13,7 @@ ENABLED = os.environ.get("AT_GATEWAY") == "1"
 # The suites of what clients see. The others are about a node's own disk, settings, listeners or lifecycle, about
 # replication, backups and upgrades, or about the repository's tools.
 SUITES = """
-    accounts aliases api api_keys
+    access accounts aliases api api_keys
     beanstalkd beep bounds browser caching calendar_input chat conflict_texts console console_calls
     account_stream console_chat daily_chat pictures
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node

@@ -5,6 +5,7 @@
  * page can make it send anything. */
 #include "actors/facades/imported_login.h"
 #include "actors/facades/minitwit/minitwit.h"
+#include "actors/facades/sign_out.h"
 #include "actors/services/tokens.h"
 #include "actors/shared/steps.h"
 #include "node/base/digest.h"
@@ -375,7 +376,8 @@ static enum err login_answer(struct procedure *p)
     if (!bytes_is(account.password, st->shared.job.phc)) {
         return refuse(p, "Invalid password"); /* it was changed while the old one was verified */
     }
-    struct facade_claims claims = {"minitwit", id, st->shared.stamp_ms, LIMIT_FACADE_TOKEN_S, BYTES_NONE};
+    struct facade_claims claims = {"minitwit",           id,         st->shared.stamp_ms,
+                                   LIMIT_FACADE_TOKEN_S, BYTES_NONE, facade_new_session(p, id)};
     err = procedure_sign_facade(p, &claims, &token);
     buf_add_lit(&p->reply->headers, "Set-Cookie: session=");
     buf_add_bytes(&p->reply->headers, buf_bytes(&token));
@@ -411,7 +413,7 @@ static enum err logout(struct procedure *p)
 
 static const struct step login_page_steps[] = {{"page", login_page, false}, {0}};
 static const struct step enter_steps[] = {{"begin", login_begin, false}, {0}};
-static const struct step leave_steps[] = {{"logout", logout, false}, {0}};
+static const struct step leave_steps[] = {{"revoke", facade_revoke_session, false}, {"logout", logout, true}, {0}};
 
 /* ---- the facade ---- */
 

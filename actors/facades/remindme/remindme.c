@@ -384,6 +384,15 @@ static void fail(const struct facade_failure *why, struct reply *reply)
                .query = detail_query},          \
         .variant = (variant_), .optional = true \
     }
+#define LOGOUT(path_, variant_)                 \
+    {                                           \
+        .op = {.type = OP_PROCEDURE,            \
+               .name = "logout",                \
+               .method = METHOD_POST,           \
+               .path = (path_),                 \
+               .steps = remindme_logout_steps}, \
+        .variant = (variant_), .optional = true \
+    }
 #define WRITE(method, path, name, steps, variant) \
     FACADE_PROCEDURE(method, path, ROLE_USER, name, steps, sizeof(struct remindme_write), variant)
 
@@ -394,7 +403,7 @@ static const struct facade_route routes[] = {
     PAGE("/api/", "routes", remindme_routes_steps),
     ENTRY("/api/user-register/", "register", remindme_register_steps),
     ENTRY("/api/user-login/", "login", remindme_login_steps),
-    FACADE_PROCEDURE(METHOD_POST, "/api/user-logout/", ROLE_NONE, "logout", remindme_logout_steps, 0, FIRST),
+    LOGOUT("/api/user-logout/", FIRST),
     ME("/api/current-user/"),
     LIST("/api/task-list/", FIRST),
     DETAIL("/api/task-detail/{id}/", FIRST),
@@ -404,7 +413,7 @@ static const struct facade_route routes[] = {
     PAGE("/api/overview/", "routes", remindme_routes_steps),
     ENTRY("/api/signup/", "register", remindme_register_steps),
     ENTRY("/api/login/", "login", remindme_login_steps),
-    FACADE_PROCEDURE(METHOD_POST, "/api/logout/", ROLE_NONE, "logout", remindme_logout_steps, 0, SECOND),
+    LOGOUT("/api/logout/", SECOND),
     ME("/api/profile/"),
     LIST("/api/reminder/", SECOND),
     DETAIL("/api/reminder/{id}/", SECOND),

@@ -5,6 +5,7 @@
 #include "actors/facades/facade_id.h"
 #include "actors/facades/imported_login.h"
 #include "actors/facades/remindme/remindme.h"
+#include "actors/facades/sign_out.h"
 #include "actors/services/tokens.h"
 #include "node/base/json_out.h"
 #include "node/base/limits.h"
@@ -23,7 +24,8 @@ static enum err answer_token(struct procedure *p, const struct account *account,
     if (account->email.len > 0) {
         json_out_text(&more, "email", account->email);
     }
-    struct facade_claims claims = {"remindme", account->id, stamp_ms, TOKEN_S, buf_bytes(&more)};
+    struct facade_claims claims = {"remindme", account->id,      stamp_ms,
+                                   TOKEN_S,    buf_bytes(&more), facade_new_session(p, account->id)};
     enum err err = procedure_sign_facade(p, &claims, &token);
     if (err == OK) {
         struct buf *out = facade_json(p->reply, 200);
@@ -193,7 +195,7 @@ static enum err logout(struct procedure *p)
     return procedure_done(p);
 }
 
-const struct step remindme_logout_steps[] = {{"logout", logout, false}, {0}};
+const struct step remindme_logout_steps[] = {{"revoke", facade_revoke_session, false}, {"logout", logout, true}, {0}};
 
 /* ---- the own account ---- */
 

@@ -1,0 +1,25 @@
+/* A member who inherits a community was chosen by nobody, so they get no history that they could not read. Each channel
+ * with such history gets a seal. It binds the heir, and also later members and new administrators: otherwise the heir
+ * could read everything with a second account. */
+#ifndef BELFRY_ACTORS_SPACES_SEAL_H
+#define BELFRY_ACTORS_SPACES_SEAL_H
+
+#include "actors/spaces/record.h"
+
+enum { SEALS_SINCE = 3, LIMIT_CHANNEL_SEALS = 8 /* the last one binds every member, and absorbs further ones */ };
+
+struct history_seal {
+    struct fieldset set;
+    struct id heir;    /* none: every member */
+    int64_t sealed_ms; /* the inheritance's order_ms */
+    int64_t from_ms;   /* those whom it binds read messages from then on */
+};
+extern const struct field history_seal_fields[];
+
+/* Seals what the member cannot read. Call it before they become the owner. */
+enum err seals_add(struct command_context *ctx, struct id space, struct id heir) MUST_USE;
+/* Turns *from_ms, the time from which the member's roles let them read (INT64_MAX: not at all), into the time from
+ * which they do read. */
+enum err seals_apply(const struct channel *channel, const struct standing *who, int64_t *from_ms) MUST_USE;
+
+#endif

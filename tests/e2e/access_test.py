@@ -1,0 +1,246 @@
+"""Beside the access matrix: pausing and resuming, heirs, what keys read, and what users can refuse."""
+import contextlib
+import json
+
+import pytest
+
+import belfry
+from chat_users import MANAGE_WEBHOOKS, VIEW, Community, User, expect, path_of
+from harness import wait
+from harness.hooks import advance, settle
+from scenario import operate
+from strict_receivers import Server
+
+ADMINISTRATOR = 1
+
+
+@pytest.fixture(scope="module")
+def node():
+    with contextlib.closing(belfry.Node("--partitions", "3", "--webhook-allow", "127.0.0.1")) as made:
+        yield made.start()
+
+
+@pytest.fixture
+def ada(node):
+    return User(node)
+
+
+@pytest.fixture
+def bob(node):
+    return User(node)
+
+
+class Receiver(Server):
+    def check(self, post):
+        assert post.headers["webhook-signature"]
+
+    def received(self, member):
+        return [post.json["data"][member] for post in list(self.posts) if member in post.json["data"]]
+
+
+@pytest.fixture
+def server():
+    with contextlib.closing(Receiver()) as made:
+        yield made
+
+
+def promote(node, user):
+    operate(node, "admin", user.name)
+    user.sign_in(node)
+
+
+def texts(user, channel):
+    return [message["text"] for message in user.items(f"/channels/{channel}/messages")]
+
+
+# ---- disabled accounts ----
+
+def test_paused_webhooks_lose_nothing(node, ada, bob, server):
+    ada.call(201, "PUT", "/topics/paused", {"publish": [bob.name], "max_attempts": 1})
+    task = bob.call(201, "POST", "/reminders", {"title": "old", "assignee": ada.name})
+    settle(node)
+    for path in "/topics/paused/groups/g", "/users/me":
+        ada.call(201, "PUT", path + "/webhook", {"url": server.url})
+    settle(node)
+    operate(node, "accounts", "disable", ada.name)
+    bob.call(201, "POST", "/topics/paused/messages", {"messages": [{"body": "order"}]})
+    bob.call(200, "PATCH", "/reminders/" + task["id"], {"title": "new"})
+    settle(node)
+    advance(node, hours=1)
+    settle(node)
+    assert server.posts == []
+    operate(node, "accounts", "enable", ada.name)
+    wait("both resume", lambda: (server.received("body"), server.received("title")) == (["order"], ["new"]))
+
+
+def test_the_operator_takes_over_a_paused_webhook(node, ada, server):
+    ada.call(201, "PUT", "/topics/taken", {})
+    ada.call(201, "PUT", "/topics/taken/groups/g/webhook", {"url": server.url})
+    operate(node, "accounts", "disable", ada.name)
+    operate(node, "api", "POST", "/v1/topics/taken/messages", '{"messages":[{"body":"order"}]}')
+    settle(node)
+    assert server.posts == []
+    operate(node, "api", "PUT", "/v1/topics/taken/groups/g/webhook", json.dumps({"url": server.url}))
+    wait("it resumes", lambda: server.received("body") == ["order"])
+
+
+def test_disabling_lists_what_it_pauses(node, ada, bob, server):
+    for user in bob, ada:  # the list must not have Bob's
+        promote(node, user)
+        garden, topic = Community(user), f"/topics/{user.name}%2Fx"
+        user.call(201, "PUT", topic, {})
+        paths = {"calendar_feed": "/reminders/feed"}
+        user.call(201, "POST", "/reminders/feed")
+        for kind, path, body in (("account_webhook", "/users/me/webhook", {"url": server.url}),
+                                 ("topic_webhook", topic + "/groups/g/webhook", {"url": server.url}),
+                                 ("script", "/users/me/scripts/mention", {"source": "log(1)"}),
+                                 ("auto_reply", "/users/me/auto-reply", {"text": "away"})):
+            assert user.client.put("/v1" + path, body).status < 300
+            paths[kind] = path
+        for kind, path, body in (("channel_webhook", f"/channels/{garden.general}/webhooks", {"name": "ci"}),
+                                 ("invitation", garden.path + "/invitations", {}),
+                                 ("signup_invitation", "/auth/invitations", {})):
+            paths[kind] = path + "/" + user.call(201, "POST", path, body)["id"]
+    lines = operate(node, "accounts", "disable", ada.name).splitlines()
+    assert lines[:2] == [ada.name + " is disabled", "paused until belfry accounts enable:"]
+    assert sorted((line.split()[0], line.split()[-1][3:]) for line in lines[3:]) == sorted(paths.items())
+    assert operate(node, "accounts", "delegations", ada.name).splitlines() == lines[2:]
+    shown, path = json.loads(operate(node, "accounts", "disable", ada.name, "-o", "json")), f"/users/{ada.name}"
+    assert shown["disabled"] and shown["paused"] == bob.items(path + "/delegations?limit=1")
+    bob.call(400, "GET", path + "/delegations?cursor=junk")
+    bob.call(404, "GET", "/users/nobody/delegations")
+    User(node).call(403, "GET", path + "/delegations")
+
+
+def test_an_incoming_webhook_says_why_it_is_paused(node, ada, bob):
+    garden = Community(bob, ada)
+    role, path = garden.role(ada, rights=MANAGE_WEBHOOKS), f"/channels/{garden.general}/webhooks"
+    address, override = ada.call(201, "POST", path, {"name": "ci"})["address"], f"/channels/{garden.general}/overrides/"
+    bob.call(200, "PUT", override + role, {"deny": MANAGE_WEBHOOKS})
+    assert "its creator" in expect(node.client().post(address, {"text": "refused"}), 403)["detail"]
+    expect(node.client().post(address + "x", {"text": "wrong key"}), 404)
+    bob.call(204, "DELETE", override + role)
+    expect(node.client().post(address, {"text": "resumed"}), 201)
+    assert texts(bob, garden.general) == ["resumed"]
+
+
+# ---- keys and bots ----
+
+def test_no_key_reads_the_email_address(node, ada):
+    key = node.client(ada.call(201, "POST", "/api-keys", {"name": "job"})["key"])
+    address = ada.get("/users/me")["email"]
+    ada.say(ada.id, "hello")
+    paths = [template.replace("{username}", ada.name).replace("{id}", ada.id)
+             for template, methods in key.get("/openapi.json").json["paths"].items()
+             if "get" in methods and template.startswith("/v1/") and "event-stream" not in json.dumps(methods["get"])]
+    assert "/v1/users/me" in paths
+    for path in paths:
+        assert address not in key.exchange("GET", path, None, {"Authorization": "Bearer " + key.token}).text, path
+    headers = {"If-Match": key.get("/v1/users/me").headers["ETag"]}
+    assert "email" not in expect(key.patch("/v1/users/me", {"first_name": "Ada"}, headers=headers), 200)
+    assert ada.call(200, "PATCH", "/users/me", {})["email"] == address
+
+
+def test_bots_are_listed_and_marked(node, ada):
+    operate(node, "bots", "create", "mailer")
+    assert [line.split()[0] for line in operate(node, "bots").splitlines()] == ["USERNAME", "mailer"]
+    marks = {line.split()[0]: line.split()[-1] for line in operate(node, "accounts").splitlines()}
+    assert (marks["USERNAME"], marks["mailer"], marks[ada.name]) == ("BOT", "yes", "-")
+
+
+# ---- heirs ----
+
+def bequeath(node, owner):
+    owner.call(204, "DELETE", "/users/me?keep_messages=true")
+    advance(node, seconds=1)  # messages of the inheritance's millisecond are hidden too
+
+
+def test_an_heir_gets_no_hidden_history(node, ada, bob):
+    insider, outsider, second_account = User(node), User(node), User(node)
+    garden = Community(ada, bob, insider, outsider)
+    private, opened = garden.channel("private", private=True), garden.channel("opened", private=True)
+    staff = garden.role(insider, rights=0)
+    ada.call(200, "PUT", f"/channels/{private}/overrides/{staff}", {"allow": VIEW, "history": True})
+    file = insider.upload(private, "secret.txt")
+    secret = insider.say(private, "secret", files=[file])
+    ada.say(opened, "secret")
+    ada.call(204, "DELETE", f"/channels/{opened}/overrides/{garden.id}")
+    advance(node, seconds=1)
+    for channel in opened, garden.general:
+        ada.say(channel, "public")
+    bequeath(node, ada)
+    garden.owner = bob
+    assert bob.get(garden.path)["owner"] == bob.name
+    insider.say(private, "later", reply_to=secret["id"])
+
+    def reads_no_secret(user):
+        assert [texts(user, channel) for channel in (private, opened, garden.general)] == [
+            ["later"], ["public"], ["public"]]
+        assert "secret" not in json.dumps(user.items(f"/channels/{private}/messages"))
+        assert user.search("secret", garden.path) == []
+        user.call(404, "GET", path_of(secret))
+        user.call(404, "GET", "/files/" + file)
+
+    reads_no_secret(bob)
+    second_account.call(200, "POST", garden.path + "/join")
+    for user in bob, second_account:
+        bob.call(204, "PUT", f"{garden.path}/members/{user.id}/roles/{staff}")
+    garden.role(insider, outsider, rights=ADMINISTRATOR)
+    bob.call(204, "PUT", garden.path + "/owner", {"member": second_account.id})
+    for user in bob, second_account, outsider:
+        reads_no_secret(user)
+    assert texts(insider, private) == ["later", "secret"]
+
+
+def test_history_stays_hidden_over_more_inheritances_than_a_channel_records(node):
+    users = [User(node) for _ in range(11)]
+    private = Community(*users).channel("private", private=True)
+    for owner, heir in zip(users, users[1:]):
+        owner.say(private, "secret")
+        assert texts(owner, private) == ["secret"]
+        bequeath(node, owner)
+        assert texts(heir, private) == []
+
+
+def test_an_administrator_inherits_everything(node, ada, bob):
+    garden = Community(ada, bob)
+    private = garden.channel("private", private=True)
+    ada.say(private, "secret")
+    garden.role(bob, rights=ADMINISTRATOR)
+    bequeath(node, ada)
+    assert texts(bob, private) == ["secret"]
+
+
+# ---- what users can refuse ----
+
+def test_a_community_can_be_returned_and_refused(node, ada, bob):
+    garden = Community(ada, bob)
+    ada.call(204, "PUT", garden.path + "/owner", {"member": bob.id})
+    bob.call(204, "PUT", f"/users/{ada.name}/block")
+    bob.call(204, "PUT", garden.path + "/owner", {"member": ada.id})
+    settle(node)
+    assert "does not accept" in ada.call(403, "PUT", garden.path + "/owner", {"member": bob.id})["detail"]
+    bob.call(204, "DELETE", garden.path + "/members/me")
+    ada.call(422, "PUT", garden.path + "/owner", {"member": bob.id})
+
+
+def test_groups_follows_and_friend_requests_can_be_removed_and_refused(node, ada, bob):
+    def impose():
+        group = ada.talk(bob, User(node))
+        for path in f"/v1/users/{bob.name}/follow", f"/v1/friends/{bob.name}":
+            assert ada.client.put(path).status < 300
+        return group
+
+    def imposed():
+        settle(node)
+        return [len(bob.items(path)) for path in ("/direct", "/friends?state=asks_you", f"/users/{bob.name}/followers")]
+
+    group = impose()
+    assert imposed() == [1, 1, 1]
+    bob.call(204, "DELETE", f"/spaces/{group}/members/me")
+    bob.call(204, "DELETE", "/friends/" + ada.name)
+    assert imposed() == [0, 0, 1]
+    bob.call(204, "PUT", f"/users/{ada.name}/block")
+    assert imposed() == [0, 0, 0]
+    impose()
+    assert imposed() == [0, 0, 0]
