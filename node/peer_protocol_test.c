@@ -6,6 +6,7 @@
 #include "cluster/wire.h"
 #include "node/backup/backup_messages.h"
 #include "node/exec/fetch.h"
+#include "node/exec/handover.h"
 #include "node/exec/remote_watch.h"
 #include "node/exec/view.h"
 #include "node/exec/watch.h"
@@ -442,6 +443,9 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_FETCHED, fetch_response_fields, describe_fetched),
         ENTRY(PEER_SUBSCRIBE, subscribe_body_fields, describe_subscribe),
         ENTRY(PEER_TOUCHED, touched_body_fields, NULL),
+        ENTRY(PEER_QUERY, handover_request_fields, NULL),
+        ENTRY(PEER_QUERY_REPLY, handover_response_fields, NULL),
+        ENTRY(PEER_QUERY_LOAD, peer_table_load, NULL),
     };
     for (const struct entry *entry = entries; entry < entries + ARRAY_LEN(entries); entry++) {
         if (bytes_is(name, entry->name)) {

@@ -5,6 +5,7 @@
 #include "node/core/snapshot.h"
 #include "node/exec/call.h"
 #include "node/exec/fetch_server.h"
+#include "node/exec/handover_server.h"
 #include "node/exec/watch.h"
 #include "node/partition/commit_notices.h"
 #include "node/partition/forward.h"
@@ -41,7 +42,8 @@ static void run_readers(struct node_worker *worker)
     /* Set while we look, so that what is applied in between wakes us once more. */
     atomic_store(&worker->reads_wait, true);
     call_run_readers(worker);
-    if (!fetch_server_run(worker) && list_empty(&worker->read_waiters)) {
+    bool handovers_wait = handover_server_run(worker);
+    if (!fetch_server_run(worker) && !handovers_wait && list_empty(&worker->read_waiters)) {
         atomic_store(&worker->reads_wait, false);
     }
 }

@@ -177,7 +177,8 @@ static const struct flag flags[] = {
     NUMBER("move-rate-mib", move_rate_mib, 1, 65536, 64,
            "MiB per second at which a node sends the rows of moving partitions, and at which it fetches their files"),
     CHECKED("balance", balance, "weighted_response_time",
-            "load balancing of password hashing: round_robin, least_connections or weighted_response_time",
+            "load balancing of password hashing and expensive reads: "
+            "round_robin, least_connections or weighted_response_time",
             setting_balance),
     NUMBER("argon2-memory-kib", argon2_memory_kib, 8, 4194304, 7168, "Argon2 memory cost of a password hash"),
     NUMBER("argon2-passes", argon2_passes, 1, 64, 5, "Argon2 iterations of a password hash"),

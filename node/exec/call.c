@@ -14,6 +14,7 @@
 #include "node/exec/audit.h"
 #include "node/exec/call_remote.h"
 #include "node/exec/fetch.h"
+#include "node/exec/handover.h"
 #include "node/exec/long_queries.h"
 #include "node/exec/query.h"
 #include "node/exec/watch.h"
@@ -56,6 +57,9 @@ static void detach(struct call *call)
     }
     cold_cancel(&call->cold);
     abandon_long_query(call);
+    if (UNLIKELY(call->handover != NULL)) {
+        handover_end(call);
+    }
     abandon_jobs(call);
     if (call->inner != NULL) {
         call_abandon(call->inner);
@@ -164,6 +168,9 @@ static void long_query_done(void *data, enum err err, struct reply reply)
     call->long_query = NULL;
     reply_close(to);
     *to = reply;
+    if (call->handover != NULL) {
+        handover_ran_here(call);
+    }
     if (asked) {
         timers_clear(&call->worker->worker.timers, &call->deadline);
         call->procedure.err = err;
@@ -189,6 +196,7 @@ static bool start_long_query(struct call *call, const struct op *op, const void 
                            .in = in,
                            .done = long_query_done,
                            .data = call,
+                           .load = handover_reader_load(worker->node),
                            .views = views,
                            .missed = call_long_query_missed};
     call->long_query = long_query_start(long_queries_of(worker->node), &ask);
@@ -204,6 +212,19 @@ static void run_long_query(struct call *call, const struct op *op, const void *i
     }
 }
 
+static bool queue_for_reader(struct call *call)
+{
+    return start_long_query(call, call->op, call->in, call_long_views(call, call->op));
+}
+
+static void run_as_long_query(struct call *call)
+{
+    call->long_caller = call->caller;
+    if (!handover_start(call)) {
+        run_long_query(call, call->op, call->in, call_long_views(call, call->op));
+    }
+}
+
 static void service_query(struct procedure *procedure, const struct op *op, const void *in)
 {
     struct call *call = call_of(procedure);
@@ -215,8 +236,7 @@ static void service_query(struct procedure *procedure, const struct op *op, cons
 static void run_query(struct call *call)
 {
     if (query_is_long(call->op, call->in)) {
-        call->long_caller = call->caller;
-        run_long_query(call, call->op, call->in, call_long_views(call, call->op));
+        run_as_long_query(call);
         return;
     }
     const struct read *read = &call->read;
@@ -268,6 +288,8 @@ static void start_query(struct call *call)
     err = err == OK ? refusal(call) : err;
     if (err != OK) {
         finish(call, err);
+    } else if (UNLIKELY(call->is_handed_over)) {
+        run_as_long_query(call);
     } else if (!call_query_travels(call)) {
         start_query_here(call);
     }
@@ -811,7 +833,8 @@ static void withdraw_requests(struct call *call)
     }
 }
 
-static const struct call_engine engine = {run_again, finish, withdraw_requests, start_query_here, run_long_query};
+static const struct call_engine engine = {run_again,        finish,         withdraw_requests,
+                                          start_query_here, run_long_query, queue_for_reader};
 
 void call_start(struct call *call)
 {

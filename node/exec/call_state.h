@@ -11,6 +11,7 @@
 
 struct call;
 struct call_remote;
+struct handover;
 struct long_query;
 struct views;
 
@@ -21,13 +22,14 @@ struct call_job {
 };
 enum { CALL_JOBS = 2 }; /* one that the step awaits, and one that lasts over several steps */
 
-/* How call_remote.h hands a call back to call.c. */
+/* How call_remote.h and handover.h hand a call back to call.c. */
 struct call_engine {
     void (*run)(struct call *call); /* the step or the query, again */
     void (*finish)(struct call *call, enum err err);
     void (*withdraw)(struct call *call); /* what the step has asked for */
     void (*start_query_here)(struct call *call);
     void (*start_long_query)(struct call *call, const struct op *op, const void *in, struct views *views);
+    bool (*queue_for_reader)(struct call *call); /* its own query; false: it is refused */
 };
 
 struct call {
@@ -49,6 +51,7 @@ struct call {
     struct preconditions sent;        /* conditions of a change; the owner itself checks those of a read */
     bool local;                       /* read this replica as it is, without asking whether it is up to date */
     bool stays;                       /* a query that another node has sent here: it travels no further */
+    bool is_handed_over;              /* a long query of another node, for which this replica is fresh enough */
     struct bytes idem_key, idem_body; /* digests; empty: no Idempotency-Key */
     const struct errand_in *errand;   /* of a background job: what it points to is undone with a step; else NULL */
     void (*done)(struct call *call);
@@ -82,6 +85,7 @@ struct call {
     int64_t await_ms;              /* at most so long; 0: the job ends in time by itself */
     struct long_query *long_query; /* the query, while it is with a reader thread */
     struct caller long_caller;     /* who asks it, also when it is repeated with remote rows */
+    struct handover *handover;     /* the query is being balanced; else NULL */
     struct call *inner;            /* an operation that the step asked for; of arena memory */
     struct procedure *outer;       /* of an inner one: who asked */
     bool hashed;                   /* `by` is the node that computed the hash */

@@ -88,6 +88,7 @@ static enum err run(struct state_reader *reader, struct long_query *query)
 {
     const struct long_ask *ask = &query->ask;
     TRY(ended(query));
+    int64_t began_ns = reader_load_begin(ask->load);
     TRY(state_reader_renew(reader));
     struct reader_context ctx = {
         {&query->arena, ask->caller, ask->now_ms, ask->wall_ms, ask->partitions, context_rows, NULL}, query, NULL};
@@ -99,6 +100,7 @@ static enum err run(struct state_reader *reader, struct long_query *query)
         views_begin(ask->views);
     }
     enum err err = ask->op->query(&ctx.ctx, query->in, &query->reply);
+    reader_load_end(ask->load, began_ns);
     state_reader_reset(reader); /* LMDB cannot reuse the pages that an open snapshot shows */
     return err;
 }
@@ -134,6 +136,7 @@ static struct job *take(const struct list *waiting)
 static void on_ended(struct job *job)
 {
     struct long_query *query = container_of(job, struct long_query, job);
+    reader_load_remove(query->ask.load);
     if (atomic_load_explicit(&query->given_up, memory_order_relaxed)) {
         reply_close(&query->reply);
     } else if (query->ask.views != NULL && query->err != ERR_SHUTTING_DOWN && views_missed(query->ask.views)) {
@@ -187,6 +190,7 @@ struct long_query *long_query_start(struct long_queries *queries, const struct l
         free(query);
         return NULL;
     }
+    reader_load_add(ask->load);
     return query;
 }
 

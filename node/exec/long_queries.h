@@ -9,6 +9,7 @@
 
 #include "actors/kind.h"
 #include "node/core/module.h"
+#include "node/exec/reader_load.h"
 #include "node/loop/job_pool.h"
 #include "storage/state.h"
 
@@ -31,6 +32,7 @@ struct long_ask {
      * misses a row, `missed` is called in place of `done`, and gets them back. */
     struct views *views;
     void (*missed)(void *data, const struct op *op, const void *in, struct views *views);
+    struct reader_load *load; /* counts the query; may be NULL */
 };
 
 /* Errors: ERR_IO. */

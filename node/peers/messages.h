@@ -6,8 +6,8 @@
 #include "node/core/module.h"
 
 /* The peer protocol version, which a node names in its hello. It rises with every change of a message's bytes or
- * meaning (README.md, "Changing a message"). 1: release 0.1.0. 2: no message is a raw struct. */
-enum { PEER_PROTOCOL = 2 };
+ * meaning (README.md, "Changing a message"). 1: release 0.1.0. 2: no message is a raw struct. 3: release 0.3.0. */
+enum { PEER_PROTOCOL = 3 };
 
 /* Types of messages; the numbers are never reused. Only protocol_v1.c uses those that end in _V1. */
 enum peer_message {
@@ -25,7 +25,7 @@ enum peer_message {
     PEER_ORDER = 12,   /* an operator says: drain, or restart */
     PEER_ROWS = 13,    /* of a partition's state (node/partition/install.h) */
     PEER_STAGED = 14,  /* rows are staged up to here */
-    PEER_LOAD = 15,    /* how busy I am (node/modules/hashing/balance.h) */
+    PEER_LOAD = 15,    /* how busy I am (node/exec/balance.h) */
     PEER_WATCH = 16,   /* tell me of commits at once (node/partition/commit_notices.h) */
     PEER_CLOCK = 17,   /* what my clocks say (node/time/clocks.h) */
     PEER_ABOUT = 20,   /* about a third node (node/membership/peer_addresses.h) */
@@ -65,6 +65,10 @@ enum peer_message {
     PEER_BACKUP_ANSWER = 71,
     PEER_SNAPSHOT_ASK = 80, /* my replica needs a snapshot (node/partition/moves.h) */
     PEER_ABSENCE = 81,      /* I restart, and am silent for a while (node/membership/absences.h) */
+    /* Since protocol 3. */
+    PEER_QUERY = 90,       /* run this long query for me (node/exec/handover.h) */
+    PEER_QUERY_REPLY = 91, /* its result */
+    PEER_QUERY_LOAD = 92,  /* how busy my reader threads are */
 };
 
 /* Whether a message of this type may go to or come from that run of a node. Those by which a node votes or counts as

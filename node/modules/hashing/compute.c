@@ -9,11 +9,11 @@
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
 #include "node/core/metrics.h"
+#include "node/exec/balance_metrics.h"
+#include "node/exec/balance_reports.h"
 #include "node/exec/call.h"
-#include "node/modules/hashing/balance.h"
 #include "node/modules/hashing/guesses.h"
 #include "node/modules/hashing/hashers.h"
-#include "node/modules/hashing/hashing_metrics.h"
 #include "node/peers/peers.h"
 #include "node/peers/tickets.h"
 
@@ -50,19 +50,6 @@ static const struct field hashed_message_fields[] = {FIELD_INT(1, hashed_message
                                                      FIELDS_END};
 FIELDS_FOR_PEERS(hashed, hashed_message_fields);
 
-/* The body of PEER_LOAD. */
-struct load_message {
-    struct fieldset set;
-    int64_t hashes, yours, processes, service_us;
-    bool stopping;
-};
-static const struct field load_message_fields[] = {FIELD_INT(1, load_message, hashes, 0, INT32_MAX, 0),
-                                                   FIELD_INT(2, load_message, yours, 0, INT32_MAX, 0),
-                                                   FIELD_INT(3, load_message, processes, 0, INT32_MAX, 0),
-                                                   FIELD_INT(4, load_message, service_us, 0, INT32_MAX, 0),
-                                                   FIELD_BOOL(5, load_message, stopping, 0),
-                                                   FIELDS_END};
-FIELDS_FOR_PEERS(load, load_message_fields);
 enum { MESSAGE_ROOM = 128 }; /* more than the message adds to password and phc */
 
 /* Called once, on the worker that began the hash, unless the hash was abandoned. result->err says whether the result is
@@ -411,38 +398,7 @@ static void compute_on_hash(struct node_worker *worker, const struct link_hello 
 
 static void compute_on_load(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
-    struct load_message message = {0};
-    if (field_unpack(load_message_fields, body, &message) != OK) {
-        return;
-    }
-    struct balance_load load = {.hashes = (unsigned)bounded(message.hashes, LIMIT_COMPUTE_QUEUE),
-                                .yours = (unsigned)bounded(message.yours, LIMIT_COMPUTE_QUEUE),
-                                .processes = (unsigned)bounded(message.processes, UINT16_MAX),
-                                .service_ms = (double)bounded(message.service_us, INT32_MAX) / 1000,
-                                .stopping = message.stopping};
-    balance_report(hashing_of(worker->node)->balance, replica_of(from->node), &load, now_ms(worker));
-}
-
-static void report(struct node_worker *worker)
-{
-    struct node *node = worker->node;
-    uint64_t up[LIMIT_PEERS];
-    size_t len = peers_list_up(worker, up);
-    for (size_t i = 0; i < len; i++) {
-        struct balance_load load =
-            balance_load_for(hashing_of(node)->balance, up[i], (unsigned)atomic_load(&hashing_of(node)->computing),
-                             worker->server.draining || atomic_load(&node->stopping) || atomic_load(&node->draining));
-        struct load_message message = {.set.has = field_bit(5) - 1,
-                                       .hashes = load.hashes,
-                                       .yours = load.yours,
-                                       .processes = load.processes,
-                                       .service_us = (int64_t)(load.service_ms * 1000),
-                                       .stopping = load.stopping};
-        struct buf body = {0};
-        field_pack(&body, load_message_fields, &message);
-        (void)peers_send(worker, up[i], PEER_LOAD, buf_bytes(&body));
-        buf_free(&body);
-    }
+    balance_reports_receive(worker, hashing_of(worker->node)->balance, from, body);
 }
 
 /* ---- a worker's part ---- */
@@ -479,7 +435,8 @@ static void computes_tick(struct node_worker *worker)
 {
     retry(worker);
     if (worker->worker.index == 0) {
-        report(worker);
+        struct hashing *hashing = hashing_of(worker->node);
+        balance_reports_send(worker, hashing->balance, PEER_LOAD, (unsigned)atomic_load(&hashing->computing));
     }
 }
 
@@ -600,7 +557,9 @@ static bool is_busy(struct node *node)
 
 static void metrics(struct node *node, struct buf *out)
 {
-    hashing_metrics_write(node, hashing_of(node)->balance, (unsigned)atomic_load(&hashing_of(node)->computing), out);
+    unsigned computing = (unsigned)atomic_load(&hashing_of(node)->computing);
+    metrics_single(out, "belfry_compute_jobs", "gauge", "Password hashes queued or running.", computing);
+    balance_metrics_write(node, hashing_of(node)->balance, "belfry_balance", "Password hashes", computing, out);
 }
 
 void hashing_reap(struct node *node)

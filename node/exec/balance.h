@@ -1,6 +1,7 @@
 /* Chooses the node that computes the next password hash, by policy and by what is known of each node. No I/O, and no
  * clock or random numbers of its own. All workers of the process share it; they hold its one lock only for a look at
- * the table.
+ * the table. A second instance places long queries (handover.h): there a hash stands for a query, and a process for a
+ * reader thread.
  *
  * A peer gets hashes if a worker has a link to it, its report is fresh, it does not stop, its queue has room, and its
  * circuit breaker is closed. The breaker opens after LIMIT_BREAKER_FAILURES failures in a row, for a pause that doubles
@@ -60,6 +61,9 @@ void balance_ended(struct balance *balance, uint64_t replica, enum balance_end e
 void balance_report(struct balance *balance, uint64_t replica, const struct balance_load *load, int64_t now_ms);
 /* Whether the last report is so old that hashes on that node should go to others. */
 bool balance_is_silent(struct balance *balance, uint64_t replica, int64_t now_ms);
+/* Whether the peer's work for others, per process, is at most half of this node's. Nodes that are about equally busy
+ * gain nothing by exchanging work. */
+bool balance_is_less_busy(struct balance *balance, uint64_t replica, unsigned own_hashes);
 
 /* This node begins (balance_serve) and ends (balance_served) a hash for another node; 0: for itself. service_ms: how
  * long it took. */

@@ -1,5 +1,5 @@
 /* The choice of a node by policy, by reports, and by the results of earlier choices. */
-#include "node/modules/hashing/balance.h"
+#include "node/exec/balance.h"
 
 #include "node/base/limits.h"
 #include "tests/support/test.h"
@@ -433,6 +433,20 @@ static void test_random_histories_keep_the_books(void **state)
     }
 }
 
+static void test_a_peer_is_less_busy_by_what_others_sent_per_process(void **state)
+{
+    struct world world = world_of(BALANCE_ROUND_ROBIN);
+    (void)state;
+    assert_false(balance_is_less_busy(world.balance, A, 100));
+    report(&world, A, 30, 25, false);
+    assert_true(balance_is_less_busy(world.balance, A, 10));
+    assert_false(balance_is_less_busy(world.balance, A, 9));
+    balance_report(world.balance, B, &(struct balance_load){.hashes = 8, .processes = 8}, world.now_ms);
+    assert_true(balance_is_less_busy(world.balance, B, 4));
+    assert_false(balance_is_less_busy(world.balance, B, 3));
+    balance_free(world.balance);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -453,6 +467,7 @@ int main(void)
         cmocka_unit_test(test_reports_tell_each_peer_its_own_share),
         cmocka_unit_test(test_the_table_is_bounded_and_forgets_who_is_gone),
         cmocka_unit_test(test_random_histories_keep_the_books),
+        cmocka_unit_test(test_a_peer_is_less_busy_by_what_others_sent_per_process),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

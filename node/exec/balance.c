@@ -1,4 +1,4 @@
-#include "node/modules/hashing/balance.h"
+#include "node/exec/balance.h"
 
 #include <math.h>
 #include <pthread.h>
@@ -311,6 +311,16 @@ bool balance_is_silent(struct balance *balance, uint64_t replica, int64_t now_ms
     bool silent = row == NULL || now_ms - row->reported_ms > LIMIT_LOAD_LOST_MS;
     unlock(balance);
     return silent;
+}
+
+bool balance_is_less_busy(struct balance *balance, uint64_t replica, unsigned own_hashes)
+{
+    lock(balance);
+    const struct row *row = find(balance, replica);
+    bool is_less = row != NULL && 2 * (load_of(balance, row) - row->outstanding) * balance->rows[SELF].load.processes <=
+                                      own_hashes * row->load.processes;
+    unlock(balance);
+    return is_less;
 }
 
 void balance_serve(struct balance *balance, uint64_t replica)
