@@ -12,6 +12,9 @@ static unsigned place_of(uint64_t ticket)
 
 uint64_t tickets_take(struct tickets *tickets, unsigned worker, void *owner)
 {
+    if (tickets->drawn == 0) { /* so that a late reply to this node's last process matches no ticket of this one */
+        tickets->drawn = randombytes_uniform(INT32_MAX);
+    }
     for (unsigned i = 0; i < TICKETS_MAX; i++) {
         unsigned place = (tickets->next + i) % TICKETS_MAX;
         if (tickets->places[place].ticket == 0) {

@@ -39,9 +39,21 @@ static void test_tickets_of_a_place_differ_and_their_number_is_bounded(void **st
     free(tickets);
 }
 
+static void test_a_restarted_node_has_other_tickets(void **state)
+{
+    struct tickets *before = mem_zalloc(sizeof *before), *after = mem_zalloc(sizeof *after);
+    int owner;
+    (void)state;
+    assert_true(tickets_take(after, 0, &owner) != 0);
+    assert_null(tickets_find(after, tickets_take(before, 0, &owner)));
+    free(before);
+    free(after);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_tickets_find_their_owner_until_given_back),
+                                       cmocka_unit_test(test_a_restarted_node_has_other_tickets),
                                        cmocka_unit_test(test_tickets_of_a_place_differ_and_their_number_is_bounded)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
