@@ -29,7 +29,9 @@ struct links {
     /* For the first worker only. */
     struct named named[LIMIT_PEERS];
     unsigned named_len;
-    bool looked; /* all of `named` have answered or failed */
+    bool looked;         /* all of `named` have answered or failed */
+    bool is_listed;      /* --join names this node too */
+    int64_t answered_ms; /* when the first of `named` answered; 0: none has */
 };
 
 static struct links *links_of(const struct node *node)
@@ -67,7 +69,9 @@ static void name_all(struct node *node)
     char copy[CONFIG_JOIN], *rest = NULL;
     (void)snprintf(copy, sizeof copy, "%s", node->config.join);
     for (char *text = strtok_r(copy, ", ", &rest); text != NULL; text = strtok_r(NULL, ", ", &rest)) {
-        if (strcmp(text, links->advertise) != 0 && links->named_len < LIMIT_PEERS) {
+        if (strcmp(text, links->advertise) == 0) {
+            links->is_listed = true;
+        } else if (links->named_len < LIMIT_PEERS) {
             struct named *named = &links->named[links->named_len++];
             (void)snprintf(named->address, sizeof named->address, "%s", text);
         }
@@ -147,6 +151,9 @@ static bool tend_named(struct node_worker *worker, const struct peer_entry *list
         struct named *named = &links->named[i];
         struct peer_dial *dial = peer_net_find_any(net, named->address);
         named->replica = dial != NULL && peer_dial_answered(dial) != 0 ? peer_dial_answered(dial) : named->replica;
+        if (named->replica != 0 && links->answered_ms == 0) {
+            links->answered_ms = clock_boot_ms(worker->node->clock);
+        }
         looked = looked && (named->replica != 0 || (dial != NULL && peer_dial_reason(dial)[0] != 0));
         uint64_t tenant = find_tenant(net, named, list, len);
         if (tenant == 0 && named->replica != worker->node->replica) {
@@ -287,8 +294,13 @@ void peers_broadcast(struct node_worker *worker, uint8_t type, struct bytes body
 
 bool peers_have_looked(const struct node *node, bool *out_late)
 {
-    *out_late = clock_boot_ms(node->clock) - node->boot_ms > LOOK_AROUND_MS;
-    return links_of(node)->looked;
+    const struct links *links = links_of(node);
+    /* A node that --join does not list is meant to join the others, so their silence decides nothing. */
+    bool needs_answer = !links->is_listed && !node->config.found;
+    bool may_decide = !needs_answer || links->answered_ms != 0;
+    int64_t since_ms = needs_answer ? links->answered_ms : node->boot_ms;
+    *out_late = may_decide && clock_boot_ms(node->clock) - since_ms > LOOK_AROUND_MS;
+    return may_decide && links->looked;
 }
 
 const char *peers_own_address(const struct node *node)

@@ -9,6 +9,7 @@
 #include "node/base/crc32c.h"
 #include "node/base/walk.h"
 #include "node/core/identity.h"
+#include "node/loop/job_pool.h"
 
 #define COPY_WORDS "another process has run as that node since: a copied data directory, or one set back"
 #define TWICE_WORDS "another process runs as that node just now"
@@ -54,12 +55,16 @@ struct record {
     unsigned rival_ticks;
 };
 
+/* What the file says of this run (see pack). */
+enum run_state { RUN_KEPT, RUN_TENTATIVE, RUN_BEING_KEPT };
+
 struct runs {
     pthread_mutex_t lock;
     struct record list[LIMIT_PEERS];
     size_t len;
     atomic_uint changes;
     atomic_bool copy;
+    atomic_int state;    /* enum run_state */
     bool has_news;       /* for runs_reports */
     uint64_t start;      /* this node's progress when it started */
     uint64_t began_with; /* the last entry of the system partition in the log at the start */
@@ -484,7 +489,9 @@ unsigned runs_changes(const struct runs *runs)
 
 /* ---- the file ---- */
 
-/* Lines of 16 digits, the newest run first, and a checksum. */
+/* Lines of 16 digits, the newest run first, and a checksum. A run stands there twice while it is tentative: it has not
+ * been proposed to the system partition, so later runs may forget it. Otherwise a crash loop would push out the run
+ * that the cluster knows, which this node's state may not have yet. */
 static void pack(struct buf *text, const struct link_hello *own)
 {
     buf_printf(text, "%016llx\n", (unsigned long long)own->run);
@@ -509,16 +516,70 @@ static enum err parse(const char *text, struct link_hello *own)
     return sscanf(at, "crc32c %8x\n", &crc) == 1 && crc == crc32c(0, text, (size_t)(at - text)) ? OK : ERR_CORRUPT;
 }
 
-/* A hello always names the run that the system partition knows, however often the node has started in vain since. */
+static enum err store(const char *data, const struct link_hello *own)
+{
+    struct buf text = {0};
+    pack(&text, own);
+    enum err err = disk_replace(disk_posix(), data, "run", buf_bytes(&text));
+    buf_free(&text);
+    return err;
+}
+
+/* Removes the previous run from the list if it was tentative, and returns it; else 0. */
+static uint64_t take_tentative(struct link_hello *own)
+{
+    uint64_t run = own->runs_before[0];
+    if (own->runs_before_len < 2 || own->runs_before[1] != run) {
+        return 0;
+    }
+    own->runs_before_len -= 2;
+    memmove(own->runs_before, own->runs_before + 2, own->runs_before_len * sizeof run);
+    return run;
+}
+
+static enum err store_tentative(const char *data, struct link_hello own)
+{
+    memmove(own.runs_before + 1, own.runs_before, own.runs_before_len++ * sizeof own.run);
+    own.runs_before[0] = own.run;
+    return store(data, &own);
+}
+
+/* A hello always names the run that this node's state knows. Two lines of the file are for the present run. */
 static void follow(struct link_hello *own, uint64_t known)
 {
-    if (own->runs_before_len == LINK_RUNS) {
-        own->runs_before_len--;
+    enum { KEPT_MAX = LINK_RUNS - 2 };
+    if (own->runs_before_len > KEPT_MAX) {
+        own->runs_before_len = KEPT_MAX;
     }
     if (known != 0 && !names(own, known)) {
-        own->runs_before_len -= own->runs_before_len == LINK_RUNS - 1;
+        own->runs_before_len -= own->runs_before_len == KEPT_MAX;
         own->runs_before[own->runs_before_len++] = known;
     }
+}
+
+struct keep_run_job {
+    struct job job;
+    struct node *node;
+};
+
+static void keep_run(struct job *job)
+{
+    struct keep_run_job *keep = container_of(job, struct keep_run_job, job);
+    struct runs *runs = keep->node->runs;
+    atomic_store(&runs->state, store(keep->node->config.data, &runs->own) == OK ? RUN_KEPT : RUN_TENTATIVE);
+    free(keep);
+}
+
+/* Returns whether the run may be proposed. If not, the file is rewritten in the background. */
+static bool ensure_kept(struct node *node)
+{
+    int state = RUN_TENTATIVE;
+    if (atomic_compare_exchange_strong(&node->runs->state, &state, RUN_BEING_KEPT)) {
+        struct keep_run_job *keep = mem_alloc(sizeof *keep);
+        *keep = (struct keep_run_job){.job.work = keep_run, .node = node};
+        CHECK(job_submit(node->io_thread, &keep->job));
+    }
+    return state == RUN_KEPT;
 }
 
 /* ---- this node ---- */
@@ -578,12 +639,17 @@ enum err runs_begin(struct node *node, struct link_hello *hello)
         runs->start = RUNS_START_UNKNOWN; /* a new directory, or one whose losses the operator has accepted */
     }
     const struct record *own = record_of(runs, node->replica); /* no other thread runs yet */
+    uint64_t previous = take_tentative(hello);
     follow(hello, own->run);
     hello->run_number = own->number + 1;
     hello->begins_at = runs->began_with;
-    pack(&text, hello);
-    err = disk_replace(disk_posix(), node->config.data, "run", buf_bytes(&text));
-    buf_free(&text);
+    bool has_peers = node->config.join[0] != 0 || runs->len > 1; /* a single node proposes its run at once */
+    bool is_tentative = has_peers && hello->runs_before_len > 0;
+    atomic_store(&runs->state, is_tentative ? RUN_TENTATIVE : RUN_KEPT);
+    err = is_tentative ? store_tentative(node->config.data, *hello) : store(node->config.data, hello);
+    if (previous != 0) { /* a peer may still believe its claim */
+        hello->runs_before[hello->runs_before_len++] = previous;
+    }
     runs->own = *hello;
     return err;
 }
@@ -664,7 +730,7 @@ bool runs_tend(struct node *node, struct rows *rows, const struct runs_view *vie
         set_copy(node);
         return false;
     }
-    if (!view->is_member || !view->has_leader || now_ms - runs->asked_ms < ASK_MS) {
+    if (!view->is_member || !view->has_leader || now_ms - runs->asked_ms < ASK_MS || !ensure_kept(node)) {
         return false;
     }
     runs->asked_ms = now_ms;
