@@ -132,7 +132,17 @@ struct stream_memory {
      * stream watches from now on in place of those set before. They wake it as its first id does. */
     bool watches_others;
     struct bytes others;
+    /* Sets of partitions (stream_partition_bit), for an operation that tolerates outages (struct op). */
+    uint64_t leaderless;    /* reading one that is remote would block the stream */
+    uint64_t stale;         /* these may lack something that was committed before the stream opened */
+    uint64_t deferred;      /* set by the operation: it has skipped these, and is woken when one returns */
+    bool may_extend_cursor; /* all nodes parse cursors with lanes (messages/activity_lanes.h) */
 };
+
+static inline uint64_t stream_partition_bit(unsigned partition)
+{
+    return 1ULL << partition % 64;
+}
 
 /* What a query gets. */
 struct query_context {

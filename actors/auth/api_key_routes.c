@@ -73,8 +73,11 @@ static enum err check_scopes(struct procedure *p, struct bytes packed)
         if (!scope_parse(texts[i], &scope) ||
             (scope.area == SCOPE_TOPICS && scope.name.len > 0 && !topic_name_is_good(scope.name))) {
             return reply_invalid(p->reply, "/scopes", "not_a_scope",
-                                 "A scope is topics, channels or reminders, then :read or :write, and optionally a "
-                                 "colon and one topic's name or channel's id");
+                                 "A scope is topics, channels or reminders, then :read or :write (or topics:observe), "
+                                 "and optionally a colon and one topic's name or channel's id");
+        }
+        if (scope.access == SCOPE_OBSERVE) {
+            API_KEY_COMMAND_SET(&((struct api_key_state *)p->state)->command, observes, true);
         }
     }
     return OK;

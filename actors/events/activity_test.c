@@ -109,7 +109,7 @@ static int count_events(struct pair *pair, struct activity_reader *reader, const
 
 static bool begins_with_gap(struct pair *pair, enum activity_start start, uint64_t cursor)
 {
-    struct activity_reader reader = {.cursor = cursor};
+    struct activity_reader reader = {.lanes.list[0].cursor = cursor};
     bool gap;
     assert_int_equal(activity_stream_begin(&pair->ctx, start, &reader, &gap), OK);
     buf_free(&reader.spaces);
@@ -141,6 +141,27 @@ static void test_a_stream_waits_for_the_source_partition(void **state)
     assert_int_equal(count_events(pair, &late, "stream.gap"), 1);
 }
 
+static void test_a_long_outage_of_the_source_is_no_gap(void **state)
+{
+    struct pair *pair = *state;
+    struct activity_reader readers[2] = {0};
+    send(pair, 3);
+    (void)deliver(pair);
+    pair->world.now += 2 * 60 * 1000;
+    for (unsigned extends = 0; extends < 2; extends++) {
+        struct activity_reader *reader = &readers[extends];
+        pair->stream = (struct stream_memory){.leaderless = ~stream_partition_bit(0), .may_extend_cursor = extends};
+        pair->seen = &pair->lagging.rows;
+        assert_int_equal(count_events(pair, reader, ""), 0);
+        assert_int_equal(reader->lanes.last, extends);
+        assert_int_not_equal(pair->stream.deferred, 0);
+        pair->stream.leaderless = 0;
+        pair->seen = &pair->source.rows;
+        assert_int_equal(count_events(pair, reader, "space.left"), 3);
+        assert_int_equal(reader->lanes.last, 0);
+    }
+}
+
 static void test_expired_and_unknown_cursors_are_a_gap(void **state)
 {
     struct pair *pair = *state;
@@ -151,7 +172,7 @@ static void test_expired_and_unknown_cursors_are_a_gap(void **state)
         send(pair, 1);
         (void)deliver(pair);
         assert_int_equal(count_events(pair, &reader, "space.left"), 1);
-        cursors[i] = reader.cursor;
+        cursors[i] = reader.lanes.list[0].cursor;
     }
     assert_true(begins_with_gap(pair, ACTIVITY_FROM_CURSOR, cursors[0]));
     assert_false(begins_with_gap(pair, ACTIVITY_FROM_CURSOR, cursors[1])); /* dropped, but nothing after it */
@@ -167,6 +188,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_command_sends_more_activities_than_parcels, pair_new, pair_free),
         cmocka_unit_test_setup_teardown(test_a_stream_waits_for_the_source_partition, pair_new, pair_free),
+        cmocka_unit_test_setup_teardown(test_a_long_outage_of_the_source_is_no_gap, pair_new, pair_free),
         cmocka_unit_test_setup_teardown(test_expired_and_unknown_cursors_are_a_gap, pair_new, pair_free)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

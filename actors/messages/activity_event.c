@@ -38,6 +38,17 @@ static enum err find_channel(struct rows *rows, const struct activity *activity,
     return OK;
 }
 
+enum err activity_subject(struct query_context *ctx, const struct activity *activity, struct id *out)
+{
+    if (activity->type == ACTIVITY_MENTION || !id_is_none(activity->channel)) {
+        return find_channel(ctx->rows(ctx, id_partition(activity->at)), activity, out);
+    }
+    *out = activity->space;
+    return activity->type >= ACTIVITY_CONVERSATION_CREATED && activity->type <= ACTIVITY_CONVERSATION_REMOVED
+               ? OK
+               : ERR_NOT_FOUND;
+}
+
 static enum err find_message(struct query_context *ctx, struct rows *rows, const struct activity *activity,
                              struct activity_message *out)
 {

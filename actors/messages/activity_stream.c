@@ -1,8 +1,8 @@
 /* Merges the activities of an account and of its communities into events. */
 #include "actors/messages/activity_stream.h"
 
-#include "actors/events/cursor.h"
 #include "actors/events/events.h"
+#include "actors/messages/stream_scopes.h"
 #include "actors/spaces/spaces.h"
 #include "node/base/event_list.h"
 #include "node/base/walk.h"
@@ -72,9 +72,28 @@ static enum err add_memberships(struct query_context *ctx, unsigned partition, s
     enum err err;
     while ((err = walk_next(&walk, &space, &value)) == OK) {
         TRY(space.len == sizeof(struct id) ? OK : ERR_CORRUPT);
-        buf_add_bytes(&reader->spaces, space);
+        struct id id;
+        memcpy(id.b, space.ptr, sizeof id.b);
+        if (find_space(reader, id) == count_spaces(reader)) {
+            buf_add_bytes(&reader->spaces, space);
+            reader->spaces_changed = true;
+        }
     }
     return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* Lists the account's communities in each partition as soon as that is current. */
+static enum err list_spaces(struct query_context *ctx, struct activity_reader *reader)
+{
+    uint64_t current = reader->unlisted & ~ctx->stream->stale;
+    for (unsigned partition = 1; current != 0 && partition <= ctx->partitions; partition++) {
+        if ((current & stream_partition_bit(partition)) != 0) {
+            TRY(add_memberships(ctx, partition, reader));
+        }
+    }
+    reader->unlisted &= ~current;
+    ctx->stream->deferred |= reader->unlisted;
+    return OK;
 }
 
 /* Two partitions are never one snapshot. A join during the stream's start may be before its cursor, and yet be missing
@@ -86,7 +105,7 @@ static enum err add_recent_joins(struct query_context *ctx, struct activity_read
     enum err err = OK;
     for (int i = 0; i < JOINS_ROWS && err == OK; i++) {
         err = activity_next(own_rows(ctx), ctx->caller.account, &cursor, &activity);
-        if (err == OK && cursor <= reader->cursor) {
+        if (err == OK && cursor <= reader->lanes.list[0].cursor) {
             (void)follow_join(reader, &activity);
         }
     }
@@ -98,16 +117,19 @@ enum err activity_stream_begin(struct query_context *ctx, enum activity_start st
 {
     struct activity_head head;
     TRY(activity_head_load(own_rows(ctx), &head));
-    *out_gap = start == ACTIVITY_FROM_CURSOR ? activity_cursor_is_lost(own_rows(ctx), &head, reader->cursor)
-                                             : reader->cursor != 0 && reader->cursor < (uint64_t)head.dropped;
+    *out_gap = false;
+    for (unsigned i = 0; i <= reader->lanes.last && !*out_gap; i++) {
+        uint64_t cursor = reader->lanes.list[i].cursor;
+        *out_gap = start == ACTIVITY_FROM_CURSOR ? activity_cursor_is_lost(own_rows(ctx), &head, cursor)
+                                                 : cursor != 0 && cursor < (uint64_t)head.dropped;
+    }
     if (start == ACTIVITY_FROM_NOW || *out_gap) {
-        reader->cursor = (uint64_t)head.newest;
+        reader->lanes = (struct activity_lanes){.list[0].cursor = (uint64_t)head.newest};
     } else if (start == ACTIVITY_FROM_TIME) {
-        TRY(activity_cursor_at(own_rows(ctx), &head, &reader->cursor));
+        TRY(activity_cursor_at(own_rows(ctx), &head, &reader->lanes.list[0].cursor));
     }
-    for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
-        TRY(add_memberships(ctx, partition, reader));
-    }
+    reader->unlisted = UINT64_MAX;
+    TRY(list_spaces(ctx, reader));
     return add_recent_joins(ctx, reader);
 }
 
@@ -130,7 +152,11 @@ struct feed {
     struct activity activity;
 };
 
+/* One lane's pass over the feeds. */
 struct merge {
+    struct activity_reader *reader;
+    unsigned lane;
+    bool waits; /* an activity cannot be shown yet, so the lane's cursor stays before it */
     struct rows *rows;
     struct feed *feeds;
     size_t len;
@@ -172,63 +198,133 @@ static struct feed *oldest_feed(const struct merge *merge)
     return oldest;
 }
 
-static void add_listed(struct buf *out, const char *name, uint64_t cursor, struct bytes data)
+static void add_listed(const struct merge *merge, const char *name, uint64_t cursor, struct bytes data, struct buf *out)
 {
-    struct cursor_text text;
-    size_t event = event_list_begin(out, name, cursor_format(cursor, &text));
+    struct activity_lanes lanes = merge->reader->lanes;
+    struct buf text = {0};
+    lanes.list[merge->lane].cursor = cursor;
+    activity_lanes_merge(&lanes);
+    activity_lanes_encode(&lanes, &text);
+    size_t event = event_list_begin(out, name, buf_bytes(&text));
     buf_add_bytes(out, data);
     event_list_end(out, event);
+    buf_free(&text);
 }
 
-/* This node may have an activity before it has the command that caused it. Then *out_waits is set: that command will
- * wake the stream. One that has not come after SOURCE_MS was lost to corruption or a restore, which is a gap. */
-static enum err add_event(struct query_context *ctx, const struct feed *feed, bool *out_waits, struct buf *out)
+static bool has_any(const struct merge *merge, uint64_t partitions)
 {
-    struct activity_head source;
+    return (activity_lanes_partitions(&merge->reader->lanes, merge->lane) & partitions) != 0;
+}
+
+/* Leaves these partitions behind in a new lane. If that is not possible, the whole lane waits for them. */
+static void defer(struct query_context *ctx, struct merge *merge, uint64_t partitions)
+{
+    ctx->stream->deferred |= partitions;
+    merge->waits = merge->waits || !ctx->stream->may_extend_cursor ||
+                   !activity_lanes_split(&merge->reader->lanes, merge->lane, partitions);
+}
+
+/* Errors: ERR_NOT_FOUND, the caller gets no event. */
+static enum err render(struct query_context *ctx, const struct activity_reader *reader, const struct activity *activity,
+                       const char **out_name, struct buf *out)
+{
+    struct id channel = {{0}};
+    if (reader->channels.len > 0) {
+        TRY(activity_subject(ctx, activity, &channel));
+    }
+    return stream_scopes_cover(reader->channels, channel) ? activity_event(ctx, activity, out_name, out)
+                                                          : ERR_NOT_FOUND;
+}
+
+/* This node may have an activity before it has the command that caused it. Then the lane waits: that command will wake
+ * the stream. One that has not come after SOURCE_MS, although its partition has a leader, was lost to corruption or a
+ * restore, which is a gap. */
+static enum err add_event(struct query_context *ctx, struct merge *merge, const struct feed *feed, struct buf *out)
+{
+    struct activity_head source = {0};
     struct buf data = {0};
     const char *name = NULL;
     TRY(id_is_placed(feed->activity.at, ctx->partitions) ? OK : ERR_CORRUPT);
-    TRY(activity_head_load(ctx->rows(ctx, id_partition(feed->activity.at)), &source));
-    enum err err = activity_event(ctx, &feed->activity, &name, &data);
+    unsigned partition = id_partition(feed->activity.at);
+    struct rows *rows = ctx->rows(ctx, partition);
+    bool has_leader = (ctx->stream->leaderless & stream_partition_bit(partition)) == 0;
+    if (has_leader || !rows_are_remote(rows)) {
+        TRY(activity_head_load(rows, &source));
+    }
     bool is_applied = !id_less(source.sent, feed->activity.at);
-    *out_waits = *out_waits || (!is_applied && events_cursor_ms(feed->cursor) > ctx->now_ms - SOURCE_MS);
-    if (!*out_waits && !is_applied) {
-        add_listed(out, "stream.gap", feed->cursor, BYTES_LIT("{\"reason\":\"retention\"}"));
-    } else if (!*out_waits && err == OK) {
-        add_listed(out, name, feed->cursor, buf_bytes(&data));
+    if (!is_applied && !has_leader) {
+        defer(ctx, merge, ctx->stream->leaderless);
+        return OK;
+    }
+    enum err err = render(ctx, merge->reader, &feed->activity, &name, &data);
+    merge->waits = merge->waits || (!is_applied && events_cursor_ms(feed->cursor) > ctx->now_ms - SOURCE_MS);
+    if (!merge->waits && !is_applied) {
+        add_listed(merge, "stream.gap", feed->cursor, BYTES_LIT("{\"reason\":\"retention\"}"), out);
+    } else if (!merge->waits && err == OK) {
+        add_listed(merge, name, feed->cursor, buf_bytes(&data), out);
     }
     buf_free(&data);
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-enum err activity_stream_write(struct query_context *ctx, struct activity_reader *reader, size_t room, struct buf *out)
+/* Handles the feed's activity, unless it belongs to another lane. */
+static enum err take_activity(struct query_context *ctx, struct merge *merge, const struct feed *feed, struct buf *out)
 {
-    struct merge merge = {.rows = own_rows(ctx)};
-    struct activity_head head;
-    struct feed *feed;
-    bool waits = false;
-    TRY(activity_head_load(merge.rows, &head));
-    if (reader->cursor >= (uint64_t)head.newest) {
+    uint64_t source = stream_partition_bit(id_partition(feed->activity.at));
+    if (has_any(merge, source)) {
+        TRY(add_event(ctx, merge, feed, out));
+    }
+    if (merge->waits) {
         return OK;
     }
-    merge.feeds = arena_alloc(ctx->arena, (1 + count_spaces(reader) + TURN_ACTIVITIES) * sizeof *merge.feeds);
-    TRY(add_feed(&merge, ctx->caller.account, reader->cursor));
+    merge->reader->lanes.list[merge->lane].cursor = feed->cursor;
+    if (!has_any(merge, source)) {
+        return OK;
+    }
+    follow_leave(merge->reader, &feed->activity);
+    return follow_join(merge->reader, &feed->activity) ? add_feed(merge, feed->activity.space, feed->cursor) : OK;
+}
+
+static enum err write_lane(struct query_context *ctx, struct merge *merge, uint64_t newest, size_t room,
+                           struct buf *out)
+{
+    struct activity_reader *reader = merge->reader;
+    uint64_t *cursor = &reader->lanes.list[merge->lane].cursor;
+    struct feed *feed;
+    merge->feeds = arena_alloc(ctx->arena, (1 + count_spaces(reader) + TURN_ACTIVITIES) * sizeof *merge->feeds);
+    TRY(add_feed(merge, ctx->caller.account, *cursor));
     for (size_t i = 0; i < count_spaces(reader); i++) {
-        TRY(add_feed(&merge, space_at(reader, i), reader->cursor));
+        TRY(add_feed(merge, space_at(reader, i), *cursor));
     }
     /* The loop goes on after an activity that waits, so that the misses of remote rows share a round trip. */
-    for (int i = 0; (feed = oldest_feed(&merge)) != NULL && i < TURN_ACTIVITIES && out->len < room; i++) {
-        TRY(add_event(ctx, feed, &waits, out));
-        if (!waits) {
-            reader->cursor = feed->cursor;
-            follow_leave(reader, &feed->activity);
-            TRY(follow_join(reader, &feed->activity) ? add_feed(&merge, feed->activity.space, reader->cursor) : OK);
+    for (int i = 0; (feed = oldest_feed(merge)) != NULL && i < TURN_ACTIVITIES && out->len < room; i++) {
+        TRY(take_activity(ctx, merge, feed, out));
+        TRY(advance(merge->rows, feed));
+    }
+    if (!merge->waits && feed == NULL) {
+        *cursor = newest;
+    }
+    ctx->stream->more = ctx->stream->more || (!merge->waits && feed != NULL);
+    return OK;
+}
+
+enum err activity_stream_write(struct query_context *ctx, struct activity_reader *reader, size_t room, struct buf *out)
+{
+    struct activity_head head;
+    TRY(list_spaces(ctx, reader));
+    TRY(activity_head_load(own_rows(ctx), &head));
+    for (unsigned lane = reader->lanes.last + 1; lane-- > 0;) { /* those that were left behind come first */
+        struct merge merge = {.reader = reader, .lane = lane, .rows = own_rows(ctx)};
+        if (reader->lanes.list[lane].cursor >= (uint64_t)head.newest) {
+            continue;
         }
-        TRY(advance(merge.rows, feed));
+        if (has_any(&merge, reader->unlisted)) {
+            defer(ctx, &merge, reader->unlisted);
+        }
+        if (!merge.waits) {
+            TRY(write_lane(ctx, &merge, (uint64_t)head.newest, room, out));
+        }
     }
-    if (!waits && feed == NULL) {
-        reader->cursor = (uint64_t)head.newest;
-    }
-    ctx->stream->more = ctx->stream->more || (!waits && feed != NULL);
+    activity_lanes_merge(&reader->lanes);
     return OK;
 }

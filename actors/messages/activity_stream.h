@@ -4,6 +4,7 @@
 #define BELFRY_ACTORS_MESSAGES_ACTIVITY_STREAM_H
 
 #include "actors/events/activity.h"
+#include "actors/messages/activity_lanes.h"
 #include "actors/messages/messages.h"
 
 enum activity_start {
@@ -14,15 +15,17 @@ enum activity_start {
 
 /* Where a stream stands. */
 struct activity_reader {
-    uint64_t cursor;
-    struct buf spaces; /* ids of the account's communities; the caller frees it */
+    struct activity_lanes lanes;
+    uint64_t unlisted;     /* partitions whose communities are not in `spaces` yet (stream_partition_bit) */
+    struct bytes channels; /* of the caller's key (stream_scopes.h) */
+    struct buf spaces;     /* ids of the account's communities; the caller frees it */
     bool spaces_changed;
 };
 
-/* Finds the account's communities, and settles reader->cursor. *out_gap: activities after it are lost. */
+/* Finds the account's communities, and settles reader->lanes. *out_gap: activities after them are lost. */
 enum err activity_stream_begin(struct query_context *ctx, enum activity_start start, struct activity_reader *reader,
                                bool *out_gap) MUST_USE;
-/* Appends the next events (node/base/event_list.h), about `room` bytes at most. Their cursors are in decimal. */
+/* Appends the next events (node/base/event_list.h), about `room` bytes at most. Their cursors are lanes. */
 enum err activity_stream_write(struct query_context *ctx, struct activity_reader *reader, size_t room,
                                struct buf *out) MUST_USE;
 /* Makes the stream watch the reader's communities. */
@@ -31,6 +34,9 @@ void activity_stream_watch(struct query_context *ctx, const struct activity_read
 /* Appends the data of the caller's event for an activity, and names the event. Errors: ERR_NOT_FOUND, there is none. */
 enum err activity_event(struct query_context *ctx, const struct activity *activity, const char **out_name,
                         struct buf *out) MUST_USE;
+
+/* The channel or conversation that an activity is about. Errors: ERR_NOT_FOUND, there is none. */
+enum err activity_subject(struct query_context *ctx, const struct activity *activity, struct id *out) MUST_USE;
 
 /* The message of an activity, as the caller may see it. Its strings borrow from the row. */
 struct activity_message {

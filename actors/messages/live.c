@@ -8,6 +8,7 @@
 #include "actors/hint.h"
 #include "actors/messages/activity_stream.h"
 #include "actors/messages/lost_position.h"
+#include "actors/messages/stream_scopes.h"
 #include "actors/messages/view.h"
 #include "node/base/event_list.h"
 #include "node/base/memo.h"
@@ -21,8 +22,9 @@ const struct field message_live_in_fields[] = {FIELD_CURSOR(1, live_in),
 
 /* ---- positions ---- */
 
-/* A cursor has two numbers, and a position for each partition that has a channel of the client. */
-_Static_assert(LIMIT_CURSOR_CHARS >= 2 * sizeof(struct cursor_text) + LIMIT_LIVE_CHANNELS * (POSITION_CHARS + 1),
+/* A cursor has a number, the lanes, and a position for each partition that has a channel of the client. */
+_Static_assert(LIMIT_CURSOR_CHARS >=
+                   sizeof(struct cursor_text) + ACTIVITY_LANES_CHARS + LIMIT_LIVE_CHANNELS * (POSITION_CHARS + 1),
                "a client can resume from each cursor that it got");
 
 enum err position_add_account(struct query_context *ctx, struct buf *out)
@@ -54,6 +56,17 @@ enum err position_parse(struct bytes text, unsigned partitions, struct id *out)
     return good ? OK : ERR_INVALID_CURSOR;
 }
 
+/* The position at the end of a millisecond. No row of a log has it (context_new_id). */
+static struct id position_of_time(int64_t ms, unsigned partition)
+{
+    return id_make(ms > 0 ? ms : 0, partition, UINT64_MAX);
+}
+
+static bool position_is_time(struct id position)
+{
+    return id_eq(position, position_of_time(id_ms(position), id_partition(position)));
+}
+
 /* ---- what was asked for ---- */
 
 /* The next channel, and the position behind it; empty: it has none. */
@@ -81,17 +94,6 @@ bool message_live_watches(const void *raw, size_t n, struct id *out)
     return true; /* the first one is the caller's account */
 }
 
-/* A client may resume at a node that lags behind the one it comes from: to that, it would look as if the client knew
- * more than the cluster. So the stream begins when this node has all that is committed, wherever the account's
- * channels and communities are. */
-enum err message_live_address(const struct caller *caller, const void *raw, struct arena *arena, unsigned partitions,
-                              struct address *out)
-{
-    TRY(caller_address(caller, raw, arena, partitions, out));
-    out->partition = PROCEDURE_ALL_PARTITIONS;
-    return OK;
-}
-
 /* ---- where a client stands: kept as long as its stream, in struct query_context.place ---- */
 
 struct channel_place {
@@ -100,27 +102,32 @@ struct channel_place {
     int64_t from_ms;
     unsigned rights;
     bool known;
+    bool is_in_scope;
 };
 struct place {
-    struct blocks blocks;   /* of this snapshot */
-    uint64_t blocks_filter; /* takes its place if the account's rows are remote */
-    uint64_t events;        /* in the account's log */
-    uint64_t activities;    /* in those of the account's partition */
-    int64_t said_ms;        /* when the client was given a cursor */
-    bool has_activities;    /* the partition has; until then cursors are as release 0.1.0 reads them */
+    struct blocks blocks;             /* of this snapshot */
+    uint64_t blocks_filter;           /* takes its place if the account's rows are remote */
+    uint64_t events;                  /* in the account's log */
+    struct activity_lanes activities; /* in those of the account's partition */
+    struct stream_scopes scopes;
+    uint64_t unlisted;   /* as in struct activity_reader */
+    uint64_t unchecked;  /* partitions that check_gaps has yet to see */
+    int64_t said_ms;     /* when the client was given a cursor */
+    bool has_activities; /* the partition has; until then cursors are as release 0.1.0 reads them */
     bool watches_spaces;
     uint32_t partitions_len, channels_len;
     struct id *at;                  /* for each partition */
     struct channel_place *channels; /* as they were asked for */
 };
 
-/* In the buffer lie the struct, the partitions' ids, the channels and the communities' ids, one behind another. */
+/* In the buffer lie the struct, the partitions' ids, the channels, the scopes' ids and the communities' ids. */
 static struct place *place_in(struct buf *buf)
 {
     struct place *place = (struct place *)(void *)buf->ptr;
     place->at = (struct id *)(void *)(buf->ptr + sizeof *place);
     place->channels =
         (struct channel_place *)(void *)(buf->ptr + sizeof *place + place->partitions_len * sizeof(struct id));
+    place->scopes.channels.ptr = (const uint8_t *)(place->channels + place->channels_len);
     return place;
 }
 
@@ -162,6 +169,21 @@ static enum err parse_cursor(struct query_context *ctx, struct bytes rest, struc
     return OK;
 }
 
+/* A stale replica's log ends too early rather than too late, so nothing is lost. Without any, the time has to do. */
+static enum err begin_now(struct query_context *ctx, unsigned partition, struct id *from)
+{
+    enum { CLOCK_SKEW_MS = 250 };
+    struct rows *rows = ctx->rows(ctx, partition);
+    if (rows_are_remote(rows) && (ctx->stream->stale & stream_partition_bit(partition)) != 0) {
+        if (id_is_none(*from)) {
+            *from = position_of_time(ctx->now_ms - CLOCK_SKEW_MS, partition);
+        }
+        return OK;
+    }
+    HINT(rows, PROBE_LOG_END, .from = *from);
+    return id_is_none(*from) ? message_log_newest(rows, partition, from) : OK;
+}
+
 /* Where each partition begins: at the smallest place of its channels. */
 static enum err begin_partitions(struct query_context *ctx, struct channel_place *channels, size_t channels_len,
                                  const struct id *given, size_t given_len, struct id *at, size_t *at_len)
@@ -170,14 +192,10 @@ static enum err begin_partitions(struct query_context *ctx, struct channel_place
         struct channel_place *channel = &channels[i];
         unsigned partition = id_partition(channel->channel);
         const struct id *resumed = find_partition((struct id *)given, given_len, partition);
-        struct rows *rows = ctx->rows(ctx, partition);
         if (resumed != NULL) {
             channel->from = *resumed;
         }
-        HINT(rows, PROBE_LOG_END, .from = channel->from);
-        if (id_is_none(channel->from)) {
-            TRY(message_log_newest(rows, partition, &channel->from));
-        }
+        TRY(begin_now(ctx, partition, &channel->from));
         struct id *found = find_partition(at, *at_len, partition);
         if (found == NULL) {
             at[(*at_len)++] = channel->from;
@@ -193,6 +211,7 @@ static void keep_place(struct buf *out, const struct place *place)
     buf_add(out, place, sizeof *place);
     buf_add(out, place->at, place->partitions_len * sizeof *place->at);
     buf_add(out, place->channels, place->channels_len * sizeof *place->channels);
+    buf_add_bytes(out, place->scopes.channels);
 }
 
 /* Begins the account's part: `text` is that of the cursor, or empty. Without a number for the activities, they begin at
@@ -207,14 +226,32 @@ static enum err begin_account(struct query_context *ctx, struct bytes text, stru
     } else {
         TRY(cursor_parse(bytes_cut(&text, '-'), &place->events));
         uint64_t millisecond = place->events >> EVENT_CURSOR_SHIFT << EVENT_CURSOR_SHIFT;
-        reader->cursor = millisecond - (millisecond > 0);
+        reader->lanes.list[0].cursor = millisecond - (millisecond > 0);
         start = text.ptr == NULL ? ACTIVITY_FROM_TIME : ACTIVITY_FROM_CURSOR;
-        TRY(text.ptr == NULL ? OK : cursor_parse(text, &reader->cursor));
+        TRY(text.ptr == NULL ? OK : activity_lanes_decode(text, &reader->lanes));
     }
-    uint64_t given = reader->cursor;
+    struct activity_lanes given = reader->lanes;
     TRY(activity_stream_begin(ctx, start, reader, out_gap));
-    place->activities = *out_gap ? given : reader->cursor; /* it moves with the event that tells of the gap */
+    *out_gap = *out_gap && place->scopes.reads_chats;
+    place->activities = *out_gap ? given : reader->lanes; /* it moves with the event that tells of the gap */
+    place->unlisted = reader->unlisted;
     return OK;
+}
+
+/* Channels outside the key's scopes stay silent. If all are outside, the request is a mistake. */
+static enum err apply_scopes(struct query_context *ctx, struct place *place)
+{
+    bool has_any = place->channels_len == 0;
+    for (size_t i = 0; i < place->channels_len; i++) {
+        struct channel_place *channel = &place->channels[i];
+        channel->is_in_scope =
+            place->scopes.reads_chats && stream_scopes_cover(place->scopes.channels, channel->channel);
+        has_any = has_any || channel->is_in_scope;
+    }
+    return has_any ? OK
+                   : reply_limit(ctx->stream->first_reply, ctx->arena, ERR_FORBIDDEN,
+                                 "The API key lacks a scope: following a channel needs channels:read, or "
+                                 "channels:read:ID with its id");
 }
 
 static enum err begin(struct query_context *ctx, const struct live_in *in, struct activity_reader *reader,
@@ -223,11 +260,12 @@ static enum err begin(struct query_context *ctx, const struct live_in *in, struc
     struct bytes cursor = in->cursor, rest = in->channels, channel, position;
     struct channel_place *channels = arena_alloc(ctx->arena, LIMIT_LIVE_CHANNELS * sizeof *channels);
     struct id *given = arena_alloc(ctx->arena, 2 * ctx->partitions * sizeof *given), *at = given + ctx->partitions;
-    struct place place = {.said_ms = ctx->now_ms, .at = at, .channels = channels};
+    struct place place = {.said_ms = ctx->now_ms, .unchecked = UINT64_MAX, .at = at, .channels = channels};
     bool is_position = cursor.len == POSITION_CHARS && position_parse(cursor, ctx->partitions, given) == OK &&
                        cursor.ptr[0] > '9'; /* of a message list: the account's events begin now */
     struct bytes events = is_position ? BYTES_NONE : bytes_cut(&cursor, '.');
     size_t given_len = 0, at_len = 0, channels_len = 0;
+    TRY(stream_scopes_load(ctx, &place.scopes));
     TRY(begin_account(ctx, events, &place, reader, out_gap));
     TRY(in->cursor.len > 0 ? parse_cursor(ctx, cursor, given, &given_len) : OK);
     while (next_channel(&rest, &channel, &position)) {
@@ -244,6 +282,7 @@ static enum err begin(struct query_context *ctx, const struct live_in *in, struc
     }
     place.partitions_len = (uint32_t)at_len;
     place.channels_len = (uint32_t)channels_len;
+    TRY(apply_scopes(ctx, &place));
     keep_place(out, &place);
     buf_add_bytes(out, buf_bytes(&reader->spaces));
     return OK;
@@ -258,7 +297,7 @@ static size_t begin_event(struct query_context *ctx, struct place *place, const 
     buf_add_u64(&cursor, place->events);
     if (place->has_activities) {
         buf_add_char(&cursor, '-');
-        buf_add_u64(&cursor, place->activities);
+        activity_lanes_encode(&place->activities, &cursor);
     }
     for (size_t i = 0; i < place->partitions_len; i++) {
         buf_add_char(&cursor, '.');
@@ -277,20 +316,37 @@ static void add_gap(struct query_context *ctx, struct place *place, struct buf *
     event_list_end(out, event);
 }
 
-/* Copies events whose cursors are one number of the stream's cursor, which *number is. */
-static enum err copy_events(struct query_context *ctx, struct place *place, struct bytes events, uint64_t *number,
-                            struct buf *out)
+/* Copies an event, with the stream's whole cursor in place of its own. */
+static void copy_event(struct query_context *ctx, struct place *place, const struct listed_event *event,
+                       struct buf *out)
+{
+    char type[64];
+    CHECK(event->type.len < sizeof type);
+    memcpy(type, event->type.ptr, event->type.len);
+    type[event->type.len] = 0;
+    size_t at = begin_event(ctx, place, type, out);
+    buf_add_bytes(out, event->data);
+    event_list_end(out, at);
+}
+
+static enum err copy_own(struct query_context *ctx, struct place *place, struct bytes events, struct buf *out)
 {
     struct listed_event event;
     while (event_list_next(&events, &event)) {
-        char type[64];
-        CHECK(event.type.len < sizeof type);
-        memcpy(type, event.type.ptr, event.type.len);
-        type[event.type.len] = 0;
-        TRY(cursor_parse(event.cursor, number));
-        size_t at = begin_event(ctx, place, type, out);
-        buf_add_bytes(out, event.data);
-        event_list_end(out, at);
+        TRY(cursor_parse(event.cursor, &place->events));
+        if (stream_scopes_allow_event(&place->scopes, event.type)) {
+            copy_event(ctx, place, &event, out);
+        }
+    }
+    return OK;
+}
+
+static enum err copy_activities(struct query_context *ctx, struct place *place, struct bytes events, struct buf *out)
+{
+    struct listed_event event;
+    while (event_list_next(&events, &event)) {
+        TRY(activity_lanes_decode(event.cursor, &place->activities));
+        copy_event(ctx, place, &event, out);
     }
     return OK;
 }
@@ -305,7 +361,8 @@ static enum err add_own(struct query_context *ctx, struct place *place, size_t r
         HINT(rows, PROBE_EVENTS, .account = ctx->caller.account, .number = (int64_t)behind, .limit = (int64_t)room);
     }
     enum err err = events_write(rows, ctx->caller.account, &behind, room, &own);
-    err = err == OK ? copy_events(ctx, place, buf_bytes(&own), &place->events, out) : err;
+    err = err == OK ? copy_own(ctx, place, buf_bytes(&own), out) : err;
+    ctx->stream->more = ctx->stream->more || own.len >= room; /* `out` may have got less */
     place->events = behind;
     buf_free(&own);
     return err;
@@ -327,12 +384,14 @@ static enum err add_activities(struct query_context *ctx, size_t room, struct bu
 {
     struct buf *kept = ctx->stream->place, events = {0};
     struct place *place = place_in(kept);
-    struct activity_reader reader = {.cursor = place->activities};
-    size_t spaces_at = (size_t)((uint8_t *)(place->channels + place->channels_len) - kept->ptr);
+    struct activity_reader reader = {
+        .lanes = place->activities, .unlisted = place->unlisted, .channels = place->scopes.channels};
+    size_t spaces_at = (size_t)(reader.channels.ptr - kept->ptr) + reader.channels.len;
     buf_add(&reader.spaces, kept->ptr + spaces_at, kept->len - spaces_at);
     enum err err = out->len < room ? activity_stream_write(ctx, &reader, room - out->len, &events) : OK;
-    err = err == OK ? copy_events(ctx, place, buf_bytes(&events), &place->activities, out) : err;
-    place->activities = reader.cursor;
+    err = err == OK ? copy_activities(ctx, place, buf_bytes(&events), out) : err;
+    place->activities = reader.lanes;
+    place->unlisted = reader.unlisted;
     if (ctx->stream->first_reply == NULL && (reader.spaces_changed || !place->watches_spaces)) {
         activity_stream_watch(ctx, &reader);
         place->watches_spaces = true;
@@ -533,7 +592,7 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
     struct event_head head;
     struct bytes text;
     bool blocked;
-    if (memcmp(news->change.b, channel->from.b, sizeof channel->from.b) <= 0) {
+    if (!channel->is_in_scope || memcmp(news->change.b, channel->from.b, sizeof channel->from.b) <= 0) {
         return OK;
     }
     TRY(find_rights(ctx, rows, channel));
@@ -582,7 +641,7 @@ static bool set_back(struct rows *rows, struct place *place, struct id newest)
     bool any = false;
     for (size_t i = 0; i < place->channels_len; i++) {
         struct id *from = &place->channels[i].from;
-        if (id_partition(*from) == id_partition(newest) &&
+        if (id_partition(*from) == id_partition(newest) && !position_is_time(*from) &&
             (memcmp(from->b, newest.b, POSITION_BYTES) > 0 || position_is_lost(rows, *from))) {
             *from = newest;
             any = true;
@@ -603,6 +662,23 @@ static enum err check_gap(struct query_context *ctx, struct rows *rows, struct p
     }
     *at = newest;
     add_gap(ctx, place, out);
+    return OK;
+}
+
+/* Checks each partition once, as soon as it is current. A client may come from a node that was ahead of this one, and
+ * against a stale replica that would look like a gap. */
+static enum err check_gaps(struct query_context *ctx, struct place *place, struct buf *out)
+{
+    uint64_t unchecked = 0;
+    for (size_t i = 0; place->unchecked != 0 && i < place->partitions_len; i++) {
+        unsigned partition = id_partition(place->at[i]);
+        uint64_t bit = place->unchecked & stream_partition_bit(partition);
+        unchecked |= bit & ctx->stream->stale;
+        if ((bit & ~ctx->stream->stale) != 0) {
+            TRY(check_gap(ctx, ctx->rows(ctx, partition), place, &place->at[i], out));
+        }
+    }
+    place->unchecked = unchecked;
     return OK;
 }
 
@@ -629,6 +705,11 @@ static enum err read_partition(struct query_context *ctx, struct place *place, s
                                struct buf *out)
 {
     struct rows *rows = ctx->rows(ctx, id_partition(*at));
+    uint64_t bit = stream_partition_bit(id_partition(*at));
+    if ((place->unchecked & bit) != 0 || ((ctx->stream->leaderless & bit) != 0 && rows_are_remote(rows))) {
+        ctx->stream->deferred |= bit;
+        return OK;
+    }
     unsigned silent = 0;
     for (int round = 0; round < NEWS_ROUNDS; round++) {
         struct bytes list;
@@ -705,12 +786,13 @@ static enum err read_on(struct query_context *ctx, size_t room, struct buf *out)
     bool for_account = (ctx->stream->woken & 1) != 0;
     TRY(renew_blocks(ctx, place));
     TRY(for_account ? note_activities(ctx, place) : OK);
-    TRY(for_account ? add_own(ctx, place, room, out) : OK);
+    TRY(check_gaps(ctx, place, out));
+    TRY(for_account && place->scopes.reads_reminders ? add_own(ctx, place, room, out) : OK);
     for (size_t i = 0; i < place->partitions_len && out->len < room; i++) {
         bool woken = (partitions >> id_partition(place->at[i]) % 64 & 1) != 0;
         TRY(woken ? read_partition(ctx, place, &place->at[i], room, out) : OK);
     }
-    TRY(for_account ? add_activities(ctx, room, out) : OK);
+    TRY(for_account && place->scopes.reads_chats ? add_activities(ctx, room, out) : OK);
     say_place(ctx, place_in(ctx->stream->place), out);
     return OK;
 }
@@ -746,11 +828,9 @@ static enum err read_first(struct query_context *ctx, const struct live_in *in, 
     TRY(note_activities(ctx, place));
     add_start(ctx, out);
     size_t start_len = out->len;
-    place->activities = reader.cursor;
-    for (size_t i = 0; i < place->partitions_len; i++) {
-        TRY(check_gap(ctx, ctx->rows(ctx, id_partition(place->at[i])), place, &place->at[i], out));
-    }
-    if (gap && out->len == start_len && !has_own_gap(ctx, place->events)) {
+    place->activities = reader.lanes;
+    TRY(check_gaps(ctx, place, out));
+    if (gap && out->len == start_len && !(place->scopes.reads_reminders && has_own_gap(ctx, place->events))) {
         add_gap(ctx, place, out);
     }
     TRY(read_on(ctx, room, out));

@@ -1,7 +1,7 @@
 /* Where a live client stands. Its cursor is text: a number for its account's event log; behind a dash, one for the
  * activities, once the account's partition has any; and one for each partition that has a channel of its, behind dots.
  * A number of a partition is the beginning of an id in the partition's log (log.c): time, partition, and the place
- * within the time. */
+ * within the time. During an outage the activities have several numbers (activity_lanes.h). */
 #ifndef BELFRY_ACTORS_MESSAGES_LIVE_H
 #define BELFRY_ACTORS_MESSAGES_LIVE_H
 
@@ -36,8 +36,6 @@ struct live_in {
 };
 extern const struct field message_live_in_fields[];
 bool message_live_watches(const void *in, size_t n, struct id *out);
-enum err message_live_address(const struct caller *caller, const void *in, struct arena *arena, unsigned partitions,
-                              struct address *out);
 enum err message_live_stream(struct query_context *ctx, const void *in, uint64_t *cursor, size_t room,
                              struct buf *out) MUST_USE;
 

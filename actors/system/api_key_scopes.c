@@ -19,12 +19,19 @@ bool scope_parse(struct bytes text, struct scope *out)
     while (area < SCOPE_AREAS && !take(&text, scope_area_names[area])) {
         area++;
     }
-    bool is_read = take(&text, ":read");
-    if (area == SCOPE_AREAS || (!is_read && !take(&text, ":write"))) {
+    enum scope_access access = SCOPE_READ;
+    if (take(&text, ":write")) {
+        access = SCOPE_WRITE;
+    } else if (area == SCOPE_TOPICS && take(&text, ":observe")) {
+        access = SCOPE_OBSERVE;
+    } else if (!take(&text, ":read")) {
+        return false;
+    }
+    if (area == SCOPE_AREAS) {
         return false;
     }
     bool has_name = take(&text, ":");
-    *out = (struct scope){(enum scope_area)area, is_read ? SCOPE_READ : SCOPE_WRITE, text};
+    *out = (struct scope){(enum scope_area)area, access, text};
     if (!has_name) {
         return text.len == 0;
     }
@@ -108,6 +115,7 @@ struct scope_need scope_need_of(enum method method, const char *path)
     static const char *const chat[] = {
         "/v1/channels", "/v1/direct", "/v1/files",  "/v1/inbox", "/v1/invitations", "/v1/pictures", "/v1/presence",
         "/v1/search",   "/v1/spaces", "/v1/unread", NULL};
+    static const char *const statistics[] = {"/v1/topics", "/{topic}", "/groups", "/{group}", NULL};
     struct scope_need need = {0};
     bool is_me = strcmp(path, "/v1/users/me") == 0;
     if (is_under_any(path, credentials) || (is_me && method == METHOD_DELETE)) {
@@ -115,6 +123,7 @@ struct scope_need scope_need_of(enum method method, const char *path)
     } else if (is_under(path, "/v1/topics")) {
         need.access[SCOPE_TOPICS] = access_of(method, path);
         need.has_name = is_under(path, "/v1/topics/{topic}");
+        need.is_observable = method == METHOD_GET && ends_with_any(path, statistics);
     } else if (is_under_any(path, chat) || (is_me && method == METHOD_GET)) {
         need.access[SCOPE_CHANNELS] = access_of(method, path);
         need.has_name = is_under(path, "/v1/channels/{id}");
@@ -122,6 +131,7 @@ struct scope_need scope_need_of(enum method method, const char *path)
         need.access[SCOPE_REMINDERS] = access_of(method, path);
     } else if (strcmp(path, "/v1/events") == 0) {
         need.access[SCOPE_CHANNELS] = need.access[SCOPE_REMINDERS] = SCOPE_READ;
+        need.is_filtered = true;
     } else {
         need.is_unscoped = true;
     }
@@ -136,6 +146,9 @@ bool scopes_allow(const struct scopes *scopes, const struct scope_need *need, st
     }
     for (size_t i = 0; i < scopes->len; i++) {
         const struct scope *scope = &scopes->list[i];
+        if (need->is_filtered && (need->access[scope->area] & scope->access) != 0) {
+            return true;
+        }
         if (scope->name.len == 0 || (need->has_name && bytes_eq(scope->name, name))) {
             granted[scope->area] |= scope->access;
         }
@@ -144,7 +157,7 @@ bool scopes_allow(const struct scopes *scopes, const struct scope_need *need, st
     for (unsigned area = 0; area < SCOPE_AREAS; area++) {
         is_allowed = is_allowed && (granted[area] & need->access[area]) == need->access[area];
     }
-    return is_allowed;
+    return is_allowed || (need->is_observable && (granted[SCOPE_TOPICS] & SCOPE_OBSERVE) != 0);
 }
 
 const char *scope_need_text(const struct scope_need *need, struct arena *arena)
@@ -159,9 +172,12 @@ const char *scope_need_text(const struct scope_need *need, struct arena *arena)
         for (unsigned access = SCOPE_READ; access <= SCOPE_WRITE; access++) {
             if ((need->access[area] & access) != 0) {
                 buf_printf(&text, "%s%s:%s", joint, scope_area_names[area], access == SCOPE_READ ? "read" : "write");
-                joint = " and ";
+                joint = need->is_filtered ? " or " : " and ";
             }
         }
+    }
+    if (need->is_observable) {
+        buf_add_lit(&text, " or topics:observe");
     }
     if (need->has_name) {
         buf_printf(&text, ". A scope that ends in %s grants it for this one alone",
@@ -173,12 +189,20 @@ const char *scope_need_text(const struct scope_need *need, struct arena *arena)
     return copy;
 }
 
+enum err scopes_of_key(struct rows *rows, const struct caller *caller, struct scopes *out)
+{
+    struct api_key key;
+    enum err err = api_key_find(rows, caller->account, caller->session, &key);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err;
+    }
+    return scopes_unpack(key.scopes, out);
+}
+
 bool caller_may_publish(struct rows *rows, const struct caller *caller, struct bytes topic)
 {
     static const struct scope_need need = {.has_name = true, .access[SCOPE_TOPICS] = SCOPE_WRITE};
-    struct api_key key;
     struct scopes scopes;
-    enum err err = api_key_find(rows, caller->account, caller->session, &key);
-    return err == ERR_NOT_FOUND ||
-           (err == OK && scopes_unpack(key.scopes, &scopes) == OK && scopes_allow(&scopes, &need, topic));
+    return !caller_has_key(caller) ||
+           (scopes_of_key(rows, caller, &scopes) == OK && scopes_allow(&scopes, &need, topic));
 }

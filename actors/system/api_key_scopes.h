@@ -1,4 +1,4 @@
-/* What an API key may do. A scope is AREA:read or AREA:write, and for one topic or channel AREA:ACCESS:NAME.
+/* What an API key may do. A scope is AREA:read, AREA:write or topics:observe, with :NAME for one topic or channel.
  * docs/reference/api-keys.md has the rules. A route that no rule names is closed to keys with scopes. */
 #ifndef BELFRY_ACTORS_SYSTEM_API_KEY_SCOPES_H
 #define BELFRY_ACTORS_SYSTEM_API_KEY_SCOPES_H
@@ -7,7 +7,7 @@
 
 enum { LIMIT_SCOPES = 32, LIMIT_SCOPE_BYTES = 160 };
 enum scope_area { SCOPE_TOPICS, SCOPE_CHANNELS, SCOPE_REMINDERS, SCOPE_AREAS };
-enum scope_access { SCOPE_READ = 1, SCOPE_WRITE = 2, SCOPE_BOTH = SCOPE_READ | SCOPE_WRITE };
+enum scope_access { SCOPE_READ = 1, SCOPE_WRITE = 2, SCOPE_BOTH = SCOPE_READ | SCOPE_WRITE, SCOPE_OBSERVE = 4 };
 extern const char *const scope_area_names[SCOPE_AREAS];
 
 struct scope {
@@ -31,6 +31,8 @@ struct scope_need {
     bool is_for_sessions; /* no key may call it */
     bool is_unscoped;     /* only a key without scopes may */
     bool has_name;        /* the path's first parameter names the topic or channel */
+    bool is_observable;   /* topics:observe grants it too */
+    bool is_filtered; /* any one scope of `access` will do, with any name: the operation shows only what that covers */
     uint8_t access[SCOPE_AREAS];
 };
 struct scope_need scope_need_of(enum method method, const char *path);
@@ -38,6 +40,13 @@ bool scopes_allow(const struct scopes *scopes, const struct scope_need *need, st
 /* The detail of the refusal. Arena memory. */
 const char *scope_need_text(const struct scope_need *need, struct arena *arena);
 
+/* A key's id stands for the session, and no session lives in the system partition. */
+static inline bool caller_has_key(const struct caller *caller)
+{
+    return !id_is_none(caller->session) && id_partition(caller->session) == 0;
+}
+/* `rows` are the system partition's. Errors: ERR_UNAUTHORIZED, the caller's key is revoked. */
+enum err scopes_of_key(struct rows *rows, const struct caller *caller, struct scopes *out) MUST_USE;
 /* Whether the caller's key, if it came with one, may publish to the topic. `rows` are the system partition's. */
 bool caller_may_publish(struct rows *rows, const struct caller *caller, struct bytes topic);
 

@@ -13,9 +13,12 @@ const struct field api_key_fields[] = {FIELD_ID(1, api_key, id, FIELD_REQUIRED),
                                        FIELD_BLOB(7, api_key, digest, DIGEST_BYTES),
                                        FIELD_INT(8, api_key, until_ms, 0, INT64_MAX, FIELD_HIDDEN),
                                        FIELDS_NAMED("ApiKey")};
-const struct field api_key_command_fields[] = {
-    FIELD_ID(1, api_key_command, account, 0), FIELD_ID(2, api_key_command, id, 0),
-    FIELD_BLOB(3, api_key_command, row, 0), FIELD_INT(4, api_key_command, stamp_ms, 0, INT64_MAX, 0), FIELDS_END};
+const struct field api_key_command_fields[] = {FIELD_ID(1, api_key_command, account, 0),
+                                               FIELD_ID(2, api_key_command, id, 0),
+                                               FIELD_BLOB(3, api_key_command, row, 0),
+                                               FIELD_INT(4, api_key_command, stamp_ms, 0, INT64_MAX, 0),
+                                               {FIELD_AT(TYPE_BOOL, 5, api_key_command, observes, 0), .since = 3},
+                                               FIELDS_END};
 
 bool api_key_parse(struct bytes text, struct api_key_text *out)
 {

@@ -219,7 +219,7 @@ static void tell(struct named_streams *streams, const struct hearing *hearing, s
     {
         const struct heard *heard = container_of(link, struct heard, same);
         struct stream *stream = heard->by->stream;
-        bool room = stream->open && stream_pending(stream) < LIMIT_STREAM_BYTES;
+        bool room = stream->open && stream_pending(stream) < LIMIT_STREAM_BYTES && stream_may_send(stream);
         if (room && bytes_eq(what_of(heard), what) && strcmp(heard->by->facade->name, hearing->facade) == 0) {
             stream->write(stream, NULL, buf_bytes(&events));
             if (stream->shared == NULL) { /* a shared connection sends by itself */

@@ -328,6 +328,22 @@ static void add_key_scopes(struct buf *out, const struct scope_need *need)
     buf_add_lit(out, "]}");
 }
 
+/* Each requirement is an alternative. The last one grants the most. */
+static void add_key_requirements(struct buf *out, const struct scope_need *need)
+{
+    for (unsigned area = 0; need->is_filtered && area < SCOPE_AREAS; area++) {
+        struct scope_need one = {0};
+        one.access[area] = need->access[area];
+        if (one.access[area] != 0) {
+            add_key_scopes(out, &one);
+        }
+    }
+    if (need->is_observable) {
+        buf_add_lit(out, ",{\"apiKey\":[\"topics:observe\"]}");
+    }
+    add_key_scopes(out, need);
+}
+
 /* The lists name the roles that a call needs (OpenAPI 3.1, section 4.8.30.1). */
 static void add_security(struct buf *out, const struct op *op)
 {
@@ -338,7 +354,7 @@ static void add_security(struct buf *out, const struct op *op)
         struct scope_need need = scope_need_of(op->method, op->path);
         buf_add_lit(out, "{\"bearer\":[]},{\"cookie\":[]}");
         if (!need.is_for_sessions) {
-            add_key_scopes(out, &need);
+            add_key_requirements(out, &need);
         }
     }
     buf_add_char(out, ']');

@@ -334,7 +334,8 @@ static void look_for_contact(struct timer *timer)
 static enum flow_next request_contact(struct flow *flow)
 {
     struct request *request = request_of(flow);
-    bool needed = request->match.route->op != NULL && !id_is_none(request->caller.account) && !request->call.local;
+    bool needed = !id_is_none(request->caller.account) && !request->call.local &&
+                  (request->match.route->op != NULL || partition_is_stalled(node_of(request)));
     if (!needed || LIKELY(partition_is_in_contact(node_of(request)))) {
         return FLOW_NEXT;
     }

@@ -15,6 +15,7 @@
 #include "node/http/websocket.h"
 #include "node/modules/presence/presence.h"
 #include "node/modules/voice/call_client.h"
+#include "node/partition/partition.h"
 #include "node/time/stamp.h"
 
 /* A code of our own choice. It tells the client to get another token before it connects again. */
@@ -202,7 +203,10 @@ static void on_ended(struct stream *stream)
     static const struct {
         const char *reason;
         unsigned code;
-    } codes[] = {{"token_expired", CLOSE_UNAUTHORIZED}, {"revoked", CLOSE_UNAUTHORIZED}, {"too_slow", CLOSE_TRY_LATER}};
+    } codes[] = {{"token_expired", CLOSE_UNAUTHORIZED},
+                 {"revoked", CLOSE_UNAUTHORIZED},
+                 {"too_slow", CLOSE_TRY_LATER},
+                 {"no_quorum", CLOSE_TRY_LATER}};
     struct socket *socket = stream->owner;
     unsigned code = CLOSE_INTERNAL;
     sources_free(socket);
@@ -271,6 +275,7 @@ static enum err sign_in(struct socket *socket, struct bytes token)
 {
     struct node_worker *worker = socket->worker;
     const struct token_entry *entry = authenticate(worker, NULL, token, stamp_now(worker->node).now_ms);
+    TRY(partition_is_stalled(worker->node) ? ERR_NO_QUORUM : OK);
     if (entry == NULL) {
         return authenticate_refusal(worker->node);
     }
@@ -695,6 +700,9 @@ int socket_page(struct node *node, const struct http_request *request, struct pa
     out->err = socket_handshake_token(out->worker, request, &token);
     if (out->err == OK && token.len > 0 && authenticate(out->worker, NULL, token, stamp_now(node).now_ms) == NULL) {
         out->err = authenticate_refusal(node);
+    }
+    if (out->err == OK && token.len > 0 && partition_is_stalled(node)) {
+        out->err = ERR_NO_QUORUM;
     }
     if (out->err != OK) {
         return err_status(out->err);

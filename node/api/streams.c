@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "node/api/stream_hub.h"
+#include "node/api/stream_outage.h"
 #include "node/api/stream_views.h"
 #include "node/base/event_list.h"
 #include "node/base/json_out.h"
@@ -20,6 +21,9 @@
 enum { CHECK_MS = 500, TURN_NS = 500 * 1000 /* for all streams in a turn, so commands never wait longer */ };
 /* Sources that are asked at intervals (struct op.every_ms) run after all others, and get a twentieth of the time. */
 enum { CASUAL_EVERY_NS = 10 * 1000 * 1000, CASUAL_NS = CASUAL_EVERY_NS / 20 };
+/* A node that is stalled for so long ends its streams: voice calls would outlast a revocation, and other nodes can
+ * serve the clients. */
+enum { STALLED_CHECKS_MAX = 4000 / CHECK_MS };
 
 struct streams {
     struct node_worker *worker;
@@ -34,8 +38,11 @@ struct streams {
     struct memo memo; /* of the snapshot, and of the views with this stamp */
     uint64_t memo_stamp;
     struct stream_views views;
-    struct buf place; /* of the source that reads, as it was before */
+    struct buf place;    /* of the source that reads, as it was before */
+    struct list outages; /* has struct stream_outage */
+    uint64_t leaderless; /* partitions, as of this turn */
     bool draining;
+    unsigned stalled_checks; /* in a row */
     unsigned len;
     unsigned looks;             /* that look_again may still do in this check */
     atomic_uint_fast64_t count; /* len, for all threads */
@@ -74,8 +81,9 @@ struct stream_source {
     uint64_t woken;   /* the same */
     struct view_reader reader;
     struct cold_read cold;
-    uint64_t woken_later; /* since it took its views, which may not show why */
-    int64_t asked_ms;     /* with op->every_ms: the last time */
+    uint64_t woken_later;         /* since it took its views, which may not show why */
+    int64_t asked_ms;             /* with op->every_ms: the last time */
+    struct stream_outage *outage; /* NULL until it skips a partition */
     struct source_steps *steps;
     bool calling, again; /* again: a commit touched an id while the steps ran */
     struct other_watch *others;
@@ -155,6 +163,13 @@ static void on_rows(struct view_reader *reader)
 static void on_pages(struct cold_read *read)
 {
     wake(container_of(read, struct stream_source, cold));
+}
+
+static void on_partition_returned(void *data)
+{
+    struct stream_source *source = data;
+    source->woken = source->woken_later = UINT64_MAX;
+    wake(source);
 }
 
 static void set_count(struct streams *streams, int by)
@@ -353,6 +368,7 @@ static void source_free(struct stream_source *source, bool gone)
     steps_free(source->steps, source->calling);
     stream_views_leave(&source->reader);
     cold_cancel(&source->cold);
+    stream_outage_free(source->outage);
     list_remove(&source->news);
     source->stream->casual -= is_casual(source);
     if (gone && source->op->left != 0) {
@@ -506,6 +522,24 @@ static enum err read_events(struct stream_source *source, struct stream_memory *
     return OK;
 }
 
+/* The operation remembers which partitions were current when it opened. Any other one needs a barrier of the source. */
+static uint64_t stale_partitions(const struct stream_source *source)
+{
+    if (source->outage != NULL) {
+        return source->outage->stale;
+    }
+    return source->place.len > 0 ? UINT64_MAX : 0;
+}
+
+static void await_partitions(struct stream_source *source, uint64_t partitions)
+{
+    struct node_worker *worker = source->stream->worker;
+    if (source->outage == NULL) {
+        source->outage = stream_outage_new(worker, source);
+    }
+    stream_outage_await(&worker->streams->outages, source->outage, partitions);
+}
+
 /* Writes new events, as many as may wait for the client. */
 static enum err read_on(struct stream_source *source)
 {
@@ -517,6 +551,8 @@ static enum err read_on(struct stream_source *source)
     }
     streams->out.len = 0;
     struct stream_memory memory = {.place = &source->place, .memo = &streams->memo, .woken = source->woken};
+    memory.leaderless = streams->leaderless;
+    memory.stale = streams->leaderless | stale_partitions(source);
     enum err err = read_events(source, &memory, room);
     if (err == OK && streams->out.len > 0) {
         write_events(source, buf_bytes(&streams->out));
@@ -524,6 +560,9 @@ static enum err read_on(struct stream_source *source)
     if (!awaits_rows(source)) {
         if (err == OK && memory.watches_others) {
             watch_others(source, memory.others);
+        }
+        if (err == OK && memory.deferred != 0) {
+            await_partitions(source, memory.deferred);
         }
         bool has_more = streams->out.len >= room || memory.more;
         source->woken = has_more ? source->woken : source->woken_later;
@@ -564,10 +603,9 @@ static const char *reason_to_end(struct stream *stream, int64_t cluster_ms)
                                                         : NULL;
 }
 
-/* A node that does not hear of revocations sends no events. */
-static bool may_read(const struct stream *stream)
+bool stream_may_send(struct stream *stream)
 {
-    return stream->local || partition_is_in_contact(stream->worker->node);
+    return (stream->local || partition_is_in_contact(stream->worker->node)) && is_allowed(stream);
 }
 
 /* Whether this error is temporary. Then the next check tries again. */
@@ -631,7 +669,7 @@ static void run(struct stream *stream)
     if (stream_pending(stream) > 0 && !flush(stream)) {
         return;
     }
-    if (!may_read(stream) || !may_go_on(stream)) {
+    if (!stream_may_send(stream) || !may_go_on(stream)) {
         return; /* the next check tries again, or the client takes its events first */
     }
     struct stream_source *source = container_of(list_pop(&stream->news), struct stream_source, news);
@@ -658,6 +696,7 @@ static void run_ready(struct node_worker *worker)
     if (list_empty(&streams->ready)) {
         return;
     }
+    streams->leaderless = read_leaderless(worker->node);
     struct list now;
     list_init(&now);
     list_splice(&now, &streams->ready);
@@ -677,7 +716,7 @@ static void ask_casual(struct stream_source *source)
 {
     struct stream *stream = source->stream;
     source->asked_ms = stream->worker->worker.now_ms;
-    if (!may_read(stream) || stream_pending(stream) >= LIMIT_STREAM_BYTES) {
+    if (!stream_may_send(stream) || stream_pending(stream) >= LIMIT_STREAM_BYTES) {
         return;
     }
     enum err err = read_on(source);
@@ -759,6 +798,9 @@ static void check_stream(struct stream *stream, int64_t cluster_ms)
     if (reason == NULL && now_ms - stream->taken_ms >= LIMIT_SEND_MS) {
         reason = "too_slow";
     }
+    if (reason == NULL && !stream->local && stream->worker->streams->stalled_checks > STALLED_CHECKS_MAX) {
+        reason = err_code(ERR_NO_QUORUM);
+    }
     if (reason != NULL) {
         end(stream, reason);
         return;
@@ -790,8 +832,10 @@ static void on_check(struct timer *timer)
 {
     struct streams *streams = container_of(timer, struct streams, check);
     struct node_worker *worker = streams->worker;
+    streams->stalled_checks = partition_is_stalled(worker->node) ? streams->stalled_checks + 1 : 0;
     streams->looks = streams->len / (LIMIT_STREAM_BEAT_MS / CHECK_MS) + 32;
     stream_views_renew(&streams->views); /* frees them, even if no stream reads again */
+    stream_outages_poll(worker, &streams->outages, on_partition_returned);
     each(streams, check_stream, stamp_now(worker->node).now_ms);
     if (streams->len > 0) {
         worker_timer(&worker->worker, timer, CHECK_MS);
@@ -830,6 +874,7 @@ struct streams *streams_new(struct node_worker *worker)
     list_init(&streams->ready);
     list_init(&streams->casual);
     list_init(&streams->left);
+    list_init(&streams->outages);
     return streams;
 }
 

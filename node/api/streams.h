@@ -69,6 +69,8 @@ void stream_end_event(struct buf *list, const char *reason);
 void stream_close(struct stream *stream);
 /* The client has taken everything that was written. */
 void stream_taken(struct stream *stream);
+/* False if the token is revoked, or if the node would not know of that. */
+bool stream_may_send(struct stream *stream);
 /* The output that the client has not taken yet. */
 size_t stream_pending(const struct stream *stream);
 enum { STREAM_LAST_MS = 1000 }; /* time for the client to take the last events */

@@ -19,7 +19,8 @@ static const char no_account[] = "there is no account named '{}'";
 static const char no_keys[] = "this node runs an older release, without API keys";
 static const char scopes[] =
     "SCOPES are separated by commas: topics, channels or reminders, then :read or :write, and optionally a colon and\n"
-    "  one topic's name or channel's id. Without them the key may do all that its account may. It is shown only once.";
+    "  one topic's name or channel's id. Without them the key may do all that its account may. It is shown only once.\n"
+    "  The scope topics:observe shows the settings and statistics of topics, but no messages.";
 static const char no_topic[] = "there is no such topic; belfry topics lists them";
 static const char no_group[] = "there is no such topic or group; belfry topics and belfry topics groups list them";
 static const char no_space[] = "there is no such community; belfry spaces lists them";

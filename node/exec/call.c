@@ -242,10 +242,11 @@ static void run_query(struct call *call)
     const struct read *read = &call->read;
     struct remote_rows remote = {call_rows, call};
     call_query_begin(call);
-    enum err err = call->op->type == OP_QUERY ? query_run(call->worker, call->op, &call->caller, call->in, call->arena,
-                                                          read->first, read->last, remote, &call->reply)
-                                              : query_stream_first(call->worker, call->op, &call->caller, call->in,
-                                                                   call->arena, &call->cursor, remote, &call->reply);
+    enum err err = call->op->type == OP_QUERY
+                       ? query_run(call->worker, call->op, &call->caller, call->in, call->arena, read->first,
+                                   read->last, remote, &call->reply)
+                       : query_stream_first(call->worker, call->op, &call->caller, call->in, call->arena, &call->cursor,
+                                            read->stale, remote, &call->reply);
     if (!call_query_end(call)) {
         finish(call, err);
     }
@@ -281,7 +282,9 @@ static void start_query(struct call *call)
     call->read.last = node->data_partitions;
     if ((call->op->flags & OP_ALL_PARTITIONS) == 0) {
         err = call->op->address(&call->caller, call->in, call->arena, node->data_partitions, &address);
-        if (address.partition != PROCEDURE_ALL_PARTITIONS) {
+        if (call->op->tolerates_outages) {
+            call->read.required = address.partition;
+        } else if (address.partition != PROCEDURE_ALL_PARTITIONS) {
             call->read.first = call->read.last = address.partition;
         }
     }
@@ -482,9 +485,25 @@ static void note_wait(struct call *call)
     call->wait.foretold = 0;
 }
 
+/* A long poll goes on only at a node that would know if its token had been revoked meanwhile. */
+static void await_contact(struct call *call)
+{
+    enum { POLL_MS = 10 };
+    if (++call->contact_polls > LIMIT_RETRY_MS / POLL_MS) {
+        finish(call, ERR_NO_QUORUM);
+    } else {
+        wait_begin(&call->wait, POLL_MS);
+    }
+}
+
 static void wait_over(struct wait *wait)
 {
     struct call *call = container_of(wait, struct call, wait);
+    if (call->revocable != NULL && !call->local && !partition_is_in_contact(call->worker->node)) {
+        await_contact(call);
+        return;
+    }
+    call->contact_polls = 0;
     if (call->revocable != NULL && !revocations_allow(call->worker->node->revocations, call->revocable)) {
         finish(call, ERR_UNAUTHORIZED);
         return;

@@ -12,6 +12,7 @@ struct call_remote {
     struct call *call;
     struct views *views;
     int64_t give_up_ms; /* of the step or query that is being repeated; 0: none is */
+    bool lacks_leader;  /* a fetch of a stream that tolerates outages has failed */
     /* A long query that waits for rows. */
     struct views *long_views;
     const struct op *long_op;
@@ -23,10 +24,29 @@ struct call_remote {
 
 /* ---- views ---- */
 
+/* A leader may have died so recently that this node still counts on it. Then the stream opens without remote partitions
+ * other than its own. */
+static void on_optional_rows(struct call *call, enum err err)
+{
+    struct call_remote *remote = call->remote_reads;
+    remote->lacks_leader = remote->lacks_leader || err != OK;
+    if (views_are_fetching(remote->views)) {
+        return;
+    }
+    if (remote->lacks_leader && !read_give_up_remote(&call->read, call->worker->node)) {
+        call->engine->finish(call, ERR_NO_QUORUM);
+        return;
+    }
+    remote->lacks_leader = false;
+    call->engine->run(call);
+}
+
 static void on_rows(void *data, enum err err)
 {
     struct call *call = data;
-    if (err != OK) {
+    if (call->read.required != 0 && (err == OK || err == ERR_NO_QUORUM)) {
+        on_optional_rows(call, err);
+    } else if (err != OK) {
         call->engine->finish(call, err);
     } else if (!views_are_fetching(call->remote_reads->views)) {
         call->engine->run(call);

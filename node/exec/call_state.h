@@ -74,6 +74,7 @@ struct call {
     struct list waiting; /* in worker->read_waiters */
     struct wait wait;
     int64_t wait_ms;
+    unsigned contact_polls;
     bool waits_next; /* the step asked for a wait */
     bool left;       /* the client has closed its side; the owner may set this before */
     struct coalesced_ask coalesced;

@@ -2,8 +2,10 @@
 
 #include <stdlib.h>
 
+#include "actors/messages/activity_lanes.h"
 #include "node/base/memo.h"
 #include "node/core/snapshot.h"
+#include "node/core/upgrade.h"
 #include "node/time/stamp.h"
 
 struct worker_context {
@@ -45,24 +47,26 @@ enum err query_stream(struct node_worker *worker, const struct op *op, const str
                       struct arena *arena, uint64_t *cursor, struct stream_memory *memory, struct remote_rows remote,
                       size_t room, struct buf *out)
 {
-    struct worker_context ctx = context_of(worker, caller, arena, 1, worker->node->data_partitions, remote);
+    struct worker_context ctx = context_of(worker, caller, arena, 0, worker->node->data_partitions, remote);
     if (memory->memo->of != worker->reader_seq || memory->memo->held > LIMIT_MEMO_BYTES) {
         memo_clear(memory->memo);
         memory->memo->of = worker->reader_seq;
     }
     memory->more = false;
+    memory->may_extend_cursor = op->tolerates_outages && upgrade_version(worker->node) >= ACTIVITY_LANES_SINCE;
     memory->present = worker->present;
     ctx.ctx.stream = memory;
     return op->stream(&ctx.ctx, in, cursor, room, out);
 }
 
 enum err query_stream_first(struct node_worker *worker, const struct op *op, const struct caller *caller,
-                            const void *in, struct arena *arena, uint64_t *cursor, struct remote_rows remote,
-                            struct reply *reply)
+                            const void *in, struct arena *arena, uint64_t *cursor, uint64_t stale,
+                            struct remote_rows remote, struct reply *reply)
 {
     TRY(snapshot_renew(worker));
     struct memo *memo = mem_zalloc(sizeof *memo);
     struct stream_memory memory = {.place = &reply->cursor, .memo = memo, .woken = UINT64_MAX, .first_reply = reply};
+    memory.stale = memory.leaderless = stale;
     *cursor = STREAM_BEGIN;
     enum err err =
         query_stream(worker, op, caller, in, arena, cursor, &memory, remote, LIMIT_STREAM_BYTES, &reply->body);

@@ -19,10 +19,10 @@ enum err query_run(struct node_worker *worker, const struct op *op, const struct
 enum err query_stream(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,
                       struct arena *arena, uint64_t *cursor, struct stream_memory *memory, struct remote_rows remote,
                       size_t room, struct buf *out) MUST_USE;
-/* The first events of a stream, and its place in reply->cursor. */
+/* The first events of a stream, and its place in reply->cursor. `stale`: as in struct stream_memory. */
 enum err query_stream_first(struct node_worker *worker, const struct op *op, const struct caller *caller,
-                            const void *in, struct arena *arena, uint64_t *cursor, struct remote_rows remote,
-                            struct reply *reply) MUST_USE;
+                            const void *in, struct arena *arena, uint64_t *cursor, uint64_t stale,
+                            struct remote_rows remote, struct reply *reply) MUST_USE;
 
 /* May a query read this partition that was made sure to have all that is committed from `first` to `last`? Also that of
  * the caller's account, as it stands here: whom he blocks is there (actors/shared/blocks.h). */

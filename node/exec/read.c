@@ -1,5 +1,6 @@
 #include "node/exec/read.h"
 
+#include "node/exec/views.h"
 #include "node/partition/forward.h"
 
 /* If this node leads, takes the present commit index. Otherwise asks the leader. */
@@ -38,8 +39,56 @@ static bool is_applied(struct node_worker *worker, unsigned p, struct read_point
     return atomic_load_explicit(&partition->applied, memory_order_acquire) >= point->index;
 }
 
+static bool is_leaderless(const struct node *node, unsigned partition)
+{
+    return atomic_load_explicit(&node->partitions[partition].leader_replica, memory_order_relaxed) == 0;
+}
+
+uint64_t read_leaderless(const struct node *node)
+{
+    uint64_t partitions = 0;
+    for (unsigned p = 1; p < node->partitions_len; p++) {
+        partitions |= is_leaderless(node, p) ? stream_partition_bit(p) : 0;
+    }
+    return partitions;
+}
+
+uint64_t read_pending(struct read *read, struct node_worker *worker)
+{
+    uint64_t partitions = 0;
+    for (unsigned p = read->first; p <= read->last; p++) {
+        struct read_point *point = &read->points[p - read->first];
+        partitions |= is_applied(worker, p, point, read->began_ns) ? 0 : stream_partition_bit(p);
+        read->skips = read->skips || point->skipped;
+    }
+    return partitions;
+}
+
+bool read_give_up_remote(struct read *read, const struct node *node)
+{
+    uint64_t before = read->stale;
+    for (unsigned p = read->first; p <= read->last && !is_leaderless(node, read->required); p++) {
+        read->stale |= p != read->required && views_are_needed(node, p) ? stream_partition_bit(p) : 0;
+    }
+    return read->stale != before;
+}
+
+static bool has_required(struct read *read, struct node_worker *worker)
+{
+    enum { PATIENCE_NS = 500 * 1000 * 1000 }; /* for a partition whose leader is known, but silent */
+    if (!is_applied(worker, read->required, &read->points[read->required - read->first], read->began_ns)) {
+        return false;
+    }
+    uint64_t leaderless = read_leaderless(worker->node);
+    read->stale = read_pending(read, worker) | leaderless;
+    return read->stale == leaderless || clock_boot_ns(worker->node->clock) - read->began_ns >= PATIENCE_NS;
+}
+
 bool read_is_fresh(struct read *read, struct node_worker *worker)
 {
+    if (read->required != 0) {
+        return has_required(read, worker);
+    }
     if (read->index != 0) {
         const struct partition *partition = &worker->node->partitions[read->first];
         read->skips = partition_is_remote(partition);

@@ -17,10 +17,12 @@ struct read {
     /* Set before read_begin. */
     unsigned first, last; /* the partitions */
     uint64_t index;       /* the read needs only this entry of the first partition; 0: it must be fresh */
+    unsigned required;    /* not 0: it waits only briefly for the other partitions */
     bool skips;           /* the result: it has skipped a partition */
+    uint64_t stale;       /* the result with `required`: those that it has given up (stream_partition_bit) */
     /* For read.c only. */
     int64_t began_ns;
-    struct read_point one, *points, *many; /* `many` is arena memory for all partitions */
+    struct read_point one, *points, *many; /* `many`, for all partitions, is arena memory unless the owner has set it */
 };
 
 /* Finds out what the read must see. Returns true if this node has applied that much already; then the newest snapshot
@@ -31,5 +33,11 @@ bool read_is_fresh(struct read *read, struct node_worker *worker);
 /* Whether the partition was remote, so that the read has not waited for it: its rows must come from the leader, even if
  * it has become local since. */
 bool read_has_skipped(const struct read *read, unsigned partition);
+/* The partitions of a fresh read that it still waits for, as stream_partition_bit. */
+uint64_t read_pending(struct read *read, struct node_worker *worker);
+/* The data partitions for which this node knows no leader, in the same form. */
+uint64_t read_leaderless(const struct node *node);
+/* After a failed fetch: adds all remote partitions but the required one to `stale`. Returns false if that adds none. */
+bool read_give_up_remote(struct read *read, const struct node *node);
 
 #endif

@@ -4,6 +4,7 @@
 #include "actors/services/tokens.h"
 #include "node/core/revocations.h"
 #include "node/exec/call.h"
+#include "node/partition/partition.h"
 #include "node/time/stamp.h"
 
 /* For clients: the date at which a token with this stamp was made. A stamp may be a little ahead, and clients should
@@ -41,6 +42,7 @@ static enum err verify_facade(const struct node *node, const char *facade, struc
 {
     struct claims claims;
     TRY(token_verify_facade(node->keyring, facade, token, stamp_now(node).now_ms, &claims));
+    TRY(partition_is_stalled(node) ? ERR_NO_QUORUM : OK);
     *out = (struct caller){claims.account, claims.session, ROLE_USER};
     *out_id = claims.jti;
     return id_is_placed(claims.account, node->data_partitions) && revocations_allow(node->revocations, &claims)

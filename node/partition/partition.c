@@ -252,29 +252,29 @@ uint64_t partition_carried_out(const struct partition *partition)
     return answered > applied ? answered : applied;
 }
 
-/* When this follower last had everything that was committed. Heartbeats tell it the commit index, and under load it
- * always has something left to apply. So it takes the index of one moment, and waits until that is applied. */
-static int64_t follower_contact(struct partition *partition)
+/* When this replica last had everything that was committed. Under load it always has something left to apply. So it
+ * takes the commit index of one moment, `current_ns`, and waits until that is applied. */
+static int64_t applied_contact(struct partition *partition, int64_t current_ns)
 {
     uint64_t applied = partition_carried_out(partition);
     int64_t ns = INT64_MIN;
     for (int i = 0; i < 2 && applied >= partition->mark; i++) {
         ns = partition->mark_ns;
         partition->mark = raft_group_known_commit(partition->group);
-        partition->mark_ns = raft_group_heard_ns(partition->group);
+        partition->mark_ns = current_ns;
     }
     return ns;
 }
 
-/* A leader knows its own contact. The published time never goes back, because a node that begins or ends to lead was in
- * contact all the time. */
+/* A leader's state may lag like a follower's. The published time never goes back, because a node that begins or ends to
+ * lead was in contact all the time. */
 static void publish_contact(struct partition *partition)
 {
-    int64_t known_ns = atomic_load_explicit(&partition->contact_ns, memory_order_relaxed), ns = INT64_MIN;
-    if (raft_group_is_leader(partition->group)) {
-        ns = raft_group_confirmed_ns(partition->group);
-    } else {
-        ns = follower_contact(partition);
+    int64_t known_ns = atomic_load_explicit(&partition->contact_ns, memory_order_relaxed);
+    int64_t ns = raft_group_is_leader(partition->group) ? raft_group_confirmed_ns(partition->group)
+                                                        : raft_group_heard_ns(partition->group);
+    if (ns != INT64_MAX) { /* a sole voter acknowledges only what it has applied */
+        ns = applied_contact(partition, ns);
     }
     if (known_ns == INT64_MAX && ns != INT64_MAX) {
         ns = clock_boot_ns(partition->node->clock); /* it was the sole voter until now */
@@ -358,9 +358,17 @@ bool partition_is_led_here(struct partition *partition)
 
 bool partition_is_in_contact(const struct node *node)
 {
-    int64_t contact_ns = atomic_load_explicit(&node->partitions[0].contact_ns, memory_order_relaxed);
-    return contact_ns == INT64_MAX || damage_any(node->damage) ||
-           clock_boot_ns(node->clock) - contact_ns < LIMIT_CONTACT_MS * 1000000LL;
+    const struct partition *system = &node->partitions[0];
+    int64_t contact_ns = atomic_load_explicit(&system->contact_ns, memory_order_relaxed);
+    bool is_current = contact_ns == INT64_MAX ? partition_carried_out(system) >= system->at_start
+                                              : clock_boot_ns(node->clock) - contact_ns < LIMIT_CONTACT_MS * 1000000LL;
+    return is_current || damage_any(node->damage);
+}
+
+bool partition_is_stalled(const struct node *node)
+{
+    const struct partition *system = &node->partitions[0];
+    return !partition_is_in_contact(node) && atomic_load(&system->known) > partition_carried_out(system);
 }
 
 int64_t partition_behind_ms(const struct partition *partition)

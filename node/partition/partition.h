@@ -178,6 +178,9 @@ bool partition_is_confirmed(struct partition *partition, int64_t began_ns);
 bool partition_is_led_here(struct partition *partition);
 /* Whether this node has applied everything that the system partition had committed a second ago. */
 bool partition_is_in_contact(const struct node *node);
+/* Whether it is out of contact, and knows of committed system entries that it has not applied. Unlike a node that is
+ * only cut off, it then accepts no token for the operator's pages either. */
+bool partition_is_stalled(const struct node *node);
 /* How long ago this node had last applied everything that was committed then; -1: never since the start.
  * partitions_behind_ms gives the longest such time of the partitions that are not `outside`; -1 also while a sole
  * replica applies its log again. */

@@ -92,13 +92,15 @@ def test_every_operation_refuses_a_key_without_its_scope(cluster):
     without = {scope: with_key(cluster, ada, *(set(ALL_SCOPES) - {scope})) for scope in ALL_SCOPES}
     named = set()
     for method, template, path in operations(ada):
+        if template == "/v1/events":  # it filters instead: key_scopes_test.py
+            continue
         for scope in re.findall(r"\w+:(?:read|write)", refusal(elsewhere, method, path)):
             refusal(without[scope], method, path)
             named.add((method, template, scope))
     assert len(named) > 150
     assert {("POST", "/v1/topics/{topic}/groups/{group}/receive", "topics:read"),
             ("PUT", "/v1/topics/{topic}/groups/{group}/webhook", "topics:read"),
-            ("POST", "/v1/channels/{id}/messages", "channels:write"), ("GET", "/v1/events", "reminders:read"),
+            ("POST", "/v1/channels/{id}/messages", "channels:write"),
             ("GET", "/v1/channels/{id}/webhooks", "channels:write"),
             ("PATCH", "/v1/reminders/{id}", "reminders:write")} <= named
 

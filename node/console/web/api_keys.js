@@ -8,7 +8,8 @@ import { Kept } from "./second_factor.js"
 import { explain, explainField, say } from "./words.js"
 import "./api_keys_words.js"
 
-const SCOPES = ["topics", "channels", "reminders"].flatMap(area => [area + ":read", area + ":write"])
+const SCOPES = ["topics:observe",
+  ...["topics", "channels", "reminders"].flatMap(area => [area + ":read", area + ":write"])]
 const LIFETIMES_DAYS = [7, 30, 90, 365], DAY_MS = 24 * 3600 * 1000
 const VERBATIM = { autocomplete: "off", autocapitalize: "none", spellcheck: false }
 const nameOf = scope => scope.replace(":", "_")

@@ -15,8 +15,9 @@ export const Prose = ({ text }) => text.split("`").map((part, i) => i % 2 === 1 
 
 function keysInWords({ role, scopes }) {
   if (role === "nobody") return ""
-  if (!scopes) return "API keys are refused."
-  return scopes[0] === "*" ? "An API key must have no scopes." : `An API key needs \`${scopes.join("` and `")}\`.`
+  if (scopes.length === 0) return "API keys are refused."
+  const needed = scopes.map(all => all.join("` and `")).join("`, or `")
+  return needed === "*" ? "An API key must have no scopes." : `An API key needs \`${needed}\`.`
 }
 
 // ---- what it takes and gives ----
