@@ -3,6 +3,7 @@
 #include "storage/page_guard.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "storage/page_numbers.h"
 #include "storage/state_inner.h"
@@ -13,6 +14,7 @@ enum { HEAD = 16, FLAGS_AT = 10, LOWER_AT = 12, BRANCH = 1, LEAF = 2 };       /*
 enum { NODE_HEAD = 8, NODE_FLAGS_AT = 4, NODE_KEY_LEN_AT = 6, NODE_BIG = 1 }; /* struct MDB_node */
 enum { META_ROOT_AT = 128, META_LAST_PAGE_AT = 136 };                         /* struct MDB_meta */
 enum { KNOWN_SLOTS = 4096, RECENT_LEAVES = 8, NO_PAGE = 0 /* a meta page is no child */ };
+enum { AHEAD_AFTER = 6 /* attempts; a single row needs fewer */, AHEAD_DOUBLINGS = 6, AHEAD_VALUE_PAGES = 32 };
 
 enum way { WAY_GET, WAY_FROM, WAY_BEFORE };
 
@@ -25,6 +27,7 @@ struct guarded_rows {
 struct page_guard {
     struct mapped_file file;
     bool is_active, is_repeated;
+    unsigned ahead;                       /* neighbours on each side of the first miss */
     uint64_t txn, root, last_page;        /* of the snapshot that was read last */
     const uint8_t *leaves[RECENT_LEAVES]; /* of that snapshot, by table: the next row is often on the same leaf */
     uint64_t known[KNOWN_SLOTS];          /* first pages of runs that were in memory */
@@ -110,23 +113,50 @@ static bool need(struct page_guard *guard, struct page_run run)
     return false;
 }
 
+/* The overflow pages of a leaf's row; NO_PAGE if it has none. */
+static struct page_run value_pages(const uint8_t *leaf, unsigned i)
+{
+    const uint8_t *node = node_at(leaf, i);
+    struct bytes key = key_at(leaf, i);
+    const uint8_t *data = key.ptr + key.len;
+    if ((get16(node + NODE_FLAGS_AT) & NODE_BIG) == 0 || (size_t)(leaf + PAGE - data) < sizeof(uint64_t)) {
+        return (struct page_run){NO_PAGE, 0};
+    }
+    return (struct page_run){get64(data), (HEAD - 1 + low_number(node)) / PAGE + 1};
+}
+
+/* Node `missed` of the page leads to a miss: adds the children or values of its neighbours, once in an attempt. */
+static void read_ahead(struct page_guard *guard, const uint8_t *page, unsigned missed)
+{
+    if (page == NULL || guard->ahead == 0) {
+        return;
+    }
+    bool is_branch = (get16(page + FLAGS_AT) & BRANCH) != 0;
+    for (unsigned i = missed - MIN(missed, guard->ahead); i <= missed + guard->ahead && i < key_count(page); i++) {
+        struct page_run run = is_branch ? (struct page_run){child_at(page, i), 1} : value_pages(page, i);
+        if (run.count <= AHEAD_VALUE_PAGES && is_in_file(guard, run)) {
+            (void)need(guard, run);
+        }
+    }
+    guard->ahead = 0;
+}
+
 /* The overflow pages of a leaf's row, if the read would return that row. */
 static bool need_value(struct page_guard *guard, const uint8_t *leaf, unsigned i, struct bytes key, enum way way)
 {
-    const uint8_t *node = node_at(leaf, i);
-    if ((get16(node + NODE_FLAGS_AT) & NODE_BIG) == 0) {
+    struct page_run run = value_pages(leaf, i);
+    if (!is_in_file(guard, run)) {
         return true;
     }
     struct bytes found = key_at(leaf, i);
-    const uint8_t *data = found.ptr + found.len;
     bool is_wanted = way == WAY_GET
                          ? bytes_eq(found, key)
                          : found.len >= ROW_PREFIX_BYTES && memcmp(found.ptr, key.ptr, ROW_PREFIX_BYTES) == 0;
-    if (!is_wanted || (size_t)(leaf + PAGE - data) < sizeof(uint64_t)) {
+    if (!is_wanted || need(guard, run)) {
         return true;
     }
-    struct page_run run = {get64(data), (HEAD - 1 + low_number(node)) / PAGE + 1};
-    return !is_in_file(guard, run) || need(guard, run);
+    read_ahead(guard, leaf, i);
+    return false;
 }
 
 /* A leaf, and the subtrees on either side of it. */
@@ -137,9 +167,12 @@ struct place {
 
 static bool descend(struct page_guard *guard, uint64_t number, struct bytes key, struct place *out)
 {
+    const uint8_t *parent = NULL;
+    unsigned i = 0;
     *out = (struct place){NULL, NO_PAGE, NO_PAGE};
     for (unsigned depth = 0; depth < DEPTH_MAX && is_in_file(guard, (struct page_run){number, 1}); depth++) {
         if (!need(guard, (struct page_run){number, 1})) {
+            read_ahead(guard, parent, i);
             return false;
         }
         const uint8_t *page = guard->file.map + number * PAGE;
@@ -148,7 +181,8 @@ static bool descend(struct page_guard *guard, uint64_t number, struct bytes key,
             out->leaf = count > 0 && (flags & LEAF) != 0 ? page : NULL;
             break;
         }
-        unsigned i = search(page, 1, key, true) - 1; /* the first key of a branch is implicit */
+        parent = page;
+        i = search(page, 1, key, true) - 1; /* the first key of a branch is implicit */
         out->left = i > 0 ? child_at(page, i - 1) : out->left;
         out->right = i + 1 < count ? child_at(page, i + 1) : out->right;
         number = child_at(page, i);
@@ -305,10 +339,11 @@ void page_guard_forget(struct page_guard *guard)
     forget_leaves(guard);
 }
 
-void page_guard_begin(struct page_guard *guard, bool is_repeated)
+void page_guard_begin(struct page_guard *guard, unsigned attempts)
 {
     guard->is_active = true;
-    guard->is_repeated = is_repeated;
+    guard->is_repeated = attempts > 0;
+    guard->ahead = attempts < AHEAD_AFTER ? 0 : 2U << MIN(attempts - AHEAD_AFTER, AHEAD_DOUBLINGS);
     guard->misses_len = 0;
 }
 

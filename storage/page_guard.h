@@ -21,8 +21,9 @@ const struct mapped_file *page_guard_file(const struct page_guard *guard);
 /* Pages that were seen in memory count as there until this call. */
 void page_guard_forget(struct page_guard *guard);
 
-/* Starts guarding, with no misses. `is_repeated`: an earlier attempt has missed (rows_often_miss). */
-void page_guard_begin(struct page_guard *guard, bool is_repeated);
+/* Starts guarding, with no misses. `attempts`: how many earlier ones have missed (rows_often_miss). A reader that keeps
+ * missing is a scan, so the neighbours of a missed page then count as missed too, twice as many with each attempt. */
+void page_guard_begin(struct page_guard *guard, unsigned attempts);
 /* Wraps the result of state_reader_rows. The wrapper lasts until the next call for its partition. */
 struct rows *page_guard_rows(struct page_guard *guard, struct rows *rows);
 /* Returns the number of runs that were missed since page_guard_begin. `out` may be NULL. */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "node/base/endian.h"
+#include "node/base/walk.h"
 #include "storage/disk.h"
 #include "storage/tree.h"
 #include "tests/support/test.h"
@@ -125,7 +126,7 @@ static unsigned read_guarded(const struct query *query, struct buf *out)
 {
     for (unsigned round = 0; round < ROUNDS_MAX; round++) {
         const struct page_run *runs = NULL;
-        page_guard_begin(fixture.guard, round > 0);
+        page_guard_begin(fixture.guard, round);
         struct rows *rows = page_guard_rows(fixture.guard, state_reader_rows(fixture.reader, query->partition));
         assert_int_equal(rows_often_miss(rows), round > 0);
         out->len = 0;
@@ -178,7 +179,7 @@ static void test_reads_pass_after_the_end_and_without_mincore(void **unused)
     struct buf out = {0};
     evict_all();
     assert_int_equal(mprotect(page_at(0), fixture.pages * PAGE, PROT_READ), 0);
-    page_guard_begin(fixture.guard, false);
+    page_guard_begin(fixture.guard, 0);
     struct rows *rows = page_guard_rows(fixture.guard, state_reader_rows(fixture.reader, query.partition));
     read_row(rows, &query, &out);
     page_guard_end(fixture.guard);
@@ -194,6 +195,32 @@ static void test_reads_pass_after_the_end_and_without_mincore(void **unused)
     buf_free(&out);
 }
 
+static unsigned attempts_of_scan(bool reads_ahead)
+{
+    evict_all();
+    for (unsigned attempts = 0;; attempts++) {
+        const struct page_run *runs = NULL;
+        uint64_t count = 0;
+        page_guard_begin(fixture.guard, reads_ahead ? attempts : 1);
+        struct rows *rows = page_guard_rows(fixture.guard, state_reader_rows(fixture.reader, 1));
+        assert_int_equal(walk_count(rows, 1, BYTES_NONE, &count), OK);
+        size_t len = page_guard_misses(fixture.guard, &runs);
+        if (len == 0) {
+            return attempts;
+        }
+        for (size_t i = 0; i < len; i++) {
+            set_evicted(runs[i], false);
+        }
+    }
+}
+
+/* The long keys of this test leave a page only about eight neighbours. */
+static void test_a_scan_reads_ahead(void **unused)
+{
+    (void)unused;
+    assert_in_range(attempts_of_scan(true), 1, attempts_of_scan(false) * 2 / 3);
+}
+
 static void test_a_load_beyond_the_file_fails(void **unused)
 {
     (void)unused;
@@ -205,6 +232,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_reads_touch_only_loaded_pages),
                                        cmocka_unit_test(test_reads_pass_after_the_end_and_without_mincore),
+                                       cmocka_unit_test(test_a_scan_reads_ahead),
                                        cmocka_unit_test(test_a_load_beyond_the_file_fails)};
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

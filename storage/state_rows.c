@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "node/base/read_budget.h"
 #include "storage/key_order.h"
 
 enum err state_err_of(int rc)
@@ -315,31 +316,34 @@ static enum err reader_seek(struct view *view, uint8_t table, struct bytes key, 
  * sanitizer it is a copy that is freed at once: so tests find whoever looks at it later. */
 static enum err lend(struct rows *rows, enum err err, struct bytes *value)
 {
+    read_budget_spend(err == OK ? value->len : 0);
 #ifdef BELFRY_ASAN
     if (err == OK) {
         *value = arena_copy(&view_of(rows)->owner->lent, *value);
     }
 #else
     (void)rows;
-    (void)value;
 #endif
     return err;
 }
 
 static enum err reader_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
 {
+    TRY(read_budget_admit() ? OK : ERR_NOT_FOUND);
     return lend(rows, reader_find(rows, table, key, out), out);
 }
 
 static enum err reader_seek_ge(struct rows *rows, uint8_t table, struct bytes from, struct bytes *out_key,
                                struct bytes *out_value)
 {
+    TRY(read_budget_admit() ? OK : ERR_NOT_FOUND);
     return lend(rows, reader_seek(view_of(rows), table, from, false, out_key, out_value), out_value);
 }
 
 static enum err reader_seek_lt(struct rows *rows, uint8_t table, struct bytes before, struct bytes *out_key,
                                struct bytes *out_value)
 {
+    TRY(read_budget_admit() ? OK : ERR_NOT_FOUND);
     return lend(rows, reader_seek(view_of(rows), table, before, true, out_key, out_value), out_value);
 }
 

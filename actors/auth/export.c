@@ -1,5 +1,6 @@
 #include "actors/auth/export.h"
 
+#include "actors/shared/page.h"
 #include "node/base/endian.h"
 #include "node/base/json_out.h"
 #include "node/base/text.h"
@@ -90,7 +91,7 @@ struct pack {
 
 static bool is_full(const struct pack *pack)
 {
-    return pack->things == 0 || pack->rows == 0;
+    return pack->things == 0 || pack->rows == 0 || pack->out->len >= LIMIT_PAGE_BYTES;
 }
 
 static enum err add_row(struct pack *pack, const struct export_part *part, struct rows *rows, struct bytes rest,

@@ -33,8 +33,9 @@ struct reader {
     struct message_viewer viewer;
     struct bytes *items; /* packed, in the order they were met */
     unsigned len, scanned;
-    struct id at; /* the last one looked at */
-    bool more;    /* it stopped before the end */
+    size_t bytes_max; /* of the items in each direction */
+    struct id at;     /* the last one looked at */
+    bool more;        /* it stopped before the end */
 };
 
 /* The next row of the channel from the key on; up: behind it, else before it. */
@@ -56,9 +57,10 @@ static enum err seek(const struct reader *reader, bool up, struct id *at, struct
 static enum err read_on(struct reader *reader, struct id from, bool up, unsigned limit)
 {
     unsigned most = reader->len + limit;
+    size_t bytes = 0;
     struct id at = from;
     reader->more = true;
-    while (reader->len < most && reader->scanned < LIMIT_SCAN_ROWS) {
+    while (reader->len < most && reader->scanned < LIMIT_SCAN_ROWS && bytes < reader->bytes_max) {
         struct message message = {0};
         struct bytes packed;
         bool listed;
@@ -74,6 +76,7 @@ static enum err read_on(struct reader *reader, struct id from, bool up, unsigned
         if (listed) {
             TRY(message_view(&reader->viewer, &message, &packed));
             reader->items[reader->len++] = packed;
+            bytes += packed.len;
         }
         at = up ? id_next(at) : at;
     }
@@ -148,6 +151,7 @@ static enum err read_page(struct query_context *ctx, const struct channel_access
         return OK; /* the whole wall is that of a blocked or disabled user */
     }
     reader.items = arena_alloc(ctx->arena, (limit + 1) * sizeof *reader.items);
+    reader.bytes_max = place.way == 'r' ? LIMIT_PAGE_BYTES / 2 : LIMIT_PAGE_BYTES;
     if (place.way != 'b') {
         TRY(read_on(&reader, place.way == 'a' ? id_next(place.id) : place.id, true,
                     place.way == 'a' ? limit : (limit + 1) / 2));

@@ -202,7 +202,7 @@ static enum err fill(struct search *search, unsigned limit, struct reply *reply)
     unsigned taken = 0;
     reply->fields = message_fields;
     search->places = (struct place *)(void *)search->all.ptr; /* all begin at the same message, so they are a heap */
-    while (search->len > 0 && taken < limit && may_go_on(search)) {
+    while (search->len > 0 && taken < limit && reply->body.len < LIMIT_PAGE_BYTES && may_go_on(search)) {
         struct place *first = &search->places[0];
         if (first->found.len > 0) {
             reply_item(reply, message_fields, first->found);

@@ -142,26 +142,16 @@ static bool want(void *raw, const struct page_row *row, struct bytes *out_packed
            (!FIELD_HAS(contacts_in_fields, in, struct contacts_in, state) || in->state == contact.state);
 }
 
-static enum err contacts_read(struct procedure *p)
+enum err contacts_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
-    struct address address;
-    TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &address));
-    procedure_read(p, address.partition);
-    return OK;
-}
-
-static enum err contacts_list(struct procedure *p)
-{
-    struct contacts_in in = *(const struct contacts_in *)p->in;
-    struct procedure_context ctx;
+    struct contacts_in in = *(const struct contacts_in *)raw;
     struct page page;
-    TRY(page_open(&page, procedure_context(&ctx, p), in.limit, in.cursor));
-    page_add(&page, id_partition(p->caller.account), TABLE_CONTACT, id_bytes(&p->caller.account));
+    TRY(page_open(&page, ctx, in.limit, in.cursor));
+    page_add(&page, id_partition(ctx->caller.account), TABLE_CONTACT, id_bytes(&ctx->caller.account));
+    page.has_records = true;
     page_hint(&page);
-    return page_fill(&page, contact_fields, want, &in, p->reply);
+    return page_fill(&page, contact_fields, want, &in, reply);
 }
-
-const struct step contacts_steps[] = {{"read", contacts_read, false}, {"list", contacts_list, false}, {0}};
 
 /* ---- changing ---- */
 

@@ -49,7 +49,7 @@ struct contacts_in {
     int state;
 };
 extern const struct field contacts_in_fields[];
-extern const struct step contacts_steps[];
+enum err contacts_query(struct query_context *ctx, const void *in, struct reply *reply);
 struct pair_state {
     struct bytes name;
     struct digest key;

@@ -70,6 +70,16 @@ static bool want_followed(void *raw, const struct page_row *row, struct bytes *o
     return want_post(chosen, row, wall, out_packed, out_err);
 }
 
+static enum err open_page(struct page *page, struct query_context *ctx, const struct chosen *chosen, int64_t limit,
+                          struct bytes cursor)
+{
+    TRY(page_open(page, ctx, limit, cursor));
+    if (chosen->shows != NULL) { /* a facade asks */
+        page->bytes_max = LIMIT_ANSWER_BYTES;
+    }
+    return OK;
+}
+
 /* Looks at so many of everybody's posts. *out_done: the page is filled; else it goes on behind them. */
 static enum err look_at_public(struct page *page, struct chosen *chosen, unsigned limit, unsigned rows,
                                struct reply *reply, bool *out_done)
@@ -78,13 +88,13 @@ static enum err look_at_public(struct page *page, struct chosen *chosen, unsigne
     messages_add_public(page);
     page_hint(page);
     TRY(page_fill(page, message_fields, want_followed, chosen, reply));
-    *out_done = reply->cursor.len == 0 || chosen->taken == limit;
+    *out_done = reply->cursor.len == 0 || chosen->taken == limit || reply->body.len >= page->bytes_max;
     if (*out_done) {
         return OK;
     }
     struct bytes cursor = arena_copy(page->ctx->arena, buf_bytes(&reply->cursor));
     reply->cursor.len = 0;
-    return page_open(page, page->ctx, limit - chosen->taken, cursor);
+    return open_page(page, page->ctx, chosen, limit - chosen->taken, cursor);
 }
 
 /* Who follows many finds a page soon among what everybody wrote last, unless they write seldom: then *page goes on by
@@ -106,7 +116,7 @@ enum err timeline_fill(struct query_context *ctx, struct id reader, int64_t limi
     struct follow_counts counts;
     struct page page;
     bool done = false;
-    TRY(page_open(&page, ctx, limit, cursor));
+    TRY(open_page(&page, ctx, &chosen, limit, cursor));
     TRY(shows == NULL ? message_viewer_open(ctx, &chosen.viewer) : OK);
     TRY(follow_counts_load(chosen.rows, reader, &counts));
     if (counts.following > LIMIT_FOLLOWS_MERGED) {

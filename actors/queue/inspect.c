@@ -6,6 +6,7 @@
 #include "actors/queue/client.h"
 #include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
+#include "actors/shared/page.h"
 #include "actors/system/past_dates.h"
 #include "node/base/limits.h"
 
@@ -588,7 +589,7 @@ static enum err end_list(struct procedure *p)
 static bool page_ends(struct procedure *p, size_t limit, uint64_t number)
 {
     struct client *st = p->state;
-    if ((size_t)st->count < limit && p->reply->body.len < LIMIT_ANSWER_BYTES) {
+    if ((size_t)st->count < limit && p->reply->body.len < LIMIT_PAGE_BYTES) {
         return false;
     }
     add_next(&p->reply->body, client_partition(p, st->shard), number);

@@ -88,11 +88,12 @@ enum err reminders_page_by_due(struct page *page, struct bytes cursor, reminder_
         reply->cursor.len = 0;
         TRY(page_fill(page, reminder_fields, consider, &selection, reply));
     } while (reply->cursor.len > 0 && decode(buf_bytes(&reply->cursor), page->before.b, sizeof page->before.b));
-    for (size_t i = 0; i < selection.len && i < limit; i++) {
-        reply_item(reply, reminder_fields, selection.list[i].packed);
+    size_t taken = 0;
+    while (taken < selection.len && taken < limit && reply->body.len < page->bytes_max) {
+        reply_item(reply, reminder_fields, selection.list[taken++].packed);
     }
-    if (selection.len > limit) {
-        text_base64url_add(&reply->cursor, bytes_of(selection.list[limit - 1].rank.b, sizeof(struct rank)));
+    if (taken < selection.len) {
+        text_base64url_add(&reply->cursor, bytes_of(selection.list[taken - 1].rank.b, sizeof(struct rank)));
     }
     return OK;
 }

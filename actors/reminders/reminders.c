@@ -247,7 +247,7 @@ static const struct op ops[] = {
      .query = feed_get_query},
     {FEED_DROP, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_feed", METHOD_DELETE, "/v1/reminders/feed",
      "Revoke your calendar feed URL", .steps = feed_drop_steps},
-    {FEED_ICS, OP_QUERY, OP_TAGGED, ROLE_NONE, 200, "get_calendar", METHOD_GET, "/v1/reminders.ics",
+    {FEED_ICS, OP_QUERY, OP_TAGGED | OP_LONG, ROLE_NONE, 200, "get_calendar", METHOD_GET, "/v1/reminders.ics",
      "Get your scheduled reminders as iCalendar (RFC 5545)", .media = "text/calendar", .in = feed_query_fields,
      .in_size = sizeof(struct feed_query_in), .address = feed_token_address, .query = feed_ics_query},
     {FEED_DO_PUT, OP_COMMAND, OP_SECRET, .name = "put_feed", .in = feed_fields, .in_size = sizeof(struct feed),

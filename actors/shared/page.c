@@ -17,7 +17,8 @@ struct page_source {
 enum err page_open(struct page *page, struct query_context *ctx, int64_t limit, struct bytes cursor)
 {
     size_t len;
-    *page = (struct page){.ctx = ctx, .limit = limit > 0 ? (unsigned)limit : LIMIT_PAGE_DEFAULT};
+    *page = (struct page){
+        .ctx = ctx, .limit = limit > 0 ? (unsigned)limit : LIMIT_PAGE_DEFAULT, .bytes_max = LIMIT_PAGE_BYTES};
     if (cursor.len == 0) {
         memset(page->before.b, 0xff, sizeof page->before.b);
         return OK;
@@ -114,7 +115,7 @@ static void sink(struct page *page, size_t at)
     page->sources[at] = source;
 }
 
-static enum err begin(struct page *page)
+enum err page_begin(struct page *page)
 {
     size_t len = 0;
     for (size_t i = 0; i < page->len; i++) {
@@ -130,8 +131,17 @@ static enum err begin(struct page *page)
     return OK;
 }
 
+bool page_peek(const struct page *page, struct id *out_id, struct bytes *out_value)
+{
+    if (page->len > 0) {
+        *out_id = page->sources[0].at;
+        *out_value = page->sources[0].value;
+    }
+    return page->len > 0;
+}
+
 /* Goes on behind this id, which several sources may have. */
-static enum err pass(struct page *page, struct id id)
+enum err page_pass(struct page *page, struct id id)
 {
     while (page->len > 0 && id_eq(page->sources[0].at, id)) {
         TRY(seek(page, &page->sources[0], id));
@@ -161,9 +171,9 @@ enum err page_fill(struct page *page, const struct field *fields,
     unsigned taken = 0, scanned = 0, most = rows_left(page);
     reply->fields = fields;
     struct id id = {{0}};
-    bool incomplete = false;
+    unsigned missed = 0;
     if (most > 0) {
-        TRY(begin(page));
+        TRY(page_begin(page));
     }
     while (page->len > 0 && taken < page->limit && scanned < most) {
         const struct page_source *source = &page->sources[0];
@@ -173,21 +183,25 @@ enum err page_fill(struct page *page, const struct field *fields,
         if (!id_is_placed(id, page->ctx->partitions)) {
             return ERR_CORRUPT;
         }
-        struct page_row row = {page->ctx->rows(page->ctx, id_partition(id)), id, source->prefix, source->value};
+        unsigned partition = page->has_records ? source->partition : id_partition(id);
+        struct page_row row = {page->ctx->rows(page->ctx, partition), id, source->prefix, source->value};
         if (want(ctx, &row, &packed, &err)) {
             reply_item(reply, fields, packed);
             taken++;
         }
         if (err == ERR_NOT_FOUND && rows_often_miss(row.rows)) { /* go on, so that all misses share one wait */
-            incomplete = true;
-            taken++;
+            missed++;
+            taken += 2 * missed + taken > scanned; /* a filter may miss as many more as it has rejected */
         } else if (err != OK) {
             return err;
         }
         scanned++;
-        TRY(pass(page, id));
+        TRY(page_pass(page, id));
+        if (reply->body.len >= page->bytes_max) {
+            break;
+        }
     }
-    if (incomplete) {
+    if (missed > 0) {
         return ERR_NOT_FOUND;
     }
     if (page->budget != NULL) {
@@ -218,9 +232,9 @@ enum err probe_page(const struct probe *probe, const struct hint *hint)
         page_add(&page, probe->partition, (uint8_t)hint->table,
                  len == 0 ? BYTES_NONE : bytes_of(hint->prefixes.ptr + i * len, len));
     }
-    TRY(begin(&page));
+    TRY(page_begin(&page));
     for (int64_t i = 0; i < MIN(hint->limit, LIMIT_SCAN_ROWS) && page.len > 0; i++) {
-        TRY(pass(&page, page.sources[0].at));
+        TRY(page_pass(&page, page.sources[0].at));
     }
     return OK;
 }

@@ -7,12 +7,17 @@
 #include "actors/hint.h"
 #include "actors/kind.h"
 
+/* Every paged list ends, with a cursor, behind the item that reaches this size. */
+#define LIMIT_PAGE_BYTES ((size_t)1024 * 1024)
+
 struct page_source;
 
 struct page {
     struct query_context *ctx;
     unsigned limit;
+    size_t bytes_max; /* of the reply: LIMIT_PAGE_BYTES, or more for clients that have no cursors */
     unsigned *budget; /* rows that may still be looked at in all pages of an answer; NULL: this is the only one */
+    bool has_records; /* in the indexes' values: the partitions of the ids are not read */
     struct id before; /* only ids before this one */
     struct page_source *sources;
     size_t len, cap;
@@ -31,7 +36,7 @@ void page_hint(struct page *page);
 
 /* A row of an index. What it points to is good as long as the query. */
 struct page_row {
-    struct rows *rows; /* of the id's partition */
+    struct rows *rows; /* of the id's partition; with has_records, of the index's */
     struct id id;
     struct bytes prefix, value; /* the index's, and the row's own */
 };
@@ -40,6 +45,11 @@ struct page_row {
 enum err page_fill(struct page *page, const struct field *fields,
                    bool (*want)(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err),
                    void *ctx, struct reply *reply) MUST_USE;
+/* In place of page_fill, for a list with an order of its own: page_begin, then page_peek and page_pass in turn. */
+enum err page_begin(struct page *page) MUST_USE;
+/* Gives the newest row that is not passed yet. Returns false at the end. */
+bool page_peek(const struct page *page, struct id *out_id, struct bytes *out_value);
+enum err page_pass(struct page *page, struct id id) MUST_USE;
 /* A `want` that takes every row's value as the record. */
 bool page_want_all(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err);
 

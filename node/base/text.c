@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <utf8proc.h>
 
+#include "node/base/read_budget.h"
+
 /* The number of bytes of the code point at text.ptr; 0: it is not valid. */
 static size_t utf8_length(struct bytes text)
 {
@@ -108,8 +110,9 @@ static utf8proc_int32_t fillers_are_spaces(utf8proc_int32_t code, void *none)
     return code == 0x115f || code == 0x1160 || code == 0x3164 || code == 0xffa0 ? ' ' : code;
 }
 
-bool text_fold(struct bytes text, struct buf *out)
+static bool fold_unicode(struct bytes text, struct buf *out)
 {
+    read_budget_spend(text.len * READ_COST_FOLDED_BYTE);
     utf8proc_uint8_t *folded = NULL;
     utf8proc_ssize_t len =
         utf8proc_map_custom(text.ptr, (utf8proc_ssize_t)text.len, &folded,
@@ -120,6 +123,59 @@ bool text_fold(struct bytes text, struct buf *out)
     }
     buf_add(out, folded, (size_t)len);
     free(folded);
+    return true;
+}
+
+/* Appends the ASCII characters at the start of the text in lower case, eight at a time. Returns their number. */
+static size_t fold_ascii(struct bytes text, struct buf *out)
+{
+    const uint64_t ones = UINT64_MAX / 0xff, high_bits = ones * 0x80;
+    uint8_t *to = buf_room(out, text.len);
+    size_t len = 0;
+    for (uint64_t word; len + sizeof word <= text.len; len += sizeof word) {
+        memcpy(&word, text.ptr + len, sizeof word);
+        if ((word & high_bits) != 0) {
+            break;
+        }
+        uint64_t capitals = (word + ones * (0x80 - 'A')) & ~(word + ones * (0x7f - 'Z')) & high_bits;
+        word |= capitals >> 2;
+        memcpy(to + len, &word, sizeof word);
+    }
+    for (; len < text.len && text.ptr[len] < 0x80; len++) {
+        uint8_t c = text.ptr[len];
+        to[len] = c >= 'A' && c <= 'Z' ? c | 0x20 : c;
+    }
+    out->len += len;
+    return len;
+}
+
+/* Normalisation never joins an ASCII character to what precedes it, so the text can be split before each one. */
+bool text_fold(struct bytes text, struct buf *out)
+{
+    enum { SHORT_RUN = 4 }; /* of ASCII: not worth another call of utf8proc */
+    size_t before = out->len;
+    for (size_t at = 0; at < text.len;) {
+        size_t ascii = fold_ascii(bytes_of(text.ptr + at, text.len - at), out);
+        at += ascii;
+        if (at == text.len) {
+            break;
+        }
+        size_t end = at + 1;
+        for (size_t i = end; i < text.len && i <= end + SHORT_RUN; i++) {
+            if (text.ptr[i] >= 0x80) {
+                end = i + 1;
+            }
+        }
+        if (ascii > 0) { /* the last one may take a combining mark */
+            at--;
+            out->len--;
+        }
+        if (!fold_unicode(bytes_of(text.ptr + at, end - at), out)) {
+            out->len = before;
+            return false;
+        }
+        at = end;
+    }
     return true;
 }
 

@@ -233,22 +233,34 @@ static void service_query(struct procedure *procedure, const struct op *op, cons
     call->refused = start_long_query(call, op, in, call_long_views(call, op)) ? OK : ERR_OVERLOADED;
 }
 
-static void run_query(struct call *call)
+/* Returns false if the query reads too much for a worker. Otherwise the call has ended, or waits for rows. */
+static bool try_on_worker(struct call *call)
 {
-    if (query_is_long(call->op, call->in)) {
-        run_as_long_query(call);
-        return;
-    }
-    const struct read *read = &call->read;
     struct remote_rows remote = {call_rows, call};
+    enum err err;
     call_query_begin(call);
-    enum err err = call->op->type == OP_QUERY
-                       ? query_run(call->worker, call->op, &call->caller, call->in, call->arena, read->first,
-                                   read->last, remote, &call->reply)
-                       : query_stream_first(call->worker, call->op, &call->caller, call->in, call->arena, &call->cursor,
-                                            read->stale, remote, &call->reply);
+    if (call->op->type == OP_QUERY) {
+        cold_budget_begin(&call->cold);
+        err = query_run(call->worker, call->op, &call->caller, call->in, call->arena, call->read.first, call->read.last,
+                        remote, &call->reply);
+        if (cold_budget_end(call->worker, &call->cold)) {
+            reply_close(&call->reply);
+            return false;
+        }
+    } else {
+        err = query_stream_first(call->worker, call->op, &call->caller, call->in, call->arena, &call->cursor,
+                                 call->read.stale, remote, &call->reply);
+    }
     if (!call_query_end(call)) {
         finish(call, err);
+    }
+    return true;
+}
+
+static void run_query(struct call *call)
+{
+    if (query_is_long(call->op, call->in) || !try_on_worker(call)) {
+        run_as_long_query(call);
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include "node/core/snapshot.h"
 #include "node/exec/fetch.h"
+#include "node/exec/query_input.h"
 #include "node/exec/query_wire.h"
 #include "node/partition/partition.h"
 
@@ -366,16 +367,10 @@ void call_long_query_missed(void *data, const struct op *op, const void *in, str
 {
     struct call *call = data;
     struct call_remote *remote = remote_of(call);
-    struct buf packed = {0};
     call->long_query = NULL;
     timers_clear(&call->worker->worker.timers, &call->deadline);
     remote->long_views = views;
     remote->long_op = op;
-    remote->long_in = arena_zalloc(call->arena, op->in_size + sizeof(struct fieldset));
-    if (op->in != NULL) {
-        field_pack(&packed, op->in, in);
-        CHECK(field_unpack(op->in, arena_copy(call->arena, buf_bytes(&packed)), remote->long_in) == OK);
-        buf_free(&packed);
-    }
+    remote->long_in = query_input_copy(op, in, call->arena);
     fetch_misses(call, views);
 }

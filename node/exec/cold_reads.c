@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "node/base/read_budget.h"
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
 #include "node/core/snapshot.h"
@@ -19,7 +20,7 @@ enum {
 struct cold_reads {
     struct job_queue *queue; /* NULL: the node has stopped */
     atomic_bool is_partial;  /* a page of the state was missing in this pass of the scan or the one before */
-    atomic_uint_fast64_t loads, waiting;
+    atomic_uint_fast64_t loads, waiting, moved;
     /* The scan, on the first worker. */
     uint64_t next_page, loads_before;
     bool found_missing, has_begun;
@@ -112,7 +113,7 @@ bool cold_begin(struct node_worker *worker, struct cold_read *read)
     CHECK(read->load == NULL);
     read->is_guarded = ours->guards && read->rounds < ROUNDS_MAX;
     if (read->is_guarded) {
-        page_guard_begin(ours->guard, read->rounds > 0);
+        page_guard_begin(ours->guard, read->rounds);
     }
     return read->is_guarded;
 }
@@ -144,6 +145,22 @@ bool cold_end(struct node_worker *worker, struct cold_read *read)
     }
     cold_unguard(worker, read);
     return missed;
+}
+
+void cold_budget_begin(struct cold_read *read)
+{
+    read_budget_begin(read->rounds == 0 ? READ_BUDGET_QUERY : read->left);
+}
+
+bool cold_budget_end(struct node_worker *worker, struct cold_read *read)
+{
+    read->left = read_budget.limit > read_budget.spent ? read_budget.limit - read_budget.spent : 0;
+    if (LIKELY(!read_budget_end())) {
+        return false;
+    }
+    cold_unguard(worker, read);
+    atomic_fetch_add_explicit(&reads_of(worker->node)->moved, 1, memory_order_relaxed);
+    return true;
 }
 
 /* ---- the module ---- */
@@ -225,6 +242,9 @@ static void cold_metrics(struct node *node, struct buf *out)
                    atomic_load_explicit(&reads->is_partial, memory_order_relaxed));
     metrics_single(out, "belfry_cold_reads_total", "counter", "Times that a read has waited for pages from the disk.",
                    (double)atomic_load_explicit(&reads->loads, memory_order_relaxed));
+    metrics_single(out, "belfry_queries_moved_total", "counter",
+                   "Queries that read too much for a worker, and moved to a reader thread.",
+                   (double)atomic_load_explicit(&reads->moved, memory_order_relaxed));
     metrics_single(out, "belfry_cold_reads_waiting", "gauge", "Reads that wait for pages from the disk.",
                    (double)atomic_load_explicit(&reads->waiting, memory_order_relaxed));
 }

@@ -14,6 +14,7 @@ struct cold_load;
 struct cold_read {
     void (*retry)(struct cold_read *read); /* the pages are loaded; on the worker */
     struct cold_load *load;                /* not NULL while it waits */
+    uint64_t left;                         /* of the read budget, after the runs that have missed */
     uint16_t rounds;                       /* runs in a row that have missed */
     bool is_guarded;                       /* the current run may miss */
 };
@@ -30,6 +31,11 @@ void cold_unguard(struct node_worker *worker, struct cold_read *read);
 bool cold_end(struct node_worker *worker, struct cold_read *read);
 /* The reader no longer waits, if it did. */
 void cold_cancel(struct cold_read *read);
+
+/* Limits this run of a query to what its earlier runs have left of the read budget (node/base/read_budget.h). */
+void cold_budget_begin(struct cold_read *read);
+/* Returns true if that was not enough. The run has then ended, and the query belongs on a reader thread. */
+bool cold_budget_end(struct node_worker *worker, struct cold_read *read);
 
 extern struct module cold_reads_module;
 

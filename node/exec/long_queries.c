@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/exec/query.h"
+#include "node/exec/query_input.h"
 #include "node/exec/views.h"
 
 struct long_query {
@@ -93,7 +94,7 @@ static enum err run(struct state_reader *reader, struct long_query *query)
     struct reader_context ctx = {
         {&query->arena, ask->caller, ask->now_ms, ask->wall_ms, ask->partitions, context_rows, NULL}, query, NULL};
     ctx.partitions = arena_alloc(&query->arena, (ask->partitions + 1) * sizeof *ctx.partitions);
-    for (unsigned p = 1; p <= ask->partitions; p++) {
+    for (unsigned p = 0; p <= ask->partitions; p++) {
         ctx.partitions[p] = (struct guarded_rows){{&guarded_ops}, state_reader_rows(reader, p), query};
     }
     if (ask->views != NULL) {
@@ -154,14 +155,7 @@ static void on_ended(struct job *job)
 /* The request's memory may end before the query does. */
 static void copy_input(struct long_query *query)
 {
-    const struct op *op = query->ask.op;
-    struct buf packed = {0};
-    query->in = arena_zalloc(&query->arena, op->in_size + sizeof(struct fieldset));
-    if (op->in != NULL) {
-        field_pack(&packed, op->in, query->ask.in);
-        CHECK(field_unpack(op->in, arena_copy(&query->arena, buf_bytes(&packed)), query->in) == OK);
-        buf_free(&packed);
-    }
+    query->in = query_input_copy(query->ask.op, query->ask.in, &query->arena);
     query->ask.in = NULL;
 }
 

@@ -3,6 +3,7 @@
 
 #include "actors/probes.h"
 #include "node/base/map.h"
+#include "node/base/read_budget.h"
 #include "node/exec/query_wire.h"
 #include "storage/row.h"
 
@@ -22,6 +23,7 @@ struct recorder {
     struct arena arena;
     struct map sent; /* struct bytes: the keys of the rows in `out` */
     unsigned reads;
+    uint64_t spent_before; /* of the read budget */
     enum err failed;
 };
 
@@ -75,6 +77,7 @@ static enum err may_read(struct recorder *recorder, uint8_t table, struct bytes 
 {
     TRY(recorder->failed);
     TRY(key.len <= KEY_BYTES && table < STATE_TABLES ? OK : ERR_NOT_FOUND);
+    TRY(read_budget.spent - recorder->spent_before < READ_BUDGET_FETCH ? OK : ERR_TOO_LARGE);
     return recorder->reads++ < VIEW_ANSWER_READS && recorder->out->len < VIEW_ANSWER_BYTES ? OK : ERR_TOO_LARGE;
 }
 
@@ -230,7 +233,8 @@ static void answer_list(struct recorder *recorder, struct bytes list)
 
 enum err view_answer(const struct view_source *source, struct bytes questions, struct bytes earlier, struct buf *out)
 {
-    struct recorder recorder = {.rows = {&recording_ops}, .source = source, .out = out};
+    struct recorder recorder = {
+        .rows = {&recording_ops}, .source = source, .out = out, .spent_before = read_budget.spent};
     map_init(&recorder.sent, is_same_key);
     answer_list(&recorder, questions);
     answer_list(&recorder, earlier);

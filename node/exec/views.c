@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/base/map.h"
+#include "node/base/read_budget.h"
 #include "node/exec/fetch.h"
 #include "node/exec/view.h"
 #include "node/partition/partition.h"
@@ -171,7 +172,7 @@ static void note_miss(struct source *source)
 static enum err look_up(struct rows *rows, struct question question, struct bytes *out_key, struct bytes *out_value)
 {
     struct source *source = container_of(rows, struct source, rows);
-    if (question.data.len > ROW_KEY_MAX - ROW_PREFIX_BYTES || question.of >= STATE_TABLES) {
+    if (question.data.len > ROW_KEY_MAX - ROW_PREFIX_BYTES || question.of >= STATE_TABLES || !read_budget_admit()) {
         return ERR_NOT_FOUND;
     }
     if (source->cache_key == 0) {
@@ -188,6 +189,7 @@ static enum err look_up(struct rows *rows, struct question question, struct byte
         question.ahead = source->is_probing ? 0 : rounds + 1;
         ask(source, &question);
     }
+    read_budget_spend(result == VIEW_FOUND ? out_value->len : 0);
     return result == VIEW_FOUND ? OK : ERR_NOT_FOUND;
 }
 

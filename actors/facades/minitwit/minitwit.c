@@ -155,10 +155,11 @@ static enum err fill_public(struct query_context *ctx, unsigned limit, struct by
         struct page page;
         TRY(page_open(&page, ctx, limit - taken, cursor));
         page.budget = &budget;
+        page.bytes_max = LIMIT_ANSWER_BYTES;
         messages_add_public(&page);
         page_hint(&page);
         TRY(page_fill(&page, message_fields, want_public, &taken, out));
-        if (out->cursor.len == 0 || taken == limit || budget == 0) {
+        if (out->cursor.len == 0 || taken == limit || budget == 0 || out->body.len >= page.bytes_max) {
             return OK;
         }
         cursor = arena_copy(ctx->arena, buf_bytes(&out->cursor));
@@ -187,6 +188,7 @@ static enum err posts_query(struct query_context *ctx, const void *raw, struct r
         return timeline_fill(ctx, in->who, in->limit, in->cursor, minitwit_shows, reply);
     }
     TRY(page_open(&page, ctx, in->limit, in->cursor));
+    page.bytes_max = LIMIT_ANSWER_BYTES;
     messages_add_wall(&page, &in->who);
     page_hint(&page);
     return page_fill(&page, message_fields, messages_want_post, NULL, reply);
