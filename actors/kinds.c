@@ -1,6 +1,7 @@
 /* The list of kinds: a new one has its header and a line here. The process checks at its start that all their numbers
  * fit together (kind_check.h). */
 #include "actors/auth/auth.h"
+#include "actors/backfill/backfill.h"
 #include "actors/delegations/delegations.h"
 #include "actors/events/events.h"
 #include "actors/files/files.h"
@@ -38,6 +39,7 @@ const struct kind *const kinds[] = {
     &imports_kind,   /* what came from other products' databases */
     &push_kind,      /* Web Push subscriptions, and notifications that wait for them */
     &delegations_kind,
+    &backfill_kind, /* indexes over data of earlier releases */
 #ifdef TEST_KIND
     &TEST_KIND,
 #endif

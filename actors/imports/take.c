@@ -8,6 +8,7 @@
 #include "actors/reminders/body.h"
 #include "actors/spaces/ask.h"
 #include "actors/spaces/record.h"
+#include "node/base/endian.h"
 #include "node/codec/old_hash.h"
 
 const struct field import_move_fields[] = {FIELD_BLOB(1, move, thing, 0),
@@ -140,6 +141,9 @@ static enum err take_reminder(struct taker *t)
     TRY(field_unpack(reminder_patch_in, t->move.input, &body));
     if (t->came) {
         return run(t, t->origin->owner, reminder_patch, &body);
+    }
+    if (t->ctx->known >= 3 && id_ms(t->origin->id) >= t->ctx->order_ms) { /* order_add needs an id from the past */
+        put_be(t->origin->id.b, 6, (uint64_t)t->ctx->order_ms - 1);
     }
     int64_t created_at = t->ctx->wall_ms;
     t->ctx->caller = (struct caller){.account = t->origin->owner, .role = ROLE_USER};

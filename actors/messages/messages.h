@@ -5,6 +5,7 @@
 #define BELFRY_ACTORS_MESSAGES_H
 
 #include "actors/shared/blocks.h"
+#include "actors/shared/message_table.h"
 #include "actors/shared/page.h"
 #include "actors/shared/script.h"
 #include "actors/spaces/spaces.h"
@@ -14,7 +15,7 @@ extern const struct kind messages_kind;
 /* Never reused. */
 enum { KIND_MESSAGES = 7 };
 enum {
-    TABLE_MESSAGE = 90,             /* channel | message: so a channel's messages lie in the order of their ids */
+    /* 90: actors/shared/message_table.h */
     TABLE_MESSAGE_LOG = 91,         /* change: what happened lately to messages, in its order (log.c) */
     TABLE_MESSAGE_PUBLIC = 92,      /* message: posts of walls, for the public timeline; value: the wall */
     TABLE_MESSAGE_BY_AUTHOR = 93,   /* author | message; value: the channel. Not for one's own wall */

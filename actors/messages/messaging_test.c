@@ -3,10 +3,12 @@
  * follow, block and listen. After each operation some of them look: nobody may read, count, find or hear of what he may
  * not see, and all that he may see must be there. SEED chooses the operations, RUNS says how many. */
 #include "actors/auth/auth.h"
+#include "actors/backfill/backfill.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/live.h"
 #include "actors/people/people.h"
 #include "actors/shared/coalesced.h"
+#include "actors/spaces/direct_index.h"
 #include "node/base/event_list.h"
 #include "node/base/memo.h"
 #include "tests/support/spaces_model.h"
@@ -932,6 +934,10 @@ static void test_nobody_hears_of_what_he_may_not_see(void **state)
     }
     for (int i = 0; i < test_runs(1000) && t->len < SAID; i++) {
         step(t);
+        if (i > 200 && i % 20 == 0) { /* the invariants of the conversations' index hold from here on */
+            struct backfill_step one = {{.has = 3}, direct_index.table, 1};
+            assert_true(err_status(tell(t, &backfill_kind, BACKFILL_STEP, (struct id){{0}}, 0, &one)) < 500);
+        }
         if (t->len > 0) {
             look(t);
         }

@@ -3,6 +3,7 @@
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
 #include "actors/spaces/ask.h"
+#include "actors/spaces/direct_index.h"
 #include "actors/spaces/record.h"
 
 /* As the owner of its community sees it; a wall or a conversation, as the author does. */
@@ -34,6 +35,7 @@ enum err message_move_in(struct command_context *ctx, const struct message *mess
         TRY(marker_move(ctx->rows, row.author_id, row.channel, &(struct marker){row.id, row.id}));
     }
     TRY(message_index(ctx->rows, &row, true));
+    TRY(access.type == CHANNEL_DIRECT ? direct_index_message(ctx->rows, access.space, row.id) : OK);
     TRY(message_count(ctx->rows, &row, 1));
     TRY(message_rewrite(ctx, message, &row, false));
     return search_edited(ctx, &row);

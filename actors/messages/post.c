@@ -10,6 +10,7 @@
 #include "actors/services/known_channels.h"
 #include "actors/services/typing.h"
 #include "actors/shared/coalesced.h"
+#include "actors/spaces/direct_index.h"
 #include "node/base/endian.h"
 #include "node/codec/field_list.h"
 
@@ -121,6 +122,7 @@ enum err message_write(struct command_context *ctx, const struct channel_access 
     TRY(quota_count(ctx->rows, TABLE_SPACE_MESSAGES, space_of_access(access), 1));
     TRY(message_log_new(ctx, message));
     TRY(access->type == CHANNEL_DIRECT ? direct_touch(ctx, access->space) : OK);
+    TRY(access->type == CHANNEL_DIRECT ? direct_index_message(ctx->rows, access->space, message->id) : OK);
     TRY(announce_message(ctx, access, message));
     bool in_person = !id_is_none(message->author_id) && (!message->automatic || ctx->known < 2);
     if (access->type != CHANNEL_WALL && in_person) { /* who writes has read what was before */

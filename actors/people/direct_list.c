@@ -1,10 +1,9 @@
-/* Lists the caller's direct conversations, by creation or by last message. The second order has no index: the last
- * message depends on the reader, and an index would cost every message a write for each member. */
-#include <stdlib.h>
-
+/* Lists the caller's direct conversations, by creation or by last message. The last message depends on the
+ * reader, so the index has only an upper bound of it (actors/spaces/direct_index.h). */
 #include "actors/messages/messages.h"
 #include "actors/people/inner.h"
 #include "actors/people/limits.h"
+#include "actors/spaces/direct_index.h"
 #include "actors/spaces/record.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -150,62 +149,119 @@ static enum err find_activity(const struct own_list *list, struct rows *rows, st
     return OK;
 }
 
-/* Appends a struct activity for each conversation of the partition whose activity is older than `before`. */
-static enum err collect(const struct own_list *list, struct rows *rows, struct id before, struct buf *out)
+/* Conversations whose activity is known, and which are not listed yet. */
+struct candidates {
+    const struct own_list *list;
+    struct id before; /* the cursor */
+    struct buf all;   /* struct activity, the newest last */
+};
+
+static struct activity *newest(const struct candidates *candidates)
 {
-    struct walk walk = walk_of(rows, TABLE_SPACE_DIRECT, id_bytes(&list->ctx->caller.account));
-    struct bytes rest, value;
+    const struct buf *all = &candidates->all;
+    return all->len == 0 ? NULL : (struct activity *)(void *)(all->ptr + all->len) - 1;
+}
+
+static void keep_newer(struct activity *last, struct activity *other)
+{
+    if (id_less(last->at, other->at)) {
+        struct activity older = *last;
+        *last = *other;
+        *other = older;
+    }
+}
+
+static enum err push(struct candidates *candidates, struct bytes conversation)
+{
+    struct query_context *ctx = candidates->list->ctx;
+    struct activity activity;
+    struct id id;
+    TRY(conversation.len == sizeof id.b ? OK : ERR_CORRUPT);
+    memcpy(id.b, conversation.ptr, sizeof id.b);
+    TRY(find_activity(candidates->list, ctx->rows(ctx, id_partition(id)), id, &activity));
+    if (id_less(activity.at, candidates->before)) {
+        if (candidates->all.len > 0) {
+            keep_newer(&activity, newest(candidates));
+        }
+        buf_add(&candidates->all, &activity, sizeof activity);
+    }
+    return OK;
+}
+
+static struct activity pop(struct candidates *candidates)
+{
+    struct activity taken = *newest(candidates), *all = (struct activity *)(void *)candidates->all.ptr;
+    candidates->all.len -= sizeof taken;
+    for (size_t i = 0, len = candidates->all.len / sizeof taken; i + 1 < len; i++) {
+        keep_newer(&all[len - 1], &all[i]);
+    }
+    return taken;
+}
+
+/* Adds the partition's index to the page, or without one all its conversations to the candidates. */
+static enum err add_partition(struct candidates *candidates, struct page *page, unsigned partition)
+{
+    struct rows *rows = page->ctx->rows(page->ctx, partition);
+    struct bytes account = id_bytes(&page->ctx->caller.account), rest, value;
+    bool is_indexed = false;
+    TRY(index_is_complete(rows, &direct_index, &is_indexed));
+    if (is_indexed) {
+        page_add(page, partition, TABLE_DIRECT_RECENT, account);
+        return OK;
+    }
+    struct walk walk = walk_of(rows, TABLE_SPACE_DIRECT, account);
     enum err err;
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
-        struct activity activity;
-        struct id id;
-        memcpy(id.b, rest.ptr, sizeof id.b);
-        TRY(find_activity(list, rows, id, &activity));
-        if (id_less(activity.at, before)) {
-            buf_add(out, &activity, sizeof activity);
-        }
+        TRY(push(candidates, rest));
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static int newest_first(const void *a, const void *b)
+/* Reads the index until no further conversation can be newer than the newest candidate. */
+static enum err find_newest(struct candidates *candidates, struct page *page)
 {
-    return memcmp(((const struct activity *)b)->at.b, ((const struct activity *)a)->at.b, sizeof(struct id));
+    struct bytes conversation;
+    struct id bound;
+    while (page_peek(page, &bound, &conversation) &&
+           (candidates->all.len == 0 || id_less(newest(candidates)->at, bound))) {
+        TRY(push(candidates, conversation));
+        TRY(page_pass(page, bound));
+    }
+    return OK;
 }
 
-static enum err fill_sorted(const struct own_list *list, struct activity *all, size_t len, unsigned limit,
-                            struct reply *reply)
+static enum err fill_by_last_message(struct candidates *candidates, struct page *page, struct reply *reply)
 {
-    qsort(all, len, sizeof *all, newest_first);
-    for (size_t i = 0; i < len; i++) {
+    memset(page->before.b, 0xff, sizeof page->before.b); /* a bound above the cursor may hide a message below it */
+    for (unsigned partition = 1; partition <= page->ctx->partitions; partition++) {
+        TRY(add_partition(candidates, page, partition));
+    }
+    TRY(page_begin(page));
+    TRY(find_newest(candidates, page));
+    for (unsigned taken = 0; candidates->all.len > 0;) {
+        struct activity activity = pop(candidates);
         struct bytes packed;
-        enum err err = show(list, all[i].conversation, all[i].last, &packed);
+        enum err err = show(candidates->list, activity.conversation, activity.last, &packed);
         TRY(err == ERR_NOT_FOUND ? OK : err);
         if (err == OK) {
             reply_item(reply, conversation_fields, packed);
-            limit--;
+            taken++;
         }
-        if (limit == 0 && i + 1 < len) {
-            text_base64url_add(&reply->cursor, id_bytes(&all[i].at));
+        TRY(find_newest(candidates, page));
+        if (taken == page->limit && candidates->all.len > 0) {
+            text_base64url_add(&reply->cursor, id_bytes(&activity.at));
             break;
         }
     }
     return OK;
 }
 
-static enum err list_by_last_message(const struct own_list *list, const struct page *page, struct reply *reply)
+static enum err list_by_last_message(const struct own_list *list, struct page *page, struct reply *reply)
 {
-    struct buf all = {0};
-    enum err err = OK;
+    struct candidates candidates = {.list = list, .before = page->before};
     reply->fields = conversation_fields;
-    for (unsigned partition = 1; partition <= list->ctx->partitions && err == OK; partition++) {
-        err = collect(list, list->ctx->rows(list->ctx, partition), page->before, &all);
-    }
-    if (err == OK && all.len > 0) {
-        err = fill_sorted(list, (struct activity *)(void *)all.ptr, all.len / sizeof(struct activity), page->limit,
-                          reply);
-    }
-    buf_free(&all);
+    enum err err = fill_by_last_message(&candidates, page, reply);
+    buf_free(&candidates.all);
     return err;
 }
 

@@ -2,6 +2,7 @@
 #include "actors/auth/limits.h"
 #include "actors/people/inner.h"
 #include "actors/people/limits.h"
+#include "actors/spaces/direct_index.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
@@ -101,13 +102,33 @@ static enum err take_all(struct suggestions *list, struct rows *rows, uint8_t ta
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static enum err take_partners(struct suggestions *list, struct rows *rows)
+{
+    bool is_indexed = false;
+    TRY(index_is_complete(rows, &direct_index, &is_indexed));
+    if (!is_indexed) {
+        return take_all(list, rows, TABLE_SPACE_DIRECT, take_space);
+    }
+    struct walk walk = direct_partners(rows, list->ctx->arena, list->ctx->caller.account, list->prefix);
+    struct direct_member partner;
+    enum err err = OK;
+    while (list->looked++ < LIMIT_SUGGEST_ROWS && (err = direct_partners_next(&walk, &partner)) == OK) {
+        if (list->len == list->limit &&
+            bytes_cmp(fold(list->ctx->arena, partner.username), list->best[list->len - 1].folded) > 0) {
+            break;
+        }
+        TRY(offer(list, partner.account, partner.username));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 static enum err take_partition(struct suggestions *list, unsigned partition)
 {
     struct rows *rows = list->ctx->rows(list->ctx, partition);
     bool home = partition == id_partition(list->ctx->caller.account);
     list->looked = 0;
     TRY(home ? take_all(list, rows, TABLE_CONTACT, take_contact) : OK);
-    TRY(take_all(list, rows, TABLE_SPACE_DIRECT, take_space));
+    TRY(take_partners(list, rows));
     TRY(take_all(list, rows, TABLE_SPACE_BY_MEMBER, take_space));
     return home ? take_all(list, rows, TABLE_FOLLOW, take_follow) : OK;
 }

@@ -1,43 +1,24 @@
 /* Selects the reminders that are due first. */
 #include "actors/reminders/by_due.h"
 
-#include "actors/reminders/schedule.h"
-#include "node/base/endian.h"
 #include "node/base/text.h"
 
-/* Byte order is the list's order: the due time, then the inverted id, so the newest comes first among equals. It is
- * also the cursor. */
-struct rank {
-    uint8_t b[8 + sizeof(struct id)];
-};
-
 struct candidate {
-    struct rank rank;
+    struct reminder_rank rank;
     struct bytes packed;
 };
 
 struct selection {
     reminder_filter *matches;
     void *data;
-    struct rank after;
+    struct reminder_rank after;
     struct candidate *list; /* sorted */
     size_t len, cap;
 };
 
-static struct rank rank_of(const struct reminder *r)
+static bool is_before(const struct reminder_rank *a, const struct reminder_rank *b)
 {
-    struct rank rank;
-    int64_t due = REMINDER_HAS(r, due_at) ? schedule_due(r) : INT64_MAX;
-    put_be(rank.b, 8, (uint64_t)due ^ 1ULL << 63);
-    for (size_t i = 0; i < sizeof r->id.b; i++) {
-        rank.b[8 + i] = (uint8_t)~r->id.b[i];
-    }
-    return rank;
-}
-
-static bool is_before(const struct rank *a, const struct rank *b)
-{
-    return memcmp(a->b, b->b, sizeof a->b) < 0;
+    return memcmp(a, b, sizeof *a) < 0;
 }
 
 static void insert(struct selection *selection, const struct candidate *candidate)
@@ -61,7 +42,7 @@ static bool consider(void *ctx, const struct page_row *row, struct bytes *out_pa
     if (*out_err != OK) {
         return false;
     }
-    struct candidate candidate = {rank_of(&r), *out_packed};
+    struct candidate candidate = {reminder_rank_of(&r), *out_packed};
     bool fits =
         selection->len < selection->cap || is_before(&candidate.rank, &selection->list[selection->len - 1].rank);
     if (fits && is_before(&selection->after, &candidate.rank) && selection->matches(selection->data, &r)) {
@@ -76,12 +57,17 @@ static bool decode(struct bytes cursor, uint8_t *out, size_t size)
     return text_base64url_decode(cursor, out, size, &len) && len == size;
 }
 
+enum err reminders_decode_cursor(struct bytes cursor, struct reminder_rank *out)
+{
+    return cursor.len == 0 || decode(cursor, (uint8_t *)out, sizeof *out) ? OK : ERR_INVALID_CURSOR;
+}
+
 enum err reminders_page_by_due(struct page *page, struct bytes cursor, reminder_filter *matches, void *data,
                                struct reply *reply)
 {
     size_t limit = page->limit;
     struct selection selection = {.matches = matches, .data = data, .cap = limit + 1};
-    TRY(cursor.len == 0 || decode(cursor, selection.after.b, sizeof selection.after.b) ? OK : ERR_INVALID_CURSOR);
+    TRY(reminders_decode_cursor(cursor, &selection.after));
     selection.list = arena_alloc(page->ctx->arena, selection.cap * sizeof *selection.list);
     page->limit = LIMIT_SCAN_ROWS;
     do {
@@ -93,7 +79,7 @@ enum err reminders_page_by_due(struct page *page, struct bytes cursor, reminder_
         reply_item(reply, reminder_fields, selection.list[taken++].packed);
     }
     if (taken < selection.len) {
-        text_base64url_add(&reply->cursor, bytes_of(selection.list[taken - 1].rank.b, sizeof(struct rank)));
+        text_base64url_add(&reply->cursor, bytes_of(&selection.list[taken - 1].rank, sizeof(struct reminder_rank)));
     }
     return OK;
 }

@@ -5,6 +5,7 @@
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/feed.h"
+#include "actors/reminders/order.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
 
@@ -147,6 +148,7 @@ enum err reminder_create_as(struct command_context *ctx, const struct reminder_b
     }
     TRY(set_all(ctx, &r, in, reply));
     SET(&r, id, id_is_none(id) ? context_new_id(ctx) : id);
+    TRY(order_add(ctx->rows, &r, id_is_none(id)));
     TRY(reminder_index(ctx->rows, &r));
     reply->location = r.id;
     TRY(reminder_store(ctx, &r, reply));
@@ -208,6 +210,7 @@ static enum err change(struct command_context *ctx, const struct reminder_body *
         TRY(reminder_unindex(ctx->rows, &before));
         TRY(reminder_index(ctx->rows, &after));
     }
+    TRY(order_update(ctx->rows, &before, &after));
     TRY(ringing_update(ctx->rows, &before, &after));
     TRY(reminder_store(ctx, &after, reply));
     return reminder_tell(ctx, &before, &after, buf_bytes(&reply->body));
@@ -226,6 +229,7 @@ enum err reminder_patch(struct command_context *ctx, const void *in, struct repl
 static enum err erase(struct command_context *ctx, const struct reminder *r)
 {
     TRY(reminder_unindex(ctx->rows, r));
+    TRY(order_update(ctx->rows, r, NULL));
     TRY(ringing_update(ctx->rows, r, NULL));
     return rows_del(ctx->rows, TABLE_REMINDER, id_bytes(&r->id));
 }
@@ -272,6 +276,7 @@ static enum err unassign(struct command_context *ctx, struct reminder *r)
     struct reminder before = *r;
     TRY(reminder_unindex(ctx->rows, r));
     clear_assignee(r);
+    TRY(order_update(ctx->rows, &before, r));
     TRY(ringing_update(ctx->rows, &before, r));
     TRY(reminder_index(ctx->rows, r));
     enum err err = reminder_store(ctx, r, &unused);

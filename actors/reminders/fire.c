@@ -4,6 +4,7 @@
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/order.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
 #include "actors/shared/script.h"
@@ -167,7 +168,9 @@ static enum err ring(struct command_context *ctx, const struct due_item *item)
     TRY(rows_del(ctx->rows, TABLE_REMINDER_DUE, due_key_bytes(&old)));
     SET(&r, fired_at, ctx->wall_ms);
     SET(&r, version, (int64_t)ctx->version);
+    struct reminder before = r;
     schedule_rang(&r, item);
+    TRY(order_update(ctx->rows, &before, &r));
     bool with_assignee;
     TRY(assignment_is_active(ctx, &r, &with_assignee));
     TRY(tell(ctx, &r, with_assignee));
@@ -215,6 +218,7 @@ enum err reminder_snooze(struct command_context *ctx, const void *raw, struct re
     schedule_snooze(&after, until);
     TRY(reminder_unindex(ctx->rows, &before));
     TRY(reminder_index(ctx->rows, &after));
+    TRY(order_update(ctx->rows, &before, &after));
     TRY(ringing_update(ctx->rows, &before, &after));
     TRY(reminder_store(ctx, &after, reply));
     return reminder_tell(ctx, &before, &after, buf_bytes(&reply->body));

@@ -3,6 +3,7 @@
 #include "actors/reminders/body.h"
 #include "actors/reminders/by_due.h"
 #include "actors/reminders/feed.h"
+#include "actors/reminders/order_page.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
 
@@ -141,7 +142,50 @@ static bool list_want(void *ctx, const struct page_row *row, struct bytes *out_p
 bool reminders_list_is_long(const struct op *op, const void *in)
 {
     const struct list_in *list = in;
-    return op->in == list_in && (list->sort == SORT_DUE || list->q.len > 0);
+    return op->in == list_in && list->q.len > 0;
+}
+
+static struct order_query order_query_of(struct filter *filter)
+{
+    static const unsigned of_scope[] = {[SCOPE_MINE] = 1U << ORDER_OWN,
+                                        [SCOPE_PUBLIC] = 1U << ORDER_PUBLIC,
+                                        [SCOPE_ASSIGNED] = 1U << ORDER_ASSIGNED,
+                                        [SCOPE_ALL] = 1U << ORDER_OWN | 1U << ORDER_PUBLIC | 1U << ORDER_ASSIGNED,
+                                        [SCOPE_RINGING] = 0};
+    const struct list_in *in = filter->in;
+    struct order_query query = {.scopes = of_scope[in->scope],
+                                .statuses = LIST_HAS(status) ? 1U << in->status : ~0U,
+                                .due_min = RANK_DATED + 1,
+                                .due_max = RANK_UNDATED,
+                                .is_by_due = in->sort == SORT_DUE,
+                                .cursor = in->cursor,
+                                .matches = matches,
+                                .data = filter};
+    if (LIST_HAS(completed)) {
+        query.statuses &= in->completed ? 1U << DONE : ~(1U << DONE);
+    }
+    if (LIST_HAS(due_after)) {
+        query.due_min = in->due_after;
+        query.due_max = RANK_UNDATED - 1;
+    }
+    if (LIST_HAS(due_before)) {
+        query.due_max = in->due_before - 1;
+    }
+    return query;
+}
+
+static enum err fill(struct page *page, struct filter *filter, struct reply *reply)
+{
+    struct order_query query = order_query_of(filter);
+    bool uses_order = false;
+    if (query.is_by_due || query.statuses != ~0U || query.due_max != RANK_UNDATED) {
+        TRY(order_page_is_possible(page->ctx, query.scopes, &uses_order));
+    }
+    if (uses_order) {
+        return order_page_fill(page, &query, reply);
+    }
+    return query.is_by_due ? reminders_page_by_due(page, query.cursor, matches, filter, reply)
+                           : page_fill(page, reminder_fields, list_want, filter, reply);
 }
 
 static enum err list_query(struct query_context *ctx, const void *raw, struct reply *reply)
@@ -164,11 +208,7 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
     if (scope == SCOPE_RINGING) {
         page_add_all(&page, TABLE_REMINDER_RINGING, account);
     }
-    enum err err = LIST_HAS(q) && !text_fold(in->q, &filter.needle) ? ERR_BAD_REQUEST : OK;
-    if (err == OK) {
-        err = in->sort == SORT_DUE ? reminders_page_by_due(&page, in->cursor, matches, &filter, reply)
-                                   : page_fill(&page, reminder_fields, list_want, &filter, reply);
-    }
+    enum err err = LIST_HAS(q) && !text_fold(in->q, &filter.needle) ? ERR_BAD_REQUEST : fill(&page, &filter, reply);
     buf_free(&filter.needle);
     buf_free(&filter.hay);
     return err;
@@ -181,6 +221,7 @@ static const struct table tables[] = {{TABLE_REMINDER, "reminders", true},
                                       {TABLE_REMINDER_DUE, "reminders_due", false},
                                       {TABLE_FEED, "reminder_feeds", true},
                                       {TABLE_REMINDER_RINGING, "reminders_ringing", false},
+                                      {TABLE_REMINDER_ORDER, "reminders_by_status", false},
                                       {0}};
 
 _Static_assert(offsetof(struct reminder_body, id) == offsetof(struct reminder_id, id) &&
@@ -279,12 +320,14 @@ static const struct export_part exports[] = {{"reminder", TABLE_REMINDER_BY_OWNE
 static enum err check(struct rows *rows, struct arena *arena)
 {
     TRY(reminders_check(rows, arena));
+    TRY(order_check(rows));
     return ringing_check(rows);
 }
 
 static enum err repair(struct rows *rows)
 {
     TRY(reminders_repair(rows));
+    TRY(index_reset(rows, &reminder_order));
     return ringing_repair(rows);
 }
 

@@ -15,7 +15,8 @@ enum {
     TABLE_REMINDER_BY_ASSIGNEE = 43,
     TABLE_REMINDER_DUE = 44,
     TABLE_FEED = 45,
-    TABLE_REMINDER_RINGING = 46
+    TABLE_REMINDER_RINGING = 46,
+    TABLE_REMINDER_ORDER = 47
 };
 enum {
     EVENT_REMINDER_FIRED = 1,
@@ -32,7 +33,7 @@ enum err reminder_mail(struct rows *rows, struct id id, struct arena *arena, str
                        struct bytes *out_body) MUST_USE;
 /* In one partition: how many ring after the one date and until the other; most, if there are more. */
 unsigned reminders_count_due(struct rows *rows, int64_t after_ms, int64_t until_ms, unsigned most);
-/* Whether this is a list that reads all reminders of its scope. False for all other operations. */
+/* Whether this is a text search. False for all other operations. */
 bool reminders_list_is_long(const struct op *op, const void *in);
 
 #endif

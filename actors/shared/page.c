@@ -171,7 +171,7 @@ enum err page_fill(struct page *page, const struct field *fields,
     unsigned taken = 0, scanned = 0, most = rows_left(page);
     reply->fields = fields;
     struct id id = {{0}};
-    unsigned missed = 0;
+    unsigned missed = 0, rejected = 0;
     if (most > 0) {
         TRY(page_begin(page));
     }
@@ -188,10 +188,12 @@ enum err page_fill(struct page *page, const struct field *fields,
         if (want(ctx, &row, &packed, &err)) {
             reply_item(reply, fields, packed);
             taken++;
+        } else {
+            rejected += err == OK;
         }
         if (err == ERR_NOT_FOUND && rows_often_miss(row.rows)) { /* go on, so that all misses share one wait */
             missed++;
-            taken += 2 * missed + taken > scanned; /* a filter may miss as many more as it has rejected */
+            taken += missed > rejected; /* a filter may miss as many more as it has rejected */
         } else if (err != OK) {
             return err;
         }

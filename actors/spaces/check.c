@@ -1,4 +1,5 @@
 /* What always holds of the rows of spaces. */
+#include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -231,6 +232,7 @@ enum err spaces_check(struct rows *rows, struct arena *arena)
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(check_members(rows));
+    TRY(direct_index_check(rows));
     TRY(check_channels(rows));
     TRY(check_invitations(rows));
     TRY(check_webhooks(rows));

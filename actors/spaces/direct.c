@@ -1,6 +1,7 @@
 /* Direct conversations: a space with members and nothing else, begun and ended by the kind `people`. */
 #include "actors/shared/intersect.h"
 #include "actors/shared/pairs.h"
+#include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -17,6 +18,7 @@ enum err direct_begin(struct command_context *ctx, const struct direct_member *m
     for (size_t i = 0; i < len; i++) {
         TRY(member_add(ctx, &who, members[i].account, members[i].username, false));
     }
+    TRY(direct_index_begin(ctx->rows, who.space));
     *out_space = who.space;
     return standing_save(ctx, &who, true);
 }

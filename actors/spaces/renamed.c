@@ -1,5 +1,6 @@
 /* An account has another username: its memberships get it, a step at a time in each partition. */
 #include "actors/events/relay.h"
+#include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -59,6 +60,7 @@ static enum err rename_one(struct command_context *ctx, struct id space, const s
         return OK; /* a later name was faster */
     }
     TRY(member_index(ctx->rows, space, &member, rows_del));
+    TRY(direct_index_rename(ctx->rows, space, &member, in->username));
     MEMBER_SET(&member, username, in->username);
     MEMBER_SET(&member, named_ms, in->at_ms);
     TRY(record_store(ctx->rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));

@@ -1,5 +1,6 @@
 /* Some rows are lost to damage: the indexes are made anew, and what is missing of a space is replaced such that nobody
  * may do more than before. */
+#include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -277,6 +278,7 @@ enum err spaces_repair(struct rows *rows)
     for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
         TRY(walk_erase(rows, indexes[i], BYTES_NONE));
     }
+    TRY(direct_index_reset(rows));
     err = repair_members(rows, &arena);
     err = err == OK ? repair_channels(rows) : err;
     err = err == OK ? repair_invitations(rows) : err;

@@ -1,3 +1,4 @@
+#include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
 
 static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
@@ -20,6 +21,9 @@ static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
                                       {TABLE_SPACE_GONE, "spaces_gone_accounts", false},
                                       {TABLE_SPACE_GONE_AGE, "spaces_gone_by_age", false},
                                       {TABLE_SPACE_DIRECT, "direct_by_member", false},
+                                      {TABLE_DIRECT_BOUND, "direct_bounds", false},
+                                      {TABLE_DIRECT_RECENT, "direct_by_activity", false},
+                                      {TABLE_DIRECT_NAME, "direct_by_name", false},
                                       {TABLE_CHANNEL_WEBHOOK, "channel_webhooks", true},
                                       {TABLE_CHANNEL_WEBHOOKS, "webhooks_by_channel", false},
                                       {TABLE_SPACE_LEFT, "space_leavers", false},

@@ -1,7 +1,7 @@
 """Nobody can impose a reminder on a user: blocks, the privacy setting, declining, and creators who are locked out."""
 import contextlib
 import subprocess
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 
 import pytest
 from belfry import BINARY
@@ -12,6 +12,7 @@ from harness import Node, wait
 from harness.hooks import advance, now_ms, settle
 from ports import free_ports
 from push_service import PushService
+from releases import release_binary
 
 
 @pytest.fixture(scope="module", params=["1", "16"], ids=["one partition", "many partitions"])
@@ -193,3 +194,21 @@ def test_an_import_leaves_out_an_assignee_who_refuses(node):
         result, = bring({"type": "reminder", "id": name, "owner": "boss", "other": name, "title": "imported"})
         assert result["outcome"] == "new" and "without its assignee" in result["note"]
         assert user.get("/v1/reminders?scope=assigned").json["items"] == []
+
+
+def test_a_block_of_an_earlier_release_ends_a_series():
+    with contextlib.closing(Node("--partitions", "2", binary=release_binary("0.2.0"))) as node:
+        amy, bob = User(node.start()), User(node)
+        bob.call(204, "PUT", f"/users/{amy.name}/block")
+        wait("the block arrives", lambda: bob.items("/friends?state=blocked"))
+        due = datetime.now(timezone.utc) + timedelta(minutes=5)
+        path = "/reminders/" + assign(amy, bob, due_at=due.isoformat(), recurrence="FREQ=HOURLY")["id"]
+        node.stop()
+        node.binary = None
+        amy.sign_in(node.start())
+        bob.sign_in(node)
+        assert titles(bob, "assigned") == []
+        wait("the upgrade is complete", lambda: amy.client.post(f"/v1{path}/decline").status == 403)
+        advance(node, minutes=6)
+        assert [name for name, _ in events_of(node, bob)] == ["assigned", "unassigned"]
+        assert not amy.get(path).get("assignee")

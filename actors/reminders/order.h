@@ -1,0 +1,42 @@
+/* The index of reminders by status and due time (reminders.md, "Lists"). */
+#ifndef BELFRY_ACTORS_REMINDERS_ORDER_H
+#define BELFRY_ACTORS_REMINDERS_ORDER_H
+
+#include "actors/reminders/record.h"
+#include "actors/shared/index_state.h"
+
+extern const struct late_index reminder_order;
+
+/* Byte order is the order of `sort=due`, whose cursor this is. */
+struct reminder_rank {
+    uint8_t due[8];
+    uint8_t id[sizeof(struct id)]; /* inverted, so the newest comes first among equals */
+};
+#define RANK_DATED INT64_MIN /* as a due time: the second row of a dated reminder, for the order by creation */
+#define RANK_UNDATED INT64_MAX
+struct reminder_rank reminder_rank(int64_t due, struct id id);
+struct reminder_rank reminder_rank_of(const struct reminder *r);
+struct id reminder_rank_id(const struct reminder_rank *rank);
+
+enum order_scope { ORDER_OWN, ORDER_ASSIGNED, ORDER_PUBLIC }; /* stored */
+
+/* A key of TABLE_REMINDER_ORDER. */
+struct order_key {
+    struct id account; /* none for ORDER_PUBLIC */
+    uint8_t scope, status;
+    struct reminder_rank rank;
+};
+
+/* A plain reminder needs a row only if its creator's next newer reminder is not plain. */
+bool reminder_is_plain(const struct reminder *r);
+/* Finds the creator's next older reminder. Errors: ERR_NOT_FOUND. */
+enum err reminder_find_older(struct rows *rows, struct id owner, struct id id, struct id *out) MUST_USE;
+
+/* `is_newest`: its id is a new one of the partition. Any other must be older than all ids that are still to come. */
+enum err order_add(struct rows *rows, const struct reminder *r, bool is_newest) MUST_USE;
+/* Call it for each change; `after` is NULL for a deletion. */
+enum err order_update(struct rows *rows, const struct reminder *before, const struct reminder *after) MUST_USE;
+/* See struct kind. */
+enum err order_check(struct rows *rows) MUST_USE;
+
+#endif

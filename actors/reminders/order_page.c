@@ -1,0 +1,192 @@
+/* Merges the ranges of TABLE_REMINDER_ORDER that a list selects: one or two for each partition, scope and status. */
+#include "actors/reminders/order_page.h"
+
+#include <sys/param.h>
+
+#include "node/base/limits.h"
+#include "node/base/text.h"
+
+struct order_range {
+    struct rows *rows;
+    struct order_key at; /* the first reminder that is not taken yet */
+    struct reminder_rank last;
+    bool has_plain;      /* so some of its reminders have no row */
+    struct bytes packed; /* the record of `at`, if it has been read */
+};
+
+struct order_merge {
+    const struct page *page;
+    const struct order_query *query;
+    struct reminder_rank after;
+    struct order_range *ranges;
+    size_t len;
+};
+
+static bool has_scope(const struct query_context *ctx, unsigned scopes, unsigned scope, unsigned partition)
+{
+    return (scopes & 1U << scope) != 0 && (scope != ORDER_OWN || partition == id_partition(ctx->caller.account));
+}
+
+enum err order_page_is_possible(struct query_context *ctx, unsigned scopes, bool *out)
+{
+    *out = scopes != 0;
+    for (unsigned partition = 1; partition <= ctx->partitions && *out; partition++) {
+        if (scopes != 1U << ORDER_OWN || has_scope(ctx, scopes, ORDER_OWN, partition)) {
+            TRY(index_is_complete(ctx->rows(ctx, partition), &reminder_order, out));
+        }
+    }
+    return OK;
+}
+
+/* ---- one range ---- */
+
+/* Moves to the next reminder. Errors: ERR_NOT_FOUND at the end. */
+static enum err advance(struct order_range *range)
+{
+    uint8_t from[sizeof range->at + 1] = {0};
+    struct bytes key, value;
+    range->packed = BYTES_NONE;
+    if (range->has_plain) {
+        struct reminder older = {0};
+        struct id id;
+        TRY(reminder_find_older(range->rows, range->at.account, reminder_rank_id(&range->at.rank), &id));
+        enum err err = reminder_load(range->rows, id, &older, &value);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (err != OK || reminder_is_plain(&older)) { /* the merge meets a miss again */
+            range->at.rank = reminder_rank(RANK_UNDATED, id);
+            range->packed = err == OK ? value : BYTES_NONE;
+            return OK;
+        }
+    }
+    memcpy(from, &range->at, sizeof range->at);
+    TRY(rows_seek_ge(range->rows, TABLE_REMINDER_ORDER, bytes_of(from, sizeof from), &key, &value));
+    TRY(bytes_start_with(key, bytes_of(from, offsetof(struct order_key, rank))) ? OK : ERR_NOT_FOUND);
+    TRY(key.len == sizeof range->at ? OK : ERR_CORRUPT);
+    memcpy(&range->at, key.ptr, key.len);
+    return memcmp(&range->at.rank, &range->last, sizeof range->last) <= 0 ? OK : ERR_NOT_FOUND;
+}
+
+static enum err add_range(struct order_merge *merge, struct order_range range, int64_t due_min, int64_t due_max)
+{
+    range.at.rank = reminder_rank(due_min, merge->page->before);
+    range.last = reminder_rank(due_max, (struct id){{0}});
+    if (memcmp(&merge->after, &range.at.rank, sizeof merge->after) > 0) {
+        range.at.rank = merge->after;
+    }
+    enum err err = advance(&range);
+    if (err == OK) {
+        merge->ranges[merge->len++] = range;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err add_status(struct order_merge *merge, struct order_range range)
+{
+    const struct order_query *query = merge->query;
+    bool has_plain = range.at.scope == ORDER_OWN && range.at.status == TODO;
+    if (query->is_by_due && !has_plain) {
+        return add_range(merge, range, query->due_min, query->due_max);
+    }
+    TRY(query->is_by_due ? add_range(merge, range, query->due_min, MIN(query->due_max, RANK_UNDATED - 1))
+                         : add_range(merge, range, RANK_DATED, RANK_DATED));
+    range.has_plain = has_plain;
+    return query->due_max == RANK_UNDATED ? add_range(merge, range, RANK_UNDATED, RANK_UNDATED) : OK;
+}
+
+static enum err add_partition(struct order_merge *merge, unsigned partition)
+{
+    struct query_context *ctx = merge->page->ctx;
+    for (unsigned scope = ORDER_OWN; scope <= ORDER_PUBLIC; scope++) {
+        struct id account = scope == ORDER_PUBLIC ? (struct id){{0}} : ctx->caller.account;
+        for (unsigned status = TODO; status <= DONE && has_scope(ctx, merge->query->scopes, scope, partition);
+             status++) {
+            struct order_range range = {.rows = ctx->rows(ctx, partition),
+                                        .at = {.account = account, .scope = (uint8_t)scope, .status = (uint8_t)status}};
+            TRY((merge->query->statuses & 1U << status) != 0 ? add_status(merge, range) : OK);
+        }
+    }
+    return OK;
+}
+
+/* ---- all ranges ---- */
+
+static int compare(const struct order_merge *merge, const struct order_range *a, const struct order_range *b)
+{
+    return merge->query->is_by_due ? memcmp(&a->at.rank, &b->at.rank, sizeof a->at.rank)
+                                   : memcmp(a->at.rank.id, b->at.rank.id, sizeof a->at.rank.id);
+}
+
+/* Takes the first reminder out of all ranges that have it. */
+static enum err pop(struct order_merge *merge, struct order_range *out)
+{
+    *out = merge->ranges[0];
+    for (size_t i = 1; i < merge->len; i++) {
+        if (compare(merge, &merge->ranges[i], out) < 0) {
+            *out = merge->ranges[i];
+        }
+    }
+    for (size_t i = merge->len; i > 0; i--) {
+        struct order_range *range = &merge->ranges[i - 1];
+        enum err err = compare(merge, range, out) == 0 ? advance(range) : OK;
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (err != OK) {
+            *range = merge->ranges[--merge->len];
+        }
+    }
+    return OK;
+}
+
+/* A page by due time is short only if it is large, and has a cursor only if another reminder matches. */
+static enum err fill(struct order_merge *merge, struct reply *reply)
+{
+    const struct order_query *query = merge->query;
+    struct reminder_rank last = merge->after;
+    unsigned limit = merge->page->limit, taken = 0, rejected = 0, missed = 0;
+    while (merge->len > 0 && missed <= limit + rejected) {
+        bool is_full = taken == limit || reply->body.len >= merge->page->bytes_max;
+        if (!query->is_by_due && (is_full || taken + rejected == LIMIT_SCAN_ROWS)) {
+            struct id id = reminder_rank_id(&last);
+            text_base64url_add(&reply->cursor, id_bytes(&id));
+            break;
+        }
+        struct order_range first;
+        struct reminder r = {0};
+        TRY(pop(merge, &first));
+        enum err err = first.packed.len > 0
+                           ? field_unpack(reminder_fields, first.packed, &r)
+                           : reminder_load(first.rows, reminder_rank_id(&first.at.rank), &r, &first.packed);
+        if (err == ERR_NOT_FOUND && rows_often_miss(first.rows)) { /* go on, so that all misses share one wait */
+            missed++;
+            continue;
+        }
+        TRY(err);
+        bool matches = query->matches(query->data, &r);
+        if (matches && is_full) {
+            text_base64url_add(&reply->cursor, bytes_of(&last, sizeof last));
+            break;
+        }
+        if (matches) {
+            reply_item(reply, reminder_fields, first.packed);
+        }
+        if (!is_full) {
+            last = first.at.rank;
+        }
+        taken += matches;
+        rejected += !matches;
+    }
+    return missed > 0 ? ERR_NOT_FOUND : OK;
+}
+
+enum err order_page_fill(const struct page *page, const struct order_query *query, struct reply *reply)
+{
+    struct query_context *ctx = page->ctx;
+    struct order_merge merge = {.page = page, .query = query};
+    size_t scopes = query->scopes == 1U << ORDER_OWN ? 1 : 1 + 2 * (size_t)ctx->partitions;
+    TRY(query->is_by_due ? reminders_decode_cursor(query->cursor, &merge.after) : OK);
+    merge.ranges = arena_alloc(ctx->arena, scopes * 2 * (DONE + 1) * sizeof *merge.ranges);
+    for (unsigned partition = 1; partition <= ctx->partitions; partition++) {
+        TRY(add_partition(&merge, partition));
+    }
+    reply->fields = reminder_fields;
+    return fill(&merge, reply);
+}
