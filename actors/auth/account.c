@@ -6,6 +6,7 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/username.h"
+#include "actors/system/api_key_scopes.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
 
@@ -94,7 +95,7 @@ enum err account_reply_own(struct reply *reply, const struct caller *caller, str
 {
     struct account account = {0};
     reply_record(reply, account_fields, packed, TABLE_ACCOUNT, id_bytes(&caller->account));
-    if (!id_is_none(caller->session) && id_partition(caller->session) == 0) { /* only keys are system data */
+    if (caller_has_key(caller)) {
         TRY(field_unpack(account_fields, packed, &account));
         FIELD_CLEAR(account_fields, &account, struct account, email);
         reply_struct(reply, account_fields, &account);

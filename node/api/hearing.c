@@ -86,6 +86,7 @@ static struct hearing hearing_of(const struct call *call)
     struct hearing hearing = {0};
     if (call->claims != NULL) {
         hearing.account = call->claims->account;
+        hearing.session = call->claims->session;
         hearing.jti = call->claims->jti;
         hearing.lifetime_s = call->claims->lifetime_s;
     }
