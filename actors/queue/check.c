@@ -2,6 +2,7 @@
 #include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/ownership.h"
+#include "actors/queue/parked_runs.h"
 #include "actors/queue/webhook.h"
 
 static bool has_row(struct rows *rows, uint8_t table, const struct queue_key *key)
@@ -96,6 +97,7 @@ static enum err check_messages(struct rows *rows, uint64_t tid, const struct top
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_DEDUP), state->dedups));
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_DEDUP_TIME), state->dedups));
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_GROUP_NAME), state->groups));
+    TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_SPAN), state->spans));
     struct queue_key retain = time_key(state->retain_at, TIME_RETAIN, tid);
     struct queue_key dedup = time_key(state->dedup_at, TIME_DEDUP, tid);
     MUST(state->retain_at == 0 ? counted.young == 0 : has_row(rows, TABLE_QUEUE_TIME, &retain));
@@ -111,6 +113,7 @@ static enum err check_messages(struct rows *rows, uint64_t tid, const struct top
 static enum err check_delays(struct rows *rows, uint64_t tid, const struct topic_state *state)
 {
     struct walk walk = queue_rows(rows, TABLE_QUEUE, queue_key(tid, ROW_DELAYED));
+    struct topic_state counted = {.sized_from = state->sized_from};
     struct dedup_row row;
     struct bytes rest, value;
     enum err err;
@@ -121,7 +124,9 @@ static enum err check_delays(struct rows *rows, uint64_t tid, const struct topic
         struct queue_key time = delayed_time(tid, &message, &table);
         MUST(message.id == key_read_u64(rest.ptr) && message.id < state->next);
         MUST(has_row(rows, table, &time));
+        queue_count_delayed(&counted, message.id, value.len, 1);
     }
+    MUST(counted.sized_delayed == state->sized_delayed && counted.delayed_bytes == state->delayed_bytes);
     MUST(err == ERR_NOT_FOUND);
     walk = queue_rows(rows, TABLE_QUEUE, queue_key(tid, ROW_DEDUP_TIME));
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
@@ -139,6 +144,7 @@ static enum err check_delays(struct rows *rows, uint64_t tid, const struct topic
 struct tally {
     uint64_t in_flight, ready, parked, waiting, dead, holds, consumers, flying, marks; /* flying: to a consumer */
     uint64_t last_errors;
+    uint64_t in_runs; /* parked without rows */
 };
 
 /* Only a message that is in flight, pending or dead has one. */
@@ -211,6 +217,20 @@ static enum err check_place(struct queue *queue, struct queue_group *group, uint
     return OK;
 }
 
+static enum err check_run(struct queue *queue, struct queue_group *group, uint64_t number, const struct pending *head,
+                          struct tally *tally)
+{
+    enum err err;
+    MUST(parked_run_end(head) <= group->state.cursor);
+    while ((err = parked_run_next(queue, head->key_hash, parked_run_end(head), &number)) == OK) {
+        struct pending pending;
+        TRY(queue_group_pending(queue, group, number, &pending));
+        MUST(parked_run_end(&pending) == parked_run_end(head));
+        tally->in_runs++;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 static enum err check_pending(struct queue *queue, struct queue_group *group, struct tally *tally)
 {
     struct walk walk = queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, group->gid, ROW_PENDING));
@@ -221,6 +241,7 @@ static enum err check_pending(struct queue *queue, struct queue_group *group, st
         MUST(value.len == sizeof pending);
         memcpy(&pending, value.ptr, sizeof pending);
         TRY(check_place(queue, group, key_read_u64(rest.ptr), &pending, tally));
+        TRY(parked_run_end(&pending) != 0 ? check_run(queue, group, key_read_u64(rest.ptr), &pending, tally) : OK);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -395,14 +416,14 @@ static enum err check_group(struct queue *queue, struct bytes name, uint32_t gid
     TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_LAST_ERROR), g->last_errors));
     TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_REVOKED), g->revoked));
     TRY(count_untaken(queue, group, &untaken));
-    MUST(tally.ready == g->ready && tally.parked == g->parked && tally.waiting == g->waiting);
+    MUST(tally.ready == g->ready && tally.parked + tally.in_runs == g->parked && tally.waiting == g->waiting);
     MUST(tally.in_flight == g->in_flight && tally.dead == g->dead);
     MUST(g->passed <= queue->state.available && queue->state.available - g->passed == untaken);
     struct queue_key resume = time_key(g->paused_until, TIME_RESUME, queue->tid);
     key_u32(&resume, gid);
     MUST(g->paused_until == 0 || has_row(queue->rows, TABLE_QUEUE_TIME, &resume));
     TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_READY), g->ready));
-    TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_PARKED), g->parked));
+    TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_PARKED), tally.parked));
     return must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_HOLD), tally.holds);
 }
 

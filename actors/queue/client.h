@@ -23,6 +23,7 @@ struct put_in {
     int64_t idle_group_ms;
     struct bytes publish, consume;
     int64_t backoff_ms, backoff_max_ms;
+    int64_t max_bytes;
     struct bytes owner; /* a username or an account's id */
 };
 struct topic_out {
@@ -36,6 +37,7 @@ struct topic_out {
     int64_t created_at, updated_at;
     struct id owner;
     int64_t messages, delayed, bytes, published, duplicates, dropped, groups;
+    int64_t max_bytes;
     bool accepted;
     int64_t backoff_ms, backoff_max_ms;
 };
@@ -168,6 +170,7 @@ struct client {
     struct buf items; /* arena memory */
     struct bytes item;
     struct put_topic put;
+    bool lowers;         /* the topic exists, and the request raises none of its limits */
     bool may_not_create; /* a PUT is sent as PUT_CHANGE */
     struct dead_ask dead;
     struct queue_group_ask ask;

@@ -4,6 +4,7 @@
 #define BELFRY_ACTORS_QUEUE_GROUP_H
 
 #include "actors/queue/job_stats.h"
+#include "actors/queue/limits.h"
 #include "actors/shared/coalesced.h"
 
 /* TABLE_QUEUE_GROUP, key = tid | gid | 'a', the name behind it. */
@@ -41,7 +42,7 @@ struct pending { /* ROW_PENDING */
     uint32_t state, attempts, priority;
     uint16_t crashes;  /* leases that ended, one after the other, without a word about it */
     uint16_t redriven; /* somebody wants it delivered: neither its time to live nor retention counts any more */
-    int64_t until;     /* waiting */
+    int64_t until;     /* waiting; parked and negative: see parked_runs.h */
     uint64_t key_hash;
 };
 enum death { DEATH_ATTEMPTS = 1, DEATH_BURIED, DEATH_UNDELIVERABLE };
@@ -102,6 +103,14 @@ enum err queue_group_find_gid(struct rows *rows, uint64_t tid, struct bytes name
 
 /* ---- messages of the topic ---- */
 
+/* The moves or looks that a row of this size adds to a command's work, beyond the first. */
+static inline unsigned queue_extra_work(const struct command_context *ctx, size_t size)
+{
+    return size >= LIMIT_QUEUE_MOVE_BYTES && ctx->known >= 3 ? (unsigned)(size / LIMIT_QUEUE_MOVE_BYTES) : 0;
+}
+/* Counts a delayed message that is added (by = 1) or removed (-1). */
+void queue_count_delayed(struct topic_state *state, uint64_t id, size_t size, int by);
+
 /* Errors: ERR_NOT_FOUND. The message borrows the row. */
 enum err queue_message_load(struct queue *queue, uint64_t number, struct queue_message *out) MUST_USE;
 /* The number of the message with that id; it need not be there. */
@@ -137,9 +146,15 @@ enum err queue_has_priority(struct queue *queue, uint32_t priority, bool *out) M
 /* ---- which messages may go: retention.c ---- */
 
 bool queue_message_has_expired(const struct queue *queue, const struct queue_message *message);
-/* Erases, from the oldest on, what all groups are through with, at most so many. Of the others each is looked at once;
+struct reclaim_goal {
+    uint64_t count, bytes;         /* needed */
+    uint64_t count_max, bytes_max; /* wanted, if the command has time left */
+};
+/* Erases, from the oldest on, what all groups are through with, up to the goal. Of the others each is looked at once;
  * it goes when it is through with. */
-enum err queue_reclaim(struct queue *queue, uint64_t most) MUST_USE;
+enum err queue_reclaim(struct queue *queue, struct reclaim_goal goal) MUST_USE;
+/* One bounded step of a sweep up to that number, in which idle groups keep their messages too. */
+enum err queue_erase_finished(struct queue *queue, uint64_t end, bool *out_more) MUST_USE;
 /* The sweep goes on later by itself. */
 enum err queue_room_at(struct queue *queue, int64_t at) MUST_USE;
 /* Is there anything left that it could find? */
@@ -178,6 +193,8 @@ enum err queue_group_must_wait(struct queue *queue, struct queue_group *group, u
 /* It expired there: it is out of every place, and its key is free. */
 enum err queue_group_expire(struct queue *queue, struct queue_group *group, uint64_t number,
                             uint64_t key_hash) MUST_USE;
+struct queue_key parked_key(const struct queue *queue, const struct queue_group *group, uint64_t key_hash,
+                            uint64_t number);
 /* Fresh, and its key is busy. */
 enum err queue_group_park(struct queue *queue, struct queue_group *group, uint64_t number,
                           const struct queue_message *message) MUST_USE;

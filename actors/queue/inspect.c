@@ -117,6 +117,9 @@ void client_settings(struct topic_out *out, const struct topic *topic)
         OUT(backoff_ms, topic->backoff_ms);
         OUT(backoff_max_ms, topic_backoff_max_ms(topic));
     }
+    if (topic->max_bytes > 0) {
+        OUT(max_bytes, topic->max_bytes);
+    }
     if (topic->is_given) {
         OUT(accepted, false);
     }

@@ -26,6 +26,7 @@
 #define LIMIT_RETENTION_DEFAULT_MS (7LL * 24 * 3600 * 1000)
 #define LIMIT_TOPIC_MESSAGES 100000000LL /* in a topic's partition: 409 topic_full, or the oldest go */
 #define LIMIT_TOPIC_MESSAGES_DEFAULT 10000000LL
+#define LIMIT_TOPIC_MAX_BYTES 1125899906842624LL /* the largest max_bytes, 1 PiB: 422 */
 #define LIMIT_IDLE_GROUP_DEFAULT_MS (24LL * 3600 * 1000)
 #define LIMIT_TOPIC_USERS 100             /* in a list of a topic's users: 422 */
 #define LIMIT_QUEUE_GROUPS 100            /* of a topic: 422 */
@@ -39,6 +40,7 @@
 #define LIMIT_RECLAIM_STEP 100            /* erased beyond what is needed when a topic is full */
 #define LIMIT_RECLAIM_LOOKS 1000          /* messages looked at for that in one command, in vain */
 #define LIMIT_QUEUE_DUE_MOVES 1000        /* messages moved or erased in one command */
+#define LIMIT_QUEUE_MOVE_BYTES 16384      /* a message counts as one more move or look for so many bytes */
 #define LIMIT_QUEUE_DUE_ALONE 2000        /* of what is due, in one command; a crowd has half of it */
 #define LIMIT_QUEUE_DUE_BESIDE 200        /* the same beside other work, divided by the alarms at work in the node */
 #define LIMIT_METRICS_ROWS 200            /* topics, and groups, with lines of their own in /metrics: the largest */

@@ -1,4 +1,5 @@
 /* What is done with topics and groups as a whole: settings, dead letters, beginning anew. */
+#include "actors/queue/capacity.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/ownership.h"
 #include "actors/queue/queue.h"
@@ -116,6 +117,7 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
         TRY(ctx->known >= 2 ? webhooks_erase(ctx->rows, queue->tid) : OK); /* the former owner's servers */
     }
     TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
+    TRY(ctx->known >= 3 && topic_is_over_capacity(topic, &queue->state) ? queue_room_at(queue, ctx->now_ms) : OK);
     TRY(queue_save(queue));
     return write_topic(ctx, topic, reply);
 }
@@ -308,6 +310,10 @@ static enum err all_dead(struct queue *queue, struct queue_group *group, const s
 {
     for (*out = 0; *out < in->max; (*out)++) {
         uint64_t number;
+        if (queue->ctx->known >= 3 &&
+            queue->moves >= LIMIT_QUEUE_DUE_ALONE) { /* large messages: the procedure asks again */
+            return OK;
+        }
         enum err err = first_dead(queue, group, &number);
         if (err != OK) {
             return err == ERR_NOT_FOUND ? routing_slip_all_returned(queue, group, in, out) : err;

@@ -60,6 +60,7 @@ static void fill_topic(const struct put_in *in, const struct caller *caller, str
     TAKE(max_attempts);
     TAKE(retention_ms);
     TAKE(max_messages);
+    TAKE(max_bytes);
     TAKE(overflow);
     TAKE(dedup_window_ms);
     TAKE(retain_acked);
@@ -216,11 +217,12 @@ static bool is_same(const struct topic *a, const struct topic *b)
 {
     return a->visibility_ms == b->visibility_ms && a->max_attempts == b->max_attempts &&
            a->retention_ms == b->retention_ms && a->max_messages == b->max_messages && a->overflow == b->overflow &&
-           a->dedup_window_ms == b->dedup_window_ms && a->retain_acked == b->retain_acked &&
-           a->partitions == b->partitions && a->idle_group_ms == b->idle_group_ms &&
-           bytes_eq(a->publish_ids, b->publish_ids) && bytes_eq(a->consume_ids, b->consume_ids) &&
-           a->publish_all == b->publish_all && a->consume_all == b->consume_all && id_eq(a->owner, b->owner) &&
-           a->backoff_ms == b->backoff_ms && topic_backoff_max_ms(a) == topic_backoff_max_ms(b);
+           a->max_bytes == b->max_bytes && a->dedup_window_ms == b->dedup_window_ms &&
+           a->retain_acked == b->retain_acked && a->partitions == b->partitions &&
+           a->idle_group_ms == b->idle_group_ms && bytes_eq(a->publish_ids, b->publish_ids) &&
+           bytes_eq(a->consume_ids, b->consume_ids) && a->publish_all == b->publish_all &&
+           a->consume_all == b->consume_all && id_eq(a->owner, b->owner) && a->backoff_ms == b->backoff_ms &&
+           topic_backoff_max_ms(a) == topic_backoff_max_ms(b);
 }
 
 static bool is_user(const struct topic *topic, const struct caller *caller)
@@ -228,10 +230,27 @@ static bool is_user(const struct topic *topic, const struct caller *caller)
     return topic_allows(topic, caller, USE_PUBLISH) || topic_allows(topic, caller, USE_CONSUME);
 }
 
+/* Such a change passes on a full disk. */
+static enum err find_if_lowers(struct procedure *p)
+{
+    struct client *st = p->state;
+    struct topic wish = st->topic, before;
+    enum err err = topic_find(procedure_rows(p, st->home), wish.name, &before);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    topic_complete(&wish, &before);
+    st->lowers = wish.retention_ms <= before.retention_ms && wish.max_messages <= before.max_messages &&
+                 (before.max_bytes == 0 || (wish.max_bytes > 0 && wish.max_bytes <= before.max_bytes)) &&
+                 wish.publish_ids.len + wish.consume_ids.len <= before.publish_ids.len + before.consume_ids.len;
+    return OK;
+}
+
 static enum err put_same(struct procedure *p)
 {
     const struct client *st = p->state;
     struct topic wish = st->topic, before = {.partitions = 1};
+    TRY(p->known >= 3 ? find_if_lowers(p) : OK);
     for (unsigned shard = 0; shard < (unsigned)before.partitions; shard++) {
         if (p->conditional) {
             return OK;
@@ -254,7 +273,8 @@ static enum err put_same(struct procedure *p)
 static enum err put_send(struct procedure *p)
 {
     struct client *st = p->state;
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_PUT, client_address(p, st->shard), &st->put, st->shard == 0);
+    procedure_command(p, KIND_QUEUE, st->lowers ? QUEUE_DO_LOWER : QUEUE_DO_PUT, client_address(p, st->shard), &st->put,
+                      st->shard == 0);
     return OK;
 }
 

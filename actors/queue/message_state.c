@@ -1,6 +1,7 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
 #include "actors/queue/delivery.h"
 #include "actors/queue/last_error.h"
+#include "actors/queue/parked_runs.h"
 
 bool queue_message_is_out_of_order(const struct queue_message *message)
 {
@@ -58,8 +59,8 @@ static struct queue_key ready_key(const struct queue *queue, const struct queue_
     return key;
 }
 
-static struct queue_key parked_key(const struct queue *queue, const struct queue_group *group, uint64_t key_hash,
-                                   uint64_t number)
+struct queue_key parked_key(const struct queue *queue, const struct queue_group *group, uint64_t key_hash,
+                            uint64_t number)
 {
     struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_PARKED);
     key_u64_add(&key, key_hash);
@@ -170,7 +171,13 @@ enum err queue_group_pending(struct queue *queue, struct queue_group *group, uin
 {
     struct queue_key key = number_key(queue, group, ROW_PENDING, number);
     struct bytes value;
-    TRY(rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value));
+    enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value);
+    if (err == ERR_NOT_FOUND && group->state.parked > 0) {
+        struct queue_message message;
+        TRY(queue_message_load(queue, number, &message));
+        return parked_run_find(queue, group, number, message.key_hash, out);
+    }
+    TRY(err);
     if (value.len != sizeof *out) {
         return ERR_CORRUPT;
     }
@@ -181,6 +188,9 @@ enum err queue_group_pending(struct queue *queue, struct queue_group *group, uin
 enum err queue_group_unpend(struct queue *queue, struct queue_group *group, uint64_t number,
                             const struct pending *pending)
 {
+    if (parked_run_end(pending) != 0) {
+        return parked_run_leave(queue, group, number, pending);
+    }
     struct queue_key key = number_key(queue, group, ROW_PENDING, number);
     TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
     group->changed = true;
@@ -230,6 +240,9 @@ static enum err advance_key(struct queue *queue, struct queue_group *group, uint
     }
     TRY(queue_group_pending(queue, group, number, &pending));
     TRY(queue_group_unpend(queue, group, number, &pending));
+    if (parked_run_end(&pending) != 0) {
+        pending.until = 0;
+    }
     pending.state = PENDING_READY;
     TRY(queue_group_pend(queue, group, number, &pending));
     return queue_group_hold(queue, group, number, key_hash);
@@ -390,6 +403,7 @@ enum err queue_group_revive(struct queue *queue, struct queue_group *group, uint
     TRY(queue_group_undead(queue, group, number, &dead));
     queue->moves++;
     TRY(queue_message_load(queue, number, &message)); /* dead letters go when their messages go */
+    queue->moves += queue_extra_work(queue->ctx, message.body.len);
     uint64_t key_hash = message.key_hash;
     TRY(job_stats_note(queue, group, number, &message, JOB_EVENT_KICK, dead.attempts));
     struct pending pending = {.state = PENDING_READY,

@@ -2,9 +2,16 @@
 #include "actors/queue/group.h"
 #include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/parked_runs.h"
 
-/* Large messages count for more: a command moves some megabytes at most. */
-enum { MOVE_BYTES = 16 * 1024 };
+void queue_count_delayed(struct topic_state *state, uint64_t id, size_t size, int by)
+{
+    state->delayed += (uint64_t)by;
+    if (state->sized_from != 0 && id >= state->sized_from) {
+        state->sized_delayed += (uint64_t)by;
+        state->delayed_bytes += (uint64_t)((int64_t)size * by);
+    }
+}
 
 enum err queue_message_load(struct queue *queue, uint64_t number, struct queue_message *out)
 {
@@ -176,6 +183,9 @@ enum err queue_append(struct queue *queue, struct queue_message message)
     TRY(out_of_order ? find_priority(queue, &message.priority) : OK);
     bool is_plain = !out_of_order && message.expires_at == 0 && message.key_hash == 0; /* no index has it */
     TRY(is_plain ? OK : queue_index(queue, number, &message));
+    if ((message.key_hash | queue->state.span.len) != 0) {
+        TRY(key_span_append(queue, number, out_of_order ? 0 : message.key_hash));
+    }
     struct queue_key key = queue_message_key(queue->tid, number);
     queue_message_add(&image, &message);
     enum err err = rows_put(queue->rows, TABLE_QUEUE_MESSAGE, key_of(&key), buf_bytes(&image));
@@ -224,8 +234,8 @@ enum err queue_undelay(struct queue *queue, uint64_t id)
     enum err err = queue_message_read(buf_bytes(&copy), &message);
     err = err == OK ? rows_del(queue->rows, TABLE_QUEUE, key_of(&key)) : err;
     err = err == OK ? begin_to_live(queue, &message) : err;
-    queue->state.delayed--;
-    queue->moves += 1 + (unsigned)(copy.len / MOVE_BYTES);
+    queue_count_delayed(&queue->state, id, copy.len, -1);
+    queue->moves += 1 + (unsigned)(copy.len / LIMIT_QUEUE_MOVE_BYTES);
     err = err == OK ? queue_append(queue, message) : err;
     buf_free(&copy);
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* half of it is written */
@@ -241,7 +251,7 @@ enum err queue_delete_delayed(struct queue *queue, uint64_t id)
     TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &row));
     TRY(queue_message_read(row, &message));
     struct queue_key time = delayed_time(queue->tid, &message, &table);
-    queue->state.delayed--;
+    queue_count_delayed(&queue->state, id, row.len, -1);
     queue->changed = true;
     TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&key)));
     return rows_del(queue->rows, table, key_of(&time));
@@ -263,6 +273,9 @@ static enum err group_lose(struct queue *queue, struct queue_group *group, uint6
     }
     if (group->state.ready + group->state.parked + group->state.waiting > 0) {
         enum err err = queue_group_pending(queue, group, number, &pending);
+        if (err == ERR_NOT_FOUND) { /* the row that would name its key is erased already */
+            err = parked_run_find(queue, group, number, message->key_hash, &pending);
+        }
         if (err == OK) {
             TRY(queue_group_unpend(queue, group, number, &pending));
             TRY(last_error_forget(queue, group, number));
@@ -309,8 +322,9 @@ static enum err erase_row(struct queue *queue, const struct leaving *leaving)
     queue->state.retained--;
     queue->state.bytes -= leaving->size;
     queue->changed = true;
-    queue->moves++;
+    queue->moves += 1 + queue_extra_work(queue->ctx, leaving->size);
     TRY(rows_del(queue->rows, TABLE_QUEUE_MESSAGE, key_of(&key)));
+    TRY(queue->state.spans > 0 && leaving->key_hash != 0 ? key_span_forget(queue, leaving->number) : OK);
     TRY(leaving->job ? job_stats_forget(queue, leaving->number) : OK);
     if (leaving->expires_at > 0) {
         struct queue_key expiry = expiry_key(queue, leaving->expires_at, leaving->number);

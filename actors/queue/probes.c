@@ -135,7 +135,7 @@ static enum err read_list(const struct shard *shard, uint8_t table, struct queue
 
 enum err probe_browse(const struct probe *probe, const struct hint *hint)
 {
-    struct room room = {hint->limit, LIMIT_ANSWER_BYTES};
+    struct room room = {hint->limit, LIMIT_PAGE_BYTES};
     uint64_t from = (uint64_t)hint->number;
     struct shard shard;
     uint32_t gid;

@@ -1,4 +1,5 @@
 /* DO_PUBLISH: messages of many publishers, each request all or nothing. */
+#include "actors/queue/capacity.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/ownership.h"
 #include "actors/queue/queue.h"
@@ -101,6 +102,7 @@ enum err queue_release_dedup_id(struct queue *queue, uint64_t id)
 
 struct need {
     uint64_t count; /* messages; one whose dedup_id comes twice in the request counts twice */
+    uint64_t bytes;
     size_t priorities_len;
     uint32_t priorities[LIMIT_PRIORITIES]; /* priorities that the topic has no lane for */
 };
@@ -134,7 +136,7 @@ static enum err count_need(struct queue *queue, struct bytes rest, struct need *
 {
     struct publish_head head;
     struct bytes row;
-    need->count = need->priorities_len = 0;
+    need->count = need->bytes = need->priorities_len = 0;
     while (publish_next(&rest, &head, &row)) {
         struct queue_message message;
         uint64_t duplicate;
@@ -142,64 +144,11 @@ static enum err count_need(struct queue *queue, struct bytes rest, struct need *
         TRY(find_duplicate(queue, &head, &duplicate));
         if (duplicate == 0) { /* what was published already needs no room */
             need->count++;
+            need->bytes += row.len;
             TRY(message.lease_s > 0 ? OK : count_priority(queue, need, message.priority)); /* a job's gives way */
         }
     }
     return OK;
-}
-
-static uint64_t over(const struct queue *queue, uint64_t count)
-{
-    uint64_t kept = queue->state.retained + queue->state.delayed + count, max = (uint64_t)queue->topic.max_messages;
-    return kept > max ? kept - max : 0;
-}
-
-/* From the oldest on, whoever had not seen it. */
-static enum err drop_oldest(struct queue *queue, uint64_t most)
-{
-    for (uint64_t n = 0; n < most; n++) {
-        struct queue_key key = queue_message_key(queue->tid, queue->state.first);
-        struct bytes found, row;
-        enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE_MESSAGE, &key, 8, &found, &row);
-        if (err != OK) {
-            return err == ERR_NOT_FOUND ? OK : err;
-        }
-        uint64_t number = key_read_u64(found.ptr + 8);
-        TRY(queue_drop(queue, number));
-        queue->state.first = number + 1;
-    }
-    return OK;
-}
-
-/* A topic whose settings allow it less than it holds comes down to it in steps: a command erases what it adds, and so
- * much more. */
-static uint64_t steps_left(const struct queue *queue)
-{
-    return queue->moves < LIMIT_QUEUE_DUE_MOVES ? LIMIT_QUEUE_DUE_MOVES - queue->moves : 0;
-}
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-enum err queue_make_room(struct queue *queue, uint64_t count)
-{
-    uint64_t missing = over(queue, count);
-    if (missing == 0) {
-        return OK;
-    }
-    /* What all groups are through with goes first, some of it ahead. */
-    TRY(queue_reclaim(queue, smaller(missing + LIMIT_RECLAIM_STEP, count + steps_left(queue))));
-    missing = over(queue, count);
-    if (missing == 0) {
-        return OK;
-    }
-    if (queue->topic.overflow != OVERFLOW_DROP_OLDEST || queue->state.retained < missing) {
-        TRY(queue_may_reclaim(queue) ? queue_room_at(queue, queue->ctx->now_ms) : OK);
-        return ERR_TOPIC_FULL;
-    }
-    return drop_oldest(queue, smaller(missing, count + steps_left(queue)));
 }
 
 /* ---- publishing ---- */
@@ -213,8 +162,11 @@ static enum err put_delayed(struct queue *queue, const struct caller *caller, co
     key_u64_add(&key, message->id);
     queue_message_add(&image, message);
     enum err err = rows_put(queue->rows, TABLE_QUEUE, key_of(&key), buf_bytes(&image));
+    if (queue->state.sized_from == 0 && queue->ctx->known >= 3) {
+        queue->state.sized_from = message->id;
+    }
+    queue_count_delayed(&queue->state, message->id, image.len, 1);
     buf_free(&image);
-    queue->state.delayed++;
     queue->changed = true;
     TRY(err);
     return rows_put(queue->rows, table, key_of(&time),
@@ -298,7 +250,7 @@ static enum err publish(struct queue *queue, const struct caller *caller, struct
         return ERR_BAD_REQUEST;
     }
     TRY(count_need(queue, all, &need));
-    TRY(queue_make_room(queue, need.count));
+    TRY(queue_make_room(queue, need.count, need.bytes));
     if (UNLIKELY(queue->topic.is_given) && id_eq(caller->account, queue->topic.owner)) {
         TRY(topic_accept(queue));
     }

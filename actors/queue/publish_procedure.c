@@ -274,10 +274,33 @@ static enum err publish_send(struct procedure *p)
     return OK;
 }
 
+/* A request that could never fit is too large, so that clients do not retry it. */
+static enum err refuse_bytes(struct procedure *p)
+{
+    const struct publish_state *st = p->state;
+    const struct topic *topic = &st->client.topic;
+    size_t bytes = 0;
+    for (size_t i = 0; i < st->count; i++) {
+        bytes += st->shards[i] == st->shard ? st->items[i].len - sizeof(struct publish_head) : 0;
+    }
+    if (bytes > (size_t)topic->max_bytes) {
+        return reply_limit(p->reply, p->arena, ERR_TOO_LARGE,
+                           "The messages take %zu bytes, but the topic's max_bytes is %lld: send less, or raise it",
+                           bytes, (long long)topic->max_bytes);
+    }
+    return reply_limit(p->reply, p->arena, ERR_TOPIC_FULL,
+                       "The topic can hold at most %lld bytes and %lld messages per partition: consume some, or raise "
+                       "max_bytes or max_messages",
+                       (long long)topic->max_bytes, (long long)topic->max_messages);
+}
+
 /* Names the limit behind a failed publish, which a coalesced command cannot do itself. */
 static enum err publish_refuse(struct procedure *p)
 {
     const struct publish_state *st = p->state;
+    if (p->err == ERR_TOPIC_FULL && st->client.topic.max_bytes > 0) {
+        return refuse_bytes(p);
+    }
     if (p->err == ERR_TOPIC_FULL) {
         return reply_limit(
             p->reply, p->arena, p->err,

@@ -5,6 +5,7 @@
 #include "actors/queue/job.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/routing_slip.h"
+#include "actors/queue/trim.h"
 #include "actors/queue/webhook.h"
 #include "actors/shared/coalesced.h"
 #include "node/base/limits.h"
@@ -29,6 +30,7 @@ const struct field queue_group_in_fields[] = {FIELD_STRING(1, queue_group_in, to
         FIELD_INT(9, put_in, partitions, 1, ID_PARTITION_MAX, 0),                                            \
         FIELD_LIST(10, put_in, publish, 0, LIMIT_TOPIC_USERS, 0),                                            \
         FIELD_LIST(11, put_in, consume, 0, LIMIT_TOPIC_USERS, 0),                                            \
+        {FIELD_AT(TYPE_INT, 16, put_in, max_bytes, 0), .max = LIMIT_TOPIC_MAX_BYTES, .since = 3},            \
         {FIELD_AT(TYPE_INT, 13, put_in, backoff_ms, 0), .max = LIMIT_BACKOFF_MS, .since = 2},                \
     {                                                                                                        \
         FIELD_AT(TYPE_INT, 14, put_in, backoff_max_ms, 0), .min = 1, .max = LIMIT_BACKOFF_MS, .since = 2     \
@@ -63,6 +65,7 @@ const struct field topic_out_fields[] = {FIELD_STRING(1, topic_out, name, 0, 0, 
                                          FIELD_INT(16, topic_out, backoff_ms, 0, INT64_MAX, 0),
                                          FIELD_INT(17, topic_out, backoff_max_ms, 0, INT64_MAX, 0),
                                          FIELD_BOOL(18, topic_out, accepted, 0),
+                                         FIELD_INT(19, topic_out, max_bytes, 0, INT64_MAX, 0),
                                          FIELDS_NAMED("Topic")};
 
 const struct field queue_group_out_fields[] = {
@@ -252,6 +255,9 @@ static const struct op ops[] = {
     {QUEUE_CANCEL, OP_PROCEDURE, 0, ROLE_USER, 204, "cancel_message", METHOD_DELETE, TOPIC "/messages/{id}",
      "Cancel a delayed message", IN(queue_message_id_fields, queue_message_id_in),
      .state_size = sizeof(struct cancel_state), .steps = cancel_steps, .since = 2},
+    {QUEUE_TRIM, OP_PROCEDURE, 0, ROLE_USER, 200, "trim_topic", METHOD_POST, TOPIC "/trim",
+     "Erase the messages that all groups have finished", IN(topic_in_fields, topic_in),
+     .state_size = sizeof(struct trim_state), .out = trimmed_fields, .steps = trim_steps, .since = 3},
     {QUEUE_GROUPS, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_groups", METHOD_GET, TOPIC "/groups",
      "List a topic's consumer groups", IN(queue_groups_in_fields, queue_groups_in),
      .state_size = sizeof(struct queue_group_list), .out = queue_group_out_fields, .steps = queue_groups_steps},
@@ -301,6 +307,10 @@ static const struct op ops[] = {
     {QUEUE_RUN_DUE_DATES, OP_PROCEDURE, .name = "ring_dates", .steps = run_due_dates_steps},
     {QUEUE_DO_PUT, OP_COMMAND, .name = "do_put", IN(put_topic_fields, put_topic), .out = topic_fields,
      .etag = topic_tag, .reduce = put_topic_reduce},
+    {QUEUE_DO_LOWER, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_lower", IN(put_topic_fields, put_topic),
+     .out = topic_fields, .etag = topic_tag, .reduce = put_topic_reduce, .since = 3},
+    {QUEUE_DO_TRIM, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_trim", IN(trim_step_fields, trim_step),
+     .out = trim_step_fields, .reduce = trim_reduce, .since = 3},
     {QUEUE_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", IN(no_input_fields, no_input),
      .etag = topic_tag, .reduce = delete_topic_reduce},
     {QUEUE_DO_PUBLISH, OP_COMMAND, .name = "do_publish", IN(coalesced_fields, coalesced), .reduce = publish_reduce,

@@ -38,6 +38,7 @@ enum queue_op {
     QUEUE_WEBHOOK_RUN,
     QUEUE_BACKLOGS,
     QUEUE_CANCEL,
+    QUEUE_TRIM,
     QUEUE_DO_PUT = 32,
     QUEUE_DO_DELETE,
     QUEUE_DO_PUBLISH,
@@ -51,7 +52,9 @@ enum queue_op {
     QUEUE_DO_WEBHOOK,
     QUEUE_DO_ACK_RECEIVE,
     QUEUE_DO_PUBLISH_ONCE,
-    QUEUE_DO_CANCEL
+    QUEUE_DO_CANCEL,
+    QUEUE_DO_TRIM,
+    QUEUE_DO_LOWER /* DO_PUT, admitted on a full disk */
 };
 
 /* ---- what coalesced commands hold (actors/shared/coalesced.h) ---- */
@@ -100,9 +103,6 @@ enum settle_result { SETTLED_GONE, SETTLED_OK, SETTLED_SLIP /* it has destinatio
 /* The first of them, with its image; false at the end, or when it is not whole. */
 bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_image) MUST_USE;
 
-/* For so many more messages: what all groups are through with goes, or the oldest. Errors: ERR_TOPIC_FULL, after which
- * the topic is to be saved all the same. */
-enum err queue_make_room(struct queue *queue, uint64_t count) MUST_USE;
 /* The delayed message with this id was cancelled: its dedup_id, if any, can be used again. */
 enum err queue_release_dedup_id(struct queue *queue, uint64_t id) MUST_USE;
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply);

@@ -6,8 +6,10 @@
 #include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/ownership.h"
+#include "actors/queue/parked_runs.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/routing_slip.h"
+#include "actors/queue/trim.h"
 #include "actors/shared/coalesced.h"
 #include "tests/support/model_rows.h"
 #include "tests/support/test.h"
@@ -26,6 +28,7 @@ struct m_message {
     bool slip;           /* it goes on to another topic */
     bool woken;          /* the end of its time to live was carried out */
     bool dated;          /* delayed until a date: available_at and expires_at are dates until then */
+    bool is_sized;       /* it counts toward max_bytes while it is delayed */
     struct id publisher; /* of a delayed one; none: not known */
 };
 struct m_dedup {
@@ -82,6 +85,8 @@ struct m_topic {
     int64_t visibility_ms, max_attempts, retention_ms, max_messages, dedup_window_ms, idle_group_ms;
     int64_t backoff_ms, backoff_max_ms; /* the second is 0 if neither is set */
     uint64_t ordinal;
+    uint64_t max_bytes;
+    bool shrinks; /* with the next command that runs what is due */
     bool drop_oldest, retain_acked;
     int owner, payer; /* -1: nobody */
     bool publish[USERS], consume[USERS], publish_all, consume_all;
@@ -109,6 +114,8 @@ struct world {
     uint64_t index, ordinals;
     unsigned known; /* the command version */
     bool modelled;
+    bool has_backlogs; /* most messages have a key, and stand in their places */
+    uint64_t seen_runs, seen_trims, seen_shrinks;
     bool alone; /* the second replica gets nothing */
     struct m_topic topics[TOPICS];
     struct given given[RECEIPTS];
@@ -661,7 +668,30 @@ static bool m_may_reclaim(struct m_topic *topic, int64_t now)
     return any && topic->swept < topic->next;
 }
 
-static void m_reclaim(struct m_topic *topic, uint64_t most, int64_t now)
+static uint64_t m_bytes(const struct m_topic *topic)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < topic->messages_len; i++) {
+        bytes += topic->messages[i].size;
+    }
+    return bytes;
+}
+
+static uint64_t m_excess_bytes(const struct m_topic *topic, uint64_t added)
+{
+    uint64_t bytes = m_bytes(topic) + added;
+    for (size_t i = 0; i < topic->delayed_len; i++) {
+        bytes += topic->delayed[i].is_sized ? topic->delayed[i].size : 0;
+    }
+    return topic->max_bytes > 0 && bytes > topic->max_bytes ? bytes - topic->max_bytes : 0;
+}
+
+static bool m_is_over(const struct m_topic *topic)
+{
+    return topic->messages_len + topic->delayed_len > (uint64_t)topic->max_messages || m_excess_bytes(topic, 0) > 0;
+}
+
+static void m_reclaim(struct m_topic *topic, uint64_t most, uint64_t bytes_max, int64_t now)
 {
     bool quiet = false;
     for (int g = 0; g < GROUPS; g++) {
@@ -672,7 +702,7 @@ static void m_reclaim(struct m_topic *topic, uint64_t most, int64_t now)
         topic->swept = 0;
         topic->swept_at = now;
     }
-    while (most > 0 && m_may_reclaim(topic, now)) {
+    while ((most > 0 || m_bytes(topic) > bytes_max) && m_may_reclaim(topic, now)) {
         size_t at = 0;
         while (at < topic->messages_len && topic->messages[at].number < topic->swept) {
             at++;
@@ -688,8 +718,23 @@ static void m_reclaim(struct m_topic *topic, uint64_t most, int64_t now)
             group->idle = group->idle || (group->is && waited && m_is_quiet(topic, group, now) &&
                                           m_claim(group, topic->messages[at].number) == LOOSE);
         }
-        most -= m_go(topic, &topic->messages[at], now);
+        most -= m_go(topic, &topic->messages[at], now) && most > 0;
     }
+}
+
+static void m_shrink(struct m_topic *topic, int64_t now)
+{
+    if (!m_is_over(topic)) {
+        m_reclaim(topic, LIMIT_RECLAIM_STEP, UINT64_MAX, now);
+    }
+    for (size_t before = SIZE_MAX; m_is_over(topic) && topic->messages_len < before;) {
+        before = topic->messages_len;
+        m_reclaim(topic, 1, UINT64_MAX, now);
+        if (topic->messages_len == before && before > 0 && topic->drop_oldest) {
+            m_drop(topic, topic->messages[0].number);
+        }
+    }
+    topic->shrinks = false;
 }
 
 /* order: 0: its attempts are used up. */
@@ -1202,7 +1247,13 @@ static void random_message(struct world *world, int topic, struct p_message *out
     *out = (struct p_message){0};
     out->message.key = key_of_number(topic == 0 ? 0 : below(&world->random, KEYS), &key);
     out->message.priority = priorities[below(&world->random, topic == 3 ? ARRAY_LEN(priorities) : many)];
-    out->message.expires_at = chance(world, 4) ? 1 + (int64_t)below(&world->random, 400) : 0;
+    if (world->has_backlogs && !chance(world, 30)) {
+        out->message.key = key_of_number(1 + below(&world->random, chance(world, 10) ? 3 : 2), &key);
+        out->message.priority = PRIORITY_DEFAULT;
+        delayed = false;
+    }
+    out->message.is_sized = world->known >= 3;
+    out->message.expires_at = chance(world, world->has_backlogs ? 12 : 4) ? 1 + (int64_t)below(&world->random, 400) : 0;
     out->message.slip = chance(world, 8);
     out->message.lease_s = topic == 3 && chance(world, 2) ? 1 : 0;
     if (delayed && chance(world, 2)) {
@@ -1313,22 +1364,26 @@ static uint64_t m_publish_one(struct m_topic *topic, const struct p_message *in,
 static enum err m_make_room(struct m_topic *topic, const struct p_part *part, int64_t now)
 {
     uint64_t ignored, max = (uint64_t)topic->max_messages, kept = topic->messages_len + topic->delayed_len;
+    uint64_t bytes = 0, before = topic->messages_len;
     for (size_t i = 0; i < part->len; i++) {
-        kept += !m_is_duplicate(topic, &part->messages[i].head, now, &ignored);
+        bool is_new = !m_is_duplicate(topic, &part->messages[i].head, now, &ignored);
+        kept += is_new;
+        bytes += is_new ? part->messages[i].message.size : 0;
     }
-    if (kept <= max) {
+    uint64_t excess = m_excess_bytes(topic, bytes), bytes_max = m_bytes(topic) - (excess < bytes ? excess : bytes);
+    if (kept <= max && (excess == 0 || bytes == 0)) {
         return OK;
     }
-    uint64_t before = topic->messages_len;
-    m_reclaim(topic, kept - max + LIMIT_RECLAIM_STEP, now);
+    TRY(excess > m_bytes(topic) ? ERR_TOPIC_FULL : OK);
+    m_reclaim(topic, kept > max ? kept - max + LIMIT_RECLAIM_STEP : 0, m_bytes(topic) - excess, now);
     kept -= before - topic->messages_len;
-    if (kept <= max) {
+    if (kept <= max && m_excess_bytes(topic, bytes) == 0) {
         return OK;
     }
-    if (!topic->drop_oldest || topic->messages_len < kept - max) {
+    if (!topic->drop_oldest || topic->messages_len + max < kept) {
         return ERR_TOPIC_FULL;
     }
-    for (uint64_t n = kept - max; n > 0; n--) {
+    for (; kept > max || m_bytes(topic) > bytes_max; kept--) {
         m_drop(topic, topic->messages[0].number);
     }
     return OK;
@@ -2035,6 +2090,7 @@ static void random_settings(struct world *world, int t, struct m_topic *out)
     out->idle_group_ms = chance(world, 2) ? 1000 : 3600000;
     out->backoff_max_ms = world->known >= 2 && !chance(world, 3) ? 1 + (int64_t)below(&world->random, 150) : 0;
     out->backoff_ms = out->backoff_max_ms > 0 ? (int64_t)below(&world->random, 40) : 0;
+    out->max_bytes = world->known >= 3 && chance(world, 3) ? 500 + below(&world->random, 5000) : 0;
     out->drop_oldest = chance(world, 2);
     out->retain_acked = t == 3 ? chance(world, 5) : !chance(world, 6);
     out->publish_all = chance(world, 6);
@@ -2082,6 +2138,7 @@ static void pack_settings(const struct m_topic *wish, const char *name, int owne
     SETTING(retain_acked, wish->retain_acked);
     SETTING(idle_group_ms, wish->idle_group_ms);
     SETTING(partitions, 1);
+    SETTING(max_bytes, (int64_t)wish->max_bytes);
     SETTING(publish_ids, buf_bytes(&lists[0]));
     SETTING(publish, buf_bytes(&lists[1]));
     SETTING(consume_ids, buf_bytes(&lists[2]));
@@ -2127,6 +2184,8 @@ static enum err m_put(struct world *world, struct m_topic *topic, const struct m
         topic->backoff_ms = wish->backoff_ms;
         topic->backoff_max_ms = wish->backoff_max_ms;
     }
+    topic->max_bytes = wish->max_bytes;
+    topic->shrinks = world->known >= 3 && m_is_over(topic);
     topic->drop_oldest = wish->drop_oldest;
     topic->retain_acked = wish->retain_acked;
     topic->publish_all = wish->publish_all;
@@ -2818,6 +2877,12 @@ static void run_due_some(struct world *world, bool dates, bool woken[TOPICS])
     }
     if (world->modelled) {
         m_run_due(world, dates);
+        for (int t = 0; t < TOPICS; t++) {
+            if (world->topics[t].shrinks) {
+                m_shrink(&world->topics[t], world->now);
+                world->seen_shrinks++;
+            }
+        }
     }
 }
 
@@ -2845,13 +2910,42 @@ static void pass_time(struct world *world)
     }
 }
 
+static void step_trim(struct world *world, int t)
+{
+    struct m_topic *topic = &world->topics[t];
+    struct trim_step done = {0};
+    struct reply reply = {0};
+    int caller = some_caller(world);
+    enum err err = run(world, QUEUE_DO_TRIM, t, caller, &done, &reply);
+    if (world->modelled) {
+        assert_int_equal(err, !topic->is ? ERR_NOT_FOUND : m_allows(topic, caller, USE_MANAGE) ? OK : ERR_FORBIDDEN);
+    }
+    if (world->modelled && err == OK) {
+        uint64_t count = topic->messages_len, bytes = m_bytes(topic);
+        topic->swept = 0;
+        for (size_t at = 0; at < topic->messages_len && m_groups(topic) > 0;) {
+            bool is_finished = true;
+            for (int g = 0; g < GROUPS; g++) {
+                is_finished = is_finished && m_claim(&topic->groups[g], topic->messages[at].number) == FREE;
+            }
+            at += !is_finished || !m_go(topic, &topic->messages[at], world->now);
+        }
+        assert_int_equal(field_unpack(trim_step_fields, buf_bytes(&reply.body), &done), OK);
+        assert_int_equal(done.count, count - topic->messages_len);
+        assert_int_equal(done.bytes, bytes - m_bytes(topic));
+        world->seen_trims += done.count > 0;
+    }
+    reply_close(&reply);
+}
+
 static void step(struct world *world)
 {
     static bool before[TOPICS][GROUPS];
     int topic = (int)below(&world->random, TOPICS);
     pass_time(world);
     note_any(world, before);
-    switch (below(&world->random, world->known >= 2 ? 43 : 40)) {
+    switch (below(&world->random, world->known >= 3 ? 44 : world->known >= 2 ? 43 : 40)) {
+    case 43: step_trim(world, topic); break;
     case 40: step_publish_once(world, topic); break;
     case 41:
     case 42: step_cancel(world, topic); break;
@@ -2877,6 +2971,9 @@ static void step(struct world *world)
         case 5: step_job(world, topic); break;
         default: step_settle(world, topic); break;
         }
+    }
+    if (world->topics[topic].shrinks) {
+        step_run_due(world);
     }
     compare(world, before);
 }
@@ -2918,7 +3015,8 @@ static bool has_met_all(const struct world *world)
                results[ERR_TOPIC_FULL] > 10 && results[ERR_CONFLICT] > 0 && results[ERR_LIMIT_REACHED] > 0 &&
                results[ERR_BAD_REQUEST] > 10 && world->seen_ack_receives > 5;
     met = met && world->seen_repeated_acks > 5 && world->seen_backoffs > 0 && world->seen_dead_reasons > 0 &&
-          world->seen_cancels > 0 && world->seen_replays > 0 && world->seen_transfers > 0;
+          world->seen_cancels > 0 && world->seen_replays > 0 && world->seen_transfers > 0 && world->seen_trims > 0 &&
+          world->seen_shrinks > 0;
     for (size_t verb = JOB_DELETE; verb <= JOB_RESERVE; verb++) {
         met = met && world->seen_jobs[verb] > 0;
     }
@@ -2942,6 +3040,28 @@ static void test_commands_agree_with_the_model(void **state)
     world_close(world);
 }
 
+static bool is_head_of_run(const struct model_row *row)
+{
+    return row->table == TABLE_QUEUE_GROUP && row->key.ptr[12] == ROW_PARKED && row->value.len > 0;
+}
+
+/* The model parks each message by itself: runs must make no difference. */
+static void test_backlogs_of_keys_agree_with_the_model(void **state)
+{
+    (void)state;
+    struct world *world = mem_alloc(sizeof *world);
+    world_open(world, test_seed(__func__), true);
+    world->has_backlogs = true;
+    for (int n = 0; n < steps_of(800) || world->seen_runs < 500; n++) {
+        assert_true(n < steps_of(800) + 40000);
+        step(world);
+        for (size_t i = 0; i < world->replicas[0].rows.len; i++) {
+            world->seen_runs += is_head_of_run(&world->replicas[0].rows.list[i]);
+        }
+    }
+    world_close(world);
+}
+
 /* Nobody knows any more what is right; but nothing is torn. */
 static void test_what_is_left_of_damaged_rows_goes_on(void **state)
 {
@@ -2950,6 +3070,7 @@ static void test_what_is_left_of_damaged_rows_goes_on(void **state)
     world_open(world, test_seed(__func__), false);
     int steps = steps_of(600);
     for (int n = 0; n < steps; n++) {
+        world->has_backlogs = n > steps / 2;
         step(world);
         if (chance(world, 30)) {
             lose_rows(world);
@@ -3568,6 +3689,68 @@ static enum err count_seek_ge(struct rows *rows, uint8_t table, struct bytes fro
     return counted->seek_ge(rows, table, from, out_key, out_value);
 }
 
+static void one_of_three_keys(struct queue_message *message, size_t n)
+{
+    message->key_hash = 1 + n % 3;
+}
+
+/* Three keys are blocked. Counts in `looks` the seeks of the receive that finds another message after their backlog. */
+static struct world *pass_backlog(size_t backlog, uint64_t other_key)
+{
+    struct world *world = large_world(&large);
+    struct queue_message other = {.priority = PRIORITY_DEFAULT, .key_hash = other_key};
+    struct rows_ops counting = *rows_of(world)->ops;
+    struct received received = {0};
+    bool more;
+    assert_int_equal(publish_many(world, RICH, backlog, (struct publish_head){0}, usual, one_of_three_keys), OK);
+    assert_int_equal(publish_many(world, RICH, 1, (struct publish_head){0}, other, NULL), OK);
+    assert_int_equal(receive_some(world, 3, &received, &more), 3);
+    counted = rows_of(world)->ops;
+    counting.seek_ge = count_seek_ge;
+    rows_of(world)->ops = &counting;
+    looks = 0;
+    assert_int_equal(receive_some(world, 1, &received, &more), 1);
+    rows_of(world)->ops = counted;
+    assert_int_equal(received.smallest, backlog + 1);
+    assert_int_equal(parked(world), backlog - 3);
+    settle_last(world, &received, SETTLE_ACK, -1);
+    check_rows(world);
+    return world;
+}
+
+static void test_the_backlog_of_blocked_keys_costs_nothing(void **state)
+{
+    (void)state;
+    for (uint64_t other_key = 0; other_key <= 9; other_key += 9) {
+        world_close(pass_backlog(100, other_key));
+        unsigned few = looks;
+        struct world *world = pass_backlog(1000, other_key);
+        assert_int_equal(looks, few);
+        assert_int_equal(numbers(world).spans, other_key == 0);
+        world->now += large.retention_ms;
+        step_run_due(world);
+        assert_int_equal(numbers(world).spans + parked(world), 0);
+        check_rows(world);
+        world_close(world);
+    }
+}
+
+static void test_a_run_survives_the_loss_of_either_row(void **state)
+{
+    (void)state;
+    for (int row = ROW_PENDING; row <= ROW_PARKED; row++) {
+        struct world *world = pass_backlog(100, 0);
+        assert_int_equal(
+            queue_rows_erase(rows_of(world), TABLE_QUEUE_GROUP, queue_group_key(1, 1, (enum queue_group_row)row)), OK);
+        assert_int_equal(queue_kind.check(rows_of(world), &world->arenas[0]), ERR_CORRUPT);
+        assert_int_equal(queue_kind.repair(rows_of(world)), OK);
+        assert_int_equal(parked(world), 97);
+        assert_int_equal(first_group(world).ready, 0);
+        check_rows(world);
+        world_close(world);
+    }
+}
+
 /* Each receive costs the same, however much is on its way to the consumer already. */
 static void test_a_large_credit_costs_nothing(void **state)
 {
@@ -3823,6 +4006,9 @@ static void test_revoked_receipts_are_bounded_and_stay_gone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_commands_agree_with_the_model),
+                                       cmocka_unit_test(test_backlogs_of_keys_agree_with_the_model),
+                                       cmocka_unit_test(test_the_backlog_of_blocked_keys_costs_nothing),
+                                       cmocka_unit_test(test_a_run_survives_the_loss_of_either_row),
                                        cmocka_unit_test(test_what_is_left_of_damaged_rows_goes_on),
                                        cmocka_unit_test(test_no_message_is_lost_with_another_row),
                                        cmocka_unit_test(test_a_receive_looks_at_so_many_messages),

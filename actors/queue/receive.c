@@ -1,5 +1,6 @@
 /* DO_RECEIVE and DO_ACK_RECEIVE: what consumers of a topic's groups get. */
 #include "actors/queue/limits.h"
+#include "actors/queue/parked_runs.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/receipts.h"
 
@@ -12,6 +13,7 @@ struct pick {
     int64_t visibility_ms;    /* -1: as the message says, or the topic */
     unsigned looked;          /* messages looked at */
     uint64_t priorities_from; /* more urgent lanes have nothing for the group */
+    unsigned parked;          /* one after the other, in their places */
     bool full;
     bool alone; /* what it gets may be what its consumers die of: it gets that alone */
     bool more;  /* it was stopped before it had looked at everything */
@@ -43,6 +45,14 @@ static bool within_bounds(struct pick *pick)
     pick->looked++;
     queue->looked++;
     return !pick->more;
+}
+
+/* Counts the extra work for a message that is read but not delivered. */
+static void weigh(struct pick *pick, size_t size)
+{
+    unsigned extra = queue_extra_work(pick->queue->ctx, size);
+    pick->looked += extra;
+    pick->queue->looked += extra;
 }
 
 static enum err look_at_ready(struct pick *pick, struct candidate *best)
@@ -129,6 +139,7 @@ static enum err look_at_places(struct pick *pick, struct candidate *best)
             return OK;
         }
         group->cursor++;
+        weigh(pick, row.len);
         if (!within_bounds(pick)) { /* what comes there may be more urgent than what was found elsewhere */
             best->source = SOURCE_NONE;
             return OK;
@@ -212,6 +223,22 @@ static bool has_room(struct pick *pick, size_t size)
     return !pick->full;
 }
 
+/* Tries after 4, 8, 16, ... parked messages, so that attempts in vain cost little. */
+static enum err skip_backlog(struct pick *pick)
+{
+    bool moved;
+    if (++pick->parked < 4 || (pick->parked & (pick->parked - 1)) != 0) {
+        return OK;
+    }
+    TRY(parked_runs_skip(pick->queue, pick->group, &moved));
+    if (moved) {
+        pick->parked = 0;
+        pick->looked += KEY_SPAN_KEYS;
+        pick->queue->looked += KEY_SPAN_KEYS;
+    }
+    return OK;
+}
+
 /* One that is met for the first time. */
 static enum err take_fresh(struct pick *pick, const struct candidate *candidate, const struct queue_message *message)
 {
@@ -221,6 +248,7 @@ static enum err take_fresh(struct pick *pick, const struct candidate *candidate,
     struct queue_message copy = *message;
     TRY(queue_group_must_wait(pick->queue, pick->group, candidate->number, &copy, &waits));
     if (expired && !waits) { /* else later ones of its key would not know what it waited for */
+        weigh(pick, size);
         TRY(pass(pick, candidate));
         return queue_group_expire(pick->queue, pick->group, candidate->number, key_hash);
     }
@@ -229,8 +257,11 @@ static enum err take_fresh(struct pick *pick, const struct candidate *candidate,
     }
     TRY(pass(pick, candidate));
     if (waits) {
-        return queue_group_park(pick->queue, pick->group, candidate->number, &copy);
+        weigh(pick, size);
+        TRY(queue_group_park(pick->queue, pick->group, candidate->number, &copy));
+        return candidate->source == SOURCE_PLACE ? skip_backlog(pick) : OK;
     }
+    pick->parked = 0;
     TRY(queue_group_hold(pick->queue, pick->group, candidate->number, key_hash));
     const struct taken taken = {.number = candidate->number,
                                 .key_hash = key_hash,

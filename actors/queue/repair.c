@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "actors/queue/ownership.h"
+#include "actors/queue/parked_runs.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/receipts.h"
 #include "node/base/endian.h"
@@ -220,6 +221,8 @@ static enum err repair_messages(struct repair *repair)
     state->holes = state->retained != before ? UINT64_MAX : state->holes; /* the next number, when that is known */
     state->retain_at = state->room_at = 0;
     state->swept = state->aged = 0;
+    state->spans = 0;
+    state->span = (struct key_span){0};
     return state->retained == 0 ? OK : queue_retain_at(queue, oldest_at + queue->topic.retention_ms);
 }
 
@@ -229,14 +232,14 @@ static enum err repair_delays(struct repair *repair)
     struct walk walk = queue_rows(repair->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_DELAYED));
     struct bytes rest, value;
     enum err err;
-    queue->state.delayed = 0;
+    queue->state.delayed = queue->state.sized_delayed = queue->state.delayed_bytes = 0;
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct queue_message message;
         TRY(queue_message_read(value, &message));
         uint8_t table;
         struct queue_key time = delayed_time(queue->tid, &message, &table);
         next_is_behind(queue, message.id);
-        queue->state.delayed++;
+        queue_count_delayed(&queue->state, message.id, value.len, 1);
         TRY(rows_put(repair->rows, table, key_of(&time), BYTES_NONE));
     }
     return end_of(err);
@@ -333,6 +336,30 @@ static enum err repend_here(struct repair *repair, uint64_t number, uint32_t pla
     return is_flying(repair, number) ? OK : repend(repair, repair->queue->tid, repair->group->gid, number, pending);
 }
 
+/* Gives each message of a run its own row. */
+static enum err repend_run(struct repair *repair, uint64_t number, uint64_t key_hash, uint64_t end)
+{
+    enum err err = OK;
+    while (end != 0 && (err = parked_run_next(repair->queue, key_hash, end, &number)) == OK) {
+        TRY(repend_here(repair, number, PENDING_PARKED, 0));
+    }
+    return end_of(err);
+}
+
+static enum err repend_runs(struct repair *repair)
+{
+    struct walk walk = walk_group(repair, ROW_PENDING);
+    struct bytes rest, value;
+    struct pending pending;
+    enum err err;
+    while ((err = walk_next(&walk, &rest, &value)) == OK) {
+        TRY(value.len == sizeof pending ? OK : ERR_CORRUPT);
+        memcpy(&pending, value.ptr, sizeof pending);
+        TRY(repend_run(repair, key_read_u64(rest.ptr), pending.key_hash, parked_run_end(&pending)));
+    }
+    return end_of(err);
+}
+
 /* What the indexes know of pending messages whose rows were lost. */
 static enum err repend_indexed(struct repair *repair)
 {
@@ -345,6 +372,11 @@ static enum err repend_indexed(struct repair *repair)
     }
     TRY(end_of(err));
     while ((err = walk_next(&parked, &rest, &value)) == OK) {
+        uint64_t end = 0;
+        if (value.len == sizeof end) {
+            memcpy(&end, value.ptr, sizeof end);
+        }
+        TRY(repend_run(repair, key_read_u64(rest.ptr + 8), key_read_u64(rest.ptr), end));
         TRY(repend_here(repair, key_read_u64(rest.ptr + 8), PENDING_PARKED, 0));
     }
     TRY(end_of(err));
@@ -544,6 +576,9 @@ static enum err place_again(struct repair *repair, uint64_t number, struct pendi
     struct queue_key hold = queue_group_key(repair->queue->tid, repair->group->gid, ROW_HOLD);
     key_u64_add(&hold, pending.key_hash);
     bool keyed = pending.key_hash != 0, held = keyed && has_row(repair->rows, TABLE_QUEUE_GROUP, &hold);
+    if (parked_run_end(&pending) != 0) {
+        pending.until = 0;
+    }
     if (held) {
         pending.state = PENDING_PARKED;
     } else if (pending.state != PENDING_PARKED) {
@@ -617,6 +652,7 @@ static enum err repair_group(struct repair *repair)
     struct erased erased = {0};
     uint64_t from;
     TRY(repair_deliveries(repair));
+    TRY(repend_runs(repair));
     TRY(repend_indexed(repair));
     TRY(erase_empty_priorities(repair));
     TRY(raise_priorities_of_flying(repair));
@@ -663,7 +699,8 @@ static enum err repair_groups(struct repair *repair)
 
 static enum err repair_topic(struct repair *repair, struct bytes name)
 {
-    static const enum queue_row indexes[] = {ROW_PRIORITY, ROW_KEYED, ROW_MOVED, ROW_DEDUP_TIME, ROW_GROUP_NAME};
+    static const enum queue_row indexes[] = {ROW_PRIORITY,   ROW_KEYED,      ROW_MOVED,
+                                             ROW_DEDUP_TIME, ROW_GROUP_NAME, ROW_SPAN};
     struct command_context ctx = {.rows = repair->rows, .arena = repair->arena};
     struct queue queue;
     TRY(queue_open(&queue, &ctx, name));

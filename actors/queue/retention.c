@@ -302,7 +302,7 @@ static enum err mark_up_to(struct queue *queue, struct queue_group *group, uint6
 }
 
 /* The next message of the sweep. Errors: ERR_NOT_FOUND. */
-static enum err sweep_one(struct queue *queue, unsigned *looks, bool *out_free)
+static enum err sweep_one(struct queue *queue, bool spares_idle, unsigned *looks, bool *out_free)
 {
     struct queue_key key = queue_message_key(queue->tid, queue->state.swept);
     struct bytes found, row;
@@ -314,14 +314,18 @@ static enum err sweep_one(struct queue *queue, unsigned *looks, bool *out_free)
     TRY(queue_message_read(row, &message)); /* of its parts only the lengths are needed */
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         TRY(group->state.in_flight > 0 ? mark_up_to(queue, group, number, looks) : OK);
-        TRY(note_idle(queue, group, number, &message));
+        TRY(spares_idle ? OK : note_idle(queue, group, number, &message));
     }
     queue->state.swept = number + 1;
     queue->changed = true;
-    const struct reason reason = reason_of(queue, number, &message);
+    struct reason reason = reason_of(queue, number, &message);
+    if (spares_idle) {
+        reason = (struct reason){0};
+    }
     TRY(judge(queue, number, &message, &reason, &verdict));
     *out_free = verdict.free;
     *looks += !verdict.free;
+    queue->moves += verdict.free ? 0 : queue_extra_work(queue->ctx, row.len);
     if (verdict.free && oldest) {
         queue->state.first = number + 1;
     } else if (verdict.free) {
@@ -330,18 +334,32 @@ static enum err sweep_one(struct queue *queue, unsigned *looks, bool *out_free)
     return verdict.free ? erase(queue, number, &message, &reason, &verdict) : OK;
 }
 
-enum err queue_reclaim(struct queue *queue, uint64_t most)
+static void resume_marking(struct queue *queue)
 {
-    unsigned looks = 0;
-    TRY(queue_all_groups(queue));
-    begin_anew(queue);
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         group->flight_smallest = queue->state.swept;
         group->flight_id = 0;
     }
-    for (uint64_t n = 0; n < most && looks < LIMIT_RECLAIM_LOOKS && queue_may_reclaim(queue);) {
+}
+
+static bool has_met(const struct queue *queue, const struct reclaim_goal *goal, uint64_t count, uint64_t bytes)
+{
+    bool is_out_of_time = queue->ctx->known >= 3 && queue->moves >= LIMIT_QUEUE_DUE_MOVES;
+    return is_out_of_time ? count >= goal->count && bytes >= goal->bytes
+                          : count >= goal->count_max && bytes >= goal->bytes_max;
+}
+
+enum err queue_reclaim(struct queue *queue, struct reclaim_goal goal)
+{
+    const uint64_t bytes = queue->state.bytes;
+    unsigned looks = 0;
+    TRY(queue_all_groups(queue));
+    begin_anew(queue);
+    resume_marking(queue);
+    for (uint64_t n = 0; !has_met(queue, &goal, n, bytes - queue->state.bytes) && looks < LIMIT_RECLAIM_LOOKS &&
+                         queue_may_reclaim(queue);) {
         bool free;
-        enum err err = sweep_one(queue, &looks, &free);
+        enum err err = sweep_one(queue, false, &looks, &free);
         if (err == ERR_NOT_FOUND) {
             queue->state.swept = queue->state.next;
             queue->changed = true;
@@ -351,5 +369,35 @@ enum err queue_reclaim(struct queue *queue, uint64_t most)
         n += free;
     }
     queue->moves += looks / LOOKS_A_MOVE;
+    return OK;
+}
+
+/* Messages in flight are left out of the sum, because some of them may be erased already. */
+static bool may_have_finished(const struct queue *queue)
+{
+    for (const struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        const struct queue_group_state *state = &group->state;
+        if (queue->state.available - state->passed + state->ready + state->parked + state->waiting + state->dead >=
+            queue->state.retained) {
+            return false;
+        }
+    }
+    return queue->groups != NULL;
+}
+
+enum err queue_erase_finished(struct queue *queue, uint64_t end, bool *out_more)
+{
+    unsigned looks = 0;
+    TRY(queue_all_groups(queue));
+    resume_marking(queue);
+    *out_more = false;
+    while (!*out_more && queue->state.swept < end && may_have_finished(queue)) {
+        bool free;
+        enum err err = sweep_one(queue, true, &looks, &free);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        *out_more = queue->moves + looks >= LIMIT_QUEUE_DUE_MOVES;
+    }
     return OK;
 }

@@ -1,6 +1,7 @@
 #include "actors/queue/routing_slip.h"
 
 #include "actors/events/relay.h"
+#include "actors/queue/capacity.h"
 #include "actors/queue/limits.h"
 #include "node/base/limits.h"
 
@@ -233,7 +234,7 @@ static enum err take_in(struct command_context *ctx, const struct parcel *parcel
     if (right != ctx->partition && message.key_hash != 0) { /* sent by who did not know how wide it is */
         return send(ctx, right, SLIP, parcel);
     }
-    enum err room = queue_make_room(&queue, 1);
+    enum err room = queue_make_room(&queue, 1, parcel->image.len);
     if (room == ERR_TOPIC_FULL) {
         TRY(queue_save(&queue));
     }

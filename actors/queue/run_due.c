@@ -1,5 +1,6 @@
 /* DO_RUN_DUE: what is due in a partition: leases that ended, delays that are over, what is too old, what was deleted.
  */
+#include "actors/queue/capacity.h"
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/receipts.h"
@@ -171,12 +172,25 @@ static enum err burial_ends(struct due_run *run, struct bytes rest)
     return must(queue_let_go(queue, number));
 }
 
+/* Its time stays due until the topic is within its limits, or nothing more can go. */
+static enum err shrink(struct due_run *run)
+{
+    bool more = true;
+    while (more && !is_over(run)) {
+        TRY(must(queue_shrink(&run->queue, &more)));
+    }
+    return more ? OK : must(queue_room_at(&run->queue, 0));
+}
+
 static enum err room_is_made(struct due_run *run)
 {
     struct queue *queue = &run->queue;
     uint64_t kept = queue->state.retained;
+    if (run->ctx->known >= 3 && topic_is_over_capacity(&queue->topic, &queue->state)) {
+        return shrink(run);
+    }
     TRY(queue_room_at(queue, 0));
-    TRY(must(queue_reclaim(queue, LIMIT_RECLAIM_STEP)));
+    TRY(must(queue_reclaim(queue, (struct reclaim_goal){.count_max = LIMIT_RECLAIM_STEP})));
     queue->moves++;
     return kept > queue->state.retained || !queue_may_reclaim(queue) ? OK : queue_room_at(queue, run->ctx->now_ms);
 }
@@ -326,7 +340,7 @@ static enum err sweep_table(struct due_run *run, uint8_t table, struct bytes pre
         key_bytes_add(&copy, key);
         TRY(erase_time_of_row(run, table, key_of(&copy), value));
         TRY(must(rows_del(run->ctx->rows, table, key_of(&copy))));
-        moved(run, 1);
+        moved(run, 1 + queue_extra_work(run->ctx, value.len));
     }
     return OK;
 }

@@ -33,6 +33,7 @@ const struct field topic_fields[] = {
     {FIELD_AT(TYPE_INT, 22, topic, backoff_max_ms, 0), .min = 1, .max = LIMIT_BACKOFF_MS, .since = 2},
     {FIELD_AT(TYPE_ID, 23, topic, giver, FIELD_HIDDEN), .since = 3},
     {FIELD_AT(TYPE_BOOL, 24, topic, is_given, FIELD_HIDDEN), .since = 3},
+    {FIELD_AT(TYPE_INT, 25, topic, max_bytes, 0), .max = LIMIT_TOPIC_MAX_BYTES, .since = 3},
     FIELDS_END};
 
 static bool holds(struct bytes ids, struct id account)
@@ -236,6 +237,9 @@ void topic_complete(struct topic *topic, const struct topic *as_it_is)
     COMPLETE(consume);
     COMPLETE(consume_ids);
     COMPLETE(consume_all);
+    if (from->max_bytes > 0) {
+        COMPLETE(max_bytes);
+    }
     if (FIELD_HAS(topic_fields, from, struct topic, backoff_ms)) {
         COMPLETE(backoff_ms);
     }
@@ -273,14 +277,22 @@ enum err topic_state_find(struct rows *rows, uint64_t tid, struct topic_state *o
     struct queue_key key = queue_key(tid, ROW_STATE);
     struct bytes value;
     TRY(rows_get(rows, TABLE_QUEUE, key_of(&key), &value));
-    return state_row_read(value, out, sizeof *out, out_name) ? OK : ERR_CORRUPT;
+    return state_row_read(value, out, sizeof *out, out_name) && out->span.len <= KEY_SPAN_KEYS ? OK : ERR_CORRUPT;
+}
+
+static size_t stored_size(const struct topic_state *state)
+{
+    if ((state->sized_from | state->spans | state->span.len) == 0) {
+        return offsetof(struct topic_state, sized_from);
+    }
+    return offsetof(struct topic_state, span.keys) + state->span.len * sizeof state->span.keys[0];
 }
 
 enum err topic_state_put(struct rows *rows, uint64_t tid, const struct topic_state *state, struct bytes name)
 {
     struct queue_key key = queue_key(tid, ROW_STATE);
     struct buf value = {0};
-    state_row_add(&value, state, sizeof *state, name);
+    state_row_add(&value, state, stored_size(state), name);
     enum err err = rows_put(rows, TABLE_QUEUE, key_of(&key), buf_bytes(&value));
     buf_free(&value);
     return err;

@@ -37,6 +37,7 @@ struct topic {
     struct bytes publish, consume; /* usernames, as packed strings; "*": every account */
     int64_t created_at, updated_at;
     int64_t backoff_ms, backoff_max_ms; /* missing until they are set: release 0.1.0 does not know them */
+    int64_t max_bytes;                  /* missing or 0: no limit */
     /* Not shown. */
     struct id owner;                       /* none: only administrators manage it */
     struct bytes publish_ids, consume_ids; /* accounts, one behind another */
@@ -55,6 +56,13 @@ int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt, unsigned k
 int64_t topic_backoff_max_ms(const struct topic *topic);
 /* What commands that change what consumers may get touch, for those who wait. */
 struct id topic_watch_id(struct bytes name);
+
+/* Consecutive messages in their places, each of which has one of these keys (parked_runs.h). */
+enum { KEY_SPAN_KEYS = 16 };
+struct key_span {
+    uint64_t first, last; /* numbers */
+    uint64_t len, keys[KEY_SPAN_KEYS];
+};
 
 /* Numbers: TABLE_QUEUE, key = tid | 's', the name behind them. */
 struct topic_state {
@@ -77,6 +85,11 @@ struct topic_state {
     uint64_t swept, aged;
     int64_t swept_at; /* when that sweep began at the oldest */
     int64_t room_at;  /* it goes on by itself; 0: it need not */
+    /* Since command version 3. A row has them only as far as they are in use. */
+    uint64_t sized_from; /* delayed messages from this id on are in the next two numbers; 0: none */
+    uint64_t sized_delayed, delayed_bytes;
+    uint64_t spans;       /* ROW_SPAN rows */
+    struct key_span span; /* that the newest message is in; len 0: none */
 };
 
 /* ---- keys ---- */
@@ -94,10 +107,11 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_DEDUP = 'u',      /* digest -> struct dedup_row */
                  ROW_DEDUP_TIME = 't', /* time, digest */
                  ROW_GROUP_NAME = 'g', /* name -> gid */
-                                       /* Of no topic: behind tid 0. */
-                 ROW_GIVEN = 'v',      /* giver, name */
-                 ROW_ORDINAL = 'o',    /* ordinal -> tid */
-                 ROW_ORDINALS = 'z'    /* the last one that was given */
+                 ROW_SPAN = 'r',       /* number of its last message -> struct key_span */
+                 /* Of no topic: behind tid 0. */
+                 ROW_GIVEN = 'v',   /* giver, name */
+                 ROW_ORDINAL = 'o', /* ordinal -> tid */
+                 ROW_ORDINALS = 'z' /* the last one that was given */
 };
 enum queue_group_row { /* in TABLE_QUEUE_GROUP, behind tid and gid */
                        ROW_GROUP = 'a',
@@ -109,7 +123,7 @@ enum queue_group_row { /* in TABLE_QUEUE_GROUP, behind tid and gid */
                        ROW_LAST_ERROR = 'n',      /* number -> text (last_error.h) */
                        ROW_REVOKED = 'x',         /* delivery, number (receipts.h) */
                        ROW_PENDING = 'p',         /* number */
-                       ROW_PARKED = 'q',          /* key hash, number */
+                       ROW_PARKED = 'q',          /* key hash, number -> the end of its run, if any (parked_runs.h) */
                        ROW_BURIED = 'b',    /* order, number: dead letters that were buried, in the order of that */
                        ROW_JOB_STATS = 'j', /* number -> what happened to it, of a tube's job */
                        ROW_READY = 'r',     /* priority, number */
