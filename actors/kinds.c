@@ -17,6 +17,7 @@
 #include "actors/scripts/scripts.h"
 #include "actors/spaces/spaces.h"
 #include "actors/system/system.h"
+#include "actors/usage/usage.h"
 
 #ifdef TEST_KIND /* one more, in a binary for tests alone (tests/waits, tests/next) */
 extern const struct kind TEST_KIND;
@@ -40,6 +41,7 @@ const struct kind *const kinds[] = {
     &push_kind,      /* Web Push subscriptions, and notifications that wait for them */
     &delegations_kind,
     &backfill_kind, /* indexes over data of earlier releases */
+    &usage_kind,    /* what each account stores */
 #ifdef TEST_KIND
     &TEST_KIND,
 #endif

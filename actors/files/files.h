@@ -123,4 +123,7 @@ struct upload_in {
 };
 extern const struct field file_upload_fields[], file_go_on_fields[];
 
+/* The size of the file in the input of FILES_RESERVE. */
+int64_t file_reserved_bytes(const void *in);
+
 #endif

@@ -231,3 +231,9 @@ void file_answer(struct query_context *ctx, const struct file *file, struct repl
     add_name(&reply->headers, file->name, false);
     buf_add_lit(&reply->headers, "\r\nX-Content-Type-Options: nosniff\r\nContent-Security-Policy: sandbox\r\n");
 }
+
+int64_t file_reserved_bytes(const void *in)
+{
+    struct file file = {0};
+    return field_unpack(file_fields, ((const struct file_add_in *)in)->file, &file) == OK ? file.size : 0;
+}

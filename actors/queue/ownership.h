@@ -11,6 +11,11 @@ static inline const struct id *topic_payer(const struct topic *topic)
     return topic->is_given ? &topic->giver : &topic->owner;
 }
 
+static inline const struct id *topic_payer_of_publish(const struct topic *topic, const struct caller *publisher)
+{
+    return topic->is_given && !id_eq(topic->owner, publisher->account) ? &topic->giver : &topic->owner;
+}
+
 /* Applies --topic-creators to the caller. Errors: ERR_FORBIDDEN. */
 enum err topic_check_creator(struct procedure *p) MUST_USE;
 /* Checks that the new owner could accept the topic, and does not block the caller. Needs a read of all partitions.

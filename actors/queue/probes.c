@@ -4,6 +4,7 @@
 #include "actors/queue/client.h"
 #include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
+#include "actors/shared/page.h"
 
 /* A topic in one of its partitions. */
 struct shard {

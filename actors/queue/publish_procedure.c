@@ -1,7 +1,9 @@
 /* Publishing: the procedures that check and encode messages, and send DO_PUBLISH. */
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/ownership.h"
 #include "actors/queue/routing_slip.h"
+#include "actors/services/storage_usage.h"
 #include "actors/shared/coalesced.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/digest.h"
@@ -268,10 +270,17 @@ static enum err publish_send(struct procedure *p)
         procedure_goto(p, PUBLISH_SEND + 2);
         return OK;
     }
+    p->payer = topic_payer_of_publish(&st->client.topic, &p->caller);
     bool once = st->key->use == PUBLISH_KEY_OF_REQUEST;
     procedure_coalesce(p, KIND_QUEUE, once ? QUEUE_DO_PUBLISH_ONCE : QUEUE_DO_PUBLISH, client_address(p, st->shard),
                        once ? with_key(p, all) : all);
     return OK;
+}
+
+/* The entry node's refusal comes with a detail; that of a coalesced command never does. */
+static bool lacks_storage(const struct procedure *p)
+{
+    return (p->err == ERR_LIMIT_REACHED || p->err == ERR_DISK_FULL) && p->reply->detail != NULL;
 }
 
 /* A request that could never fit is too large, so that clients do not retry it. */
@@ -307,7 +316,7 @@ static enum err publish_refuse(struct procedure *p)
             "The topic can hold at most %lld messages per partition: consume some, or raise max_messages",
             (long long)st->client.topic.max_messages);
     }
-    if (p->err == ERR_LIMIT_REACHED) {
+    if (p->err == ERR_LIMIT_REACHED && !lacks_storage(p)) {
         return reply_limit(p->reply, p->arena, p->err, "A topic's messages can have at most %d different priorities",
                            LIMIT_PRIORITIES);
     }
@@ -320,6 +329,12 @@ static enum err publish_sent(struct procedure *p)
     struct publish_state *st = p->state;
     struct bytes runs = buf_bytes(&p->answer.body);
     struct id_run run = {0};
+    if (lacks_storage(p) && st->client.tries++ == 0) { /* the node may not know yet what was erased */
+        p->reply->code = p->reply->detail = NULL;
+        procedure_refresh_usage(p, 1U << USAGE_TOPICS);
+        procedure_goto(p, PUBLISH_SEND);
+        return OK;
+    }
     TRY(p->err == OK ? OK : publish_refuse(p));
     if (st->key->use == PUBLISH_KEY_OF_REQUEST) {
         TRY(runs.len > 0 ? OK : ERR_INTERNAL);

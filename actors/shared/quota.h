@@ -26,7 +26,7 @@ enum quota {
     QUOTA_SPACE_CHANNELS,
     QUOTA_SPACE_MESSAGES,
     QUOTA_SPACE_FILE_MIB, /* counted in bytes */
-    QUOTA_STORAGE_MIB,    /* all that an account stores; measured, not counted (node/exec/storage_usage.h) */
+    QUOTA_STORAGE_MIB,    /* all that an account stores; measured, not counted (actors/usage/usage.md) */
     QUOTAS
 };
 

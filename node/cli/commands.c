@@ -7,6 +7,7 @@
 #include "node/cli/operator_keys.h"
 #include "node/cli/operator_queue_compat.h"
 #include "node/cli/operator_scrub.h"
+#include "node/cli/operator_storage.h"
 #include "node/cli/operator_table.h"
 
 #define NODE (WITH(DATA) | WITH(URL) | WITH(TOKEN_FILE) | WITH(CA_FILE))
@@ -156,8 +157,10 @@ static const struct command commands[] = {
 
     {"accounts", "", "list all accounts, newest first", "accounts --limit 20", NULL, LISTED, operator_call,
      .path = "/v1/users", .columns = accounts, .heading = "Accounts"},
-    {"accounts show", "USERNAME", "show an account", "accounts show ada", NULL, SHOWN, operator_call, .method = "GET",
-     .path = "/v1/users/{}", .missing = no_account},
+    {"accounts show", "USERNAME", "show an account and what it stores", "accounts show ada", NULL, SHOWN,
+     operator_show_account, .path = "/v1/users/{}", .missing = no_account},
+    {"accounts largest", "", "list the accounts that store the most", "accounts largest --limit 5",
+     "Lists 20 by default, and at most 200. Sizes are in bytes.", LISTED, operator_largest_accounts},
     {"accounts disable", "USERNAME", "disable an account and keep its data", "accounts disable ada",
      "Its sessions and API keys end. Its webhooks, invitations, feed and scripts pause, and are listed.", SHOWN,
      operator_disable_account, .path = "/v1/users/{}", .missing = no_account},
@@ -233,8 +236,12 @@ static const struct command commands[] = {
      NULL, SHOWN | WITH(MAX), operator_redrive, .path = "/v1/topics/{}/groups/{}/dead-letters/redrive",
      .missing = no_group},
     {"topics purge", "TOPIC [GROUP]", "skip all messages currently in a topic", "topics purge orders",
-     "Moves every group, or the named one, past all current messages. The topic keeps its settings.", ASKED,
+     "Moves every group, or the named one, past all current messages. To free their space, use topics trim.", ASKED,
      operator_purge, .missing = no_group},
+    {"topics trim", "TOPIC", "erase the messages that all groups have finished", "topics trim orders",
+     "Works on a full disk. Unfinished and delayed messages and dead letters stay.", ASKED, operator_call,
+     .method = "POST", .path = "/v1/topics/{}/trim",
+     .question = "This erases the finished messages of {}, so they cannot be replayed.", .missing = no_topic},
     {"topics delete", "TOPIC", "delete a topic and all its messages", "topics delete orders", NULL, ASKED,
      operator_call, .method = "DELETE", .path = "/v1/topics/{}", .question = "This deletes {} and all its messages.",
      .done = "{} is deleted", .missing = no_topic},

@@ -1,12 +1,17 @@
 /* Applies --disk-reserve-mib to the free space of the file system and the reusable pages of the state file. */
 #include "node/core/disk_reserve.h"
 
+#include <sys/statvfs.h>
+
 #include "storage/disk.h"
 #include "storage/space.h"
 #include "storage/state_space.h"
 
 /* The log replaces a dropped segment only if more than the size of the spare file is free (storage/segments.c). */
 enum { FLOOR_BYTES_MIN = LIMIT_DISK_SPARE_BYTES + (1 << 20), FLOOR_SHARE = 4 };
+
+/* Space is running short with less than this share of the capacity, or so many bytes. */
+enum { SHORT_SHARE = 6, SHORT_BYTES = 256 << 20 };
 
 static uint64_t reserve_bytes(const struct node *node)
 {
@@ -46,6 +51,30 @@ uint64_t disk_reserve_free_bytes(const struct node *node)
 {
     const struct space *space = module_state(node, &disk_reserve_module);
     return space->free_bytes;
+}
+
+static int64_t room_of(uint64_t capacity, uint64_t available, uint64_t taken)
+{
+    uint64_t room = available > taken ? available - taken : 0;
+    return room < capacity / SHORT_SHARE || room < SHORT_BYTES ? (int64_t)room : ROOM_AMPLE;
+}
+
+static int64_t state_room(const struct node *node)
+{
+    uint64_t quota = (uint64_t)node->config.state_quota_mib << 20;
+    return quota == 0 || node->state == NULL ? ROOM_AMPLE : room_of(quota, quota, state_used_bytes(node->state));
+}
+
+struct storage_room disk_reserve_room(const struct node *node)
+{
+    struct storage_room room = {.disk = ROOM_AMPLE, .state = state_room(node)};
+    struct statvfs disk;
+    if (node->state != NULL && statvfs(node->config.data, &disk) == 0) {
+        room.disk = room_of((uint64_t)disk.f_blocks * disk.f_frsize,
+                            (uint64_t)disk.f_bavail * disk.f_frsize + state_file_bytes(node->state),
+                            state_used_bytes(node->state) + reserve_bytes(node));
+    }
+    return room;
 }
 
 static void measure_first(struct node *node)

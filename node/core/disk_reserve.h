@@ -4,12 +4,16 @@
 #define BELFRY_DISK_RESERVE_H
 
 #include "node/core/module.h"
+#include "node/core/storage_room.h"
 
 /* Returns whether the disk has room for a part of an uploaded file. Any thread. */
 bool disk_reserve_admits_upload(const struct node *node);
 
 /* As last measured. On the first worker. */
 uint64_t disk_reserve_free_bytes(const struct node *node);
+
+/* Measures it. Any thread. */
+struct storage_room disk_reserve_room(const struct node *node);
 
 extern struct module disk_reserve_module;
 

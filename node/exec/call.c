@@ -17,6 +17,7 @@
 #include "node/exec/handover.h"
 #include "node/exec/long_queries.h"
 #include "node/exec/query.h"
+#include "node/exec/storage_admission.h"
 #include "node/exec/watch.h"
 #include "node/membership/precedence.h"
 #include "node/partition/forward.h"
@@ -68,6 +69,9 @@ static void detach(struct call *call)
     if (call->coalescing) {
         coalescer_drop(&call->coalesced);
         call->coalescing = false;
+    }
+    if (call->storage_charge != NULL) {
+        storage_release(call);
     }
     wait_close(&call->wait);
     reply_close(&call->procedure.answer);
@@ -404,6 +408,13 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
         command.idem_body = call->idem_body;
     }
     call->submission = submission_make(call->worker, address.partition, &command, in);
+    if (storage_is_limited(call->worker->node) &&
+        !storage_admit(call, address.partition, kind, op, in, call->submission->payload.len)) {
+        submission_free(call->submission);
+        call->submission = NULL;
+        return;
+    }
+    call->submission->when_full |= call->op->method == METHOD_DELETE;
     call->submission->done = command_done;
     call->submission->data = call;
     if (UNLIKELY(call->trace != NULL)) {
@@ -453,7 +464,9 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8
           address.partition < call->worker->node->partitions_len);
     call->coalesced =
         (struct coalesced_ask){.caller = procedure->caller, .item = item, .trace = call->trace, .done = coalesced_done};
-    if (is_known(call, op, NULL) && call_is_met(call)) {
+    if (is_known(call, op, NULL) && call_is_met(call) &&
+        (!storage_is_limited(call->worker->node) ||
+         storage_admit(call, address.partition, kind_id, op_tag, NULL, item.len))) {
         call->refused = coalescer_add(call->worker->coalescers, &key, &call->coalesced);
     }
     call->coalescing = call->refused == OK;

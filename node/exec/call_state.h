@@ -81,6 +81,7 @@ struct call {
     unsigned coalesced_partition;
     bool coalescing;
     struct submission *submission;
+    struct storage_charge *storage_charge;
     struct call_job jobs[CALL_JOBS];
     bool awaits;                   /* the next step waits for call_resume */
     int64_t await_ms;              /* at most so long; 0: the job ends in time by itself */

@@ -43,14 +43,14 @@ static const struct field reply_fields[] = {FIELD_INT(1, reply_body, err, 0, INT
                                             FIELDS_END};
 FIELDS_FOR_PEERS(query_reply, reply_fields);
 
-static bool is_public_query(const struct op *op)
+static bool is_routable_query(const struct op *op)
 {
-    return op != NULL && op->type == OP_QUERY && op->path != NULL;
+    return op != NULL && op->type == OP_QUERY && (op->path != NULL || op->address != NULL);
 }
 
 bool query_can_be_packed(const struct kind *kind, const struct op *op)
 {
-    return kind != NULL && is_public_query(op) && kind_find(kind->id) == kind && kind_op(kind, op->tag) == op;
+    return kind != NULL && is_routable_query(op) && kind_find(kind->id) == kind && kind_op(kind, op->tag) == op;
 }
 
 void query_pack(struct buf *out, const struct wire_query *query)
@@ -77,7 +77,7 @@ bool query_unpack(struct bytes packed, struct arena *arena, struct wire_query *o
     }
     const struct kind *kind = kind_find((uint8_t)body.kind);
     const struct op *op = kind == NULL ? NULL : kind_op(kind, (uint8_t)body.op);
-    if (!is_public_query(op)) {
+    if (!is_routable_query(op)) {
         return false;
     }
     void *in = arena_zalloc(arena, op->in_size + sizeof(struct fieldset));

@@ -69,6 +69,7 @@ struct status_message {
     bool gateway;
     int64_t disk_bytes, state_bytes;
     struct bytes rows, verified;
+    int64_t disk_room, state_room;
 };
 static const struct field status_fields[] = {
     FIELD_INT(1, status_message, started_ms, 0, INT64_MAX, 0),
@@ -87,6 +88,8 @@ static const struct field status_fields[] = {
     FIELD_INT(14, status_message, state_bytes, 0, INT64_MAX, 0),
     FIELD_BLOB(15, status_message, rows, 0),
     FIELD_BLOB(16, status_message, verified, 0),
+    FIELD_INT(30, status_message, disk_room, 0, INT64_MAX, 0),
+    FIELD_INT(31, status_message, state_room, 0, INT64_MAX, 0),
     FIELDS_END};
 FIELDS_FOR_PEERS(status, status_fields);
 
@@ -232,6 +235,7 @@ static void pack_self(struct node *node, struct buf *out)
 {
     struct statuses *statuses = node->statuses;
     uint64_t memory_bytes = own_memory();
+    struct storage_room room = disk_reserve_room(node);
     size_t rows_len = atomic_load(&statuses->has_sharded) || node->config.gateway ? node->partitions_len : 0;
     CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
     struct status *self = status_of(statuses, node->replica);
@@ -247,6 +251,8 @@ static void pack_self(struct node *node, struct buf *out)
                                      .ready = self->ready,
                                      .applied = bytes_of(self->applied, statuses->partitions * sizeof *self->applied),
                                      .free_bytes = (int64_t)self->free_bytes,
+                                     .disk_room = room.disk,
+                                     .state_room = room.state,
                                      .files_missing = (int64_t)self->files.missing,
                                      .files_lost = (int64_t)self->files.lost,
                                      .files_pending = self->files.is_pending,
@@ -305,6 +311,8 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     status->cpu_percent = (double)message.cpu_permille / 10;
     status->memory_bytes = (uint64_t)message.memory_bytes;
     status->free_bytes = (uint64_t)message.free_bytes;
+    status->reports_room = FIELD_HAS(status_fields, &message, struct status_message, disk_room);
+    status->room = (struct storage_room){message.disk_room, message.state_room};
     status->draining = message.draining;
     status->ready = message.ready;
     status->reports_files = FIELD_HAS(status_fields, &message, struct status_message, files_pending);

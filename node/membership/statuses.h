@@ -6,6 +6,7 @@
 #include "cluster/layout.h"
 #include "cluster/link.h"
 #include "node/core/node.h"
+#include "node/core/storage_room.h"
 
 /* How a node's disk compares with the files that the rows name (node/modules/files/file_rounds.h). */
 struct file_status {
@@ -22,6 +23,8 @@ struct status {
     int64_t started_ms, heard_ms;
     double cpu_percent;
     uint64_t memory_bytes, free_bytes; /* free: on the disk of its data */
+    bool reports_room;                 /* false before release 0.3.0, and for this node */
+    struct storage_room room;
     bool draining, ready;
     bool reports_files; /* false for release 0.1.0; then `files` is all zero */
     struct file_status files;

@@ -21,6 +21,7 @@ KINDS_C = Path(__file__).resolve().parents[2] / "actors" / "kinds.c"
 NOT_WRITTEN = {
     "system": "holds signing keys and the cluster's members, no client data",
     "presence": "stores nothing",
+    "usage": "stores nothing",
     "mail": "needs a mail server",
     "moves": "needs an administrator and another cluster's export; what arrives is data of the other kinds",
     "imports": "needs an administrator and another product's dump; what arrives is data of the other kinds",

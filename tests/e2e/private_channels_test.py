@@ -174,7 +174,7 @@ def test_beep_makes_a_server_private(garden, beep):
 # These describe what exists, and come back in a copy of a response. Skipping them opens nothing.
 HARMLESS = set("""
     address author author_id automatic bytes channel created_at created_by delayed deleted disabled disabled_at dropped
-    bot creator creator_id session
+    accepted bot creator creator_id session
     duplicates edited_at email event failed_at failure files fired_at first_name groups id ids last_name members
     mentions messages minitwit name owner parent pinned position provider published reactions reply_to role
     second_factor snoozed_until space topic type updated_at username webhook""".split())

@@ -1,6 +1,12 @@
 """The limits of a topic: the longest back-off, and its size."""
+import json
+
+import pytest
+
 from harness.hooks import advance, settle
-from topics import HOUR_MS, Topic
+from topics import HOUR_MS, Topic, command, expect
+
+BODY = "x" * 912  # 1,000 bytes with its header
 
 
 def test_the_default_maximum_does_not_cut_the_back_off(node):
@@ -14,3 +20,81 @@ def test_the_default_maximum_does_not_cut_the_back_off(node):
         advance(node, minutes=35)
         settle(node)
         assert len(topic.receive()) == delivered
+
+
+def test_max_bytes_erases_finished_messages_and_refuses_the_rest(node):
+    ada = node.signup("ada")
+    topic = Topic(ada, max_bytes=3000, max_messages=10)
+    delayed, = topic.publish(BODY, delay_ms=HOUR_MS)
+    first = topic.publish(BODY, dedup_id="first")
+    topic.publish(BODY)
+    assert "3000 bytes" in expect(topic.send("x"), 409)["detail"]
+    assert topic.publish(BODY, dedup_id="first") == first
+    expect(ada.delete(f"{topic.path}/messages/{delayed}"), 204)
+    topic.publish(BODY)
+    topic.finish(2)
+    topic.publish(BODY)
+    shown = expect(ada.put(topic.path, {"max_attempts": 3}), 200) | topic.get()
+    assert (shown["max_bytes"], shown["bytes"], shown["dropped"]) == (3000, 3000, 0)
+    assert "max_bytes" not in expect(ada.patch(topic.path, {"max_bytes": 0}), 200)
+    topic.publish(BODY * 9)
+
+
+def test_drop_oldest_drops_enough_but_nothing_for_a_message_that_cannot_fit(node):
+    topic = Topic(node.signup("ada"), max_bytes=3000, overflow="drop_oldest")
+    topic.publish(BODY, BODY, BODY)
+    assert "max_bytes is 3000" in expect(topic.send(BODY * 4), 413)["detail"]
+    assert topic.get()["messages"] == 3
+    topic.publish(BODY * 2)
+    assert (topic.get()["messages"], topic.get()["dropped"]) == (2, 2)
+
+
+@pytest.mark.parametrize("settings, left", [({"max_messages": 10}, 100), ({"max_bytes": 200_000}, 200),
+                                            ({"max_bytes": 10_000, "overflow": "drop_oldest"}, 10)])
+def test_a_lowered_limit_frees_space_without_a_publish(node, settings, left):
+    topic = Topic(node.signup("ada"))
+    for _ in range(2):
+        topic.publish(*[BODY] * 800)
+    topic.finish(1500)
+    expect(topic.owner.patch(topic.path, settings), 200)
+    settle(node)
+    assert topic.get()["messages"] == left
+
+
+def test_trim_erases_only_what_all_groups_have_finished(node):
+    ada, bob = node.signup("ada"), node.signup("bob")
+    topic = Topic(ada, max_attempts=1, idle_group_ms=1000, consume=["bob"])
+    for _ in range(2):
+        topic.publish(*[BODY] * 800)
+    assert expect(ada.post(topic.path + "/trim"), 200) == {"count": 0, "bytes": 0}
+    topic.finish(1500, "idle")
+    advance(node, seconds=5)
+    topic.settle("nack", topic.take())
+    held = topic.take()
+    topic.finish(1598)
+    expect(bob.post(topic.path + "/trim"), 403)
+    assert json.loads(command(node, "topics", "trim", topic.name, "-o", "json")) == {"count": 1498, "bytes": 1498_000}
+    assert topic.settle("ack", held) == "ok"
+    assert (topic.get()["messages"], topic.get("/groups/idle")["depth"]) == (102, 100)
+    assert len(topic.get("/groups/g/dead-letters")["items"]) == 1
+
+
+def test_purge_and_trim_empty_all_partitions(node):
+    topic = Topic(node.signup("ada"), partitions=2)
+    topic.receive()
+    assert len({topic.publish(BODY, dedup_id=str(n))[0].split("-")[0] for n in range(10)}) == 2
+    command(node, "topics", "purge", topic.name, "--yes")
+    assert topic.get()["messages"] == 10
+    command(node, "topics", "trim", topic.name, "--yes")
+    assert topic.get()["messages"] == 0
+
+
+def test_responses_end_by_bytes(node):
+    topic = Topic(node.signup("ada"), max_attempts=1)
+    ids = [topic.publish("x" * 600_000)[0] for _ in range(3)]
+    for _ in ids:
+        topic.settle("nack", topic.take(max=100))
+    for path in ("/messages", "/groups/g/dead-letters"):
+        first = topic.get(path)
+        pages = first, topic.get(f"{path}?cursor={first['next_cursor']}")
+        assert [[item["id"] for item in page["items"]] for page in pages] == [ids[:2], ids[2:]]

@@ -52,5 +52,11 @@ class Topic:
         path = f"{self.path}/groups/{group}/{verb}"
         return expect(self.owner.post(path, {"receipts": [message["receipt"]], **body}), 200)["results"][0]
 
+    def finish(self, count: int, group: str = "g") -> None:
+        while count > 0:
+            receipts = [message["receipt"] for message in self.receive(group, max=min(count, 1000))]
+            expect(self.owner.post(f"{self.path}/groups/{group}/ack", {"receipts": receipts}), 200)
+            count -= len(receipts)
+
     def get(self, rest: str = "") -> Any:
         return expect(self.owner.get(self.path + rest), 200)

@@ -1,0 +1,30 @@
+/* USAGE_MEASURE: sums the bytes of a slice of one partition by account. */
+#ifndef BELFRY_ACTORS_USAGE_MEASURE_H
+#define BELFRY_ACTORS_USAGE_MEASURE_H
+
+#include "actors/services/storage_usage.h"
+
+struct measure_in {
+    struct fieldset set;
+    int64_t partition, category;
+    struct bytes from; /* the first key */
+};
+struct usage_sum {
+    struct fieldset set;
+    struct id account;
+    int64_t bytes;
+};
+struct usage_slice {
+    struct fieldset set;
+    struct bytes sums; /* of struct usage_sum; an account may have several */
+    struct bytes next; /* where the next slice begins; empty: this was the last */
+    int64_t cost;      /* in rows; a large row counts as several */
+    int64_t accounts;  /* in the last slice: how many the partition has, up to 2 */
+};
+extern const struct field measure_in_fields[], usage_sum_fields[], usage_slice_fields[];
+
+enum err measure_address(const struct caller *caller, const void *raw, struct arena *arena, unsigned partitions,
+                         struct address *out);
+enum err measure_query(struct query_context *ctx, const void *raw, struct reply *reply);
+
+#endif

@@ -1,0 +1,162 @@
+"""Storage by account: the list of the largest, the quota, and who is refused as space runs short."""
+import contextlib
+import json
+
+import pytest
+from releases import release_binary
+
+from harness import Cluster, Node, wait
+from topics import HOUR_MS, Topic, command, expect, sign_in_admin
+
+LARGE = "x" * 250_000
+
+
+@contextlib.contextmanager
+def running(*flags):
+    with contextlib.closing(Node("--partitions", "2", "--workers", "2", *flags)) as node:
+        yield node.start()
+
+
+def remind(user, size=60_000):
+    return user.post("/v1/reminders", {"title": "t", "content": "x" * size})
+
+
+def post(user, size=2000):
+    return user.post(f"/v1/channels/{user.user['id']}/messages", {"text": "x" * size})
+
+
+def upload(user, size=100_000):
+    return user.post("/v1/files?name=a.bin", b"x" * size, raw=True)
+
+
+def until_refused(send):
+    for _ in range(1000):
+        response = send()
+        if response.status != 201:
+            return response
+    raise AssertionError("nothing was refused")
+
+
+def usage(admin, query=""):
+    listed = expect(admin.get("/v1/cluster/storage" + query), 200)
+    assert "measured_at" in listed
+    return {item.get("username"): item for item in listed["items"]}
+
+
+def store_everything(user):
+    topic = Topic(user, partitions=2)
+    topic.publish(LARGE)
+    topic.publish(LARGE, delay_ms=HOUR_MS)
+    for send in (remind, post, upload):
+        expect(send(user), 201)
+    return topic
+
+
+def assert_has_everything(item):
+    for member, size in (("topic", 500_000), ("reminder", 60_000), ("message", 2000), ("file", 100_000)):
+        assert size <= item[member + "_bytes"] < size + 500, item
+
+
+def test_administrators_see_what_each_account_stores():
+    with running() as node:
+        root, ada, bob = sign_in_admin(node), node.signup("ada"), node.signup("bob")
+        assert usage(root) == {}
+        topic = store_everything(ada)
+        for _ in range(150):  # more than one slice
+            expect(remind(bob), 201)
+        listed = usage(root)
+        assert list(listed) == ["bob", "ada"] and list(usage(root, "?limit=1")) == ["bob"]
+        assert listed["bob"]["bytes"] // 60_000 == 150
+        assert_has_everything(listed["ada"])
+        shown = json.loads(command(node, "accounts", "show", "ada", "-o", "json"))
+        assert (shown["username"], shown["storage_bytes"]) == ("ada", listed["ada"]["bytes"])
+        assert [row.split()[0] for row in command(node, "accounts", "largest").splitlines()[1:]] == ["bob", "ada"]
+        expect(ada.delete(topic.path), 204)
+        assert usage(root, "?user=ada")["ada"]["topic_bytes"] == 0
+        expect(root.get("/v1/cluster/storage?user=nobody"), 404)
+        expect(ada.get("/v1/cluster/storage"), 403)
+
+
+@pytest.mark.release
+def test_the_data_of_release_0_2_0_is_counted():
+    with contextlib.closing(Node("--partitions", "2", binary=release_binary("0.2.0"))) as node:
+        store_everything(node.start().signup("ada"))
+        node.stop()
+        node.binary = None
+        root = sign_in_admin(node.start())
+        wait("the upgrade ends", lambda: root.get("/v1/cluster/storage").status == 200)
+        assert_has_everything(usage(root)["ada"])
+
+
+def test_the_quota_covers_all_categories_at_every_node():
+    with Cluster(3, "--partitions", "2", "--quotas", "storage-mib=1") as cluster:
+        root, ada, bob = sign_in_admin(cluster.nodes[1]), cluster.signup(0, "ada"), cluster.signup(1, "bob")
+        topic = Topic(ada, publish=["bob"])
+        reminder = "/v1/reminders/" + expect(remind(ada, 10), 201)["id"]
+        usage(cluster.at(0, root))
+        topic.publish(*[LARGE] * 4)
+        assert "storage quota of 1 MiB" in expect(topic.send(LARGE), 422)["detail"]
+        for response in (remind(ada), upload(ada), ada.patch(reminder, {"content": "x" * 60_000}),
+                         until_refused(lambda: post(ada))):
+            assert "storage quota" in expect(response, 422)["detail"]
+        assert usage(root)["ada"]["refused"]
+        assert "topic's account" in expect(topic.send(LARGE, by=bob), 422)["detail"]
+        expect(remind(bob), 201)
+        expect(ada.patch(reminder, {"completed": True}), 200)
+        topic.finish(4)
+        expect(ada.post(topic.path + "/trim"), 200)
+        topic.publish(LARGE)
+        expect(remind(ada), 201)
+
+
+def test_traffic_through_a_bounded_topic_does_not_use_up_the_quota():
+    with running("--quotas", "storage-mib=1") as node:
+        topic = Topic(node.signup("ada"), max_bytes=300_000, overflow="drop_oldest")
+        for _ in range(12):
+            topic.publish(LARGE)
+
+
+@pytest.mark.parametrize("entry", ["holder", "gateway"])
+def test_the_largest_account_is_refused_while_others_keep_writing(entry):
+    with Cluster(2, "--partitions", "2", start=False) as cluster:
+        holder, gateway = cluster.nodes
+        holder.flags += ["--state-quota-mib", "16"]
+        gateway.flags += ["--gateway"]
+        cluster.start()
+        node = holder if entry == "holder" else gateway
+        root, ada, bob = sign_in_admin(node), node.signup("ada"), node.signup("bob")
+        topic = Topic(ada)
+        for _ in range(56):
+            wait("the message is accepted", lambda: topic.send(LARGE).status == 201)
+        wait("the node knows the room that is left", lambda: usage(root)["ada"]["refused"])
+        probe = Topic(ada, max_bytes=1)  # what is admitted too early stores nothing
+        wait("the account is refused", lambda: "among the largest" in probe.send(*[LARGE] * 6).text)
+        expect(remind(bob), 201)
+        Topic(node.signup("new")).publish(LARGE)
+        assert holder.is_ready()
+        topic.finish(56)
+        expect(root.post(topic.path + "/trim"), 200)
+        wait("the account writes again", lambda: topic.send(*[LARGE] * 6).status == 201)
+
+
+def test_what_shrinks_data_passes_on_a_full_disk():
+    with running() as node:
+        root, ada = sign_in_admin(node), node.signup("ada")
+        topic, ballast = Topic(ada), Topic(ada)
+        topic.publish(*["x" * 912] * 10)
+        ballast.publish(*[LARGE] * 8)
+        expect(ada.put("/v1/users/root/block"), 204)
+        node.stop()
+        node.start("--state-quota-mib", "1")
+        root, topic.owner = node.client(root.token), node.client(ada.token)
+        wait("the state is full", lambda: remind(root, 1).status == 507)
+        topic.finish(8)
+        for settings, left in (({"max_messages": 8}, 8), ({"max_bytes": 5000}, 5), ({"retention_ms": HOUR_MS}, 5)):
+            expect(topic.owner.patch(topic.path, settings), 200)
+            wait("the topic shrinks", lambda: topic.get()["messages"] == left)
+        for path, settings in ((topic.path, {"max_bytes": 0}), (topic.path, {"max_messages": 9}), ("/v1/topics/a", {})):
+            expect(topic.owner.put(path, settings), 507)
+        assert expect(topic.owner.post(topic.path + "/trim"), 200)["count"] == 3
+        expect(topic.owner.delete("/v1/users/root/block"), 204)
+        expect(root.patch("/v1/users/ada", {"disabled": True}), 200)
+        assert list(usage(root))[0] == "ada"
