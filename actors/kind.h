@@ -31,6 +31,7 @@ enum op_flags {
     OP_LONG = 256,       /* a query that may take over a millisecond: it runs on a reader thread, not on a worker
                             (node/exec/long_queries.h) */
     OP_PATIENT = 512,    /* a command that may wait for the next one, to share its sync (node/partition/propose.h) */
+    OP_SETTLES = 32768,  /* ends or extends a lease: it does not queue behind new work (node/admission) */
     OP_DEPRECATED = 1024 /* marked so in OpenAPI: another route does the same */
 };
 

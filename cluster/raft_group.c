@@ -342,6 +342,13 @@ size_t raft_group_room(const struct raft_group *group)
     return inflight < LIMIT_INFLIGHT_ENTRIES ? LIMIT_INFLIGHT_ENTRIES - (size_t)inflight : 0;
 }
 
+struct raft_group_backlog raft_group_backlog(const struct raft_group *group)
+{
+    const struct raft_group_entries *entries = &group->entries;
+    return (struct raft_group_backlog){entries->unapplied_bytes,
+                                       entries->writes_len > 0 || raft_group_commit_index(group) > entries->applied};
+}
+
 static void free_payloads(struct bytes *payloads, size_t len)
 {
     for (size_t i = 0; i < len; i++) {

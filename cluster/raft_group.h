@@ -137,6 +137,12 @@ enum err raft_group_submit(struct raft_group *group, struct bytes *payloads, siz
                            uint64_t *out_first_index) MUST_USE;
 /* How many more entries raft_group_submit takes at the moment. */
 size_t raft_group_room(const struct raft_group *group);
+/* The entries that are not applied yet. */
+struct raft_group_backlog {
+    size_t bytes;
+    bool awaits_disk; /* some are not synced, or committed and not applied */
+};
+struct raft_group_backlog raft_group_backlog(const struct raft_group *group);
 /* The number of the newest write asked for with hard_state or append. */
 uint64_t raft_group_writes(const struct raft_group *group);
 /* Writes up to that number are synced. */

@@ -65,6 +65,7 @@ void raft_group_entries_load(struct raft_group_entries *entries, struct raft_gro
         grow_ring(entries);
     }
     entries->last++;
+    entries->unapplied_bytes += entry.payload.len;
     *slot(entries, entry.index) = entry;
 }
 
@@ -88,6 +89,9 @@ static void add_write(struct raft_group_entries *entries, uint64_t index)
 static void truncate(struct raft_group_entries *entries, uint64_t index)
 {
     CHECK(index > entries->applied && index >= entries->first);
+    for (uint64_t i = index; i <= entries->last; i++) {
+        entries->unapplied_bytes -= slot(entries, i)->payload.len;
+    }
     for (size_t i = 0; i < entries->writes_len; i++) {
         struct raft_group_write *write = write_at(entries, i);
         if (write->index >= index) {
@@ -140,6 +144,7 @@ void raft_group_entries_applied(struct raft_group_entries *entries, uint64_t ind
     CHECK(index >= entries->applied && index <= entries->last);
     while (entries->applied < index) {
         const struct raft_group_entry *entry = raft_group_entries_find(entries, ++entries->applied);
+        entries->unapplied_bytes -= entry == NULL ? 0 : entry->payload.len;
         entries->applied_bytes += entry == NULL ? 0 : entry->payload.len + sizeof *entry;
     }
     while (entries->applied_bytes > entries->keep_bytes && entries->first <= entries->applied) {

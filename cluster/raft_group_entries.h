@@ -17,7 +17,7 @@ struct raft_group_entries {
     size_t cap;                    /* a power of two */
     uint64_t first, last;          /* kept: first ... last; empty when first > last */
     uint64_t applied;              /* entries up to here may be dropped */
-    size_t applied_bytes, keep_bytes;
+    size_t unapplied_bytes, applied_bytes, keep_bytes;
 
     struct raft_group_write *writes; /* not synced: a ring of their own */
     size_t writes_cap, writes_at, writes_len;

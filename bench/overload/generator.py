@@ -63,14 +63,26 @@ class Generator:
     def now(self) -> float:
         return time.monotonic() - self.origin
 
+    def connect(self, port: int) -> Connection:
+        connection = Connection(port)
+        self.connections[connection.fd] = connection
+        self.epoll.register(connection.fd, select.EPOLLIN)
+        return connection
+
+    def open_pool(self, size: int) -> None:
+        """Opens so many idle connections to each port. A node keeps a connection only after its first request."""
+        for _ in range(size * len(self.idle)):
+            self.start(self.now())
+        while self.began:
+            self.poll(TIMEOUT_S)
+        self.samples.clear()
+
     def start(self, due: float) -> None:
         request, port = next(self.turns)
         if self.idle[port]:
             connection = self.idle[port].popitem()[1]
         elif len(self.connections) < self.connections_max:
-            connection = Connection(port)
-            self.connections[connection.fd] = connection
-            self.epoll.register(connection.fd, select.EPOLLIN)
+            connection = self.connect(port)
         else:
             self.samples.append(Sample(due, due, UNSENT))
             return
@@ -141,9 +153,11 @@ def due_times(phases: Sequence[Phase]) -> Iterator[float]:
             yield phase.start + number / phase.rate
 
 
-def open_loop(ports: Sequence[int], requests: Sequence[bytes], origin: float, phases: Sequence[Phase]) -> list[Sample]:
+def open_loop(ports: Sequence[int], requests: Sequence[bytes], origin: float, phases: Sequence[Phase],
+              pool: int = 0) -> list[Sample]:
     """Sends at fixed rates, whatever becomes of earlier requests, on a new connection if none is idle."""
     generator = Generator(ports, requests, origin)
+    generator.open_pool(pool)
     for number, due in enumerate(due_times(phases)):
         if number % BURST == 0:
             generator.poll(0)

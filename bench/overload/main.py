@@ -74,6 +74,8 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     add("--works", type=some_of(WORKS), metavar="NAME,...",
         help=f"load: {', '.join(LOAD_WORKS)}; balance: {', '.join(BALANCE_WORKS)}")
     add("--accounts", type=positive, default=4, metavar="N", help="that send the load (%(default)s)")
+    add("--light-connections", type=int, default=8, metavar="N",
+        help="that the light account opens to each node before the load (%(default)s)")
     add("--clients", type=positive, metavar="N", help="for each node in a closed loop (3 to 64, by workload)")
     add("--seconds", type=positive, default=10, metavar="S", help="of each peak, and of balance (%(default)s)")
     add = parser.add_argument_group("load").add_argument

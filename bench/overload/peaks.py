@@ -107,7 +107,8 @@ def load(options: argparse.Namespace, verdicts: Verdicts, work_name: str, count:
         verdicts.judge(name + ", capacity", f"{capacity:.0f}/s with {cores:g} cores a node and {clients} clients, "
                        f"{failed} failed", {"ordinary load failed": failed})
         phases, origin, wall_origin = schedule(options, capacity), time.monotonic(), time.time()
-        beside = pool.submit(open_loop, nodes.ports, light_requests, origin, [Phase(0, phases[-1].end, LIGHT_RATE)])
+        beside = pool.submit(open_loop, nodes.ports, light_requests, origin, [Phase(0, phases[-1].end, LIGHT_RATE)],
+                             options.light_connections)
         samples = open_loop(nodes.ports, requests, origin, phases)
         light, dead = beside.result(), nodes.dead()
         elections_since = [nodes.elections(wall_origin + peak.start) for peak in phases[1::2]] + [0]

@@ -11,6 +11,7 @@
 #include "node/api/hosts.h"
 #include "node/api/idempotency.h"
 #include "node/api/rate_limits.h"
+#include "node/api/request_admission.h"
 #include "node/api/request_end.h"
 #include "node/api/request_key.h"
 #include "node/api/request_reply.h"
@@ -342,6 +343,7 @@ static enum flow_next request_contact(struct flow *flow)
     if (!hopes_for_contact(request)) {
         return flow_fail(flow, ERR_NO_QUORUM);
     }
+    admission_park(&request->ticket);
     request->contact.fire = look_for_contact;
     worker_timer(&request->worker->worker, &request->contact, CONTACT_LOOK_MS);
     return FLOW_WAIT;
@@ -534,10 +536,13 @@ static enum flow_next request_encode(struct flow *flow)
     return err == OK ? FLOW_NEXT : flow_fail(flow, ERR_INTERNAL);
 }
 
-static const struct flow_state request_states[] = {
-    {"route", request_route}, {"auth", request_auth},       {"admit", request_admit},   {"decode", request_decode},
-    {"slot", request_slot},   {"contact", request_contact}, {"submit", request_submit}, {"encode", request_encode},
-    {"file", request_file},   {"stream", request_stream},   {"finish", request_finish}, {0}};
+static const struct flow_state request_states[] = {{"route", request_route},     {"auth", request_auth},
+                                                   {"admit", request_admit},     {"queue", request_queue},
+                                                   {"decode", request_decode},   {"slot", request_slot},
+                                                   {"contact", request_contact}, {"submit", request_submit},
+                                                   {"encode", request_encode},   {"fit", request_fit_response},
+                                                   {"file", request_file},       {"stream", request_stream},
+                                                   {"finish", request_finish},   {0}};
 
 /* ---- events of the connection ---- */
 
@@ -658,6 +663,9 @@ static bool on_left(void *ctx, struct http_conn *conn)
 {
     struct request *request = http_conn_data(conn);
     (void)ctx;
+    if (request != NULL) {
+        request_drop_if_abandoned(request);
+    }
     return request != NULL && call_leave(&request->call);
 }
 
@@ -678,6 +686,7 @@ struct http_handler request_handler(struct node_worker *worker)
 {
     return (struct http_handler){.request = on_request,
                                  .body_limit = body_limit,
+                                 .owner = request_head_owner,
                                  .bad = on_bad,
                                  .gone = on_gone,
                                  .left = on_left,

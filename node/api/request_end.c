@@ -7,6 +7,7 @@
 #include "node/api/limit_detail.h"
 #include "node/api/logged_path.h"
 #include "node/api/named_streams.h"
+#include "node/api/request_admission.h"
 #include "node/api/request_reply.h"
 #include "node/base/digest.h"
 #include "node/base/log_mask.h"
@@ -155,6 +156,9 @@ static void add_span(const struct request *request)
 /* The request is over: what is written down of it. */
 static void note_end(struct request *request)
 {
+    if (UNLIKELY(request->flow.err == ERR_OVERLOADED) && !request_samples_refusal(request)) {
+        return;
+    }
     write_log(request, request_ns(request));
     if (UNLIKELY(request->trace.sampled)) {
         add_span(request);
@@ -182,6 +186,7 @@ static void request_close(struct request *request)
 void request_free(struct request *request)
 {
     struct node_worker *worker = request->worker;
+    admission_end(&request->ticket);
     file_answer_free(request->file);
     timers_clear(&worker->worker.timers, &request->contact);
     if (worker->spare_len == SPARE_REQUESTS) {
@@ -195,6 +200,9 @@ void request_free(struct request *request)
     keep_buf(&request->headers);
     keep_buf(&request->body);
     arena_reset(&request->arena);
+    if (arena_held(&request->arena) > KEEP_BYTES) {
+        arena_close(&request->arena);
+    }
     struct buf headers = request->headers, body = request->body;
     struct arena arena = request->arena;
     *request = (struct request){.headers = headers, .body = body, .arena = arena, .call.reply.body = reply_body};
@@ -317,6 +325,7 @@ enum flow_next request_stream(struct flow *flow)
         free(stream);
         return flow_fail(flow, err);
     }
+    admission_sleep(&request->ticket);
     request->stream = stream;
     add_source(request);
     struct http_reply reply = request_reply(request);
@@ -376,6 +385,9 @@ enum flow_next request_finish(struct flow *flow)
         problem(request, flow->err);
     }
     struct http_reply reply = request_reply(request);
+    reply.owner = reply.body.len > MEMORY_SMALL_BYTES ? request_owner(request) : 0;
+    reply.close = flow->err == ERR_OVERLOADED && conn != NULL && !http_conn_is_multiplexed(conn) &&
+                  conn_count_refusal(request->base);
     reply.streams = flow->err == OK && request->status == 200 && is_stream(request);
     note_end(request);
     send_answer(request, &reply);

@@ -31,6 +31,7 @@ struct request {
     struct claims claims; /* from the caller's token */
     struct preconditions sent;
     struct own_page page; /* for call.page */
+    struct ticket ticket;
     struct call call;
     struct page_wait page_wait; /* give_up is set while the request waits for a page */
     struct timer contact;       /* set while the request waits for the other nodes to be heard */

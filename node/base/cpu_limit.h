@@ -9,5 +9,7 @@ unsigned cpu_limit(void);
 /* Returns the lowest CPU quota of the process's cgroup and its visible ancestors (v1 and v2), rounded up to whole CPUs.
  * 0: there is none, or it cannot be read. `root` is put before every path: "" outside of tests. */
 unsigned cpu_limit_of_cgroups(const char *root);
+/* The same in thousandths of a CPU. */
+unsigned cpu_quota_millicores(const char *root);
 
 #endif

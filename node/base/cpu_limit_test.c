@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <sys/stat.h>
 
+#include "node/base/memory_limit.h"
 #include "tests/support/test.h"
 
 #define V2_MOUNT "30 24 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n"
@@ -118,9 +119,27 @@ static void test_an_invisible_cgroup_is_no_limit(void **state)
     assert_int_equal(cpu_limit_of_cgroups(*state), 0);
 }
 
+static void test_memory_limit_is_the_lowest_on_the_path(void **state)
+{
+    put(*state, "proc/self/cgroup", "0::/slice/unit\n");
+    put(*state, "proc/self/mountinfo", V2_MOUNT "34 30 0:30 / /v1 rw - cgroup cgroup rw,memory\n");
+    put(*state, "sys/fs/cgroup/slice/unit/memory.max", "max\n");
+    assert_int_equal(memory_limit_of_cgroups(*state), 0);
+    put(*state, "sys/fs/cgroup/slice/memory.max", "536870912\n");
+    assert_int_equal(memory_limit_of_cgroups(*state), 512);
+    put(*state, "sys/fs/cgroup/slice/unit/memory.high", "268435456\n");
+    assert_int_equal(memory_limit_of_cgroups(*state), 256);
+    put(*state, "proc/self/cgroup", "4:memory:/pod\n0::/slice/unit\n");
+    put(*state, "v1/memory.limit_in_bytes", "9223372036854771712\n");
+    assert_int_equal(memory_limit_of_cgroups(*state), 0);
+    put(*state, "v1/pod/memory.limit_in_bytes", "134217728\n");
+    assert_int_equal(memory_limit_of_cgroups(*state), 128);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_memory_limit_is_the_lowest_on_the_path, make_root, remove_root),
         cmocka_unit_test_setup_teardown(test_a_v2_quota_is_rounded_up, make_root, remove_root),
         cmocka_unit_test_setup_teardown(test_the_lowest_quota_of_nested_cgroups_counts, make_root, remove_root),
         cmocka_unit_test_setup_teardown(test_v1_beside_a_v2_hierarchy_without_controllers, make_root, remove_root),

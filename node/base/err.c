@@ -41,7 +41,8 @@ static const char *const details[ERR_COUNT] = {
     [ERR_UNAUTHORIZED] =
         "A valid access token is required: sign in or refresh the token, and send it as a Bearer token",
     [ERR_INVALID_REFRESH_TOKEN] = "The refresh token is not valid: sign in again",
-    [ERR_REQUEST_TIMEOUT] = "The request was not received in time: send the headers within 10 s, the body within 30 s",
+    [ERR_REQUEST_TIMEOUT] =
+        "The request was not received in time: send the headers within 10 s, and 16 KiB of the body every 30 s",
     [ERR_PRECONDITION_FAILED] = "The If-Match or If-None-Match precondition failed: read the resource again",
     [ERR_URI_TOO_LONG] = "The request target (path and query) may have at most 8192 bytes",
     [ERR_IDEMPOTENCY_KEY_REUSE] = "The idempotency key was used for another request: use a new key for each request",

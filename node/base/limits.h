@@ -14,13 +14,12 @@
 #define LIMIT_CONNECTIONS 120000               /* of one worker; it accepts further ones and closes them */
 #define LIMIT_FILES_KEPT 256                   /* file descriptors of the process that are not for connections */
 #define LIMIT_HEAD_MS 10000                    /* from the first byte of a head to its end: 408 */
-#define LIMIT_BODY_MS 30000                    /* from the head to the end of the body: 408 */
+#define LIMIT_BODY_MS 30000                    /* a body without progress: 408 */
 #define LIMIT_IDLE_MS 75000                    /* a kept-alive connection without a request: closed */
 #define LIMIT_SEND_MS 30000                    /* a response that the client does not take: closed */
 #define LIMIT_OUT_BYTES (256 * 1024)           /* unsent response bytes; with more, further requests wait */
 #define LIMIT_KERNEL_BYTES (128 * 1024)        /* of a connection, in the kernel, in each direction */
-#define LIMIT_HELD_BYTES (256 * 1024 * 1024)   /* in buffers of one worker's connections; with more, */
-#define LIMIT_HELD_EACH (64 * 1024)            /* the worker closes the connections that hold more than this */
+#define LIMIT_PROGRESS_BYTES (16 * 1024)       /* of a body or a response: then its time begins again */
 
 /* The way of a request. */
 #define LIMIT_COMMIT_MS 8000                     /* a command that is not answered by then: 504 */
@@ -38,10 +37,8 @@
 #define LIMIT_LINES 16      /* of an id, whose first hear of a command early (node/exec/wait.h); others at its commit */
 #define LIMIT_PATIENCE_MS 3 /* a patient command waits for the next one (node/partition/propose.h) */
 #define LIMIT_WOKEN 256     /* procedures that go on in one turn of a worker after a wait */
-#define LIMIT_LONG_QUERIES 256      /* queries that wait for a reader thread of the node: 503 overloaded; */
-#define LIMIT_LONG_QUERIES_EACH 32  /* and those of one account: 503 overloaded */
-#define LIMIT_MAILBOX 256           /* commands that wait in one actor: 503 overloaded */
-#define LIMIT_PHC_BYTES 128         /* a hashed password as text */
+#define LIMIT_MAILBOX 16384 /* commands that wait in one actor: 503 overloaded */
+#define LIMIT_PHC_BYTES 128 /* a hashed password as text */
 #define LIMIT_COMPUTE_QUEUE 256     /* hashes that wait on a node: 503 with Retry-After */
 #define LIMIT_HASH_STARVED_MS 100   /* a hash without CPU time for this long goes to a process with a better priority */
 #define LIMIT_INFLIGHT_ENTRIES 4096 /* proposed and not applied, a partition; then commands wait in mailboxes */

@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include "actors/shared/quota.h"
+#include "node/admission/memory.h"
+#include "node/admission/queue_delay.h"
 #include "node/base/cpu_limit.h"
 #include "node/base/limits.h"
 #include "node/base/log.h"
@@ -182,6 +184,10 @@ static const struct flag flags[] = {
             setting_balance),
     NUMBER("argon2-memory-kib", argon2_memory_kib, 8, 4194304, 7168, "Argon2 memory cost of a password hash"),
     NUMBER("argon2-passes", argon2_passes, 1, 64, 5, "Argon2 iterations of a password hash"),
+    NUMBER("memory-mib", memory_mib, 0, 16777216, 0,
+           "memory budget of the node, at least 64; 0: the limit of its cgroup, or else half of the machine's memory"),
+    NUMBER("queue-target-ms", queue_target_ms, 10, 60000, QUEUE_TARGET_MS,
+           "when requests keep waiting twice as long, those that would wait longer than this get 503"),
     NUMBER("mailbox-limit", mailbox_limit, 1, 65536, LIMIT_MAILBOX,
            "maximum queued commands for one account, topic or other actor; further ones get 503"),
     NUMBER("actor-idle-ms", actor_idle_ms, 10, 86400000, LIMIT_ACTOR_IDLE_MS,
@@ -255,7 +261,7 @@ _Static_assert(ARRAY_LEN(flags) <= CONFIG_SETTINGS, "each has its place in said"
 static const char *const live[] = {"log-level",      "log-file",        "cors-origins",   "mailbox-limit",
                                    "actor-idle-ms",  "max-connections", "backup-every-s", "backup-keep",
                                    "verify-backups", "limits",          "quotas",         "trusted-proxies",
-                                   "hsts-max-age-s", "signup",          "topic-creators"};
+                                   "hsts-max-age-s", "signup",          "topic-creators", "queue-target-ms"};
 
 static void *member(struct config *config, const struct flag *flag)
 {
@@ -750,6 +756,10 @@ static void check_together(const struct config *config, struct buf *refused)
     }
     if (config->verify_backups > 0 && config->backup_dir[0] == 0) {
         config_refuse(config, refused, "verify-backups", "needs --backup-dir, where backups are stored");
+    }
+    if (config->memory_mib > 0 && config->memory_mib < MEMORY_MIB_MIN) {
+        config_refuse(config, refused, "memory-mib", "%lld is less than %d", (long long)config->memory_mib,
+                      MEMORY_MIB_MIN);
     }
     if (config->heartbeat_ms * 2 > config->election_timeout_ms) {
         config_refuse(config, refused, "heartbeat-ms", "%lld is more than half of --election-timeout-ms, %lld",

@@ -13,7 +13,7 @@ enum {
     CONFIG_TEXT = 256,
     CONFIG_PATH = 3072, /* below PATH_MAX, because file names are added */
     CONFIG_JOIN = 1000,
-    CONFIG_SETTINGS = 96
+    CONFIG_SETTINGS = 128
 };
 
 struct config {
@@ -47,6 +47,7 @@ struct config {
     int64_t hsts_max_age_s, trace_one_in;
     int64_t workers, partitions, election_timeout_ms, heartbeat_ms, replace_after_s;
     int64_t argon2_memory_kib, argon2_passes;
+    int64_t memory_mib, queue_target_ms;
     int64_t mailbox_limit, max_connections, durable_interval_ms, sync_gap_us, state_quota_mib, backup_every_s,
         backup_keep, verify_backups, disk_reserve_mib, log_segment_mib, log_keep_mib, log_history_mib, log_history_days,
         actor_idle_ms, signing_key_every_s;

@@ -203,6 +203,7 @@ static bool start_long_query(struct call *call, const struct op *op, const void 
                            .load = handover_reader_load(worker->node),
                            .views = views,
                            .missed = call_long_query_missed};
+    admission_park(call->ticket);
     call->long_query = long_query_start(long_queries_of(worker->node), &ask);
     return call->long_query != NULL;
 }
@@ -533,6 +534,11 @@ static void wait_over(struct wait *wait)
         finish(call, ERR_UNAUTHORIZED);
         return;
     }
+    if (call->ticket != NULL && memory_is_full(MEMORY_RESPONSES)) { /* before it leases what it cannot send */
+        queue_count_refusal(call->ticket->lane);
+        finish(call, ERR_OVERLOADED);
+        return;
+    }
     note_wait(call);
     run_procedure(call);
 }
@@ -549,6 +555,7 @@ static bool begin_wait(struct call *call)
     if (call->procedure.draining || call->procedure.woken || call->wait_ms <= 0) {
         return false;
     }
+    admission_sleep(call->ticket);
     wait_begin(&call->wait, call->wait_ms);
     return true;
 }
@@ -563,6 +570,15 @@ bool call_leave(struct call *call)
 {
     call->left = call->procedure.left = true;
     return call->wait.waits;
+}
+
+bool call_is_droppable(const struct call *call)
+{
+    if (call->inner != NULL) {
+        return call_is_droppable(call->inner);
+    }
+    return call->op->type == OP_QUERY || call->long_query != NULL ||
+           ((call->op->flags & OP_HASHES) != 0 && call->awaits && !call->hashed);
 }
 
 void call_finish_early(struct call *call)
@@ -746,6 +762,7 @@ static void service_operate(struct procedure *procedure, const struct kind *kind
     inner->uncached = call->uncached || call->has_barrier;
     inner->facade = call->facade;
     inner->claims = call->claims;
+    inner->ticket = call->ticket;
     inner->outer = procedure;
     inner->done = inner_done;
     call->inner = inner;
@@ -780,6 +797,7 @@ static bool begins_waiting(struct call *call)
         return true;
     }
     if (call->awaits) {
+        admission_park(call->ticket);
         call_remote_forget(call, 1, 0);
         if (call->await_ms > 0) {
             set_deadline(call, call->await_ms);

@@ -18,6 +18,8 @@ void calls_drain(struct node_worker *worker);
 bool call_leave(struct call *call);
 /* The same, but a procedure that waits goes on at the turn's end, and answers with what it has. */
 void call_finish_early(struct call *call);
+/* Whether the call only reads, or waits for a password hash, so that nothing is lost if it ends here. */
+bool call_is_droppable(const struct call *call);
 
 /* ---- for the services of modules ---- */
 

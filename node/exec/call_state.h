@@ -54,6 +54,7 @@ struct call {
     bool is_handed_over;              /* a long query of another node, for which this replica is fresh enough */
     struct bytes idem_key, idem_body; /* digests; empty: no Idempotency-Key */
     const struct errand_in *errand;   /* of a background job: what it points to is undone with a step; else NULL */
+    struct ticket *ticket;            /* of admission control; NULL: none */
     void (*done)(struct call *call);
     /* The result. */
     enum err err;

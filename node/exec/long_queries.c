@@ -9,6 +9,7 @@
 
 struct long_query {
     struct job job;
+    struct fair_entry entry;
     struct long_queries *queries;
     struct long_ask ask;
     struct arena arena;
@@ -27,7 +28,7 @@ struct guarded_rows {
 
 struct long_queries {
     struct job_queue *queue;
-    struct id last; /* the account that had the last turn; under the pool's lock */
+    struct fair_queue waiting; /* under the pool's lock */
     atomic_bool stopping;
     unsigned readers_len;
     struct state_reader *readers[]; /* by slot */
@@ -117,18 +118,15 @@ static struct long_query *query_at(struct list *link)
     return container_of(link, struct long_query, job.link);
 }
 
-/* The oldest query of an account that did not have the last turn; else the oldest. */
 static struct job *take(const struct list *waiting)
 {
-    struct long_query *query = query_at(waiting->next);
-    list_each(link, waiting)
-    {
-        if (!id_eq(query_at(link)->ask.caller.account, query->queries->last)) {
-            query = query_at(link);
-            break;
-        }
+    struct fair_queue *queue = &query_at(waiting->next)->queries->waiting;
+    struct long_query *query = container_of(fair_queue_next(queue), struct long_query, entry);
+    if (atomic_load_explicit(&query->given_up, memory_order_relaxed)) {
+        fair_queue_remove(queue, &query->entry);
+    } else {
+        fair_queue_take(queue, &query->entry, clock_boot_ms(query->ask.worker->clock));
     }
-    query->queries->last = query->ask.caller.account;
     return &query->job;
 }
 
@@ -159,16 +157,16 @@ static void copy_input(struct long_query *query)
     query->ask.in = NULL;
 }
 
-static bool is_within_share(struct job *job, const struct list *waiting)
+/* Callers without an account share one turn. */
+static bool admit(struct job *job, const struct list *waiting)
 {
-    const struct long_query *query = container_of(job, struct long_query, job);
-    struct id account = query->ask.caller.account; /* none: somebody who needs no token, and so one of many */
-    unsigned own = 0, share = id_is_none(account) ? LIMIT_LONG_QUERIES / 2 : LIMIT_LONG_QUERIES_EACH;
-    list_each(link, waiting)
-    {
-        own += id_eq(query_at(link)->ask.caller.account, account);
-    }
-    return own < share;
+    struct long_query *query = container_of(job, struct long_query, job);
+    struct fair_queue *queue = &query->queries->waiting;
+    const struct id *account = &query->ask.caller.account;
+    (void)waiting;
+    query->entry = (struct fair_entry){.owner = admission_owner(account->b, sizeof account->b), .cost = 1};
+    return fair_queue_add(queue, &query->entry, queue->cost >= LONG_QUERIES_WAITING_MAX / 2,
+                          clock_boot_ms(query->ask.worker->clock));
 }
 
 struct long_query *long_query_start(struct long_queries *queries, const struct long_ask *ask)
@@ -197,8 +195,8 @@ enum err long_queries_new(struct job_pool *pool, struct state *state, unsigned t
 {
     struct long_queries *queries = mem_zalloc(sizeof *queries + threads * sizeof *queries->readers);
     enum err err = OK;
-    queries->queue =
-        job_queue_new(pool, &(struct job_kind){"reader", threads, LIMIT_LONG_QUERIES, is_within_share, take});
+    fair_queue_init(&queries->waiting, QUEUE_OF_QUERIES);
+    queries->queue = job_queue_new(pool, &(struct job_kind){"reader", threads, LONG_QUERIES_WAITING_MAX, admit, take});
     while (queries->readers_len < threads && err == OK) {
         err = state_reader_new(state, &queries->readers[queries->readers_len]);
         queries->readers_len += err == OK;
@@ -218,6 +216,7 @@ void long_queries_free(struct long_queries *queries)
     }
     atomic_store(&queries->stopping, true);
     job_queue_free(queries->queue);
+    fair_queue_close(&queries->waiting);
     for (unsigned i = 0; i < queries->readers_len; i++) {
         state_reader_free(queries->readers[i]);
     }

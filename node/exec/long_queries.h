@@ -2,8 +2,7 @@
  * each with a snapshot of its own. As many run at a time as there are workers.
  *
  * A query gets a copy of its input, and nobody waits for it when its client has gone: it ends at the next row that it
- * wants to read. An account's queries do not keep those of others waiting: a thread takes the oldest query of an
- * account that did not have the last turn. All callers without an account together may fill half of the queue. */
+ * wants to read. Accounts take turns, and the queue is bounded by waiting time (node/admission/fair_queue.h). */
 #ifndef BELFRY_LONG_QUERIES_H
 #define BELFRY_LONG_QUERIES_H
 
@@ -12,6 +11,9 @@
 #include "node/exec/reader_load.h"
 #include "node/loop/job_pool.h"
 #include "storage/state.h"
+
+/* Bounds the memory of a queue that makes no progress. Heavy accounts may fill half of it. */
+enum { LONG_QUERIES_WAITING_MAX = 2560 };
 
 struct long_queries;
 struct long_query;
@@ -41,7 +43,7 @@ enum err long_queries_new(struct job_pool *pool, struct state *state, unsigned t
 /* Ends all queries. Afterwards the workers must still run the messages that they have. NULL is allowed. */
 void long_queries_free(struct long_queries *queries);
 
-/* Any thread. Returns NULL if too many wait already, in all or of this account. */
+/* Any thread. Returns NULL if the queue refuses the query. */
 struct long_query *long_query_start(struct long_queries *queries, const struct long_ask *ask);
 /* On the worker that asked, before `done`: nobody wants the answer any more. */
 void long_query_abandon(struct long_query *query);

@@ -163,36 +163,37 @@ static void test_abandoned_query_ends_and_is_not_answered(void **state)
     assert_string_equal(world.order, "ac");
 }
 
+enum { MANY = 32 };
+
 static void test_account_with_many_queries_keeps_no_other_waiting(void **state)
 {
-    struct answer first = {0}, many[LIMIT_LONG_QUERIES_EACH] = {{0}}, other = {0}, third = {0};
+    struct answer first = {0}, many[MANY] = {{0}}, other = {0}, third = {0};
     (void)state;
     assert_non_null(ask('a', HOLD, &first));
     assert_int_equal(sem_wait(&world.held), 0);
-    for (size_t i = 0; i < LIMIT_LONG_QUERIES_EACH; i++) {
+    for (size_t i = 0; i < MANY; i++) {
         assert_non_null(ask('a', ANSWER, &many[i]));
     }
-    assert_null(ask('a', ANSWER, &other)); /* its share is used up, */
     assert_non_null(ask('b', ANSWER, &other));
     assert_non_null(ask('b', ANSWER, &third));
     assert_int_equal(sem_post(&world.go_on), 0);
-    wait_for(&many[LIMIT_LONG_QUERIES_EACH - 1]);
+    wait_for(&many[MANY - 1]);
     assert_int_equal(other.count + third.count, 2);
-    assert_memory_equal(world.order, "ababaa", 6); /* and others come between */
+    assert_memory_equal(world.order, "abbaaa", 6); /* the light account goes first */
 }
 
 static void test_queue_is_bounded(void **state)
 {
-    static struct answer answers[LIMIT_LONG_QUERIES + 1];
+    static struct answer answers[LONG_QUERIES_WAITING_MAX + 1];
     (void)state;
     assert_non_null(ask('a', HOLD, &answers[0]));
     assert_int_equal(sem_wait(&world.held), 0);
-    for (size_t i = 0; i < LIMIT_LONG_QUERIES; i++) {
+    for (size_t i = 0; i < LONG_QUERIES_WAITING_MAX / 2; i++) {
         struct long_query *begun = ask((char)('b' + i % 20), ANSWER, &answers[1 + i]);
         assert_non_null(begun);
         long_query_abandon(begun);
     }
-    assert_null(ask('z', ANSWER, &answers[0]));
+    assert_null(ask('b', ANSWER, &answers[0]));
     assert_int_equal(sem_post(&world.go_on), 0);
     wait_for(&answers[0]);
 }
@@ -203,7 +204,7 @@ static void test_callers_without_an_account_leave_room_for_others(void **state)
     (void)state;
     assert_non_null(ask('a', HOLD, &first));
     assert_int_equal(sem_wait(&world.held), 0);
-    for (size_t i = 0; i < LIMIT_LONG_QUERIES / 2; i++) {
+    for (size_t i = 0; i < LONG_QUERIES_WAITING_MAX / 2; i++) {
         struct long_query *begun = ask(0, ANSWER, &unheard);
         assert_non_null(begun);
         long_query_abandon(begun);

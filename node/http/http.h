@@ -60,6 +60,8 @@ size_t http_parser_held(const struct http_parser *parser);
 /* For a message that is refused or came too slowly: fills `request` with all that is known. If the head was not read,
  * that is only whether the method is HEAD, and the Origin. `data` is that of the last feed. */
 void http_parser_give_up(const struct http_parser *parser, struct bytes data, struct http_request *request);
+/* The memory that the unfinished body will need. Of a chunked body: 0 until more than small_bytes have come. */
+size_t http_parser_body_room(const struct http_parser *parser, size_t small_bytes);
 /* Whether the head is whole and the body is not. */
 bool http_parser_in_body(const struct http_parser *parser);
 

@@ -13,6 +13,7 @@ enum { CONTINUATIONS_MAX = 8 };             /* of one header block */
 enum { CONNECTION_WINDOW_BYTES = 8 << 20 }; /* bounds no memory: the windows of the streams do */
 enum { NOTICE_MS = 300 };                   /* between the two GOAWAYs, unless the client answers the PING sooner */
 enum { RECENT_MS = 1000 };
+enum { SESSION_BYTES = 24 << 10 }; /* nghttp2 keeps a frame buffer and two header tables */
 
 /* ---- the end of the connection ---- */
 
@@ -132,7 +133,8 @@ static void stream_free(struct http2_stream *stream)
     http2_clear_deadline(stream);
     session->slots_taken -= stream->has_slot;
     session->unsent_bytes -= http2_unsent(stream);
-    session->reserved_bytes -= stream->has_reserved ? stream->body_room : 0;
+    admission_end(&stream->ticket);
+    memory_claim_release(&stream->output);
     list_remove(&stream->queue);
     buf_free(&stream->head);
     buf_free(&stream->body);
@@ -256,7 +258,6 @@ static int on_stream_closed(nghttp2_session *nghttp2, int32_t id, uint32_t code,
     (void)nghttp2_session_set_stream_user_data(nghttp2, id, NULL);
     list_remove(&stream->link);
     stream_free(stream);
-    http2_requests_admit(session);
     session->last_stream_end_ms = http2_worker(session)->now_ms;
     if (list_empty(&session->streams) && session->state == HTTP2_OPEN) {
         worker_timer(http2_worker(session), &session->goaway, LIMIT_IDLE_MS);
@@ -354,11 +355,11 @@ static void *http2_open(struct conn *conn, const struct service *service)
     session->send.fire = on_send_due;
     session->goaway.fire = on_goaway_due;
     list_init(&session->streams);
-    list_init(&session->awaiting_window);
     list_init(&session->ready);
     list_init(&session->parked);
     list_init(&session->awaiting_slot);
     list_init(&session->drained);
+    memory_count(MEMORY_CONNECTIONS, 0, SESSION_BYTES);
     conn_bound_silence(conn);
     worker_timer(conn_worker(conn), &session->goaway, LIMIT_IDLE_MS);
     return session;
@@ -368,6 +369,7 @@ static void http2_closed(void *self)
 {
     struct http2_session *session = self;
     end_session(session);
+    memory_count(MEMORY_CONNECTIONS, SESSION_BYTES, 0);
     nghttp2_session_del(session->nghttp2);
     http2_head_close(&session->head);
     http_parser_free(session->parser);
@@ -414,7 +416,8 @@ static size_t http2_held(const void *self)
     list_each(link, &session->streams)
     {
         const struct http2_stream *stream = container_of(link, struct http2_stream, link);
-        held += sizeof *stream + stream->head.cap + stream->body.cap + stream->out.cap;
+        held += sizeof *stream + stream->head.cap + (stream->ticket.input.is_held ? 0 : stream->body.cap) +
+                (stream->output.is_held ? 0 : stream->out.cap);
     }
     return held;
 }

@@ -1,27 +1,24 @@
 /* Collects the requests of an HTTP/2 connection, and bounds the memory of their bodies by flow control.
  *
- * Each stream may send its initial window of 64 KiB. A body that may be larger reserves its whole size before its
- * window opens, so every admitted body can be completed, and bodies never wait for each other in a circle. */
+ * Each stream may send its initial window of 64 KiB. A larger body reserves its whole size in the node's budget before
+ * its window opens, so every admitted body can be completed. The connection sets no bound of its own, because behind a
+ * proxy it carries the requests of many users. */
 #include "node/http/http2_request.h"
 
 #include "node/base/text.h"
 
-enum { SMALL_BODY_BYTES = 32 << 10 }; /* fits in the initial window, also with padding */
 enum { ADMITTED_WINDOW_BYTES = 2 * LIMIT_BODY_BYTES_MAX };
 
-_Static_assert(LIMIT_BODY_BYTES_MAX <= HTTP2_BODIES_BYTES_MAX, "the largest body can be admitted");
+_Static_assert(MEMORY_SMALL_BYTES <= NGHTTP2_INITIAL_WINDOW_SIZE / 2 + 1, "a small body fits, also with padding");
 
-/* The body needs no more room than it has by now. That matters for long polls without a Content-Length. */
 static void set_ready(struct http2_stream *stream)
 {
     stream->phase = HTTP2_READY;
     http2_clear_deadline(stream);
     http2_enqueue(&stream->session->ready, stream);
-    if (stream->has_reserved) {
-        stream->session->reserved_bytes -= stream->body_room - stream->body.len;
-        stream->body_room = stream->body.len;
+    if (stream->ticket.state == TICKET_WAITING || stream->refusal != OK) {
+        admission_end(&stream->ticket);
     }
-    http2_requests_admit(stream->session);
 }
 
 void http2_request_refuse(struct http2_stream *stream, enum err err)
@@ -45,24 +42,39 @@ static size_t body_limit_of(const struct http2_stream *stream)
 static void await_body(struct http2_stream *stream)
 {
     http2_set_deadline(stream, LIMIT_BODY_MS);
-    if (stream->http.request.expects_continue) {
+    if (stream->http.request.expects_continue && stream->body.len == 0) {
         const nghttp2_nv status = {(uint8_t *)":status", (uint8_t *)"100", strlen(":status"), strlen("100"), 0};
         (void)nghttp2_submit_headers(stream->session->nghttp2, 0, stream->id, NULL, &status, 1, NULL);
     }
 }
 
-void http2_requests_admit(struct http2_session *session)
+static void on_body_admitted(struct ticket *ticket, enum err err)
 {
-    while (!list_empty(&session->awaiting_window)) {
-        struct http2_stream *stream = container_of(session->awaiting_window.next, struct http2_stream, queue);
-        if (session->reserved_bytes + stream->body_room > HTTP2_BODIES_BYTES_MAX) {
-            return;
-        }
-        list_remove(&stream->queue);
-        session->reserved_bytes += stream->body_room;
-        stream->has_reserved = true;
-        (void)nghttp2_session_set_local_window_size(session->nghttp2, 0, stream->id, ADMITTED_WINDOW_BYTES);
+    struct http2_stream *stream = container_of(ticket, struct http2_stream, ticket);
+    if (err == OK) {
+        (void)nghttp2_session_set_local_window_size(stream->session->nghttp2, 0, stream->id, ADMITTED_WINDOW_BYTES);
         await_body(stream);
+    } else {
+        http2_request_refuse(stream, err);
+    }
+    http2_send_soon(stream->session);
+}
+
+static void claim_body(struct http2_stream *stream)
+{
+    const struct http_handler *handler = stream->http.handler;
+    enum admission_result result = ADMISSION_GRANTED;
+    stream->ticket.resume = on_body_admitted;
+    if (handler->owner != NULL) {
+        const struct admission_work work = {.lane = QUEUE_OF_UPLOADS,
+                                            .owner = handler->owner(handler->ctx, &stream->http, &stream->http.request),
+                                            .body_bytes = stream->body_room};
+        result = admission_enter(conn_admission(stream->http.conn), &stream->ticket, &work);
+    }
+    if (result == ADMISSION_WAITS) {
+        http2_clear_deadline(stream);
+    } else {
+        on_body_admitted(&stream->ticket, result == ADMISSION_GRANTED ? OK : ERR_OVERLOADED);
     }
 }
 
@@ -76,12 +88,10 @@ static void begin_body(struct http2_stream *stream)
     stream->body_room = has_length ? (size_t)length : limit;
     if (stream->body_room > limit) {
         http2_request_refuse(stream, ERR_TOO_LARGE);
-    } else if (stream->body_room <= SMALL_BODY_BYTES) {
-        await_body(stream);
+    } else if (length > MEMORY_SMALL_BYTES) {
+        claim_body(stream);
     } else {
-        http2_clear_deadline(stream);
-        http2_enqueue(&stream->session->awaiting_window, stream);
-        http2_requests_admit(stream->session);
+        await_body(stream);
     }
 }
 
@@ -92,8 +102,21 @@ void http2_request_data(struct http2_stream *stream, struct bytes data)
     }
     if (stream->body.len + data.len > stream->body_room) {
         http2_request_refuse(stream, ERR_TOO_LARGE);
-    } else {
-        buf_add_bytes(&stream->body, data);
+        return;
+    }
+    if (!stream->ticket.input.is_held && stream->body.len + data.len > LIMIT_BODY_BYTES_MIN &&
+        memory_is_short(MEMORY_BUFFERS)) {
+        queue_count_refusal(QUEUE_OF_UPLOADS);
+        http2_request_refuse(stream, ERR_OVERLOADED);
+        return;
+    }
+    buf_add_bytes(&stream->body, data);
+    if (stream->body.len > MEMORY_SMALL_BYTES && stream->ticket.resume == NULL) { /* it has no Content-Length */
+        claim_body(stream);
+    } else if (stream->body.len >= stream->body_at_progress + LIMIT_PROGRESS_BYTES &&
+               stream->ticket.state != TICKET_WAITING) {
+        stream->body_at_progress = stream->body.len;
+        http2_set_deadline(stream, LIMIT_BODY_MS);
     }
 }
 

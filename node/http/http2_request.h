@@ -11,8 +11,6 @@ void http2_request_data(struct http2_stream *stream, struct bytes data);
 void http2_request_end(struct http2_stream *stream);
 /* The handler gets this error instead of the request. The rest of the body is discarded. */
 void http2_request_refuse(struct http2_stream *stream, enum err err);
-/* Opens the windows of waiting bodies, in order, as far as HTTP2_BODIES_BYTES_MAX allows. */
-void http2_requests_admit(struct http2_session *session);
 /* Whether http2_requests_dispatch has work. */
 bool http2_requests_are_due(const struct http2_session *session);
 /* Gives the ready requests to the handler. Not to be called from a callback of nghttp2. */

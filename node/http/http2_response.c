@@ -16,12 +16,12 @@ static void count_taken(struct http2_stream *stream, size_t len)
     struct http2_session *session = stream->session;
     session->unsent_bytes -= len;
     session->taken_since_progress += len;
-    if (session->taken_since_progress >= HTTP2_PROGRESS_BYTES) {
+    if (session->taken_since_progress >= LIMIT_PROGRESS_BYTES) {
         session->taken_since_progress = 0;
         session->last_progress_ms = http2_worker(session)->now_ms;
     }
     stream->taken += len;
-    if (stream->taken - stream->taken_at_progress >= HTTP2_PROGRESS_BYTES) {
+    if (stream->taken - stream->taken_at_progress >= LIMIT_PROGRESS_BYTES) {
         stream->taken_at_progress = stream->taken;
         http2_set_deadline(stream, stream->stall_ms);
     }
@@ -145,6 +145,10 @@ static void reply_whole(struct http_conn *http, const struct http_reply *reply)
         reply->body.len > 0 && http->request.method != METHOD_HEAD && reply->status != 204 && reply->status != 304;
     set_answered(stream, LIMIT_SEND_MS);
     submit_head(stream, reply, !reply->streams || reply->length > 0, has_body);
+    if (has_body && reply->body.len > MEMORY_SMALL_BYTES) {
+        stream->output = memory_claim_of(MEMORY_RESPONSES, reply->owner, reply->body.len);
+        memory_claim_take(&stream->output);
+    }
     if (has_body) {
         add_output(stream, reply->body);
     }

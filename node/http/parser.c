@@ -213,6 +213,14 @@ enum err http_parser_err(const struct http_parser *parser)
     return parser->err;
 }
 
+size_t http_parser_body_room(const struct http_parser *parser, size_t small_bytes)
+{
+    if (parser->stage == STAGE_CHUNKED) { /* it is kept with and without its framing */
+        return parser->consumed - parser->head > small_bytes ? 2 * parser->limit : 0;
+    }
+    return (size_t)parser->length;
+}
+
 bool http_parser_in_body(const struct http_parser *parser)
 {
     return parser->stage != STAGE_HEAD;

@@ -38,7 +38,7 @@ static void refuse(struct http_conn *http, struct bytes data, enum err err)
     conn_hold(http->conn, data.len);
     http->answering = true;
     http->close_after = true;
-    http->bad = true;
+    http->bad = err;
     http->handler->bad(http->handler->ctx, http, &http->request, err);
 }
 
@@ -52,6 +52,7 @@ static void handle(struct http_conn *http, size_t len)
     conn_hold(http->conn, len);
     http->answering = true;
     http->has_had_request = true;
+    http->owes_continue = false;
     http->request.secure = conn_is_secure(http->conn);
     http->close_after = !http->request.keep_alive || conn_is_stopping(http->conn);
     http->handler->request(http->handler->ctx, http, &http->request);
@@ -82,6 +83,27 @@ static void change_to_http2(struct http_conn *http)
     conn_change(conn, &to);
 }
 
+/* The message is incomplete. A large body is read only when it has its memory. */
+static int64_t await_rest(struct http_conn *http, struct bytes data)
+{
+    const struct http_handler *handler = http->handler;
+    size_t room = http_parser_body_room(http->parser, MEMORY_SMALL_BYTES);
+    if (room > MEMORY_SMALL_BYTES && handler->owner != NULL && !conn_is_local(http->conn) &&
+        !conn_has_claimed_body(http->conn)) {
+        conn_claim_body(http->conn, handler->owner(handler->ctx, http, &http->request), room);
+    }
+    enum admission_result admission = conn_body_admission(http->conn);
+    if (admission == ADMISSION_REFUSED) {
+        refuse(http, data, ERR_OVERLOADED);
+        return 0;
+    }
+    if (admission == ADMISSION_GRANTED && http->owes_continue) {
+        http->owes_continue = false;
+        buf_add_lit(conn_out(http->conn), "HTTP/1.1 100 Continue\r\n\r\n");
+    }
+    return http_parser_in_body(http->parser) ? LIMIT_BODY_MS : LIMIT_HEAD_MS;
+}
+
 static int64_t http_input(void *self, struct bytes data)
 {
     struct http_conn *http = self;
@@ -103,10 +125,8 @@ static int64_t http_input(void *self, struct bytes data)
         refuse(http, data, http_parser_err(http->parser));
         return 0;
     }
-    if (parsed == HTTP_CONTINUE) {
-        buf_add_lit(conn_out(http->conn), "HTTP/1.1 100 Continue\r\n\r\n");
-    }
-    return http_parser_in_body(http->parser) ? LIMIT_BODY_MS : LIMIT_HEAD_MS;
+    http->owes_continue = http->owes_continue || parsed == HTTP_CONTINUE;
+    return await_rest(http, data);
 }
 
 static bool http_left(void *self)
@@ -211,11 +231,15 @@ void http_reply(struct http_conn *http, const struct http_reply *reply)
     http->close_after = http->close_after || reply->close || conn_is_stopping(conn);
     write_head(http, reply, reply->streams, out);
     if (http->request.method != METHOD_HEAD && reply->status != 204 && reply->status != 304) {
+        if (reply->body.len > MEMORY_SMALL_BYTES) {
+            conn_claim_output(conn, reply->owner, reply->body.len);
+        }
         buf_add_bytes(out, reply->body);
     }
     http->answering = false;
     if (http->close_after) {
-        conn_end(conn, http->bad ? CONN_LINGER : CONN_CLOSE, LIMIT_SEND_MS);
+        enum conn_end after_refusal = http->bad == ERR_OVERLOADED ? CONN_DRAIN : CONN_LINGER;
+        conn_end(conn, http->bad != OK ? after_refusal : CONN_CLOSE, LIMIT_SEND_MS);
     } else {
         http_parser_reset(http->parser);
         conn_release(conn);

@@ -15,6 +15,8 @@ struct http_handler {
     /* A request's head has come. Returns the longest body that the request may have, between LIMIT_BODY_BYTES_MIN and
      * LIMIT_BODY_BYTES_MAX. Not called for bodies up to LIMIT_BODY_BYTES_MIN. NULL: the limit is LIMIT_BODY_BYTES. */
     size_t (*body_limit)(void *ctx, const struct http_conn *conn, const struct http_request *request);
+    /* A large body will follow this head. Returns whose memory it takes (admission_owner). NULL: none is reserved. */
+    uint64_t (*owner)(void *ctx, const struct http_conn *conn, const struct http_request *request);
     /* The bytes were not a request. Answer with http_reply; then the connection closes. */
     void (*bad)(void *ctx, struct http_conn *conn, struct http_request *request, enum err err);
     /* The connection closed before its request was answered. Do not answer it any more. */
@@ -38,6 +40,7 @@ struct http_reply {
     struct bytes body;
     uint64_t
         length; /* of a body that `body` does not hold: the rest follows on a stream, or it answers HEAD; 0: it does */
+    uint64_t owner; /* whose memory a large body takes until the client has it (admission_owner) */
     bool close;
     bool streams; /* only for answers to HEAD: a GET would be answered by a stream, without a length */
 };

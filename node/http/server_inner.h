@@ -18,7 +18,8 @@ struct http_conn {
     struct http_parser *parser;
     bool answering;   /* the handler has a request */
     bool close_after; /* its answer is the last one */
-    bool bad;         /* the message was refused; the client may still be sending it */
+    enum err bad;     /* why the message was refused; the client may still be sending it */
+    bool owes_continue;
     bool streams, chunked;
     bool has_had_request;
     uint64_t stream_start; /* conn_taken when the stream began */

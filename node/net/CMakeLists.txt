@@ -1,1 +1,1 @@
-belfry_module(USES node/loop LIBRARIES ${LIB_SSL} ${LIB_CRYPTO})
+belfry_module(USES node/admission LIBRARIES ${LIB_SSL} ${LIB_CRYPTO})

@@ -12,10 +12,9 @@
 enum { KEEP_IN_BYTES = 2048, KEEP_OUT_BYTES = 16384, LINGER_MS = 2000 };
 enum { KEEPALIVE_S = 60 /* then TCP asks a client that may be silent without limit whether it is alive */ };
 enum { SILENT_MS = 2 * LIMIT_SEND_MS };
-/* After this many bytes in a turn, connections with more than a small message unhandled are not read any more in that
- * turn. All others are read in small parts, mostly one whole message. So large bodies that come at once wait for each
- * other, and nobody else waits for them. */
-enum { TURN_READ_BYTES = 1 << 18, SMALL_READ_BYTES = 4096 };
+/* After this many bytes in a turn, connections with more than a small message unhandled are deferred to later turns.
+ * So large bodies that come at once wait for each other, and nobody else waits for them. */
+enum { TURN_READ_BYTES = 1 << 18, SMALL_READ_BYTES = MEMORY_SMALL_BYTES };
 /* A handshake with an RSA key costs a millisecond. Thousands of clients that come back at once must not stop a worker.
  */
 enum { TURN_HANDSHAKES = 4 };
@@ -56,23 +55,10 @@ static void give_buf(struct buf *buf, struct spare_bufs *spare, size_t most)
     *buf = (struct buf){0};
 }
 
-static void count_held(struct conn *conn, size_t held)
+/* How far a client may be ahead, with requests that wait or with responses that it has not taken. */
+static size_t backlog_bytes_max(void)
 {
-    conn->server->held = conn->server->held - conn->held + held;
-    conn->held = held;
-}
-
-/* Closes a connection that holds much memory when the connections together hold too much. Otherwise messages that never
- * end, and answers that no client takes, could use all memory. */
-static void bound_memory(struct conn *conn)
-{
-    const struct protocol *protocol = conn->protocol;
-    count_held(conn, conn->in.cap + conn->more.cap + conn->out.cap + conn->sending.cap + conn->wire.cap +
-                         (protocol->held != NULL ? protocol->held(conn->self) : 0));
-    if (conn->server->held > LIMIT_HELD_BYTES && conn->held > LIMIT_HELD_EACH) {
-        atomic_fetch_add_explicit(&conn->server->stats.refused, 1, memory_order_relaxed);
-        conn_close(conn);
-    }
+    return memory_is_short(MEMORY_BUFFERS) ? KEEP_IN_BYTES : LIMIT_OUT_BYTES;
 }
 
 /* ---- closing ---- */
@@ -81,7 +67,6 @@ static void conn_free(uv_handle_t *handle)
 {
     struct conn *conn = handle->data;
     atomic_fetch_sub_explicit(&conn->server->stats.open, 1, memory_order_relaxed);
-    count_held(conn, 0);
     list_remove(&conn->link);
     buf_free(&conn->in);
     buf_free(&conn->more);
@@ -112,6 +97,8 @@ void conn_close(struct conn *conn)
     conn->closing = true;
     list_remove(&conn->round);
     list_remove(&conn->waiting);
+    list_remove(&conn->deferred);
+    conn_memory_end(conn);
     timers_clear(&conn->server->worker->timers, &conn->timer);
     if (conn->protocol != NULL) {
         conn->protocol->closed(conn->self);
@@ -157,6 +144,12 @@ static void on_deadline(struct timer *timer)
         timers_set(&worker->timers, timer, conn->deadline_ms);
     } else if (!list_empty(&conn->round)) { /* input has come in time, and is not handled yet */
         timers_set(&worker->timers, timer, worker->now_ms + 1);
+    } else if (conn->writing && !conn->is_hurried &&
+               conn_taken(conn) - conn->taken_at_progress >= LIMIT_PROGRESS_BYTES) {
+        conn->taken_at_progress = conn_taken(conn);
+        set_deadline(conn, LIMIT_SEND_MS);
+    } else if (!conn->writing && conn->body.state == TICKET_WAITING) { /* admission bounds this wait */
+        set_deadline(conn, LIMIT_BODY_MS);
     } else if (conn->state == CONN_HELD) { /* the protocol has its own deadlines; only output has one here */
         set_deadline(conn, conn->writing ? LIMIT_SEND_MS : 0);
     } else if (conn->state != CONN_OPEN || conn->writing || conn->rest_ms == 0 || conn->protocol->late == NULL) {
@@ -223,6 +216,7 @@ static void flush(struct conn *conn)
     }
     memmove(out->ptr, out->ptr + taken, out->len - taken);
     out->len -= taken;
+    conn->taken_at_progress = conn->sent - out->len;
     conn->sending = *out;
     *out = (struct buf){0};
     if (conn->state != CONN_ENDING) { /* conn_end has set the deadline */
@@ -272,7 +266,7 @@ bool conn_flush(struct conn *conn)
     }
     flush(conn);
     if (!conn->closing) {
-        bound_memory(conn);
+        conn_memory_update(conn);
     }
     return !conn->closing;
 }
@@ -297,6 +291,10 @@ static void add_in(struct conn *conn, struct bytes bytes)
         memmove(conn->in.ptr, conn->in.ptr + conn->at, conn->in.len);
         conn->at = 0;
     }
+    if (conn->body.input.is_held && conn->in.cap < conn->body.input.bytes) { /* once, instead of doubling */
+        conn->in.cap = conn->body.input.bytes + LIMIT_HEAD_BYTES;
+        conn->in.ptr = mem_realloc(conn->in.ptr, conn->in.cap);
+    }
     buf_add_bytes(&conn->in, bytes);
 }
 
@@ -305,6 +303,10 @@ static void message_end(struct conn *conn)
     conn->at += conn->used;
     conn->used = 0;
     conn->rest_ms = 0;
+    conn->is_body_refused = false;
+    if (UNLIKELY(conn->body.state != TICKET_NONE)) {
+        admission_end(&conn->body);
+    }
     if (conn->at == conn->in.len) {
         conn->at = 0;
         conn->in.len = 0;
@@ -352,7 +354,8 @@ static void wait_for_turn(struct conn *conn)
 
 static void wait_for_rest(struct conn *conn, int64_t rest_ms)
 {
-    if (conn->rest_ms != rest_ms) {
+    if (conn->rest_ms != rest_ms || input_of(conn).len >= conn->input_at_progress + LIMIT_PROGRESS_BYTES) {
+        conn->input_at_progress = input_of(conn).len;
         conn->rest_ms = rest_ms;
         await_input(conn, rest_ms);
     }
@@ -390,7 +393,7 @@ static bool handle_batch(struct conn *conn, bool *first)
 {
     while (!conn->closing && conn->state == CONN_OPEN && conn->in.len > 0 &&
            (!conn->writing || conn->protocol->duplex)) {
-        if (conn->out.len >= LIMIT_OUT_BYTES) {
+        if (conn->out.len > 0 && conn->out.len >= backlog_bytes_max()) {
             return true;
         }
         if (!*first && turn_is_over(conn->server)) {
@@ -415,9 +418,9 @@ static bool handle_batch(struct conn *conn, bool *first)
 static void sent_last(struct conn *conn)
 {
     say_end(conn);
-    if (conn->how == CONN_LINGER && !conn->peer_done && uv_shutdown(&conn->shutdown, &conn->uv.stream, NULL) == 0) {
+    if (conn->how != CONN_CLOSE && !conn->peer_done && uv_shutdown(&conn->shutdown, &conn->uv.stream, NULL) == 0) {
         conn->state = CONN_LINGERING;
-        set_deadline(conn, LINGER_MS);
+        set_deadline(conn, conn->how == CONN_DRAIN ? LIMIT_BODY_MS : LINGER_MS);
     } else {
         conn_close(conn);
     }
@@ -453,7 +456,7 @@ void conn_send(struct conn *conn)
         give_buf(&conn->in, &conn->server->spare_in, KEEP_IN_BYTES);
     }
     if (!conn->closing) {
-        bound_memory(conn);
+        conn_memory_update(conn);
     }
     read_on(conn);
     if (conn->server->draining) {
@@ -493,10 +496,11 @@ static void on_alloc(uv_handle_t *handle, size_t hint, uv_buf_t *buf)
     struct worker *worker = conn->server->worker;
     bool shakes = conn->tls != NULL && !tls_is_ready(conn->tls);
     bool over = conn->server->turn_read >= TURN_READ_BYTES;
-    unsigned len = shakes && conn->server->handshakes >= TURN_HANDSHAKES ? 0
-                   : !over                                               ? WORKER_READ_BYTES
-                   : unhandled(conn) >= SMALL_READ_BYTES                 ? 0
-                                                                         : SMALL_READ_BYTES;
+    unsigned len = conn->has_turn                                          ? WORKER_READ_BYTES
+                   : shakes && conn->server->handshakes >= TURN_HANDSHAKES ? 0
+                   : !over                                                 ? WORKER_READ_BYTES
+                   : unhandled(conn) >= SMALL_READ_BYTES                   ? 0
+                                                                           : SMALL_READ_BYTES;
     (void)hint;
     *buf = uv_buf_init((char *)worker->read_buffer, len);
 }
@@ -578,9 +582,15 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
     struct conn *conn = stream->data;
     struct server *server = conn->server;
-    if (n == 0 || n == UV_ENOBUFS || conn->closing) {
-        return; /* this turn gave no room: the bytes stay in the kernel */
+    if (n == 0 || conn->closing) {
+        return;
     }
+    if (n == UV_ENOBUFS) { /* this turn has no room; in the poll set the socket would be reported again at once */
+        conn_stop_reading(conn);
+        list_add_tail(&server->deferred, &conn->deferred);
+        return;
+    }
+    conn->has_turn = false;
     server->worker->now_ms = clock_boot_ms(server->worker->clock);
     if (n < 0) {
         on_peer_done(conn, n == UV_EOF);
@@ -602,12 +612,11 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     } else {
         add_in(conn, came);
     }
-    if (holds_up_input(conn) && unhandled(conn) > LIMIT_OUT_BYTES) {
-        (void)uv_read_stop(stream); /* the client sends and takes no answers; read_on reads again */
-        conn->reading = false;
+    if (holds_up_input(conn) && unhandled(conn) > backlog_bytes_max()) {
+        conn_stop_reading(conn); /* the client sends and takes no answers; read_on reads again */
     }
     if (conn->state == CONN_HELD || !list_empty(&conn->waiting)) {
-        bound_memory(conn);
+        conn_memory_update(conn);
     } else {
         server_add_to_round(conn);
     }
@@ -620,7 +629,23 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 static void read_on(struct conn *conn)
 {
     bool may = conn->one_way || conn->state > CONN_HELD || !has_work(conn);
-    if (!conn->reading && !conn->closing && !conn->peer_done && may) {
+    if (!conn->reading && !conn->closing && !conn->peer_done && may && list_empty(&conn->deferred) &&
+        conn->body.state != TICKET_WAITING) {
+        conn->reading = true;
+        (void)uv_read_start(&conn->uv.stream, on_alloc, on_read);
+    }
+}
+
+void conn_stop_reading(struct conn *conn)
+{
+    (void)uv_read_stop(&conn->uv.stream);
+    conn->reading = false;
+}
+
+void conn_read_deferred(struct conn *conn)
+{
+    conn->has_turn = true;
+    if (!conn->peer_done && conn->body.state != TICKET_WAITING) {
         conn->reading = true;
         (void)uv_read_start(&conn->uv.stream, on_alloc, on_read);
     }
@@ -658,6 +683,7 @@ void conn_open(struct conn *conn, const struct service *service)
 
 void conn_begin(struct conn *conn)
 {
+    conn_memory_begin(conn);
     conn->timer.fire = on_deadline;
     set_deadline(conn, conn->protocol->first_ms);
     conn->reading = true;
@@ -678,6 +704,8 @@ void conn_end(struct conn *conn, enum conn_end how, int64_t within_ms)
     CHECK(conn->state <= CONN_HELD && !conn->closing);
     conn->state = CONN_ENDING;
     conn->how = how;
+    conn->is_hurried = within_ms < LIMIT_SEND_MS;
+    admission_end(&conn->body);
     conn->in.len = conn->at = conn->used = 0;
     buf_free(&conn->more);
     set_deadline(conn, within_ms);

@@ -5,10 +5,11 @@
  * The protocol gets input in the order in which it came. It may hold a message that takes time; then the next message
  * waits until the end of that one. Output gathers in one buffer, which is sent when the input at hand is handled. If a
  * client does not take its output, its further messages wait; if it goes on sending, its connection is not read any
- * more; and after LIMIT_SEND_MS the connection is closed. */
+ * more; and after LIMIT_SEND_MS without progress the connection is closed. */
 #ifndef BELFRY_NET_CONN_H
 #define BELFRY_NET_CONN_H
 
+#include "node/admission/admission.h"
 #include "node/base/net_address.h"
 
 struct conn; /* opaque */
@@ -30,7 +31,7 @@ struct protocol {
     /* Gets the input that is not handled yet, at least one byte. If the message is whole, `input` calls conn_hold,
      * conn_skip, conn_end or conn_close, and returns 0. If it is not whole, `input` returns how many ms the rest may
      * take, and is called again with the same bytes and more behind them. The time runs from the first such answer; if
-     * `input` returns another number, it begins anew. */
+     * `input` returns another number, or LIMIT_PROGRESS_BYTES have come, it begins anew. */
     int64_t (*input)(void *self, struct bytes data);
     /* The rest of the message did not come in time. `late` holds what has come and answers it, or ends the connection.
      * NULL: the connection is closed. */
@@ -88,10 +89,26 @@ uint64_t conn_taken(const struct conn *conn);
 /* Closes the connection if the client's machine does not acknowledge output for twice LIMIT_SEND_MS. */
 void conn_bound_silence(struct conn *conn);
 
+/* ---- memory ---- */
+
+struct admission *conn_admission(const struct conn *conn);
+/* For `input`, once for an incomplete message that will be large: reserves its memory until its end. */
+void conn_claim_body(struct conn *conn, uint64_t owner, size_t bytes);
+bool conn_has_claimed_body(const struct conn *conn);
+/* For `input`: whether the rest of an incomplete message may come. While it waits nothing is read, and `input` is
+ * called again afterwards. If it is refused, the protocol must discard the message and tell the client. */
+enum admission_result conn_body_admission(const struct conn *conn);
+/* The present message is refused for overload. Returns whether the connection should end (node/admission/flood.h). */
+bool conn_count_refusal(struct conn *conn);
+/* So much output will follow. It counts against the owner until the client has taken it; after conn_one_way, until the
+ * connection ends. */
+void conn_claim_output(struct conn *conn, uint64_t owner, size_t bytes);
+
 /* ---- the end ---- */
 
 enum conn_end {
     CONN_CLOSE,
+    CONN_DRAIN, /* as CONN_LINGER, but long enough for a client that reads only when it has sent its whole body */
     CONN_LINGER /* closes our side, then reads on for a while: a reset could destroy the last bytes (RFC 9112, 9.6) */
 };
 /* Ends the connection: no further message is handled, and the held one is gone. The output is sent if the client takes

@@ -1,7 +1,8 @@
-/* The inside of a connection, for conn.c, conn_ends.c, server.c and handover.c only. */
+/* The inside of a connection, for conn.c, conn_ends.c, conn_memory.c, server.c and handover.c only. */
 #ifndef BELFRY_NET_CONN_INNER_H
 #define BELFRY_NET_CONN_INNER_H
 
+#include "node/net/accept_queue.h"
 #include "node/net/server.h"
 #include "node/net/tls.h"
 
@@ -19,6 +20,8 @@ struct listener {
     struct list link;
     struct server *server;
     bool local;
+    int fd;
+    struct accept_queue queue;
     struct service service;
     union endpoint uv;
 };
@@ -31,8 +34,9 @@ enum conn_state {
 };
 
 struct conn {
-    struct list link, waiting, round;
+    struct list link, waiting, round, deferred;
     struct server *server;
+    struct listener *listener;       /* NULL: it was handed over; gone when the server drains */
     const struct protocol *protocol; /* NULL: the connection was not accepted */
     void *self;
     union endpoint uv;
@@ -53,11 +57,18 @@ struct conn {
     struct buf more; /* input that came while a message was held */
     struct buf out;  /* output not yet given to the kernel */
     struct buf sending;
-    struct tls *tls; /* NULL: the client speaks without TLS */
-    struct buf wire; /* `out`, and what TLS itself says, enciphered; not yet given to the kernel */
-    size_t held;     /* capacity of all buffers, as the server last counted it */
-    size_t ignored;  /* bytes thrown away since conn_one_way */
-    uint64_t sent;   /* bytes given to the kernel, or waiting for it in `sending` */
+    struct tls *tls;          /* NULL: the client speaks without TLS */
+    struct buf wire;          /* `out`, and what TLS itself says, enciphered; not yet given to the kernel */
+    size_t held, fixed_bytes; /* as last counted in MEMORY_BUFFERS and MEMORY_CONNECTIONS */
+    struct ticket body;       /* of the present message, if it is large */
+    struct memory_claim output;
+    bool is_body_refused;
+    bool has_turn;   /* it was deferred, and its next read is due */
+    bool is_hurried; /* its last output gets no more time for progress */
+    size_t input_at_progress;
+    uint64_t taken_at_progress;
+    size_t ignored; /* bytes thrown away since conn_one_way */
+    uint64_t sent;  /* bytes given to the kernel, or waiting for it in `sending` */
     int64_t held_ns;
     uv_write_t write;
     uv_shutdown_t shutdown;
@@ -82,6 +93,14 @@ void conn_send(struct conn *conn);
 void server_add_to_round(struct conn *conn);
 /* The node stops: ends the connection, unless a message is under way. */
 void conn_stop(struct conn *conn);
+/* Leaves the input in the kernel, and the socket out of the poll set. conn_send reads again when that is possible. */
+void conn_stop_reading(struct conn *conn);
+void conn_read_deferred(struct conn *conn);
+
+void conn_memory_begin(struct conn *conn);
+/* Counts the buffers again. It may close the connection. */
+void conn_memory_update(struct conn *conn);
+void conn_memory_end(struct conn *conn);
 
 static inline bool turn_is_over(const struct server *server)
 {

@@ -12,7 +12,8 @@
 #include "node/net/conn_inner.h"
 #include "node/net/listen.h"
 
-enum { BACKLOG = 4096, LOCAL_BACKLOG = 64, SAY_FULL_MS = 60000 };
+enum { LOCAL_BACKLOG = 64, SAY_FULL_MS = 60000 };
+enum { TURN_DEFERRED = 4 }; /* so many deferred connections are read again in each turn */
 
 static void name_peer(struct conn *conn)
 {
@@ -45,6 +46,9 @@ static void say_full(struct server *server, bool files)
     if (files) {
         log_text(server->worker->log, LOG_WARN, "rejecting connections",
                  "this process has run out of file descriptors: raise ulimit -n (systemd: LimitNOFILE)");
+    } else if (memory_is_short(MEMORY_CONNECTIONS)) {
+        log_text(server->worker->log, LOG_WARN, "rejecting connections",
+                 "connections have used up their share of the memory budget: raise the memory limit or --memory-mib");
     } else {
         log_text(server->worker->log, LOG_WARN, "rejecting connections", "a worker has reached --max-connections, %u",
                  server->max_connections);
@@ -58,6 +62,7 @@ struct conn *server_add_conn(struct server *server, bool local)
     conn->local = local;
     list_init(&conn->waiting);
     list_init(&conn->round);
+    list_init(&conn->deferred);
     list_add_tail(&server->conns, &conn->link);
     atomic_fetch_add_explicit(&server->stats.open, 1, memory_order_relaxed);
     CHECK((conn->local ? uv_pipe_init(&server->worker->loop, &conn->uv.pipe, 0)
@@ -68,7 +73,7 @@ struct conn *server_add_conn(struct server *server, bool local)
 
 static void on_connection(uv_stream_t *stream, int status)
 {
-    const struct listener *listener = stream->data;
+    struct listener *listener = stream->data;
     struct server *server = listener->server;
     if (status == UV_EMFILE) { /* libuv has closed the connection */
         atomic_fetch_add_explicit(&server->stats.refused, 1, memory_order_relaxed);
@@ -77,22 +82,29 @@ static void on_connection(uv_stream_t *stream, int status)
     if (status != 0) {
         return;
     }
+    server->worker->now_ms = clock_boot_ms(server->worker->clock);
+    if (!listener->local &&
+        !accept_queue_admits(&listener->queue, admission_is_busy(&server->admission), server->worker->now_ms)) {
+        return;
+    }
     struct conn *conn = server_add_conn(server, listener->local);
     uint64_t open = atomic_load_explicit(&server->stats.open, memory_order_relaxed);
     bool accepted = uv_accept(stream, &conn->uv.stream) == 0;
     bool no_file = !accepted || no_file_to_spare(conn);
-    bool full = !conn->local && (open > server->max_connections || no_file);
+    bool full = !conn->local && (open > server->max_connections || no_file || memory_is_short(MEMORY_CONNECTIONS));
     if (full && !server->draining) {
         say_full(server, no_file);
     }
-    if (!accepted || full || server->draining) {
+    int fd = -1;
+    (void)uv_fileno(&conn->uv.handle, &fd);
+    if (!accepted || full || server->draining || accept_queue_is_abandoned(&listener->queue, fd)) {
         atomic_fetch_add_explicit(&server->stats.refused, 1, memory_order_relaxed);
         conn_close(conn);
         return;
     }
     atomic_fetch_add_explicit(&server->stats.accepted, 1, memory_order_relaxed);
+    conn->listener = listener;
     name_peer(conn);
-    server->worker->now_ms = clock_boot_ms(server->worker->clock);
     const char *alpn = listener->service.alpn != NULL ? listener->service.alpn : listener->service.protocol->alpn;
     conn->tls = listener->service.tls ? tls_new(server->tls, alpn) : NULL;
     conn_open(conn, &listener->service);
@@ -104,13 +116,14 @@ enum err server_add_listener(struct server *server, int fd, bool local, const st
     struct listener *listener = mem_zalloc(sizeof *listener);
     listener->server = server;
     listener->local = local;
+    listener->fd = fd;
     listener->service = *service;
     CHECK((local ? uv_pipe_init(&server->worker->loop, &listener->uv.pipe, 0)
                  : uv_tcp_init(&server->worker->loop, &listener->uv.tcp)) == 0);
     listener->uv.handle.data = listener;
     list_add_tail(&server->listeners, &listener->link);
     bool good = (local ? uv_pipe_open(&listener->uv.pipe, fd) : uv_tcp_open(&listener->uv.tcp, fd)) == 0 &&
-                uv_listen(&listener->uv.stream, local ? LOCAL_BACKLOG : BACKLOG, on_connection) == 0;
+                uv_listen(&listener->uv.stream, local ? LOCAL_BACKLOG : ACCEPT_BACKLOG, on_connection) == 0;
     return good ? OK : ERR_IO;
 }
 
@@ -182,6 +195,30 @@ void server_add_to_round(struct conn *conn)
     }
 }
 
+bool conn_count_refusal(struct conn *conn)
+{
+    return conn->listener != NULL && !conn->local && !list_empty(&conn->server->listeners) &&
+           flood_count_refusal(&conn->listener->queue.flood, conn->server->worker->now_ms);
+}
+
+static void resume_deferred(struct server *server)
+{
+    for (unsigned i = 0; i < TURN_DEFERRED && !list_empty(&server->deferred); i++) {
+        conn_read_deferred(container_of(list_pop(&server->deferred), struct conn, deferred));
+    }
+    list_each(link, &server->listeners)
+    {
+        struct listener *listener = container_of(link, struct listener, link);
+        accept_queue_turn_end(&listener->queue, listener->fd, server->worker->now_ms);
+        if (listener->queue.is_deferred) {
+            on_connection(&listener->uv.stream, 0);
+        }
+    }
+    if (!list_empty(&server->deferred)) {
+        worker_wake(server->worker);
+    }
+}
+
 /* At the end of a turn the connections that waited get as much time as a turn has, in the order in which they came. */
 static void turn_end(struct worker *worker, struct turn_hook *hook)
 {
@@ -198,6 +235,8 @@ static void turn_end(struct worker *worker, struct turn_hook *hook)
         server->turn_until_ns = server->now_ns; /* no time is left for the next turn: one message each */
         worker_wake(worker);
     }
+    admission_turn_end(&server->admission);
+    resume_deferred(server);
 }
 
 static int files_for_connections(void)
@@ -216,6 +255,8 @@ void server_init(struct server *server, struct worker *worker, unsigned max_conn
     list_init(&server->listeners);
     list_init(&server->waiting);
     list_init(&server->round);
+    list_init(&server->deferred);
+    admission_init(&server->admission, worker);
     server->hook.run = turn_end;
     worker_add_hook(worker, &server->hook);
 }
@@ -261,4 +302,5 @@ void server_close(struct server *server)
     buf_free(&server->deciphered);
     server_use_tls(server, NULL);
     each(server, conn_close);
+    admission_close(&server->admission);
 }

@@ -7,6 +7,7 @@
 #ifndef BELFRY_NET_SERVER_H
 #define BELFRY_NET_SERVER_H
 
+#include "node/admission/admission.h"
 #include "node/base/err.h"
 #include "node/base/net_address.h"
 #include "node/loop/worker.h"
@@ -29,12 +30,13 @@ struct server {
     unsigned max_connections;
     int max_file;
     struct networks proxies; /* trusted to name their clients; may change while the node runs */
-    size_t held;             /* bytes of the connections' buffers */
+    struct admission admission;
     struct list conns;
     struct list listeners;
-    struct list waiting; /* connections whose turn ended before all their messages were handled */
-    struct list round;   /* connections whose input is read and not handled yet */
-    unsigned round_len;  /* how many were added to it */
+    struct list waiting;  /* connections whose turn ended before all their messages were handled */
+    struct list deferred; /* connections that are not read until a turn has room for them */
+    struct list round;    /* connections whose input is read and not handled yet */
+    unsigned round_len;   /* how many were added to it */
     struct turn_hook hook;
     int64_t now_ns, turn_until_ns;
     size_t turn_read; /* bytes read in this turn from all connections */

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "node/admission/memory.h"
+
 struct write {
     uv_write_t req;
     struct buf bytes;
@@ -11,6 +13,7 @@ static void on_written(uv_write_t *req, int status)
 {
     struct write *write = container_of(req, struct write, req);
     (void)status; /* the reading side sees a broken connection too */
+    memory_count(MEMORY_PEERS, write->bytes.len, 0);
     buf_free(&write->bytes);
     free(write);
 }
@@ -32,8 +35,8 @@ void tcp_write(uv_tcp_t *tcp, struct buf *out)
     *out = (struct buf){0};
     size_t sent = n > 0 ? (size_t)n : 0;
     buf = uv_buf_init((char *)write->bytes.ptr + sent, (unsigned)(write->bytes.len - sent));
+    memory_count(MEMORY_PEERS, 0, write->bytes.len);
     if (uv_write(&write->req, (uv_stream_t *)tcp, &buf, 1, on_written) != 0) {
-        buf_free(&write->bytes);
-        free(write);
+        on_written(&write->req, UV_ECANCELED);
     }
 }

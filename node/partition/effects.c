@@ -7,6 +7,7 @@
 #include "node/core/metrics.h"
 #include "node/core/tracer.h"
 #include "node/core/upgrade.h"
+#include "node/partition/backlog.h"
 #include "node/partition/command.h"
 #include "node/partition/drop.h"
 #include "node/partition/install.h"
@@ -109,6 +110,7 @@ static void entries_applied(struct worker *base, struct worker_message *message)
     }
     if (batch->err == OK && batch->len > 0) {
         raft_group_applied(apply->partition->group, batch->entries[batch->len - 1].index);
+        backlog_update(apply->partition);
     }
     free(batch->entries);
     free(apply);

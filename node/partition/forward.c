@@ -167,6 +167,7 @@ static void attempt(struct submission *submission)
         partition_submit(submission);
         return;
     }
+    submission->is_repeated = submission->ticket != 0;
     bool sent = leader != 0 && send_command(submission, leader);
     submission->target = sent ? leader : 0;
     submission->straight = peers_reach_straight(worker, leader);
@@ -280,6 +281,9 @@ static void take_answer(struct node_worker *worker, uint64_t by, struct bytes bo
         submission->target = 0; /* the next tick tries again */
         announcements_hint(submission->partition, worker, (uint64_t)answer.leader, (uint64_t)answer.term);
         return;
+    }
+    if (answer.err == ERR_OVERLOADED && submission->is_repeated) {
+        return; /* an earlier copy may be on its way through the log */
     }
     if (answer.err == OK && answer.has_outcome) {
         submission->outcome = outcome_of(&answer, command_op(submission->payload));

@@ -47,6 +47,7 @@ struct submission *submission_new(struct partition *partition, uint8_t kind, str
     submission->partition = partition;
     submission->kind = kind;
     submission->payload = payload;
+    memory_count(MEMORY_REPLICATION, 0, payload.len);
     submission->key_len = (uint16_t)key.len;
     memcpy(submission->key, key.ptr, key.len);
     return submission;
@@ -54,6 +55,7 @@ struct submission *submission_new(struct partition *partition, uint8_t kind, str
 
 void submission_free(struct submission *submission)
 {
+    memory_count(MEMORY_REPLICATION, submission->payload.len, 0);
     free((void *)(uintptr_t)submission->payload.ptr);
     outcome_free(submission->outcome);
     free(submission);

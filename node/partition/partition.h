@@ -59,6 +59,7 @@ struct partition {
     uint64_t announced; /* commit index at the end of the last turn (node/partition/commit_notices.h) */
     /* For node/membership/members.h. uneven_ms: this node leads the partition, and since then others lead fewer
      * partitions; 0: they do not. The others: the node that did not take over, and when. */
+    size_t entry_bytes; /* counted in the memory budget (backlog.h) */
     int64_t uneven_ms, refused_ms;
     uint64_t refused;
     int64_t unleased_ms; /* this node leads without a lease since then; 0: it has one */
@@ -105,6 +106,7 @@ struct submission {
     int64_t proposed_ns;
     struct trace trace; /* what it is a part of */
     bool straight;      /* it went there without a detour */
+    bool is_repeated;   /* it was sent more than once */
     void (*on_answer)(struct submission *submission);
     uint64_t by; /* replica of the node that carried it out */
     /* The outcome. `done` runs on `from`, and owns the submission and the outcome. */

@@ -3,6 +3,7 @@
 #include "node/core/damage.h"
 #include "node/core/upgrade.h"
 #include "node/partition/announcements.h"
+#include "node/partition/backlog.h"
 #include "node/partition/command.h"
 #include "node/partition/pause.h"
 #include "node/peers/peers.h"
@@ -69,6 +70,11 @@ static void receive(struct worker *base, struct worker_message *message)
     enum err err = refusal(worker, partition, submission);
     if (err != OK) {
         submission_answer(submission, err, NULL);
+        return;
+    }
+    if (!backlog_takes_command(partition, submission)) {
+        queue_count_refusal(QUEUE_OF_WRITES);
+        submission_answer(submission, ERR_OVERLOADED, NULL);
         return;
     }
     submission->actor = actors_get(&worker->actors, partition->number, submission->kind,
@@ -184,6 +190,7 @@ void partition_turn_end(struct partition *partition, struct list *batches)
     if (!list_empty(&partition->run_queue) && !waits && !pause_is_active(partition) &&
         (!raft_group_is_leader(partition->group) || clocks_are_agreed(partition->node))) {
         propose(partition);
+        backlog_update(partition);
         partition->hurries = !list_empty(&partition->run_queue);
         partition_publish(partition);
     }
@@ -213,6 +220,7 @@ static void tick_outside(struct partition *partition)
 
 void partition_tick(struct partition *partition)
 {
+    backlog_update(partition);
     if (partition->stopped) {
         return;
     }

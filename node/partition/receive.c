@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "cluster/wire.h"
+#include "node/partition/backlog.h"
 #include "node/partition/command.h"
 #include "node/partition/holding.h"
 #include "node/partition/moves.h"
@@ -27,13 +28,15 @@ static bool is_too_new(struct partition *partition, const struct raft_group_mess
 static void take_message(struct partition *partition, struct raft_group_message *message)
 {
     struct node *node = partition->node;
-    if (partition->group == NULL || is_too_new(partition, message) || moves_intercept(partition, message)) {
+    if (partition->group == NULL || is_too_new(partition, message) || moves_intercept(partition, message) ||
+        !backlog_takes_message(partition, message)) {
         wire_group_free(message);
         return;
     }
     if (raft_group_receive(partition->group, message, clock_boot_ns(node->clock)) != OK) {
         partition_log_damaged(partition);
     }
+    backlog_update(partition);
     partition_publish(partition);
 }
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cluster/wire.h"
+#include "node/admission/memory.h"
 #include "node/base/limits.h"
 #include "node/net/listen.h"
 #include "node/net/tcp_write.h"
@@ -345,10 +346,14 @@ static void dial_flush(struct peer_dial *dial)
     }
 }
 
+/* When memory is short, a peer that keeps up is still served. */
 static bool takes_messages(struct peer_dial *dial)
 {
-    return dial != NULL && peer_dial_is_up(dial) &&
-           uv_stream_get_write_queue_size((uv_stream_t *)&dial->tcp) <= LIMIT_PEER_QUEUE_BYTES;
+    if (dial == NULL || !peer_dial_is_up(dial)) {
+        return false;
+    }
+    size_t queued = uv_stream_get_write_queue_size((uv_stream_t *)&dial->tcp);
+    return queued <= LIMIT_COMMAND_BYTES || (queued <= LIMIT_PEER_QUEUE_BYTES && !memory_is_full(MEMORY_PEERS));
 }
 
 static void flush_if_full(struct peer_dial *dial)

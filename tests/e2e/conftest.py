@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 SEED = os.environ.setdefault("SEED", "1")  # before any suite reads it
+os.environ.setdefault("BELFRY_QUEUE_TARGET_MS", "10000")  # a busy test machine must not cause refusals
 
 import belfry  # noqa: E402
 import gateway_mode  # noqa: E402

@@ -31,7 +31,7 @@ FLOOR = 0.0005  # seconds: a p99 below is the scheduler's, and no ratio is taken
 PER_SECOND, SECONDS = 600, float(os.environ.get("SECONDS", "1")) * SLOW  # half of them GETs
 COMPARE = os.environ.get("COMPARE") == "1"
 BYTES_EACH = 4096
-HEAD_BYTES, OUT_BYTES, HELD_BYTES = 16 << 10, 256 << 10, 256 << 20  # as in node/base/limits.h
+HEAD_BYTES, OUT_BYTES, HELD_BYTES = 16 << 10, 256 << 10, 256 << 20  # as in node/base/limits.h; the budget
 MESSAGE_BYTES, CALLS = 64 << 10, 32  # of a WebSocket
 HEAD_S, BODY_S, SEND_S, LINGER_S = 10, 30, 30, 2
 LIVEZ = b"GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"
@@ -354,11 +354,11 @@ class Flood(unittest.TestCase):
         self.flood(pipelining_one, 16 * OUT_BYTES, most=BUSY_RATIO, logs=False)
 
     def test_bodies(self):
-        self.flood(bodies, HELD_BYTES * 1.2, "--workers", "1", most=BUSY_RATIO)
+        self.flood(bodies, HELD_BYTES * 1.2, "--workers", "1", "--memory-mib", "256", most=BUSY_RATIO)
 
     def test_calls_that_wait_on_sockets(self):
         """Each keeps its message, and the message is as long as may be: the node closes sockets that keep too much."""
-        self.start("--workers", "1")
+        self.start("--workers", "1", "--memory-mib", "256")
         clients, sockets, before = [self.node.signup("waits%d" % n) for n in range(3)], [], self.memory()
         for client in clients * 50:  # streams of an account
             topic = "/v1/topics/of-" + client.user["username"]

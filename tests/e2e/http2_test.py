@@ -23,7 +23,7 @@ from startup_test import HOLD_SECONDS, stalled_start
 from tls_test import Certificates
 
 MIB = 1 << 20
-STREAMS_MAX, RESETS_MAX, BODIES_MAX, UNSENT_MAX = 128, 500, 8 * MIB, 32 * MIB  # node/http/http2_inner.h
+STREAMS_MAX, RESETS_MAX, UNSENT_MAX = 128, 500, 32 * MIB  # node/http/http2_inner.h
 CONTENT = random.Random(1).randbytes(2_500_000)
 JSON = [("content-type", "application/json")]
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
@@ -298,13 +298,14 @@ def test_endless_continuations_close_the_connection(connection):
     assert connection.goaways == []  # the timeout for a head would have sent one
 
 
-def test_bodies_beyond_the_bound_wait_for_their_windows(site, connection):
+def test_slow_uploads_hold_up_no_other_upload(site, connection):
+    """Behind a proxy they belong to different users."""
     size = 2 * MIB
     headers = site.auth + [("content-length", size)]
     uploads = [connection.start("POST", "/v1/files?name=a", headers, ends=False) for _ in range(6)]
     remind(connection, site.auth, "small bodies pass")
     admitted = [connection.h2.local_flow_control_window(exchange.id) >= size for exchange in uploads]
-    assert admitted == [True] * (BODIES_MAX // size) + [False] * 2
+    assert admitted == [True] * 6
     for exchange in reversed(uploads):
         connection.send(exchange, CONTENT[:size])
     assert [connection.response(exchange).json["size"] for exchange in uploads] == [size] * 6

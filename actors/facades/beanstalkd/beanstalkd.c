@@ -268,6 +268,7 @@ static enum tube_parse take_body(struct tube_session *session, struct bytes in, 
 {
     if (in.len - line < (size_t)size + 2) {
         *used = 0;
+        session->awaited = line + size + 2;
         return TUBE_MORE;
     }
     out->body = bytes_of(in.ptr + line, size);
@@ -340,7 +341,7 @@ static enum tube_parse skip(struct tube_session *session, struct bytes in, size_
 
 enum tube_parse tube_parse(struct tube_session *session, struct bytes in, struct tube_command *out, size_t *used)
 {
-    *used = 0;
+    *used = session->awaited = 0;
     if (session->skip > 0 || session->skip_line) {
         return skip(session, in, used);
     }

@@ -73,6 +73,7 @@ struct tube_session {
     size_t watched_len, watched_cap;
     struct held_job *held;
     size_t held_len, held_cap;
+    size_t awaited; /* after TUBE_MORE: the whole size of the put that has begun, or 0 */
     /* A command that is refused before it has come whole. */
     uint64_t skip;       /* so many bytes of it are to come */
     bool skip_line;      /* all up to the end of the line is */

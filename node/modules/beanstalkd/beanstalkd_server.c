@@ -39,6 +39,7 @@ struct tube_conn {
     struct tube_command command; /* the present command; its parts point to the connection's bytes */
     struct tube_in in;
     struct arena arena;
+    struct ticket ticket;
     struct call call;
     bool calling, left, returning;
     bool produces, works; /* it has sent a put; it has sent a reserve */
@@ -212,6 +213,7 @@ static void on_closed(void *self)
     struct tube_conn *conn = self;
     struct beanstalkd_server *tubes = conn->of->tubes;
     conn->conn = NULL;
+    admission_end(&conn->ticket);
     host_waits(&tubes->host, &conn->session, false);
     COUNT(tube_text(&conn->session.used), using, -1);
     COUNT_WATCHED(&conn->session, watching, -1);
@@ -229,9 +231,18 @@ static void on_closed(void *self)
 
 /* ---- commands ---- */
 
+/* The protocol has no accounts. */
+static uint64_t owner_of(const struct tube_conn *conn)
+{
+    return admission_owner(conn_address(conn->conn), sizeof(struct net_address));
+}
+
 /* last: the connection ends after this answer. */
 static void answer(struct tube_conn *conn, struct bytes text, bool last)
 {
+    if (text.len > MEMORY_SMALL_BYTES) {
+        conn_claim_output(conn->conn, owner_of(conn), text.len);
+    }
     buf_add_bytes(conn_out(conn->conn), text);
     if (last || conn_is_stopping(conn->conn)) {
         conn_end(conn->conn, CONN_CLOSE, LIMIT_SEND_MS);
@@ -248,7 +259,11 @@ static void call_done(struct call *call)
     const char *why = failed ? tube_failure(conn->command.verb, call->err) : NULL;
     conn->calling = false;
     call->reply = (struct reply){0};
+    admission_end(&conn->ticket);
     arena_reset(&conn->arena);
+    if (arena_held(&conn->arena) > MEMORY_SMALL_BYTES) {
+        arena_close(&conn->arena);
+    }
     host_waits(&conn->of->tubes->host, &conn->session, false);
     if (conn->conn == NULL) {
         give_back(conn);
@@ -274,6 +289,7 @@ static void start_call(struct tube_conn *conn, const struct op *op)
                                .caller = tube_caller(),
                                .arena = &conn->arena,
                                .in = &conn->in,
+                               .ticket = conn->ticket.state == TICKET_NONE ? NULL : &conn->ticket,
                                .left = conn->left || conn->conn == NULL,
                                .done = call_done};
     conn->calling = true;
@@ -316,6 +332,35 @@ static bool do_local(struct tube_conn *conn, struct buf *out)
     return true;
 }
 
+static void on_admitted(struct ticket *ticket, enum err err)
+{
+    struct tube_conn *conn = container_of(ticket, struct tube_conn, ticket);
+    if (err == OK) {
+        start_call(conn, tube_op(conn->command.verb));
+    } else {
+        answer(conn, bytes_str(tube_failure(conn->command.verb, err)), false);
+    }
+}
+
+/* Only a put adds work. The commands of consumers do not queue behind puts. */
+static void await_admission(struct tube_conn *conn)
+{
+    enum tube_verb verb = conn->command.verb;
+    const struct admission_work work = {.lane = verb == TUBE_PUT ? QUEUE_OF_WRITES : QUEUE_OF_ACKS,
+                                        .owner = owner_of(conn),
+                                        .body_bytes = conn->command.body.len,
+                                        .now_ns = conn_held_ns(conn->conn)};
+    bool returns_job =
+        (verb >= TUBE_RESERVE && verb <= TUBE_RESERVE_JOB) || (verb >= TUBE_PEEK && verb <= TUBE_PEEK_BURIED);
+    conn->ticket.resume = on_admitted;
+    enum admission_result result = returns_job && memory_is_full(MEMORY_RESPONSES)
+                                       ? ADMISSION_REFUSED
+                                       : admission_enter(conn_admission(conn->conn), &conn->ticket, &work);
+    if (result != ADMISSION_WAITS) {
+        on_admitted(&conn->ticket, result == ADMISSION_GRANTED ? OK : ERR_OVERLOADED);
+    }
+}
+
 static void carry_out(struct tube_conn *conn)
 {
     struct buf out = {0};
@@ -325,7 +370,7 @@ static void carry_out(struct tube_conn *conn)
     } else if (do_local(conn, &out)) {
         answer(conn, buf_bytes(&out), false);
     } else {
-        start_call(conn, tube_op(conn->command.verb));
+        await_admission(conn);
     }
     buf_free(&out);
 }
@@ -339,13 +384,29 @@ static bool is_browser(struct bytes line)
     return bytes_start_with(line, BYTES_LIT("Host:"));
 }
 
+/* A large job is read only when it has its memory. A refused one is skipped, so the connection goes on. */
+static int64_t await_rest(struct tube_conn *conn, struct bytes data)
+{
+    struct tube_session *session = &conn->session;
+    if (session->awaited > MEMORY_SMALL_BYTES && !conn_has_claimed_body(conn->conn)) {
+        conn_claim_body(conn->conn, owner_of(conn), session->awaited);
+    }
+    if (session->awaited == 0 || conn_body_admission(conn->conn) != ADMISSION_REFUSED) {
+        return LIMIT_BODY_MS;
+    }
+    session->skip = session->awaited - data.len;
+    session->refusal = tube_failure(TUBE_PUT, ERR_OVERLOADED);
+    conn_skip(conn->conn, data.len);
+    return 0;
+}
+
 static int64_t on_input(void *self, struct bytes data)
 {
     struct tube_conn *conn = self;
     size_t used = 0;
     enum tube_parse parsed = tube_parse(&conn->session, data, &conn->command, &used);
     if (parsed == TUBE_MORE) {
-        return LIMIT_BODY_MS;
+        return await_rest(conn, data);
     }
     if (parsed == TUBE_SKIP) {
         conn_skip(conn->conn, used);

@@ -84,6 +84,8 @@ struct computes {
 struct hashing {
     struct hashers *hashers;
     struct balance *balance;
+    pthread_mutex_t mutex; /* for `delay` */
+    struct queue_delay delay;
     atomic_int computing;            /* password hashes that wait or run */
     char dummy_phc[LIMIT_PHC_BYTES]; /* verified if there is no account, so that the answer takes as long */
 };
@@ -141,6 +143,11 @@ static void finish(struct compute *compute, uint64_t by)
 
 static void answer(struct compute *compute, enum err err);
 
+static uint64_t hashes_waiting(void)
+{
+    return (uint64_t)atomic_load(&queue_stats_of(QUEUE_OF_HASHES)->waiting);
+}
+
 /* Runs on the compute pool, and waits for a hashing process. */
 static void run(uv_work_t *work)
 {
@@ -149,6 +156,7 @@ static void run(uv_work_t *work)
     struct hash_job *hash = &compute->hash;
     bool nobody = hash->verify && hash->phc[0] == 0;
     int64_t began_ns = clock_boot_ns(node->clock);
+    queue_count_waiting(QUEUE_OF_HASHES, -1);
     if (atomic_load(&compute->given_up)) {
         return;
     }
@@ -157,6 +165,10 @@ static void run(uv_work_t *work)
         return;
     }
     metrics_took(node->metrics, TIME_HASH_WAIT, began_ns - compute->queued_ns);
+    CHECK(pthread_mutex_lock(&hashing_of(node)->mutex) == 0);
+    queue_delay_served(&hashing_of(node)->delay, 1, hashes_waiting(), (began_ns - compute->queued_ns) / 1000000,
+                       began_ns / 1000000);
+    CHECK(pthread_mutex_unlock(&hashing_of(node)->mutex) == 0);
     if (nobody) {
         memcpy(hash->phc, hashing_of(node)->dummy_phc, sizeof hash->phc);
     }
@@ -191,15 +203,28 @@ static void after(uv_work_t *work, int status)
     finish(compute, node->replica);
 }
 
+static bool would_wait_too_long(const struct node *node)
+{
+    struct hashing *hashing = hashing_of(node);
+    CHECK(pthread_mutex_lock(&hashing->mutex) == 0);
+    bool refuses = queue_delay_refuses(&hashing->delay, hashes_waiting(), clock_boot_ms(node->clock));
+    CHECK(pthread_mutex_unlock(&hashing->mutex) == 0);
+    return refuses;
+}
+
 /* Returns false if the queue is full. */
 static bool run_here(struct compute *compute)
 {
     struct node *node = compute->worker->node;
+    if (would_wait_too_long(node)) {
+        return false;
+    }
     if (atomic_fetch_add(&hashing_of(node)->computing, 1) >= LIMIT_COMPUTE_QUEUE) {
         atomic_fetch_sub(&hashing_of(node)->computing, 1);
         return false;
     }
     balance_serve(hashing_of(node)->balance, compute->origin);
+    queue_count_waiting(QUEUE_OF_HASHES, 1);
     compute->queued_ns = clock_boot_ns(node->clock);
     CHECK(uv_queue_work(&compute->worker->worker.loop, &compute->work, run, after) == 0);
     return true;
@@ -513,6 +538,8 @@ static enum err start(struct node *node, char *why, size_t why_cap)
     struct password_cost cost = {(uint64_t)node->config.argon2_passes, (size_t)node->config.argon2_memory_kib * 1024};
     struct hash_job job = {.password_len = 6, .password = "nobody"};
     enum balance_policy policy;
+    hashing->delay.kind = QUEUE_OF_HASHES;
+    CHECK(pthread_mutex_init(&hashing->mutex, NULL) == 0);
     CHECK(balance_policy_find(node->config.balance, &policy));
     hashing->balance = balance_new(policy, node->replica, config_cores());
     (void)snprintf(why, why_cap, "the password hashing processes cannot be started, or have too little memory");

@@ -1,0 +1,44 @@
+/* Derives the concurrency limit from the throughput and latency of each period. */
+#include "node/admission/window.h"
+
+enum { LATENCY_MS = 100 };
+
+static int64_t latency_goal_ms(const struct window *window)
+{
+    return 2 * window->unloaded_ms > LATENCY_MS ? 2 * window->unloaded_ms : LATENCY_MS;
+}
+
+static void set_limit(struct window *window, uint64_t limit)
+{
+    window->limit = limit < WINDOW_MIN ? WINDOW_MIN : limit;
+    if (window->limit > WINDOW_MAX) {
+        window->limit = WINDOW_MAX;
+    }
+}
+
+/* The unloaded latency rises only at the smallest concurrency. Otherwise a queue would raise its own limit. */
+static void end_period(struct window *window, uint64_t elapsed_ms)
+{
+    int64_t mean_ms = (int64_t)(window->completed_ms / window->completed);
+    uint64_t concurrency = window->completed_ms / elapsed_ms;
+    if ((concurrency <= WINDOW_MIN * 5 / 4 && window->limit <= WINDOW_MIN * 5 / 4) || mean_ms < window->unloaded_ms) {
+        window->unloaded_ms = mean_ms;
+    }
+    set_limit(window, window->completed * (uint64_t)latency_goal_ms(window) / elapsed_ms);
+}
+
+void window_completed(struct window *window, unsigned cost, int64_t latency_ms, int64_t now_ms)
+{
+    if (now_ms - window->period_ms >= latency_goal_ms(window)) {
+        if (window->completed > 0) {
+            end_period(window, (uint64_t)(now_ms - window->period_ms));
+        }
+        window->period_ms = now_ms;
+        window->completed = window->completed_ms = 0;
+    }
+    window->completed += cost;
+    window->completed_ms += cost * (uint64_t)(latency_ms > 0 ? latency_ms : 0);
+    if (window->completed > window->limit && latency_ms < latency_goal_ms(window)) {
+        set_limit(window, window->completed);
+    }
+}

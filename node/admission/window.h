@@ -1,0 +1,30 @@
+/* An adaptive limit of concurrent work. It keeps the queues behind it short (mailboxes, the log, the state writer,
+ * other nodes), so that work waits in front of it, where it can be ordered and refused.
+ *
+ * By Little's law, a limit of throughput x T makes work take T. T is 100 ms, or twice the latency under light load if
+ * that is more, so a slow disk or link is not mistaken for a queue. While work takes less than T, the limit grows with
+ * each completion, as in TCP's slow start. */
+#ifndef BELFRY_ADMISSION_WINDOW_H
+#define BELFRY_ADMISSION_WINDOW_H
+
+#include "node/base/check.h"
+
+enum { WINDOW_MIN = 64, WINDOW_MAX = 2048 };
+
+struct window {
+    uint64_t running, limit; /* in units of cost */
+    int64_t unloaded_ms;     /* the latency without a queue */
+    /* The present period: its start, and the sums of cost and of cost x latency over its completions. */
+    int64_t period_ms;
+    uint64_t completed, completed_ms;
+};
+
+static inline struct window window_new(void)
+{
+    return (struct window){.limit = WINDOW_MIN};
+}
+
+/* Adapts the limit. The caller maintains `running`. */
+void window_completed(struct window *window, unsigned cost, int64_t latency_ms, int64_t now_ms);
+
+#endif
