@@ -85,6 +85,7 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
         help="the peaks, times capacity (%(default)s)")
     add("--capacity-seconds", type=positive, default=4, metavar="S", help="of the closed loop (%(default)s)")
     add("--recovery-seconds", type=positive, default=7, metavar="S", help="after each peak (%(default)s)")
+    add("--at-one-node", action="store_true", help="all clients use the first node, not each in turn")
     add("--timeline", action="store_true", help="also prints the figures of each second")
     add("--plot", type=absolute, default=str(ROOT / "build/overload.svg"), metavar="FILE",
         help="the SVG to write (build/overload.svg)")

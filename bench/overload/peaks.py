@@ -98,18 +98,19 @@ def load(options: argparse.Namespace, verdicts: Verdicts, work_name: str, count:
         requests = work.requests(nodes.ports[0], options.accounts)
         account = works.Account(nodes.ports[0], "light")
         light_requests = [works.encode(works.read(account)), works.encode(works.write(account))]
+        ports = nodes.ports[:1] if options.at_one_node else nodes.ports
         nodes.throttle(cores)
-        beside = pool.submit(open_loop, nodes.ports, light_requests, time.monotonic(),
+        beside = pool.submit(open_loop, ports, light_requests, time.monotonic(),
                              [Phase(0, WARM_UP_S + options.capacity_seconds, LIGHT_RATE)])
         clients = (options.clients or work.clients) * count
-        capacity, failed = measure_capacity(nodes.ports, requests, clients, options.capacity_seconds)
+        capacity, failed = measure_capacity(ports, requests, clients, options.capacity_seconds)
         beside.result()
         verdicts.judge(name + ", capacity", f"{capacity:.0f}/s with {cores:g} cores a node and {clients} clients, "
                        f"{failed} failed", {"ordinary load failed": failed})
         phases, origin, wall_origin = schedule(options, capacity), time.monotonic(), time.time()
-        beside = pool.submit(open_loop, nodes.ports, light_requests, origin, [Phase(0, phases[-1].end, LIGHT_RATE)],
+        beside = pool.submit(open_loop, ports, light_requests, origin, [Phase(0, phases[-1].end, LIGHT_RATE)],
                              options.light_connections)
-        samples = open_loop(nodes.ports, requests, origin, phases)
+        samples = open_loop(ports, requests, origin, phases)
         light, dead = beside.result(), nodes.dead()
         elections_since = [nodes.elections(wall_origin + peak.start) for peak in phases[1::2]] + [0]
     if options.timeline:
