@@ -133,7 +133,7 @@ def started(count=3, policy="least_connections", old=0):
     flags = ("--workers", "1", "--partitions", "2", "--balance", policy)
     with ThreadPoolExecutor(100) as pool, Cluster(count, *flags, start=False) as cluster:
         for node in cluster.nodes:
-            node.prefix = ["env", f"HOLD={node.dir}"]
+            node.prefix = ["env", f"HOLD={node.dir}", f"STALL_STATE={node.dir}/writer"]
         for node in cluster.nodes[count - old:]:
             node.binary = release_binary("0.2.0")
         cluster.start()

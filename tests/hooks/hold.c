@@ -1,6 +1,5 @@
-/* Holds threads back, for nodes whose environment has HOLD=DIR. While DIR/readers exists, no long query begins. While
- * DIR/writer exists, the state writer shows no change, so the replica lags. While DIR/queue exists, the readers' queue
- * refuses all. */
+/* Holds the reader threads back, for nodes whose environment has HOLD=DIR. While DIR/readers exists, no long query
+ * begins. While DIR/queue exists, their queue refuses all. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,26 +7,16 @@
 
 #include "node/exec/long_queries.h"
 #include "node/exec/views.h"
-#include "storage/state.h"
 #include "tests/hooks/hooks.h"
 
 HOOK(long_query_start);
 HOOK(reader_load_begin);
-HOOK(state_commit);
-HOOK(state_show);
 
 static bool is_held(const char *name)
 {
     const char *dir = getenv("HOLD");
     char path[PATH_MAX];
     return dir != NULL && snprintf(path, sizeof path, "%s/%s", dir, name) > 0 && access(path, F_OK) == 0;
-}
-
-static void wait_while_held(const char *name)
-{
-    while (is_held(name)) {
-        (void)usleep(2000);
-    }
 }
 
 /* The node's own queries are refused rather than held, or /metrics would wait for them. */
@@ -42,18 +31,8 @@ struct long_query *hooked_long_query_start(struct long_queries *queries, const s
 
 int64_t hooked_reader_load_begin(struct reader_load *load)
 {
-    wait_while_held("readers");
+    while (is_held("readers")) {
+        (void)usleep(2000);
+    }
     return real_reader_load_begin(load);
-}
-
-enum err hooked_state_commit(struct state *state)
-{
-    wait_while_held("writer");
-    return real_state_commit(state);
-}
-
-bool hooked_state_show(struct state *state)
-{
-    wait_while_held("writer");
-    return real_state_show(state);
 }
