@@ -99,6 +99,7 @@ def load(options: argparse.Namespace, verdicts: Verdicts, work_name: str, count:
         account = works.Account(nodes.ports[0], "light")
         light_requests = [works.encode(works.read(account)), works.encode(works.write(account))]
         ports = nodes.ports[:1] if options.at_one_node else nodes.ports
+        time.sleep(CHECKPOINT_S)  # or the quota would pay for the setup's background work
         nodes.throttle(cores)
         beside = pool.submit(open_loop, ports, light_requests, time.monotonic(),
                              [Phase(0, WARM_UP_S + options.capacity_seconds, LIGHT_RATE)])

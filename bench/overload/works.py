@@ -80,5 +80,5 @@ class Work(NamedTuple):
         return [encode(self.prepare(Account(port, f"heavy{n}"))) for n in range(accounts)]
 
 
-WORKS = {"publishes": Work(publish, 0.05, 16), "writes": Work(write, 0.05, 64), "searches": Work(search, 0.1, 8),
+WORKS = {"publishes": Work(publish, 0.05, 16), "writes": Work(write, 0.05, 64), "searches": Work(search, 0.1, 24),
          "chat-searches": Work(search_chat, 0.1, 8), "sign-ins": Work(sign_in, 0.25, 3), "reads": Work(read, 0.05, 64)}
