@@ -251,6 +251,7 @@ bool handover_start(struct call *call)
     handover->call = call;
     handover->give_up_ms = clock_boot_ms(worker->node->clock) + LIMIT_LONG_QUERY_MS;
     list_add_tail(&handovers->all, &handover->link);
+    admission_park(call->ticket);
     place_or_refuse(handover);
     return true;
 }

@@ -133,9 +133,9 @@ def started(count=3, policy="least_connections", old=0):
     flags = ("--workers", "1", "--partitions", "2", "--balance", policy)
     with ThreadPoolExecutor(100) as pool, Cluster(count, *flags, start=False) as cluster:
         for node in cluster.nodes:
-            node.prefix = ["env", f"HOLD={node.dir}", f"STALL_STATE={node.dir}/writer"]
+            node.prefix = ["env", f"HOLD={node.dir}", f"STALL_STATE={node.dir}/writer", "BELFRY_QUEUE_TARGET_MS=60000"]
         for node in cluster.nodes[count - old:]:
-            node.binary = release_binary("0.2.0")
+            node.binary, node.prefix = release_binary("0.2.0"), []
         cluster.start()
         yield Site(cluster, pool)
 

@@ -289,12 +289,12 @@ static bool place(struct compute *compute)
     struct node_worker *worker = compute->worker;
     struct node *node = worker->node;
     uint64_t candidates[LIMIT_PEERS];
+    unsigned own = (unsigned)atomic_load(&hashing_of(node)->computing);
     for (;;) {
         size_t len = list_candidates(compute, candidates);
         int64_t now = now_ms(worker);
         struct balance_choice choice =
-            balance_choose(hashing_of(node)->balance, candidates, len,
-                           (unsigned)atomic_load(&hashing_of(node)->computing), now, &worker->worker.random);
+            balance_choose(hashing_of(node)->balance, candidates, len, own, now, &worker->worker.random);
         compute->target = choice.replica;
         compute->sent_ms = now;
         compute->retry_ms = now + choice.patience_ms;
@@ -302,12 +302,12 @@ static bool place(struct compute *compute)
             return false;
         }
         if (choice.replica == node->replica) {
-            bool taken = run_here(compute);
-            if (!taken) {
-                balance_ended(hashing_of(node)->balance, node->replica, BALANCE_DROPPED, 0, now);
-                compute->target = 0;
+            if (run_here(compute)) {
+                return true;
             }
-            return taken;
+            balance_ended(hashing_of(node)->balance, node->replica, BALANCE_DROPPED, 0, now);
+            own = LIMIT_COMPUTE_QUEUE; /* a peer may still have room */
+            continue;
         }
         if (send_hash(compute, choice.replica)) {
             return true;
