@@ -190,3 +190,17 @@ groups:
         annotations:
           summary: "{{ $labels.group }} dead-lettered messages of {{ $labels.topic }}."
           description: "belfry topics dead shows them, belfry topics redrive delivers them again."
+      - alert: BelfryOverloaded
+        expr: "sum without (queue) (rate(belfry_admission_refused_total[2m])) > 0"
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: "{{ $labels.instance }} has refused requests for five minutes, because it is overloaded."
+          description: "The console shows which requests wait, under Operate, Load. Reduce the load, or add CPU, memory or nodes."
+      - alert: BelfryMemoryShort
+        expr: "belfry_memory_used_bytes / belfry_memory_limit_bytes > 0.75"
+        for: 10m
+        labels: {severity: warn}
+        annotations:
+          summary: "{{ $labels.instance }} uses most of its memory budget for {{ $labels.pool }}."
+          description: "Work that does not fit waits or is refused. Raise the node's memory limit, or --memory-mib."

@@ -128,3 +128,16 @@ tests:
           {labels: '{alertname="BelfryErrors"}', value: 1}, {labels: '{alertname="BelfryDiskFull"}', value: 1},
           {labels: '{alertname="BelfryDeadLetters"}', value: 1}, {labels: '{alertname="BelfryBackupDrill"}', value: 1}]}
       - {expr: 'count(ALERTS{alertname="BelfryCertificateEnds", alertstate="firing"})', eval_time: 2h, exp_samples: [{labels: '{}', value: 1}]}
+  - name: lasting overload alerts, and a peak of a minute does not
+    interval: 10s
+    input_series:
+      - {series: 'belfry_admission_refused_total{instance="a", queue="write"}', values: '0+50x100'}
+      - {series: 'belfry_admission_refused_total{instance="a", queue="read"}', values: '0+5x100'}
+      - {series: 'belfry_admission_refused_total{instance="b", queue="write"}', values: '0+900x6 5400x94'}
+      - {series: 'belfry_memory_used_bytes{instance="a", pool="bodies"}', values: '80x100'}
+      - {series: 'belfry_memory_limit_bytes{instance="a", pool="bodies"}', values: '100x100'}
+      - {series: 'belfry_memory_used_bytes{instance="b", pool="bodies"}', values: '100x6 50x94'}
+      - {series: 'belfry_memory_limit_bytes{instance="b", pool="bodies"}', values: '100x100'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[15m]))', eval_time: 15m, exp_samples: [
+          {labels: '{alertname="BelfryOverloaded", instance="a"}', value: 1}, {labels: '{alertname="BelfryMemoryShort", instance="a"}', value: 1}]}

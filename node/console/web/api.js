@@ -26,13 +26,13 @@ export const random = () => [...crypto.getRandomValues(new Uint8Array(16))].map(
 
 const lines = async answer => (await answer.text()).trim().split("\n").map(line => JSON.parse(line))
 
-async function send(method, path, body, headers = {}) {
+async function send(method, path, body, headers = {}, signal = undefined) {
   const raw = body instanceof Blob
   if (body !== undefined && !raw) headers["Content-Type"] = "application/json"
   const keepalive = method === "PUT" && !raw && document.hidden // the tab may be closing, and stores its read mark
   let answer
   try {
-    answer = await fetch(elsewhere.get() + "/v1" + path, { method, headers, keepalive, credentials: "include", body: raw || body === undefined ? body : JSON.stringify(body) })
+    answer = await fetch(elsewhere.get() + "/v1" + path, { method, headers, keepalive, signal, credentials: "include", body: raw || body === undefined ? body : JSON.stringify(body) })
   } catch {
     await failover.look()
     throw new Problem({ status: 0, code: "unreachable", retryable: true })
@@ -40,13 +40,16 @@ async function send(method, path, body, headers = {}) {
   if (answer.status === 204) return null
   const content = await (answer.headers.get("Content-Type") === "application/x-ndjson" ? lines(answer) : answer.json()).catch(() => null)
   if (answer.ok && content) return content
-  throw new Problem(content ?? { status: answer.status, code: "unreachable", retryable: answer.status >= 500 })
+  const after = answer.headers.get("Retry-After"), afterMs = (/^\d+$/.test(after) ? 1000 * after : Date.parse(after) - Date.now()) || 0
+  throw new Problem({ ...content ?? { status: answer.status, code: "unreachable", retryable: answer.status >= 500 }, afterMs })
 }
 
-const pause = ms => new Promise(done => setTimeout(done, ms))
+/** Waits about `ms`, but at least as the problem's Retry-After says. Pages that failed together do not return together. */
+export const backOff = (problem, ms) =>
+  new Promise(done => setTimeout(done, Math.max(0.8 * ms, problem.afterMs ?? 0) * (1 + Math.random() / 2)))
 
 /** Does it again while no node can do it. The same call may arrive twice, so it must be harmless to repeat. */
-async function patiently(work) {
+async function patiently(work, mayRepeat = problem => problem.retryable && problem.status !== 429) {
   const until = Date.now() + PATIENCE_MS
   for (let wait = FIRST_WAIT_MS; ; wait = Math.min(2 * wait, LONGEST_WAIT_MS)) {
     try {
@@ -54,10 +57,10 @@ async function patiently(work) {
       if (!reached.get()) reached.set(true)
       return result
     } catch (problem) {
-      if (!problem.retryable || problem.status === 429 || Date.now() > until) throw problem
+      if (!mayRepeat(problem) || Date.now() + (problem.afterMs ?? 0) > until) throw problem
       if (wait > FIRST_WAIT_MS && reached.get()) reached.set(false)
+      await backOff(problem, wait)
     }
-    await pause(wait * (0.75 + Math.random() / 2))
   }
 }
 
@@ -102,13 +105,14 @@ export async function resume() {
       if (!user.get()) user.set(await call("GET", "/users/me"))
     } catch (problem) {
       if (problem.status !== 401 && problem.code !== "unreachable" && problem.status !== 503) throw problem
+      if (problem.afterMs) await backOff(problem, 0)
     }
   }
 }
 
 /** action: signup, login. The page sees the tokens this once, as it has just seen the password. */
 export async function enter(action, fields) {
-  const session = await send("POST", "/auth/" + action, fields)
+  const session = await patiently(() => send("POST", "/auth/" + action, fields), problem => problem.code === "overloaded")
   await keep(session.refresh_token)
 }
 
@@ -122,33 +126,18 @@ addEventListener("storage", event => event.key === LEFT && user.get() && locatio
 
 // ---- calls ----
 
-/** One call of /v1 for the user. Throws a Problem. */
-export async function call(method, path, body, headers) {
+/** One call of /v1 for the user. Throws a Problem. mayRepeat(problem) replaces the rule for retries. */
+export async function call(method, path, body, headers, { signal, mayRepeat } = {}) {
   const key = method === "POST" ? { "Idempotency-Key": random() } : {}
   const once = async () => {
     await renew()
-    return send(method, path, body, { ...key, ...headers })
+    return send(method, path, body, { ...key, ...headers }, signal)
   }
   try {
-    return await patiently(once)
+    return await patiently(once, mayRepeat)
   } catch (problem) {
     if (problem.status !== 401 || problem.code !== "unauthorized") throw problem
     await keep() // the session was ended before its time, or the clock of this machine is wrong
-    return patiently(once)
+    return patiently(once, mayRepeat)
   }
-}
-
-const PART_BYTES = 2 * 1024 * 1024
-
-/** As belfry takes it: no characters that cannot be seen, and not too long. */
-const nameOf = file => file.name.replace(/\p{C}/gu, "").replace(/^(.{50}).*(.{10})$/u, "$1…$2") || "file"
-
-/** Sends a file for a channel, in parts; returns what belfry knows of it. */
-export async function upload(file, channel) {
-  const about = new URLSearchParams({ channel, name: nameOf(file), size: file.size })
-  let sent = await call("POST", "/files?" + about, file.slice(0, PART_BYTES))
-  while (sent.received !== undefined) {
-    sent = await call("PUT", `/files/${sent.id}?at=${sent.received}`, file.slice(sent.received, sent.received + PART_BYTES))
-  }
-  return sent
 }

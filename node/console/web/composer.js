@@ -1,12 +1,12 @@
 /* Where messages are written. */
 import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
-import { upload } from "./api.js"
 import { openLater } from "./dialog.js"
 import { draftOf, saveDraft } from "./drafts.js"
 import { Icon } from "./icons.js"
 import { typing } from "./live.js"
 import { Face, Name, complain } from "./parts.js"
 import { Preview, plain } from "./text.js"
+import { upload } from "./upload.js"
 import { say } from "./words.js"
 
 const TYPING_MS = 3000, OFFERED = 6
@@ -14,17 +14,24 @@ const TYPING_MS = 3000, OFFERED = 6
 /** Files of the next message, which are on their way while it is written: [{name, picture?, sent?}]. */
 export function useFiles(channel) {
   const [files, setFiles] = useState([])
+  const uploads = useRef(new Map()) // by key: what cancels each, since others wait behind it
+  useEffect(() => () => uploads.current.forEach(cancel => cancel.abort()), [])
   const remove = one => {
+    uploads.current.get(one.key)?.abort()
+    uploads.current.delete(one.key)
     if (one.picture) URL.revokeObjectURL(one.picture)
     setFiles(now => now.filter(other => other.key !== one.key))
   }
   const add = chosen => [...chosen].forEach(async file => {
     const one = { key: Math.random(), name: file.name, picture: file.type.startsWith("image/") ? URL.createObjectURL(file) : null }
+    const cancel = new AbortController()
+    uploads.current.set(one.key, cancel)
     setFiles(now => [...now, one])
     try {
-      const sent = await upload(file, channel)
+      const sent = await upload(file, channel, cancel.signal)
       setFiles(now => now.map(other => other.key === one.key ? { ...other, sent } : other))
     } catch (problem) {
+      if (cancel.signal.aborted) return
       remove(one)
       complain(problem)
     }

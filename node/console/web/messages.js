@@ -1,6 +1,6 @@
 /* The messages of one channel, as they change. */
 import { useEffect, useRef, useState } from "./preact.js"
-import { call, random, user } from "./api.js"
+import { backOff, call, random, user } from "./api.js"
 import { listen } from "./live.js"
 import { complain } from "./parts.js"
 
@@ -100,7 +100,7 @@ export function useMessages(channel, around) {
       try {
         put(await call("POST", `/channels/${channel}/messages`, { ...fields, text: await withEmoji(fields.text), files: fields.files?.map(file => file.id), nonce: message.nonce }))
       } catch (problem) {
-        if (problem.code === "unreachable" || problem.status === 503) return go() // it waits as long as it takes
+        if (problem.code === "unreachable" || problem.status === 503) return backOff(problem, 0).then(go) // it waits as long as it takes
         say(problem)
       }
     }

@@ -8,6 +8,7 @@ import { Accounts } from "./operate_accounts.js"
 import { Cluster } from "./operate_cluster.js"
 import { Drill } from "./operate_drill.js"
 import { Communities, Invitations } from "./operate_lists.js"
+import { Load } from "./operate_load.js"
 import { Logs } from "./operate_logs.js"
 import { Queues } from "./operate_queues.js"
 import { to } from "./route.js"
@@ -17,6 +18,7 @@ import { say } from "./words.js"
 /* [second part of the address, name, view] */
 const VIEWS = [
   [undefined, "cluster", Cluster],
+  ["load", "load", Load],
   ["queues", "queues", Queues],
   ["accounts", "accounts", Accounts],
   ["invitations", "signupInvitations", Invitations],

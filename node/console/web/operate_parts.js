@@ -5,11 +5,11 @@ import { Waiting } from "./parts.js"
 import { explain, locale, say } from "./words.js"
 
 /** What a path gives, asked for again while somebody looks: [content, problem, again]. */
-export function useFresh(path, everyMs) {
+export function useFresh(path, everyMs, get = path => call("GET", path)) {
   const [state, setState] = useState({}), asking = useRef(null)
   const again = async () => {
     asking.current = path
-    const next = await call("GET", path).then(content => ({ content, problem: undefined }), problem => ({ problem }))
+    const next = await get(path).then(content => ({ content, problem: undefined }), problem => ({ problem }))
     if (asking.current !== path) return // somebody looks at something else now
     asking.current = null
     setState(now => ({ ...now.path === path && now, path, ...next })) // what was there stays while nobody answers

@@ -68,7 +68,9 @@ async function send(method, path, body, headers) {
     const response = await fetch("/v1" + path, { ...options, signal: AbortSignal.timeout(TIMEOUT_MS) })
       .catch(() => Response.error())
     if ((response.status > 0 && response.status < 500) || tries === RETRY_MS.length) return response
-    await new Promise(done => setTimeout(done, RETRY_MS[tries]))
+    const afterMs = 1000 * response.headers.get("Retry-After") || 0
+    if (afterMs > TIMEOUT_MS) return response
+    await new Promise(done => setTimeout(done, Math.max(RETRY_MS[tries], afterMs * (1 + Math.random() / 2))))
   }
 }
 
