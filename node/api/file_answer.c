@@ -2,18 +2,20 @@
 
 #include <stdlib.h>
 
+#include "node/api/request_admission.h"
 #include "node/api/request_reply.h"
 #include "node/api/request_state.h"
 #include "node/base/text.h"
-#include "node/modules/files/files.h"
+#include "node/modules/files/file_reader.h"
+
+enum { STREAM_BYTES = FILE_SLICE_BYTES + 2048 }; /* with the head, or the framing of TLS */
 
 struct file_answer {
     struct request *request;
-    const struct stored_file *file;
-    uint64_t at, left;      /* what is still to be sent */
-    size_t skip;            /* bytes of the part before that */
-    struct file_read *read; /* NULL: the client is to take something first */
-    bool begun;
+    struct ticket ticket; /* for what waits in memory until the client takes it */
+    struct file_reader *reader;
+    uint64_t left; /* what is still to be sent */
+    bool streams, begun;
 };
 
 /* ---- ranges ---- */
@@ -80,85 +82,72 @@ static bool choose_range(struct request *request, struct file_range *out)
 static void end(struct file_answer *answer, enum err err)
 {
     struct request *request = answer->request;
+    answer->left = 0;
     if (err != OK) {
         request->headers.len = request->common_headers;
     }
     flow_resume(&request->flow, &request->worker->resumed, err);
 }
 
-static void have_part(void *data, enum err err, struct bytes bytes);
-
-/* Asks for the part that has the next byte, or waits for a slot. Returns false if the node has too much to do. */
-static bool read_next(struct file_answer *answer)
-{
-    struct stored_part part;
-    uint64_t from = 0;
-    size_t i = 0;
-    if (!http_slot_take(answer->request->conn)) {
-        return true;
-    }
-    for (;; i++, from += part.len) {
-        memcpy(&part, answer->file->parts.ptr + i * sizeof part, sizeof part);
-        if (answer->at < from + part.len) {
-            break;
-        }
-    }
-    answer->skip = (size_t)(answer->at - from);
-    answer->read = files_read(answer->request->worker, answer->file, i, have_part, answer);
-    return answer->read != NULL;
-}
-
-static void go_on(struct file_answer *answer)
-{
-    if (!read_next(answer)) {
-        end(answer, ERR_OVERLOADED);
-    }
-}
-
 static void begin(struct file_answer *answer)
 {
     struct request *request = answer->request;
     struct http_reply reply = request_reply(request);
-    reply.length = answer->left + request->body.len;
+    reply.length = answer->left;
     answer->begun = true;
+    if (!http_conn_is_multiplexed(request->conn)) { /* with unclaimed output it is closed when memory runs out */
+        memory_claim_release(&answer->ticket.output);
+        conn_claim_output(request->base, request_owner(request), STREAM_BYTES);
+    }
     http_stream_begin(request->conn, &reply);
-    buf_free(&request->body);
 }
 
-static void have_part(void *data, enum err err, struct bytes bytes)
+/* Sends slices until it must wait for the client or for the reader. The answer may be gone afterwards. */
+static void go_on(struct file_answer *answer)
 {
-    struct file_answer *answer = data;
     struct request *request = answer->request;
-    answer->read = NULL;
-    http_slot_return(request->conn);
-    if (err != OK) {
-        end(answer, err);
-        return;
+    while (!answer->begun || http_stream_pending(request->conn) == 0) {
+        struct bytes slice = file_reader_peek(answer->reader);
+        if (slice.len == 0) {
+            return;
+        }
+        if (answer->streams && !answer->begun) {
+            begin(answer);
+        }
+        if (answer->streams) {
+            http_stream_write(request->conn, slice);
+        } else {
+            buf_add_bytes(&request->body, slice);
+        }
+        answer->left -= slice.len;
+        file_reader_advance(answer->reader, slice.len);
+        if (answer->left == 0) {
+            end(answer, OK);
+            return;
+        }
+        if (answer->streams && !http_stream_flush(request->conn)) {
+            return;
+        }
     }
-    bytes = bytes_of(bytes.ptr + answer->skip, bytes.len - answer->skip);
-    bytes.len = bytes.len < answer->left ? bytes.len : (size_t)answer->left;
-    answer->at += bytes.len;
-    answer->left -= bytes.len;
-    if (answer->begun) {
-        http_stream_write(request->conn, bytes);
+}
+
+static void on_ready(void *data, enum err err)
+{
+    if (err == OK) {
+        go_on(data);
     } else {
-        buf_add_bytes(&request->body, bytes);
+        end(data, err);
     }
-    if (answer->left == 0) {
-        end(answer, OK);
-        return;
-    }
-    if (!answer->begun && request->body.len + answer->left > LIMIT_FILE_PART_BYTES) {
-        begin(answer);
-    }
-    if (!answer->begun || (http_stream_flush(request->conn) && http_stream_pending(request->conn) == 0)) {
-        go_on(answer);
-    }
+}
+
+static void on_admitted(struct ticket *ticket, enum err err)
+{
+    on_ready(container_of(ticket, struct file_answer, ticket), err);
 }
 
 void file_answer_taken(struct file_answer *answer)
 {
-    if (answer->read == NULL && answer->left > 0) {
+    if (answer->begun && answer->left > 0) {
         go_on(answer);
     }
 }
@@ -173,13 +162,41 @@ void file_answer_free(struct file_answer *answer)
     if (answer == NULL) {
         return;
     }
-    if (answer->read != NULL) {
-        files_read_abandon(answer->read);
-    }
+    file_reader_free(answer->reader);
+    admission_end(&answer->ticket);
     free(answer);
 }
 
 /* ---- the step ---- */
+
+/* A stream ends an HTTP/1 connection, so a small file is sent in one piece while there is room. */
+static enum flow_next start(struct request *request, struct file_range range)
+{
+    struct file_answer *answer = request->file = mem_alloc(sizeof *answer);
+    const struct file_reader_options options = {.worker = request->worker,
+                                                .file = request->call.reply.file,
+                                                .at = range.at,
+                                                .len = range.len,
+                                                .ready = on_ready,
+                                                .data = answer};
+    *answer = (struct file_answer){
+        .request = request, .ticket.resume = on_admitted, .reader = file_reader_new(&options), .left = range.len};
+    answer->streams =
+        range.len > LIMIT_FILE_PART_BYTES || (range.len > STREAM_BYTES && !file_reader_has_room(range.len));
+    const struct admission_work work = {.lane = QUEUE_OF_DOWNLOADS,
+                                        .owner = request_owner(request),
+                                        .response_bytes = answer->streams ? STREAM_BYTES : range.len};
+    admission_end(&request->ticket);
+    enum admission_result result = admission_enter(&request->worker->server.admission, &answer->ticket, &work);
+    if (result == ADMISSION_REFUSED) {
+        request->headers.len = request->common_headers;
+        return flow_fail(&request->flow, ERR_OVERLOADED);
+    }
+    if (result == ADMISSION_GRANTED) {
+        go_on(answer); /* it only starts the first read */
+    }
+    return FLOW_WAIT;
+}
 
 enum flow_next request_file(struct flow *flow)
 {
@@ -199,7 +216,5 @@ enum flow_next request_file(struct flow *flow)
         request->length = range.len;
         return FLOW_NEXT;
     }
-    request->file = mem_zalloc(sizeof *request->file);
-    *request->file = (struct file_answer){.request = request, .file = file, .at = range.at, .left = range.len};
-    return read_next(request->file) ? FLOW_WAIT : flow_fail(flow, ERR_OVERLOADED);
+    return start(request, range);
 }

@@ -1,6 +1,6 @@
 /* Answers with the bytes of a file (struct reply, `file`): all of them, or the range that the client asked for (RFC
- * 9110 section 14). What fits in one part is an answer like any other. More is sent part by part, as the client takes
- * it, so a slow client holds little memory. */
+ * 9110 section 14). What fits in one part is an answer like any other while memory is plentiful. All else is sent slice
+ * by slice, as the client takes it, so a slow client holds little memory. */
 #ifndef BELFRY_FILE_ANSWER_H
 #define BELFRY_FILE_ANSWER_H
 

@@ -147,7 +147,6 @@
 
 /* Files' bytes (node/modules/files/files.h). */
 #define LIMIT_FILE_PART_BYTES (1024 * 1024) /* one message between nodes, one digest */
-#define LIMIT_FILE_JOBS 64                  /* parts that a node writes or reads at a time; further ones: 503 */
 #define LIMIT_FILE_KEEP_MS 8000             /* a part that no majority has by then: 503 no_quorum */
 #define LIMIT_FILE_ASK_MS 2000              /* a node that has not sent a part by then: the next one is asked */
 #define LIMIT_FILE_ORPHAN_MS 3600000        /* bytes that no row names are erased after this time at the earliest, */

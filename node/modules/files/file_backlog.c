@@ -12,7 +12,7 @@
 #include "node/partition/partition.h"
 
 enum {
-    FETCH_SLOTS = 16,                            /* leaves most of LIMIT_FILE_JOBS to clients */
+    FETCH_SLOTS = 16,                            /* they share file_slots.h with downloads */
     VERIFY_SLOTS = 2,                            /* for files that seem whole, and for erasing */
     FETCH_BYTES_MAX = 4 * LIMIT_FILE_PART_BYTES, /* in flight: Raft's messages share the links */
     MOVE_BURST_NS = 200000000,                   /* of --move-rate-mib that may be saved up: more than a tick */

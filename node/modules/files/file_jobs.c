@@ -10,12 +10,14 @@
 #include "storage/file_bytes.h"
 
 enum { THREADS = 4 }; /* they mostly wait for syncs, which a file system can combine */
+/* Jobs without a slot are mostly those of other nodes, which have one there. There is room for so many nodes' slots. */
+enum { PEERS_AT_ONCE = 4 };
 
 struct file_jobs {
     char dir[PATH_MAX];
     struct job_queue *queues[THREADS];
-    atomic_int waiting;
-    bool ended; /* the workers have stopped, and nobody waits for a job any more */
+    atomic_size_t waiting; /* the cost of the jobs without a slot */
+    bool ended;            /* the workers have stopped, and nobody waits for a job any more */
 };
 
 static struct file_jobs *jobs_of(const struct node *node)
@@ -83,6 +85,7 @@ static void work(struct job *io)
     switch (job->work) {
     case FILE_WRITE: job->err = write_part(job, dir); return;
     case FILE_READ: job->err = read_part(job, dir); return;
+    case FILE_COPY: job->err = file_bytes_read(disk_posix(), dir, job->file, job->at, job->len, &job->bytes); return;
     case FILE_HASH: job->err = hash_part(job); return;
     case FILE_ERASE: job->err = file_bytes_erase(disk_posix(), dir, job->file); return;
     case FILE_LIST: job->err = file_bytes_list(disk_posix(), dir, &job->bytes); return;
@@ -94,9 +97,12 @@ static void done(struct job *io)
 {
     struct file_job *job = container_of(io, struct file_job, io);
     struct file_jobs *jobs = jobs_of(job->worker->node);
-    atomic_fetch_sub(&jobs->waiting, 1);
+    atomic_fetch_sub(&jobs->waiting, job->cost);
     if (job->then != NULL && !jobs->ended) {
         job->then(job);
+    }
+    if (!jobs->ended) {
+        file_slot_release(&job->slot);
     }
     buf_free(&job->bytes);
     free(job);
@@ -105,14 +111,16 @@ static void done(struct job *io)
 struct file_job *file_jobs_start(const struct file_job *what)
 {
     struct file_jobs *jobs = jobs_of(what->worker->node);
-    if (atomic_fetch_add(&jobs->waiting, 1) >= LIMIT_FILE_JOBS && what->work != FILE_PROBE) {
+    size_t cost = what->slot.is_held || what->work == FILE_PROBE ? 0 : file_slot_cost(what->len + what->bytes.len);
+    if (atomic_fetch_add(&jobs->waiting, cost) >= PEERS_AT_ONCE * file_slots_bytes() && cost > 0) {
         struct buf bytes = what->bytes;
-        atomic_fetch_sub(&jobs->waiting, 1);
+        atomic_fetch_sub(&jobs->waiting, cost);
         buf_free(&bytes);
         return NULL;
     }
     struct file_job *job = mem_alloc(sizeof *job);
     *job = *what;
+    job->cost = cost;
     job->io = (struct job){.worker = &what->worker->worker, .work = work, .done = done};
     CHECK(job_submit(jobs->queues[map_hash(id_bytes(&job->file)) % THREADS], &job->io));
     return job;

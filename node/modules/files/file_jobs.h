@@ -5,10 +5,12 @@
 
 #include "node/core/module.h"
 #include "node/loop/job_pool.h"
+#include "node/modules/files/file_slots.h"
 
 enum file_work {
     FILE_WRITE, /* a part, synced */
     FILE_READ,  /* len bytes */
+    FILE_COPY,  /* like FILE_READ, but without the digest */
     FILE_HASH,  /* like FILE_WRITE, but only for the digest */
     FILE_ERASE,
     FILE_LIST, /* the ids of all files */
@@ -31,13 +33,16 @@ struct file_job {
     struct digest digest;    /* of a part's bytes; else out */
     struct buf bytes;        /* to write, or out */
     uint64_t ticket, origin; /* of the node that asked; 0: this one did */
+    struct file_slot slot;   /* optional; released when the job ends, even if nobody waits any more */
+    size_t cost;             /* of a job without a slot */
     enum err err;
     /* Runs on the worker. Then the job is freed. NULL: nobody waits any more. */
     void (*then)(struct file_job *job);
     void *data;
 };
 
-/* Takes over what->bytes. Returns NULL if too many jobs wait; never for FILE_PROBE, of which there is one at a time. */
+/* Takes over what->bytes and what->slot. Returns NULL if too many jobs without a slot wait; never for one with a slot,
+ * or for FILE_PROBE, of which there is one at a time. */
 struct file_job *file_jobs_start(const struct file_job *what) MUST_USE;
 
 extern struct module file_jobs_module;

@@ -35,8 +35,10 @@ struct file_keep {
     struct buf parts;          /* of struct kept_part */
     struct kept_part *current; /* the part that is being stored; NULL: none */
     struct file_job *job;      /* this node writes or hashes it */
+    struct file_slot slot;     /* for the current part; `job` has it meanwhile */
+    int64_t slot_until_ms;     /* a partition without a quorum must not keep the uploads of others waiting */
     uint64_t ticket;
-    int64_t until_ms;
+    int64_t until_ms, queued_ms; /* the wait for a slot postpones the deadline */
     struct timer timer;
 };
 
@@ -133,6 +135,7 @@ static void end_part(struct file_keep *keep)
     }
     timers_clear(&worker->worker.timers, &keep->timer);
     tickets_give_back(tickets_of(worker), keep->ticket);
+    file_slot_release(&keep->slot);
     keep->current = NULL;
     keep->job = NULL;
     keep->ticket = 0;
@@ -140,30 +143,26 @@ static void end_part(struct file_keep *keep)
 
 static void on_written(struct file_job *job);
 
-/* Errors: ERR_OVERLOADED. */
-static enum err begin_part(struct file_keep *keep, struct kept_part *part)
+static void store_part(struct file_keep *keep)
 {
     struct node_worker *worker = keep->call->worker;
+    struct kept_part *part = keep->current;
     bool writes = file_is_stored_here(worker->node, part->file) && !copy_at(part, worker->node->replica)->is_synced;
-    keep->ticket = tickets_take(tickets_of(worker), worker->worker.index, keep);
-    TRY(keep->ticket != 0 ? OK : ERR_OVERLOADED);
+    int64_t now_ms = clock_boot_ms(worker->node->clock);
+    keep->until_ms += now_ms - keep->queued_ms;
+    keep->slot_until_ms = now_ms + SEND_AGAIN_MS;
     if (writes || part->request != NULL) {
         struct file_job job = {.worker = worker,
                                .work = writes ? FILE_WRITE : FILE_HASH,
                                .file = part->file,
                                .at = part->at,
+                               .slot = file_slot_move(&keep->slot),
                                .then = on_written,
                                .data = keep};
         buf_add_bytes(&job.bytes, part->bytes);
         keep->job = file_jobs_start(&job);
-        if (keep->job == NULL) {
-            end_part(keep);
-            return ERR_OVERLOADED;
-        }
     }
-    keep->current = part;
     send_to_members(keep);
-    return OK;
 }
 
 /* The call, and with it `keep`, may be gone afterwards. */
@@ -171,6 +170,30 @@ static void resume(struct file_keep *keep, enum err err)
 {
     end_part(keep);
     call_resume(keep->call, err);
+}
+
+static void on_slot(struct file_slot *slot, enum err err)
+{
+    struct file_keep *keep = container_of(slot, struct file_keep, slot);
+    if (err == OK) {
+        store_part(keep);
+    } else {
+        resume(keep, err);
+    }
+}
+
+/* Errors: ERR_OVERLOADED. */
+static enum err begin_part(struct file_keep *keep, struct kept_part *part)
+{
+    struct node_worker *worker = keep->call->worker;
+    keep->ticket = tickets_take(tickets_of(worker), worker->worker.index, keep);
+    TRY(keep->ticket != 0 ? OK : ERR_OVERLOADED);
+    keep->current = part;
+    keep->queued_ms = clock_boot_ms(worker->node->clock);
+    if (file_slot_take(&keep->slot, worker, FILE_SLOT_WRITE, part->bytes.len, on_slot)) {
+        store_part(keep);
+    }
+    return OK;
 }
 
 /* Returns false if the current part must wait for more copies. Otherwise `keep` may be gone. */
@@ -196,6 +219,7 @@ static void on_written(struct file_job *job)
     struct file_keep *keep = job->data;
     struct kept_part *part = keep->current;
     keep->job = NULL;
+    keep->slot = file_slot_move(&job->slot);
     if (job->err != OK) {
         resume(keep, job->err);
         return;
@@ -216,7 +240,11 @@ static void on_poll(struct timer *timer)
     if (advance(keep)) {
         return;
     }
-    if (clock_boot_ms(keep->call->worker->node->clock) >= keep->until_ms) {
+    int64_t now_ms = clock_boot_ms(keep->call->worker->node->clock);
+    if (now_ms >= keep->slot_until_ms) {
+        file_slot_release(&keep->slot);
+    }
+    if (now_ms >= keep->until_ms) {
         resume(keep, ERR_NO_QUORUM);
     } else {
         send_to_members(keep);

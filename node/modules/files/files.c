@@ -1,6 +1,8 @@
 #include "node/modules/files/files.h"
 
 #include <stdlib.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #include "node/core/disk_reserve.h"
 #include "node/modules/files/file_holders.h"
@@ -11,9 +13,51 @@
 #include "node/peers/peers.h"
 #include "node/peers/tickets.h"
 
-static struct tickets *tickets_of(const struct node_worker *worker)
+enum { SILENT_NODES = 4, SILENT_MS = 30000 };
+
+struct files_worker {
+    struct tickets tickets;
+    /* Nodes that lately did not answer in time. They are asked last, or each read would hold its slot for that long. */
+    struct {
+        uint64_t replica;
+        int64_t until_ms;
+    } silent[SILENT_NODES];
+};
+
+static struct files_worker *state_of(const struct node_worker *worker)
 {
     return module_worker_state(worker, &files_module);
+}
+
+static struct tickets *tickets_of(const struct node_worker *worker)
+{
+    return &state_of(worker)->tickets;
+}
+
+static bool is_silent(const struct node_worker *worker, uint64_t replica)
+{
+    const struct files_worker *state = state_of(worker);
+    for (size_t i = 0; i < SILENT_NODES; i++) {
+        if (state->silent[i].replica == replica && worker->worker.now_ms < state->silent[i].until_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_silence(const struct node_worker *worker, uint64_t replica)
+{
+    struct files_worker *state = state_of(worker);
+    if (!is_silent(worker, replica)) {
+        memmove(&state->silent[1], &state->silent[0], sizeof state->silent - sizeof state->silent[0]);
+        state->silent[0].replica = replica;
+        state->silent[0].until_ms = worker->worker.now_ms + SILENT_MS;
+    }
+}
+
+uint64_t files_checksum(struct bytes bytes)
+{
+    return XXH3_64bits(bytes.ptr, bytes.len);
 }
 
 /* ---- a part is read ---- */
@@ -23,6 +67,9 @@ struct file_read {
     struct id file;
     uint64_t at;
     struct stored_part part;
+    bool is_slice; /* then `checksum` replaces the part's digest */
+    uint64_t checksum;
+    struct file_slot slot; /* `job` has it while there is one */
     void (*done)(void *data, enum err err, struct bytes bytes);
     void *data;
     struct file_job *job; /* NULL: another node is asked */
@@ -43,6 +90,7 @@ static void read_free(struct file_read *read)
     }
     timers_clear(&read->worker->worker.timers, &read->timer);
     tickets_give_back(tickets_of(read->worker), read->ticket);
+    file_slot_release(&read->slot);
     free(read);
 }
 
@@ -113,7 +161,9 @@ static uint64_t next_source(const struct file_read *read)
     file_holders_list(read->worker->node, read->file, &holders);
     for (size_t i = 0; i < len && read->tried_len < LIMIT_PEERS; i++) {
         uint64_t peer = up[(i + read->file.b[sizeof read->file.b - 1]) % len];
-        int rank = file_holders_include(&holders, peer) + file_holders_has_voter(&holders, peer);
+        int rank = is_silent(read->worker, peer)
+                       ? 0
+                       : 1 + file_holders_include(&holders, peer) + file_holders_has_voter(&holders, peer);
         if (peer != 0 && rank > best_rank && !was_tried(read, peer)) {
             best = peer;
             best_rank = rank;
@@ -148,7 +198,24 @@ static void read_ask(struct file_read *read)
 
 static void read_late(struct timer *timer)
 {
-    read_ask(container_of(timer, struct file_read, timer));
+    struct file_read *read = container_of(timer, struct file_read, timer);
+    note_silence(read->worker, read->asked);
+    read_ask(read);
+}
+
+static void on_fetch_slot(struct file_slot *slot, enum err err)
+{
+    struct file_read *read = container_of(slot, struct file_read, slot);
+    if (err == OK) {
+        read_ask(read);
+    } else {
+        read_end(read, err, BYTES_NONE);
+    }
+}
+
+static bool is_the_slice(const struct file_read *read, struct bytes bytes)
+{
+    return bytes.len == read->part.len && files_checksum(bytes) == read->checksum;
 }
 
 /* A part that came from another node is good, even if there is no room for it here. */
@@ -156,45 +223,84 @@ static void read_done(struct file_job *job)
 {
     struct file_read *read = job->data;
     read->job = NULL;
-    bool good = job->bytes.len == read->part.len && memcmp(&job->digest, &read->part.digest, sizeof job->digest) == 0;
+    bool good = read->is_slice ? is_the_slice(read, buf_bytes(&job->bytes))
+                               : job->bytes.len == read->part.len &&
+                                     memcmp(&job->digest, &read->part.digest, sizeof job->digest) == 0;
     if (good && (job->err == OK || job->work == FILE_WRITE) && job->err != ERR_CORRUPT) {
         read_end(read, read->must_store ? job->err : OK, buf_bytes(&job->bytes));
         return;
     }
-    if (job->work != FILE_READ) { /* the other node's copy is corrupt */
+    if (read->tried_len > 0) { /* the other node's copy is corrupt */
         read->lacks[read->tried_len - 1] = true;
     } else {
         read->unsure = job->err != OK && job->err != ERR_NOT_FOUND;
     }
-    read_ask(read);
+    read->asked = 0;
+    if (file_slot_take(&read->slot, read->worker, FILE_SLOT_FETCH, read->part.len, on_fetch_slot)) {
+        read_ask(read);
+    }
+}
+
+static void read_disk(struct file_read *read)
+{
+    read->job = file_jobs_start(&(struct file_job){.worker = read->worker,
+                                                   .work = read->is_slice ? FILE_COPY : FILE_READ,
+                                                   .file = read->file,
+                                                   .at = read->at,
+                                                   .len = read->part.len,
+                                                   .slot = file_slot_move(&read->slot),
+                                                   .then = read_done,
+                                                   .data = read});
+}
+
+static void on_read_slot(struct file_slot *slot, enum err err)
+{
+    struct file_read *read = container_of(slot, struct file_read, slot);
+    if (err == OK) {
+        read_disk(read);
+    } else {
+        read_end(read, err, BYTES_NONE);
+    }
+}
+
+static struct file_read *read_start(const struct file_read *what)
+{
+    struct file_read *read = mem_copy(what, sizeof *what);
+    read->timer.fire = read_late;
+    read->ticket = tickets_take(tickets_of(read->worker), read->worker->worker.index, read);
+    if (read->ticket == 0) {
+        read_free(read);
+        return NULL;
+    }
+    if (file_slot_take(&read->slot, read->worker, FILE_SLOT_READ, read->part.len, on_read_slot)) {
+        read_disk(read);
+    }
+    return read;
 }
 
 struct file_read *files_read(struct node_worker *worker, const struct stored_file *file, size_t part,
                              void (*done)(void *data, enum err err, struct bytes bytes), void *data)
 {
-    struct file_read *read = mem_zalloc(sizeof *read);
-    *read = (struct file_read){.worker = worker, .file = file->id, .done = done, .data = data};
-    CHECK((part + 1) * sizeof read->part <= file->parts.len);
+    struct file_read read = {.worker = worker, .file = file->id, .done = done, .data = data};
+    CHECK((part + 1) * sizeof read.part <= file->parts.len);
     for (size_t i = 0; i <= part; i++) {
-        read->at += read->part.len;
-        memcpy(&read->part, file->parts.ptr + i * sizeof read->part, sizeof read->part);
+        read.at += read.part.len;
+        memcpy(&read.part, file->parts.ptr + i * sizeof read.part, sizeof read.part);
     }
-    read->timer.fire = read_late;
-    read->ticket = tickets_take(tickets_of(worker), worker->worker.index, read);
-    if (read->ticket != 0) {
-        read->job = file_jobs_start(&(struct file_job){.worker = worker,
-                                                       .work = FILE_READ,
-                                                       .file = file->id,
-                                                       .at = read->at,
-                                                       .len = read->part.len,
-                                                       .then = read_done,
-                                                       .data = read});
-    }
-    if (read->job == NULL) {
-        read_free(read);
-        return NULL;
-    }
-    return read;
+    return read_start(&read);
+}
+
+struct file_read *files_read_slice(struct node_worker *worker, const struct file_slice *slice,
+                                   void (*done)(void *data, enum err err, struct bytes bytes), void *data)
+{
+    return read_start(&(struct file_read){.worker = worker,
+                                          .file = slice->file,
+                                          .at = slice->at,
+                                          .part.len = slice->len,
+                                          .is_slice = true,
+                                          .checksum = slice->checksum,
+                                          .done = done,
+                                          .data = data});
 }
 
 struct file_read *files_fetch(struct node_worker *worker, const struct stored_file *file, size_t part,
@@ -217,6 +323,10 @@ static void take_part(struct node_worker *worker, uint64_t by, struct bytes body
         return;
     }
     timers_clear(&worker->worker.timers, &read->timer);
+    if (read->is_slice && is_the_slice(read, message.bytes)) {
+        read_end(read, OK, message.bytes);
+        return;
+    }
     bool stores = read->must_store || file_is_stored_here(worker->node, read->file);
     struct file_job job = {.worker = worker,
                            .work = stores ? FILE_WRITE : FILE_HASH,
@@ -226,12 +336,10 @@ static void take_part(struct node_worker *worker, uint64_t by, struct bytes body
                            .digest = read->part.digest,
                            .then = read_done,
                            .data = read};
-    if (!message.failed && message.bytes.len == read->part.len) {
+    if (!read->is_slice && !message.failed && message.bytes.len == read->part.len) {
         buf_add_bytes(&job.bytes, message.bytes);
+        job.slot = file_slot_move(&read->slot);
         read->job = file_jobs_start(&job);
-        if (read->job == NULL) {
-            read_end(read, ERR_OVERLOADED, BYTES_NONE);
-        }
         return;
     }
     read->lacks[read->tried_len - 1] = message.failed && !message.unsure;
@@ -251,7 +359,7 @@ static void files_on_part(struct node_worker *worker, const struct link_hello *f
 
 static void answer(struct file_job *job)
 {
-    bool reads = job->work == FILE_READ;
+    bool reads = job->work == FILE_COPY;
     struct buf body = {0};
     part_message_pack(
         &body, (struct part_message){.ticket = (int64_t)job->ticket,
@@ -303,7 +411,7 @@ static void files_on_keep(struct node_worker *worker, const struct link_hello *f
 
 static void files_on_ask(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
-    serve(worker, from, body, FILE_READ);
+    serve(worker, from, body, FILE_COPY);
 }
 
 /* ---- the module ---- */
@@ -328,4 +436,4 @@ static const struct module_message messages[] = {
     {PEER_FILE_KEEP, files_on_keep}, {PEER_FILE_ASK, files_on_ask}, {PEER_FILE_PART, files_on_part}, {0}};
 
 struct module files_module = {
-    .create = create, .destroy = destroy, .worker_size = sizeof(struct tickets), .messages = messages};
+    .create = create, .destroy = destroy, .worker_size = sizeof(struct files_worker), .messages = messages};

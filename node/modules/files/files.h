@@ -18,12 +18,25 @@ struct file_read;
 
 /* Reads one part of a file, from this node's disk or from another node. `done` is called once, on this worker; the
  * bytes are borrowed. Errors: ERR_FILE_LOST: every holder has said that it lacks the part; ERR_FILE_UNAVAILABLE: no
- * node that answered has it. NULL: this node has too much to do. */
+ * node that answered has it; ERR_OVERLOADED: it has waited too long for a slot (file_slots.h). NULL: this node has too
+ * much to do. */
 struct file_read *files_read(struct node_worker *worker, const struct stored_file *file, size_t part,
                              void (*done)(void *data, enum err err, struct bytes bytes), void *data);
 /* Like files_read, but succeeds only when the part is on this node's disk. Also ERR_DISK_FULL, ERR_IO. */
 struct file_read *files_fetch(struct node_worker *worker, const struct stored_file *file, size_t part,
                               void (*done)(void *data, enum err err, struct bytes bytes), void *data);
+
+/* A piece of a part that was read and verified before. The checksum dates from then. */
+struct file_slice {
+    struct id file;
+    uint64_t at, checksum;
+    uint32_t len;
+};
+uint64_t files_checksum(struct bytes bytes);
+/* Like files_read, but it stores nothing. */
+struct file_read *files_read_slice(struct node_worker *worker, const struct file_slice *slice,
+                                   void (*done)(void *data, enum err err, struct bytes bytes), void *data);
+
 void files_read_abandon(struct file_read *read);
 
 extern struct module files_module;
