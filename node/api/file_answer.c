@@ -94,11 +94,10 @@ static void begin(struct file_answer *answer)
     struct request *request = answer->request;
     struct http_reply reply = request_reply(request);
     reply.length = answer->left;
+    reply.owner = request_owner(request);
+    reply.stream_bytes = STREAM_BYTES;
+    memory_claim_release(&answer->ticket.output); /* the stream claims it from here on */
     answer->begun = true;
-    if (!http_conn_is_multiplexed(request->conn)) { /* with unclaimed output it is closed when memory runs out */
-        memory_claim_release(&answer->ticket.output);
-        conn_claim_output(request->base, request_owner(request), STREAM_BYTES);
-    }
     http_stream_begin(request->conn, &reply);
 }
 

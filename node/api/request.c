@@ -1,6 +1,5 @@
 #include "node/api/request.h"
 
-#include "actors/files/files.h"
 #include "node/api/authenticate.h"
 #include "node/api/browser.h"
 #include "node/api/chat_socket.h"
@@ -291,17 +290,6 @@ static enum flow_next request_decode(struct flow *flow)
     return err == OK ? FLOW_NEXT : flow_fail(flow, err);
 }
 
-/* ---- slot: one connection's uploads must not take all of the node's jobs for files ---- */
-
-static enum flow_next request_slot(struct flow *flow)
-{
-    struct request *request = request_of(flow);
-    const struct route *route = request->match.route;
-    bool is_upload = route->op != NULL && (route->op->flags & OP_RAW) != 0 && route->kind->id == KIND_FILES;
-    bool needs_slot = is_upload && request->inner == NULL; /* a WebSocket bounds its own calls */
-    return !needs_slot || http_slot_take(request->conn) ? FLOW_NEXT : FLOW_WAIT;
-}
-
 /* ---- contact: a node that does not hear of revocations accepts no token ---- */
 
 /* The node may have stood still itself, or got no CPU. Then it hears the others in a moment, and the request waits for
@@ -536,13 +524,19 @@ static enum flow_next request_encode(struct flow *flow)
     return err == OK ? FLOW_NEXT : flow_fail(flow, ERR_INTERNAL);
 }
 
-static const struct flow_state request_states[] = {{"route", request_route},     {"auth", request_auth},
-                                                   {"admit", request_admit},     {"queue", request_queue},
-                                                   {"decode", request_decode},   {"slot", request_slot},
-                                                   {"contact", request_contact}, {"submit", request_submit},
-                                                   {"encode", request_encode},   {"fit", request_fit_response},
-                                                   {"file", request_file},       {"stream", request_stream},
-                                                   {"finish", request_finish},   {0}};
+static const struct flow_state request_states[] = {{"route", request_route},
+                                                   {"auth", request_auth},
+                                                   {"admit", request_admit},
+                                                   {"queue", request_queue},
+                                                   {"decode", request_decode},
+                                                   {"contact", request_contact},
+                                                   {"submit", request_submit},
+                                                   {"encode", request_encode},
+                                                   {"fit", request_fit_response},
+                                                   {"file", request_file},
+                                                   {"stream", request_stream},
+                                                   {"finish", request_finish},
+                                                   {0}};
 
 /* ---- events of the connection ---- */
 
@@ -677,8 +671,6 @@ static void on_taken(void *ctx, struct http_conn *conn)
         file_answer_taken(request->file);
     } else if (request->stream != NULL) {
         stream_taken(request->stream);
-    } else { /* an upload has its slot */
-        flow_resume(&request->flow, &request->worker->resumed, OK);
     }
 }
 

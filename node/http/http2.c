@@ -128,11 +128,8 @@ static void withdraw_request(struct http2_stream *stream)
 /* The stream must have left session->streams. */
 static void stream_free(struct http2_stream *stream)
 {
-    struct http2_session *session = stream->session;
     withdraw_request(stream);
     http2_clear_deadline(stream);
-    session->slots_taken -= stream->has_slot;
-    session->unsent_bytes -= http2_unsent(stream);
     admission_end(&stream->ticket);
     memory_claim_release(&stream->output);
     list_remove(&stream->queue);
@@ -357,7 +354,6 @@ static void *http2_open(struct conn *conn, const struct service *service)
     list_init(&session->streams);
     list_init(&session->ready);
     list_init(&session->parked);
-    list_init(&session->awaiting_slot);
     list_init(&session->drained);
     memory_count(MEMORY_CONNECTIONS, 0, SESSION_BYTES);
     conn_bound_silence(conn);

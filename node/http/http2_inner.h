@@ -15,8 +15,6 @@
 enum {
     HTTP2_STREAMS_MAX = 128,
     HTTP2_FIELDS_BYTES_MAX = 64 << 10, /* a header block that decodes to more closes the connection */
-    HTTP2_UNSENT_BYTES_MAX = 32 << 20, /* responses that the client has not taken; further requests wait */
-    HTTP2_SLOTS_MAX = 6,               /* http_slot_take; as many as a browser has connections with HTTP/1 */
     HTTP2_RESETS_MAX = 500,            /* streams that end without a response; more cause a GOAWAY */
     HTTP2_RESETS_PER_S = 25            /* the rate at which that allowance refills */
 };
@@ -36,17 +34,14 @@ struct http2_session {
     enum http2_state state;
     struct list streams;
     /* A stream is in at most one of these queues. */
-    struct list ready;  /* the request is for the handler */
-    struct list parked; /* the same, but only after protocol.resume */
-    struct list awaiting_slot;
+    struct list ready;   /* the request is for the handler */
+    struct list parked;  /* the same, but only after protocol.resume */
     struct list drained; /* the handler is to hear that the client has taken all */
     /* Of the header block that is arriving; there is only one at a time. */
     struct http2_head head;
     size_t fields_bytes;
     unsigned continuations;
     struct http_parser *parser;
-    size_t unsent_bytes; /* the sum over the streams */
-    unsigned slots_taken;
     int64_t resets_repaid_ms; /* when the allowance of resets is whole again */
     int64_t last_stream_end_ms;
     int64_t last_progress_ms; /* of all responses together */
@@ -79,7 +74,6 @@ struct http2_stream {
     struct ticket ticket; /* of a large body */
     int64_t started_ns;
     /* The response. */
-    bool has_slot;
     struct memory_claim output;
     struct buf out;
     size_t out_at; /* the bytes before it are sent */

@@ -171,7 +171,7 @@ static void dispatch(struct http2_stream *stream)
 
 bool http2_requests_are_due(const struct http2_session *session)
 {
-    return !list_empty(&session->ready) && session->unsent_bytes < HTTP2_UNSENT_BYTES_MAX;
+    return !list_empty(&session->ready);
 }
 
 void http2_requests_dispatch(struct http2_session *session)

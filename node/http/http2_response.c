@@ -14,7 +14,6 @@ static struct http2_stream *stream_of(const struct http_conn *http)
 static void count_taken(struct http2_stream *stream, size_t len)
 {
     struct http2_session *session = stream->session;
-    session->unsent_bytes -= len;
     session->taken_since_progress += len;
     if (session->taken_since_progress >= LIMIT_PROGRESS_BYTES) {
         session->taken_since_progress = 0;
@@ -83,7 +82,6 @@ static void add_output(struct http2_stream *stream, struct bytes bytes)
         stream->out_at = 0;
     }
     buf_add_bytes(&stream->out, bytes);
-    stream->session->unsent_bytes += bytes.len;
 }
 
 static void resume_output(struct http2_stream *stream)
@@ -92,48 +90,11 @@ static void resume_output(struct http2_stream *stream)
     http2_send_soon(stream->session);
 }
 
-static bool has_free_slot(const struct http2_session *session)
-{
-    return session->slots_taken < HTTP2_SLOTS_MAX && session->unsent_bytes < HTTP2_UNSENT_BYTES_MAX / 2;
-}
-
-static void give_slot(struct http2_stream *stream)
-{
-    stream->has_slot = true;
-    stream->session->slots_taken++;
-}
-
-static bool slot_take(struct http_conn *http)
-{
-    struct http2_stream *stream = stream_of(http);
-    struct http2_session *session = stream->session;
-    if (stream->has_slot) {
-        return true;
-    }
-    if (has_free_slot(session) && list_empty(&session->awaiting_slot)) {
-        give_slot(stream);
-    } else {
-        http2_enqueue(&session->awaiting_slot, stream);
-    }
-    return stream->has_slot;
-}
-
-static void slot_return(struct http_conn *http)
-{
-    struct http2_stream *stream = stream_of(http);
-    if (stream->has_slot) {
-        stream->has_slot = false;
-        stream->session->slots_taken--;
-        http2_send_soon(stream->session);
-    }
-}
-
 static void set_answered(struct http2_stream *stream, int64_t stall_ms)
 {
     CHECK(stream->phase == HTTP2_HANDLED);
     stream->phase = HTTP2_ANSWERED;
     stream->stall_ms = stall_ms;
-    slot_return(&stream->http);
     list_remove(&stream->queue);
     http2_set_deadline(stream, stall_ms);
 }
@@ -173,6 +134,8 @@ static void stream_begin(struct http_conn *http, const struct http_reply *reply)
 {
     struct http2_stream *stream = stream_of(http);
     stream->length = reply->length;
+    stream->output = memory_claim_of(MEMORY_RESPONSES, reply->owner, reply->stream_bytes);
+    memory_claim_take(&stream->output);
     stream->stall_ms = STREAM_STALL_MS;
     submit_head(stream, reply, reply->length > 0, true);
     stream_write(http, reply->body);
@@ -205,8 +168,6 @@ const struct http_responder http2_responder = {.reply = reply_whole,
                                                .stream_end = stream_end,
                                                .stream_pending = stream_pending,
                                                .stream_taken = stream_taken,
-                                               .slot_take = slot_take,
-                                               .slot_return = slot_return,
                                                .started_ns = started_ns};
 
 void http2_response_sent(struct http2_stream *stream)
@@ -223,10 +184,5 @@ void http2_responses_continue(struct http2_session *session)
 {
     for (struct list *link = list_pop(&session->drained); link != NULL; link = list_pop(&session->drained)) {
         session->handler->taken(session->handler->ctx, &container_of(link, struct http2_stream, queue)->http);
-    }
-    while (has_free_slot(session) && !list_empty(&session->awaiting_slot)) {
-        struct http2_stream *stream = container_of(list_pop(&session->awaiting_slot), struct http2_stream, queue);
-        give_slot(stream);
-        session->handler->taken(session->handler->ctx, &stream->http);
     }
 }

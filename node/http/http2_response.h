@@ -8,8 +8,7 @@ extern const struct http_responder http2_responder;
 
 /* The last frame of the response is sent. */
 void http2_response_sent(struct http2_stream *stream);
-/* Tells the handler of the streams whose clients have taken everything, or that get their slots. Not to be called from
- * a callback of nghttp2. */
+/* Tells the handler of the streams whose clients have taken everything. Not to be called from a callback of nghttp2. */
 void http2_responses_continue(struct http2_session *session);
 
 #endif

@@ -273,6 +273,9 @@ void http_stream_begin(struct http_conn *http, const struct http_reply *reply)
     http->stream_start = conn_taken(http->conn);
     write_head(http, reply, true, conn_out(http->conn));
     conn_one_way(http->conn);
+    if (reply->stream_bytes > 0) {
+        conn_claim_output(http->conn, reply->owner, reply->stream_bytes);
+    }
     http_stream_write(http, reply->body);
 }
 
@@ -326,20 +329,6 @@ void http_stream_end(struct http_conn *http, int64_t within_ms)
     }
     http->answering = false;
     conn_end(http->conn, CONN_CLOSE, within_ms);
-}
-
-/* ---- slots ---- */
-
-bool http_slot_take(struct http_conn *http)
-{
-    return http->responder == NULL || http->responder->slot_take(http);
-}
-
-void http_slot_return(struct http_conn *http)
-{
-    if (http->responder != NULL) {
-        http->responder->slot_return(http);
-    }
 }
 
 /* ---- facts for handlers ---- */

@@ -24,8 +24,7 @@ struct http_handler {
     /* The client has closed its side, and its request is not answered yet. True: the client needs no answer, and the
      * connection closes. NULL: the client always gets its answer. */
     bool (*left)(void *ctx, struct http_conn *conn);
-    /* The client has taken everything that was written to a stream, or a slot is free. NULL: this handler has no
-     * streams. */
+    /* The client has taken everything that was written to a stream. NULL: this handler has no streams. */
     void (*taken)(void *ctx, struct http_conn *conn);
     void *ctx;
     int64_t
@@ -42,7 +41,8 @@ struct http_reply {
         length; /* of a body that `body` does not hold: the rest follows on a stream, or it answers HEAD; 0: it does */
     uint64_t owner; /* whose memory a large body takes until the client has it (admission_owner) */
     bool close;
-    bool streams; /* only for answers to HEAD: a GET would be answered by a stream, without a length */
+    bool streams;        /* only for answers to HEAD: a GET would be answered by a stream, without a length */
+    size_t stream_bytes; /* the most that a stream leaves pending, which is claimed for `owner`; 0: unknown */
 };
 
 /* The service for server_listen. The handler lives longer than the connections. `serves` belongs to the handler;
@@ -67,14 +67,6 @@ uint64_t http_stream_taken(const struct http_conn *conn);
 /* Ends the stream. Unsent bytes are sent if the client takes them within_ms. The handler must not use the connection
  * any more. */
 void http_stream_end(struct http_conn *conn, int64_t within_ms);
-
-/* ---- slots: one multiplexed connection must not use up what all clients share, such as the readers of files ---- */
-
-/* Call this before such work. False: the connection has too much of it under way, or too much output waits for its
- * client; the handler's `taken` is called when this request has its slot. With HTTP/1 it is always true. */
-bool http_slot_take(struct http_conn *conn);
-/* The work is done. The end of the request returns the slot too. */
-void http_slot_return(struct http_conn *conn);
 
 /* ---- another protocol (RFC 9110 section 7.8), instead of http_reply ---- */
 

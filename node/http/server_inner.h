@@ -33,8 +33,6 @@ struct http_responder {
     void (*stream_end)(struct http_conn *http, int64_t within_ms);
     size_t (*stream_pending)(const struct http_conn *http);
     uint64_t (*stream_taken)(const struct http_conn *http);
-    bool (*slot_take)(struct http_conn *http);
-    void (*slot_return)(struct http_conn *http);
     int64_t (*started_ns)(const struct http_conn *http);
 };
 

@@ -23,7 +23,7 @@ from startup_test import HOLD_SECONDS, stalled_start
 from tls_test import Certificates
 
 MIB = 1 << 20
-STREAMS_MAX, RESETS_MAX, UNSENT_MAX = 128, 500, 32 * MIB  # node/http/http2_inner.h
+STREAMS_MAX, RESETS_MAX = 128, 500  # node/http/http2_inner.h
 CONTENT = random.Random(1).randbytes(2_500_000)
 JSON = [("content-type", "application/json")]
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
@@ -334,17 +334,11 @@ def test_a_page_may_upload_all_its_files_at_once(site, connection):
     assert {connection.response(exchange).status for exchange in uploads} == {201}
 
 
-def test_downloads_wait_while_the_client_takes_nothing(site):
+def test_stalled_downloads_delay_no_other_request(site):
     with contextlib.closing(Connection(site.plain, window=0)) as connection:
         downloads = [connection.start("GET", site.file, site.auth) for _ in range(60)]
-
-        def begun():
-            return [download for download in downloads if download.status]
-
-        connection.until(lambda: len(begun()) >= UNSENT_MAX // 2 // MIB)
-        for _ in range(20):
-            assert connection.request("HEAD", "/v1/users/me", site.auth).status == 200
-        assert len(begun()) < UNSENT_MAX // MIB
+        connection.until(lambda: all(download.status == 200 for download in downloads))
+        assert connection.request("HEAD", "/v1/users/me", site.auth).status == 200
         for download in downloads[:-1]:
             connection.cancel(download)
         connection.open_window(downloads[-1], len(CONTENT))

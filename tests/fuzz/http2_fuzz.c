@@ -26,7 +26,7 @@ static struct {
     size_t open_len;
 } world;
 
-/* ---- the handler: /s streams, /h and /w wait (the latter for a slot too), and all else is answered at once ---- */
+/* ---- the handler: /s streams, /h waits, and all else is answered at once ---- */
 
 static void forget(void *ctx, struct http_conn *conn)
 {
@@ -54,8 +54,6 @@ static void on_request(void *ctx, struct http_conn *conn, struct http_request *r
     if (bytes_is(request->path, "/s") && request->method != METHOD_HEAD) {
         http_conn_set_data(conn, ctx);
         http_stream_begin(conn, &reply);
-    } else if (bytes_is(request->path, "/w")) {
-        (void)http_slot_take(conn);
     } else if (!bytes_is(request->path, "/h")) {
         http_reply(conn, &reply);
         return;

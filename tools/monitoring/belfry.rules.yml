@@ -204,3 +204,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses most of its memory budget for {{ $labels.pool }}."
           description: "Work that does not fit waits or is refused. Raise the node's memory limit, or --memory-mib."
+      - alert: BelfryLargestAccountsRefused
+        expr: "increase(belfry_storage_space_refused_total[10m]) > 0"
+        labels: {severity: warn}
+        annotations:
+          summary: "{{ $labels.instance }} refuses new data of the largest accounts, because space is running short."
+          description: "belfry accounts largest lists them. Delete data, or add disk space."

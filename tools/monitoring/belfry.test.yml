@@ -141,3 +141,11 @@ tests:
     promql_expr_test:
       - {expr: 'count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[15m]))', eval_time: 15m, exp_samples: [
           {labels: '{alertname="BelfryOverloaded", instance="a"}', value: 1}, {labels: '{alertname="BelfryMemoryShort", instance="a"}', value: 1}]}
+  - name: the largest accounts are refused
+    interval: 10s
+    input_series:
+      - {series: 'belfry_storage_space_refused_total{instance="a"}', values: '0x50 1x50'}
+      - {series: 'belfry_storage_space_refused_total{instance="b"}', values: '7x100'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 15m, exp_samples: [
+          {labels: '{alertname="BelfryLargestAccountsRefused", instance="a"}', value: 1}]}
