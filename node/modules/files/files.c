@@ -1,3 +1,4 @@
+/* Reads parts of files from the disk or from other nodes, and serves those nodes. */
 #include "node/modules/files/files.h"
 
 #include <stdlib.h>
