@@ -17,7 +17,9 @@ LEFT_OUT: list[str] = " ".join(SUITES["left_out"].values()).split()
 SLOWEST: list[str] = SUITES["slowest"].split()
 # The seed and sizes of the releases' own gates.
 ENVIRONMENT = {"SEED": "1", "CUTS": "15", "BELFRY_LOG_SEGMENT_MIB": "4", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-TEST_TIMEOUT_S = 600
+# Unless the caller sets them. A busy test machine must cause neither timeouts nor refusals for overload.
+DEFAULTS = {"BELFRY_SLOW": "2", "BELFRY_QUEUE_TARGET_MS": "10000"}
+TEST_TIMEOUT_S, IMPATIENT_TIMEOUT_S = 600, 120
 
 
 @dataclass
@@ -65,7 +67,7 @@ class ReleaseTree:
         # Tests have no network, so they get the third-party programs that today's tools/deps has installed.
         replace(self.checkout / "tools/deps", ROOT / "tools/deps")
         node_modules = Path(subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip())
-        self.environment = {"BELFRY_SLOW": "2", **os.environ, **ENVIRONMENT, "BELFRY": str(binary),
+        self.environment = {**DEFAULTS, **os.environ, **ENVIRONMENT, "BELFRY": str(binary),
                             "BELFRY_FAILURE_LOGS": str(work / "nodes"), "BEANSTALKD_CLIENTS": str(node_modules.parent)}
         if release == "0.1.0":
             replace(self.checkout / "tests/e2e/conftest.py", HERE / "conftest_0_1_0.py")
@@ -90,7 +92,8 @@ class ReleaseTree:
         """Without `patient`, timeouts are not stretched: for tests that are expected to wait in vain."""
         tree, report, began = self.copy(name, differences, todays), self.work / f"{name}.xml", time.monotonic()
         command = [str(ROOT / "tools/testing/isolate"), "-m", "pytest", "-p", "pytest_timeout", "--tb=short",
-                   "-p", "no:cacheprovider", "--rootdir=tests/e2e", f"--timeout={TEST_TIMEOUT_S}",
+                   "-p", "no:cacheprovider", "--rootdir=tests/e2e",
+                   f"--timeout={TEST_TIMEOUT_S if patient else IMPATIENT_TIMEOUT_S}",
                    f"--junitxml={report}", "-m", "not soak and not speed",
                    *(f"--deselect={pytest_id(selector)}" for selector in LEFT_OUT if "::" in selector),
                    *(f"tests/e2e/{pytest_id(selector)}" for selector in selectors)]
