@@ -26,13 +26,14 @@ enum op_flags {
     /* A GET: its answers have an ETag. A change: If-Match and If-None-Match are compared with that; the procedure's
      * main command has an `etag`. Of other operations what they are about exists, and has no tag. */
     OP_TAGGED = 32,
-    OP_PAGE = 64,        /* a page of `out` is answered: {"items": […], "next_cursor": …} */
-    OP_HASHES = 128,     /* hashes a password: such requests have a limit of their own (node/core/rate_policies.h) */
-    OP_LONG = 256,       /* a query that may take over a millisecond: it runs on a reader thread, not on a worker
-                            (node/exec/long_queries.h) */
-    OP_PATIENT = 512,    /* a command that may wait for the next one, to share its sync (node/partition/propose.h) */
-    OP_SETTLES = 32768,  /* ends or extends a lease: it does not queue behind new work (node/admission) */
-    OP_DEPRECATED = 1024 /* marked so in OpenAPI: another route does the same */
+    OP_PAGE = 64,         /* a page of `out` is answered: {"items": […], "next_cursor": …} */
+    OP_HASHES = 128,      /* hashes a password: such requests have a limit of their own (node/core/rate_policies.h) */
+    OP_LONG = 256,        /* a query that may take over a millisecond: it runs on a reader thread, not on a worker
+                             (node/exec/long_queries.h) */
+    OP_PATIENT = 512,     /* a command that may wait for the next one, to share its sync (node/partition/propose.h) */
+    OP_DEPRECATED = 1024, /* marked so in OpenAPI: another route does the same */
+    OP_SETTLES = 2048,    /* ends or extends a lease: it does not queue behind new work (node/admission) */
+    OP_DELIVERS = 4096    /* responds with queue messages, so its steps wait for memory (node/exec/call_memory.h) */
 };
 
 struct op {

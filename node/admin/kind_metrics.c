@@ -108,6 +108,7 @@ static bool ask(struct node_worker *worker)
     FIELD_SET(metrics_in_fields, &in, struct metrics_in, led, bytes_of(led, node->partitions_len));
     struct long_ask asked = {.worker = &worker->worker,
                              .op = &metrics_op,
+                             .caller.role = ROLE_ADMIN,
                              .now_ms = now.now_ms,
                              .wall_ms = now.wall_ms,
                              .partitions = node->data_partitions,

@@ -80,7 +80,7 @@ static void describe(struct ticket *ticket, const struct admission_work *work)
 {
     size_t cost = 1 + work->body_bytes / COST_BYTES;
     ticket->lane = (uint8_t)work->lane;
-    ticket->entry.owner = work->owner;
+    ticket->owner = ticket->entry.owner = work->owner;
     ticket->entry.cost = cost < COST_MAX ? (unsigned)cost : COST_MAX;
     ticket->input = ticket->output = (struct memory_claim){0};
     if (work->lane == QUEUE_OF_UPLOADS) {
@@ -90,6 +90,7 @@ static void describe(struct ticket *ticket, const struct admission_work *work)
     }
     if (work->response_bytes > MEMORY_SMALL_BYTES) {
         ticket->output = memory_claim_of(MEMORY_RESPONSES, work->owner, work->response_bytes);
+        ticket->entry.owner++; /* the owner's small reads do not wait behind it */
     }
 }
 
@@ -118,7 +119,7 @@ enum admission_result admission_enter(struct admission *admission, struct ticket
     describe(ticket, work);
     bool may_run = has_capacity(admission, work);
     if (may_run && has_memory(ticket) &&
-        (lane->queue.owners == 0 || !fair_queue_has_owner(&lane->queue, work->owner))) {
+        (lane->queue.owners == 0 || !fair_queue_has_owner(&lane->queue, ticket->entry.owner))) {
         memory_count(MEMORY_CONNECTIONS, 0, TICKET_BYTES);
         run(ticket);
         return ADMISSION_GRANTED;
@@ -136,6 +137,19 @@ enum admission_result admission_enter(struct admission *admission, struct ticket
         worker_wake(admission->worker);
     }
     return ADMISSION_WAITS;
+}
+
+bool admission_claim_response(struct ticket *ticket, size_t bytes, bool may_refuse)
+{
+    bool is_expected = ticket->output.is_held && bytes / 2 <= ticket->output.bytes;
+    memory_claim_release(&ticket->output);
+    ticket->output = memory_claim_of(MEMORY_RESPONSES, ticket->owner, bytes);
+    if (may_refuse && !is_expected && !memory_claim_fits(&ticket->output)) {
+        queue_count_refusal(QUEUE_OF_READS);
+        return false;
+    }
+    memory_claim_take(&ticket->output);
+    return true;
 }
 
 /* ---- leaving ---- */

@@ -25,6 +25,7 @@ struct ticket {
     /* Called once for a ticket that had to wait, unless it is ended first: with OK, or with ERR_OVERLOADED if it has
      * waited too long. The owner sets it. */
     void (*resume)(struct ticket *ticket, enum err err);
+    uint64_t owner;
     struct memory_claim input, output;
     struct admission *admission;
     struct fair_entry entry; /* while it runs, by_age and since_ms serve the lane's list `running` */
@@ -75,6 +76,8 @@ enum admission_result admission_enter(struct admission *admission, struct ticket
 void admission_park(struct ticket *ticket);
 /* The work waits as long as its client likes, so it also returns its memory. NULL is allowed. */
 void admission_sleep(struct ticket *ticket);
+/* The response has been built, and is large. Returns false if it may be refused and does not fit. */
+bool admission_claim_response(struct ticket *ticket, size_t bytes, bool may_refuse) MUST_USE;
 /* In any state. */
 void admission_end(struct ticket *ticket);
 /* Whether the ticket waits in a standing queue. */

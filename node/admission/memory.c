@@ -40,7 +40,8 @@ const char *memory_pool_name(enum memory_pool pool)
     return shares[pool].name;
 }
 
-/* Many idle connections are an ordinary load, so they may exceed their share. All other pools shrink in proportion. */
+/* Many idle connections are an ordinary load, so they may exceed their share. All other pools shrink in proportion.
+ * What they leave of it goes to their buffers. */
 size_t memory_pool_limit(enum memory_pool pool)
 {
     size_t percent = budget / 100, most = CONNECTIONS_PERCENT_MAX * percent, share = CONNECTIONS_PERCENT * percent;
@@ -48,6 +49,9 @@ size_t memory_pool_limit(enum memory_pool pool)
         return most;
     }
     size_t used = memory_pool_used(MEMORY_CONNECTIONS);
+    if (pool == MEMORY_BUFFERS && used < share) {
+        return percent * shares[pool].percent + (share - used);
+    }
     if (used > share) {
         percent = (budget - (used < most ? used : most)) / (100 - CONNECTIONS_PERCENT);
     }

@@ -14,7 +14,7 @@ enum { ESTIMATES = 1024, ESTIMATE_DECAY = 8 };
 enum { REFUSALS_LOGGED_PER_S = 20 };
 
 struct request_admission {
-    /* A decaying maximum of the sizes of recent large responses, by a hash of owner and route. */
+    /* A decaying maximum of the sizes of recent large responses to reads, by a hash of owner and route. */
     struct estimate {
         uint32_t key, bytes;
     } estimates[ESTIMATES];
@@ -26,7 +26,7 @@ struct module request_admission_module = {.worker_size = sizeof(struct request_a
 
 static uint32_t estimate_key(const struct request *request, uint64_t owner)
 {
-    return (uint32_t)owner + 2 * request->match.path_index + (request->http->method == METHOD_GET);
+    return (uint32_t)owner + request->match.path_index;
 }
 
 static struct estimate *estimate_of(const struct request *request, uint32_t key)
@@ -70,6 +70,11 @@ static bool is_operators(const struct request *request)
     return conn_is_local(request->base) || (op != NULL && op->role == ROLE_ADMIN);
 }
 
+static bool is_read(const struct request *request)
+{
+    return request->http->method == METHOD_GET && !is_stream(request);
+}
+
 static enum queue_kind lane_of(const struct op *op)
 {
     if ((op->flags & OP_SETTLES) != 0) {
@@ -105,7 +110,8 @@ enum flow_next request_queue(struct flow *flow)
     const struct admission_work work = {.lane = lane_of(op),
                                         .owner = owner,
                                         .body_bytes = request->http->body.len,
-                                        .response_bytes = estimate->key == key ? estimate->bytes : 0,
+                                        .response_bytes =
+                                            estimate->key == key && is_read(request) ? estimate->bytes : 0,
                                         .now_ns = request->started_ns};
     request->ticket.resume = on_resumed;
     request->call.ticket = &request->ticket;
@@ -120,20 +126,20 @@ enum flow_next request_fit_response(struct flow *flow)
 {
     struct request *request = request_of(flow);
     size_t bytes = request->body.len, expected = request->ticket.output.bytes;
-    if (LIKELY(bytes <= MEMORY_SMALL_BYTES && expected == 0)) {
+    if (LIKELY(bytes <= MEMORY_SMALL_BYTES && expected == 0) || !is_read(request)) {
         return FLOW_NEXT;
     }
     uint64_t owner = request_owner(request);
     uint32_t key = estimate_key(request, owner);
     size_t decayed = expected - expected / ESTIMATE_DECAY;
     *estimate_of(request, key) = (struct estimate){key, (uint32_t)(bytes > decayed ? bytes : decayed)};
+    request->ticket.owner = owner; /* a page has taken no ticket */
+    bool fits =
+        bytes <= MEMORY_SMALL_BYTES || admission_claim_response(&request->ticket, bytes, !is_operators(request));
     memory_claim_release(&request->ticket.output); /* the connection claims what it cannot send at once */
-    const struct memory_claim claim = memory_claim_of(MEMORY_RESPONSES, owner, bytes);
-    if (bytes <= 2 * expected || bytes <= MEMORY_SMALL_BYTES || request->http->method != METHOD_GET ||
-        is_operators(request) || memory_claim_fits(&claim)) {
+    if (fits) {
         return FLOW_NEXT;
     }
-    queue_count_refusal(QUEUE_OF_READS);
     request->headers.len = request->common_headers;
     return flow_fail(flow, ERR_OVERLOADED);
 }

@@ -330,6 +330,10 @@ enum flow_next request_stream(struct flow *flow)
     add_source(request);
     struct http_reply reply = request_reply(request);
     http_stream_begin(request->conn, &reply);
+    if (reply.body.len > MEMORY_SMALL_BYTES) {
+        http_stream_claim(request->conn, request_owner(request), reply.body.len);
+    }
+    keep_buf(&request->call.reply.body);
     keep_buf(&request->headers);
     keep_buf(&request->body);
     return FLOW_WAIT;
@@ -349,6 +353,9 @@ static void send_answer(struct request *request, const struct http_reply *reply)
 {
     struct inner_request *inner = request->inner;
     if (inner != NULL) {
+        if (reply->body.len > MEMORY_SMALL_BYTES) {
+            conn_claim_output(request->base, reply->owner, reply->body.len);
+        }
         request_leave_inner(request);
         inner->answered(inner, reply);
         return;

@@ -614,6 +614,19 @@ static bool passes(enum err err)
     return err_retryable(err) && err_status(err) >= 503;
 }
 
+static void stream_claim_output(const struct stream *stream, size_t bytes)
+{
+    if (bytes <= MEMORY_SMALL_BYTES) {
+        return;
+    }
+    uint64_t owner = admission_owner(stream->claims.account.b, sizeof stream->claims.account.b);
+    if (stream->shared != NULL) {
+        http_stream_claim(stream->shared, owner, bytes);
+    } else {
+        conn_claim_output(stream->conn, owner, bytes);
+    }
+}
+
 /* The steps are finished; writes the events that they gave. The stream may be freed afterwards. */
 static void called(struct call *call)
 {
@@ -630,6 +643,7 @@ static void called(struct call *call)
         return;
     }
     if (out.len > 0) {
+        stream_claim_output(stream, out.len);
         write_events(source, buf_bytes(&out));
     }
     if (out.len > 0 || source->again || err != OK) {

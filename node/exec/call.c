@@ -12,6 +12,7 @@
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/exec/audit.h"
+#include "node/exec/call_memory.h"
 #include "node/exec/call_remote.h"
 #include "node/exec/fetch.h"
 #include "node/exec/handover.h"
@@ -56,6 +57,7 @@ static void detach(struct call *call)
         call->submission->data = NULL; /* so its answer is dropped */
         call->submission = NULL;
     }
+    admission_end(&call->delivery);
     cold_cancel(&call->cold);
     abandon_long_query(call);
     if (UNLIKELY(call->handover != NULL)) {
@@ -81,6 +83,9 @@ static void finish(struct call *call, enum err err)
 {
     CHECK(call->under_way);
     detach(call);
+    if (err == OK && call->reply.body.len > MEMORY_SMALL_BYTES) {
+        err = call_claim_reply(call);
+    }
     call->err = err == ERR_CORRUPT && damage_any(call->worker->node->damage) ? ERR_QUARANTINED : err;
     struct call_remote *remote = call_remote_detach(call);
     call->done(call);
@@ -534,11 +539,6 @@ static void wait_over(struct wait *wait)
         finish(call, ERR_UNAUTHORIZED);
         return;
     }
-    if (call->ticket != NULL && memory_is_full(MEMORY_RESPONSES)) { /* before it leases what it cannot send */
-        queue_count_refusal(call->ticket->lane);
-        finish(call, ERR_OVERLOADED);
-        return;
-    }
     note_wait(call);
     run_procedure(call);
 }
@@ -555,6 +555,7 @@ static bool begin_wait(struct call *call)
     if (call->procedure.draining || call->procedure.woken || call->wait_ms <= 0) {
         return false;
     }
+    admission_end(&call->delivery);
     admission_sleep(call->ticket);
     wait_begin(&call->wait, call->wait_ms);
     return true;
@@ -846,6 +847,9 @@ static void run_procedure(struct call *call)
         }
         if (procedure->err != OK && !step->catches) {
             finish(call, procedure->err);
+            return;
+        }
+        if ((call->op->flags & OP_DELIVERS) != 0 && call_awaits_memory(call)) {
             return;
         }
         struct step_copy copy;

@@ -68,6 +68,7 @@ struct call {
     bool mail_given; /* a mail server was given a text: only this call learns what became of it */
     /* For call.c only. */
     bool under_way;
+    struct ticket delivery; /* call_memory.h */
     struct procedure procedure;
     struct timer deadline;
     struct read read;

@@ -157,7 +157,7 @@ static void copy_input(struct long_query *query)
     query->ask.in = NULL;
 }
 
-/* Callers without an account share one turn. */
+/* Callers without an account share one turn, except the operator. */
 static bool admit(struct job *job, const struct list *waiting)
 {
     struct long_query *query = container_of(job, struct long_query, job);
@@ -165,6 +165,7 @@ static bool admit(struct job *job, const struct list *waiting)
     const struct id *account = &query->ask.caller.account;
     (void)waiting;
     query->entry = (struct fair_entry){.owner = admission_owner(account->b, sizeof account->b), .cost = 1};
+    query->entry.owner += query->ask.caller.role == ROLE_ADMIN;
     return fair_queue_add(queue, &query->entry, queue->cost >= LONG_QUERIES_WAITING_MAX / 2,
                           clock_boot_ms(query->ask.worker->clock));
 }

@@ -104,7 +104,8 @@ void http2_request_data(struct http2_stream *stream, struct bytes data)
         http2_request_refuse(stream, ERR_TOO_LARGE);
         return;
     }
-    if (!stream->ticket.input.is_held && stream->body.len + data.len > LIMIT_BODY_BYTES_MIN &&
+    bool has_siblings = stream->link.next != stream->link.prev;
+    if (!stream->ticket.input.is_held && (stream->body.len + data.len > LIMIT_BODY_BYTES_MIN || has_siblings) &&
         memory_is_short(MEMORY_BUFFERS)) {
         queue_count_refusal(QUEUE_OF_UPLOADS);
         http2_request_refuse(stream, ERR_OVERLOADED);

@@ -43,6 +43,9 @@ static ssize_t read_body(nghttp2_session *nghttp2, int32_t id, uint8_t *to, size
     if (http2_unsent(stream) > 0) {
         return (ssize_t)len;
     }
+    if (stream->taken >= stream->length) { /* a download keeps its claim for the next slice */
+        memory_claim_release(&stream->output);
+    }
     buf_free(&stream->out);
     stream->out_at = 0;
     if (stream->phase == HTTP2_HANDLED) {
@@ -99,6 +102,14 @@ static void set_answered(struct http2_stream *stream, int64_t stall_ms)
     http2_set_deadline(stream, stall_ms);
 }
 
+static void stream_claim(struct http_conn *http, uint64_t owner, size_t bytes)
+{
+    struct http2_stream *stream = stream_of(http);
+    memory_claim_release(&stream->output);
+    stream->output = memory_claim_of(MEMORY_RESPONSES, owner, http2_unsent(stream) + bytes);
+    memory_claim_take(&stream->output);
+}
+
 static void reply_whole(struct http_conn *http, const struct http_reply *reply)
 {
     struct http2_stream *stream = stream_of(http);
@@ -107,8 +118,7 @@ static void reply_whole(struct http_conn *http, const struct http_reply *reply)
     set_answered(stream, LIMIT_SEND_MS);
     submit_head(stream, reply, !reply->streams || reply->length > 0, has_body);
     if (has_body && reply->body.len > MEMORY_SMALL_BYTES) {
-        stream->output = memory_claim_of(MEMORY_RESPONSES, reply->owner, reply->body.len);
-        memory_claim_take(&stream->output);
+        stream_claim(http, reply->owner, reply->body.len);
     }
     if (has_body) {
         add_output(stream, reply->body);
@@ -134,8 +144,7 @@ static void stream_begin(struct http_conn *http, const struct http_reply *reply)
 {
     struct http2_stream *stream = stream_of(http);
     stream->length = reply->length;
-    stream->output = memory_claim_of(MEMORY_RESPONSES, reply->owner, reply->stream_bytes);
-    memory_claim_take(&stream->output);
+    stream_claim(http, reply->owner, reply->stream_bytes);
     stream->stall_ms = STREAM_STALL_MS;
     submit_head(stream, reply, reply->length > 0, true);
     stream_write(http, reply->body);
@@ -165,6 +174,7 @@ static int64_t started_ns(const struct http_conn *http)
 const struct http_responder http2_responder = {.reply = reply_whole,
                                                .stream_begin = stream_begin,
                                                .stream_write = stream_write,
+                                               .stream_claim = stream_claim,
                                                .stream_end = stream_end,
                                                .stream_pending = stream_pending,
                                                .stream_taken = stream_taken,

@@ -275,6 +275,7 @@ void http_stream_begin(struct http_conn *http, const struct http_reply *reply)
     conn_one_way(http->conn);
     if (reply->stream_bytes > 0) {
         conn_claim_output(http->conn, reply->owner, reply->stream_bytes);
+        conn_keep_output_claim(http->conn);
     }
     http_stream_write(http, reply->body);
 }
@@ -296,6 +297,15 @@ void http_stream_write(struct http_conn *http, struct bytes bytes)
     buf_add_bytes(out, bytes);
     if (http->chunked) {
         buf_add_lit(out, "\r\n");
+    }
+}
+
+void http_stream_claim(struct http_conn *http, uint64_t owner, size_t bytes)
+{
+    if (http->responder != NULL) {
+        http->responder->stream_claim(http, owner, bytes);
+    } else {
+        conn_claim_output(http->conn, owner, bytes);
     }
 }
 

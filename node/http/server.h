@@ -58,6 +58,8 @@ void http_reply(struct http_conn *conn, const struct http_reply *reply);
 void http_stream_begin(struct http_conn *conn, const struct http_reply *reply);
 /* Appends bytes. http_stream_flush sends them. */
 void http_stream_write(struct http_conn *conn, struct bytes bytes);
+/* So many bytes of a large write count against the owner until the client has taken them. */
+void http_stream_claim(struct http_conn *conn, uint64_t owner, size_t bytes);
 /* Returns false if the connection is gone; the handler has heard of that then. */
 bool http_stream_flush(struct http_conn *conn);
 /* The bytes that are written and still in our memory. When they have left it, the handler's `taken` is called. */

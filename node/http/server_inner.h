@@ -30,6 +30,7 @@ struct http_responder {
     void (*reply)(struct http_conn *http, const struct http_reply *reply);
     void (*stream_begin)(struct http_conn *http, const struct http_reply *reply);
     void (*stream_write)(struct http_conn *http, struct bytes bytes);
+    void (*stream_claim)(struct http_conn *http, uint64_t owner, size_t bytes);
     void (*stream_end)(struct http_conn *http, int64_t within_ms);
     size_t (*stream_pending)(const struct http_conn *http);
     uint64_t (*stream_taken)(const struct http_conn *http);

@@ -100,9 +100,10 @@ bool conn_has_claimed_body(const struct conn *conn);
 enum admission_result conn_body_admission(const struct conn *conn);
 /* The present message is refused for overload. Returns whether the connection should end (node/admission/flood.h). */
 bool conn_count_refusal(struct conn *conn);
-/* So much output will follow. It counts against the owner until the client has taken it; after conn_one_way, until the
- * connection ends. */
+/* So much output will follow. It counts against the owner until the client has taken it. */
 void conn_claim_output(struct conn *conn, uint64_t owner, size_t bytes);
+/* The claim lasts until the connection ends: for output that is refilled as the client takes it. */
+void conn_keep_output_claim(struct conn *conn);
 
 /* ---- the end ---- */
 

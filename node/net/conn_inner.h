@@ -62,7 +62,7 @@ struct conn {
     size_t held, fixed_bytes; /* as last counted in MEMORY_BUFFERS and MEMORY_CONNECTIONS */
     struct ticket body;       /* of the present message, if it is large */
     struct memory_claim output;
-    bool is_body_refused;
+    bool is_body_refused, keeps_output_claim;
     bool has_turn;   /* it was deferred, and its next read is due */
     bool is_hurried; /* its last output gets no more time for progress */
     size_t input_at_progress;

@@ -45,7 +45,7 @@ static size_t unclaimed_bytes(const struct conn *conn)
  * take, and calls that wait on a WebSocket. */
 void conn_memory_update(struct conn *conn)
 {
-    if (conn->output.is_held && conn_pending(conn) == 0 && !conn->one_way) {
+    if (conn->output.is_held && conn_pending(conn) == 0 && !conn->keeps_output_claim) {
         memory_claim_release(&conn->output);
     }
     size_t before = conn->held;
@@ -60,11 +60,19 @@ void conn_memory_update(struct conn *conn)
 
 void conn_claim_output(struct conn *conn, uint64_t owner, size_t bytes)
 {
+    if (conn->closing) {
+        return;
+    }
     size_t earlier = conn->output.is_held ? conn->output.bytes : 0;
     memory_claim_release(&conn->output);
     conn->output =
         memory_claim_of(MEMORY_RESPONSES, owner, bytes + (earlier < conn_pending(conn) ? earlier : conn_pending(conn)));
     memory_claim_take(&conn->output);
+}
+
+void conn_keep_output_claim(struct conn *conn)
+{
+    conn->keeps_output_claim = true;
 }
 
 static void on_body_resumed(struct ticket *ticket, enum err err)

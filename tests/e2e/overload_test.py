@@ -182,6 +182,7 @@ def test_responses_wait_for_memory_and_slow_readers_delay_no_other_account(start
     readers = [begin(ada, "GET", "/v1/reminders") for _ in range(10)]
     await_waiting(node, "read", 7)
     assert len(bob.get("/v1/reminders").json["items"]) == 14
+    assert ada.get("/v1/users/me").status == 200
     assert in_parallel(lambda sock: len(finish(sock).json["items"]), readers) == [14] * 10
     await_memory_returned(node)
 
@@ -193,6 +194,28 @@ def test_a_token_that_is_revoked_in_the_queue_reads_nothing(start):
     await_waiting(node, "read", 2)
     assert ada.post("/v1/auth/logout", {}).status == 204
     assert sorted(in_parallel(lambda sock: finish(sock).status, readers)) == [200] * 3 + [401] * 2
+
+
+@pytest.mark.parametrize("method, action, body", [("POST", "receive", b'{"wait_ms":60000}'), ("GET", "stream", b"")])
+def test_one_message_for_many_slow_consumers_waits_for_memory(start, method, action, body):
+    node = start(*SMALL, *PATIENT)
+    ada, bob = publisher(node, "ada"), publisher(node, "bob")
+    consumers = [begin(ada, method, f"/v1/topics/ada/groups/g{n}/{action}", len(body)) for n in range(20)]
+    for consumer in consumers:
+        consumer.sendall(body)
+    wait("all groups exist", lambda: len(ada.get("/v1/topics/ada/groups").json["items"]) == 20)
+    for client in ada, bob:
+        assert finish(begin_upload(client), BODY).status == 201
+    wait("most deliveries wait", lambda: metric(node, "admission_waiting", "download") >= 17)
+    assert metric(node, "memory_used_bytes", "responses") < 4 * MIB
+    assert len(bob.post("/v1/topics/bob/groups/g/receive", {}).json["messages"]) == 1
+    assert ada.post("/v1/reminders", {"title": "writes pass"}).status == 201
+
+    def read_message(sock):
+        with sock, sock.makefile("rb") as response:
+            return len(response.read(len(BODY)))
+    assert in_parallel(read_message, consumers) == [len(BODY)] * 20
+    await_memory_returned(node)
 
 
 def test_long_polls_keep_no_writes_out(start):

@@ -206,7 +206,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     CHECK(world.open_len == 0 && timers_next(&world.worker.timers) == INT64_MAX);
     worker_stop(&world.worker);
     (void)uv_run(&world.worker.loop, UV_RUN_DEFAULT);
-    CHECK(world.server.held == 0);
+    for (enum memory_pool pool = 0; pool < MEMORY_POOLS; pool++) {
+        CHECK(memory_pool_used(pool) == 0);
+    }
     worker_close(&world.worker);
     (void)close(world.client);
     return 0;

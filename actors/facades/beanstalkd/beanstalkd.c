@@ -494,33 +494,34 @@ const char *tube_failure(enum tube_verb verb, enum err err)
     return full ? "OUT_OF_MEMORY\r\n" : "INTERNAL_ERROR\r\n";
 }
 
-#define TUBE_OP(title, table)                                                                        \
-    {                                                                                                \
-        .type = OP_PROCEDURE, .name = title, .state_size = sizeof(struct tube_state), .steps = table \
+#define TUBE_OP(title, ...)                                                                                \
+    {                                                                                                      \
+        .type = OP_PROCEDURE, .name = title, .state_size = sizeof(struct tube_state), .steps = __VA_ARGS__ \
     }
 
 const struct op tube_return_op = TUBE_OP("return", tube_return_steps);
 
 const struct op *tube_op(enum tube_verb verb)
 {
-    static const struct op ops[TUBE_VERBS] = {[TUBE_PUT] = TUBE_OP("put", tube_put_steps),
-                                              [TUBE_RESERVE] = TUBE_OP("reserve", tube_reserve_steps),
-                                              [TUBE_RESERVE_TIMED] = TUBE_OP("reserve", tube_reserve_steps),
-                                              [TUBE_RESERVE_JOB] = TUBE_OP("reserve-job", tube_job_steps),
-                                              [TUBE_DELETE] = TUBE_OP("delete", tube_settle_steps),
-                                              [TUBE_RELEASE] = TUBE_OP("release", tube_settle_steps),
-                                              [TUBE_BURY] = TUBE_OP("bury", tube_settle_steps),
-                                              [TUBE_TOUCH] = TUBE_OP("touch", tube_settle_steps),
-                                              [TUBE_PEEK] = TUBE_OP("peek", tube_peek_steps),
-                                              [TUBE_PEEK_READY] = TUBE_OP("peek-ready", tube_peek_tube_steps),
-                                              [TUBE_PEEK_DELAYED] = TUBE_OP("peek-delayed", tube_peek_tube_steps),
-                                              [TUBE_PEEK_BURIED] = TUBE_OP("peek-buried", tube_peek_tube_steps),
-                                              [TUBE_KICK] = TUBE_OP("kick", tube_kick_steps),
-                                              [TUBE_KICK_JOB] = TUBE_OP("kick-job", tube_job_steps),
-                                              [TUBE_STATS] = TUBE_OP("stats", tube_stats_steps),
-                                              [TUBE_STATS_JOB] = TUBE_OP("stats-job", tube_stats_job_steps),
-                                              [TUBE_STATS_TUBE] = TUBE_OP("stats-tube", tube_stats_tube_steps),
-                                              [TUBE_LIST] = TUBE_OP("list-tubes", tube_list_steps),
-                                              [TUBE_PAUSE] = TUBE_OP("pause-tube", tube_pause_steps)};
+    static const struct op ops[TUBE_VERBS] = {
+        [TUBE_PUT] = TUBE_OP("put", tube_put_steps),
+        [TUBE_RESERVE] = TUBE_OP("reserve", tube_reserve_steps, .flags = OP_DELIVERS),
+        [TUBE_RESERVE_TIMED] = TUBE_OP("reserve", tube_reserve_steps, .flags = OP_DELIVERS),
+        [TUBE_RESERVE_JOB] = TUBE_OP("reserve-job", tube_job_steps, .flags = OP_DELIVERS),
+        [TUBE_DELETE] = TUBE_OP("delete", tube_settle_steps),
+        [TUBE_RELEASE] = TUBE_OP("release", tube_settle_steps),
+        [TUBE_BURY] = TUBE_OP("bury", tube_settle_steps),
+        [TUBE_TOUCH] = TUBE_OP("touch", tube_settle_steps),
+        [TUBE_PEEK] = TUBE_OP("peek", tube_peek_steps, .flags = OP_DELIVERS),
+        [TUBE_PEEK_READY] = TUBE_OP("peek-ready", tube_peek_tube_steps, .flags = OP_DELIVERS),
+        [TUBE_PEEK_DELAYED] = TUBE_OP("peek-delayed", tube_peek_tube_steps, .flags = OP_DELIVERS),
+        [TUBE_PEEK_BURIED] = TUBE_OP("peek-buried", tube_peek_tube_steps, .flags = OP_DELIVERS),
+        [TUBE_KICK] = TUBE_OP("kick", tube_kick_steps),
+        [TUBE_KICK_JOB] = TUBE_OP("kick-job", tube_job_steps),
+        [TUBE_STATS] = TUBE_OP("stats", tube_stats_steps),
+        [TUBE_STATS_JOB] = TUBE_OP("stats-job", tube_stats_job_steps),
+        [TUBE_STATS_TUBE] = TUBE_OP("stats-tube", tube_stats_tube_steps),
+        [TUBE_LIST] = TUBE_OP("list-tubes", tube_list_steps),
+        [TUBE_PAUSE] = TUBE_OP("pause-tube", tube_pause_steps)};
     return ops[verb].steps == NULL ? NULL : &ops[verb];
 }

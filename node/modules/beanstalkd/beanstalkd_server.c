@@ -350,12 +350,8 @@ static void await_admission(struct tube_conn *conn)
                                         .owner = owner_of(conn),
                                         .body_bytes = conn->command.body.len,
                                         .now_ns = conn_held_ns(conn->conn)};
-    bool returns_job =
-        (verb >= TUBE_RESERVE && verb <= TUBE_RESERVE_JOB) || (verb >= TUBE_PEEK && verb <= TUBE_PEEK_BURIED);
     conn->ticket.resume = on_admitted;
-    enum admission_result result = returns_job && memory_is_full(MEMORY_RESPONSES)
-                                       ? ADMISSION_REFUSED
-                                       : admission_enter(conn_admission(conn->conn), &conn->ticket, &work);
+    enum admission_result result = admission_enter(conn_admission(conn->conn), &conn->ticket, &work);
     if (result != ADMISSION_WAITS) {
         on_admitted(&conn->ticket, result == ADMISSION_GRANTED ? OK : ERR_OVERLOADED);
     }
