@@ -151,18 +151,20 @@ static bool tend_named(struct node_worker *worker, const struct peer_entry *list
         struct named *named = &links->named[i];
         struct peer_dial *dial = peer_net_find_any(net, named->address);
         named->replica = dial != NULL && peer_dial_answered(dial) != 0 ? peer_dial_answered(dial) : named->replica;
-        if (named->replica != 0 && links->answered_ms == 0) {
+        uint64_t tenant = find_tenant(net, named, list, len);
+        struct peer_dial *other = tenant == 0 ? NULL : peer_net_find(net, tenant);
+        /* A node may join this one before it answers the dial to its address. Then only its member link comes up. */
+        bool has_answered = named->replica != 0 || (other != NULL && peer_dial_is_up(other));
+        if (has_answered && links->answered_ms == 0) {
             links->answered_ms = clock_boot_ms(worker->node->clock);
         }
-        looked = looked && (named->replica != 0 || (dial != NULL && peer_dial_reason(dial)[0] != 0));
-        uint64_t tenant = find_tenant(net, named, list, len);
+        looked = looked && (has_answered || (dial != NULL && peer_dial_reason(dial)[0] != 0));
         if (tenant == 0 && named->replica != worker->node->replica) {
             if (dial == NULL) {
                 peer_net_dial(net, 0, named->address);
             }
             continue;
         }
-        struct peer_dial *other = tenant == 0 ? NULL : peer_net_find(net, tenant);
         if (dial != NULL && tenant != 0 && (other == NULL || (peer_dial_is_up(dial) && !peer_dial_is_up(other)))) {
             if (other != NULL) {
                 peer_net_hang_up(other);
