@@ -25,6 +25,22 @@ enum err assignment_prepare(struct procedure *p, struct id assignee)
     return privacy_prepare(p, assignee);
 }
 
+bool assignment_is_declined(const struct reminder *r, const struct caller *caller, const struct reminder_body *patch,
+                            unsigned known)
+{
+    return known >= ASSIGNMENT_SINCE && reminder_is_assigned(r) && id_eq(r->assignee_id, caller->account) &&
+           patch->set.null == BODY_BIT(assignee) && (patch->set.has & ~BODY_BIT(id)) == 0;
+}
+
+enum err assignment_refuse(struct procedure *p, const struct reminder *r)
+{
+    if (!reminder_is_assigned(r) || !id_eq(r->assignee_id, p->caller.account)) {
+        return ERR_FORBIDDEN;
+    }
+    return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                       "Only the creator can do this. To end your assignment, send POST /v1/reminders/{id}/decline");
+}
+
 void assignment_remove(struct reminder_body *body)
 {
     body->set.has &= ~(BODY_BIT(assignee) | BODY_BIT(assignee_id));

@@ -18,6 +18,11 @@ enum err assignment_prepare(struct procedure *p, struct id assignee) MUST_USE;
  * the creator from the body. Errors: ERR_FORBIDDEN, the privacy setting of a new assignee refuses the author. */
 enum err assignment_admit(struct procedure *p, struct id author, const struct reminder *before,
                           struct reminder_body *body) MUST_USE;
+/* Whether a PATCH is the assignee's {"assignee": null}, and nothing else. */
+bool assignment_is_declined(const struct reminder *r, const struct caller *caller, const struct reminder_body *patch,
+                            unsigned known);
+/* Returns ERR_FORBIDDEN, and tells an assignee what they can do instead. */
+enum err assignment_refuse(struct procedure *p, const struct reminder *r) MUST_USE;
 void assignment_remove(struct reminder_body *body);
 /* For a task that any user may edit. Errors: ERR_FORBIDDEN, the edit would notify a user who blocks the caller. */
 enum err assignment_check_editor(struct procedure *p, const struct reminder *r) MUST_USE;

@@ -196,7 +196,9 @@ static enum err change(struct command_context *ctx, const struct reminder_body *
 {
     struct reminder before = {0};
     TRY(reminder_load_visible(ctx, in->id, &before));
-    TRY(reminder_check_rights(&before, &ctx->caller, in, whole));
+    if (whole || !assignment_is_declined(&before, &ctx->caller, in, ctx->known)) {
+        TRY(reminder_check_rights(&before, &ctx->caller, in, whole));
+    }
     if (HAS(in, based_on) && in->based_on != before.version) {
         return ERR_CONFLICT; /* the procedure looks again */
     }

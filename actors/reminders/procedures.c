@@ -167,7 +167,10 @@ static enum err write_command(struct procedure *p, bool whole, uint8_t op)
     struct reminder r;
     TRY(find_reminder(p, &r));
     TRY(reminder_may_see(&r, &p->caller) ? OK : ERR_NOT_FOUND);
-    TRY(reminder_check_rights(&r, &p->caller, p->in, whole));
+    bool declines = !whole && assignment_is_declined(&r, &p->caller, p->in, p->known);
+    if (!declines && reminder_check_rights(&r, &p->caller, p->in, whole) != OK) {
+        return assignment_refuse(p, &r);
+    }
     TRY(reminder_schedule(p, &r, whole, p->in, &st->body));
     TRY(assignment_admit(p, p->caller.account, &r, &st->body));
     change_command(p, op, &st->body);
@@ -200,6 +203,10 @@ static enum err delete_command(struct procedure *p)
 {
     struct reminder r;
     TRY(find_reminder(p, &r));
+    bool is_shared_task = r.of_tasks && ((const struct reminder_id *)p->in)->of_tasks;
+    if (reminder_is_assigned(&r) && id_eq(r.assignee_id, p->caller.account) && !is_shared_task) {
+        return assignment_refuse(p, &r);
+    }
     change_command(p, REMINDER_DO_DELETE, p->in);
     return OK;
 }

@@ -116,6 +116,18 @@ def test_an_assignee_declines_a_ringing_series(node):
     bob.call(403, "POST", path + "/decline")
 
 
+def test_an_assignee_declines_by_clearing_the_assignee(node):
+    amy, bob, eve = User(node), User(node), User(node)
+    path = "/reminders/" + assign(amy, bob, public=True, **hourly(node, -1))["id"]
+    settle(node)
+    for request in ("DELETE", path), ("PATCH", path, {"assignee": None, "title": "mine"}):
+        assert "/decline" in bob.call(403, *request)["detail"]
+    eve.call(403, "PATCH", path, {"assignee": None})
+    assert not bob.call(200, "PATCH", path, {"assignee": None}).get("assignee")
+    assert titles(bob, "ringing") == titles(bob, "assigned") == []
+    assert titles(amy, "ringing") == ["chore"]
+
+
 def test_a_block_ends_all_assignments_of_that_user_and_no_others(node):
     amy, bob, eve = User(node), User(node), User(node)
     assign(eve, bob, "from eve")
