@@ -154,6 +154,7 @@ struct query_context {
      * node has it, of the caller's account. Asking for another partition is a mistake that ends the process. */
     struct rows *(*rows)(struct query_context *ctx, unsigned partition);
     struct stream_memory *stream; /* NULL: it is no stream. A stream reads any partition, as it is in this node */
+    unsigned known;               /* the cluster's command version */
 };
 
 #endif

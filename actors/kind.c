@@ -149,7 +149,8 @@ static struct rows *context_rows(struct query_context *ctx, unsigned partition)
 
 struct query_context *procedure_context(struct procedure_context *out, struct procedure *p)
 {
-    out->ctx = (struct query_context){p->arena, p->caller, p->now_ms, p->wall_ms, p->partitions, context_rows, NULL};
+    out->ctx =
+        (struct query_context){p->arena, p->caller, p->now_ms, p->wall_ms, p->partitions, context_rows, NULL, p->known};
     out->procedure = p;
     return &out->ctx;
 }

@@ -1,6 +1,8 @@
 /* The steps that the procedures share: finding a topic and its partitions. */
 #include "actors/queue/client.h"
 
+#include "actors/queue/webhook.h"
+
 static struct bytes topic_name(const struct procedure *p)
 {
     return ((const struct topic_in *)p->in)->topic; /* every input begins like this */
@@ -39,6 +41,27 @@ enum err client_find(struct procedure *p)
     return err;
 }
 
+/* The owner accepts a given topic by publishing or consuming. Cleaning it up needs no quota. */
+static bool should_accept(const struct procedure *p)
+{
+    const struct client *st = p->state;
+    if (!st->topic.is_given || st->has_accepted || !id_eq(st->topic.owner, p->caller.account)) {
+        return false;
+    }
+    return p->steps == publish_steps || p->steps == publish_raw_steps || p->steps == receive_steps ||
+           p->steps == subscribe_steps || p->steps == put_webhook_steps;
+}
+
+/* An empty PATCH checks the quota, and reaches all partitions. */
+static void accept_topic(struct procedure *p)
+{
+    struct client *st = p->state;
+    struct put_in *patch = arena_zalloc(p->arena, sizeof *patch);
+    FIELD_SET(put_in_fields, patch, struct put_in, topic, topic_name(p));
+    st->has_accepted = true;
+    p->services->operate(p, &queue_kind, kind_op(&queue_kind, QUEUE_PATCH), patch);
+}
+
 /* This replica may not know yet that there is a topic, or that somebody may use it: only behind a barrier it refuses.
  */
 enum err client_load_for(struct procedure *p, enum topic_use use)
@@ -46,11 +69,15 @@ enum err client_load_for(struct procedure *p, enum topic_use use)
     struct client *st = p->state;
     enum err err = load_settings(p);
     err = err == OK ? client_may(p, use) : err;
-    if (!st->asked && (err == ERR_NOT_FOUND || err == ERR_FORBIDDEN)) {
+    bool accepts = err == OK && should_accept(p);
+    if (!st->asked && (accepts || err == ERR_NOT_FOUND || err == ERR_FORBIDDEN)) {
         st->asked = true;
         procedure_read(p, st->home);
         procedure_goto(p, p->next - 1); /* this step again */
         return OK;
+    }
+    if (accepts) {
+        accept_topic(p);
     }
     return err == ERR_FORBIDDEN ? client_refuse(p, use) : err;
 }

@@ -139,6 +139,7 @@ struct list_topics {
     struct fieldset set;
     int64_t limit;
     struct bytes cursor;
+    bool given; /* those that the caller gave away, and that are not accepted yet */
 };
 struct backlogs_in {
     struct fieldset set;
@@ -171,6 +172,7 @@ struct client {
     struct bytes item;
     struct put_topic put;
     bool lowers;         /* the topic exists, and the request raises none of its limits */
+    bool has_accepted;   /* the request has accepted the topic, which this replica may not show yet */
     bool may_not_create; /* a PUT is sent as PUT_CHANGE */
     struct dead_ask dead;
     struct queue_group_ask ask;

@@ -6,6 +6,8 @@
 #include "actors/queue/client.h"
 #include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/ownership.h"
+#include "actors/shared/blocks.h"
 #include "actors/shared/page.h"
 #include "actors/system/past_dates.h"
 #include "node/base/limits.h"
@@ -179,23 +181,26 @@ const struct step get_topic_steps[] = {{"find", client_find_fresh, false},
 
 /* ---- cursors of lists by name ---- */
 
-/* A cursor is the last name and this mark. "$" sorts before all other characters of names, so a node of an earlier
- * release, which takes the whole cursor for a name, continues at the same place. The bare names that such a node hands
- * out are accepted if the list has them. */
+/* A cursor is the last name and this mark, which tells it from junk. Earlier releases use the bare name, so all nodes
+ * do until the upgrade is finished. After that, a bare name is accepted only if the list has it. */
+enum { CURSOR_MARK_SINCE = 3 };
 #define CURSOR_MARK "$$"
 
-static void add_name_cursor(struct buf *out, struct bytes name)
+static void add_name_cursor(struct buf *out, struct bytes name, unsigned known)
 {
     buf_add_bytes(out, name);
-    buf_add_lit(out, CURSOR_MARK);
+    if (known >= CURSOR_MARK_SINCE) {
+        buf_add_lit(out, CURSOR_MARK);
+    }
 }
 
-static enum err parse_name_cursor(struct bytes cursor, struct bytes *out_name, bool *out_is_bare)
+static enum err parse_name_cursor(struct bytes cursor, unsigned known, struct bytes *out_name, bool *out_must_exist)
 {
     const size_t mark = sizeof CURSOR_MARK - 1;
-    bool is_marked = cursor.len > mark && memcmp(cursor.ptr + cursor.len - mark, CURSOR_MARK, mark) == 0;
+    bool uses_marks = known >= CURSOR_MARK_SINCE;
+    bool is_marked = uses_marks && cursor.len > mark && memcmp(cursor.ptr + cursor.len - mark, CURSOR_MARK, mark) == 0;
     *out_name = is_marked ? bytes_of(cursor.ptr, cursor.len - mark) : cursor;
-    *out_is_bare = cursor.len > 0 && !is_marked;
+    *out_must_exist = uses_marks && cursor.len > 0 && !is_marked;
     return cursor.len == 0 || topic_name_is_good(*out_name) ? OK : ERR_INVALID_CURSOR;
 }
 
@@ -212,12 +217,17 @@ static int by_name(const void *a, const void *b)
 }
 
 /* The next name that concerns the caller in a partition; administrators see all. */
-static enum err next_name(struct query_context *ctx, unsigned partition, struct bytes after, struct bytes *out)
+static enum err next_name(struct query_context *ctx, unsigned partition, bool given, struct bytes after,
+                          struct bytes *out)
 {
-    bool all = ctx->caller.role == ROLE_ADMIN;
+    uint8_t table = TABLE_TOPIC;
     struct queue_key key = {.len = 0};
     struct bytes found, value;
-    if (!all) {
+    if (given) {
+        table = TABLE_QUEUE;
+        key = topic_given_key(ctx->caller.account, BYTES_NONE);
+    } else if (ctx->caller.role != ROLE_ADMIN) {
+        table = TABLE_TOPIC_USER;
         key_bytes_add(&key, id_bytes(&ctx->caller.account));
     }
     size_t prefix = key.len;
@@ -225,8 +235,25 @@ static enum err next_name(struct query_context *ctx, unsigned partition, struct 
     if (after.len > 0) {
         key_bytes_add(&key, bytes_of("", 1));
     }
-    TRY(queue_seek_ge(ctx->rows(ctx, partition), all ? TABLE_TOPIC : TABLE_TOPIC_USER, &key, prefix, &found, &value));
+    TRY(queue_seek_ge(ctx->rows(ctx, partition), table, &key, prefix, &found, &value));
     *out = arena_copy(ctx->arena, bytes_of(found.ptr + prefix, found.len - prefix));
+    return OK;
+}
+
+/* A topic is listed from its home partition, unless it is another's and the caller blocks its owner or giver. */
+static enum err check_listed(struct query_context *ctx, const struct blocks *blocks, const struct found_topic *found,
+                             bool *out)
+{
+    struct topic topic;
+    bool blocks_owner, blocks_giver;
+    *out = partition_of_name(found->name, ctx->partitions) == found->partition;
+    if (!*out || blocks->rows == NULL) {
+        return OK;
+    }
+    TRY(topic_find(ctx->rows(ctx, found->partition), found->name, &topic));
+    TRY(blocks_has(blocks, topic.owner, &blocks_owner));
+    TRY(blocks_has(blocks, topic.giver, &blocks_giver));
+    *out = topic_allows_deletion(&topic, &ctx->caller) || (!blocks_owner && !blocks_giver);
     return OK;
 }
 
@@ -262,9 +289,9 @@ static enum err add_topic(struct query_context *ctx, const struct found_topic *f
 static enum err parse_topic_cursor(struct query_context *ctx, struct bytes cursor, struct bytes *out)
 {
     struct topic topic;
-    bool is_bare;
-    TRY(parse_name_cursor(cursor, out, &is_bare));
-    if (!is_bare) {
+    bool must_exist;
+    TRY(parse_name_cursor(cursor, ctx->known, out, &must_exist));
+    if (!must_exist) {
         return OK;
     }
     enum err err = topic_find(ctx->rows(ctx, partition_of_name(cursor, ctx->partitions)), cursor, &topic);
@@ -281,6 +308,8 @@ enum err list_topics_query(struct query_context *ctx, const void *raw, struct re
     struct found_topic *all = arena_alloc(ctx->arena, ctx->partitions * (limit + 1) * sizeof *all);
     struct bytes end = BYTES_NONE, last = BYTES_NONE; /* end: where a partition was not looked through */
     struct bytes start;
+    struct blocks blocks;
+    TRY(blocks_open(ctx, &blocks));
     TRY(parse_topic_cursor(ctx, in->cursor, &start));
     reply->fields = topic_out_fields;
     for (unsigned p = 1; p <= ctx->partitions; p++) {
@@ -291,15 +320,16 @@ enum err list_topics_query(struct query_context *ctx, const void *raw, struct re
                 end = end.len == 0 || bytes_cmp(after, end) < 0 ? after : end;
                 break;
             }
-            enum err err = next_name(ctx, p, after, &after);
+            enum err err = next_name(ctx, p, in->given, after, &after);
             if (err == ERR_NOT_FOUND) {
                 break;
             }
             TRY(err);
             all[len] = (struct found_topic){after, p};
-            bool home = partition_of_name(after, ctx->partitions) == p; /* else one of its other partitions */
-            len += home;
-            n += home;
+            bool is_listed;
+            TRY(check_listed(ctx, &blocks, &all[len], &is_listed));
+            len += is_listed;
+            n += is_listed;
         }
     }
     qsort(all, len, sizeof *all, by_name);
@@ -308,9 +338,9 @@ enum err list_topics_query(struct query_context *ctx, const void *raw, struct re
         last = all[i].name;
     }
     if (end.len > 0 && (len <= limit || bytes_cmp(end, all[limit - 1].name) < 0)) {
-        add_name_cursor(&reply->cursor, end);
+        add_name_cursor(&reply->cursor, end, ctx->known);
     } else if (len > limit) {
-        add_name_cursor(&reply->cursor, last);
+        add_name_cursor(&reply->cursor, last, ctx->known);
     }
     return OK;
 }
@@ -493,18 +523,18 @@ static enum err groups_answer(struct procedure *p)
     struct queue_group_list *st = p->state;
     size_t first = 0;
     struct bytes after;
-    bool is_bare;
-    TRY(parse_name_cursor(in->cursor, &after, &is_bare));
+    bool must_exist;
+    TRY(parse_name_cursor(in->cursor, p->known, &after, &must_exist));
     qsort(st->groups, st->len, sizeof *st->groups, by_group);
     while (in->cursor.len > 0 && first < st->len && bytes_cmp(st->groups[first].group, after) <= 0) {
         first++;
     }
-    if (is_bare && (first == 0 || !bytes_eq(st->groups[first - 1].group, after))) {
+    if (must_exist && (first == 0 || !bytes_eq(st->groups[first - 1].group, after))) {
         return ERR_INVALID_CURSOR;
     }
     size_t end = in->limit > 0 ? MIN(first + (size_t)in->limit, st->len) : st->len;
     if (end < st->len) {
-        add_name_cursor(&p->reply->cursor, st->groups[end - 1].group);
+        add_name_cursor(&p->reply->cursor, st->groups[end - 1].group, p->known);
     }
     p->reply->fields = queue_group_out_fields;
     for (size_t i = first; i < end; i++) {

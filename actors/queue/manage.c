@@ -192,7 +192,7 @@ enum err delete_topic_reduce(struct command_context *ctx, const void *in, struct
     (void)in;
     (void)reply;
     TRY(queue_open(&queue, ctx, ctx->key));
-    if (!topic_allows(&queue.topic, &ctx->caller, USE_MANAGE)) {
+    if (!topic_allows_deletion(&queue.topic, &ctx->caller)) {
         return ERR_FORBIDDEN;
     }
     return erase_topic(ctx, &queue);

@@ -291,7 +291,7 @@ static enum err put_sent(struct procedure *p)
     if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL) {
         return reply_limit(p->reply, p->arena, p->err,
                            "The account's quota is %lld topics, counted once per partition: delete one first. A topic "
-                           "that you gave away counts until its owner accepts it",
+                           "that you gave away counts until its owner accepts it (GET /v1/topics?given=true)",
                            (long long)p->quotas->list[QUOTA_TOPICS]);
     }
     TRY(p->err);
@@ -358,7 +358,7 @@ static enum err delete_found(struct procedure *p)
 {
     const struct client *st = p->state;
     TRY(client_found(p));
-    TRY(client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE));
+    TRY(topic_allows_deletion(&st->topic, &p->caller) ? OK : client_refuse(p, USE_MANAGE));
     procedure_check(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->none);
     return OK;
 }

@@ -70,7 +70,7 @@ void topic_choose_payer(const struct command_context *ctx, const struct topic *b
     }
 }
 
-static struct queue_key given_key(struct id giver, struct bytes name)
+struct queue_key topic_given_key(struct id giver, struct bytes name)
 {
     struct queue_key key = queue_key(0, ROW_GIVEN);
     key_bytes_add(&key, id_bytes(&giver));
@@ -83,10 +83,15 @@ static bool has_giver(const struct topic *topic)
     return topic->is_given && !id_is_none(topic->giver);
 }
 
+bool topic_allows_deletion(const struct topic *topic, const struct caller *caller)
+{
+    return topic_allows(topic, caller, USE_MANAGE) || (has_giver(topic) && id_eq(topic->giver, caller->account));
+}
+
 enum err topic_count(struct rows *rows, const struct topic *topic, int by)
 {
     if (has_giver(topic)) {
-        struct queue_key key = given_key(topic->giver, topic->name);
+        struct queue_key key = topic_given_key(topic->giver, topic->name);
         TRY(by > 0 ? rows_put(rows, TABLE_QUEUE, key_of(&key), BYTES_NONE) : rows_del(rows, TABLE_QUEUE, key_of(&key)));
     }
     return quota_count(rows, TABLE_TOPIC_COUNT, *topic_payer(topic), by);
@@ -100,14 +105,9 @@ static enum err change_payer(struct queue *queue, struct id payer)
     return packed_row_put(queue->rows, TABLE_TOPIC, queue->name, topic_fields, &queue->topic);
 }
 
-enum err topic_accept(struct queue *queue)
-{
-    return change_payer(queue, queue->topic.owner);
-}
-
 enum err topic_forget_giver(struct command_context *ctx, struct id account, unsigned limit, unsigned *erased)
 {
-    struct walk walk = queue_rows(ctx->rows, TABLE_QUEUE, given_key(account, BYTES_NONE));
+    struct walk walk = queue_rows(ctx->rows, TABLE_QUEUE, topic_given_key(account, BYTES_NONE));
     struct bytes name, value;
     enum err err = OK;
     while (*erased < limit && (err = walk_next(&walk, &name, &value)) == OK) {
@@ -164,7 +164,7 @@ enum err topic_check_counts(struct rows *rows)
         memcpy(account.b, key.ptr, sizeof account.b);
         TRY(quota_used(rows, TABLE_TOPIC_COUNT, account, &count));
         TRY(subtract_paid(walk_of(rows, TABLE_TOPIC_USER, key), account, false, &count));
-        TRY(subtract_paid(queue_rows(rows, TABLE_QUEUE, given_key(account, BYTES_NONE)), account, true, &count));
+        TRY(subtract_paid(queue_rows(rows, TABLE_QUEUE, topic_given_key(account, BYTES_NONE)), account, true, &count));
         TRY(count == 0 ? OK : ERR_CORRUPT);
     }
     return err == ERR_NOT_FOUND ? check_totals(rows) : err;

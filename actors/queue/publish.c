@@ -1,7 +1,6 @@
 /* DO_PUBLISH: messages of many publishers, each request all or nothing. */
 #include "actors/queue/capacity.h"
 #include "actors/queue/limits.h"
-#include "actors/queue/ownership.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/routing_slip.h"
 
@@ -251,9 +250,6 @@ static enum err publish(struct queue *queue, const struct caller *caller, struct
     }
     TRY(count_need(queue, all, &need));
     TRY(queue_make_room(queue, need.count, need.bytes));
-    if (UNLIKELY(queue->topic.is_given) && id_eq(caller->account, queue->topic.owner)) {
-        TRY(topic_accept(queue));
-    }
     while (publish_next(&rest, &head, &row)) {
         uint64_t id = 0;
         TRY(publish_one(queue, caller, &head, row, &id));

@@ -270,7 +270,7 @@ static enum err publish_send(struct procedure *p)
         procedure_goto(p, PUBLISH_SEND + 2);
         return OK;
     }
-    p->payer = topic_payer_of_publish(&st->client.topic, &p->caller);
+    p->payer = st->client.has_accepted ? &p->caller.account : topic_storage_payer(&st->client.topic);
     bool once = st->key->use == PUBLISH_KEY_OF_REQUEST;
     procedure_coalesce(p, KIND_QUEUE, once ? QUEUE_DO_PUBLISH_ONCE : QUEUE_DO_PUBLISH, client_address(p, st->shard),
                        once ? with_key(p, all) : all);

@@ -1401,9 +1401,6 @@ static enum err m_publish(struct m_topic *topic, const struct p_part *part, int6
         return ERR_BAD_REQUEST;
     }
     enum err err = m_make_room(topic, part, now);
-    if (err == OK && part->caller == topic->owner) {
-        topic->payer = topic->owner;
-    }
     for (size_t i = 0; err == OK && i < part->len; i++) {
         ids[i] = m_publish_one(topic, &part->messages[i], now);
     }
@@ -2248,7 +2245,8 @@ static void step_delete(struct world *world, int t)
     enum err err = run(world, QUEUE_DO_DELETE, t, caller, &none, &reply);
     if (world->modelled) {
         struct m_topic *topic = &world->topics[t];
-        assert_int_equal(err, !topic->is ? ERR_NOT_FOUND : !m_allows(topic, caller, USE_MANAGE) ? ERR_FORBIDDEN : OK);
+        bool may = m_allows(topic, caller, USE_MANAGE) || caller == topic->payer;
+        assert_int_equal(err, !topic->is ? ERR_NOT_FOUND : !may ? ERR_FORBIDDEN : OK);
         topic->is = err == OK ? false : topic->is;
     }
     if (err == OK && was && world->deleted_len < ARRAY_LEN(world->deleted)) {

@@ -1,6 +1,7 @@
 /* Webhooks of consumer groups, and what the owners of their topics do with them. */
 #include "actors/queue/webhook.h"
 
+#include "actors/auth/delegation.h"
 #include "actors/queue/limits.h"
 
 #define NAME_QUERY (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)
@@ -61,6 +62,21 @@ enum err webhook_reduce(struct command_context *ctx, const void *raw, struct rep
     return webhook_change(ctx, TABLE_QUEUE_WEBHOOK, key_of(&key), in, reply);
 }
 
+enum err webhook_find_pause(struct procedure *p, const struct topic *topic, struct id account, const char **out)
+{
+    struct caller caller;
+    enum err err = delegation_caller(p, account, &caller);
+    *out = NULL;
+    if (err == ERR_NOT_FOUND) {
+        *out = "paused: the account that set it up is disabled or deleted; a PUT takes it over";
+        return OK;
+    }
+    if (err == OK && !topic_allows(topic, &caller, USE_MANAGE)) {
+        *out = "paused: the account that set it up may no longer manage the topic; a PUT takes it over";
+    }
+    return err;
+}
+
 /* ---- for clients ---- */
 
 #define ASK(member, value) FIELD_SET(webhook_ask_fields, &st->ask, struct webhook_ask, member, value)
@@ -96,7 +112,7 @@ static enum err put_answer(struct procedure *p)
     return webhook_answer_put(p, &st->ask, st->secret);
 }
 
-static enum err get_answer(struct procedure *p)
+static enum err get_load(struct procedure *p)
 {
     struct webhook_state *st = p->state;
     struct bytes packed;
@@ -104,7 +120,29 @@ static enum err get_answer(struct procedure *p)
     TRY(client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE));
     name_webhook(p, WEBHOOK_PUT);
     TRY(rows_get(procedure_rows(p, st->client.home), TABLE_QUEUE_WEBHOOK, key_of(&st->key), &packed));
-    reply_record(p->reply, webhook_fields, packed, TABLE_QUEUE_WEBHOOK, key_of(&st->key));
+    st->row = arena_copy(p->arena, packed);
+    TRY(field_unpack(webhook_fields, st->row, &st->webhook));
+    delegation_read(p, webhook_account(&st->webhook, st->client.topic.owner));
+    return OK;
+}
+
+/* A pause is not stored. It is shown in place of the last failure, and leaves the ETag as it is. */
+static enum err get_answer(struct procedure *p)
+{
+    struct webhook_state *st = p->state;
+    const struct topic *topic = &st->client.topic;
+    const char *pause = "paused: the account that set it up cannot be read now";
+    if (p->err == OK) {
+        TRY(webhook_find_pause(p, topic, webhook_account(&st->webhook, topic->owner), &pause));
+    }
+    reply_record(p->reply, webhook_fields, st->row, TABLE_QUEUE_WEBHOOK, key_of(&st->key));
+    if (pause != NULL) {
+        FIELD_SET(webhook_fields, &st->webhook, struct webhook, failure, bytes_str(pause));
+        FIELD_CLEAR(webhook_fields, &st->webhook, struct webhook, failed_at);
+        p->reply->body.len = 0;
+        field_pack(&p->reply->body, webhook_fields, &st->webhook);
+        p->reply->live = true;
+    }
     return procedure_done(p);
 }
 
@@ -118,5 +156,6 @@ static enum err delete_send(struct procedure *p)
 
 const struct step put_webhook_steps[] = {
     {"find", client_find_to_manage, false}, {"send", put_send, false}, {"answer", put_answer, false}, {0}};
-const struct step get_webhook_steps[] = {{"find", client_find_fresh, false}, {"answer", get_answer, false}, {0}};
+const struct step get_webhook_steps[] = {
+    {"find", client_find_fresh, false}, {"load", get_load, false}, {"answer", get_answer, true}, {0}};
 const struct step delete_webhook_steps[] = {{"find", client_find_to_manage, false}, {"send", delete_send, false}, {0}};

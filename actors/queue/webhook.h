@@ -12,6 +12,9 @@
 struct queue_key webhook_key(uint64_t tid, struct bytes group);
 /* Erases all webhooks of a topic: there are LIMIT_QUEUE_GROUPS at most. */
 enum err webhooks_erase(struct rows *rows, uint64_t tid) MUST_USE;
+/* In the step after delegation_read of the webhook's account: why the webhook is paused, or NULL. */
+enum err webhook_find_pause(struct procedure *p, const struct topic *topic, struct id account,
+                            const char **out) MUST_USE;
 
 /* ---- what clients send ---- */
 
@@ -34,6 +37,8 @@ struct webhook_state {
     struct webhook_ask ask;
     struct bytes secret; /* as text */
     struct queue_key key;
+    struct bytes row; /* of a GET */
+    struct webhook webhook;
 };
 struct webhook_run {
     struct settle_state settle; /* for what acknowledging takes */

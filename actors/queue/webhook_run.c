@@ -140,16 +140,15 @@ static enum err authorize(struct procedure *p)
 {
     const struct webhook_run *run = run_of(p);
     const struct topic *topic = &run->settle.client.topic;
-    struct caller caller;
+    const char *pause;
     struct bytes row;
     TRY(rows_get(procedure_rows(p, run->errand->partition), TABLE_QUEUE_WEBHOOK, run->errand->key, &row));
     if (!bytes_eq(row, run->row)) {
         return procedure_done(p); /* the next run begins with the webhook as it is now */
     }
-    enum err err = delegation_caller(p, webhook_account(&run->webhook, topic->owner), &caller);
-    bool is_paused = err == ERR_NOT_FOUND || (err == OK && !topic_allows(topic, &caller, USE_MANAGE));
-    *run->errand->again_ms = is_paused ? WEBHOOK_LOOK_MS : 0;
-    return is_paused ? procedure_done(p) : err;
+    TRY(webhook_find_pause(p, topic, webhook_account(&run->webhook, topic->owner), &pause));
+    *run->errand->again_ms = pause != NULL ? WEBHOOK_LOOK_MS : 0;
+    return pause != NULL ? procedure_done(p) : OK;
 }
 
 static unsigned this_shard(const struct client *client)

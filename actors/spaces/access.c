@@ -1,4 +1,6 @@
 /* Who may do what where: the one place that says it. */
+#include <sys/param.h>
+
 #include "actors/auth/auth.h"
 #include "actors/hint.h"
 #include "actors/spaces/record.h"
@@ -216,31 +218,28 @@ enum err standing_in(struct rows *rows, const struct standing *who, const struct
     if (channel->seals.len == 0 || *out_rights == 0) {
         return OK;
     }
-    if ((who->rights & RIGHT_ADMINISTRATOR) != 0) { /* only their other permissions open sealed history */
-        struct standing plain = {.space = who->space, .member = who->member};
-        unsigned rights;
-        TRY(add_roles(rows, &plain));
-        TRY(add_restrictions(rows, &plain));
-        plain.rights &= ~(unsigned)RIGHT_ADMINISTRATOR;
-        TRY(standing_in_unsealed(rows, &plain, channel, &rights, out_from_ms));
-        if (rights == 0) {
-            *out_from_ms = INT64_MAX;
-        }
-    }
     return seals_apply(channel, who, out_from_ms);
+}
+
+enum err standing_reads_from(const struct standing *who, struct bytes path, int64_t *out_ms)
+{
+    struct passing passing = {who->rights, who->from_ms};
+    struct bytes item;
+    *out_ms = path.len > 0 ? 0 : INT64_MAX;
+    while (*out_ms < INT64_MAX && (who->rights & RIGHT_ADMINISTRATOR) == 0 && field_objects_next(&path, &item)) {
+        struct channel channel = {0};
+        TRY(field_unpack(channel_fields, item, &channel));
+        TRY(pass(who, &channel, &passing));
+        *out_ms = (passing.rights & RIGHT_VIEW) != 0 ? MAX(*out_ms, passing.from_ms) : INT64_MAX;
+    }
+    return OK;
 }
 
 enum err standing_may_view(const struct standing *who, struct bytes path, bool *out)
 {
-    struct passing passing = {who->rights, who->from_ms};
-    struct bytes item;
-    *out = path.len > 0;
-    while (*out && (who->rights & RIGHT_ADMINISTRATOR) == 0 && field_objects_next(&path, &item)) {
-        struct channel channel = {0};
-        TRY(field_unpack(channel_fields, item, &channel));
-        TRY(pass(who, &channel, &passing));
-        *out = (passing.rights & RIGHT_VIEW) != 0;
-    }
+    int64_t from_ms;
+    TRY(standing_reads_from(who, path, &from_ms));
+    *out = from_ms < INT64_MAX;
     return OK;
 }
 

@@ -69,6 +69,7 @@ static enum err leave(struct command_context *ctx, struct id space, struct id ac
     err = who.member.owner ? member_inherit(ctx, space, account, ctx->known >= 2 && !who.state.closed) : OK;
     if (who.member.owner && ctx->known >= SEALS_SINCE) {
         *work += (unsigned)who.state.channels;
+        STATE_SET(&who.state, inherited_ms, ctx->order_ms);
     }
     bool last = err == ERR_NOT_FOUND || who.state.members == 1;
     TRY(err == ERR_NOT_FOUND ? OK : err);

@@ -20,20 +20,22 @@ const struct field space_fields[] = {FIELD_ID(1, space, id, FIELD_REQUIRED),
                                      FIELD_REACTIONS(11, space),
                                      FIELDS_NAMED("Space")};
 
-const struct field space_state_fields[] = {FIELD_BOOL(1, space_state, direct, 0),
-                                           FIELD_INT(2, space_state, rights_rose, 0, INT64_MAX, 0),
-                                           FIELD_INT(3, space_state, members, 0, INT64_MAX, 0),
-                                           FIELD_INT(4, space_state, channels, 0, INT64_MAX, 0),
-                                           FIELD_INT(5, space_state, roles, 0, INT64_MAX, 0),
-                                           FIELD_INT(7, space_state, invitations, 0, INT64_MAX, 0),
-                                           FIELD_INT(8, space_state, bans, 0, INT64_MAX, 0),
-                                           FIELD_INT(9, space_state, max_members, 0, INT64_MAX, 0),
-                                           FIELD_INT(10, space_state, max_channels, 0, INT64_MAX, 0),
-                                           FIELD_INT(11, space_state, max_messages, 0, INT64_MAX, 0),
-                                           FIELD_INT(12, space_state, max_file_mib, 0, INT64_MAX, 0),
-                                           FIELD_BOOL(13, space_state, closed, 0),
-                                           {FIELD_AT(TYPE_ID, 20, space_state, roles_id, 0), .since = 2},
-                                           FIELDS_END};
+const struct field space_state_fields[] = {
+    FIELD_BOOL(1, space_state, direct, 0),
+    FIELD_INT(2, space_state, rights_rose, 0, INT64_MAX, 0),
+    FIELD_INT(3, space_state, members, 0, INT64_MAX, 0),
+    FIELD_INT(4, space_state, channels, 0, INT64_MAX, 0),
+    FIELD_INT(5, space_state, roles, 0, INT64_MAX, 0),
+    FIELD_INT(7, space_state, invitations, 0, INT64_MAX, 0),
+    FIELD_INT(8, space_state, bans, 0, INT64_MAX, 0),
+    FIELD_INT(9, space_state, max_members, 0, INT64_MAX, 0),
+    FIELD_INT(10, space_state, max_channels, 0, INT64_MAX, 0),
+    FIELD_INT(11, space_state, max_messages, 0, INT64_MAX, 0),
+    FIELD_INT(12, space_state, max_file_mib, 0, INT64_MAX, 0),
+    FIELD_BOOL(13, space_state, closed, 0),
+    {FIELD_AT(TYPE_ID, 20, space_state, roles_id, 0), .since = 2},
+    {FIELD_AT(TYPE_INT, 21, space_state, inherited_ms, FIELD_HIDDEN), .max = INT64_MAX, .since = SEALS_SINCE},
+    FIELDS_END};
 
 const struct field member_fields[] = {
     FIELD_ID(1, member, id, 0),
@@ -52,6 +54,7 @@ const struct field member_fields[] = {
     {FIELD_AT(TYPE_ID, 24, member, joined_id, 0), .since = 2},
     {FIELD_AT(TYPE_ID, 25, member, roles_id, 0), .since = 2},
     {FIELD_AT(TYPE_BOOL, 26, member, wrote, 0), .since = 2},
+    {FIELD_AT(TYPE_BYTES, 27, member, past_roles, FIELD_HIDDEN), .since = SEALS_SINCE},
     FIELDS_END};
 
 const struct field space_role_fields[] = {FIELD_ID(1, space_role, id, FIELD_REQUIRED),

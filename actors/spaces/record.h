@@ -47,7 +47,8 @@ struct space_state {
     int64_t rights_rose;              /* the log entry of the last change of what anybody may do */
     int64_t members, channels, roles; /* how many there are, the role of everybody not counted */
     int64_t max_members, max_channels, max_messages, max_file_mib; /* its own quotas; not set: the cluster's hold */
-    struct id roles_id; /* made when a role's definition last changed; since command version 2 */
+    struct id roles_id;   /* made when a role's definition last changed; since command version 2 */
+    int64_t inherited_ms; /* the order_ms at which an owner was last deleted (seal.h). Since command version 3 */
 };
 extern const struct field space_state_fields[];
 
@@ -68,6 +69,8 @@ struct member {
     /* Since command version 2. */
     struct id joined_id, roles_id; /* made when the member joined, and when their roles last changed */
     bool wrote;                    /* has written in this direct conversation */
+    /* Since command version 3. */
+    struct bytes past_roles; /* a list of struct past_roles (seal.c) */
 };
 extern const struct field member_fields[];
 
@@ -208,5 +211,7 @@ enum err standing_in(struct rows *rows, const struct standing *who, const struct
 /* Whether the member may view a channel with these overrides. `path` is a TYPE_OBJECTS of struct channel: its folder,
  * if it has one, and itself. An empty path is no channel. */
 enum err standing_may_view(const struct standing *who, struct bytes path, bool *out) MUST_USE;
+/* The time from which the member's roles let them read the channel of such a path. INT64_MAX: not at all. */
+enum err standing_reads_from(const struct standing *who, struct bytes path, int64_t *out_ms) MUST_USE;
 
 #endif

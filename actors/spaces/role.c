@@ -4,6 +4,7 @@
 
 #include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/seal.h"
 #include "node/base/walk.h"
 
 #define ROLE_BODY(name_flags)                                                                                 \
@@ -265,6 +266,7 @@ static enum err set_hold(struct rows *rows, struct arena *arena, struct standing
     struct bytes restrictions =
         list_of(arena, member->roles + member->roles_len, member->restrictions_len, role, hold == HOLD_RESTRICTION);
     TRY(roles.len + restrictions.len <= sizeof member->roles ? OK : ERR_LIMIT_REACHED);
+    TRY(seals_keep_roles(arena, member));
     MEMBER_SET(&member->member, restrictions, restrictions);
     return member_set_roles(rows, member->space, &member->member, roles);
 }

@@ -60,7 +60,7 @@ static enum err estimate_delayed(struct scan *scan, const struct topic *topic, u
         scan->cost += cost_of(row);
         bytes += row.len;
     }
-    add(scan, *topic_payer(topic), samples == 0 ? 0 : bytes * count / samples);
+    add(scan, *topic_storage_payer(topic), samples == 0 ? 0 : bytes * count / samples);
     return OK;
 }
 
@@ -73,7 +73,7 @@ static enum err add_topic(struct scan *scan, struct bytes key, struct bytes row)
     TRY(field_unpack(topic_fields, row, &topic));
     TRY(topic_state_find(scan->rows, (uint64_t)topic.tid, &state, &name));
     scan->cost++;
-    add(scan, *topic_payer(&topic), state.bytes + state.delayed_bytes);
+    add(scan, *topic_storage_payer(&topic), state.bytes + state.delayed_bytes);
     return estimate_delayed(scan, &topic, state.delayed - state.sized_delayed);
 }
 

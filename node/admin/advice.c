@@ -3,6 +3,7 @@
 #include "node/admin/readiness.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
+#include "node/membership/precedence.h"
 #include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
 #include "node/partition/partition.h"
@@ -169,6 +170,11 @@ static bool say_first(const struct cure *cures, const struct readiness *found, s
 bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
+    if (precedence_is_waiting(node)) {
+        buf_add_lit(out, "This node has run alone, and waits for the nodes in --join: start them, or repair the "
+                         "network to them. If they are permanently lost, restart it without --join. Keep its data.");
+        return true;
+    }
     readiness_now(node, &found);
     return say_first(faults, &found, out) ||
            say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||

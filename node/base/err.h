@@ -50,7 +50,7 @@
     X(ERR_CROSS_SITE, 403, "cross_site", "Cross-site request rejected", false)                                         \
     X(ERR_UNSUPPORTED_CODING, 415, "unsupported_coding", "Content-Encoding is not supported for request bodies",       \
       false)                                                                                                           \
-    X(ERR_OTHER_CLUSTER, 503, "other_cluster", "The node is fenced: another cluster has precedence", true)             \
+    X(ERR_OTHER_CLUSTER, 503, "other_cluster", "The node is fenced, or is waiting for other nodes", true)              \
     X(ERR_UPGRADING, 503, "upgrading", "This feature is unavailable until all nodes are upgraded", true)               \
     X(ERR_OUTDATED, 503, "outdated", "This node's version is too old for its cluster", true)                           \
     X(ERR_RATE_LIMITED, 429, "rate_limited", "Too many requests", true)                                                \

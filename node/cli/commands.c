@@ -31,13 +31,8 @@ static const char places[] =
     "  if unrelated clusters have backups there, choose one with --cluster. - is standard input.";
 #define NODE_NAMES "NODE is its address, with or without the port, or the first eight or more characters of its id."
 
-static const struct column accounts[] = {{"USERNAME", "username"},
-                                         {"EMAIL", "email"},
-                                         {"ROLE", "role"},
-                                         {"DISABLED", "disabled"},
-                                         {"CREATED", "created_at"},
-                                         {"BOT", "bot"},
-                                         {0}};
+static const struct column accounts[] = {{"USERNAME", "username"}, {"EMAIL", "email", .mark = "bot"}, {"ROLE", "role"},
+                                         {"DISABLED", "disabled"}, {"CREATED", "created_at"},         {0}};
 static const struct column sessions[] = {
     {"ID", "id"}, {"FROM", "remote"}, {"SINCE", "created_at"}, {"LAST-USED", "used_at"}, {0}};
 static const struct column keys[] = {
@@ -173,7 +168,7 @@ static const struct command commands[] = {
     {"accounts sessions", "USERNAME", "list an account's sessions", "accounts sessions ada", NULL, SHOWN, operator_call,
      .path = "/v1/users/{}/sessions", .columns = sessions, .missing = no_account},
     {"accounts delegations", "USERNAME", "list an account's webhooks, invitations and scripts",
-     "accounts delegations ada", NULL, LISTED, operator_call, .path = "/v1/users/{}/delegations",
+     "accounts delegations ada", NULL, LISTED, operator_list_delegations, .path = "/v1/users/{}/delegations",
      .columns = delegation_columns, .missing = no_account},
     {"accounts sign-out", "USERNAME", "end all sessions of an account", "accounts sign-out ada", NULL, SHOWN,
      operator_call, .method = "DELETE", .path = "/v1/users/{}/sessions", .done = "{} is signed out everywhere",
@@ -194,7 +189,7 @@ static const struct command commands[] = {
     {"keys revoke", "ID", "revoke one of your API keys", "keys revoke ID --url https://belfry.example.org", NULL, SHOWN,
      operator_call, .method = "DELETE", .path = "/v1/api-keys/{}", .done = "the key is revoked",
      .missing = "there is no such key; belfry keys lists them"},
-    {"bots", "", "list the bots, newest first", "bots", NULL, LISTED, operator_call, .path = "/v1/users?bot=true",
+    {"bots", "", "list the bots, newest first", "bots", NULL, LISTED, operator_list_bots, .path = "/v1/users?bot=true",
      .columns = accounts},
     {"bots create", "USERNAME", "create a bot: an account without a password", "bots create mailer", NULL, SHOWN,
      operator_create_bot, .path = "/v1/bots", .missing = no_keys},

@@ -55,6 +55,15 @@ static const json_t *member_of(const json_t *item, const char *path)
     return member_of(json_object_get(item, name), dot + 1);
 }
 
+static void add_cell(struct buf *out, const json_t *item, const struct column *column)
+{
+    if (column->mark != NULL && json_is_true(member_of(item, column->mark))) {
+        buf_printf(out, "(%s)", column->mark);
+    } else {
+        add_value(out, member_of(item, column->member));
+    }
+}
+
 /* ---- widths ---- */
 
 static unsigned terminal_width(void)
@@ -95,7 +104,7 @@ static void measure(struct listing *listing, const json_t *items, unsigned count
         widen(&listing->widths[c], bytes_str(listing->columns[c].title));
         for (size_t i = 0; i < json_array_size(items); i++) {
             struct buf cell = {0};
-            add_value(&cell, member_of(json_array_get(items, i), listing->columns[c].member));
+            add_cell(&cell, json_array_get(items, i), &listing->columns[c]);
             widen(&listing->widths[c], buf_bytes(&cell));
             buf_free(&cell);
         }
@@ -149,7 +158,7 @@ void listing_print(struct listing *listing, const json_t *items)
         for (unsigned c = 0; c < count; c++) {
             const json_t *value = member_of(json_array_get(items, i), listing->columns[c].member);
             struct buf cell = {0};
-            add_value(&cell, value);
+            add_cell(&cell, json_array_get(items, i), &listing->columns[c]);
             print_cell(buf_bytes(&cell), listing->widths[c], json_is_integer(value), c + 1 == count);
             buf_free(&cell);
         }

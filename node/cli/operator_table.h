@@ -11,6 +11,7 @@
  */
 struct column {
     const char *title, *member;
+    const char *mark; /* a boolean member, or NULL. If it is true, the cell shows its name in parentheses instead */
 };
 
 enum { LISTING_COLUMNS = 16 };

@@ -200,6 +200,7 @@ static bool start_long_query(struct call *call, const struct op *op, const void 
                            .now_ms = now.now_ms,
                            .wall_ms = now.wall_ms,
                            .partitions = worker->node->data_partitions,
+                           .known = upgrade_version(worker->node),
                            .first = call->read.first,
                            .last = call->read.last,
                            .in = in,
@@ -902,6 +903,15 @@ static void withdraw_requests(struct call *call)
 static const struct call_engine engine = {run_again,        finish,         withdraw_requests,
                                           start_query_here, run_long_query, queue_for_reader};
 
+static enum err refuse_for_precedence(struct call *call)
+{
+    if (!precedence_is_waiting(call->worker->node)) {
+        return ERR_OTHER_CLUSTER;
+    }
+    return reply_limit(&call->reply, call->arena, ERR_OTHER_CLUSTER,
+                       "This node waits for the nodes in --join: start them, or restart it without --join");
+}
+
 void call_start(struct call *call)
 {
     struct node *node = call->worker->node;
@@ -921,7 +931,7 @@ void call_start(struct call *call)
     call->wait.worker = call->worker;
     call->wait.over = wait_over;
     if (precedence_why(node) != NULL) {
-        finish(call, ERR_OTHER_CLUSTER);
+        finish(call, refuse_for_precedence(call));
         return;
     }
     if (!is_known(call, call->op, call->in)) {

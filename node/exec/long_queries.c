@@ -93,7 +93,9 @@ static enum err run(struct state_reader *reader, struct long_query *query)
     int64_t began_ns = reader_load_begin(ask->load);
     TRY(state_reader_renew(reader));
     struct reader_context ctx = {
-        {&query->arena, ask->caller, ask->now_ms, ask->wall_ms, ask->partitions, context_rows, NULL}, query, NULL};
+        {&query->arena, ask->caller, ask->now_ms, ask->wall_ms, ask->partitions, context_rows, NULL, ask->known},
+        query,
+        NULL};
     ctx.partitions = arena_alloc(&query->arena, (ask->partitions + 1) * sizeof *ctx.partitions);
     for (unsigned p = 0; p <= ask->partitions; p++) {
         ctx.partitions[p] = (struct guarded_rows){{&guarded_ops}, state_reader_rows(reader, p), query};

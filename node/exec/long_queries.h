@@ -25,6 +25,7 @@ struct long_ask {
     struct caller caller;
     int64_t now_ms, wall_ms;
     unsigned partitions;  /* of data */
+    unsigned known;       /* the cluster's command version */
     unsigned first, last; /* the partitions that the query may read: the newest snapshot is fresh enough for them */
     const void *in;       /* may change as soon as the query has begun */
     /* Called once, unless the query is abandoned. It owns the reply. ERR_SHUTTING_DOWN: the node stops. */

@@ -28,11 +28,12 @@ static struct worker_context context_of(struct node_worker *worker, const struct
 {
     const struct node *node = worker->node;
     struct stamp now = stamp_now(node);
-    return (struct worker_context){{arena, *caller, now.now_ms, now.wall_ms, node->data_partitions, context_rows, NULL},
-                                   worker,
-                                   first,
-                                   last,
-                                   remote};
+    return (struct worker_context){
+        {arena, *caller, now.now_ms, now.wall_ms, node->data_partitions, context_rows, NULL, upgrade_version(node)},
+        worker,
+        first,
+        last,
+        remote};
 }
 
 enum err query_run(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,

@@ -106,6 +106,11 @@ bool precedence_looks_around(const struct node *node)
     return atomic_load(&precedence_of(node)->looks_around);
 }
 
+bool precedence_is_waiting(const struct node *node)
+{
+    return precedence_looks_around(node) && !atomic_load(&node->gave_way);
+}
+
 static void precedence_free(void *state)
 {
     struct precedence *precedence = state;

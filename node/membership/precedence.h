@@ -26,6 +26,8 @@ void precedence_continue(struct node *node, struct id cluster, int64_t since_ms)
 /* The node takes nothing until it has asked the nodes of --join whether they are another cluster. */
 void precedence_look_around(struct node *node);
 bool precedence_looks_around(const struct node *node);
+/* The node still waits for the nodes of --join, and is not fenced. */
+bool precedence_is_waiting(const struct node *node);
 
 /* This node has met a node of another cluster. Any thread. */
 void precedence_met(struct node *node, const struct link_hello *peer);

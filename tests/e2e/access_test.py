@@ -80,7 +80,10 @@ def test_the_operator_takes_over_a_paused_webhook(node, ada, server):
     operate(node, "api", "POST", "/v1/topics/taken/messages", '{"messages":[{"body":"order"}]}')
     settle(node)
     assert server.posts == []
-    operate(node, "api", "PUT", "/v1/topics/taken/groups/g/webhook", json.dumps({"url": server.url}))
+    path = "/v1/topics/taken/groups/g/webhook"
+    assert "paused: the account that set it up is disabled" in json.loads(operate(node, "api", "GET", path))["failure"]
+    operate(node, "api", "PUT", path, json.dumps({"url": server.url}))
+    assert "paused" not in operate(node, "api", "GET", path)
     wait("it resumes", lambda: server.received("body") == ["order"])
 
 
@@ -144,8 +147,9 @@ def test_no_key_reads_the_email_address(node, ada):
 def test_bots_are_listed_and_marked(node, ada):
     operate(node, "bots", "create", "mailer")
     assert [line.split()[0] for line in operate(node, "bots").splitlines()] == ["USERNAME", "mailer"]
-    marks = {line.split()[0]: line.split()[-1] for line in operate(node, "accounts").splitlines()}
-    assert (marks["USERNAME"], marks["mailer"], marks[ada.name]) == ("BOT", "yes", "-")
+    rows = {line.split()[0]: line.split()[1:] for line in operate(node, "accounts").splitlines()}
+    assert rows["USERNAME"] == ["EMAIL", "ROLE", "DISABLED", "CREATED"]
+    assert (rows["mailer"][0], rows[ada.name][0]) == ("(bot)", ada.get("/users/me")["email"])
 
 
 # ---- heirs ----
@@ -192,6 +196,27 @@ def test_an_heir_gets_no_hidden_history(node, ada, bob):
     assert texts(insider, private) == ["later", "secret"]
 
 
+@pytest.mark.parametrize("grant", ["override", "role", "lifted denial", "deleted denial"])
+def test_no_later_grant_opens_hidden_history(node, ada, bob, grant):
+    insider, member = User(node), User(node)
+    garden = Community(ada, bob, insider, member)
+    private = garden.channel("private", private=True)
+    denied = [member] if "denial" in grant else []
+    staff, muted = garden.role(insider, *denied, rights=0), garden.role(*denied, rights=0)
+    overrides, roles = f"/channels/{private}/overrides/", f"{garden.path}/members/{member.id}/roles/"
+    ada.call(200, "PUT", overrides + staff, {"allow": VIEW, "history": True})
+    ada.call(200, "PUT", overrides + muted, {"deny": VIEW})
+    ada.say(private, "secret")
+    bequeath(node, ada)
+    bob.call(*{"override": (200, "PUT", overrides + garden.id, {"allow": VIEW, "history": True}),
+               "role": (204, "PUT", roles + staff),
+               "lifted denial": (204, "DELETE", roles + muted),
+               "deleted denial": (204, "DELETE", f"{garden.path}/roles/{muted}")}[grant])
+    settle(node)
+    bob.say(private, "later")
+    assert (texts(member, private), texts(insider, private)) == (["later"], ["later", "secret"])
+
+
 def test_history_stays_hidden_over_more_inheritances_than_a_channel_records(node):
     users = [User(node) for _ in range(11)]
     private = Community(*users).channel("private", private=True)
@@ -222,6 +247,15 @@ def test_a_community_can_be_returned_and_refused(node, ada, bob):
     assert "does not accept" in ada.call(403, "PUT", garden.path + "/owner", {"member": bob.id})["detail"]
     bob.call(204, "DELETE", garden.path + "/members/me")
     ada.call(422, "PUT", garden.path + "/owner", {"member": bob.id})
+
+
+def test_an_unwilling_heir_can_delete_the_community(ada, bob):
+    garden = Community(ada, bob)
+    bob.call(204, "PUT", f"/users/{ada.name}/block")
+    garden.role(bob, rights=ADMINISTRATOR)
+    ada.call(204, "DELETE", garden.path + "/members/me")
+    bob.call(204, "DELETE", garden.path)
+    bob.call(404, "GET", garden.path)
 
 
 def test_groups_follows_and_friend_requests_can_be_removed_and_refused(node, ada, bob):

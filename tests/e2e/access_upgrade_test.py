@@ -1,11 +1,13 @@
 """Webhooks and invitations of release 0.2.0 work in a mixed cluster, and follow the access rule after the upgrade."""
 import contextlib
+import subprocess
 
 import pytest
 
 from chat_users import Community, User
 from harness import Cluster, wait
 from harness.hooks import settle
+from harness.settings import BINARY
 from releases import release_binary
 from scenario import operate
 from strict_receivers import Server
@@ -51,3 +53,25 @@ def test_delegations_of_an_earlier_release():
         operate(node, "accounts", "enable", ada.name)
         assert use("enabled") == (201, 200)
         wait("the webhook resumes", lambda: delivered() == {"mixed", "disabled", "enabled"})
+
+
+def test_cursors_and_commands_in_a_mixed_cluster():
+    with Cluster(3, "--partitions", "2", start=False) as cluster:
+        new, _, old = cluster.nodes
+        old.binary = release_binary("0.2.0")
+        cluster.start()
+        ada, long = User(new), "a" * 200
+        clients = [ada.client, old.client(ada.client.token)]
+        for first, second in clients, reversed(clients):
+            for name in "z", long:
+                assert first.put("/v1/topics/" + name, {}).status < 300
+                assert first.post(f"/v1/topics/z/groups/{name}/receive", {}).status == 200
+            for path, member in ("/v1/topics", "name"), ("/v1/topics/z/groups", "group"):
+                cursor = first.get(path + "?limit=1").json["next_cursor"]
+                assert first.delete(f"{path}/{long}").status == 204
+                assert [item[member] for item in second.get(f"{path}?cursor={cursor}").json["items"]] == ["z"]
+        for words, error in ((["bots"], "older release"),
+                             (["accounts", "delegations", ada.name], "older release"),
+                             (["accounts", "delegations", "nobody"], "no account named")):
+            done = subprocess.run([BINARY, *words, "--data", old.data], capture_output=True, text=True, check=False)
+            assert done.returncode == 1 and error in done.stderr

@@ -160,3 +160,13 @@ def test_what_shrinks_data_passes_on_a_full_disk():
         expect(topic.owner.delete("/v1/users/root/block"), 204)
         expect(root.patch("/v1/users/ada", {"disabled": True}), 200)
         assert list(usage(root))[0] == "ada"
+
+
+def test_the_owner_pays_for_a_topic_whose_giver_is_deleted():
+    with running("--quotas", "storage-mib=1") as node:
+        root, ada, _, eve = sign_in_admin(node), *map(node.signup, ("ada", "bob", "eve"))
+        topic = Topic(ada, owner="bob", publish=["*"])
+        topic.publish(LARGE)
+        expect(ada.delete("/v1/users/me"), 204)
+        wait("Bob pays", lambda: usage(root).get("bob", {}).get("topic_bytes", 0) >= len(LARGE))
+        assert "storage quota" in expect(until_refused(lambda: topic.send(LARGE, by=eve)), 422)["detail"]

@@ -1,5 +1,6 @@
 """Who may create a topic, and whose quota it counts against."""
 import contextlib
+import http.client
 import itertools
 import socket
 
@@ -58,6 +59,52 @@ def test_only_the_owners_publish_accepts(users):
     assert (room(ada), room(bob)) == (1, 2)
     topic.publish("job", by=bob)
     assert (room(ada), room(bob)) == (2, 1)
+
+
+def listed(user, query=""):
+    return [topic["name"] for topic in expect(user.get("/v1/topics" + query), 200)["items"]]
+
+
+def test_the_giver_lists_and_withdraws_until_the_owner_receives(node, users):
+    ada, bob = users
+    withdrawn = give(ada, bob, partitions=2)
+    assert (listed(ada), listed(ada, "?given=true"), listed(bob, "?given=true")) == ([], [withdrawn.name], [])
+    expect(ada.delete(withdrawn.path), 204)
+    assert (listed(bob), room(ada)) == ([], 2)
+    kept = give(ada, bob, partitions=2)
+    worker = expect(bob.post("/v1/api-keys", {"name": "worker", "scopes": ["topics:read"]}), 201)["key"]
+    expect(node.client(worker).post(kept.path + "/groups/g/receive", {}), 200)
+    assert (listed(ada, "?given=true"), room(ada), room(bob)) == ([], 2, 0)
+    expect(ada.delete(kept.path), 403)
+
+
+def test_the_owners_stream_accepts(node, users):
+    ada, bob = users
+    topic = give(ada, bob)
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.port, timeout=30)) as connection:
+        connection.request("GET", topic.path + "/groups/g/stream", headers={"Authorization": "Bearer " + bob.token})
+        assert connection.getresponse().status == 200
+    assert "accepted" not in topic.get()
+
+
+def test_acceptance_by_use_keeps_to_the_quota(users):
+    ada, bob = users
+    topic, own = give(ada, bob), Topic(bob, partitions=2)
+    for response in topic.send("refused"), bob.post(topic.path + "/groups/g/receive", {}):
+        assert "quota is 2 topics" in expect(response, 422)["detail"]
+    expect(bob.delete(own.path), 204)
+    topic.publish("job", key="once")
+    assert (topic.get()["messages"], room(bob)) == (1, 1)
+
+
+def test_a_block_hides_the_topics_that_name_you(node, users):
+    (ada, bob), eve = users, node.signup(next(names))
+    named = {"consume": [bob.user["username"]]}
+    topics = [Topic(ada, **named), give(ada, eve, **named), Topic(eve, **named)]
+    expect(bob.put(f"/v1/users/{ada.user['username']}/block"), 204)
+    wait("they are hidden", lambda: listed(bob, "?limit=1") == listed(bob) == [topics[2].name])
+    expect(bob.delete(f"/v1/users/{ada.user['username']}/block"), 204)
+    wait("they are back", lambda: len(listed(bob)) == 3)
 
 
 def test_the_receiver_returns_deletes_and_blocks(users):

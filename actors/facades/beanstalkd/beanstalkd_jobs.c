@@ -159,7 +159,7 @@ static enum err put_make(struct procedure *p)
     struct tube_state *st = p->state;
     enum err err = client_found(p);
     if (err == OK) {
-        p->payer = topic_payer(&st->client.topic);
+        p->payer = topic_storage_payer(&st->client.topic);
         st->client.shard = client_some_shard(p);
         procedure_goto(p, PUT_NUMBER);
         return OK;
