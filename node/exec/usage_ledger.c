@@ -104,6 +104,12 @@ void ledger_end_pass(struct usage_ledger *ledger, enum usage_category category)
     }
 }
 
+/* Ties go by id, so that all nodes give the same order. */
+static bool ranks_before(const struct account_usage *a, const struct account_usage *b)
+{
+    return a->total != b->total ? a->total > b->total : bytes_cmp(id_bytes(&a->account), id_bytes(&b->account)) < 0;
+}
+
 size_t ledger_largest(const struct usage_ledger *ledger, struct account_usage *out, size_t limit)
 {
     const struct ledger_entry *entry;
@@ -111,7 +117,7 @@ size_t ledger_largest(const struct usage_ledger *ledger, struct account_usage *o
     for (size_t at = 0; (entry = map_next(&ledger->accounts, &at)) != NULL;) {
         struct account_usage usage = ledger_usage(entry);
         size_t place = len;
-        while (place > 0 && out[place - 1].total < usage.total) {
+        while (place > 0 && ranks_before(&usage, &out[place - 1])) {
             place--;
         }
         if (usage.total > 0 && place < limit) {

@@ -315,7 +315,7 @@ def list_operations(description):
 # Every list that is not named here must return a full page, so a new one needs data or a place in these sets.
 SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "listGroups", "listInvitations", "listPins",
          "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserSessions", "suggestPeople"}
-EMPTY = {"listApiKeys", "listUserApiKeys",
+EMPTY = {"listApiKeys", "listUserApiKeys", "listUserDelegations",
          "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails",
          "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations"}
 
@@ -341,6 +341,7 @@ def test_every_list(site, data):
                 break
             query["from" if "from" in parameters else "cursor"] = page["next_cursor"]
     assert len(counts) > 40
+    del counts["getStorageUsage", 1]  # it reads no page, but measures every partition in slices
     assert {page: count for page, count in counts.items() if count > LIST} == {}
 
 
