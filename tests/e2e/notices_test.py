@@ -119,10 +119,10 @@ class Webhooks(Community):
         for _ in range(61):
             self.expect(self.anybody.post(address + "/guess", {"text": "x"}), 404)  # uses up nothing
         sent = 0
-        while self.post(busy).status == 201:
+        while (refused := self.post(busy)).status == 201:
             sent += 1
         self.assertTrue(60 <= sent <= 61 + time.monotonic() - began, sent)
-        refused = self.expect(self.post(busy), 429, "rate_limited")
+        self.expect(refused, 429, "rate_limited")
         self.assertGreaterEqual(int(refused.headers["Retry-After"]), 1)
         self.expect(self.post(quiet), 201)
 
