@@ -137,7 +137,8 @@ enum err invitation_create(struct command_context *ctx, const void *in, struct r
 enum err invitation_delete(struct command_context *ctx, const void *in, struct reply *reply);
 enum err invitation_accept(struct command_context *ctx, const void *in, struct reply *reply);
 enum err invitation_list_query(struct query_context *ctx, const void *in, struct reply *reply);
-/* struct op.address: the code names the partition. */
+/* The code names the partition. */
+enum err invitation_address(const void *raw, struct arena *arena, unsigned partitions, struct address *out);
 enum err invitation_erase(struct rows *rows, struct id space, const struct invitation *invitation) MUST_USE;
 enum { INVITATION_CODE_BYTES = 2 + 16 };
 struct invitation_state {

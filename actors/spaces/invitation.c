@@ -183,7 +183,7 @@ static bool parse_code(struct bytes text, unsigned partitions, struct digest *ou
     return *out_partition >= 1 && *out_partition <= partitions;
 }
 
-static enum err invitation_address(const void *raw, struct arena *arena, unsigned partitions, struct address *out)
+enum err invitation_address(const void *raw, struct arena *arena, unsigned partitions, struct address *out)
 {
     const struct invitation_in *in = raw;
     struct digest digest;

@@ -8,9 +8,8 @@ enum { PARTITIONS = 16 };
 
 static bool find(struct arena *arena, struct bytes code, struct address *out)
 {
-    const struct caller caller = {.role = ROLE_USER};
     struct invitation_in in = {.code = code};
-    enum err err = invitation_address(&caller, &in, arena, PARTITIONS, out);
+    enum err err = invitation_address(&in, arena, PARTITIONS, out);
     CHECK(err == OK || err == ERR_NOT_FOUND);
     return err == OK;
 }
