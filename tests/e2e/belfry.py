@@ -41,17 +41,17 @@ def raw(port, data, parts=None, wait=True):
         except (BrokenPipeError, ConnectionResetError):
             pass  # the node has heard enough
         s.settimeout(0.5 * SLOW if wait else 0.05)
-        out = b""
+        out = bytearray()
         try:
             while True:
                 got = s.recv(65536)
                 if not got:
-                    return out, True
+                    return bytes(out), True
                 out += got
         except socket.timeout:
-            return out, False
+            return bytes(out), False
         except ConnectionResetError:
-            return out, True
+            return bytes(out), True
 
 
 def in_time(seconds, attempt):
