@@ -11,6 +11,7 @@
 #include "node/api/streams.h"
 #include "node/core/damage.h"
 #include "node/core/revocations.h"
+#include "node/core/upgrade.h"
 #include "node/exec/fetch.h"
 #include "node/partition/partition.h"
 #include "node/time/clocks.h"
@@ -217,7 +218,7 @@ static int begin(void **state)
     node->damage = damage_new(1);
     node->revocations = revocations_new();
     modules_create(node, (struct module *[]){&clocks_module, &stream_hub_module, &watch_module, &fetch_module,
-                                             &cold_reads_module, NULL});
+                                             &cold_reads_module, &upgrade_module, NULL});
     node->partitions = &fixture.system;
     worker_init(&worker->worker, 0, node->clock, NULL);
     worker->node = node;
