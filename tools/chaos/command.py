@@ -12,7 +12,9 @@ from pathlib import Path
 
 from chaos import campaign, disk, page, plan, system, terminal
 from chaos.lab import Unavailable
-from chaos.runner import Run
+from chaos.real import RealLab
+from chaos.result import Result
+from chaos.runner import Run, node_flags, zones_for
 from chaos.workloads.api import Missing
 from harness import WaitTimeout
 
@@ -93,7 +95,9 @@ def single_run(options: argparse.Namespace) -> bool:
     if not disk.has_loop_devices():
         say("This machine has no loop devices, so a power cut keeps unsynced writes.")
     say(terminal.HEADER)
-    run = Run(options.seed, options.nodes[0], faults, binary, first_binary, options.flags.split(), folder, wall_shim)
+    flags = node_flags(options.nodes[0], faults, options.flags.split())
+    lab = RealLab(folder, first_binary, flags, zones_for(faults), wall_shim)
+    run = Run(Result(options.seed, options.nodes[0], system.run(binary, "version").strip()), lab, faults, binary)
     result = run.execute(lambda step: say(terminal.step_lines(step)), options.fail_fast)
     say(terminal.summary(result))
     if result.passed():

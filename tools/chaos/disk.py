@@ -49,7 +49,7 @@ class FileSystem:
             os.close(root)
 
 
-class Disk:
+class RealDisk:
     """Without loop devices it is a tmpfs, which keeps unsynced writes in a power cut."""
 
     def __init__(self, path: Path) -> None:

@@ -5,7 +5,6 @@ import math
 import signal
 import time
 
-from chaos import network
 from chaos.disk import MIB
 from chaos.lab import Unavailable
 from chaos.machine import Machine
@@ -69,10 +68,10 @@ def partition(stage: Stage) -> None:
     stage.did(f"cut off {names(victims)}")
     for side, far in ((victims, others), (others, victims)):
         for machine in side:
-            network.block(machine.name, (peer.host for peer in far))
+            machine.block(far)
     hold(stage, victims)
     for member in stage.lab.members:
-        network.unblock(member.name)
+        member.unblock()
 
 
 def clock(stage: Stage) -> None:
@@ -177,6 +176,11 @@ def full_cluster(stage: Stage) -> None:
         return time.monotonic() - refused_since > CHECKPOINTS_S
     lab.wait("the disks are full", stay_full, 120)
     stage.did("published until the disks were full")
+    if not lab.layout().is_sharded:  # there a spare node has nothing to delete
+        for member in lab.members:  # the largest account is refused early, so another program takes the rest
+            member.disk.free()
+            member.disk.fill(leave=DISK_RESERVE - MIB)
+        time.sleep(CHECKPOINTS_S)  # the nodes measure their free space meanwhile
     try:
         client = lab.wait("a user signs in on a full disk", lambda: lab.sign_in(entry), 15)
         for topic in topics:

@@ -1,16 +1,15 @@
 """The cluster under test, and what an operator can see of it."""
+import abc
 import contextlib
 import http.client
 import random
-import uuid
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TypeVar
 
-from chaos import layout, network
+from chaos import layout
 from chaos.layout import Layout
 from chaos.machine import Machine
-from chaos.system import run
 from harness import Client, Endpoint, WaitTimeout, wait
 
 T = TypeVar("T")
@@ -22,22 +21,25 @@ class Unavailable(Exception):
     """The cluster did not recover by itself."""
 
 
-class Lab:
-    def __init__(self, folder: Path, binary: str, flags: Sequence[str], wall_shim: Path, zones: int | None) -> None:
+class Lab(abc.ABC):
+    """A backend provides the machines and the two key files: real.py, or simulation/lab.py."""
+
+    def __init__(self, folder: Path, binary: str, flags: Sequence[str], zones: int | None) -> None:
         """Machines take the zones in turn. Without a number of zones, each has its own."""
-        self.folder, self.binary, self.wall_shim, self.zones = folder, binary, wall_shim, zones
+        self.folder, self.binary, self.zones = folder, binary, zones
         self.members: list[Machine] = []
-        self.guests: list[Machine] = []  # clients reach them, but they are no members
+        self.guests: list[Machine] = []  # clients reach them, but they hold no partitions
         self.machines: list[Machine] = []
         (folder / "memory").mkdir()
-        run("mount", "-t", "tmpfs", "tmpfs", folder / "memory")
-        self.secret, self.backup_key, self.boot_id = (folder / "memory" / name for name in ("secret", "key", "boot"))
-        for key in (self.secret, self.backup_key):
-            run(binary, "secret", key)
+        self.secret, self.backup_key = folder / "memory" / "secret", folder / "memory" / "key"
         self.flags = ["--secret-file", str(self.secret), *flags]
-        self.reboot()
-        run("mount", "--bind", self.boot_id, "/proc/sys/kernel/random/boot_id")
-        network.create()
+
+    @abc.abstractmethod
+    def build_machine(self, number: int, zone: str) -> Machine:
+        """Returns a machine with an empty disk."""
+
+    def reboot(self) -> None:
+        """Is called after all machines have lost power."""
 
     def found(self, count: int) -> None:
         self.members = [self.new_machine() for _ in range(count)]
@@ -48,22 +50,18 @@ class Lab:
         for machine in self.machines:
             if machine.is_running():
                 machine.kill()
-        run("umount", "--lazy", self.folder / "memory")
 
     # ---- acting ----
 
     def new_machine(self) -> Machine:
         number = len(self.machines) + 1
         zone = f"zone{number % self.zones if self.zones else number}"
-        self.machines.append(Machine(number, self.folder, self.binary, self.wall_shim, zone))
+        self.machines.append(self.build_machine(number, zone))
         return self.machines[-1]
 
-    def reboot(self) -> None:
-        """The nodes see another boot id from now on."""
-        self.boot_id.write_text(f"{uuid.uuid4()}\n")
-
     def launch(self, machine: Machine) -> None:
-        machine.flags = [*self.flags, "--join", ",".join(member.peer_listen for member in self.members)]
+        machine.flags = [*self.flags, *machine.own_flags,
+                         "--join", ",".join(member.peer_listen for member in self.members)]
         machine.launch()
 
     def start(self, *machines: Machine) -> None:

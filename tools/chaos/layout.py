@@ -36,7 +36,8 @@ class Layout:
     def __init__(self, page: dict[str, Any]) -> None:
         """`page` is the response to GET /v1/cluster."""
         address = {node["id"]: node.get("address", node["id"]) for node in page["nodes"]}
-        self.roles: dict[str, str] = {address[node["id"]]: node["role"] for node in page["nodes"]}
+        self.roles: dict[str, str] = {address[node["id"]]: node["role"] for node in page["nodes"]
+                                      if node.get("placement") != "gateway"}
         voters = [node["id"] for node in page["nodes"] if node["role"] == "voter"]
         self.groups = [Group(frozenset(address.get(node, node) for node in group.get("voters", voters)),
                              frozenset(address.get(node, node) for node in group.get("learners", [])),

@@ -2,13 +2,10 @@
 import contextlib
 import threading
 import time
-from pathlib import Path
 
-from chaos import network
 from chaos.lab import Lab
 from chaos.machine import CommandFailed, Machine
 from chaos.stage import Stage
-from chaos.system import run
 from chaos.traffic import Finding
 
 
@@ -71,8 +68,8 @@ def restore(stage: Stage) -> None:
     leader = next(voter for voter in lab.voters() if voter is not source)
     backup = lab.folder / "memory" / "backup"
     with stage.traffic.sprint():
-        network.block(leader.name, [source.host])  # the source lags in that leader's partitions
-        heal = threading.Timer(0.4, network.unblock, [leader.name])
+        leader.block([source])  # the source lags in that leader's partitions
+        heal = threading.Timer(0.4, leader.unblock)
         heal.start()
         time.sleep(0.2)
         began = time.monotonic()
@@ -113,9 +110,7 @@ def clone(stage: Stage) -> None:
         end(stage, original)
     else:
         original.halt()
-    run("cp", "--archive", original.data, copy.data)
-    Path(copy.data, "belfry.sock").unlink(missing_ok=True)
-    run("sync", "--file-system", copy.data)  # cp does not sync, and a power cut may follow
+    copy.copy_data_from(original)
     stage.did(f"started a copy of {original.name} " + ("at the same moment" if at_once else "beside it"))
     if at_once:
         lab.launch(original)

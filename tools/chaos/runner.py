@@ -2,8 +2,7 @@
 import os
 import random
 import time
-from collections.abc import Callable, Sequence
-from pathlib import Path
+from collections.abc import Callable, Mapping, Sequence
 
 from chaos import network, plan, scaling
 from chaos.failures import CHECKPOINT_MS, REPLACE_AFTER_S
@@ -11,7 +10,6 @@ from chaos.lab import Lab, Unavailable
 from chaos.machine import CommandFailed
 from chaos.result import Problem, Result, Second, Step, percentile_ms
 from chaos.stage import Stage
-from chaos.system import run
 from chaos.traffic import SERVER_FLAGS, Sample, Traffic
 from harness import WaitTimeout
 
@@ -26,17 +24,19 @@ def node_flags(nodes: int, faults: Sequence[str], more: Sequence[str]) -> list[s
             "--election-timeout-ms", "1000" if is_crowded else "400", "--heartbeat-ms", "100", *more]
 
 
+def zones_for(faults: Sequence[str]) -> int | None:
+    return scaling.ZONES if "zone" in faults else None
+
+
 class Run:
-    def __init__(self, seed: int, nodes: int, faults: Sequence[str], binary: str, first_binary: str,
-                 flags: Sequence[str], folder: Path, wall_shim: Path) -> None:
+    def __init__(self, result: Result, lab: Lab, faults: Sequence[str], binary: str,
+                 steps: Mapping[str, Callable[[Stage], None]] = plan.STEPS) -> None:
+        """`result` names the seed and the number of nodes. `faults` are keys of `steps`."""
         os.environ["BELFRY_REPLACE_AFTER_S"] = str(REPLACE_AFTER_S)  # 0.1.0 would refuse the flag
-        self.faults, self.binary = faults, binary
-        self.result = Result(seed, nodes, run(binary, "version").strip())
+        self.result, self.lab, self.faults, self.binary, self.steps = result, lab, faults, binary, steps
         if "scale-out" in faults:
             os.environ["BELFRY_MOVE_RATE_MIB"] = str(scaling.MOVE_RATE_MIB)
-        self.lab = Lab(folder, first_binary, node_flags(nodes, faults, flags), wall_shim,
-                       scaling.ZONES if "zone" in faults else None)
-        self.traffic = Traffic(self.lab.endpoints, seed, network.DRILL_ADDRESS)
+        self.traffic = Traffic(self.lab.endpoints, result.seed, network.DRILL_ADDRESS)
         self.began = time.monotonic()
 
     def now(self) -> float:
@@ -69,12 +69,14 @@ class Run:
         step = Step(fault, self.now(), actions=stage.actions)
         try:
             try:
-                plan.STEPS[fault](stage)
-                self.lab.wait_healthy()
+                self.steps[fault](stage)
+                if not stage.has_ended:
+                    self.lab.wait_healthy()
             finally:
                 step.recovered = self.now()
                 self.traffic.pause()
-            stage.findings += self.traffic.verify(stage.restored)
+            if not stage.has_ended:
+                stage.findings += self.traffic.verify(stage.restored)
         except (Unavailable, CommandFailed, WaitTimeout) as error:
             step.problems.append(Problem("unavailable", "cluster", str(error)))
         step.problems += [Problem(found.category, found.kind, found.detail) for found in stage.findings]

@@ -17,6 +17,7 @@ class Stage:
     findings: list[Finding] = field(default_factory=list)
     figures: Counter[str] = field(default_factory=Counter)
     restored: tuple[float, float] | None = None  # when the backup was taken that the cluster now runs on
+    has_ended: bool = False  # the last step has stopped the cluster for good
 
     def did(self, action: str) -> None:
         self.actions.append(action)

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import tempfile
 from collections.abc import Callable
+from typing import BinaryIO
 
 from harness import processes, settings
 from harness.client import Client, Endpoint
@@ -42,8 +43,11 @@ class Node(Endpoint):
         open_logs.add(self.log_path)
         with open(self.log_path, "ab") as log:
             offset = log.tell()
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, preexec_fn=self.before_exec)
+            self.process = self.spawn(command, log)
         return offset
+
+    def spawn(self, command: list[str], log: BinaryIO) -> subprocess.Popen[bytes]:
+        return subprocess.Popen(command, stdout=log, stderr=log, preexec_fn=self.before_exec)
 
     def start(self, *flags: str, timeout: float = 30) -> "Node":
         return self.wait_until_ready(self.launch(*flags), timeout)
