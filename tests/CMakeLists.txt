@@ -21,6 +21,7 @@ target_link_options(belfry_replay PRIVATE LINKER:--wrap=field_pack,--wrap=field_
 
 include(hooks/hooks.cmake)
 include(planted/planted.cmake)
+include(simulation/simulation.cmake)
 
 # A group of replicas in virtual time (tests/sim/sim.h), and scenarios of its guards. Both see a group whose
 # single guards can be taken out; nothing else of it differs.

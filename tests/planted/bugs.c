@@ -1,5 +1,5 @@
-/* Bugs that the chaos drill must find. The linker puts these functions around the product's, only in the target
- * belfry_planted; BELFRY_PLANTED_BUG names the one that is active. */
+/* Bugs that the chaos drill or the simulation must find. The linker puts these functions around the product's, only in
+ * the target belfry_planted; BELFRY_PLANTED_BUG names the one that is active. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,6 +29,8 @@ HOOK(restore_epoch_begin);
 HOOK(file_bytes_write);
 HOOK(state_reusable_bytes);
 HOOK(node_start);
+
+unsigned raft_group_without; /* bit n switches guard Gn off (cluster/README.md) */
 
 static bool is_node; /* this process serves, and is no command */
 
@@ -103,6 +105,10 @@ enum err hooked_relay_deliver_reduce(struct command_context *ctx, const void *in
         TRY(real_relay_deliver_reduce(ctx, in, reply));
         TRY(rows_del(ctx->rows, TABLE_INBOX, bytes_of(source, sizeof source)));
     }
+    if (is_planted("replicas-differ")) { /* in a row that no request reads */
+        uint64_t pid = (uint64_t)getpid();
+        TRY(rows_put(ctx->rows, TABLE_INBOX, bytes_str("\xff\xff"), bytes_of(&pid, sizeof pid)));
+    }
     return real_relay_deliver_reduce(ctx, in, reply);
 }
 
@@ -135,6 +141,9 @@ enum err hooked_node_start(const struct config *config, struct log *log, struct 
     is_node = true;
     if (is_planted("voters-never-replaced")) {
         changed.replace_after_s = INT32_MAX;
+    }
+    if (is_planted("transfer-stalls")) {
+        raft_group_without = 1U << 21;
     }
     return real_node_start(&changed, log, out, out_why, why_cap);
 }

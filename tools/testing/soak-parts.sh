@@ -19,6 +19,9 @@ NODE=release:belfry,belfry_hooks,power_shim,wall_shim
 part release-0.1.0 "$NODE alone" "release_tests 0.1.0" "the tests of release 0.1.0 against this build"
 part release-0.2.0 "$NODE alone" "release_tests 0.2.0" "the tests of release 0.2.0 against this build and its clients"
 part simulator release:group_sim simulator "random runs of a Raft group in virtual time"
+part simulate release:belfry,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
+part simulate-scripts release:belfry,belfry_planted,simulation_shim "soak_tests simulate" \
+    "the simulation's scenarios pass, and find planted bugs"
 part crashes "$NODE" crashes "power failures and kill -9"
 part corruption "$NODE" corruption "flipped bits and truncated files"
 part queue-model fuzz:actors_queue_queue_test queue_model "the queue against its model"
@@ -88,6 +91,10 @@ release_tests() {
 
 simulator() {
     step simulator build/group_sim --seed "$SEED" --runs "$(scaled 10000)"
+}
+
+simulate() {
+    step simulate tools/simulate --seed "$SEED" --minutes "$(scaled 4)"
 }
 
 crashes() {
@@ -168,7 +175,7 @@ http2() {
 long_tests() {
     local files suites
     mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*_test.py |
-        grep -vE '/(chaos|loads|systemd|debian13|doc_commands)_test')
+        grep -vE '/(chaos|simulate|loads|systemd|debian13|doc_commands)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")
     step "long tests $1" e2e release 3 "soak and not speed" "${suites[@]}"
 }

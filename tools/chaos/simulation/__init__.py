@@ -1,0 +1,1 @@
+"""The simulated backend of the chaos drill, and `tools/simulate` (docs/internals/simulation.md)."""

@@ -1,0 +1,102 @@
+"""Calls the preloaded library of tests/simulation. After begin(), this process runs in virtual time."""
+import ctypes
+import os
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from harness import WaitTimeout
+
+DRIVER_MACHINE = 0
+_library = ctypes.CDLL(None)
+
+
+def _ns(seconds: float) -> ctypes.c_int64:
+    return ctypes.c_int64(round(seconds * 1e9))
+
+
+def begin(seed: int, is_tracing: bool) -> None:
+    _library.simulation_digest.restype = ctypes.c_uint64
+    _library.simulation_used_bytes.restype = ctypes.c_int64
+    _library.simulation_wait.restype = ctypes.c_bool
+    _library.simulation_begin(ctypes.c_uint64(seed), is_tracing)
+
+
+def digest() -> str:
+    """Covers every thread switch with its time, and every byte that was sent."""
+    return f"{_library.simulation_digest():016x}"
+
+
+def timestamp() -> str:
+    """The time of day, as in the logs of a node whose clock is right."""
+    now = time.time()
+    return time.strftime("%H:%M:%S", time.gmtime(now)) + f".{int(now % 1 * 1000):03}"
+
+
+def set_power(machine: int, is_on: bool) -> None:
+    _library.simulation_set_power(machine, is_on)
+
+
+def set_clock(machine: int, ahead_s: float) -> None:
+    _library.simulation_set_clock(machine, _ns(ahead_s))
+
+
+@dataclass(frozen=True)
+class Route:
+    """The faults of one direction between two machines."""
+    drops_packets: bool = False
+    drops_dialed: bool = False  # only connections that the sender has dialed fail, in both directions
+    delay_s: float = 0
+    bytes_per_s: int = 0  # 0: no limit
+
+
+def set_route(sender: int, receiver: int, faults: Sequence[Route]) -> None:
+    """Applies the worst of these faults."""
+    rate = min((fault.bytes_per_s for fault in faults if fault.bytes_per_s), default=0)
+    _library.simulation_set_route(sender, receiver, any(fault.drops_packets for fault in faults),
+                                  any(fault.drops_dialed for fault in faults),
+                                  _ns(max((fault.delay_s for fault in faults), default=0)), ctypes.c_int64(rate))
+
+
+def reset_connections(machine: int) -> None:
+    _library.simulation_reset_connections(machine)
+
+
+@dataclass(frozen=True)
+class DiskState:
+    sync_extra_s: float = 0
+    is_hung: bool = False
+    is_failing: bool = False
+    capacity_bytes: int = 0  # 0: no limit
+    cache_miss_percent: int = 0
+
+
+def set_disk(machine: int, state: DiskState) -> None:
+    _library.simulation_set_disk(machine, _ns(state.sync_extra_s), state.is_hung, state.is_failing,
+                                 ctypes.c_int64(state.capacity_bytes), ctypes.c_int64(state.cache_miss_percent))
+
+
+def used_bytes(machine: int) -> int:
+    return int(_library.simulation_used_bytes(machine))
+
+
+class Process:
+    """A scheduled process, with the methods of subprocess.Popen that a Node uses."""
+
+    def __init__(self, machine: int, command: Sequence[str], output: str) -> None:
+        self.name = f"belfry {command[1]} on node{machine}"
+        arguments = (ctypes.c_char_p * (len(command) + 1))(*map(os.fsencode, command), None)
+        self._index = _library.simulation_spawn(machine, arguments, os.fsencode(output))
+
+    def poll(self, timeout: float = 0) -> int | None:
+        status = ctypes.c_int()
+        return status.value if _library.simulation_wait(self._index, _ns(timeout), ctypes.byref(status)) else None
+
+    def wait(self, timeout: float = 60) -> int:
+        status = self.poll(timeout)
+        if status is None:
+            raise WaitTimeout(f"{self.name} has not exited after {timeout:g} s")
+        return status
+
+    def send_signal(self, number: int) -> None:
+        _library.simulation_signal(self._index, number)
