@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "actors/system/system.h"
+#include "cluster/raft_group_position.h"
 #include "cluster/raft_group_progress.h"
 #include "node/codec/field_peers.h"
 #include "node/core/identity.h"
@@ -395,8 +396,11 @@ bool members_wanted_elsewhere(struct members *members, struct rows *rows, struct
 static void publish_system(struct node *node, struct partition *system, struct rows *rows)
 {
     struct members *members = node->members;
-    bool settled = !raft_group_is_changing(system->group) && atomic_load(&system->leader_replica) != 0 &&
-                   atomic_load(&system->commit) == atomic_load(&system->last);
+    /* Under steady writes the end of a follower's log is never committed. It suffices that the members are, unless
+     * the node is still catching up. */
+    bool is_committed = (raft_group_settled_index(system->group) != 0 && partition_is_in_contact(node)) ||
+                        atomic_load(&system->commit) == atomic_load(&system->last);
+    bool settled = is_committed && !raft_group_is_changing(system->group) && atomic_load(&system->leader_replica) != 0;
     bool retired = is_retired(rows, node->replica);
     lock(members);
     bool first = retired && !members->retired && !members->told;

@@ -1,15 +1,20 @@
 """Scripted runs. A seed holds for one binary only, so each bug that a search finds is kept here as a script."""
+import itertools
+import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from chaos import plan
 from chaos.lab import Unavailable
 from chaos.simulation import faults
-from chaos.simulation.lab import simulated
+from chaos.simulation.lab import impaired_routes, simulated
 from chaos.simulation.overlap import Injector
 from chaos.simulation.shape import Shape
+from chaos.simulation.world import Route
 from chaos.stage import Stage
+from chaos.workloads.api import User
 
 Script = Callable[[Stage], None]
 
@@ -53,3 +58,27 @@ def transfer_under_load(stage: Stage) -> None:
         if slowest > 1.5:
             raise Unavailable(f"the leadership transfer stalled: a request took {slowest:.1f} s")
         lab.wait_healthy()
+
+
+@scenario(Shape())
+def join_during_sign_outs(stage: Stage) -> None:
+    """a node joins while the system partition always has uncommitted entries"""
+    lab, api, done = stage.lab, stage.traffic.api, threading.Event()
+
+    def sign_in_and_out(name: str) -> None:
+        while not done.wait(stage.chance.uniform(0, 0.1)):
+            stage.count("sign-outs", api.attempt(User(name), "POST", "/auth/logout").ok)
+
+    stage.traffic.pause()
+    names = [api.sign_up(stage.traffic.context.unique()).name for _ in range(40)]
+    slow_network = impaired_routes(itertools.product(lab.members, lab.members), Route(delay_s=0.05))
+    with slow_network, ThreadPoolExecutor(len(names)) as pool:
+        loops = pool.map(sign_in_and_out, names)
+        try:
+            time.sleep(1)
+            lab.members.append(lab.new_machine())
+            lab.launch(lab.members[-1])
+            lab.wait("the new node is ready", lab.members[-1].is_ready, timeout=10)
+        finally:
+            done.set()
+        list(loops)
