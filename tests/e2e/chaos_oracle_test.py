@@ -22,6 +22,8 @@ NOT_WRITTEN = {
     "system": "holds signing keys and the cluster's members, no client data",
     "presence": "stores nothing",
     "usage": "stores nothing",
+    "delegations": "stores nothing",
+    "backfill": "indexes the data of other kinds, once in each partition",
     "mail": "needs a mail server",
     "moves": "needs an administrator and another cluster's export; what arrives is data of the other kinds",
     "imports": "needs an administrator and another product's dump; what arrives is data of the other kinds",
