@@ -217,6 +217,22 @@ static void test_many_clients_and_a_failover_are_no_overload(void **state)
     assert_true(loads[0].slowest_ms >= 2000);
 }
 
+static void test_clients_that_begin_together_on_a_cold_node_are_served(void **state)
+{
+    (void)state;
+    world.service_us = 2000;
+    for (unsigned ms = 0; ms < 400; ms++) {
+        for (unsigned i = 0; i < 20 && loads[0].open < 600; i++) {
+            send_one(&loads[0]);
+        }
+        end_turn();
+    }
+    world.service_us = 500;
+    loads[0].clients = 600;
+    run(3);
+    assert_int_equal(loads[0].refused, 0);
+}
+
 static void test_slow_link_is_no_queue(void **state)
 {
     (void)state;
@@ -285,6 +301,7 @@ static void test_flood_slows_accepts_only_while_it_lasts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_clients_that_begin_together_on_a_cold_node_are_served, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_overload_is_refused_and_ends_with_its_load, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_light_owner_goes_first, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_acks_do_not_wait_behind_their_owners_writes, set_up, tear_down),

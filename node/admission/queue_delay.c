@@ -36,20 +36,22 @@ static void advance_period(struct queue_delay *delay, int64_t now_ms)
     }
 }
 
-/* Returns true if the queue has grown faster than it was served, and has become too long. */
+/* Returns true if the queue has grown faster than it was served in two samples in a row, and has become too long. One
+ * sample would not tell that from many clients that begin together. */
 static bool is_running_away(struct queue_delay *delay, uint64_t cost_left, bool was_empty, int64_t now_ms)
 {
     int64_t elapsed_ms = now_ms - delay->steady.since_ms;
     bool is_steady = !was_empty && now_ms - delay->served_ms < queue_target_ms() * 3 / 4;
-    if (is_steady && elapsed_ms < queue_target_ms() * 3 / 4) {
+    if (is_steady && elapsed_ms < queue_target_ms() * 3 / 8) {
         return false;
     }
     uint64_t served = delay->steady.served, cost_before = delay->steady.cost;
     delay->steady.since_ms = now_ms;
     delay->steady.served = 0;
     delay->steady.cost = cost_left;
-    return is_steady && cost_left > cost_before + served &&
-           cost_left * (uint64_t)elapsed_ms > served * (uint64_t)interval_ms();
+    bool had_grown = delay->steady.has_grown;
+    delay->steady.has_grown = is_steady && cost_left > cost_before + served;
+    return had_grown && delay->steady.has_grown && cost_left * (uint64_t)elapsed_ms > served * (uint64_t)interval_ms();
 }
 
 void queue_delay_served(struct queue_delay *delay, unsigned cost, uint64_t cost_left, int64_t delay_ms, int64_t now_ms)

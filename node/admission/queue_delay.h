@@ -33,6 +33,7 @@ struct queue_delay {
     struct {
         int64_t since_ms;
         uint64_t served, cost; /* since then; that waited then */
+        bool has_grown;        /* in the sample before */
     } steady;                  /* service without a pause, from a queue that was never empty */
     int64_t period_ms;         /* the start of the present period, which is as long as the target */
     uint64_t served, served_before;
