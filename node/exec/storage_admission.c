@@ -61,6 +61,12 @@ static int64_t quota_bytes_left(const struct node_worker *worker, const struct a
     return has_quota ? worker->quotas.list[QUOTA_STORAGE_MIB] - usage->total : INT64_MAX;
 }
 
+/* The only account may fill the disk. A node with peers may have missed their sign-ups. */
+static bool has_one_account(const struct storage_admission *admission)
+{
+    return admission->accounts == 1 || (admission->accounts == 0 && admission->weight == 1);
+}
+
 static enum err charge(struct storage_admission *admission, struct call *call, unsigned partition,
                        struct usage_growth growth)
 {
@@ -81,7 +87,7 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
                            "%s has a storage quota of %lld MiB: delete messages, reminders or files, or trim a topic",
                            whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB));
     }
-    if (growth.bytes > space && !admission->has_one_account) {
+    if (growth.bytes > space && !has_one_account(admission)) {
         admission->refused_for_space++;
         return reply_limit(
             p->reply, p->arena, ERR_DISK_FULL,
@@ -114,7 +120,7 @@ bool storage_admit(struct call *call, unsigned partition, uint8_t kind, uint8_t 
     struct storage_admission *admission = storage_admission_of(call->worker->node);
     struct usage_growth growth = usage_growth_of(kind, op, in, size);
     if (kind == KIND_AUTH && op == AUTH_CREATE) {
-        admission->has_one_account = false;
+        admission->accounts++;
     }
     if (growth.bytes <= 0) {
         return true;
@@ -183,7 +189,7 @@ static void serve_report(struct call *call, void *request)
     }
     for (size_t i = 0; i < report->len; i++) {
         struct account_usage *usage = &report->items[i];
-        int64_t space = admission->has_one_account ? INT64_MAX : space_left(admission, usage, 0, USAGE_TOPICS);
+        int64_t space = has_one_account(admission) ? INT64_MAX : space_left(admission, usage, 0, USAGE_TOPICS);
         int64_t left = MIN(quota_bytes_left(call->worker, usage), space);
         usage->is_refused = left < MIN(usage->total, MIB);
     }

@@ -12,10 +12,10 @@
 
 /* node/modules/storage_usage keeps the ledger and the numbers about it up to date. */
 struct storage_admission {
-    atomic_bool is_active;       /* a quota is set, or space is running short */
-    atomic_uint urgent;          /* bits of the categories that should be measured now */
-    atomic_bool has_one_account; /* a sole account may use all space */
-    pthread_mutex_t mutex;       /* for the rest */
+    atomic_bool is_active;        /* a quota is set, or space is running short */
+    atomic_uint urgent;           /* bits of the categories that should be measured now */
+    atomic_int_fast64_t accounts; /* that the last pass found, and that have signed up here since */
+    pthread_mutex_t mutex;        /* for the rest */
     struct usage_ledger ledger;
     int64_t measured_at[USAGE_CATEGORIES]; /* dates; 0: never, or not all partitions */
     struct storage_room

@@ -66,7 +66,9 @@ static void end_pass(struct meter *meter, struct storage_admission *admission)
 {
     ledger_end_pass(&admission->ledger, meter->category);
     admission->measured_at[meter->category] = meter->is_complete ? meter->began_at : 0;
-    admission->has_one_account = meter->is_complete && meter->accounts == 1;
+    if (meter->accounts > (meter->is_complete ? 0 : admission->accounts)) {
+        admission->accounts = meter->accounts;
+    }
     meter->ended++;
 }
 
