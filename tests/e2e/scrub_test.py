@@ -78,6 +78,8 @@ def corrupt_reminder(node):
 
     def offsets():
         return [found.start() for found in re.finditer(TITLE.encode(), path.read_bytes())]
+    # The backfill reads a partition's first reminder, and would find the corruption before the scrub.
+    poll("the reminder is indexed", lambda: 'belfry_commands_total{kind="backfill"' in node.probe("/metrics")[1])
     poll("the reminder is in the state file", offsets)
     flip(path, *offsets())
 
