@@ -10,7 +10,9 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
 endif()
-set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
+if(CMAKE_C_FLAGS_RELEASE STREQUAL "-O3 -DNDEBUG") # CMake's default, not the user's choice
+  set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
+endif()
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}) # tools and tests look for all programs there
 set(CMAKE_LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
@@ -55,69 +57,65 @@ if(BELFRY_SANITIZE AND MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-# Debian's archives, linked statically: the binary needs libc, libm, libcrypt, the loader, libwslay, libcurl, libnghttp2, libldap and OpenSSL alone.
-function(find_archive var)
-  find_library(${var} NAMES ${ARGN} REQUIRED)
-endfunction()
-find_archive(LIB_UV libuv_a.a libuv.a) # the second names are those of Debian 13
-find_archive(LIB_LMDB liblmdb.a)
-find_archive(LIB_MSGPACK libmsgpackc.a libmsgpack-c.a)
-find_archive(LIB_SODIUM libsodium.a)
-find_archive(LIB_CJOSE libcjose.a)
-find_archive(LIB_JANSSON libjansson.a)
-find_archive(LIB_UTF8PROC libutf8proc.a)
-find_archive(LIB_RAFT libraft.a)
-find_archive(LIB_MD libmd.a)
-find_archive(LIB_ZSTD libzstd.a)
-find_archive(LIB_Z libz.a)
-find_archive(LIB_EXPAT libexpat.a)
-find_archive(LIB_OATH liboath.a)
-find_archive(LIB_LUA liblua5.4.a)
-find_archive(LIB_SECCOMP libseccomp.a)
-find_library(LIB_WSLAY wslay REQUIRED) # Debian has no archive of this one,
-find_library(LIB_CURL curl REQUIRED)   # nor of the Kerberos library that libcurl.a needs
-find_library(LIB_IDN2 idn2 REQUIRED)   # libcurl loads it anyway
-find_library(LIB_NGHTTP2 nghttp2 REQUIRED) # this one too
-find_library(LIB_LDAP ldap REQUIRED)
-find_library(LIB_LBER lber REQUIRED)
-find_library(LIB_SSL ssl REQUIRED)     # shared, so that Debian's security updates arrive
-find_library(LIB_CRYPTO crypto REQUIRED)
-find_library(LIB_CRYPT crypt REQUIRED) # bcrypt; it comes with the C library
-find_path(LLHTTP_SOURCE llhttp.c PATHS /usr/share/llhttp NO_DEFAULT_PATH)
-find_path(LLHTTP_INCLUDE llhttp.h HINTS /usr/share/include/llhttp REQUIRED)
+include(tools/lib/cmake/libraries.cmake)
+belfry_library(CRYPTO openssl/evp.h libcrypto>=3 SHARED)
+belfry_library(SSL openssl/ssl.h libssl>=3 SHARED)
+belfry_library(CURL curl/curl.h libcurl>=7.87 SHARED)
+belfry_library(IDN2 idn2.h libidn2 SHARED)
+belfry_library(NGHTTP2 nghttp2/nghttp2.h libnghttp2 SHARED)
+belfry_library(LBER lber.h lber SHARED OR_PLAIN lber)
+belfry_library(LDAP ldap.h ldap SHARED OR_PLAIN ldap)
+belfry_library(CRYPT crypt.h libcrypt SHARED) # bcrypt
+belfry_library(WSLAY wslay/wslay.h libwslay OR_PLAIN wslay)
+belfry_library(UV uv.h libuv)
+belfry_library(LMDB lmdb.h lmdb OR_PLAIN lmdb)
+belfry_library(RAFT raft.h raft=0.22.1) # pinned: the step API is not declared stable (cluster/README.md)
+belfry_library(MSGPACK msgpack.h msgpack-c msgpack)
+belfry_library(SODIUM sodium.h libsodium)
+belfry_library(JANSSON jansson.h jansson)
+belfry_library(CJOSE cjose/jws.h cjose)
+belfry_library(UTF8PROC utf8proc.h libutf8proc)
+belfry_library(XXHASH xxhash.h libxxhash HEADER_ONLY)
+belfry_library(MD sha1.h libmd)
+belfry_library(ZSTD zstd.h libzstd)
+belfry_library(Z zlib.h zlib)
+belfry_library(EXPAT expat.h expat)
+belfry_library(OATH liboath/oath.h liboath)
+belfry_library(LUA lauxlib.h lua5.4 lua-5.4 lua54 lua>=5.4)
+belfry_library(SECCOMP seccomp.h libseccomp)
 
-# The engine is pinned: the step API is not declared stable (cluster/README.md).
-file(STRINGS /usr/include/raft.h RAFT_VERSION_LINES REGEX "#define RAFT_VERSION_(MAJOR|MINOR|RELEASE) ")
-string(REGEX REPLACE "[^0-9;]" "" RAFT_VERSION "${RAFT_VERSION_LINES}")
-if(NOT RAFT_VERSION STREQUAL "0;22;1")
-  message(FATAL_ERROR "libraft 0.22.1 is needed, found ${RAFT_VERSION}: run tools/deps")
+# storage/tree.c and page_guard.c read LMDB's pages, whose layout is that of 0.9.
+file(STRINGS ${LIB_LMDB_INCLUDE}/lmdb.h LMDB_VERSION REGEX "#define MDB_VERSION_(MAJOR|MINOR)[ \t]")
+string(REGEX REPLACE "[^0-9;]" "" LMDB_VERSION "${LMDB_VERSION}")
+if(NOT LMDB_VERSION STREQUAL "0;9")
+  belfry_missing("LMDB 0.9 is needed, and ${LIB_LMDB_INCLUDE}/lmdb.h is of another version")
 endif()
 
-# llhttp comes as C source in Debian 12's node-llhttp; it is built as it is. Strict: otherwise it takes any
-# two bytes for the CRLF behind a chunk, and another reader in front of us would see other requests.
-if(LLHTTP_SOURCE)
+# llhttp must be strict: otherwise it takes any two bytes for the CRLF behind a chunk, and another reader in front of us
+# would see other requests. Version 9 always is. Debian 12 has version 8, as C source in node-llhttp.
+pkg_search_module(PC_LLHTTP QUIET libllhttp>=9)
+find_path(LLHTTP_SOURCE llhttp.c PATH_SUFFIXES share/llhttp PATHS ${CMAKE_PREFIX_PATH} /usr NO_DEFAULT_PATH)
+if(LLHTTP_SOURCE AND NOT PC_LLHTTP_FOUND)
+  find_path(LLHTTP_INCLUDE llhttp.h HINTS ${LLHTTP_SOURCE}/../include/llhttp REQUIRED)
   add_library(llhttp STATIC ${LLHTTP_SOURCE}/api.c ${LLHTTP_SOURCE}/http.c ${LLHTTP_SOURCE}/llhttp.c)
   target_include_directories(llhttp SYSTEM PUBLIC ${LLHTTP_INCLUDE})
   target_compile_definitions(llhttp PUBLIC LLHTTP_STRICT_MODE=1)
-else() # Debian 13 has an archive of version 9, the first that is always strict.
-  file(STRINGS ${LLHTTP_INCLUDE}/llhttp.h LLHTTP_MAJOR REGEX "#define LLHTTP_VERSION_MAJOR ")
+  file(APPEND ${BELFRY_CONTAINED} "${LLHTTP_SOURCE}/llhttp.c\n")
+else()
+  belfry_library(LLHTTP llhttp.h libllhttp>=9 OR_PLAIN llhttp)
+  file(STRINGS ${LIB_LLHTTP_INCLUDE}/llhttp.h LLHTTP_MAJOR REGEX "#define LLHTTP_VERSION_MAJOR ")
   string(REGEX REPLACE "[^0-9]" "" LLHTTP_MAJOR "${LLHTTP_MAJOR}")
   if(LLHTTP_MAJOR LESS 9)
-    message(FATAL_ERROR "llhttp 9 or later is needed, or the C source of version 8: run tools/deps")
+    belfry_missing("llhttp 9 or later is needed, or the C source of version 8")
   endif()
-  find_archive(LIB_LLHTTP libllhttp.a)
-  add_library(llhttp INTERFACE)
-  target_include_directories(llhttp SYSTEM INTERFACE ${LLHTTP_INCLUDE})
-  target_link_libraries(llhttp INTERFACE ${LIB_LLHTTP})
+  add_library(llhttp ALIAS ${LIB_LLHTTP})
 endif()
 
 include(CTest) # the option BUILD_TESTING
 if(BUILD_TESTING)
-  find_library(LIB_CMOCKA cmocka)
-  find_library(LIB_ICAL_SHARED ical) # the reader of iCalendar that *_ical_test.c compare ours with
-  if(NOT LIB_CMOCKA OR NOT LIB_ICAL_SHARED)
-    message(FATAL_ERROR "The unit tests need libcmocka-dev and libical-dev: run tools/deps, or set -DBUILD_TESTING=OFF")
-  endif()
+  set(hint ", which -DBUILD_TESTING=OFF does not need")
+  belfry_library(CMOCKA cmocka.h cmocka SHARED HINT ${hint})
+  belfry_library(ICAL libical/ical.h libical SHARED HINT ${hint}) # *_ical_test.c compare our iCalendar reader with it
 endif()
 
 include(tools/lib/cmake/modules.cmake)

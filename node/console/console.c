@@ -50,10 +50,18 @@ static void add_connect_sources(const struct http_request *request, struct page_
 
 static int page(const char *name, const struct http_request *request, struct page_out *out)
 {
+    const struct console_file *file = find(bytes_str(name));
+    if (file == NULL) {
+        out->type = "text/plain; charset=utf-8";
+        buf_add_lit(out->headers, "Vary: Accept\r\n");
+        buf_add_lit(&out->body, "This belfry was built without its console (-DBELFRY_CONSOLE=OFF). "
+                                "/openapi.json describes its API.\n");
+        return 404;
+    }
     add_connect_sources(request, out);
     buf_add_lit(out->headers, policy);
     buf_add_lit(out->headers, "Vary: Accept, Accept-Encoding\r\n");
-    return answer(find(bytes_str(name)), request, out);
+    return answer(file, request, out);
 }
 
 int console_page(struct node *node, const struct http_request *request, struct page_out *out)

@@ -1,4 +1,4 @@
-/* A text as a QR code. qrcode.js is Debian's node-qrcode-generator, which is large: load this module on demand. */
+/* A text as a QR code. qrcode.js is npm's qrcode-generator, which is large: load this module on demand. */
 import qrcode from "./qrcode.js"
 
 qrcode.stringToBytes = qrcode.stringToBytesFuncs["UTF-8"]

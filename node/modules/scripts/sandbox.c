@@ -2,8 +2,8 @@
 #include "node/base/text_file.h"
 
 #include <errno.h>
-#include <lua5.4/lauxlib.h>
-#include <lua5.4/lualib.h>
+#include <lauxlib.h>
+#include <lualib.h>
 #include <seccomp.h>
 #include <signal.h>
 #include <stdlib.h>

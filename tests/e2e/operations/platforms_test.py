@@ -66,20 +66,13 @@ def test_deps_lists_every_library_where_it_cannot_install_them(tmp_path, stubs, 
     done = run_deps(tmp_path, stubs)
     assert done.returncode == 1 and reason in done.stderr and "SKIP_PACKAGES=1" in done.stderr, done
     listed = re.findall(r"^  (\S+)$", done.stderr, re.M)
-    linked = re.findall(r"^find_(?:archive|library)\(LIB_(\w+)", (ROOT / "CMakeLists.txt").read_text(), re.M)
+    linked = re.findall(r"^belfry_library\((\w+)", (ROOT / "CMakeLists.txt").read_text(), re.M)
     assert len(linked) > 15
-    part_of = {"lber": "ldap", "crypto": "ssl"}
+    part_of = {"lber": "libldap", "crypto": "libssl", "z": "zlib"}
     for library in map(str.lower, linked):
-        assert any(name.startswith("lib" + part_of.get(library, library)) for name in listed), library
+        assert any(name.startswith(part_of.get(library, "lib" + library)) for name in listed), library
 
 
 def test_deps_needs_no_apt_when_the_libraries_were_installed_by_hand(tmp_path):
-    for library in ("htm-3.1.1", "console-1"):
-        (tmp_path / ".cache/belfry" / library).mkdir(parents=True)
     done = run_deps(tmp_path, {}, SKIP_PACKAGES="1")
     assert (done.returncode, done.stderr) == (0, "")
-
-
-def test_deps_says_when_npm_fails(tmp_path):
-    done = run_deps(tmp_path, {"npm": "exit 1"}, SKIP_PACKAGES="1")
-    assert done.returncode == 1 and "cannot install htm" in done.stderr, done

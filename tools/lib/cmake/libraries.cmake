@@ -1,0 +1,82 @@
+# Finds the C libraries with pkg-config, under the prefixes of CMAKE_PREFIX_PATH and PKG_CONFIG_PATH too.
+find_package(PkgConfig REQUIRED)
+option(BELFRY_STATIC "Link a library's static archive where one is installed, except for network and TLS libraries" ON)
+
+# What becomes a part of the binary, a file of each library on a line. tools/package looks up their licences.
+set(BELFRY_CONTAINED ${PROJECT_BINARY_DIR}/contained.txt)
+file(WRITE ${BELFRY_CONTAINED} "")
+
+function(belfry_missing what)
+  message(FATAL_ERROR "${what}. Install it (on Debian: tools/deps), or add its prefix to CMAKE_PREFIX_PATH.")
+endfunction()
+
+# belfry_library(NAME header module... [SHARED | HEADER_ONLY] [OR_PLAIN library] [HINT text])
+# Sets LIB_<NAME> to a target, and LIB_<NAME>_INCLUDE to the folder of the header.
+# module: the names under which pkg-config may know the library, each with its version constraint.
+# SHARED: stays a shared library in a static build, so that the system's security updates reach it.
+# OR_PLAIN: the library's file name, for distributions that ship no .pc file.
+function(belfry_library name header)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "SHARED;HEADER_ONLY" "OR_PLAIN;HINT" "")
+  set(pc PC_${name})
+  list(JOIN arg_UNPARSED_ARGUMENTS " or " modules)
+  pkg_search_module(${pc} QUIET ${arg_UNPARSED_ARGUMENTS})
+  if(${pc}_FOUND)
+    list(GET ${pc}_LIBRARIES 0 library)
+    set(includes ${${pc}_INCLUDE_DIRS} ${${pc}_INCLUDEDIR})
+    set(folders ${${pc}_LIBRARY_DIRS} ${${pc}_LIBDIR})
+  elseif(arg_OR_PLAIN)
+    set(library ${arg_OR_PLAIN})
+  else()
+    belfry_missing("pkg-config does not find ${modules}${arg_HINT}")
+  endif()
+
+  find_path(belfry_include ${header} HINTS ${includes} NO_CACHE)
+  if(NOT belfry_include)
+    belfry_missing("${header} of ${modules} is missing${arg_HINT}")
+  endif()
+  set(target lib::${name})
+  add_library(${target} INTERFACE IMPORTED GLOBAL)
+  target_include_directories(${target} INTERFACE ${belfry_include})
+  set(LIB_${name} ${target} PARENT_SCOPE)
+  set(LIB_${name}_INCLUDE ${belfry_include} PARENT_SCOPE)
+  if(arg_HEADER_ONLY)
+    cmake_path(APPEND belfry_include ${header})
+    file(APPEND ${BELFRY_CONTAINED} "${belfry_include}\n")
+    return()
+  endif()
+
+  find_library(belfry_file NAMES ${library} ${library}_a NAMES_PER_DIR HINTS ${folders} NO_CACHE) # _a: Debian 12's libuv
+  if(NOT belfry_file)
+    belfry_missing("lib${library} of ${modules} is missing${arg_HINT}")
+  endif()
+  if(BELFRY_STATIC AND NOT arg_SHARED) # only from the same folder: another prefix may have another version
+    cmake_path(GET belfry_file PARENT_PATH folder)
+    foreach(archive ${folder}/lib${library}_a.a ${folder}/lib${library}.a)
+      if(EXISTS ${archive})
+        set(belfry_file ${archive})
+      endif()
+    endforeach()
+  endif()
+  target_link_libraries(${target} INTERFACE ${belfry_file})
+  set_property(GLOBAL PROPERTY BELFRY_TARGET_OF_${library} ${target})
+  if(belfry_file MATCHES "\\.a$")
+    file(APPEND ${BELFRY_CONTAINED} "${belfry_file}\n")
+    list(REMOVE_ITEM ${pc}_STATIC_LIBRARIES ${library})
+    belfry_link_needs(${target} "${${pc}_STATIC_LIBRARY_DIRS}" ${${pc}_STATIC_LIBRARIES})
+  endif()
+endfunction()
+
+# Links the libraries that an archive needs. One that was declared before is linked in the form chosen there.
+function(belfry_link_needs target folders)
+  foreach(library ${ARGN})
+    get_property(declared GLOBAL PROPERTY BELFRY_TARGET_OF_${library})
+    find_library(belfry_need_${library} ${library} HINTS ${folders} NO_DEFAULT_PATH NO_CACHE)
+    if(declared)
+      target_link_libraries(${target} INTERFACE ${declared})
+    elseif(belfry_need_${library})
+      target_link_libraries(${target} INTERFACE ${belfry_need_${library}})
+    else()
+      target_link_libraries(${target} INTERFACE ${library})
+    endif()
+  endforeach()
+endfunction()
