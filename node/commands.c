@@ -13,6 +13,7 @@
 #include "node/cli/operator_storage.h"
 #include "node/cli/operator_table.h"
 #include "node/import/operator_import.h"
+#include "node/local/local.h"
 
 #define NODE (WITH(DATA) | WITH(URL) | WITH(TOKEN_FILE) | WITH(CA_FILE))
 #define SHOWN (NODE | WITH(FORM))
@@ -74,6 +75,15 @@ static const struct column dead_letters[] = {
     {"KEY", "key"}, {"BODY", "body"},    {"LAST-ERROR", "last_error"}, {0}};
 
 static const struct command commands[] = {
+    {"local", "[SETTING]...", "run a cluster on this machine, until Ctrl-C", "local --nodes 3 -- --log-level debug",
+     "The nodes listen on loopback only, and have no rate limits. Each gets the settings after --, as for belfry "
+     "serve.\n"
+     "  Nodes that already run are kept, so the command also restarts missing nodes, or adds some.",
+     WITH(NODES) | WITH(LOCAL_DATA) | WITH(PORT) | WITH(SQS_PORT) | WITH(DETACH), local_command,
+     .heading = "Trying it out"},
+    {"drill", "[OPTION]...", "run a failover drill, on temporary nodes or on yours", "drill --rounds 3",
+     "It needs Python 3.11 or later. belfry drill --help lists the options.", .main = local_drill_main},
+
     {"login", "USERNAME", "sign in to a remote node, for the other commands",
      "login ada --url https://belfry.example.org",
      "Prompts for the password and the two-factor code; without a terminal, reads one line for each from standard "

@@ -5,7 +5,7 @@
 
 #include "node/base/bytes.h"
 
-enum { COMMAND_WORDS = 8 };
+enum { COMMAND_WORDS = 32 };
 
 /* The exit status of every command. */
 enum command_end {
@@ -50,6 +50,11 @@ enum option {
     OPTION_S3_REGION,
     OPTION_S3_CREDENTIALS,
     OPTION_S3_ADDRESSING,
+    OPTION_NODES,
+    OPTION_LOCAL_DATA,
+    OPTION_PORT,
+    OPTION_SQS_PORT,
+    OPTION_DETACH,
     OPTION_URLS,
     OPTION_SECONDS,
     OPTION_CONNECTIONS,

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "actors/versions.h"
+#include "node/base/executable.h"
 #include "node/core/sealed.h"
 #include "node/peers/peers.h"
 
@@ -117,19 +118,6 @@ enum err rejoin_set_aside(const char *data, int64_t now_ms)
     return disk->sync_dir(disk, data);
 }
 
-/* The path of the running binary. After an upgrade another file is there, and the next process is of the new release.
- */
-static void find_binary(char out[PATH_MAX])
-{
-    static const char gone[] = " (deleted)";
-    ssize_t len = readlink("/proc/self/exe", out, PATH_MAX - 1);
-    out[len < 0 ? 0 : len] = 0;
-    char *end = len < (ssize_t)sizeof gone ? NULL : out + len - (sizeof gone - 1);
-    if (end != NULL && strcmp(end, gone) == 0) {
-        *end = 0;
-    }
-}
-
 void rejoin_restart(void)
 {
     char binary[PATH_MAX];
@@ -144,7 +132,7 @@ void rejoin_restart(void)
     for (size_t at = 0; at < len && count < ARGUMENTS_MAX; at += strlen(text + at) + 1) {
         arguments[count++] = text + at;
     }
-    find_binary(binary);
+    executable_path(binary);
     if (count > 0) {
         (void)execv(binary, arguments);
         (void)execv("/proc/self/exe", arguments); /* nothing is there that could run: the same release goes on */

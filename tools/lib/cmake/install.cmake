@@ -7,6 +7,10 @@ install(FILES tools/packaging/monitoring/belfry.rules.yml tools/packaging/monito
         DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/monitoring)
 install(FILES bench/jmeter/reminders.jmx bench/jmeter/jmeter.bsh DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
 install(PROGRAMS bench/jmeter/run DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
+# What `belfry drill` runs.
+install(FILES tools/lib/belfry_drill.py DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/drill)
+install(DIRECTORY tools/lib/harness tools/lib/rig DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/drill
+        FILES_MATCHING PATTERN *.py PATTERN simulation EXCLUDE PATTERN __pycache__ EXCLUDE)
 
 # The rest depends on the prefix, which `cmake --install --prefix` may change, or on what the binary prints.
 string(CONFIGURE [[

@@ -80,7 +80,9 @@ class Client:
         if time.monotonic() - self.used_at > IDLE_S:
             self.close()
         if self.connection is None:
-            self.connection = self.connection_class(self.host, self.port, timeout=self.timeout * settings.SLOW)
+            tls = settings.TLS.get((self.host, self.port))
+            connect = functools.partial(http.client.HTTPSConnection, context=tls) if tls else self.connection_class
+            self.connection = connect(self.host, self.port, timeout=self.timeout * settings.SLOW)
         try:
             self.connection.request(method, path, body, headers)
             received = self.connection.getresponse()

@@ -12,18 +12,30 @@ _unused: list[int] = []
 _lock = threading.Lock()
 
 
-def _claim_block() -> range:
+def _claim(first: int) -> bool:
     """Reserves a block until this process ends, by binding an abstract socket that is named after it."""
+    claim = socket.socket(socket.AF_UNIX)
+    try:
+        claim.bind(f"\0belfry-ports-{first}")
+    except OSError:
+        claim.close()
+        return False
+    _claims.append(claim)
+    return True
+
+
+def _claim_block() -> range:
     for first in random.SystemRandom().sample(range(FIRST, END, BLOCK), (END - FIRST) // BLOCK):
-        claim = socket.socket(socket.AF_UNIX)
-        try:
-            claim.bind(f"\0belfry-ports-{first}")
-        except OSError:
-            claim.close()
-        else:
-            _claims.append(claim)
+        if _claim(first):
             return range(first, first + BLOCK)
     raise AssertionError("no free ports")
+
+
+def _is_free(port: int) -> bool:
+    with socket.socket() as probe, contextlib.suppress(OSError):
+        probe.bind(("127.0.0.1", port))
+        return True
+    return False
 
 
 def free_ports(count: int) -> list[int]:
@@ -34,10 +46,20 @@ def free_ports(count: int) -> list[int]:
             if not _unused:
                 _unused.extend(_claim_block())
             port = _unused.pop()
-            with socket.socket() as probe, contextlib.suppress(OSError):
-                probe.bind(("127.0.0.1", port))
+            if _is_free(port):
                 ports.append(port)
     return ports
+
+
+def free_range(count: int, offset: int) -> int:
+    """Returns the first of `count` consecutive ports that no other caller gets. They are unused now, and so are those
+    `offset` higher, which is a multiple of BLOCK."""
+    with _lock:
+        for first in random.SystemRandom().sample(range(FIRST, END - offset, BLOCK), 50):
+            if all(_claim(start) and all(map(_is_free, range(start, start + count)))
+                   for start in (first, first + offset)):
+                return first
+    raise AssertionError("no free ports")
 
 
 def own_all() -> None:

@@ -1,5 +1,6 @@
 """Defaults for nodes and clients. Read them as `settings.NAME` at the time of use, since tests replace them."""
 import os
+import ssl
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]  # of the repository
@@ -8,3 +9,5 @@ BINARY: str = os.environ.get("BELFRY", "build/belfry")
 SLOW: float = float(os.environ.get("BELFRY_SLOW", "1"))
 # Password hashing that costs next to nothing.
 CHEAP_HASHING: list[str] = ["--argon2-memory-kib", "8", "--argon2-passes", "1"]
+# The addresses, as (host, port), to which clients speak HTTPS.
+TLS: dict[tuple[str, int], ssl.SSLContext] = {}

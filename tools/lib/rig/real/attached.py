@@ -4,18 +4,20 @@ import os
 import re
 import select
 import signal
+import socket
+import ssl
 import subprocess
 import urllib.parse
 from collections.abc import Mapping
 from pathlib import Path
 
-from harness import Endpoint
+from harness import Endpoint, settings
 from rig.real.lab import set_wall_clock
 from rig.real.system import SetupError
 
 COMMAND_TIMEOUT_S = 120
 SIGNALS = {"kill": signal.SIGKILL, "term": signal.SIGTERM, "pause": signal.SIGSTOP, "resume": signal.SIGCONT}
-IN_A_LAB = "let `tools/drill lab` start nodes in network namespaces"
+IN_A_LAB = "let the drill's `lab` start nodes in network namespaces"
 REFUSALS = {"cut": f"cannot break the link between two nodes: {IN_A_LAB}",
             "isolate": f"cannot isolate a node: pass --isolate-command and --heal-command, or {IN_A_LAB}",
             "jump": "cannot move a node's wall clock: pass --jump-command and --set-command, or preload wall_shim.so "
@@ -52,7 +54,7 @@ class Invocation:
 
 
 class AttachedNode(Endpoint):
-    def __init__(self, number: int, url: str, data: str, commands: Mapping[str, str]) -> None:
+    def __init__(self, number: int, url: str, data: str, commands: Mapping[str, str], ca_file: str | None) -> None:
         """One of `url` and `data` may be empty. `commands` are shell lines, by action."""
         self.number, self.name, self.data, self.commands = number, f"n{number}", data, commands
         self.invocation = Invocation(holder(data)) if data and not (url and "start" in commands) else None
@@ -63,13 +65,24 @@ class AttachedNode(Endpoint):
         url = url or arguments[arguments.index("--listen") + 1].split(",")[0]
         parts = urllib.parse.urlsplit(url if "://" in url else f"http://{url}")
         try:
-            port = parts.port or 80
+            port = parts.port or (443 if parts.scheme == "https" else 80)
         except ValueError:
             port = 0
-        if parts.scheme != "http" or not parts.hostname or not port:
+        if parts.scheme not in ("http", "https") or not parts.hostname or not port:
             raise SetupError(f"not an address of a node: {url}")
-        super().__init__("127.0.0.1" if parts.hostname == "localhost" else parts.hostname, port, timeout=2)
-        self.url = f"http://{parts.hostname}:{port}"
+        self.url = f"{parts.scheme}://{parts.hostname}:{port}"
+        super().__init__("127.0.0.1" if self.url.startswith("http://localhost:") else parts.hostname, port, timeout=2)
+        if parts.scheme == "https":
+            settings.TLS[self.host, port] = self._verified_context(ca_file)
+
+    def _verified_context(self, ca_file: str | None) -> ssl.SSLContext:
+        try:
+            context = ssl.create_default_context(cafile=ca_file)
+            with socket.create_connection((self.host, self.port), timeout=10) as plain:
+                context.wrap_socket(plain, server_hostname=self.host).close()
+        except OSError as error:
+            raise SetupError(f"no TLS connection to {self.url}: {error}; --ca-file names its CA") from None
+        return context
 
     def require(self, action: str) -> None:
         local = [*SIGNALS, "start", *(["jump", "set"] if self.wall else [])] if self.data else []

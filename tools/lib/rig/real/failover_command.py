@@ -15,7 +15,7 @@ import socket
 import sys
 import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from harness import WaitTimeout, wait
@@ -45,12 +45,13 @@ Exit status: 0 passed; 1 a write was lost or duplicated, a read stale or a reque
 The drill's accounts stay. Commands know {n} {url} {host} {port} {data} of the node, and {ms} by which to jump."""
 
 
-def parse(argv: Sequence[str]) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="tools/drill", description=DESCRIPTION,
+def new_parser(program: str, description: str) -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(prog=program, description=description,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--nodes", default="", metavar="URL,URL", help="their HTTP addresses; default: from their command lines")
-    add("--data", default="", metavar="DIR,DIR", help="their data directories, if they are local; default: .run/node*")
+    add("--data", default="", metavar="DIR,DIR", help="their data directories, if they are local")
+    add("--ca-file", metavar="FILE", help="CA certificates (PEM) for https addresses; default: the system's")
     add("--fault", choices=sorted(FAULTS), default="kill")
     add("--victim", default="leader", help="leader: the node that leads most; each: in turn; or a number or URL")
     add("--target", choices=("survivors", "all"), default="survivors",
@@ -68,9 +69,13 @@ def parse(argv: Sequence[str]) -> argparse.Namespace:
     add("--json", action="store_true", help="the report as JSON; the rounds go to standard error")
     for action in ACTIONS:
         add(f"--{action}-command", metavar="LINE", help=f"how to {action} a node")
-    add("--binary", default="build/belfry", help="lab: the binary to start")
-    add("--flags", default="", help="lab: more flags of belfry serve, separated by spaces")
+    add("--binary", default="build/belfry", help="for nodes of the drill's own: the binary")
+    add("--flags", default="", help="for nodes of the drill's own: flags of belfry serve, separated by spaces")
     add("--clean", action="store_true", help="lab: does nothing, since nodes and namespaces end with the drill")
+    return parser
+
+
+def parse(parser: argparse.ArgumentParser, argv: Sequence[str]) -> argparse.Namespace:
     words, lab_size = list(argv), None
     if words[:1] == ["lab"]:
         del words[0]
@@ -92,7 +97,7 @@ def attach(options: argparse.Namespace, claims: contextlib.ExitStack) -> list[Me
     if urls and data and len(urls) != len(data):
         raise SetupError("--nodes and --data must list the same number of nodes")
     commands = {action: line for action in ACTIONS if (line := getattr(options, f"{action}_command"))}
-    nodes = [AttachedNode(number, url, folder and os.path.abspath(folder), commands)
+    nodes = [AttachedNode(number, url, folder and os.path.abspath(folder), commands, options.ca_file)
              for number, (url, folder) in enumerate(itertools.zip_longest(urls, data, fillvalue=""), 1)]
     for node in nodes:
         for action in FAULTS[options.fault].actions:
@@ -171,8 +176,19 @@ def drill_in_lab(options: argparse.Namespace) -> bool:
     return passed
 
 
+def guarded(program: str, command: Callable[[], int]) -> int:
+    """Runs a drill's command. Returns its exit status, which is 2 if it could not run."""
+    try:
+        return command()
+    except (SetupError, Unavailable, Missing, WaitTimeout) as error:
+        print(f"{program}: {error}", file=sys.stderr)
+        return 2
+    except KeyboardInterrupt:
+        return 130
+
+
 def main(argv: Sequence[str]) -> int:
-    options = parse(argv)
+    options = parse(new_parser("tools/drill", DESCRIPTION), argv)
     if options.clean:
         return 0
     with contextlib.ExitStack() as claims:

@@ -1,0 +1,11 @@
+/* Where the running program is installed. */
+#ifndef BELFRY_EXECUTABLE_H
+#define BELFRY_EXECUTABLE_H
+
+#include <limits.h>
+
+/* The absolute path from which this process was started, or "" without /proc. After an upgrade another file is there.
+ */
+void executable_path(char out[PATH_MAX]);
+
+#endif
