@@ -33,7 +33,8 @@ enum op_flags {
     OP_PATIENT = 512,     /* a command that may wait for the next one, to share its sync (node/partition/propose.h) */
     OP_DEPRECATED = 1024, /* marked so in OpenAPI: another route does the same */
     OP_SETTLES = 2048,    /* ends or extends a lease: it does not queue behind new work (node/admission) */
-    OP_DELIVERS = 4096    /* responds with queue messages, so its steps wait for memory (node/exec/call_memory.h) */
+    OP_DELIVERS = 4096,   /* responds with queue messages, so its steps wait for memory (node/exec/call_memory.h) */
+    OP_SIGN_IN = 8192     /* gives or ends access, so a node with --read-only allows it (node/exec/read_only.h) */
 };
 
 struct idempotency_key {

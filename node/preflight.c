@@ -300,6 +300,26 @@ static void check_facades(struct flight *flight)
     }
 }
 
+/* Settings that the data directory contradicts. */
+static void check_identity(struct flight *flight)
+{
+    const struct config *config = flight->config;
+    struct identity identity;
+    bool known = identity_read(disk_posix(), config->data, "identity", &identity) == OK && identity.partitions > 0;
+    /* Any other directory may belong to a running cluster, whose timers this node would stop while it leads. */
+    if (config->read_only && (!known || id_is_none(identity.continues) || identity.continued_at_ms != 0)) {
+        config_refuse(config, flight->refused, "read-only",
+                      "%s is not a newly restored backup: run belfry restore into an empty directory", config->data);
+    }
+    /* A start logs this itself, since a joining node learns the number only then. */
+    if (config->check_config && known && config_is_set(config, "partitions") &&
+        identity.partitions != config->partitions) {
+        config_refuse(config, flight->warnings, "partitions",
+                      "ignored: the cluster of %s has %u, and the number is fixed at bootstrap, also for a restore",
+                      config->data, identity.partitions);
+    }
+}
+
 enum err preflight(const struct config *config, struct buf *refused, struct buf *warnings)
 {
     struct flight flight = {.config = config, .refused = refused, .warnings = warnings};
@@ -314,6 +334,7 @@ enum err preflight(const struct config *config, struct buf *refused, struct buf 
     check_secrets(&flight);
     check_tls(&flight);
     check_facades(&flight);
+    check_identity(&flight);
     try_addresses(&flight);
     return refused->len == before ? OK : ERR_BAD_REQUEST;
 }

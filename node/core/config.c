@@ -95,6 +95,8 @@ static const struct flag flags[] = {
     {"found", FLAG_SWITCH, MEMBER(found), .help = "deprecated: use --bootstrap", .successor = "bootstrap"},
     SWITCH("bootstrap", found,
            "bootstrap the cluster now, without waiting for the other nodes of --join; use it on one node, once"),
+    SWITCH("read-only", read_only,
+           "serve a restored backup alone: no writes but sign-ins, and no timers, webhooks, push or email"),
     TEXT("secret-file", secret_file, "",
          "FILE with the cluster's secret, the same on all nodes (belfry secret FILE generates one)"),
     TEXT("lost-secret", lost_secret, "", "ID of a lost secret: start without the data that it encrypted"),
@@ -764,6 +766,10 @@ static void check_together(const struct config *config, struct buf *refused)
     if (config->gateway && (config->join[0] == 0 || config->found)) {
         config_refuse(config, refused, "gateway", "needs --join, and cannot bootstrap a cluster: it holds no data");
     }
+    if (config->read_only && (config->join[0] != 0 || config->backup_dir[0] != 0)) {
+        config_refuse(config, refused, config->join[0] != 0 ? "join" : "backup-dir",
+                      "cannot be combined with --read-only: a copy must not touch the cluster or its backups");
+    }
     if (config->backup_dir[0] != 0 && config->backup_key_file[0] == 0) {
         config_refuse(config, refused, "backup-dir", "needs --backup-key-file: backups are encrypted");
     }
@@ -783,6 +789,11 @@ static void check_together(const struct config *config, struct buf *refused)
     }
 }
 
+bool config_is_set(const struct config *config, const char *name)
+{
+    return config->said[find(bytes_str(name)) - flags] != SAID_DEFAULT;
+}
+
 enum err config_parse_and_warn(struct config *config, int argc, char **argv, struct buf *refused, struct buf *warnings)
 {
     const struct reading command_line = {config, refused, warnings, SAID_FLAG, true};
@@ -799,9 +810,11 @@ enum err config_parse_and_warn(struct config *config, int argc, char **argv, str
     from_environment(config, refused, warnings);
     from_flags(command_line, argc, argv, false);
     url_hide_secrets(refused, before);
-    if (config->said[find(BYTES_LIT("move-after-s")) - flags] == SAID_DEFAULT &&
-        config->said[find(BYTES_LIT("replace-after-s")) - flags] != SAID_DEFAULT) {
+    if (!config_is_set(config, "move-after-s") && config_is_set(config, "replace-after-s")) {
         config->move_after_s = config->replace_after_s;
+    }
+    if (config->read_only) { /* where no other node looks for it, and a node on the same machine does not listen */
+        (void)snprintf(config->peer_listen, sizeof config->peer_listen, "127.0.0.1:0");
     }
     check_together(config, refused);
     return refused->len == before ? OK : ERR_BAD_REQUEST;

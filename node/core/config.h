@@ -58,6 +58,7 @@ struct config {
     int64_t move_rate_mib;
     bool gateway; /* this node holds no data partition */
     bool no_http2;
+    bool read_only; /* node/exec/read_only.h */
     bool print_config, example_config, check_config, found;
     unsigned said[CONFIG_SETTINGS]; /* the place where each was set last (config.c) */
 };
@@ -74,6 +75,8 @@ void config_refuse(const struct config *config, struct buf *refused, const char 
 /* Takes over the settings that can change while the node runs. *changed gets their names; *fixed gets the names of
  * those that differ and need a restart. Returns false if nothing has changed. */
 bool config_change(struct config *config, const struct config *fresh, struct buf *changed, struct buf *fixed) MUST_USE;
+/* Whether a flag, the environment or the file names this setting. */
+bool config_is_set(const struct config *config, const char *name);
 /* The number of this machine's CPUs, 1 to 64. The node hashes that many passwords at a time. */
 unsigned config_cores(void);
 /* The number of addresses for clients: those of --listen, and behind them --admin-listen if there is one. */

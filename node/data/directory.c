@@ -62,7 +62,7 @@ static enum err begin_identity(struct node *node, struct identity *out)
 static enum err begin_continuing(struct node *node, struct identity *identity)
 {
     int64_t now_ms = clock_wall_ms(node->clock);
-    if (id_is_none(identity->continues)) {
+    if (id_is_none(identity->continues) || node->config.read_only) {
         return OK;
     }
     if (identity->continued_at_ms == 0) {
@@ -107,7 +107,7 @@ enum err directory_identify(struct node *node, struct waiting_room **out_room, c
     node->data_partitions = identity.partitions;
     node->partitions_len = identity.partitions + 1;
     log_set_node(node->log, node->name);
-    if (identity.partitions != node->config.partitions) {
+    if (identity.partitions != node->config.partitions && config_is_set(&node->config, "partitions")) {
         log_text(node->log, LOG_WARN, "the number of partitions is fixed",
                  "bootstrapped with %u; --partitions is ignored", identity.partitions);
     }

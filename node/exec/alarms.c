@@ -202,7 +202,7 @@ static void tick(struct partition *partition)
         partition->alarms = alarms_new(partition);
     }
     if (!clocks_are_agreed(node) || atomic_load_explicit(&node->stopping, memory_order_relaxed) ||
-        damage_any(node->damage)) {
+        damage_any(node->damage) || node->config.read_only) {
         return;
     }
     bool known = read_due_times(partition) && partition->alarms->seen >= partition->alarms->after;

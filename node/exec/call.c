@@ -18,6 +18,7 @@
 #include "node/exec/handover.h"
 #include "node/exec/long_queries.h"
 #include "node/exec/query.h"
+#include "node/exec/read_only.h"
 #include "node/exec/storage_admission.h"
 #include "node/exec/watch.h"
 #include "node/membership/precedence.h"
@@ -392,6 +393,12 @@ bool call_is_met(struct call *call)
     return !call->unmet;
 }
 
+static bool may_write(struct call *call)
+{
+    call->refused = read_only_check(call);
+    return call->refused == OK && call_is_met(call);
+}
+
 enum sent_as { AS_PART, AS_MAIN, AS_CHECK };
 
 static void send_command(struct call *call, uint8_t kind, uint8_t op, struct address address, const void *in,
@@ -405,7 +412,7 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
                               .session = caller->session,
                               .role = (int64_t)caller->role};
     CHECK(call->submission == NULL);
-    if (call_has_missed(call) || !is_known(call, kind_op(kind_find(kind), op), in) || !call_is_met(call)) {
+    if (call_has_missed(call) || !is_known(call, kind_op(kind_find(kind), op), in) || !may_write(call)) {
         return;
     }
     if (as != AS_PART) {
@@ -481,7 +488,7 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8
                                              .weight = usage_item_size(kind_id, op_tag, item),
                                              .trace = call->trace,
                                              .done = coalesced_done};
-    if (is_known(call, op, NULL) && call_is_met(call) &&
+    if (is_known(call, op, NULL) && may_write(call) &&
         (!storage_is_limited(call->worker->node) ||
          storage_admit(call, address.partition, kind_id, op_tag, &item, call->coalesced.weight))) {
         call->refused = coalescer_add(call->worker->coalescers, &key, &call->coalesced);
@@ -954,6 +961,10 @@ void call_start(struct call *call)
     }
     if (damage_any(node->damage) && (node->state == NULL || !call->local)) {
         finish(call, call->op->method == METHOD_GET ? ERR_QUARANTINED : ERR_READ_ONLY);
+        return;
+    }
+    if (!reads && call->outer == NULL && read_only_check(call) != OK) { /* before a step acts without a command */
+        finish(call, ERR_READ_ONLY);
         return;
     }
     call->state = arena_zalloc(call->arena, call->op->state_size + 1);

@@ -220,7 +220,7 @@ static void tick(struct partition *partition)
 {
     struct node *node = partition->node;
     int64_t boot_ms = clock_boot_ms(node->clock);
-    if (!leads(partition) || damage_any(node->damage)) {
+    if (!leads(partition) || damage_any(node->damage) || node->config.read_only) {
         if (partition->errands != NULL) {
             drop_unled(partition->errands);
         }
