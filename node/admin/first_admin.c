@@ -100,7 +100,7 @@ void first_admin_tend(struct node_worker *worker)
 {
     struct admin_search *search = module_state(worker->node, &first_admin_module);
     if (worker->worker.now_ms < worker->admin_due_ms || worker->reader == NULL || !atomic_load(&worker->node->ready) ||
-        search->task.is_running || search->is_stopped) {
+        search->task.is_running || search->is_stopped || worker->node->config.read_only) {
         return;
     }
     search->worker = worker;

@@ -8,7 +8,7 @@ enum err read_only_refuse(struct call *call)
             return reply_limit(&call->reply, call->arena, ERR_READ_ONLY,
                                "This node serves a backup with --read-only: users can sign in and read, but not write");
         }
-        call = call_of(call->outer);
+        call = container_of(call->outer, struct call, procedure);
     }
     return OK;
 }

@@ -3,7 +3,7 @@
 #ifndef BELFRY_READ_ONLY_H
 #define BELFRY_READ_ONLY_H
 
-#include "node/exec/call.h"
+#include "node/exec/call_state.h"
 
 /* ERR_READ_ONLY, with a detail in the call's reply, unless the call is part of an operation with OP_SIGN_IN. */
 enum err read_only_refuse(struct call *call) MUST_USE;

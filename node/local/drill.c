@@ -8,6 +8,10 @@
 #include "node/base/executable.h"
 #include "node/local/local.h"
 
+#ifndef BELFRY_DRILL_DIR /* CMake defines it for the chosen layout */
+#define BELFRY_DRILL_DIR "../share/belfry/drill"
+#endif
+
 /* In an installation, or else in the checkout whose build directory has the binary. */
 static bool find_program(const char *binary, char out[PATH_MAX])
 {
