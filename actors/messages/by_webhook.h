@@ -9,10 +9,12 @@ struct by_webhook_in {
     struct fieldset set;
     struct id id; /* of the webhook */
     struct bytes key, text, nonce;
-    bool wait;                    /* Discord's parameter; belfry always waits */
+    struct bytes content;         /* only describes Discord's payload in OpenAPI: it is converted into `text` */
+    bool wait;                    /* Discord's parameter: respond with the message */
+    bool is_exact;                /* in no field: the address names the dialect */
     enum webhook_dialect dialect; /* in no field: the response follows it */
 };
-extern const struct field message_by_webhook_in_fields[];
+extern const struct field message_by_webhook_in_fields[], message_by_slack_in_fields[], message_by_discord_in_fields[];
 /* For struct op.decode_body: a body that is not valid in belfry's own form may be Slack's or Discord's. */
 enum err message_by_webhook_decode(const struct op *op, struct bytes content_type, struct bytes body,
                                    struct arena *arena, void *raw, struct field_errors *errors);

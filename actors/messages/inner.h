@@ -119,8 +119,9 @@ enum err message_carry_out(struct command_context *ctx, struct id channel, const
 /* ---- by_webhook.c ---- */
 
 struct by_webhook_state {
-    struct message_post post;
     struct id channel, creator;
+    struct bytes parts[LIMIT_WEBHOOK_PARTS]; /* of the text: one message each */
+    size_t parts_len, sent;
 };
 extern const struct step message_by_webhook_steps[];
 

@@ -20,6 +20,8 @@
 #define LIMIT_PURGE_HOURS 168     /* of a banned user's messages that one request deletes: 422 */
 
 #define LIMIT_WEBHOOK_POSTS 60 /* of a webhook, on a node in a minute: 429 */
+#define LIMIT_WEBHOOK_PARTS 10 /* messages that a long payload for Slack or Discord becomes; the rest is cut, */
+#define LIMIT_WEBHOOK_PART_BYTES (15 * 1024) /* and the size of each */
 
 #define LIMIT_SEARCH_CHARS 1000       /* of what is searched for: 422 */
 #define LIMIT_SEARCH_CHANNELS 5000    /* and conversations, in a search of all of a user's: 422 limit_reached */

@@ -202,7 +202,9 @@ enum message_op {
     MESSAGES_CLEAR_REACTIONS,
     MESSAGES_PURGE,
     MESSAGES_DO_CLEAR_REACTIONS,
-    MESSAGES_DO_PURGE
+    MESSAGES_DO_PURGE,
+    MESSAGES_BY_SLACK = 80,
+    MESSAGES_BY_DISCORD
 };
 
 /* Operations on one message: they begin alike. */

@@ -145,13 +145,35 @@ static enum err decode_last_event(const struct http_request *http, const struct 
                : field_decode_param(op->in, BYTES_LIT("cursor"), last, arena, in, errors);
 }
 
+/* An operation that reads other services' bodies reads its query as those do: only booleans count, which may be
+ * written True or 1. Returns the query in belfry's form. */
+static struct bytes tidy_query(const struct field *fields, struct bytes query, struct arena *arena)
+{
+    struct buf tidy = {0};
+    struct form form = {0};
+    form_decode_urlencoded(query, arena, &form);
+    for (; fields->name != NULL; fields++) {
+        struct bytes value = form_text(&form, fields->name);
+        bool is_true = bytes_is_nocase(value, "true") || bytes_is(value, "1");
+        bool is_false = bytes_is_nocase(value, "false") || bytes_is(value, "0");
+        if (fields->type == TYPE_BOOL && (fields->flags & FIELD_QUERY) != 0 && value.len > 0) {
+            buf_printf(&tidy, "%s=", fields->name);
+            text_percent_encode(&tidy, is_true || is_false ? bytes_str(is_true ? "true" : "false") : value);
+            buf_add_char(&tidy, '&');
+        }
+    }
+    query = arena_copy(arena, buf_bytes(&tidy));
+    buf_free(&tidy);
+    return query;
+}
+
 enum err decode_operation(const struct http_request *http, const struct route_match *match, struct arena *arena,
                           void **out_in, bool *out_local, struct field_errors *errors)
 {
     static const struct field none[] = {FIELDS_END};
     const struct op *op = match->route->op;
     const struct field *fields = op->in != NULL ? op->in : none;
-    struct bytes query = http->query;
+    struct bytes query = op->decode_body != NULL ? tidy_query(fields, http->query, arena) : http->query;
     void *in = *out_in = arena_zalloc(arena, op->in_size > 0 ? op->in_size : sizeof(struct fieldset));
     if (decode_takes_consistency(op)) {
         TRY(decode_consistency(&query, arena, out_local, errors));

@@ -1,250 +1,154 @@
-/* Turns Slack's blocks and attachments, and Discord's embeds, into Markdown. */
+/* Finds the JSON in the body of an incoming webhook, and hands it to the reader of its service. */
 #include "node/codec/webhook_payload.h"
 
-#include <jansson.h>
-
-#include "node/base/json_out.h"
+#include "node/base/limits.h"
+#include "node/base/text.h"
 #include "node/codec/form.h"
+#include "node/codec/webhook_markup.h"
 
-struct writer {
-    struct buf text;
-    enum webhook_dialect dialect;
-};
+#define REPLACEMENT "\uFFFD"
 
-/* A string member, or the `text` of an object as in Slack's blocks. */
-static struct bytes text_of(const json_t *value)
+static bool has(const json_t *payload, const char *name)
 {
-    value = json_is_object(value) ? json_object_get(value, "text") : value;
-    return json_is_string(value) ? bytes_of(json_string_value(value), json_string_length(value)) : BYTES_NONE;
+    return json_object_get(payload, name) != NULL;
 }
 
-static struct bytes member(const json_t *object, const char *name)
+static enum webhook_dialect guess_dialect(const json_t *payload, bool is_form)
 {
-    return text_of(json_object_get(object, name));
-}
-
-/* ---- Slack's markup ---- */
-
-static void add_unescaped(struct buf *out, struct bytes text)
-{
-    static const struct {
-        const char *entity;
-        char character;
-    } entities[] = {{"&amp;", '&'}, {"&lt;", '<'}, {"&gt;", '>'}};
-    for (size_t at = 0; at < text.len; at++) {
-        char character = (char)text.ptr[at];
-        for (size_t i = 0; i < ARRAY_LEN(entities) && character == '&'; i++) {
-            if (bytes_start_with(bytes_of(text.ptr + at, text.len - at), bytes_str(entities[i].entity))) {
-                character = entities[i].character;
-                at += strlen(entities[i].entity) - 1;
-                break;
-            }
-        }
-        buf_add_char(out, character);
-    }
-}
-
-/* What stands between < and >: an address, and perhaps | and a label. */
-static void add_slack_link(struct buf *out, struct bytes link)
-{
-    const uint8_t *bar = memchr(link.ptr, '|', link.len);
-    if (bar == NULL) {
-        add_unescaped(out, link);
-        return;
-    }
-    size_t address_len = (size_t)(bar - link.ptr);
-    buf_add_char(out, '[');
-    add_unescaped(out, bytes_of(bar + 1, link.len - address_len - 1));
-    buf_add_lit(out, "](");
-    add_unescaped(out, bytes_of(link.ptr, address_len));
-    buf_add_char(out, ')');
-}
-
-static void add_slack_text(struct buf *out, struct bytes text)
-{
-    while (text.len > 0) {
-        const uint8_t *open = memmem(text.ptr, text.len, "<http", strlen("<http"));
-        const uint8_t *close = open == NULL ? NULL : memchr(open, '>', (size_t)(text.ptr + text.len - open));
-        if (close == NULL) {
-            add_unescaped(out, text);
-            return;
-        }
-        add_unescaped(out, bytes_of(text.ptr, (size_t)(open - text.ptr)));
-        add_slack_link(out, bytes_of(open + 1, (size_t)(close - open) - 1));
-        text = bytes_of(close + 1, (size_t)(text.ptr + text.len - close) - 1);
-    }
-}
-
-/* ---- lines ---- */
-
-static void add_text(struct writer *writer, struct bytes text)
-{
-    if (writer->dialect == WEBHOOK_SLACK) {
-        add_slack_text(&writer->text, text);
-    } else if (text.len > 0) {
-        buf_add_bytes(&writer->text, text);
-    }
-}
-
-static void begin_line(struct writer *writer)
-{
-    if (writer->text.len > 0) {
-        buf_add_char(&writer->text, '\n');
-    }
-}
-
-static void add_line(struct writer *writer, struct bytes text)
-{
-    if (text.len > 0) {
-        begin_line(writer);
-        add_text(writer, text);
-    }
-}
-
-static void add_title(struct writer *writer, struct bytes title, struct bytes address)
-{
-    if (title.len == 0) {
-        return;
-    }
-    begin_line(writer);
-    buf_add_str(&writer->text, address.len > 0 ? "**[" : "**");
-    add_text(writer, title);
-    if (address.len > 0) {
-        buf_add_lit(&writer->text, "](");
-        buf_add_bytes(&writer->text, address);
-        buf_add_char(&writer->text, ')');
-    }
-    buf_add_lit(&writer->text, "**");
-}
-
-static void add_fields(struct writer *writer, const json_t *fields, const char *label)
-{
-    for (size_t i = 0; i < json_array_size(fields); i++) {
-        const json_t *field = json_array_get(fields, i), *value = json_object_get(field, "value");
-        begin_line(writer);
-        add_text(writer, member(field, label));
-        buf_add_str(&writer->text, member(field, label).len > 0 ? ": " : "");
-        if (json_is_number(value)) {
-            buf_printf(&writer->text, "%.15g", json_number_value(value));
-        }
-        add_text(writer, text_of(value));
-    }
-}
-
-/* ---- payloads ---- */
-
-static void add_lines(struct writer *writer, const json_t *texts)
-{
-    for (size_t i = 0; i < json_array_size(texts); i++) {
-        add_line(writer, text_of(json_array_get(texts, i)));
-    }
-}
-
-static void add_blocks(struct writer *writer, const json_t *blocks)
-{
-    for (size_t i = 0; i < json_array_size(blocks); i++) {
-        const json_t *block = json_array_get(blocks, i);
-        if (bytes_is(member(block, "type"), "header")) {
-            add_title(writer, member(block, "text"), BYTES_NONE);
-        } else {
-            add_line(writer, member(block, "text"));
-        }
-        add_lines(writer, json_object_get(block, "fields"));
-        if (bytes_is(member(block, "type"), "context")) {
-            add_lines(writer, json_object_get(block, "elements"));
-        }
-    }
-}
-
-static void add_attachment(struct writer *writer, const json_t *attachment)
-{
-    size_t before = writer->text.len;
-    add_line(writer, member(attachment, "pretext"));
-    add_title(writer, member(attachment, "title"), member(attachment, "title_link"));
-    add_line(writer, member(attachment, "text"));
-    add_fields(writer, json_object_get(attachment, "fields"), "title");
-    add_blocks(writer, json_object_get(attachment, "blocks"));
-    if (writer->text.len == before) {
-        add_line(writer, member(attachment, "fallback"));
-    }
-    add_line(writer, member(attachment, "footer"));
-}
-
-static void add_slack(struct writer *writer, const json_t *payload)
-{
-    const json_t *attachments = json_object_get(payload, "attachments");
-    add_blocks(writer, json_object_get(payload, "blocks"));
-    if (writer->text.len == 0) { /* beside blocks, it is only their summary */
-        add_line(writer, member(payload, "text"));
-    }
-    for (size_t i = 0; i < json_array_size(attachments); i++) {
-        add_attachment(writer, json_array_get(attachments, i));
-    }
-}
-
-static void add_discord(struct writer *writer, const json_t *payload)
-{
-    const json_t *embeds = json_object_get(payload, "embeds");
-    add_line(writer, member(payload, "content"));
-    for (size_t i = 0; i < json_array_size(embeds); i++) {
-        const json_t *embed = json_array_get(embeds, i);
-        add_line(writer, member(json_object_get(embed, "author"), "name"));
-        add_title(writer, member(embed, "title"), member(embed, "url"));
-        add_line(writer, member(embed, "description"));
-        add_fields(writer, json_object_get(embed, "fields"), "name");
-        add_line(writer, member(embed, "footer"));
-    }
-}
-
-static enum webhook_dialect dialect_of(const json_t *payload, bool is_form)
-{
-    size_t native = (json_object_get(payload, "text") != NULL) + (size_t)(json_object_get(payload, "nonce") != NULL);
-    if (!json_is_object(payload) || (!is_form && json_object_size(payload) == native)) {
+    size_t native = (size_t)has(payload, "text") + (size_t)has(payload, "nonce");
+    if (!is_form && json_object_size(payload) == native) {
         return WEBHOOK_NATIVE;
     }
-    bool is_discord = json_object_get(payload, "content") != NULL || json_object_get(payload, "embeds") != NULL;
-    return is_discord && json_object_get(payload, "text") == NULL ? WEBHOOK_DISCORD : WEBHOOK_SLACK;
+    bool is_discord =
+        has(payload, "content") || has(payload, "embeds") || has(payload, "components") || has(payload, "poll");
+    return is_discord && !has(payload, "text") ? WEBHOOK_DISCORD : WEBHOOK_SLACK;
+}
+
+/* Whether the text has an escaped surrogate at `at`: a high one, \uD800 to \uDBFF, or a low one. */
+static bool is_surrogate(struct bytes json, size_t at, bool is_high)
+{
+    if (at + strlen("\\uD800") > json.len || json.ptr[at] != '\\' || json.ptr[at + 1] != 'u' ||
+        text_hex_digit(json.ptr[at + 2]) != 0xd) {
+        return false;
+    }
+    int digit = text_hex_digit(json.ptr[at + 3]);
+    return is_high ? digit >= 0x8 && digit <= 0xb : digit >= 0xc;
+}
+
+/* Shell scripts put line breaks into strings, and tools cut texts in the middle of a character. */
+static void repair_strings(struct bytes json, struct buf *out)
+{
+    const size_t escape_len = strlen("\\uD800");
+    size_t valid_end = 0;
+    bool is_string = false;
+    for (size_t at = 0, len; at < json.len; at += len) {
+        uint8_t c = json.ptr[at];
+        if (at >= valid_end) {
+            valid_end = at + text_utf8_prefix(bytes_of(json.ptr + at, json.len - at));
+        }
+        len = c == '\\' && at + 1 < json.len ? 2 : 1;
+        if (is_surrogate(json, at, true) && is_surrogate(json, at + escape_len, false)) {
+            len = 2 * escape_len;
+            buf_add(out, json.ptr + at, len);
+        } else if (at == valid_end || is_surrogate(json, at, true) || is_surrogate(json, at, false)) {
+            len = at == valid_end ? 1 : escape_len;
+            buf_add_lit(out, REPLACEMENT);
+        } else if (is_string && c < ' ') {
+            buf_printf(out, "\\u%04x", c);
+        } else {
+            buf_add(out, json.ptr + at, len);
+            is_string = is_string != (c == '"');
+        }
+    }
+}
+
+static json_t *parse(struct bytes json, bool repairs)
+{
+    const size_t flags = JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL;
+    json_t *payload = json_loadb((const char *)json.ptr, json.len, flags, NULL);
+    if (payload == NULL && repairs) {
+        struct buf repaired = {0};
+        repair_strings(json, &repaired);
+        payload = json_loadb((const char *)repaired.ptr, repaired.len, flags, NULL);
+        buf_free(&repaired);
+    }
+    return payload;
 }
 
 /* `curl -d` calls JSON a form, and both services take a form with the JSON in one member. */
-static json_t *load(struct bytes content_type, struct bytes body, struct arena *arena, struct bytes *out_json)
+static struct bytes find_json(struct bytes content_type, struct bytes body, struct arena *arena, struct form *form)
 {
-    struct form form = {0};
-    bool is_json =
-        form_is_media_type(content_type, "application/json") || bytes_start_with(bytes_trim(body), BYTES_LIT("{"));
-    if (!is_json && form_is_media_type(content_type, "application/x-www-form-urlencoded")) {
-        form_decode_urlencoded(body, arena, &form);
-    } else if (!is_json && form_decode_multipart(content_type, body, arena, &form) != OK) {
-        form.len = 0;
+    size_t start = 0;
+    while (start < body.len && body.ptr[start] <= ' ') {
+        start++;
     }
-    struct bytes content = form_text(&form, "content");
-    *out_json = is_json ? body : form_text(&form, form_find(&form, "payload") != NULL ? "payload" : "payload_json");
-    if (out_json->len == 0) {
-        return content.len == 0 ? NULL : json_pack("{s:s%}", "content", (const char *)content.ptr, content.len);
+    if (form_is_media_type(content_type, "application/json") || (start < body.len && body.ptr[start] == '{')) {
+        return body;
     }
-    return json_loadb((const char *)out_json->ptr, out_json->len, 0, NULL);
+    if (form_is_media_type(content_type, "application/x-www-form-urlencoded")) {
+        form_decode_urlencoded(body, arena, form);
+    } else if (form_decode_multipart(content_type, body, arena, form) != OK) {
+        form->len = 0;
+    }
+    const struct form_member *member = form_find(form, form_find(form, "payload") != NULL ? "payload" : "payload_json");
+    return member != NULL ? member->text : BYTES_NONE;
 }
 
-enum webhook_dialect webhook_payload_read(struct bytes content_type, struct bytes body, struct arena *arena,
-                                          struct bytes *out_json)
+/* Files are not stored. Their names tell the reader that there were some. */
+static void add_file_names(struct webhook_writer *writer, const struct form *form)
 {
-    json_t *payload = load(content_type, body, arena, out_json);
-    struct writer writer = {.dialect = dialect_of(payload, !form_is_media_type(content_type, "application/json"))};
-    if (writer.dialect != WEBHOOK_NATIVE) {
-        struct buf json = {0};
-        (writer.dialect == WEBHOOK_SLACK ? add_slack : add_discord)(&writer, payload);
-        buf_add_char(&json, '{');
-        if (writer.text.len > 0) {
-            json_out_text(&json, "text", buf_bytes(&writer.text));
+    writer->out.is_muted = true;
+    for (size_t i = 0; i < form->len; i++) {
+        const struct form_member *file = &form->members[i];
+        if (file->type == FORM_FILE && !bytes_start_with(file->name, BYTES_LIT("payload"))) {
+            markdown_line(&writer->out);
+            buf_add_lit(&writer->out.text, "(file not stored: ");
+            markdown_literal(&writer->out, bytes_of(file->file_name.ptr, text_utf8_prefix(file->file_name)));
+            buf_add_char(&writer->out.text, ')');
         }
-        if (member(payload, "nonce").len > 0) {
-            json_out_text(&json, "nonce", member(payload, "nonce"));
-        }
-        buf_add_char(&json, '}');
-        *out_json = arena_copy(arena, buf_bytes(&json));
-        buf_free(&json);
-        buf_free(&writer.text);
     }
-    json_decref(payload);
-    return writer.dialect;
+}
+
+static void convert(const json_t *json, const struct form *form, struct webhook_writer *writer,
+                    struct webhook_payload *payload)
+{
+    struct buf *text = &writer->out.text;
+    (payload->dialect == WEBHOOK_SLACK ? webhook_slack_payload : webhook_discord_payload)(writer, json);
+    if (writer->is_exact || text->len == 0) {
+        add_file_names(writer, form);
+    }
+    while (text->len > 1 && text->ptr[text->len - 1] == '\n') {
+        text->len--;
+    }
+    payload->text = arena_copy(writer->arena, buf_bytes(text));
+    payload->nonce = arena_copy(writer->arena, webhook_member(writer, json, "nonce"));
+    buf_free(text);
+}
+
+struct webhook_payload webhook_payload_read(enum webhook_dialect dialect, struct bytes content_type, struct bytes body,
+                                            struct arena *arena)
+{
+    struct form form = {0};
+    struct webhook_payload payload = {.json = find_json(content_type, body, arena, &form)};
+    struct webhook_writer writer = {.arena = arena, .is_exact = dialect != WEBHOOK_NATIVE};
+    struct bytes content = form_text(&form, "content");
+    json_t *json = NULL;
+    payload.is_too_large = payload.json.len + content.len > (size_t)LIMIT_BODY_BYTES;
+    if (payload.is_too_large) {
+        return payload;
+    }
+    if (payload.json.len > 0) {
+        json = parse(payload.json, writer.is_exact);
+    } else if (content.len > 0 || (dialect == WEBHOOK_DISCORD && form.len > 0)) {
+        json = json_pack("{s:s%}", "content", content.len > 0 ? (const char *)content.ptr : "", content.len);
+    }
+    if (json_is_object(json)) {
+        bool is_form = !form_is_media_type(content_type, "application/json");
+        payload.dialect = writer.is_exact ? dialect : guess_dialect(json, is_form);
+    }
+    if (payload.dialect != WEBHOOK_NATIVE) {
+        convert(json, &form, &writer, &payload);
+    }
+    json_decref(json);
+    return payload;
 }

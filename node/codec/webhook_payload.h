@@ -1,5 +1,5 @@
-/* Reads what tools send to Slack's and Discord's incoming webhooks, as the text of one message. Unknown members are
- * skipped, as those services do. */
+/* Reads what tools send to Slack's and Discord's incoming webhooks, as Markdown. Unknown members are skipped, as those
+ * services do. */
 #ifndef BELFRY_CODEC_WEBHOOK_PAYLOAD_H
 #define BELFRY_CODEC_WEBHOOK_PAYLOAD_H
 
@@ -7,9 +7,17 @@
 
 enum webhook_dialect { WEBHOOK_NATIVE, WEBHOOK_SLACK, WEBHOOK_DISCORD };
 
-/* Sets *out_json to belfry's own form, {"text": …}, of arena memory. For WEBHOOK_NATIVE it is the JSON that was sent,
- * valid or not, or empty if the body has none. */
-enum webhook_dialect webhook_payload_read(struct bytes content_type, struct bytes body, struct arena *arena,
-                                          struct bytes *out_json);
+/* All memory belongs to the arena. */
+struct webhook_payload {
+    enum webhook_dialect dialect; /* WEBHOOK_NATIVE: it is no payload of those services */
+    struct bytes json;            /* as it was sent, valid or not; empty if the body has none */
+    bool is_too_large;            /* the JSON has over LIMIT_BODY_BYTES, and was not read */
+    struct bytes text;            /* of any length, with muted at signs (markdown_out.h) */
+    struct bytes nonce;
+};
+
+/* `dialect` is the one that the address names. With WEBHOOK_NATIVE the members decide. */
+struct webhook_payload webhook_payload_read(enum webhook_dialect dialect, struct bytes content_type, struct bytes body,
+                                            struct arena *arena);
 
 #endif
