@@ -261,7 +261,8 @@ void field_schema_ruled(struct buf *out, const struct field *fields, const struc
     }
     buf_add_char(out, '}');
     add_required(out, fields, side);
-    if (side == SCHEMA_REQUEST) {
+    const char *rule = rules == NULL ? NULL : rules->find(rules->owner, NULL);
+    if (side == SCHEMA_REQUEST && (rule == NULL || strstr(rule, "additionalProperties") == NULL)) {
         json_out_bool(out, "additionalProperties", false);
     }
     buf_add_char(out, '}');

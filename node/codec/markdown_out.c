@@ -318,7 +318,7 @@ static size_t part_len(struct bytes text, size_t room)
 {
     for (const char *border = "\n "; *border != 0; border++) {
         for (size_t len = room; len > room / 2; len--) {
-            if (text.ptr[len - 1] == *border) {
+            if (text.ptr[len - 1] == (uint8_t)*border) {
                 return len;
             }
         }

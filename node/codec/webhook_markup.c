@@ -33,7 +33,7 @@ static bool strip(struct bytes *text, const char *prefix)
 /* The place of the next `mark`, or the end of the text. */
 static size_t find(struct bytes text, size_t from, const char *mark)
 {
-    while (from < text.len && (text.ptr[from] != *mark || !has_at(text, from, mark))) {
+    while (from < text.len && (text.ptr[from] != (uint8_t)*mark || !has_at(text, from, mark))) {
         from++;
     }
     return from < text.len ? from : text.len;

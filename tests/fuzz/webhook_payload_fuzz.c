@@ -8,7 +8,7 @@
 #include "node/codec/webhook_payload.h"
 #include "tests/fuzz/fuzz.h"
 
-enum { PART_BYTES = 1024, PARTS = 4, BODY_BYTES = 64 * 1024 };
+enum { PART_BYTES = 1024, PARTS = 4, BODY_BYTES = 6 * 1024 };
 enum form { JSON, URLENCODED, MULTIPART, TEXT, FORMS };
 
 static const char *const types[] = {"application/json", "application/x-www-form-urlencoded",

@@ -103,8 +103,9 @@ def styled(text, **style):
 SLACK = {
     "**Deploy \\*1\\***\nit **is done** [here](https://example.org/a) 👋:ship: `x`": {"text": "summary", "blocks": [
         {"type": "header", "text": plain("Deploy *1* ")},
-        rich(spans("it ", styled("is", bold=True), styled(" done ", bold=True), {"type": "link", "url": URL, "text": "here"},
-                   " ", {"type": "emoji", "name": "wave", "unicode": "1f44b"}, {"type": "emoji", "name": "ship"}, " ",
+        rich(spans("it ", styled("is", bold=True), styled(" done ", bold=True),
+                   {"type": "link", "url": URL, "text": "here"}, " ",
+                   {"type": "emoji", "name": "wave", "unicode": "1f44b"}, {"type": "emoji", "name": "ship"}, " ",
                    styled("x", code=True)))]},
     "3. a\n4. b\n\n> c\n````\n```d\n````": {"blocks": [rich(
         {"type": "rich_text_list", "style": "ordered", "offset": 2, "elements": [spans("a"), spans("b")]},
@@ -140,7 +141,8 @@ DISCORD = {
          "fields": [{"name": "\u200b", "value": "full"}], "image": {"url": URL},
          "thumbnail": {"url": "attachment://a.png"}}]},
     f"a\n[Open]({URL})\n[graph]({URL})": {"flags": 1 << 15, "components": [{"type": 17, "components": [
-        {"type": 9, "components": [{"type": 10, "content": "a"}], "accessory": {"type": 2, "label": "Open", "url": URL}},
+        {"type": 9, "components": [{"type": 10, "content": "a"}],
+         "accessory": {"type": 2, "label": "Open", "url": URL}},
         {"type": 12, "items": [{"media": {"url": URL}, "description": "graph"}]}]}]},
     "**Lunch?**\n- yes": {"poll": {"question": {"text": "Lunch?"}, "answers": [{"poll_media": {"text": "yes"}}]}},
 }
@@ -169,7 +171,8 @@ def section(text, **members):
     ("/discord", {"content": "<@!ada>"}, True),
     ("/discord", {"content": "@ada", "allowed_mentions": {"parse": ["users"]}}, True),
     ("/discord", {"content": "<@ID>", "allowed_mentions": {"users": ["ID"]}}, True),
-    ("/discord", {"content": "@ada ＠ada <@ada> <@ID>", "allowed_mentions": {"parse": ["roles"], "users": ["1"]}}, False),
+    ("/discord", {"content": "@ada ＠ada <@ada> <@ID>", "allowed_mentions": {"parse": ["roles"], "users": ["1"]}},
+     False),
     ("/discord", {"content": "<@ada>", "flags": 4096, "allowed_mentions": {"users": ["ada"]}}, False),
     ("/discord", {"embeds": [{"description": "@ada <@ID>"}]}, False),
     ("", {"text": "@ada", "username": "ci"}, True),
@@ -216,6 +219,14 @@ def test_openapi_describes_both_addresses(webhook):
     assert webhook.tool.post(webhook.path + "/slack", {"text": "a", "username": "ci"}).status == 200
     assert webhook.tool.post(webhook.path + "/discord", {"content": "a", "username": "ci"}).status == 204
     assert webhook.tool.post(webhook.path + "/discord?wait=true", {"content": "a"}).json["text"] == "a"
+
+
+@pytest.mark.parametrize("unit", ("*a ", "<", "<a|*", "`", "```", "_*~a", "&", "\\", ">>>\n"))
+def test_unclosed_markup_of_the_largest_size_is_read(webhook, unit):
+    """A search that began anew at each mark would take hours."""
+    text = unit * (900_000 // len(json.dumps(unit)[1:-1]))
+    for suffix, member in ("/slack", "text"), ("/discord", "content"):
+        assert webhook.send("x" + suffix, {member: "a " + text}).status == 404
 
 
 def test_forms_and_careless_json(webhook):

@@ -266,6 +266,8 @@ export type OperationName =
   | "deleteSchedule"
   | "revokeUserApiKey"
   | "postByWebhook"
+  | "postByDiscordWebhook"
+  | "postBySlackWebhook"
   | "react"
   | "takeReactionBack"
   | "giveSpaceRole"

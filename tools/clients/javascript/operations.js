@@ -267,6 +267,8 @@ export const operations = {
   deleteSchedule: {"method": "DELETE", "path": "/v1/topics/{topic}/schedules/{name}", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
   revokeUserApiKey: {"method": "DELETE", "path": "/v1/users/{username}/api-keys/{id}", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
   postByWebhook: {"method": "POST", "path": "/v1/webhooks/{id}/{key}", "retry": "nonce", "sends": "application/json", "returnsJson": true, "paged": false},
+  postByDiscordWebhook: {"method": "POST", "path": "/v1/webhooks/{id}/{key}/discord", "retry": "once", "sends": "application/json", "returnsJson": true, "paged": false},
+  postBySlackWebhook: {"method": "POST", "path": "/v1/webhooks/{id}/{key}/slack", "retry": "nonce", "sends": "application/json", "returnsJson": false, "paged": false},
   react: {"method": "PUT", "path": "/v1/channels/{id}/messages/{message}/reactions/{emoji}", "retry": "safe", "sends": null, "returnsJson": false, "paged": false},
   takeReactionBack: {"method": "DELETE", "path": "/v1/channels/{id}/messages/{message}/reactions/{emoji}", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
   giveSpaceRole: {"method": "PUT", "path": "/v1/spaces/{id}/members/{member}/roles/{role}", "retry": "safe", "sends": null, "returnsJson": false, "paged": false},

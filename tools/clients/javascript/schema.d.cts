@@ -2488,6 +2488,20 @@ export interface components {
       readonly files?: unknown;
       readonly webhook?: unknown;
     };
+    DiscordMessage: {
+      content?: string;
+      /** @description At most 64 bytes in UTF-8 */
+      nonce?: string;
+    } & {
+      [key: string]: unknown;
+    };
+    SlackMessage: {
+      text?: string;
+      /** @description At most 64 bytes in UTF-8 */
+      nonce?: string;
+    } & {
+      [key: string]: unknown;
+    };
     JobState: {
       id: string;
       /** @enum {string} */
@@ -12598,6 +12612,86 @@ export interface operations {
            *   }
            */
           "application/json": components["schemas"]["ChannelMessage"];
+          /** @example ok */
+          "text/plain": string;
+        };
+      };
+    };
+  };
+  postByDiscordWebhook: {
+    parameters: {
+      query?: {
+        /** @description Respond with the message, and not with 204 */
+        wait?: boolean;
+      };
+      header?: never;
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+        /** @example WEBHOOK_KEY */
+        key: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: {
+      content: {
+        /**
+         * @example {
+         *     "content": "Build 42 **passed**"
+         *   }
+         */
+        "application/json": components["schemas"]["DiscordMessage"];
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b70a-0c58-8005-8000-0005d47e1a88",
+           *     "channel": "0194b701-9d18-8005-8000-00046b29f0d3",
+           *     "author": "ada",
+           *     "author_id": "0194b6f2-1c40-8005-8000-00015f3a9c21",
+           *     "text": "The tomatoes are ripe",
+           *     "created_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["ChannelMessage"];
+        };
+      };
+      /** @description No Content */
+      204: {
+        content?: never;
+      };
+    };
+  };
+  postBySlackWebhook: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+        /** @example WEBHOOK_KEY */
+        key: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: {
+      content: {
+        /**
+         * @example {
+         *     "text": "<https://ci.example.org/42|Build 42> *passed*"
+         *   }
+         */
+        "application/json": components["schemas"]["SlackMessage"];
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
           /** @example ok */
           "text/plain": string;
         };

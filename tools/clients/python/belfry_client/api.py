@@ -1515,6 +1515,14 @@ WebhookMessage = TypedDict('WebhookMessage', {
     'files': NotRequired['Any'],
     'webhook': NotRequired['Any'],
 })
+DiscordMessage = TypedDict('DiscordMessage', {
+    'content': NotRequired['str'],
+    'nonce': NotRequired['str'],
+})
+SlackMessage = TypedDict('SlackMessage', {
+    'text': NotRequired['str'],
+    'nonce': NotRequired['str'],
+})
 JobState = TypedDict('JobState', {
     'id': 'str',
     'state': "Literal['delayed', 'ready', 'parked', 'waiting', 'in_flight', 'done', 'dead', 'moved', 'skipped']",
@@ -2531,6 +2539,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'delete_schedule': ('DELETE', '/v1/topics/{topic}/schedules/{name}', 'delete', None, False),
     'revoke_user_api_key': ('DELETE', '/v1/users/{username}/api-keys/{id}', 'delete', None, False),
     'post_by_webhook': ('POST', '/v1/webhooks/{id}/{key}', 'nonce', 'application/json', True),
+    'post_by_discord_webhook': ('POST', '/v1/webhooks/{id}/{key}/discord', 'once', 'application/json', True),
+    'post_by_slack_webhook': ('POST', '/v1/webhooks/{id}/{key}/slack', 'nonce', 'application/json', False),
     'react': ('PUT', '/v1/channels/{id}/messages/{message}/reactions/{emoji}', 'safe', None, False),
     'take_reaction_back': ('DELETE', '/v1/channels/{id}/messages/{message}/reactions/{emoji}', 'delete', None, False),
     'give_space_role': ('PUT', '/v1/spaces/{id}/members/{member}/roles/{role}', 'safe', None, False),
@@ -3609,6 +3619,14 @@ class Api:
     def post_by_webhook(self, id: str, key: str, body: WebhookMessage, *, wait: bool | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessage:
         'Post to a channel through an incoming webhook, without a token (POST /v1/webhooks/{id}/{key})'
         return cast('ChannelMessage', self._call('post_by_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
+
+    def post_by_discord_webhook(self, id: str, key: str, body: DiscordMessage | None = None, *, wait: bool | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessage | None:
+        'Post to a channel as to a webhook of Discord (POST /v1/webhooks/{id}/{key}/discord)'
+        return cast('ChannelMessage | None', self._call('post_by_discord_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
+
+    def post_by_slack_webhook(self, id: str, key: str, body: SlackMessage | None = None, *, headers: Mapping[str, str] | None = None) -> bytes:
+        'Post to a channel as to an incoming webhook of Slack (POST /v1/webhooks/{id}/{key}/slack)'
+        return cast('bytes', self._call('post_by_slack_webhook', {'id': id, 'key': key}, body, headers))
 
     def react(self, id: str, message: str, emoji: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Add a reaction to a message (PUT /v1/channels/{id}/messages/{message}/reactions/{emoji})'
@@ -4927,6 +4945,14 @@ class AsyncApi:
     async def post_by_webhook(self, id: str, key: str, body: WebhookMessage, *, wait: bool | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessage:
         'Post to a channel through an incoming webhook, without a token (POST /v1/webhooks/{id}/{key})'
         return cast('ChannelMessage', await self._call('post_by_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
+
+    async def post_by_discord_webhook(self, id: str, key: str, body: DiscordMessage | None = None, *, wait: bool | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessage | None:
+        'Post to a channel as to a webhook of Discord (POST /v1/webhooks/{id}/{key}/discord)'
+        return cast('ChannelMessage | None', await self._call('post_by_discord_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
+
+    async def post_by_slack_webhook(self, id: str, key: str, body: SlackMessage | None = None, *, headers: Mapping[str, str] | None = None) -> bytes:
+        'Post to a channel as to an incoming webhook of Slack (POST /v1/webhooks/{id}/{key}/slack)'
+        return cast('bytes', await self._call('post_by_slack_webhook', {'id': id, 'key': key}, body, headers))
 
     async def react(self, id: str, message: str, emoji: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Add a reaction to a message (PUT /v1/channels/{id}/messages/{message}/reactions/{emoji})'
