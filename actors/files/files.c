@@ -19,6 +19,10 @@ static const struct op ops[] = {
     {FILES_GO_ON, OP_PROCEDURE, OP_RAW, ROLE_USER, 200, "upload_file_part", METHOD_PUT, FILE_PATH,
      "Upload the next part of a file", IN(file_go_on_fields, upload_in), .out = file_fields,
      .state_size = sizeof(struct upload_state), .steps = file_go_on_steps, .body_max = LIMIT_UPLOAD_BYTES},
+    {FILES_THUMBNAIL, OP_PROCEDURE, OP_RAW, ROLE_USER, 204, "put_thumbnail", METHOD_PUT, FILE_PATH "/thumbnail",
+     "Set the thumbnail of an uploaded image", IN(file_thumbnail_fields, upload_in),
+     .state_size = sizeof(struct upload_in), .steps = file_thumbnail_steps, .body_max = LIMIT_THUMBNAIL_BYTES,
+     .since = 3},
     {FILES_DELETE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_file", METHOD_DELETE, FILE_PATH,
      "Delete a file that is not attached to a message", IN(file_in_fields, file_in), .steps = file_delete_steps},
     {FILES_LINK, OP_PROCEDURE, OP_SECRET, ROLE_USER, 200, "link_file", METHOD_POST, FILE_PATH "/link",
@@ -43,6 +47,8 @@ static const struct op ops[] = {
      .reduce = file_delete_reduce},
     {FILES_DO_EXPIRE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_expire", IN(file_expire_fields, file_in),
      .reduce = files_expire_reduce},
+    {FILES_SET_THUMBNAIL, OP_COMMAND, .name = "set_thumbnail", IN(file_thumbnail_fields, upload_in),
+     .reduce = file_thumbnail_reduce, .since = 3},
     {0}};
 
 static const struct alarm alarms[] = {{"expire", FILES_EXPIRE, files_expire_due}, {0}};

@@ -42,8 +42,9 @@ struct file {
     /* Only while more is to come: how many of the client's bytes are here, and where in a picture they end (jpeg.h).
      * The size is what the client has announced. */
     int64_t received, place;
-    int picture;     /* enum picture: it stands for `channel`, and `message` has the same id */
-    struct id space; /* the community against whose quota it counts; none: there is none */
+    int picture;            /* enum picture: it stands for `channel`, and `message` has the same id */
+    struct id space;        /* the community against whose quota it counts; none: there is none */
+    struct bytes thumbnail; /* a JPEG; empty: there is none */
 };
 extern const struct field file_fields[];
 #define FILE_SET(ptr, member, value) FIELD_SET(file_fields, ptr, struct file, member, value)
@@ -62,6 +63,8 @@ extern const struct field attachment_fields[];
 enum err file_find(struct rows *rows, struct id id, struct file *out) MUST_USE;
 /* A query answers with the file's bytes. Who may have them is its business. */
 void file_answer(struct query_context *ctx, const struct file *file, struct reply *reply);
+/* The same with its thumbnail, which it must have. */
+void file_answer_thumbnail(const struct file *file, struct reply *reply);
 
 /* A file's address, and what a signed link to it names in its signature. */
 #define FILE_PATH "/v1/files/{id}"

@@ -97,6 +97,13 @@ enum err file_release_reduce(struct command_context *ctx, const void *in, struct
 enum err file_add_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err file_append_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 
+/* ---- thumbnail.c ---- */
+
+enum { FILES_THUMBNAIL = 21, FILES_SET_THUMBNAIL = 48 }; /* operations, beside those of enum files_op */
+extern const struct field file_thumbnail_fields[];
+extern const struct step file_thumbnail_steps[];
+enum err file_thumbnail_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+
 /* ---- erase.c ---- */
 
 extern const struct field file_in_fields[], file_expire_fields[];

@@ -6,6 +6,8 @@
 
 #define LIMIT_UPLOAD_BYTES LIMIT_BODY_BYTES_MAX  /* the body of one request: 413 */
 #define LIMIT_UPLOAD_BYTES_MIN (128 * 1024)      /* the same, if more is to follow: 422 */
+#define LIMIT_THUMBNAIL_BYTES 65536              /* 413 */
+#define LIMIT_THUMBNAIL_SHARE 4                  /* times as large is its image, whose quota bounds both: 422 */
 #define LIMIT_LINK_S 600                         /* a signed link: 401 after that */
 #define LIMIT_FILE_NAME_BYTES 255                /* 422 */
 #define LIMIT_MESSAGE_FILES 10                   /* files of a message: 422 */

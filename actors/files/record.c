@@ -17,6 +17,7 @@ const struct field file_fields[] = {SHOWN(file),
                                     FIELD_INT(11, file, place, 0, INT64_MAX, FIELD_HIDDEN),
                                     FIELD_ENUM(12, file, picture, picture_names, 0),
                                     FIELD_ID(13, file, space, FIELD_HIDDEN),
+                                    {FIELD_AT(TYPE_BYTES, 14, file, thumbnail, FIELD_HIDDEN), .since = 3},
                                     FIELDS_NAMED("File")};
 const struct field attachment_fields[] = {SHOWN(attachment), FIELDS_NAMED("Attachment")};
 #define ATTACHMENT_SET(ptr, member, value) FIELD_SET(attachment_fields, ptr, struct attachment, member, value)

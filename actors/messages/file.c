@@ -5,6 +5,7 @@
 const struct field message_file_in_fields[] = {
     FIELD_ID(1, message_file_in, id, FIELD_QUERY | FIELD_REQUIRED),
     FIELD_STRING(2, message_file_in, link, 1, 0, FIELD_QUERY | FIELD_SECRET), /* signed_link.h has read it */
+    {FIELD_AT(TYPE_BOOL, 3, message_file_in, thumbnail, FIELD_QUERY), .since = 3},
     FIELDS_END};
 
 enum err message_file_query(struct query_context *ctx, const void *raw, struct reply *reply)
@@ -24,6 +25,10 @@ enum err message_file_query(struct query_context *ctx, const void *raw, struct r
         return reply_limit(reply, ctx->arena, ERR_CONFLICT, "The upload is unfinished: %lld of %lld bytes are stored",
                            (long long)file.received, (long long)file.size);
     }
-    file_answer(ctx, &file, reply);
+    if (in->thumbnail && file.thumbnail.len > 0) {
+        file_answer_thumbnail(&file, reply);
+    } else {
+        file_answer(ctx, &file, reply);
+    }
     return OK;
 }

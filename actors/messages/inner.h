@@ -174,6 +174,7 @@ extern const struct field message_read_in_fields[];
 struct read_in {
     struct fieldset set;
     struct id id, message;
+    bool first_unread; /* GET: also find that message */
 };
 extern const struct step message_read_steps[], message_mark_unread_steps[];
 enum err message_mark_unread_reduce(struct command_context *ctx, const void *in, struct reply *reply);
@@ -194,6 +195,7 @@ struct unread {
     int64_t unread, mentions; /* of others; and those of them that name or answer him */
     struct id channel;
     struct id space; /* none: a direct conversation */
+    struct id first_unread;
 };
 extern const struct field message_unread_in_fields[], unread_fields[], unread_channel_fields[];
 /* The caller's counts, as an item of GET /v1/unread. Errors: ERR_NOT_FOUND. */

@@ -221,6 +221,7 @@ struct message_file_in {
     struct fieldset set;
     struct id id; /* of the file */
     struct bytes link;
+    bool thumbnail;
 };
 extern const struct field message_file_in_fields[];
 enum err message_file_query(struct query_context *ctx, const void *in, struct reply *reply);

@@ -8,8 +8,12 @@
     FIELD_ID(1, type, message, 0), /* the last one that he has read */ \
         FIELD_INT(2, type, unread, 0, LIMIT_UNREAD, FIELD_REQUIRED),   \
         FIELD_INT(3, type, mentions, 0, LIMIT_UNREAD, FIELD_REQUIRED)
-const struct field message_unread_in_fields[] = {FIELD_ID(1, read_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
-const struct field unread_fields[] = {COUNTS(unread), FIELDS_NAMED("Unread")};
+const struct field message_unread_in_fields[] = {
+    FIELD_ID(1, read_in, id, FIELD_QUERY | FIELD_REQUIRED),
+    {FIELD_AT(TYPE_BOOL, 2, read_in, first_unread, FIELD_QUERY), .since = 3},
+    FIELDS_END};
+const struct field unread_fields[] = {
+    COUNTS(unread), {FIELD_AT(TYPE_ID, 6, unread, first_unread, 0), .since = 3}, FIELDS_NAMED("Unread")};
 const struct field unread_channel_fields[] = {COUNTS(unread), FIELD_ID(4, unread, channel, FIELD_REQUIRED),
                                               FIELD_ID(5, unread, space, 0), FIELDS_NAMED("UnreadChannel")};
 #define UNREAD_SET(ptr, member, value) FIELD_SET(unread_channel_fields, ptr, struct unread, member, value)
@@ -73,7 +77,9 @@ static enum err count_messages(struct asker *asker, struct rows *rows, const str
         }
         TRY(field_unpack(message_fields, value, &message));
         TRY(message_is_listed(&message, access, asker->caller, &asker->blocks, &listed));
-        out->unread += listed && !id_eq(message.author_id, asker->caller->account);
+        if (listed && !id_eq(message.author_id, asker->caller->account) && out->unread++ == 0) {
+            out->first_unread = message.id;
+        }
     }
     return end_scan(err, &out->unread);
 }
@@ -162,12 +168,38 @@ enum err unread_of_channel(struct query_context *ctx, struct rows *rows, struct 
     return count(&asker, rows, &access, &read, out);
 }
 
+/* Whatever the notification level: a muted channel also has a place where its reader has stopped. */
+static enum err find_first_unread(struct query_context *ctx, struct rows *rows, struct id channel, struct id *out)
+{
+    struct asker asker = {.caller = &ctx->caller, .wall_ms = ctx->wall_ms};
+    struct channel_access access;
+    struct marker read;
+    struct unread counted = {0};
+    TRY(marker_find(rows, ctx->caller.account, channel, &read));
+    TRY(blocks_open(ctx, &asker.blocks));
+    TRY(channel_access(rows, channel, &ctx->caller, &access));
+    TRY(count_messages(&asker, rows, &access, &read, &counted));
+    *out = counted.first_unread;
+    return OK;
+}
+
 enum err message_unread_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct read_in *in = raw;
-    struct unread unread;
-    TRY(unread_of_channel(ctx, ctx->rows(ctx, id_partition(in->id)), in->id, &unread));
-    reply_struct(reply, unread_fields, &unread);
+    struct rows *rows = ctx->rows(ctx, id_partition(in->id));
+    struct unread counts, out = {0};
+    struct id first = {{0}};
+    TRY(unread_of_channel(ctx, rows, in->id, &counts));
+    TRY(in->first_unread ? find_first_unread(ctx, rows, in->id, &first) : OK);
+    UNREAD_SET(&out, unread, counts.unread);
+    UNREAD_SET(&out, mentions, counts.mentions);
+    if (!id_is_none(counts.message)) {
+        UNREAD_SET(&out, message, counts.message);
+    }
+    if (!id_is_none(first)) {
+        FIELD_SET(unread_fields, &out, struct unread, first_unread, first);
+    }
+    reply_struct(reply, unread_fields, &out);
     return OK;
 }
 

@@ -30,7 +30,8 @@ static const char *body_detail(struct request *request)
         return format_detail(request, "The request is too large: its encoded command may have at most %d bytes",
                              LIMIT_COALESCED_ITEM_BYTES);
     }
-    bool is_upload = op != NULL && bytes_start_with(bytes_str(op->path), BYTES_LIT("/v1/files")) && op->body_max != 0;
+    bool is_upload =
+        op != NULL && bytes_start_with(bytes_str(op->path), BYTES_LIT("/v1/files")) && limit == LIMIT_BODY_BYTES_MAX;
     bool is_chunked = http_header(http, "transfer-encoding").ptr != NULL;
     return format_detail(request, "The request body is too large: at most %u bytes (%g MiB)%s%s", limit,
                          limit / (1024.0 * 1024.0), is_chunked ? ", plus 1 MiB of chunk framing" : "",

@@ -146,6 +146,7 @@ export type OperationName =
   | "uploadFilePart"
   | "deleteFile"
   | "linkFile"
+  | "putThumbnail"
   | "askFriend"
   | "dropFriend"
   | "getInvitation"

@@ -147,6 +147,7 @@ export const operations = {
   uploadFilePart: {"method": "PUT", "path": "/v1/files/{id}", "retry": "safe", "sends": "application/octet-stream", "returnsJson": true, "paged": false},
   deleteFile: {"method": "DELETE", "path": "/v1/files/{id}", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
   linkFile: {"method": "POST", "path": "/v1/files/{id}/link", "retry": "once", "sends": null, "returnsJson": true, "paged": false},
+  putThumbnail: {"method": "PUT", "path": "/v1/files/{id}/thumbnail", "retry": "safe", "sends": "application/octet-stream", "returnsJson": false, "paged": false},
   askFriend: {"method": "PUT", "path": "/v1/friends/{username}", "retry": "safe", "sends": null, "returnsJson": false, "paged": false},
   dropFriend: {"method": "DELETE", "path": "/v1/friends/{username}", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
   getInvitation: {"method": "GET", "path": "/v1/invitations/{code}", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},

@@ -1216,6 +1216,8 @@ export interface components {
       message?: string;
       unread: number;
       mentions: number;
+      /** Format: uuid */
+      first_unread?: string;
     };
     NewChannelWebhook: {
       name: string;
@@ -7241,6 +7243,8 @@ export interface operations {
   getUnread: {
     parameters: {
       query?: {
+        /** @description Also return `first_unread`: the oldest unread message, if any, even in a muted channel */
+        first_unread?: boolean;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -7962,6 +7966,8 @@ export interface operations {
       query?: {
         /** @description The signature of a signed link, in place of a token */
         link?: string;
+        /** @description Return its thumbnail, if it has one; that ignores `Range` */
+        thumbnail?: boolean;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -8075,6 +8081,29 @@ export interface operations {
            */
           "application/json": components["schemas"]["FileLink"];
         };
+      };
+    };
+  };
+  putThumbnail: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /** @example …a JPEG image */
+        "*/*": unknown;
+      };
+    };
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
       };
     };
   };

@@ -841,6 +841,7 @@ Unread = TypedDict('Unread', {
     'message': NotRequired['str'],
     'unread': 'int',
     'mentions': 'int',
+    'first_unread': NotRequired['str'],
 })
 NewChannelWebhook = TypedDict('NewChannelWebhook', {
     'name': 'str',
@@ -2419,6 +2420,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'upload_file_part': ('PUT', '/v1/files/{id}', 'safe', 'application/octet-stream', True),
     'delete_file': ('DELETE', '/v1/files/{id}', 'delete', None, False),
     'link_file': ('POST', '/v1/files/{id}/link', 'once', None, True),
+    'put_thumbnail': ('PUT', '/v1/files/{id}/thumbnail', 'safe', 'application/octet-stream', False),
     'ask_friend': ('PUT', '/v1/friends/{username}', 'safe', None, False),
     'drop_friend': ('DELETE', '/v1/friends/{username}', 'delete', None, False),
     'get_invitation': ('GET', '/v1/invitations/{code}', 'safe', None, True),
@@ -3044,9 +3046,9 @@ class Api:
         "List a channel's pinned messages, newest first (GET /v1/channels/{id}/pins)"
         return cast('ChannelMessagePage', self._call('list_pins', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def get_unread(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Unread:
+    def get_unread(self, id: str, *, first_unread: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Unread:
         "Get a channel's unread count (GET /v1/channels/{id}/read)"
-        return cast('Unread', self._call('get_unread', {'id': id, 'consistency': consistency}, None, headers))
+        return cast('Unread', self._call('get_unread', {'id': id, 'first_unread': first_unread, 'consistency': consistency}, None, headers))
 
     def mark_read(self, id: str, body: ReadMark, *, headers: Mapping[str, str] | None = None) -> None:
         'Mark a channel as read up to a message (PUT /v1/channels/{id}/read)'
@@ -3124,9 +3126,9 @@ class Api:
         'Export a community, page by page, for import into another cluster (GET /v1/cluster/spaces/{id}/export)'
         return cast('SpaceExport', self._call('export_space', {'id': id, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def get_file(self, id: str, *, link: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
+    def get_file(self, id: str, *, link: str | None = None, thumbnail: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Download a file or a byte range (GET /v1/files/{id})'
-        return cast('bytes', self._call('get_file', {'id': id, 'link': link, 'consistency': consistency}, None, headers))
+        return cast('bytes', self._call('get_file', {'id': id, 'link': link, 'thumbnail': thumbnail, 'consistency': consistency}, None, headers))
 
     def upload_file_part(self, id: str, body: bytes, *, at: int, headers: Mapping[str, str] | None = None) -> File:
         'Upload the next part of a file (PUT /v1/files/{id})'
@@ -3139,6 +3141,10 @@ class Api:
     def link_file(self, id: str, *, headers: Mapping[str, str] | None = None) -> FileLink:
         'Create a signed link to a file, which needs no token (POST /v1/files/{id}/link)'
         return cast('FileLink', self._call('link_file', {'id': id}, None, headers))
+
+    def put_thumbnail(self, id: str, body: bytes, *, headers: Mapping[str, str] | None = None) -> None:
+        'Set the thumbnail of an uploaded image (PUT /v1/files/{id}/thumbnail)'
+        self._call('put_thumbnail', {'id': id}, body, headers)
 
     def ask_friend(self, username: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Send or accept a friend request (PUT /v1/friends/{username})'
@@ -4370,9 +4376,9 @@ class AsyncApi:
         "List a channel's pinned messages, newest first (GET /v1/channels/{id}/pins)"
         return cast('ChannelMessagePage', await self._call('list_pins', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    async def get_unread(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Unread:
+    async def get_unread(self, id: str, *, first_unread: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Unread:
         "Get a channel's unread count (GET /v1/channels/{id}/read)"
-        return cast('Unread', await self._call('get_unread', {'id': id, 'consistency': consistency}, None, headers))
+        return cast('Unread', await self._call('get_unread', {'id': id, 'first_unread': first_unread, 'consistency': consistency}, None, headers))
 
     async def mark_read(self, id: str, body: ReadMark, *, headers: Mapping[str, str] | None = None) -> None:
         'Mark a channel as read up to a message (PUT /v1/channels/{id}/read)'
@@ -4450,9 +4456,9 @@ class AsyncApi:
         'Export a community, page by page, for import into another cluster (GET /v1/cluster/spaces/{id}/export)'
         return cast('SpaceExport', await self._call('export_space', {'id': id, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    async def get_file(self, id: str, *, link: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
+    async def get_file(self, id: str, *, link: str | None = None, thumbnail: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Download a file or a byte range (GET /v1/files/{id})'
-        return cast('bytes', await self._call('get_file', {'id': id, 'link': link, 'consistency': consistency}, None, headers))
+        return cast('bytes', await self._call('get_file', {'id': id, 'link': link, 'thumbnail': thumbnail, 'consistency': consistency}, None, headers))
 
     async def upload_file_part(self, id: str, body: bytes, *, at: int, headers: Mapping[str, str] | None = None) -> File:
         'Upload the next part of a file (PUT /v1/files/{id})'
@@ -4465,6 +4471,10 @@ class AsyncApi:
     async def link_file(self, id: str, *, headers: Mapping[str, str] | None = None) -> FileLink:
         'Create a signed link to a file, which needs no token (POST /v1/files/{id}/link)'
         return cast('FileLink', await self._call('link_file', {'id': id}, None, headers))
+
+    async def put_thumbnail(self, id: str, body: bytes, *, headers: Mapping[str, str] | None = None) -> None:
+        'Set the thumbnail of an uploaded image (PUT /v1/files/{id}/thumbnail)'
+        await self._call('put_thumbnail', {'id': id}, body, headers)
 
     async def ask_friend(self, username: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Send or accept a friend request (PUT /v1/friends/{username})'
