@@ -8,7 +8,14 @@ export const reached = store(true)
 
 /** The origin of the node that gets the calls while the page's own is down; "": its own does. look() chooses again (failover.js). */
 export const elsewhere = store(""), failover = { look() {} }
+/** False while `user` is only remembered: no node has said yet whose the cookies are. */
+export const verified = store(false)
+/** read(path, reading) may return a copy in place of a GET's response (copies.js). */
+export const offline = { read: (path, reading) => reading }
 
+// A response must begin within the first two, and end within the third. Writes may hash a password.
+const READ_MS = 15000, WRITE_MS = 90000, BODY_MS = 120000
+const SLOW_MS = 3000 // after so long, other nodes are tried
 const PATIENCE_MS = 20000, FIRST_WAIT_MS = 150, LONGEST_WAIT_MS = 2000
 const EARLY_MS = 60000 // so long before its end the session is renewed
 // A cookie beside those of the session, which this page can read: it says when they end. Without it nobody is signed in here.
@@ -24,21 +31,49 @@ export class Problem extends Error {
 /** For nonces and idempotency keys. crypto.randomUUID is missing on pages without TLS. */
 export const random = () => [...crypto.getRandomValues(new Uint8Array(16))].map(byte => byte.toString(16).padStart(2, "0")).join("")
 
-const lines = async answer => (await answer.text()).trim().split("\n").map(line => JSON.parse(line))
+/** Whether the same request may succeed later. A response that is not belfry's comes from a proxy or a captive portal. */
+export const isTransient = ({ retryable, status, code }) => retryable || status === 401 || code === "unreachable" && status !== 413
 
-async function send(method, path, body, headers = {}, { signal, reviver, keepalive } = {}) {
+function parse(answer, text, reviver) {
+  try {
+    return answer.headers.get("Content-Type") === "application/x-ndjson" ? text.trim().split("\n").map(line => JSON.parse(line)) : JSON.parse(text, reviver)
+  } catch {
+    return null
+  }
+}
+
+/** [response, its text]. Gives up when it takes too long, or when calls move to another node. */
+async function exchange(path, init, signal, timeoutMs) {
+  const own = new AbortController(), abort = () => own.abort(), stop = elsewhere.hear(() => elsewhere.get() && abort())
+  const expire = () => {
+    abort()
+    reached.set(false)
+  }
+  const timers = [setTimeout(expire, timeoutMs), setTimeout(() => failover.look(), SLOW_MS)]
+  signal?.addEventListener("abort", abort)
+  try {
+    signal?.throwIfAborted()
+    const answer = await fetch(elsewhere.get() + "/v1" + path, { ...init, signal: own.signal, credentials: "include" })
+    timers.splice(0, 2, setTimeout(expire, BODY_MS)).forEach(timer => clearTimeout(timer))
+    return [answer, await answer.text()]
+  } catch {
+    signal?.throwIfAborted()
+    await failover.look()
+    throw new Problem({ status: 0, code: "unreachable", retryable: true })
+  } finally {
+    timers.forEach(timer => clearTimeout(timer))
+    signal?.removeEventListener("abort", abort)
+    stop()
+  }
+}
+
+async function send(method, path, body, headers = {}, { signal, reviver, keepalive, timeoutMs = method === "GET" ? READ_MS : WRITE_MS } = {}) {
   const raw = body instanceof Blob
   if (body !== undefined && !raw) headers["Content-Type"] = "application/json"
   keepalive ??= method === "PUT" && !raw && document.hidden // the tab may be closing, and stores its read mark
-  let answer
-  try {
-    answer = await fetch(elsewhere.get() + "/v1" + path, { method, headers, keepalive, signal, credentials: "include", body: raw || body === undefined ? body : JSON.stringify(body) })
-  } catch {
-    await failover.look()
-    throw new Problem({ status: 0, code: "unreachable", retryable: true })
-  }
+  const [answer, text] = await exchange(path, { method, headers, keepalive, body: raw || body === undefined ? body : JSON.stringify(body) }, signal, timeoutMs)
   if (answer.status === 204) return null
-  const content = await (answer.headers.get("Content-Type") === "application/x-ndjson" ? lines(answer) : answer.text().then(text => JSON.parse(text, reviver))).catch(() => null)
+  const content = parse(answer, text, reviver)
   if (answer.ok && content) return content
   const after = answer.headers.get("Retry-After"), afterMs = (/^\d+$/.test(after) ? 1000 * after : Date.parse(after) - Date.now()) || 0
   throw new Problem({ ...content ?? { status: answer.status, code: "unreachable", retryable: answer.status >= 500 }, afterMs })
@@ -68,25 +103,53 @@ async function patiently(work, mayRepeat = problem => problem.retryable && probl
 
 /** In localStorage: somebody has signed out here, or his session has ended. */
 export const LEFT = "belfry.left"
+/** In localStorage: the user whose drafts and outbox this browser has. Only the id outlasts an expired session. */
+const OWNER = "belfry.user"
 let renewing = null
+
+export const owner = () => JSON.parse(localStorage.getItem(OWNER))
+function setOwner(fields) {
+  try {
+    if (fields) localStorage.setItem(OWNER, JSON.stringify(fields))
+  } catch {
+    localStorage.removeItem(OWNER) // the storage is full
+  }
+}
+user.hear(() => setOwner(user.get()))
+
+/** The id of the only account whose data may stay in this browser. "": nobody's may; null: it is not known yet. */
+export const keeper = () => owner()?.id ?? user.get()?.id ?? (hasSession() ? null : "")
+
+function identify(found) {
+  if (!verified.get() || user.get()?.id !== found.id) user.set(found)
+  verified.set(true)
+}
 
 export const until = () => Number(new RegExp(UNTIL + "=(\\d+)").exec(document.cookie)?.[1] ?? 0)
 const remember = (ms, seconds) => { document.cookie = `${UNTIL}=${ms}; Path=/; SameSite=Strict; Max-Age=${seconds}` }
 
 function keep(refresh_token) {
-  renewing ??= patiently(() => send("POST", "/auth/cookie", refresh_token && { refresh_token })).then(session => {
+  renewing ??= patiently(() => send("POST", "/auth/cookie", refresh_token && { refresh_token }, {}, { timeoutMs: READ_MS })).then(session => {
     remember(Date.now() + session.expires_in * 1000, MONTH_S)
-    if (user.get()?.id !== session.user.id) user.set(session.user)
+    identify(session.user)
   }, problem => {
-    if (problem.status === 401) forget()
+    if (problem.status === 401) endSession()
     throw problem
   }).finally(() => { renewing = null })
   return renewing
 }
 
-/** Nobody is signed in here any more. */
+/** The user has left, and nothing of theirs stays in this browser. */
 export function forget() {
+  localStorage.removeItem(OWNER)
+  endSession()
+}
+
+/** Nobody is signed in here any more. */
+function endSession() {
   remember(0, 0)
+  setOwner(owner() && { id: owner().id })
+  verified.set(false)
   localStorage.setItem(LEFT, Date.now()) // tells the other tabs
   user.set(null)
 }
@@ -97,16 +160,21 @@ export const renew = () => hasSession() && Date.now() > until() - EARLY_MS ? kee
 /** False: nobody is signed in here, and no node need be asked. */
 export const hasSession = () => until() > 0
 
-/** At the start of the page: who is signed in? */
+/** At the start of the page: who is signed in? While no node responds, it is whoever was. */
 export async function resume() {
-  while (hasSession() && !user.get()) { // forget() ends it, too
-    try {
-      await renew()
-      if (!user.get()) user.set(await call("GET", "/users/me"))
-    } catch (problem) {
-      if (problem.status !== 401 && problem.code !== "unreachable" && problem.status !== 503) throw problem
-      if (problem.afterMs) await backOff(problem, 0)
+  const stop = reached.hear(() => !reached.get() && !user.get() && owner()?.username && user.set(owner()))
+  try {
+    while (hasSession() && !verified.get()) { // endSession() ends it, too
+      try {
+        await renew()
+        if (!verified.get()) identify(await call("GET", "/users/me"))
+      } catch (problem) {
+        if (!isTransient(problem) && problem.status !== 503 && !user.get()) throw problem
+        if (hasSession()) await backOff(problem, FIRST_WAIT_MS)
+      }
     }
+  } finally {
+    stop()
   }
 }
 
@@ -122,12 +190,16 @@ export async function leave(everywhere = false) {
   location.hash = "" // whoever comes next begins at the beginning
 }
 
-addEventListener("storage", event => event.key === LEFT && user.get() && location.reload())
+addEventListener("storage", ({ key }) => {
+  if (user.get() && (key === LEFT || key === OWNER && keeper() !== user.get().id)) location.reload()
+})
 
 // ---- calls ----
 
-/** One call of /v1 for the user. Throws a Problem. mayRepeat(problem) replaces the rule for retries. Other options: signal, keepalive, reviver. */
-export async function call(method, path, body, headers, { mayRepeat, ...options } = {}) {
+/** One call of /v1 for the user. Throws a Problem. mayRepeat(problem) replaces the rule for retries. Other options: signal, timeoutMs, keepalive, reviver. */
+export const call = (method, path, ...more) => method === "GET" ? offline.read(path, request(method, path, ...more)) : request(method, path, ...more)
+
+async function request(method, path, body, headers, { mayRepeat, ...options } = {}) {
   const key = method === "POST" ? { "Idempotency-Key": random() } : {}
   const once = async () => {
     await renew()

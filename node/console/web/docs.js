@@ -64,7 +64,7 @@ function ErrorCodes({ api }) {
 
 function Page() {
   const [{ api, groups }, setLoaded] = useState({}), [problem, setProblem] = useState(false), [at] = route.use(), box = useRef()
-  const load = () => fetch("/openapi.json").then(answer => answer.json()).then(api => setLoaded({ api, groups: groupsOf(api) }), () => setProblem(true))
+  const load = () => fetch("/openapi.json", { signal: AbortSignal.timeout(60000) }).then(answer => answer.json()).then(api => setLoaded({ api, groups: groupsOf(api) }), () => setProblem(true))
   useEffect(() => {
     const look = () => document.hidden || user.get() || resume().catch(() => {}) // somebody may have signed in in another tab
     load()

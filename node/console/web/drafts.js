@@ -1,23 +1,25 @@
-/* Unsent messages. They outlast a reload, but not the session: the next user of this browser must not find them. */
-import { hasSession, user } from "./api.js"
+/* Texts that are not sent yet, by a name such as a channel's id. They outlast a reload and an expired session, but not
+ * a sign-out: the next user of this browser must not find them. */
+import { hasSession, keeper, user } from "./api.js"
 
 const PREFIX = "belfry.draft."
-const keyOf = channel => `${PREFIX}${user.get()?.id}.${channel}`
+const keyOf = name => `${PREFIX}${user.get()?.id}.${name}`
 
-export const draftOf = channel => localStorage.getItem(keyOf(channel)) ?? ""
+export const draftOf = name => localStorage.getItem(keyOf(name)) ?? ""
 
-export function saveDraft(channel, text) {
+export function saveDraft(name, text) {
   try {
-    if (text && hasSession()) localStorage.setItem(keyOf(channel), text)
-    else localStorage.removeItem(keyOf(channel))
+    if (text && hasSession()) localStorage.setItem(keyOf(name), text)
+    else localStorage.removeItem(keyOf(name))
   } catch {
     // The storage is full. The text is still in its field.
   }
 }
 
 function prune() {
-  const isKept = key => hasSession() && (!user.get() || key.startsWith(keyOf("")))
-  Object.keys(localStorage).filter(key => key.startsWith(PREFIX) && !isKept(key))
+  const account = keeper()
+  if (account === null) return
+  Object.keys(localStorage).filter(key => key.startsWith(PREFIX) && !key.startsWith(`${PREFIX}${account}.`))
     .forEach(key => localStorage.removeItem(key))
 }
 prune()

@@ -3,6 +3,7 @@ import { Picker, french } from "./emoji_picker_element.js"
 import { html, useEffect, useRef } from "./preact.js"
 import { language } from "./words.js"
 
+const LOAD_MS = 60000
 const data = code => new URL(`emoji_${code}.json`, import.meta.url).href
 
 /** The picker. pick(emoji) gets what the user chooses; close() is called for Escape and a click elsewhere. */
@@ -35,7 +36,7 @@ export function View({ pick, close }) {
 let loading = null
 /** Short code -> emoji. The codes are the English ones in every language. */
 const codes = () =>
-  (loading ??= fetch(data("en"))
+  (loading ??= fetch(data("en"), { signal: AbortSignal.timeout(LOAD_MS) })
     .then(response => response.json())
     .then(
       all => new Map(all.flatMap(one => (one.shortcodes ?? []).map(code => [code, one.emoji]))),

@@ -7,8 +7,10 @@ import { elsewhere, failover, reached } from "./api.js"
 import { say } from "./words.js"
 
 const PROBE_MS = 2000,
-  BACK_MS = 10000
-let others = [],
+  BACK_MS = 10000,
+  LEARN_MS = 60000
+const OTHERS = "belfry.nodes" // in localStorage, for a page that opens while its node is down
+let others = JSON.parse(localStorage.getItem(OTHERS)) ?? [],
   looking = null,
   again = 0
 
@@ -33,11 +35,14 @@ const look = () =>
     looking = null
   }))
 
+if (others.length > 0) failover.look = look
+
 export async function learnNodes() {
-  const page = await fetch("/", { method: "HEAD", headers: { Accept: "text/html" } }).catch(() => null)
-  others = (page?.headers.get("Content-Security-Policy")?.match(/https?:\/\/[^\s;]+/g) ?? []).filter(
-    origin => origin !== location.origin,
-  )
+  const options = { method: "HEAD", headers: { Accept: "text/html" }, signal: AbortSignal.timeout(LEARN_MS) }
+  const policy = (await fetch("/", options).catch(() => null))?.headers.get("Content-Security-Policy")
+  if (!policy) return
+  others = (policy.match(/https?:\/\/[^\s;]+/g) ?? []).filter(origin => origin !== location.origin)
+  localStorage.setItem(OTHERS, JSON.stringify(others))
   if (others.length === 0) return
   failover.look = look
   // Modules come from the page's own node only.

@@ -1,12 +1,16 @@
 /* Posts: those of the people whom the user follows, everybody's, and one person's. */
 import { html, useEffect, useRef, useState } from "./preact.js"
-import { call, random, user } from "./api.js"
+import { backOff, call, isTransient, user } from "./api.js"
+import { draftOf, saveDraft } from "./drafts.js"
 import { listen } from "./live.js"
 import { Message } from "./message.js"
-import { Empty, Face, Field, Menu, Name, Waiting, complain, tell, useSubmit } from "./parts.js"
+import { onSent, remove } from "./outbox.js"
+import { Empty, Face, Field, Menu, Name, Waiting, complain, tell } from "./parts.js"
 import { go, to } from "./route.js"
+import { sendMessage, useWaiting } from "./sending.js"
 import { explain, say } from "./words.js"
 
+const RETRY_MS = 1000
 const WALLS = 99 // an event stream tells of a hundred channels
 
 /** Walls of which the user wants to hear at once: the own one and those of whom he follows. */
@@ -38,7 +42,8 @@ function usePosts(path, follows) {
         else if (event.startsWith("message.") && channels.includes(post.channel)) put(post)
       })
     }
-    load().catch(problem => setState({ posts: null, problem }))
+    const begin = () => left || load().catch(problem => isTransient(problem) ? backOff(problem, RETRY_MS).then(begin) : setState({ posts: null, problem }))
+    begin()
     return () => {
       left = true
       stop()
@@ -54,24 +59,38 @@ function usePosts(path, follows) {
 function Posts({ path, follows, writes, empty }) {
   const { posts, more, put, drop, problem } = usePosts(path, follows)
   if (problem) return html`<${Empty} title=${explain(problem)} />`
-  return html`${writes && html`<${Write} put=${put} />`}
+  return html`${writes && html`<${Write} posts=${posts} put=${put} />`}
     ${!posts ? html`<${Waiting} />` : posts.length === 0 ? empty : html`
       <ol class="posts">${posts.map(post => html`<li key=${post.id}><${Message} message=${post} first=${true} tools=${{ put, drop }} /></li>`)}</ol>`}
     ${more && html`<button type="button" class="second" onClick=${() => more().catch(complain)}>${say("showMore")}</button>`}`
 }
 
-function Write({ put }) {
-  const nonce = useRef(random())
-  const [busy, problem, submit] = useSubmit(async ({ text }, form) => {
-    if (!text.trim()) return
-    put(await call("POST", "/users/me/posts", { text, nonce: nonce.current }))
-    nonce.current = random()
-    form.reset()
-  })
+function Write({ posts, put }) {
+  const wall = user.get().id, [text, setText] = useState(() => draftOf(wall))
+  const waiting = useWaiting(wall).filter(({ nonce }) => !posts?.some(post => post.author_id === wall && post.nonce === nonce))
+  useEffect(() => onSent((entry, post) => entry.lane === wall && !post.deleted && put(post)), [])
+  const write = next => {
+    setText(next)
+    saveDraft(wall, next)
+  }
+  const rewrite = entry => {
+    write([entry.label, text].filter(Boolean).join("\n"))
+    remove([entry.id])
+  }
+  const submit = event => {
+    event.preventDefault()
+    try {
+      if (text.trim()) sendMessage(wall, text)
+      write("")
+    } catch (problem) {
+      complain(problem)
+    }
+  }
   return html`<form class="post" onSubmit=${submit}>
-    <${Field} as="textarea" name="text" rows="2" dir="auto" label=${say("whatIsNew")} error=${problem && explain(problem)} />
-    <button disabled=${busy}>${say("publish")}</button>
-  </form>`
+    <${Field} as="textarea" name="text" rows="2" dir="auto" label=${say("whatIsNew")} value=${text} onInput=${event => write(event.target.value)} />
+    <button>${say("publish")}</button>
+  </form>
+  ${waiting.length > 0 && html`<ol class="posts">${waiting.reverse().map(post => html`<li key=${post.nonce}><${Message} message=${post} first=${true} tools=${{ rewrite }} /></li>`)}</ol>`}`
 }
 
 function Person({ name }) {

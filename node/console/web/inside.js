@@ -1,5 +1,5 @@
 /* What somebody with a session sees: the navigation, and the view that the address names. */
-import { html, useEffect, useErrorBoundary } from "./preact.js"
+import { html, useEffect, useErrorBoundary, useLayoutEffect } from "./preact.js"
 import { user } from "./api.js"
 import { Reminders } from "./reminders.js"
 import { Talks } from "./talks.js"
@@ -11,12 +11,17 @@ import { Elsewhere, learnNodes } from "./failover.js"
 import { Bell, Icon } from "./icons.js"
 import { Jump } from "./jump.js"
 import { later } from "./later.js"
+import { runOutbox } from "./outbox.js"
 import { Unloaded, Unreached, Waiting, tell } from "./parts.js"
 import { ring, ringing } from "./ring.js"
 import { route, to } from "./route.js"
 import { Count, countInWords, sumOf, unread } from "./unread.js"
+import { Unsent } from "./unsent.js"
 import { store } from "./store.js"
 import { say } from "./words.js"
+import "./copies.js"
+
+const SHELL_MS = 3000 // the first view has the network to itself for so long
 
 /* [first part of the address, icon, name, view, whether a channel counts for its number, a mark beside the name] */
 const PLACES = [
@@ -74,10 +79,19 @@ function keepTitle(name) {
   return () => stops.forEach(stop => stop())
 }
 
+/** Prepares the console for opening offline. Browsers allow that only with TLS, or at localhost. */
+function keepShellSoon() {
+  const keep = () => import("./shell.js").then(({ keepShell }) => keepShell()).catch(() => {}) // the next visit tries again
+  const timer = navigator.serviceWorker && setTimeout(keep, SHELL_MS)
+  return () => clearTimeout(timer)
+}
+
 export function Inside() {
   const [place = "reminders", ...rest] = route.use()
   const [, , name, View] = placeOf(place)
   useEffect(() => keepTitle(name), [name])
+  useLayoutEffect(runOutbox, [])
+  useEffect(keepShellSoon, [])
   useEffect(watchAccount, [])
   useEffect(askForOperators, [])
   useEffect(ring, [])
@@ -86,7 +100,7 @@ export function Inside() {
     <a class="skip" href="#main" onClick=${event => { event.preventDefault(); document.querySelector("main").focus() }}>${say("skip")}</a>
     <${Navigation} at=${place} />
     <main id="main" tabindex="-1" class=${place}>
-      <${Unreached} /><${Elsewhere} />
+      <${Unreached} /><${Elsewhere} /><${Unsent} />
       <${Safely} key=${place}><${View} at=${rest} /><//>
     </main>
     <${Dialogs} />

@@ -4,7 +4,7 @@ import { Problem, elsewhere, failover, reached, renew, until, user } from "./api
 
 const sources = new Map() // the path of a stream: {id, after: its last cursor, listeners}
 const FIRST_WAIT_MS = 300, LONGEST_WAIT_MS = 10000
-const BEAT_MS = 25000, ANSWER_MS = 10000
+const BEAT_MS = 25000, ANSWER_MS = 10000, OPEN_MS = 15000
 const BEGINS = /\.|cursor=/ // a path that says from where on it wants events
 let lastId = 0, socket = null, heardAt = 0, wait = FIRST_WAIT_MS, again = 0, connecting = false
 const HAND_OVER_MS = 55000 // so long before its token ends a socket with a call gives way to a new one
@@ -38,7 +38,9 @@ async function connect() {
   endsAt = until()
   const old = former, arrived = new Set() // the channels whose homes know this socket
   let call = null
+  const opening = setTimeout(() => own.readyState === WebSocket.CONNECTING && abandon(own), OPEN_MS)
   own.onopen = async () => {
+    clearTimeout(opening)
     wait = FIRST_WAIT_MS
     beat()
     for (const path of sources.keys()) subscribe(path)
@@ -73,14 +75,18 @@ function lose(own) {
   later()
 }
 
+/** A node that is frozen does not complete the closing handshake. */
+function abandon(own) {
+  own.close()
+  lose(own)
+}
+
 /** Says whether the user looks at the page. When no answer comes, the node is gone, though nothing has told the browser so. */
 function beat() {
   const own = socket, said = Date.now()
   if (!send({ id: 0, type: "presence", state: document.hidden ? "idle" : "online" })) return
   setTimeout(() => {
-    if (own !== socket || heardAt >= said) return
-    own.close()
-    lose(own)
+    if (own === socket && heardAt < said) abandon(own)
   }, ANSWER_MS)
 }
 
@@ -109,6 +115,11 @@ const tell = (source, event, data) => [...source.listeners].forEach(listener => 
 function began(id) {
   const [path, source] = [...sources].find(([, one]) => one.id === id) ?? []
   if (source && !source.after && !BEGINS.test(path)) tell(source, "stream.gap")
+}
+
+/** Makes those listeners load again. */
+export function refresh() {
+  for (const [path, source] of [...sources]) if (!BEGINS.test(path)) tell(source, "stream.gap")
 }
 
 function hear(said) {
@@ -159,7 +170,10 @@ const soon = () => {
   connect()
 }
 addEventListener("online", soon)
-elsewhere.hear(soon)
+elsewhere.hear(() => {
+  if (socket && elsewhere.get()) abandon(socket)
+  soon()
+})
 reached.hear(() => reached.get() && soon())
 document.addEventListener("visibilitychange", () => {
   beat()

@@ -52,7 +52,7 @@ function measures() {
 }
 
 /** keys: of all rows. first: the key of the row to begin at; without it, the list begins at its end. It begins anew with another `turn`.
- * Gives {box, from, to, atEnd, toEnd}: show the rows from `from` to before `to` in a list with a first and a last row of their own, which
+ * Gives {box, from, to, atEnd, toEnd, passed(): how many rows are above what is seen}: show the rows from `from` to before `to` in a list with a first and a last row of their own, which
  * is the only child of the element with the ref `box`. */
 export function useLongList(keys, first, turn) {
   const box = useRef(), heights = useRef(null), [, draw] = useState(), [atEnd, setAtEnd] = useState(true), count = keys.length
@@ -110,7 +110,11 @@ export function useLongList(keys, first, turn) {
 
   useLayoutEffect(settle)
   const isThere = count > 0
-  useLayoutEffect(() => { if (isThere) setAtEnd(look().atEnd) }, [begun.current]) // a list may begin without scrolling
+  useLayoutEffect(() => { // a list may begin without scrolling
+    if (!isThere) return
+    if (look().atEnd) toEnd()
+    else setAtEnd(false)
+  }, [begun.current])
   useLayoutEffect(() => { // before the first frame, so that no scrolling is missed
     if (!isThere) return
     const scroll = () => {
@@ -137,5 +141,5 @@ export function useLongList(keys, first, turn) {
     setAtEnd(true)
     draw({})
   }
-  return { box, from, to, atEnd, toEnd }
+  return { box, from, to, atEnd: atEnd && place.current.atEnd, toEnd, passed: () => place.current.index ?? 0 }
 }

@@ -1,7 +1,8 @@
 /* The own account. */
 import { html, useEffect, useState } from "./preact.js"
 import { AutoReply, Privacy, changeUsername } from "./account_chat.js"
-import { call, forget, leave, user } from "./api.js"
+import { call, forget, user } from "./api.js"
+import { signOut } from "./outbox_dialogs.js"
 import { inFull, past } from "./dates.js"
 import { confirmFirst } from "./dialog.js"
 import { later } from "./later.js"
@@ -78,8 +79,8 @@ function Sessions() {
     ${!sessions ? html`<${Waiting} />` : html`<ul class="sessions">${sessions.map(session => html`<li key=${session.id}>
       <span>${session.remote}</span><time datetime=${session.used_at} title=${inFull(new Date(session.used_at))}>${say("lastUsed", { when: past(new Date(session.used_at)) })}</time>
       <button type="button" class="second" onClick=${() => end(session)}>${say("end")}</button></li>`)}</ul>`}
-    <p class="buttons"><button type="button" onClick=${() => leave().catch(complain)}>${say("signOut")}</button>
-      <button type="button" class="second" onClick=${() => leave(true).catch(complain)}>${say("signOutEverywhere")}</button></p></section>`
+    <p class="buttons"><button type="button" onClick=${() => signOut(false)}>${say("signOut")}</button>
+      <button type="button" class="second" onClick=${() => signOut(true)}>${say("signOutEverywhere")}</button></p></section>`
 }
 
 function Calendar() {

@@ -1,41 +1,41 @@
-import { html, useEffect, useState } from "./preact.js"
+import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
 import { call, user } from "./api.js"
+import { Attached, Files } from "./attachments.js"
 import { inFull, timeInWords } from "./dates.js"
 import { confirmFirst, openLater } from "./dialog.js"
+import { draftOf, saveDraft } from "./drafts.js"
 import { Icon } from "./icons.js"
+import { useDisplayNames } from "./names.js"
+import { discard, entryOf } from "./outbox.js"
 import { Face, Menu, Name, complain, copy } from "./parts.js"
 import { to } from "./route.js"
+import { editMessage, useEdit } from "./sending.js"
 import { store } from "./store.js"
 import { Preview, Text, plain } from "./text.js"
-import { explain, list, say } from "./words.js"
+import { Refused } from "./unsent.js"
+import { list, say } from "./words.js"
 
 const EMOJI = ["👍", "❤️", "😂", "🎉", "😮", "😢"]
-const edits = new Map() // by message: what is being changed; a message that is scrolled away and back still has it
 
-function Files({ files }) {
-  return files.map(file => {
-    const address = "/v1/files/" + file.id, [kind] = file.type.split("/")
-    const shown = {
-      image: () => html`<img src=${address} alt=${file.name} loading="lazy" />`,
-      audio: () => html`<audio src=${address} controls preload="none" title=${file.name} />`,
-      video: () => html`<video src=${address} controls preload="metadata" title=${file.name} />`,
-    }[kind]
-    if (kind === "audio" || kind === "video") return html`<span key=${file.id} class="file">${shown()}</span>`
-    return html`<a key=${file.id} class=${shown ? "file" : "file other"} href=${address} download=${shown ? null : file.name} target="_blank" rel="noopener">
-      ${shown ? shown() : html`<${Icon} name="file" /><${Name}>${file.name}<//>`}</a>`
-  })
-}
+/** The name of the draft that has an edit of the user's own message. It is the same before and after the message is stored. */
+const draftName = message => `edit.${message.channel}.${message.nonce ?? message.id}`
 
-function Change({ message, close }) {
-  const [text, setText] = useState(edits.get(message.id))
+/** opened: {text, takesFocus}. A message that is scrolled away and back has its editor again, but leaves the focus alone. */
+function Change({ message, opened, close }) {
+  const [text, setText] = useState(opened.text), field = useRef()
+  useLayoutEffect(() => {
+    if (!opened.takesFocus) return
+    field.current.focus()
+    field.current.setSelectionRange(text.length, text.length)
+  }, [opened])
   const write = event => {
     setText(event.target.value)
-    edits.set(message.id, event.target.value)
+    saveDraft(draftName(message), event.target.value)
   }
-  const save = async event => {
+  const save = event => {
     event.preventDefault()
     try {
-      await call("PATCH", `/channels/${message.channel}/messages/${message.id}`, { text })
+      editMessage(message, field.current.value)
       close()
     } catch (problem) {
       complain(problem)
@@ -46,7 +46,7 @@ function Change({ message, close }) {
     if (event.key === "Enter" && !event.shiftKey && !event.isComposing && event.target.name) save(event)
   }
   return html`<form class="change" onSubmit=${save} onKeyDown=${key}>
-    <textarea name="text" aria-label=${say("edit")} dir="auto" value=${text} onInput=${write} ref=${field => field?.focus({ preventScroll: true })}></textarea>
+    <textarea name="text" aria-label=${say("edit")} dir="auto" value=${text} onInput=${write} ref=${field}></textarea>
     <button>${say("save")}</button> <button type="button" class="second" onClick=${close}>${say("cancel")}</button></form>`
 }
 
@@ -104,43 +104,53 @@ async function react(path, emoji, { put, isLive }) {
   }
 }
 
-function By({ message, waits }) {
-  const at = new Date(message.created_at), name = html`<${Name}>${message.author ?? say("deletedUser")}<//>`
-  return html`<${Face} name=${message.author ?? "?"} id=${message.author_id ?? message.webhook} />
+function By({ message, waits, space }) {
+  const [shown = say("deletedUser")] = useDisplayNames([{ id: message.author_id, username: message.author }], space)
+  const at = new Date(message.created_at), name = html`<${Name}>${shown}<//>`
+  return html`<${Face} name=${message.author ? shown : "?"} id=${message.author_id ?? message.webhook} />
     <p class="by">${message.author_id && !waits ? html`<a href=${to("home", message.author)}>${name}</a>` : name}
+      ${message.author && shown !== message.author && html`<small><${Name}>${"@" + message.author}<//></small>`}
       ${(message.automatic || message.webhook) && html`<span class="bot" title=${say("automaticHint")}>${say("bot")}</span>`}
       <time datetime=${message.created_at} title=${inFull(at)}>${timeInWords(at)}</time></p>`
 }
 
 function Answers({ message, answered, tools }) {
-  const text = html`<${Icon} name="back" />${answered ? html`<${Name}>${answered.author ?? say("deletedUser")}<//>: <bdi><${Preview} text=${plain(answered)} /></bdi>` : say("earlier")}`
+  const [name = say("deletedUser")] = useDisplayNames([{ id: answered?.author_id, username: answered?.author }], tools.space)
+  const text = html`<${Icon} name="back" />${answered ? html`<${Name}>${name}<//>: <bdi><${Preview} text=${plain(answered)} /></bdi>` : say("earlier")}`
   return tools.address ? html`<a class="answers" href=${tools.address(message.reply_to)}>${text}</a>` : html`<p class="answers">${text}</p>`
 }
 
-/** tools: {put, drop, isLive} of the list that it is in, and what the user may do there: {reply, pins, manages, unreadFrom}, and address(message): where one is shown. */
+/** tools: {put, drop, isLive} of the list that it is in, and what the user may do there: {reply, pins, manages, unreadFrom}, and address(message): where one is shown;
+ * space: its community; focus() and rewrite(entry): those of its composer. */
 export function Message({ message, first, answered, found, tools }) {
-  const [editing, setEditing] = useState(edits.has(message.id)), [whole, showWhole] = useState(false), waits = !message.id
+  const { entry } = message, waits = !message.id, mine = message.author_id === user.get().id
+  const [editing, setEditing] = useState(() => mine && draftOf(draftName(message)) && { text: draftOf(draftName(message)) }), [whole, showWhole] = useState(false)
   const path = `/channels/${message.channel}/messages/${message.id}`
+  const amended = useEdit(message, tools.isLive ? null : tools.put), shown = amended ? { ...message, text: amended.label } : message
   const edit = () => {
-    edits.set(message.id, plain(message))
-    setEditing(true)
+    if (entry?.problem) return tools.rewrite?.(entry)
+    const text = draftOf(draftName(message)) || plain(shown)
+    saveDraft(draftName(message), text)
+    setEditing({ text, takesFocus: true })
   }
   const close = () => {
-    edits.delete(message.id)
-    setEditing(false)
+    saveDraft(draftName(message), "")
+    setEditing(null)
+    tools.focus?.()
   }
-  const mine = !waits && message.author_id === user.get().id
-  const marks = { first, waits, mine, found, veiled: message.hidden }
+  const marks = { first, waits, mine, found, amended, veiled: message.hidden }
   return html`<article class=${["message", ...Object.keys(marks).filter(mark => marks[mark])].join(" ")} onedit=${mine ? edit : null}>
-    ${first && html`<${By} message=${message} waits=${waits} />`}
+    ${first && html`<${By} message=${message} waits=${waits} space=${tools.space} />`}
     ${message.reply_to && html`<${Answers} message=${message} answered=${answered} tools=${tools} />`}
-    ${editing ? html`<${Change} message=${message} close=${close} />` : html`<${Text} message=${message} whole=${whole} showWhole=${() => showWhole(true)} />`}
+    ${editing ? html`<${Change} message=${message} opened=${editing} close=${close} />` : html`<${Text} message=${shown} whole=${whole} showWhole=${() => showWhole(true)} />`}
+    ${entry?.needs.length > 0 && html`<${Attached} files=${entry.needs.map(entryOf).filter(Boolean)} />`}
     ${message.files && html`<${Files} files=${message.files} />`}
     ${(message.edited_at || message.pinned || message.hidden) && html`<small>${[message.pinned && say("pinned"), message.hidden && say("hidden"), message.edited_at && say("edited")]
       .filter(Boolean).join(" · ")}</small>`}
     ${message.reactions && html`<${Reactions} message=${message} path=${path} react=${emoji => react(path, emoji, tools)} />`}
-    ${message.problem && html`<p class="error" role="alert">${explain(message.problem)}
-      <button type="button" class="second" onClick=${message.again}>${say("tryAgain")}</button></p>`}
+    ${amended?.problem && !editing && html`<${Refused} entry=${amended} edit=${edit} />`}
+    ${entry?.problem ? html`<${Refused} entry=${entry} edit=${tools.rewrite && edit} />` : entry && html`
+      <button type="button" class="quiet withdraw" aria-label=${say("discard")} title=${say("discard")} onClick=${() => discard(entry.id)}><${Icon} name="close" /></button>`}
     ${!waits && html`<${Menu} label=${say("more")} icon="more" actions=${actionsOf(message, path, tools, edit)} />`}
   </article>`
 }

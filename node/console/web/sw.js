@@ -1,6 +1,6 @@
-/* The service worker: shows notifications, and carries out their actions while no page is open. It has no fetch handler
- * and no cache, so it cannot serve a stale console or another user's data. It is a classic script, served as
- * /sw.js?lang=…, and so has its own few texts. */
+/* The service worker: shows notifications, carries out their actions while no page is open, and serves the console when
+ * no node does. It never handles a request of the API, so no user's data is in its cache. It is a classic script,
+ * served as /sw.js?lang=…, and so has its own few texts. */
 
 const LANGUAGE = new URL(location.href).searchParams.get("lang") === "fr" ? "fr" : "en"
 const TEXTS = {
@@ -12,11 +12,12 @@ const TEXTS = {
 const FILES = "/console/current/" // redirects to the node's version
 const SNOOZE_MS = 600000, RETRY_MS = [250, 1000, 3000], TIMEOUT_MS = 10000
 
-/* Code, addresses and escapes, whose content stays as it is; then links, and emphasis. markdown.js is exact, but a
- * classic script cannot import it. */
+/* Code, addresses, paths and escapes, whose content stays as it is; then links, and emphasis. markdown.js is exact, but
+ * a classic script cannot import it. */
 const MARKUP = new RegExp([
-  /^```[^`\n]*\n([^]+?)(?:\n```$|(?![^]))|`+([^`\n]+)`+|(https?:\/\/\S*[^\s*_~])|\\([!-/:-@[-`{-~])/.source,
-  /\[([^\]\n]+)\]\((?:https?:|mailto:)[^\s)]+\)|(?<![\w*])(\*{1,3}|_{1,3}|~~)(?=[^\s*_]|[*_]\w)(.*?\S)\6(?!\w)/.source,
+  /^```[^`\n]*\n([^]+?)(?:\n```$|(?![^]))|`+([^`\n]+)`+/.source,
+  /(https?:\/\/\S*[^\s*_~]|(?<!\S)\S*\\\w\S*\\\S*|__\w+__)|\\([*_`~>[\]@#+-])/.source,
+  /\[([^\]\n]+)\]\((?:https?:|mailto:)[^\s)]+\)|(?<![\w*/])(\*{1,3}|_{1,3}|~~)(?=[^\s*_]|[*_]\w)(.*?\S)\6(?!\w)/.source,
 ].join("|"), "gm")
 const withoutMarkup = text => text.replace(MARKUP, (all, block, code, address, escaped, label, sign, inner) =>
   block ?? code ?? address ?? escaped ?? withoutMarkup(label ?? inner))
@@ -111,7 +112,30 @@ async function resubscribe({ oldSubscription, newSubscription }) {
   if (subscription) await call("POST", "/push/subscriptions", subscription)
 }
 
+// ---- the console's page and files, which shell.js has stored ----
+
+const PAGE_MS = 4000
+const stored = address => caches.match(address, { ignoreVary: true }).catch(() => null)
+
+/** The node's page comes first, so an upgrade shows at the next load, and a proxy can redirect to its sign-in. */
+async function openPage(request) {
+  const fresh = fetch(request), late = new Promise(done => setTimeout(done, PAGE_MS))
+  const response = await Promise.race([fresh.catch(() => null), late])
+  return response?.status < 500 ? response : await stored("/") ?? fresh
+}
+
+/** A file's address has its version, so a stored one is never stale. */
+addEventListener("fetch", event => {
+  const { request } = event, { origin, pathname } = new URL(request.url)
+  if (origin !== location.origin || request.method !== "GET") return
+  if (request.mode === "navigate" && pathname === "/") event.respondWith(openPage(request))
+  else if (pathname.startsWith("/console/") || pathname === "/favicon.ico") {
+    event.respondWith(stored(request.url).then(response => response ?? fetch(request)))
+  }
+})
+
 addEventListener("install", () => self.skipWaiting())
+addEventListener("activate", event => event.waitUntil(self.clients.claim()))
 addEventListener("push", event => event.waitUntil(receive(event.data.json())))
 addEventListener("message", event => event.waitUntil(show(event.data)))
 addEventListener("notificationclick", event => event.waitUntil(click(event)))

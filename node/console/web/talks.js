@@ -8,6 +8,7 @@ import { Icon } from "./icons.js"
 import { later } from "./later.js"
 import { listen } from "./live.js"
 import { NameField } from "./name_field.js"
+import { displayName, isNamed, useDisplayNames, withNames } from "./names.js"
 import { Empty, Face, Name, Share, Waiting, complain, useSubmit } from "./parts.js"
 import { Offer } from "./ring.js"
 import { go, to } from "./route.js"
@@ -19,7 +20,7 @@ import { explain, list, say } from "./words.js"
 const WITH = "with"
 
 const others = talk => talk.members.filter(member => member.id !== user.get().id)
-export const title = talk => list(others(talk).map(member => member.username)) || user.get().username
+export const title = talk => list(others(talk).map(displayName)) || user.get().username
 
 function useOnline(talk) {
   const [online, setOnline] = useState(new Map()), ids = talk ? others(talk).map(member => member.id).join() : ""
@@ -62,12 +63,13 @@ function List({ all, at }) {
 
 function Talk({ id, talk, around }) {
   const isOnline = useOnline(talk), back = to("talks")
-  const people = async start => others(talk).filter(one => one.username.toLowerCase().startsWith(start.toLowerCase()))
+  const names = useDisplayNames(talk ? others(talk) : [])
+  const people = async start => (await Promise.all(others(talk).map(one => withNames(one)))).filter(one => isNamed(one, start))
   const leave = () => confirmFirst({ title: say("leaveGroup"), text: say("leaveGroupText"),
     act: () => call("DELETE", `/spaces/${id}/members/me`).then(look).then(() => go("talks")) })
   return html`<${Channel} channel=${{ id }} place=${["talks", id]} back=${back} around=${around} pins=${true} people=${talk && people}
     actions=${talk?.group ? [[say("leaveGroup"), leave]] : []}
-    title=${talk && html`<${Name}>${title(talk)}<//>`} about=${isOnline && html`<span class="online">${say("online")}</span>`} />`
+    title=${talk && html`<${Name}>${list(names) || title(talk)}<//>`} about=${isOnline && html`<span class="online">${say("online")}</span>`} />`
 }
 
 /** The address that the user gives to a friend. */

@@ -7,7 +7,7 @@ import { say } from "./words.js"
 
 const LONG = 1500 // characters; the rest is shown when asked for
 const NAME = /<@([0-9a-f-]{36})>/
-const MARKUP = /[*_`~[\\]|:\/\/|<[^@]|^\s*(?:[>+-]|\d+[.)])/m // other texts need no parser
+const MARKUP = /[*_`~[\\]|:\/\/|www\.|<[^@]|^\s*(?:[>+-]|\d+[.)])/im // other texts need no parser
 
 /** markdown.js; null while it is not here. */
 const parser = store(null)
@@ -26,7 +26,7 @@ export function Text({ message, whole, showWhole }) {
   const { text } = message, cut = !whole && text.length > LONG
   const shown = cut ? text.slice(0, LONG) + "…" : text, names = namesIn(message), markdown = parser.use(), marked = MARKUP.test(shown)
   if (marked) loadParser()
-  return html`<div class="text" dir="auto">${marked && markdown ? markdown.draw(shown, part => withNames(part, names)) : withNames(shown, names)}
+  return html`<div class="text" dir="auto">${marked && markdown ? markdown.draw(shown, part => withNames(part, names), !!message.webhook) : withNames(shown, names)}
     ${cut && html`<button type="button" class="quiet wide" onClick=${showWhole}>${say("showAll")}</button>`}</div>`
 }
 

@@ -1,16 +1,18 @@
 /* What is written in a channel, and where one writes. */
 import { html, useEffect, useMemo, useRef, useState } from "./preact.js"
 import { user } from "./api.js"
-import { Composer, useFiles } from "./composer.js"
+import { attach } from "./attachments.js"
+import { Composer } from "./composer.js"
 import { dayInWords, isoDay } from "./dates.js"
 import { Icon } from "./icons.js"
 import { listen } from "./live.js"
 import { useLongList } from "./long_list.js"
 import { Message } from "./message.js"
 import { keyOf, placeOf, useMessages } from "./messages.js"
+import { useDisplayNames } from "./names.js"
 import { Empty, Waiting, complain } from "./parts.js"
 import { go, to } from "./route.js"
-import { markRead, markUnread, setReading, unread } from "./unread.js"
+import { markRead, markUnread, setReading } from "./unread.js"
 import { explain, list as listed, say } from "./words.js"
 
 const CLOSE_MS = 5 * 60000 // messages of one author in this time stand together
@@ -20,7 +22,7 @@ const LOAD_ROWS = 50      // so close to what is loaded, more is loaded
 const SPARE_ROWS = 200    // so many are kept on each side of those that are drawn: more than LOAD_ROWS and a page
 
 /** Draws only what is new: a message that is the same as before keeps its element. */
-function useRows(known, all, keys, { from, to }, around, readTo, tools) {
+function useRows(known, all, keys, { from, to }, around, firstUnread, tools) {
   const drawn = useRef(new Map())
   const find = id => {
     const found = known[placeOf(known, id)]
@@ -29,7 +31,7 @@ function useRows(known, all, keys, { from, to }, around, readTo, tools) {
   const rows = all.slice(from, to).map((message, i) => {
     const key = keys[from + i], before = all[from + i - 1], at = new Date(message.created_at), old = drawn.current.get(key)
     const newDay = !before || isoDay(new Date(before.created_at)) !== isoDay(at)
-    const isNew = readTo && before?.id === readTo && message.author_id !== user.get().id
+    const isNew = !!firstUnread && message.id === firstUnread
     const first = newDay || isNew || before.author !== message.author || at - new Date(before.created_at) > CLOSE_MS
     const answered = message.reply_to && find(message.reply_to), found = !!around && message.id === around
     if (old && old.message === message && old.tools === tools && old.found === found && old.newDay === newDay && old.isNew === isNew && old.first === first && old.answered === answered) return [key, old]
@@ -41,10 +43,10 @@ function useRows(known, all, keys, { from, to }, around, readTo, tools) {
   return rows.map(([, { row }]) => row)
 }
 
-function Typing({ channel }) {
-  const [users, setUsers] = useState([])
+function Typing({ channel, space }) {
+  const [users, setUsers] = useState([]), names = useDisplayNames(users, space)
   useEffect(() => listen("presence?channels=" + channel, (event, said) => event === "typing" && setUsers(said.users)), [channel])
-  return html`<p class="typing" aria-live="polite">${users.length > 0 && say("typing", { names: listed(users.map(one => one.username)) })}</p>`
+  return html`<p class="typing" aria-live="polite">${users.length > 0 && say("typing", { names: listed(names) })}</p>`
 }
 
 /** Loads more when the user comes close to an end of what is there. */
@@ -108,32 +110,45 @@ function useReadMark(channel, newest, atEnd) {
   return held
 }
 
-/** channel: {id, rights?}; place: where it is shown, for to(); around: a message to begin at; people(start): who can be named here. */
+/** On leaving, marks the unread messages that the user has scrolled past. last(): the id of the last of them, if any. */
+function usePartlyRead(channel, last) {
+  const now = useRef()
+  now.current = last
+  useEffect(() => () => {
+    const id = user.get() && now.current()
+    if (id) markRead(channel, id)
+  }, [])
+}
+
+/** channel: {id, space?, rights?}; place: where it is shown, for to(); around: a message to begin at; people(start): who can be named here. */
 export function Thread({ channel, place, around, mayWrite = true, pins, people }) {
-  const { known, at, waiting, older, newer, newest, keep, send, put, drop, problem } = useMessages(channel.id, around)
-  const all = useMemo(() => known && [...known, ...waiting], [known, waiting]), keys = useMemo(() => all?.map(keyOf) ?? [], [all])
-  const [answers, setAnswers] = useState(null), [readTo] = useState(() => unread.get().get(channel.id)?.message)
-  const attached = useFiles(channel.id), [over, drops] = useDrop(attached.add)
-  const list = useLongList(keys, at && keys[placeOf(known, at)], at)
+  const { known, at, start, firstUnread, isCopy, waiting, older, newer, newest, keep, put, drop, problem } = useMessages(channel.id, around)
+  const all = useMemo(() => known || waiting.length > 0 ? [...known ?? [], ...waiting] : null, [known, waiting]), keys = useMemo(() => all?.map(keyOf) ?? [], [all])
+  const [over, drops] = useDrop(files => attach(channel.id, files)), composer = useRef(), begin = at ?? start
+  const list = useLongList(keys, begin && keys[placeOf(known, begin)], begin)
   const manages = (channel.rights & MANAGES) !== 0
-  const held = useReadMark(channel.id, known?.at(-1), list.atEnd && !newer)
+  const held = useReadMark(channel.id, known?.at(-1), list.atEnd && !newer && !isCopy)
+  usePartlyRead(channel.id, () => {
+    const id = start && !held.current && !(list.atEnd && !newer) && known[list.passed() - 1]?.id
+    return id && id >= start && id
+  })
   const unreadFrom = message => {
     held.current = true
     markUnread(message).catch(complain)
   }
-  const tools = useMemo(() => ({ put, drop, isLive: true, manages, unreadFrom, pins: pins || manages, reply: mayWrite && setAnswers, address: id => to(...place, id) }), [channel.id, manages, mayWrite])
-  const rows = useRows(known ?? [], all ?? [], keys, list, at, readTo, tools)
+  const tools = useMemo(() => ({ put, drop, isLive: true, manages, unreadFrom, pins: pins || manages, space: channel.space, address: id => to(...place, id),
+    ...(mayWrite && { reply: message => composer.current.reply(message), rewrite: entry => composer.current.rewrite(entry), focus: () => composer.current.focus() }) }), [channel.id, manages, mayWrite])
+  const rows = useRows(known ?? [], all ?? [], keys, list, at, firstUnread, tools)
   useMore(list, keys.length, older, newer)
   useBound(list, known, keep)
   const toNewest = () => {
     if (newer && around) return go(...place)
-    if (newer) newest()
+    newest()
     list.toEnd()
   }
-  const write = fields => {
+  const wrote = () => {
     held.current = false
     toNewest()
-    send(fields)
   }
   const editLast = () => {
     const own = list.box.current.querySelectorAll(".message.mine")
@@ -147,9 +162,8 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
         : html`<ol><li class="space" aria-hidden="true" />${rows}<li class="space" aria-hidden="true" /></ol>`}
     </div>
     ${all?.length > 0 && (!list.atEnd || newer) && html`<button type="button" class="newest second" onClick=${toNewest}>${say("toNewest")}</button>`}
-    <${Typing} channel=${channel.id} />
-    ${mayWrite ? html`<${Composer} key=${channel.id} channel=${channel.id} send=${write} answers=${answers} stopAnswering=${() => setAnswers(null)}
-        attached=${attached} people=${people} editLast=${editLast} />`
+    <${Typing} channel=${channel.id} space=${channel.space} />
+    ${mayWrite ? html`<${Composer} key=${channel.id} channel=${channel.id} handle=${composer} wrote=${wrote} people=${people} editLast=${editLast} />`
       : html`<p class="hint">${say("readOnly")}</p>`}
   </div>`
 }

@@ -39,6 +39,16 @@ MARKDOWN = [
     ("![x](https://example.org/x.png)", '<p>!<a href="https://example.org/x.png">x</a></p>'),
     ("[x](javascript:alert(1)) [y](data:text/html,a) [z](/v1)",
      "<p>[x](javascript:alert(1)) [y](data:text/html,a) [z](/v1)</p>"),
+    *((text, f"<p>{text}</p>") for text in (
+        r"\\nas\team\_drafts\.env", "pkg/__main__.py", "__init__", r"C:\_old\*.*", r"^\d+\.\d+$", r"¯\_(ツ)_/¯",
+        "src/*.c and lib/*.h", "x**2 + y**2", "_notes_.txt", "if a_b:\n    c", "one\\\ntwo", r"dir\_drafts")),
+    (r"\*a\* \_\_b\_\_ \@ada **and/or** __two words__",
+     "<p>*a* __b__ @ada <strong>and/or</strong> <strong>two words</strong></p>"),
+    ("3. yes\n7. no\n8. maybe", '<ol start="3"><li>yes</li><li value="7">no</li><li>maybe</li></ol>'),
+    ("2) b", '<ol start="2"><li style="list-style: outside &quot;2) &quot;;">b</li></ol>'),
+    ("```see this\nline\n```", "<pre><code>see this\nline</code></pre>"),
+    ("(www.example.org/a).", '<p>(<a href="https://www.example.org/a">www.example.org/a</a>).</p>'),
+    ("[www.example.org](https://example.com/)", '<p><a href="https://example.com/">www.example.org</a></p>'),
     (">" * 500 + " deep", "&gt;" * 500 + " deep"),
 ]
 PICKER = "document.querySelector('emoji-picker')?.shadowRoot"

@@ -285,6 +285,7 @@ class Console(BrowserTest):
         ann, ben = (self.cluster.nodes[0].signup(name) for name in ("ann-long", "ben-long"))
         talk = ann.post("/v1/direct", {"usernames": ["ben-long"]}).json["id"]
         ids = [ann.post("/v1/channels/%s/messages" % talk, {"text": "message %d\n" % i + "line\n" * (i % 4)}).json["id"] for i in range(MANY)]
+        self.expect(ben.put("/v1/channels/%s/read" % talk, {"message": ids[-1]}), 204)
         page = self.stranger()
         self.sign_in(page, "ben-long")
         self.go(page, "talks/" + talk)
@@ -310,7 +311,7 @@ class Console(BrowserTest):
         def write(*numbers):
             client = self.cluster.nodes[0].client(ann.token)  # the node may have closed an old connection
             return [client.post("/v1/channels/%s/messages" % talk, {"text": "m%d." % i}).json["id"] for i in numbers][-1]
-        write(*range(100))
+        self.expect(self.cluster.nodes[0].client(ben.token).put("/v1/channels/%s/read" % talk, {"message": write(*range(100))}), 204)
         page, began = self.stranger(), time.monotonic()
         page.look(width=800, height=500)
         self.sign_in(page, "ben-busy")
@@ -440,7 +441,10 @@ class Console(BrowserTest):
         self.assertEqual([(one["event"], one["source"]) for one in stored()], [("incoming", source)])
 
     def test_the_first_view_is_small_and_kept(self):
-        page = self.stranger()
+        page = self.page(width=1100, height=800)
+        page.call("Network.enable")
+        page.call("Network.setBypassServiceWorker", bypass=True)  # as at the first visit
+        page.open_as_stranger(self.address(0))
         page.sees("Create an account")
         page.wait("performance.getEntriesByType('resource').some(({name}) => name.endsWith('/inside.js'))")  # it is asked for before anybody signs in
         page.js("import(document.querySelector('script').src.replace('main', 'inside')).then(() => 0)")  # all that comes behind the door counts, too

@@ -71,10 +71,10 @@ class User:
 class Tab(Page):  # type: ignore[misc]  # browser.py has no annotations
     """A tab in which a user is signed in."""
 
-    def __init__(self, browser: Browser, user: User, view: str) -> None:
+    def __init__(self, browser: Browser, user: User, view: str, port: int | None = None) -> None:
         super().__init__(browser)
         self.look(width=1280, height=800)
-        self.open_as_stranger(f"http://127.0.0.1:{user.node.port}/")
+        self.open_as_stranger(f"http://127.0.0.1:{port or user.node.port}/")
         self.call("Page.bringToFront")
         self.go(view)
         self.js(SIGN_IN, user.name, PASSWORD)
@@ -82,6 +82,15 @@ class Tab(Page):  # type: ignore[misc]  # browser.py has no annotations
 
     def go(self, view: str) -> None:
         self.js("view => { location.hash = '#/' + view }", view)
+
+    def reload(self) -> None:
+        self.arrive(lambda: self.call("Page.reload"), "the reload")
+
+    def send(self, text: str) -> None:
+        """Types a message, key by key, and sends it."""
+        self.wait("document.activeElement.matches('.composer textarea')")
+        self.keys(text)
+        self.press("Enter")
 
     def has(self, selector: str, text: str = "") -> None:
         """Waits for an element with this text in it."""

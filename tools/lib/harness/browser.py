@@ -286,11 +286,17 @@ class Page:
         self.call("Input.insertText", text=text)
 
     def press(self, key):
-        """Enter, Escape, Tab or ArrowDown, where the focus is."""
-        code = {"Enter": 13, "Escape": 27, "Tab": 9, "ArrowDown": 40}[key]
+        """Enter, Escape, Tab or an arrow key, where the focus is."""
+        code = {"Enter": 13, "Escape": 27, "Tab": 9, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40}[key]
         for kind in ("keyDown", "keyUp"):
             text = {"text": "\r"} if key == "Enter" and kind == "keyDown" else {}
             self.call("Input.dispatchKeyEvent", type=kind, key=key, code=key, windowsVirtualKeyCode=code, **text)
+
+    def keys(self, text):
+        """Presses a key for each character, where the focus is."""
+        for letter in text:
+            self.call("Input.dispatchKeyEvent", type="keyDown", key=letter, text=letter)
+            self.call("Input.dispatchKeyEvent", type="keyUp", key=letter)
 
     def look(self, width=1000, height=800, dark=False, scale=1):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=scale, mobile=False)

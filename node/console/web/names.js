@@ -1,0 +1,48 @@
+/* The names by which chats show users: the nickname in a community, else the full name, else the username. */
+import { useEffect } from "./preact.js"
+import { call, user } from "./api.js"
+import { store } from "./store.js"
+
+const FRESH_MS = 300000, OWN_FRESH_MS = 1000, NAMES_MAX = 2000
+const known = store(new Map()), asked = new Map() // by community and account: the user; {at, loading}
+let queue = Promise.resolve() // one at a time, so that a long list of names does not delay other calls
+user.hear(() => {
+  asked.clear()
+  if (!user.get()) known.get().clear()
+})
+
+const fullName = person => [person.first_name, person.last_name].filter(Boolean).join(" ").trim()
+export const displayName = person => person.nickname?.trim() || fullName(person) || person.username
+
+const fold = text => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase()
+/** Whether one of the user's names, or a word in it, begins so. */
+export const isNamed = (person, start) => [person.username, person.nickname ?? "", fullName(person)]
+  .some(name => ` ${fold(name)}`.includes(" " + fold(start)))
+
+async function load(key, { id, username }, space) {
+  const name = encodeURIComponent(username), isIt = one => one.id === id
+  const [profile, members] = await Promise.all([call("GET", "/users/" + name),
+    space && call("GET", `/spaces/${space}/members?limit=5&q=${name}`)])
+  if (known.get().size >= NAMES_MAX) [known.get(), asked].forEach(map => map.clear())
+  if (isIt(profile)) known.set(known.get().set(key, { ...profile, nickname: members?.items.find(isIt)?.nickname }))
+}
+
+/** person: {id, username}. Returns it with its other names, as far as they can be loaded. */
+export async function withNames(person, space) {
+  const key = `${space}/${person.id}`, freshMs = person.id === user.get()?.id ? OWN_FRESH_MS : FRESH_MS
+  if (!(Date.now() - asked.get(key)?.at < freshMs)) {
+    queue = queue.then(() => user.get() && load(key, person, space)).catch(({ retryable }) => {
+      if (retryable) asked.delete(key)
+    })
+    asked.set(key, { at: Date.now(), loading: queue })
+  }
+  if (!known.get().has(key)) await asked.get(key).loading
+  return known.get().get(key) ?? person
+}
+
+/** The display names of these users. */
+export function useDisplayNames(people, space) {
+  const names = known.use(), accounts = people.filter(person => person.id && person.username)
+  useEffect(() => accounts.forEach(person => withNames(person, space)), [accounts.map(one => one.id).join(), space])
+  return people.map(person => displayName(names.get(`${space}/${person.id}`) ?? person))
+}

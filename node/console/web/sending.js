@@ -1,0 +1,73 @@
+/* Messages and their edits in the outbox. A channel is a lane, and an entry's id is its message's nonce. */
+import { useEffect, useMemo, useState } from "./preact.js"
+import { Problem, call, user } from "./api.js"
+import { draftFiles } from "./attachments.js"
+import { enqueue, entryOf, kinds, onSent, outbox, remove, update } from "./outbox.js"
+import { say } from "./words.js"
+
+const NONCE_MS = 6.5 * 86400000 // the server remembers a nonce for a week
+const EMOJI_MS = 10000
+
+/** Replaces :smile: and its like. Without the list of emoji the text goes as it was typed. */
+const withEmoji = text => !/:[\w+-]*[a-z+][\w+-]*:|:(?:-1|100):/.test(text) ? text : new Promise(done => {
+  setTimeout(done, EMOJI_MS, text)
+  import("./emoji.js").then(emoji => emoji.withEmoji(text)).then(done, () => done(text))
+})
+
+const post = (channel, body, options) => call("POST", `/channels/${channel}/messages`, body, {}, options)
+
+async function send({ id, channel, label, answers, needs, isRenewed }, options) {
+  const files = needs.map(entryOf), failed = files.findIndex(file => !file?.response)
+  if (failed >= 0) throw new Problem(files[failed]?.problem ?? { detail: say("fileUnreadable") })
+  const body = { text: await withEmoji(label), nonce: id, reply_to: answers?.id }
+  if (files.length > 0) body.files = files.map(file => file.response.id)
+  try {
+    return await post(channel, body, options)
+  } catch (problem) {
+    if (problem.errors?.[0]?.code !== "no_such_file" || isRenewed) throw problem
+    needs.forEach(file => update(file, { upload: null, response: null })) // unattached files expire after a day
+    update(id, { isRenewed: true })
+  }
+}
+
+/** A message that had no id when it was edited is found by repeating its nonce. */
+async function sendEdit({ channel, label, message, amends }, options) {
+  const text = await withEmoji(label), id = message ?? (await post(channel, { text, nonce: amends }, options)).id
+  return call("PATCH", `/channels/${channel}/messages/${id}`, { text }, {}, options)
+}
+
+kinds.message = { send, repeatMs: NONCE_MS }
+kinds.edit = { send: sendEdit, repeatMs: NONCE_MS }
+
+const enqueueIn = (channel, fields) => enqueue({ channel, lane: channel, address: location.hash, ...fields })
+
+/** Takes the draft's files along. answers: {id, author, text} of the message that it replies to. Throws a Problem. */
+export const sendMessage = (channel, text, answers) =>
+  enqueueIn(channel, { kind: "message", label: text, answers, needs: draftFiles(channel).map(file => file.id) })
+
+const isEditOf = (entry, { id, nonce, author_id }) => entry.kind === "edit" &&
+  (entry.message ? entry.message === id : entry.amends === nonce && author_id === user.get()?.id)
+
+/** Also for a message that waits. Throws a Problem. */
+export function editMessage(message, text) {
+  const refused = outbox.get().filter(entry => entry.problem && isEditOf(entry, message))
+  enqueueIn(message.channel, { kind: "edit", label: text, message: message.id, amends: message.nonce })
+  if (refused.length > 0) remove(refused.map(entry => entry.id))
+}
+
+/** The message's last edit that is in the outbox, if any. put(message) gets the result. */
+export function useEdit(message, put) {
+  const find = () => outbox.get().findLast(entry => isEditOf(entry, message)), [, setEdit] = useState(find)
+  useEffect(() => outbox.hear(() => setEdit(find())), [message.id])
+  useEffect(() => put && onSent((entry, now) => isEditOf(entry, message) && put(now)), [message.id, !put])
+  return find()
+}
+
+/** The channel's messages in the outbox. They look like stored ones, but have an `entry` and no id. */
+export function useWaiting(channel) {
+  const entries = outbox.use(), { id, username } = user.get()
+  return useMemo(() => entries.filter(entry => entry.kind === "message" && entry.channel === channel).map(entry => ({
+    entry, channel, nonce: entry.id, text: entry.label, reply_to: entry.answers?.id, created_at: entry.created_at,
+    author: username, author_id: id,
+  })), [entries, channel])
+}
