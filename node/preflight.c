@@ -228,6 +228,7 @@ static void check_secrets(struct flight *flight)
     check_password(flight, "smtp-password-file", flight->config->smtp_password_file);
     check_password(flight, "oidc-client-secret-file", flight->config->oidc_client_secret_file);
     check_password(flight, "media-server-secret-file", flight->config->media_server_secret_file);
+    check_password(flight, "turn-secret-file", flight->config->turn_secret_file);
     check_password(flight, "ldap-password-file", flight->config->ldap_password_file);
     sodium_memzero(&secrets, sizeof secrets);
 }

@@ -5,11 +5,12 @@
 #include "actors/shared/packed_row.h"
 #include "actors/shared/steps.h"
 #include "actors/spaces/direct_index.h"
+#include "actors/spaces/notify.h"
 #include "node/base/walk.h"
 
 enum { STEP_ROWS = 100, STEP_BYTES = 1 << 20 }; /* of the source, in one command */
 
-static const struct late_index *const indexes[] = {&reminder_order, &direct_index};
+static const struct late_index *const indexes[] = {&reminder_order, &direct_index, &notify_index};
 
 const struct field backfill_step_fields[] = {FIELD_INT(1, backfill_step, table, TABLE_FIRST, TABLE_LAST, 0),
                                              FIELD_INT(2, backfill_step, rows, 1, INT64_MAX, 0), FIELDS_END};

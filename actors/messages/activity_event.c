@@ -74,7 +74,7 @@ static enum err find_message(struct query_context *ctx, struct rows *rows, const
         return ERR_NOT_FOUND;
     }
     TRY(message_view(&viewer, &message, &packed));
-    *out = (struct activity_message){message, packed, space_of_access(&access), muted};
+    *out = (struct activity_message){message, packed, space_of_access(&access), muted, mentioned};
     return OK;
 }
 

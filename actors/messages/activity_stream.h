@@ -43,7 +43,7 @@ struct activity_message {
     struct message message;
     struct bytes packed;
     struct id space; /* none outside communities */
-    bool muted;
+    bool muted, mentioned;
 };
 /* The message of a direct message's or a mention's activity, if the caller is to be notified of it: somebody else
  * wrote it, and it is neither muted nor read. Errors: ERR_NOT_FOUND. */

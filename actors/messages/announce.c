@@ -3,7 +3,9 @@
 #include "actors/messages/announce.h"
 
 #include "actors/messages/inner.h"
+#include "actors/shared/push_channel.h"
 #include "actors/spaces/announce.h"
+#include "actors/spaces/notify.h"
 #include "node/base/walk.h"
 
 static enum err announce_to(struct command_context *ctx, enum activity_type type, const struct told *to,
@@ -67,6 +69,18 @@ static enum err announce_direct(struct command_context *ctx, const struct messag
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+/* The index is empty before command version 3. */
+static enum err announce_ordinary(struct command_context *ctx, const struct channel_access *access,
+                                  const struct message *message)
+{
+    struct bytes key, value;
+    enum err err = rows_seek_ge(ctx->rows, TABLE_NOTIFY_ALL, id_bytes(&access->space), &key, &value);
+    if (err != OK || !bytes_start_with(key, id_bytes(&access->space))) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    return push_channel_add(ctx, access->space, access->channel, message->id);
+}
+
 enum err announce_message(struct command_context *ctx, const struct channel_access *access,
                           const struct message *message)
 {
@@ -74,6 +88,7 @@ enum err announce_message(struct command_context *ctx, const struct channel_acce
     if (ctx->known < 2) {
         return OK;
     }
+    TRY(access->type == CHANNEL_TEXT ? announce_ordinary(ctx, access, message) : OK);
     return access->type == CHANNEL_DIRECT ? announce_direct(ctx, message) : announce_mentions(ctx, message, &nobody);
 }
 

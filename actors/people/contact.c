@@ -4,6 +4,7 @@
 #include "actors/events/events.h"
 #include "actors/people/inner.h"
 #include "actors/shared/page.h"
+#include "actors/shared/push_send.h"
 #include "actors/shared/steps.h"
 #include "actors/shared/unassign.h"
 #include "node/base/walk.h"
@@ -34,6 +35,20 @@ enum err contact_find_friend(struct rows *rows, struct id account, struct id oth
     struct contact contact;
     TRY(load(rows, account, other, &contact));
     return contact.state == CONTACT_FRIEND ? OK : ERR_NOT_FOUND;
+}
+
+enum err contact_find_request(struct rows *rows, struct id account, struct id other, struct contact *out)
+{
+    TRY(load(rows, account, other, out));
+    return out->state == CONTACT_ASKS_YOU ? OK : ERR_NOT_FOUND;
+}
+
+/* Call it before the contact's row changes. A request that is repeated is not pushed again. */
+static enum err push_request(struct command_context *ctx, struct id account, struct id other)
+{
+    struct contact before;
+    enum err err = contact_find_request(ctx->rows, account, other, &before);
+    return err == ERR_NOT_FOUND ? push_notify(ctx, account, PUSH_FRIEND_REQUEST, other) : err;
 }
 
 /* Call it before the contact's row changes. */
@@ -77,6 +92,7 @@ enum err contact_take(struct command_context *ctx, struct id account, struct byt
         enum err err = rows_del(ctx->rows, TABLE_CONTACT, id_pair_bytes(&key));
         return err == ERR_NOT_FOUND ? OK : err;
     }
+    TRY(contact.state == CONTACT_ASKS_YOU ? push_request(ctx, account, contact.id) : OK);
     TRY(rows_put(ctx->rows, TABLE_CONTACT, id_pair_bytes(&key), data));
     TRY(contact.state == CONTACT_ASKS_YOU ? event_add(ctx, account, EVENT_FRIEND_ASKED, data) : OK);
     TRY(contact.state == CONTACT_BLOCKED ? assignments_end(ctx, contact.id, account) : OK);

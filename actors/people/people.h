@@ -85,6 +85,8 @@ struct contact {
 extern const struct field contact_fields[];
 /* In the account's partition: are they friends? ERR_NOT_FOUND: they are not. */
 enum err contact_find_friend(struct rows *rows, struct id account, struct id other) MUST_USE;
+/* The same for the other user's open friend request. The username borrows from the row. */
+enum err contact_find_request(struct rows *rows, struct id account, struct id other, struct contact *out) MUST_USE;
 
 /* The home timeline of an account that exists, as a page of messages. shows: does the reader's product show this wall?
  * It is asked with the rows of the wall's partition; ERR_NOT_FOUND: it does not. NULL: all are shown. */

@@ -87,11 +87,11 @@ static enum err select_accounts(struct procedure *p)
     return OK;
 }
 
-static enum err await_rows(struct procedure *p)
+enum err push_await_rows(struct procedure *p)
 {
     procedure_applied(p, ((const struct errand_in *)p->in)->partition, p->answer.index);
     return procedure_done(p);
 }
 
 const struct step push_fan_out_steps[] = {
-    {"read", read_message, false}, {"select", select_accounts, false}, {"applied", await_rows, false}, {0}};
+    {"read", read_message, false}, {"select", select_accounts, false}, {"applied", push_await_rows, false}, {0}};

@@ -17,12 +17,19 @@ enum push_op {
     PUSH_SEND,
     PUSH_RESEAL,
     PUSH_FAN_OUT,
+    PUSH_CHANNEL,
+    PUSH_GET_DO_NOT_DISTURB,
+    PUSH_PUT_DO_NOT_DISTURB,
+    PUSH_LIST_LEVELS,
     PUSH_DO_KEY = 32,
     PUSH_DO_SUBSCRIBE,
     PUSH_DO_UNSUBSCRIBE,
     PUSH_DO_SETTLE,
-    PUSH_DO_FAN_OUT
+    PUSH_DO_FAN_OUT,
+    PUSH_DO_CHANNEL,
+    PUSH_DO_SET_DO_NOT_DISTURB
 };
+enum { PARCEL_PUSH_KEY_DELETED = 251 }; /* never reused */
 
 /* ---- key.c: the cluster's VAPID key ---- */
 
@@ -47,6 +54,7 @@ extern const struct field push_key_change_fields[];
 /* The key pair as a procedure sees it. Errors: ERR_NOT_FOUND. */
 enum err push_key_find(struct procedure *p, struct push_key *out, struct sealed_secret *out_secret) MUST_USE;
 enum err push_key_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+enum err push_key_deleted_take(struct command_context *ctx, struct id nobody, struct bytes data);
 /* Their state is a struct push_key_change. */
 extern const struct step push_get_key_steps[], push_delete_key_steps[], push_reseal_steps[];
 
@@ -82,11 +90,12 @@ enum err push_forget(struct command_context *ctx, struct id account, unsigned li
 struct push_payload {
     struct fieldset set;
     int type;
-    struct id id; /* of the reminder or message */
+    struct id id; /* the notification's `about` */
     struct bytes title, body;
     int64_t due_at;
     bool all_day;
     struct id channel, space;
+    struct bytes from, channel_name;
 };
 /* Reads the partition of notification->about. The strings are arena memory. ERR_NOT_FOUND: it is obsolete. */
 enum err push_payload_read(struct procedure *p, struct id account, const struct push_notification *notification,
@@ -106,6 +115,21 @@ struct push_batch {
 extern const struct field push_batch_fields[];
 enum err push_fan_out_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 extern const struct step push_fan_out_steps[];
+/* A job's last step. Its next run must find what this one has written, or it would do the same work again. */
+enum err push_await_rows(struct procedure *p);
+
+/* ---- channel_messages.c: the background job of a channel; the actor is the channel ---- */
+
+extern const struct field push_channel_step_fields[];
+enum err push_channel_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+extern const struct step push_channel_steps[];
+
+/* ---- do_not_disturb.c ---- */
+
+enum err do_not_disturb_query(struct query_context *ctx, const void *in, struct reply *reply);
+enum err do_not_disturb_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+extern const struct step do_not_disturb_put_steps[];
+enum err do_not_disturb_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased);
 
 /* ---- send.c: the background job of a queue ---- */
 

@@ -1,6 +1,9 @@
 /* The cluster's VAPID key pair: made at its first use, and kept in a row, so that backups hold it. */
+#include "actors/events/relay.h"
 #include "actors/push/inner.h"
+#include "actors/push/limits.h"
 #include "node/base/text.h"
+#include "node/base/walk.h"
 
 enum { RESEAL_EVERY_MS = 60000 };
 
@@ -26,6 +29,57 @@ enum err push_key_find(struct procedure *p, struct push_key *out, struct sealed_
     return err;
 }
 
+/* ---- subscriptions end with their key ---- */
+
+struct key_deleted {
+    struct fieldset set;
+    int64_t order_ms;  /* of the deletion: later subscriptions have the next key */
+    struct bytes from; /* the key of the subscription at which the partition goes on */
+};
+static const struct field deleted_fields[] = {FIELD_INT(1, key_deleted, order_ms, 0, INT64_MAX, 0),
+                                              FIELD_BLOB(2, key_deleted, from, 0), FIELDS_END};
+
+static enum err announce_deletion(struct command_context *ctx)
+{
+    struct key_deleted deleted = {0};
+    struct buf packed = {0};
+    enum err err = OK;
+    FIELD_SET(deleted_fields, &deleted, struct key_deleted, order_ms, ctx->order_ms);
+    field_pack(&packed, deleted_fields, &deleted);
+    for (unsigned partition = 1; partition <= ctx->partitions && err == OK; partition++) {
+        err = relay_append(ctx, partition, PARCEL_PUSH_KEY_DELETED, buf_bytes(&packed));
+    }
+    buf_free(&packed);
+    return err;
+}
+
+/* Ends a bounded number of subscriptions, and sends itself the request for the rest. */
+enum err push_key_deleted_take(struct command_context *ctx, struct id nobody, struct bytes data)
+{
+    struct walk walk = walk_of(ctx->rows, TABLE_PUSH_SUBSCRIPTION, BYTES_NONE);
+    struct key_deleted deleted = {0};
+    struct bytes key, value;
+    enum err err;
+    (void)nobody;
+    TRY(field_unpack(deleted_fields, data, &deleted));
+    if (deleted.from.len > 0) {
+        walk_begin(&walk, deleted.from);
+    }
+    for (int i = 0; (err = walk_next(&walk, &key, &value)) == OK; i++) {
+        struct id ids[2]; /* account, subscription */
+        TRY(key.len == sizeof ids ? OK : ERR_CORRUPT);
+        memcpy(ids, key.ptr, sizeof ids);
+        if (i == LIMIT_PUSH_FAN_OUT) {
+            FIELD_SET(deleted_fields, &deleted, struct key_deleted, from, key);
+            return relay_send_record(ctx, ids[0], PARCEL_PUSH_KEY_DELETED, deleted_fields, &deleted);
+        }
+        TRY(id_ms(ids[1]) <= deleted.order_ms ? push_unsubscribe(ctx->rows, key) : OK);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* ---- creating and deleting ---- */
+
 /* Of two keys that nodes create at the same time the first stays, and both nodes respond with it. */
 enum err push_key_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
@@ -34,7 +88,8 @@ enum err push_key_reduce(struct command_context *ctx, const void *raw, struct re
     enum err err = load(ctx->rows, ctx->arena, &stored);
     TRY(err == ERR_NOT_FOUND && in->verb == PUSH_KEY_CREATE ? OK : err);
     if (in->verb == PUSH_KEY_DELETE) {
-        return rows_del(ctx->rows, TABLE_PUSH_KEY, ROW_KEY);
+        TRY(rows_del(ctx->rows, TABLE_PUSH_KEY, ROW_KEY));
+        return ctx->known >= PUSH_NOTIFY_SINCE ? announce_deletion(ctx) : OK;
     }
     if (err == OK && !bytes_eq(stored.public_key, in->key.public_key)) {
         reply_struct(reply, push_key_fields, &stored);

@@ -2,10 +2,12 @@
  * moment, and what has been handled meanwhile is not sent. */
 #include "actors/files/files.h"
 #include "actors/messages/activity_stream.h"
+#include "actors/people/people.h"
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/ringing.h"
+#include "actors/spaces/record.h"
 
 static const struct field payload_fields[] = {FIELD_ENUM(1, push_payload, type, push_types, 0),
                                               FIELD_ID(2, push_payload, id, 0),
@@ -14,11 +16,14 @@ static const struct field payload_fields[] = {FIELD_ENUM(1, push_payload, type, 
                                               FIELD_WHEN(5, push_payload, due_at, all_day, 0),
                                               FIELD_ID(6, push_payload, channel, 0),
                                               FIELD_ID(7, push_payload, space, 0),
+                                              FIELD_STRING(8, push_payload, from, 0, 0, 0),
+                                              FIELD_STRING(9, push_payload, channel_name, 0, 0, 0),
                                               FIELDS_END};
 #define PAYLOAD_SET(member, value) FIELD_SET(payload_fields, out, struct push_payload, member, value)
 
-/* JSON takes at most six bytes for a character, and RFC 8291 leaves 3993 for all. */
-_Static_assert(2 * 6 * LIMIT_PUSH_TEXT_CHARS + 512 <= 3993, "a payload fits");
+/* JSON takes at most six bytes for a character, and RFC 8291 leaves 3993 for all. A payload has one name. */
+enum { NAME_CHARS = 100 };
+_Static_assert(6 * (2 * LIMIT_PUSH_TEXT_CHARS + NAME_CHARS) + 512 <= 3993, "a payload fits");
 
 /* The first characters of a UTF-8 text. */
 static struct bytes cut(struct bytes text, size_t chars)
@@ -42,8 +47,10 @@ static void set_texts(struct arena *arena, struct bytes title, struct bytes body
     }
 }
 
-static enum err read_reminder(struct procedure *p, struct id account, struct id id, struct push_payload *out)
+static enum err read_reminder(struct procedure *p, struct id account, const struct push_notification *notification,
+                              struct push_payload *out)
 {
+    struct id id = notification->about;
     struct rows *rows = procedure_rows(p, id_partition(id));
     struct reminder reminder = {0};
     struct bytes packed;
@@ -55,6 +62,46 @@ static enum err read_reminder(struct procedure *p, struct id account, struct id 
     set_texts(p->arena, reminder.title, reminder.content, out);
     PAYLOAD_SET(due_at, reminder.due_at);
     out->all_day = reminder.all_day;
+    return OK;
+}
+
+static enum err read_assignment(struct procedure *p, struct id account, const struct push_notification *notification,
+                                struct push_payload *out)
+{
+    struct reminder reminder = {0};
+    struct procedure_context context;
+    struct bytes packed;
+    TRY(reminder_load(procedure_rows(p, id_partition(notification->about)), notification->about, &reminder, &packed));
+    /* A reminder that is due has a notification of its own. */
+    bool is_due = REMINDER_HAS(&reminder, armed_at) && reminder.armed_at <= p->wall_ms;
+    enum err rings = ringing_find(procedure_rows(p, id_partition(reminder.id)), account, reminder.id);
+    if (!id_eq(reminder.assignee_id, account) || reminder.completed || is_due || rings == OK) {
+        return ERR_NOT_FOUND;
+    }
+    TRY(assignment_check_ringing(procedure_context(&context, p), &reminder, account));
+    set_texts(p->arena, reminder.title, reminder.content, out);
+    PAYLOAD_SET(from, arena_copy(p->arena, cut(reminder.created_by, NAME_CHARS)));
+    if (REMINDER_HAS(&reminder, due_at)) {
+        PAYLOAD_SET(due_at, reminder.due_at);
+        out->all_day = reminder.all_day;
+    }
+    return OK;
+}
+
+static enum err read_friend_request(struct procedure *p, struct id account,
+                                    const struct push_notification *notification, struct push_payload *out)
+{
+    struct contact contact;
+    TRY(contact_find_request(procedure_rows(p, id_partition(account)), account, notification->about, &contact));
+    set_texts(p->arena, contact.username, BYTES_NONE, out);
+    return OK;
+}
+
+static enum err add_channel_name(struct procedure *p, struct id id, struct push_payload *out)
+{
+    struct channel channel = {0};
+    TRY(record_load(procedure_rows(p, id_partition(id)), NULL, TABLE_CHANNEL, id_bytes(&id), channel_fields, &channel));
+    PAYLOAD_SET(channel_name, arena_copy(p->arena, cut(channel.name, NAME_CHARS)));
     return OK;
 }
 
@@ -74,7 +121,8 @@ static enum err add_text(const struct message *message, struct buf *out)
 static enum err read_message(struct procedure *p, struct id account, const struct push_notification *notification,
                              struct push_payload *out)
 {
-    struct activity activity = {.type = notification->type == PUSH_MESSAGE ? ACTIVITY_DIRECT_MESSAGE : ACTIVITY_MENTION,
+    bool is_ordinary = notification->type == PUSH_CHANNEL_MESSAGE;
+    struct activity activity = {.type = notification->type == PUSH_MENTION ? ACTIVITY_MENTION : ACTIVITY_DIRECT_MESSAGE,
                                 .at = notification->at,
                                 .space = notification->space,
                                 .channel = notification->channel,
@@ -84,10 +132,13 @@ static enum err read_message(struct procedure *p, struct id account, const struc
     struct activity_message found;
     struct buf text = {0};
     ctx->caller = (struct caller){.account = account, .role = ROLE_USER};
-    if (id_is_none(notification->space)) {
+    if (id_is_none(notification->space) && !is_ordinary) { /* without an audience, any mention counts */
         activity.account = account;
     }
     TRY(activity_notification(ctx, &activity, &found));
+    if (is_ordinary) { /* a mention has a notification of its own */
+        TRY(found.mentioned ? ERR_NOT_FOUND : add_channel_name(p, found.message.channel, out));
+    }
     enum err err = add_text(&found.message, &text);
     set_texts(p->arena, found.message.author.len > 0 ? found.message.author : BYTES_LIT("belfry"), buf_bytes(&text),
               out);
@@ -99,14 +150,24 @@ static enum err read_message(struct procedure *p, struct id account, const struc
     return err;
 }
 
+static enum err (*const readers[PUSH_TYPES])(struct procedure *p, struct id account,
+                                             const struct push_notification *notification, struct push_payload *out) = {
+    [PUSH_REMINDER] = read_reminder,
+    [PUSH_MESSAGE] = read_message,
+    [PUSH_MENTION] = read_message,
+    [PUSH_CHANNEL_MESSAGE] = read_message,
+    [PUSH_FRIEND_REQUEST] = read_friend_request,
+    [PUSH_ASSIGNMENT] = read_assignment,
+};
+
 enum err push_payload_read(struct procedure *p, struct id account, const struct push_notification *notification,
                            struct push_payload *out)
 {
     *out = (struct push_payload){0};
     PAYLOAD_SET(type, notification->type);
     PAYLOAD_SET(id, notification->about);
-    return notification->type == PUSH_REMINDER ? read_reminder(p, account, notification->about, out)
-                                               : read_message(p, account, notification, out);
+    return (unsigned)notification->type < PUSH_TYPES ? readers[notification->type](p, account, notification, out)
+                                                     : ERR_NOT_FOUND;
 }
 
 enum err push_payload_json(const struct push_payload *payload, bool is_brief, struct arena *arena, struct bytes *out)

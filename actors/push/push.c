@@ -1,5 +1,7 @@
 /* The kind's tables and operations. */
+#include "actors/push/do_not_disturb.h"
 #include "actors/push/inner.h"
+#include "actors/spaces/notify.h"
 
 static enum err take_notification(struct command_context *ctx, struct id account, struct bytes data)
 {
@@ -8,22 +10,46 @@ static enum err take_notification(struct command_context *ctx, struct id account
     return push_put(ctx, account, &notification);
 }
 
+static enum err space_address(const struct caller *caller, const void *in, struct arena *arena, unsigned partitions,
+                              struct address *out)
+{
+    (void)caller;
+    (void)arena;
+    return address_of_id(&((const struct push_id_in *)in)->id, partitions, out);
+}
+
+static enum err list_levels(struct query_context *ctx, const void *in, struct reply *reply)
+{
+    return notify_list(ctx, ((const struct push_id_in *)in)->id, reply);
+}
+
+static enum err forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)
+{
+    TRY(push_forget(ctx, account, limit, out_erased));
+    return do_not_disturb_forget(ctx, account, limit, out_erased);
+}
+
 static const struct table tables[] = {{TABLE_PUSH_SUBSCRIPTION, "push_subscriptions", true},
                                       {TABLE_PUSH_OUTBOX, "push_outbox", true},
                                       {TABLE_PUSH_QUEUE, "push_queues", false},
                                       {TABLE_PUSH_KEY, "push_keys", false},
                                       {TABLE_PUSH_BROADCAST, "push_broadcasts", false},
+                                      {TABLE_DO_NOT_DISTURB, "do_not_disturb", false},
+                                      {TABLE_PUSH_CHANNEL, "push_channels", false},
                                       {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define STEPS(table, type) .steps = table, .state_size = sizeof(struct type), .since = PUSH_SINCE
 #define REDUCE(function) .reduce = function, .since = PUSH_SINCE
+#define DO_NOT_DISTURB \
+    IN(do_not_disturb_in_fields, do_not_disturb), .out = do_not_disturb_fields, .since = PUSH_NOTIFY_SINCE
 static const struct op ops[] = {
     {PUSH_GET_KEY, OP_PROCEDURE, 0, ROLE_USER, 200, "get_push_key", METHOD_GET, "/v1/push/key",
      "Get the cluster's VAPID public key, a browser's applicationServerKey", .out = push_key_fields,
      STEPS(push_get_key_steps, push_key_change)},
     {PUSH_DELETE_KEY, OP_PROCEDURE, 0, ROLE_ADMIN, 204, "delete_push_key", METHOD_DELETE, "/v1/push/key",
-     "Discard the VAPID key; browsers must subscribe again", STEPS(push_delete_key_steps, push_key_change)},
+     "Discard the VAPID key and all subscriptions; browsers must subscribe again",
+     STEPS(push_delete_key_steps, push_key_change)},
     {PUSH_SUBSCRIBE, OP_PROCEDURE, 0, ROLE_USER, 201, "create_push_subscription", METHOD_POST, "/v1/push/subscriptions",
      "Subscribe this session to Web Push notifications", IN(push_subscribe_fields, push_subscribe_in),
      .out = push_subscription_fields, .also = 200, STEPS(push_subscribe_steps, push_subscription)},
@@ -36,6 +62,16 @@ static const struct op ops[] = {
     {PUSH_UNSUBSCRIBE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_push_subscription", METHOD_DELETE,
      "/v1/push/subscriptions/{id}", "Delete a push subscription", IN(push_id_fields, push_id_in),
      .steps = push_unsubscribe_steps, .since = PUSH_SINCE},
+    {PUSH_GET_DO_NOT_DISTURB, OP_QUERY, 0, ROLE_USER, 200, "get_do_not_disturb", METHOD_GET,
+     "/v1/users/me/do-not-disturb", "Get your do-not-disturb setting", .out = do_not_disturb_fields,
+     .address = caller_address, .query = do_not_disturb_query},
+    {PUSH_PUT_DO_NOT_DISTURB, OP_PROCEDURE, 0, ROLE_USER, 200, "put_do_not_disturb", METHOD_PUT,
+     "/v1/users/me/do-not-disturb", "Pause or resume your notifications on all devices", DO_NOT_DISTURB,
+     .steps = do_not_disturb_put_steps},
+    {PUSH_LIST_LEVELS, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_notification_settings", METHOD_GET,
+     "/v1/spaces/{id}/notification-settings", "List the notification levels that you have chosen in a community",
+     IN(push_id_fields, push_id_in), .out = notify_listed_fields, .address = space_address, .query = list_levels},
+    {PUSH_CHANNEL, OP_PROCEDURE, .name = "channel", .steps = push_channel_steps, .since = PUSH_NOTIFY_SINCE},
     {PUSH_SEND, OP_PROCEDURE, .name = "send", STEPS(push_send_steps, push_run)},
     {PUSH_RESEAL, OP_PROCEDURE, .name = "reseal", STEPS(push_reseal_steps, push_key_change)},
     {PUSH_FAN_OUT, OP_PROCEDURE, .name = "fan_out", STEPS(push_fan_out_steps, push_batch)},
@@ -48,23 +84,34 @@ static const struct op ops[] = {
     {PUSH_DO_SETTLE, OP_COMMAND, OP_WHEN_FULL, .name = "settle", IN(push_settle_fields, push_settle),
      REDUCE(push_settle_reduce)},
     {PUSH_DO_FAN_OUT, OP_COMMAND, .name = "do_fan_out", IN(push_batch_fields, push_batch), REDUCE(push_fan_out_reduce)},
+    {PUSH_DO_CHANNEL, OP_COMMAND, .name = "do_channel", IN(push_channel_step_fields, fieldset),
+     .reduce = push_channel_reduce, .since = PUSH_NOTIFY_SINCE},
+    {PUSH_DO_SET_DO_NOT_DISTURB, OP_COMMAND, .name = "set_do_not_disturb", DO_NOT_DISTURB,
+     .reduce = do_not_disturb_reduce},
     {0}};
 
-static const struct parcel_type parcels[] = {{PARCEL_PUSH, "push", take_notification}, {0}};
+static const struct event_type events[] = {{EVENT_DO_NOT_DISTURB, "do_not_disturb.changed", do_not_disturb_fields},
+                                           {0}};
+static const struct parcel_type parcels[] = {{PARCEL_PUSH, "push", take_notification},
+                                             {PARCEL_PUSH_KEY_DELETED, "push_key_deleted", push_key_deleted_take},
+                                             {0}};
 static const struct errand errands[] = {{"send push notifications", PUSH_SEND, TABLE_PUSH_QUEUE},
                                         {"fan out push notifications", PUSH_FAN_OUT, TABLE_PUSH_BROADCAST},
+                                        {"push channel messages", PUSH_CHANNEL, TABLE_PUSH_CHANNEL},
                                         {"reseal the push key", PUSH_RESEAL, TABLE_PUSH_KEY},
                                         {0}};
 static const struct export_part exports[] = {{"push_subscription", TABLE_PUSH_SUBSCRIPTION, push_subscription_fields},
+                                             {"do_not_disturb", TABLE_DO_NOT_DISTURB, do_not_disturb_fields},
                                              {0}};
 
 const struct kind push_kind = {.id = KIND_PUSH,
                                .name = "push",
                                .tables = tables,
                                .ops = ops,
+                               .events = events,
                                .parcels = parcels,
                                .errands = errands,
-                               .forget = push_forget,
+                               .forget = forget,
                                .exports = exports,
                                .check = push_check,
                                .repair = push_repair};

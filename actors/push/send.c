@@ -1,15 +1,19 @@
-/* The background job of a subscription's queue: each run sends its oldest notification, and records the outcome. */
+/* The background job of a subscription's queue: each run sends the oldest notification that is not held back, and
+ * records the outcome. */
 #include <sys/param.h>
 
 #include "actors/auth/session.h"
+#include "actors/presence/presence.h"
+#include "actors/push/do_not_disturb.h"
 #include "actors/push/endpoint.h"
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
 #include "actors/services/posts.h"
+#include "actors/services/typing.h"
+#include "node/base/walk.h"
 
 enum { POST = 2, SETTLED = 4 }; /* rows of push_send_steps */
-enum { BUSY_MS = 1000, LOOK_MS = 60000, FAILURE_BYTES = 200 };
-enum { NOT_FOUND = 404, REQUEST_TIMEOUT = 408, GONE = 410, TOO_LARGE = 413, TOO_MANY_REQUESTS = 429 };
+enum { BUSY_MS = 1000, HELD_MS = 1000, LOOK_MS = 60000, FAILURE_BYTES = 200 };
 
 const struct field push_settle_fields[] = {FIELD_INT(1, push_settle, outcome, PUSH_SENT, PUSH_GONE, 0),
                                            FIELD_INT(2, push_settle, pause_ms, 0, LIMIT_PUSH_AGE_MS, 0),
@@ -80,6 +84,33 @@ static int64_t ms_left(const struct procedure *p, const struct push_run *run)
     return run->notification.created_ms + LIMIT_PUSH_AGE_MS - p->now_ms;
 }
 
+static bool is_silenced(const struct do_not_disturb *quiet, const struct push_notification *notification)
+{
+    return quiet->enabled && !(quiet->allow_reminders && notification->type == PUSH_REMINDER);
+}
+
+/* A reminder waits for the end of do-not-disturb. Anything else waits for a user who may be about to read it. */
+static bool is_held(struct procedure *p, const struct do_not_disturb *quiet, const struct push_run *run)
+{
+    const struct present *present = procedure_present(p);
+    if (run->notification.type == PUSH_REMINDER) {
+        return is_silenced(quiet, &run->notification) && ms_left(p, run) > 0;
+    }
+    return !quiet->enabled && p->now_ms - run->notification.created_ms < LIMIT_PUSH_ACTIVE_MS &&
+           present->state(present, run->account) == PRESENCE_ONLINE;
+}
+
+/* Finds the oldest notification that is not held back. Errors: ERR_NOT_FOUND. */
+static enum err choose(struct procedure *p, struct rows *rows, const struct do_not_disturb *quiet)
+{
+    struct push_run *run = p->state;
+    struct walk outbox = walk_of(rows, TABLE_PUSH_OUTBOX, ((const struct errand_in *)p->in)->key);
+    do {
+        TRY(push_next(&outbox, &run->id, &run->notification));
+    } while (is_held(p, quiet, run));
+    return OK;
+}
+
 static enum err look(struct procedure *p)
 {
     const struct errand_in *errand = p->in;
@@ -91,13 +122,20 @@ static enum err look(struct procedure *p)
         return procedure_done(p);
     }
     TRY(push_subscription_find(rows, errand->key, p->arena, &run->subscription));
-    TRY(push_oldest(rows, errand->key, &run->id, &run->notification));
     memcpy(run->account.b, errand->key.ptr, sizeof run->account.b);
     enum err err = session_find_live(rows, run->account, run->subscription.session, p->now_ms);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? settle(p, PUSH_GONE, BYTES_NONE) : err;
     }
-    if (ms_left(p, run) <= 0) {
+    struct do_not_disturb quiet;
+    TRY(do_not_disturb_load(rows, run->account, p->wall_ms, &quiet));
+    err = choose(p, rows, &quiet);
+    if (err == ERR_NOT_FOUND) {
+        *errand->again_ms = HELD_MS;
+        return procedure_done(p);
+    }
+    TRY(err);
+    if (ms_left(p, run) <= 0 || is_silenced(&quiet, &run->notification)) {
         return settle(p, PUSH_DROPPED, BYTES_NONE);
     }
     procedure_read(p, id_partition(run->notification.about));
@@ -115,7 +153,7 @@ static enum err compose(struct procedure *p)
     return OK;
 }
 
-/* The token's `sub`, which RFC 8292 recommends and some push services demand. */
+/* The token's `sub` without --push-contact. RFC 8292 recommends one, and Apple demands it. */
 static struct bytes contact_of(struct procedure *p)
 {
     if (bytes_start_with(p->public_url, BYTES_LIT("https:"))) {
@@ -133,6 +171,12 @@ static struct bytes contact_of(struct procedure *p)
     return contact;
 }
 
+/* A dozing phone wakes only for an urgent message. */
+static bool is_urgent(int type)
+{
+    return type == PUSH_REMINDER || type == PUSH_MESSAGE || type == PUSH_MENTION;
+}
+
 static enum err post(struct procedure *p)
 {
     struct push_run *run = p->state;
@@ -142,9 +186,8 @@ static enum err post(struct procedure *p)
                                    .origin = push_endpoint_origin(to->endpoint, p->arena),
                                    .p256dh = to->p256dh,
                                    .auth = to->auth,
-                                   .id = run->id,
-                                   .ttl_s = MAX(ms_left(p, run) / 1000, 0),
-                                   .is_urgent = run->notification.type == PUSH_REMINDER};
+                                   .ttl_s = MAX(ms_left(p, run) / 1000, 1), /* WNS refuses 0 */
+                                   .is_urgent = is_urgent(run->notification.type)};
     enum err err = push_key_find(p, &key, &run->post.key);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? settle(p, PUSH_DROPPED, BYTES_LIT("there is no VAPID key: subscribe again"))
@@ -163,6 +206,9 @@ static struct bytes failure_of(struct procedure *p, const struct push_post *post
         return bytes_str(post->why);
     }
     buf_printf(&text, "the push service responded with status %u", post->status);
+    if (post->reason[0] != 0) {
+        buf_printf(&text, ": %s", post->reason);
+    }
     struct bytes failure = arena_copy(p->arena, buf_bytes(&text));
     buf_free(&text);
     return failure;
@@ -182,36 +228,30 @@ static int64_t pause_after_failure(struct procedure *p, const struct push_run *r
 static enum err judge(struct procedure *p)
 {
     struct push_run *run = p->state;
-    unsigned status = run->post.status;
+    enum push_verdict verdict = run->post.verdict;
     if (run->post.unsent) {
         *((const struct errand_in *)p->in)->again_ms = BUSY_MS;
         return procedure_done(p);
     }
-    if (status >= 200 && status < 300) {
+    if (verdict == PUSH_ACCEPTED) {
         return settle(p, PUSH_SENT, BYTES_NONE);
     }
-    if (status == NOT_FOUND || status == GONE) {
+    if (verdict == PUSH_EXPIRED) {
         return settle(p, PUSH_GONE, BYTES_NONE);
     }
-    if (status == TOO_LARGE && !run->is_brief) {
+    if (verdict == PUSH_TOO_LARGE && !run->is_brief) {
         run->is_brief = true;
         procedure_read(p, PUSH_KEY_PARTITION);
         procedure_goto(p, POST);
         return OK;
     }
-    if (status == 0 || status == REQUEST_TIMEOUT || status == TOO_MANY_REQUESTS || status >= 500) {
+    if (verdict == PUSH_RETRY) {
         SETTLE(pause_ms, pause_after_failure(p, run));
         return settle(p, PUSH_DELAYED, failure_of(p, &run->post));
     }
     return settle(p, PUSH_DROPPED, failure_of(p, &run->post));
 }
 
-/* The next run must find what this one has written, or it would send the notification again. */
-static enum err settled(struct procedure *p)
-{
-    procedure_applied(p, ((const struct errand_in *)p->in)->partition, p->answer.index);
-    return procedure_done(p);
-}
-
-const struct step push_send_steps[] = {{"look", look, false},   {"compose", compose, false}, {"post", post, false},
-                                       {"judge", judge, false}, {"settled", settled, false}, {0}};
+const struct step push_send_steps[] = {
+    {"look", look, false},   {"compose", compose, false},         {"post", post, false},
+    {"judge", judge, false}, {"settled", push_await_rows, false}, {0}};

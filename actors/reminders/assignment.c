@@ -7,6 +7,7 @@
 #include "actors/reminders/limits.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/intersect.h"
+#include "actors/shared/push_send.h"
 
 /* ---- procedures and queries ---- */
 
@@ -128,8 +129,15 @@ static enum err deliver(struct command_context *ctx, struct id assignee, const s
 {
     bool blocks = false;
     TRY(contact_blocks(ctx->rows, assignee, event->creator, &blocks));
-    return blocks ? assignments_end(ctx, event->creator, assignee)
-                  : event_add(ctx, assignee, (uint8_t)event->type, event->reminder);
+    if (blocks) {
+        return assignments_end(ctx, event->creator, assignee);
+    }
+    if (event->type == EVENT_REMINDER_ASSIGNED) {
+        struct reminder r = {0};
+        TRY(field_unpack(reminder_fields, event->reminder, &r));
+        TRY(push_notify(ctx, assignee, PUSH_ASSIGNMENT, r.id));
+    }
+    return event_add(ctx, assignee, (uint8_t)event->type, event->reminder);
 }
 
 static enum err take_event(struct command_context *ctx, struct id assignee, struct bytes data)

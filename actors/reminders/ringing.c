@@ -1,8 +1,8 @@
 /* The rows of TABLE_REMINDER_RINGING. */
 #include "actors/reminders/ringing.h"
 
-#include "actors/events/relay.h"
-#include "actors/shared/push_outbox.h"
+#include "actors/events/events.h"
+#include "actors/shared/push_send.h"
 #include "node/base/walk.h"
 
 static enum err start_for(struct command_context *ctx, struct id account, struct id reminder)
@@ -10,9 +10,7 @@ static enum err start_for(struct command_context *ctx, struct id account, struct
     struct id_pair key = id_pair(account, reminder);
     struct push_notification notification = push_notification_of(ctx, PUSH_REMINDER, reminder);
     TRY(rows_put(ctx->rows, TABLE_REMINDER_RINGING, id_pair_bytes(&key), BYTES_NONE));
-    return id_partition(account) == ctx->partition
-               ? push_put(ctx, account, &notification)
-               : relay_send_record(ctx, account, PARCEL_PUSH, push_notification_fields, &notification);
+    return push_send(ctx, account, &notification);
 }
 
 enum err ringing_start(struct command_context *ctx, const struct reminder *r, bool with_assignee)

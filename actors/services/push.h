@@ -6,20 +6,32 @@
 
 enum { PUSH_PUBLIC_KEY_BYTES = 65, PUSH_AUTH_BYTES = 16 };
 
+enum { PUSH_REASON_BYTES = 150 };
+
+/* What a push service's response means. */
+enum push_verdict {
+    PUSH_RETRY, /* also without a response */
+    PUSH_ACCEPTED,
+    PUSH_EXPIRED, /* the subscription will never work again */
+    PUSH_TOO_LARGE,
+    PUSH_REFUSED
+};
+
 /* One message to a push service (RFC 8030). */
 struct push_post {
     struct bytes endpoint, origin; /* the subscription's URL, and the origin of that */
     struct bytes p256dh, auth;     /* the subscription's keys */
     struct sealed_secret key;      /* the cluster's, from procedure_new_push_key */
-    struct bytes contact;          /* the operator's, for the push service; may be empty */
+    struct bytes contact;          /* the operator's, unless --push-contact is set; may be empty */
     struct bytes payload;
-    struct id id; /* its Topic: a message that is sent again replaces its copy at the push service */
     int64_t ttl_s;
     bool is_urgent;
-    bool unsent;           /* out: this node sends too many messages at present, so the service was not asked */
-    unsigned status;       /* out, HTTP's; 0: there was no response */
-    int64_t retry_after_s; /* out; 0: the response does not say it */
-    const char *why;       /* out: the reason, if there was no response; static text */
+    bool unsent;               /* out: this node sends too many messages at present, so the service was not asked */
+    enum push_verdict verdict; /* out */
+    char reason[PUSH_REASON_BYTES]; /* out: the service's own words, as printable ASCII; may be empty */
+    unsigned status;                /* out, HTTP's; 0: there was no response */
+    int64_t retry_after_s;          /* out; 0: the response does not say it */
+    const char *why;                /* out: the reason, if there was no response; static text */
 };
 
 struct new_push_key {

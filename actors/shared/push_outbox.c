@@ -4,7 +4,9 @@
 #include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
 
-const char *const push_types[] = {"reminder", "message", "mention", NULL};
+const char *const push_types[] = {"reminder",       "message",    "mention", "channel_message",
+                                  "friend_request", "assignment", NULL};
+_Static_assert(ARRAY_LEN(push_types) == PUSH_TYPES + 1, "each type has a name");
 
 const struct field push_notification_fields[] = {FIELD_ENUM(1, push_notification, type, push_types, 0),
                                                  FIELD_ID(2, push_notification, about, 0),
@@ -77,12 +79,11 @@ enum err push_queue_store(struct rows *rows, struct bytes key, const struct push
                               : rows_del(rows, TABLE_PUSH_QUEUE, key);
 }
 
-enum err push_oldest(struct rows *rows, struct bytes key, struct id *out_id, struct push_notification *out)
+enum err push_next(struct walk *outbox, struct id *out_id, struct push_notification *out)
 {
-    struct walk walk = walk_of(rows, TABLE_PUSH_OUTBOX, key);
     struct bytes id, packed;
     *out = (struct push_notification){0};
-    TRY(walk_next(&walk, &id, &packed));
+    TRY(walk_next(outbox, &id, &packed));
     TRY(id.len == sizeof out_id->b ? OK : ERR_CORRUPT);
     memcpy(out_id->b, id.ptr, id.len);
     return field_unpack(push_notification_fields, packed, out);
@@ -94,9 +95,10 @@ static enum err enqueue(struct rows *rows, struct bytes key, struct id id, const
     struct push_queue queue;
     TRY(unless_missing(push_queue_find(rows, key, &queue)));
     if (queue.waiting >= LIMIT_PUSH_WAITING) {
+        struct walk outbox = walk_of(rows, TABLE_PUSH_OUTBOX, key);
         struct push_notification oldest;
         struct id oldest_id;
-        TRY(push_oldest(rows, key, &oldest_id, &oldest));
+        TRY(push_next(&outbox, &oldest_id, &oldest));
         TRY(rows_del(rows, TABLE_PUSH_OUTBOX, outbox_key(key, oldest_id, room)));
         queue.waiting--;
     }

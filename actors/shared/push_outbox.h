@@ -11,21 +11,32 @@ enum {
     TABLE_PUSH_OUTBOX = 191,
     TABLE_PUSH_QUEUE = 192,
     TABLE_PUSH_KEY = 193,
-    TABLE_PUSH_BROADCAST = 194
+    TABLE_PUSH_BROADCAST = 194,
+    TABLE_DO_NOT_DISTURB = 196,
+    TABLE_PUSH_CHANNEL = 197
 };
 enum { PARCEL_PUSH = 250 /* a struct push_notification, for an account of another partition */ };
-enum { PUSH_SINCE = 2 }; /* command version */
+enum { PUSH_SINCE = 2, PUSH_NOTIFY_SINCE = 3 }; /* command versions */
 
 #define LIMIT_PUSH_WAITING 256 /* notifications for one subscription; the oldest is dropped for a new one */
 
-enum push_type { PUSH_REMINDER, PUSH_MESSAGE, PUSH_MENTION };
+/* Stored: add at the end, with a name in push_types and a reader in actors/push/payload.c. */
+enum push_type {
+    PUSH_REMINDER,
+    PUSH_MESSAGE,
+    PUSH_MENTION,
+    PUSH_CHANNEL_MESSAGE, /* since PUSH_NOTIFY_SINCE, as all that follow */
+    PUSH_FRIEND_REQUEST,
+    PUSH_ASSIGNMENT,
+    PUSH_TYPES
+};
 extern const char *const push_types[];
 
 /* TABLE_PUSH_OUTBOX, key = account | subscription | id. It holds no text: that is read when it is sent. */
 struct push_notification {
     struct fieldset set;
     int type;
-    struct id about;       /* the reminder or the message */
+    struct id about;       /* the reminder, message or user; the text is read in its partition */
     struct id channel, at; /* of a message: as in its struct activity */
     struct id space;       /* set if the account is mentioned by one of its roles there, not by name */
     int64_t created_ms;    /* by now_ms */
@@ -35,7 +46,8 @@ extern const struct field push_notification_fields[];
 #define PUSH_SET(ptr, member, value) FIELD_SET(push_notification_fields, ptr, struct push_notification, member, value)
 struct push_notification push_notification_of(const struct command_context *ctx, enum push_type type, struct id about);
 
-/* In a reducer of the account's partition: queues a notification for each of its subscriptions. */
+/* In a reducer of the account's partition: queues a notification for each of its subscriptions. From another
+ * partition, use push_send.h. */
 enum err push_put(struct command_context *ctx, struct id account,
                   const struct push_notification *notification) MUST_USE;
 /* The same for all accounts of this partition whom a mention of roles reaches. A background job finds them. */
@@ -66,11 +78,13 @@ struct push_queue {
 };
 extern const struct field push_queue_fields[];
 
-/* Errors of the next three: ERR_NOT_FOUND. The subscription's strings are arena memory. */
+/* Errors of the next two: ERR_NOT_FOUND. The subscription's strings are arena memory. */
 enum err push_subscription_find(struct rows *rows, struct bytes key, struct arena *arena,
                                 struct push_subscription *out) MUST_USE;
 enum err push_queue_find(struct rows *rows, struct bytes key, struct push_queue *out) MUST_USE;
-enum err push_oldest(struct rows *rows, struct bytes key, struct id *out_id, struct push_notification *out) MUST_USE;
+/* The next notification of a walk through one subscription's outbox. Errors: ERR_NOT_FOUND. */
+struct walk;
+enum err push_next(struct walk *outbox, struct id *out_id, struct push_notification *out) MUST_USE;
 
 enum err push_broadcast_store(struct rows *rows, struct bytes id, const struct push_notification *broadcast) MUST_USE;
 enum err push_queue_store(struct rows *rows, struct bytes key, const struct push_queue *queue) MUST_USE;

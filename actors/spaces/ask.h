@@ -107,6 +107,7 @@ struct notify_in {
     struct id id; /* of a community, a channel or a conversation */
     int level;
     int64_t until;
+    int afterwards;
 };
 extern const struct field notify_put_fields[];
 

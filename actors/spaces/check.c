@@ -1,6 +1,7 @@
 /* What always holds of the rows of spaces. */
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/notify.h"
 #include "node/base/walk.h"
 
 static const struct id all = {{0}}; /* of a space, as in spaces_erase_later */
@@ -233,6 +234,7 @@ enum err spaces_check(struct rows *rows, struct arena *arena)
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(check_members(rows));
     TRY(direct_index_check(rows));
+    TRY(notify_index_check(rows));
     TRY(check_channels(rows));
     TRY(check_invitations(rows));
     TRY(check_webhooks(rows));

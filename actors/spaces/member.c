@@ -1,6 +1,7 @@
 /* Who belongs to a space. */
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/notify.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
@@ -177,6 +178,7 @@ enum err member_erase(struct rows *rows, struct id space, const struct member *m
     struct id_pair key = id_pair(space, member->id);
     TRY(member_index(rows, space, member, rows_del));
     TRY(direct_index_leave(rows, space, member));
+    TRY(notify_index_leave(rows, space, member->id));
     return rows_del(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key));
 }
 

@@ -80,6 +80,7 @@ struct notify_setting {
     struct id about; /* the space, or a channel or folder of it */
     int level;       /* enum notify_level */
     int64_t until;   /* a date; not set: for ever */
+    int afterwards;  /* the level from then on; not set: the setting ends. Since command version 3 */
 };
 extern const struct field notify_fields[];
 

@@ -2,6 +2,7 @@
  * may do more than before. */
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/notify.h"
 #include "node/base/walk.h"
 
 static const struct id all = {{0}}; /* of a space, as in spaces_erase_later */
@@ -279,6 +280,7 @@ enum err spaces_repair(struct rows *rows)
         TRY(walk_erase(rows, indexes[i], BYTES_NONE));
     }
     TRY(direct_index_reset(rows));
+    TRY(index_reset(rows, &notify_index));
     err = repair_members(rows, &arena);
     err = err == OK ? repair_channels(rows) : err;
     err = err == OK ? repair_invitations(rows) : err;

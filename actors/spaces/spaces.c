@@ -1,5 +1,6 @@
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/notify.h"
 
 static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
                                       {TABLE_SPACE_MEMBER, "space_members", true},
@@ -24,6 +25,7 @@ static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
                                       {TABLE_DIRECT_BOUND, "direct_bounds", false},
                                       {TABLE_DIRECT_RECENT, "direct_by_activity", false},
                                       {TABLE_DIRECT_NAME, "direct_by_name", false},
+                                      {TABLE_NOTIFY_ALL, "members_notified_of_all", false},
                                       {TABLE_CHANNEL_WEBHOOK, "channel_webhooks", true},
                                       {TABLE_CHANNEL_WEBHOOKS, "webhooks_by_channel", false},
                                       {TABLE_SPACE_LEFT, "space_leavers", false},
@@ -154,7 +156,7 @@ static const struct op ops[] = {
      "/v1/spaces/{id}/notifications", "Set your notification level for a community: all, mentions or nothing",
      PUT_NOTIFY, .steps = notify_put_steps},
     {NOTIFY_DELETE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_space_notifications", METHOD_DELETE,
-     "/v1/spaces/{id}/notifications", "Reset your notification level for a community to all messages", ASK,
+     "/v1/spaces/{id}/notifications", "Reset your notification level for a community to the default", ASK,
      .steps = notify_delete_steps},
     {NOTIFY_CHANNEL_GET, OP_QUERY, 0, ROLE_USER, 200, "get_channel_notifications", METHOD_GET,
      "/v1/channels/{id}/notifications", "Get your notification level for a channel", ASK, .out = notify_fields,

@@ -157,6 +157,10 @@ static const struct flag flags[] = {
     CHECKED("webhook-allow", webhook_allow, "",
             "A,B/BITS,C: private addresses and networks that webhooks and Web Push may reach (SSRF exceptions)",
             setting_networks),
+    CHECKED("push-contact", push_contact, "",
+            "mailto:ADDRESS or https://NAME at which Web Push services can reach the operator; Apple's requires one; "
+            "default: an https --public-url, or else --mail-from",
+            setting_push_contact),
     CHECKED("otlp-url", otlp_url, "",
             "URL of an OpenTelemetry collector for traces, like http://10.0.0.9:4318/v1/traces", setting_url),
     TEXT("otlp-headers-file", otlp_headers_file, "",
@@ -237,6 +241,15 @@ static const struct flag flags[] = {
             "IP address of this node for the audio and video of calls; default: the address that the client's socket "
             "connected to, or the peer address for clients of other nodes",
             setting_address),
+    CHECKED("call-ports", call_ports, "",
+            "MIN-MAX: the UDP ports for the audio and video of calls; default: the system's ephemeral ports",
+            setting_port_range),
+    CHECKED("turn-urls", turn_urls, "",
+            "URLs of TURN servers for users who cannot reach the call ports, separated by spaces, like "
+            "turn:turn.example.org?transport=tcp",
+            setting_turn_urls),
+    TEXT("turn-secret-file", turn_secret_file, "",
+         "FILE with the secret that signs TURN credentials: coturn's static-auth-secret"),
     CHECKED("media-server-url", media_server_url, "",
             "URL of a Jitsi Meet server to which users are sent when a call is full", setting_url),
     TEXT("media-server-app", media_server_app, "belfry", "app id for the Jitsi Meet tokens"),
@@ -761,6 +774,10 @@ static void check_together(const struct config *config, struct buf *refused)
     }
     if (config->media_server_secret_file[0] != 0 && config->media_server_url[0] == 0) {
         config_refuse(config, refused, "media-server-secret-file", "needs --media-server-url");
+    }
+    if ((config->turn_urls[0] != 0) != (config->turn_secret_file[0] != 0)) {
+        config_refuse(config, refused, config->turn_urls[0] != 0 ? "turn-urls" : "turn-secret-file",
+                      "--turn-urls and --turn-secret-file must be set together");
     }
     check_identities(config, refused);
     if (config->gateway && (config->join[0] == 0 || config->found)) {

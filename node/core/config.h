@@ -22,6 +22,7 @@ struct config {
     char s3_addressing[CONFIG_TEXT];
     char minitwit_key_file[CONFIG_PATH], web_root[CONFIG_PATH], call_address[CONFIG_TEXT];
     char media_server_url[CONFIG_TEXT], media_server_app[CONFIG_TEXT], media_server_secret_file[CONFIG_PATH];
+    char call_ports[CONFIG_TEXT], turn_urls[CONFIG_TEXT], turn_secret_file[CONFIG_PATH], push_contact[CONFIG_TEXT];
     char tls_cert_file[CONFIG_PATH], tls_key_file[CONFIG_PATH], tls_client_ca_file[CONFIG_PATH];
     char listen[CONFIG_LISTENS][CONFIG_LISTEN], admin_listen[CONFIG_LISTEN]; /* config_listen.h */
     unsigned listen_len;

@@ -9,6 +9,7 @@
 #include "node/base/host_port.h"
 #include "node/base/log.h"
 #include "node/base/net_address.h"
+#include "node/base/text.h"
 #include "node/core/balance_policy.h"
 #include "node/core/rate_policies.h"
 #include "node/http/cors.h"
@@ -208,6 +209,75 @@ bool setting_address(const char *value, struct buf *why)
     struct net_address address;
     buf_printf(why, "'%s' is not an IP address", value);
     return value[0] == 0 || net_address_parse(bytes_str(value), &address);
+}
+
+bool setting_push_contact(const char *value, struct buf *why)
+{
+    struct bytes rest = bytes_str(value), scheme = bytes_cut(&rest, ':');
+    buf_printf(why, "'%s' is neither mailto:ADDRESS nor https://NAME", value);
+    if (bytes_is(scheme, "mailto")) {
+        return strchr(value, ' ') == NULL && mail_can_reach(rest);
+    }
+    return value[0] == 0 || (bytes_is(scheme, "https") && bytes_start_with(rest, BYTES_LIT("//")) && rest.len > 2 &&
+                             strchr(value, ' ') == NULL);
+}
+
+/* RFC 7065. Browsers refuse to create a connection if one URL is malformed, which would break direct calls too. */
+static bool is_turn_url(struct bytes url)
+{
+    struct bytes query = url, rest = bytes_cut(&query, '?');
+    bool has_query = rest.len < url.len;
+    struct bytes scheme = bytes_cut(&rest, ':');
+    if ((!bytes_is(scheme, "turn") && !bytes_is(scheme, "turns")) || rest.len == 0 ||
+        (has_query && !bytes_is(query, "transport=udp") && !bytes_is(query, "transport=tcp"))) {
+        return false;
+    }
+    bool is_ipv6 = rest.ptr[0] == '[';
+    const char *letters =
+        is_ipv6 ? "0123456789abcdefABCDEF:." : "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-.";
+    size_t end = is_ipv6;
+    uint64_t port;
+    while (end < rest.len && strchr(letters, rest.ptr[end]) != NULL) {
+        end++;
+    }
+    if (end == is_ipv6 || (is_ipv6 && (end == rest.len || rest.ptr[end++] != ']'))) {
+        return false;
+    }
+    return end == rest.len ||
+           (rest.ptr[end] == ':' && text_parse_u64(bytes_of(rest.ptr + end + 1, rest.len - end - 1), &port) &&
+            port >= 1 && port <= UINT16_MAX);
+}
+
+bool setting_turn_urls(const char *value, struct buf *why)
+{
+    for (struct bytes rest = bytes_str(value); rest.len > 0;) {
+        struct bytes url = bytes_cut(&rest, ' ');
+        if (url.len > 0 && !is_turn_url(url)) {
+            buf_printf(why,
+                       "'%.*s' is not like turn:HOST:3478 or turns:HOST:5349?transport=tcp; separate URLs by spaces",
+                       (int)url.len, (const char *)url.ptr);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool port_range_parse(const char *value, unsigned *out_min, unsigned *out_max)
+{
+    struct bytes last = bytes_str(value), first = bytes_cut(&last, '-');
+    uint64_t min = 0, max = 0;
+    bool is_good = value[0] == 0 || (text_parse_u64(first, &min) && text_parse_u64(last, &max) && min >= 1 &&
+                                     min < max && max <= UINT16_MAX);
+    *out_min = (unsigned)min;
+    *out_max = (unsigned)max;
+    return is_good;
+}
+
+bool setting_port_range(const char *value, struct buf *why)
+{
+    unsigned min, max;
+    buf_printf(why, "'%s' is not a range of at least two ports, like 20000-20999", value);
+    return port_range_parse(value, &min, &max);
 }
 
 bool setting_url(const char *value, struct buf *why)

@@ -29,5 +29,10 @@ bool setting_mail_from(const char *value, struct buf *why) MUST_USE;
 bool setting_networks(const char *value, struct buf *why) MUST_USE;
 bool setting_url(const char *value, struct buf *why) MUST_USE;
 bool setting_address(const char *value, struct buf *why) MUST_USE;
+bool setting_push_contact(const char *value, struct buf *why) MUST_USE;
+bool setting_turn_urls(const char *value, struct buf *why) MUST_USE;
+bool setting_port_range(const char *value, struct buf *why) MUST_USE;
+/* An empty text gives 0 for both. */
+bool port_range_parse(const char *value, unsigned *out_min, unsigned *out_max) MUST_USE;
 
 #endif

@@ -46,7 +46,22 @@ static unsigned number_of(uv_udp_t *handle)
                                                : ((const struct sockaddr_in *)(const void *)&address)->sin_port);
 }
 
-enum err udp_open(struct worker *worker, const char *address, udp_handler *handler, void *owner, struct udp_port **out)
+/* Begins at a random port, so that one which was just closed is rarely the next. Returns libuv's error. */
+static int bind_in(struct worker *worker, uv_udp_t *handle, struct sockaddr_storage *address, struct udp_range range)
+{
+    in_port_t *port = address->ss_family == AF_INET6 ? &((struct sockaddr_in6 *)(void *)address)->sin6_port
+                                                     : &((struct sockaddr_in *)(void *)address)->sin_port;
+    unsigned count = range.max - range.min + 1, first = (unsigned)(random_u64(&worker->random) % count);
+    int result = UV_EADDRINUSE;
+    for (unsigned i = 0; i < count && result == UV_EADDRINUSE; i++) {
+        *port = htons((uint16_t)(range.min + (first + i) % count));
+        result = uv_udp_bind(handle, (const struct sockaddr *)address, 0);
+    }
+    return result;
+}
+
+enum err udp_open(struct worker *worker, const char *address, struct udp_range range, udp_handler *handler, void *owner,
+                  struct udp_port **out)
 {
     struct sockaddr_storage named = {0}, any = {0}; /* all zeros: any address, any port */
     any.ss_family = strchr(address, ':') == NULL ? AF_INET : AF_INET6;
@@ -59,9 +74,11 @@ enum err udp_open(struct worker *worker, const char *address, udp_handler *handl
     port->owner = owner;
     port->handle.data = port;
     CHECK(uv_udp_init(&worker->loop, &port->handle) == 0);
-    if ((uv_udp_bind(&port->handle, (const struct sockaddr *)&named, 0) != 0 &&
-         uv_udp_bind(&port->handle, (const struct sockaddr *)&any, 0) != 0) ||
-        uv_udp_recv_start(&port->handle, allocate, receive) != 0) {
+    int result = bind_in(worker, &port->handle, &named, range);
+    if (result != 0 && result != UV_EADDRINUSE) {
+        result = bind_in(worker, &port->handle, &any, range);
+    }
+    if (result != 0 || uv_udp_recv_start(&port->handle, allocate, receive) != 0) {
         udp_close(port);
         return ERR_IO;
     }

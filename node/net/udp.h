@@ -12,9 +12,14 @@ struct udp_port; /* opaque */
 /* One datagram came; the bytes are good until this returns. The port may be closed here. */
 typedef void udp_handler(void *owner, const struct sockaddr_storage *from, struct bytes bytes);
 
-/* Opens a port of the system's choice at this IP address, so that answers come from where they were asked for. If
+/* Both ends are included. Zeros: the system chooses. */
+struct udp_range {
+    unsigned min, max;
+};
+
+/* Opens a free port of the range at this IP address, so that answers come from where they were asked for. If
  * the machine does not have it, as behind NAT: at all addresses of its family. Errors: ERR_IO. */
-enum err udp_open(struct worker *worker, const char *address, udp_handler *handler, void *owner,
+enum err udp_open(struct worker *worker, const char *address, struct udp_range range, udp_handler *handler, void *owner,
                   struct udp_port **out) MUST_USE;
 unsigned udp_number(const struct udp_port *port);
 /* Sends at once or not at all. */

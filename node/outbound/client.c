@@ -63,6 +63,11 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *data)
     if (bytes_is(line, "\r\n") || bytes_is(line, "\n")) {
         (void)curl_easy_getinfo(post->handle, CURLINFO_RESPONSE_CODE, &status);
     }
+    struct bytes value = line;
+    if (post->kept_header != NULL && bytes_is_nocase(bytes_cut(&value, ':'), post->kept_header)) {
+        post->header.len = 0;
+        buf_add_bytes(&post->header, value);
+    }
     if (status >= 200 && post->body_until_ms == 0) {
         post->body_until_ms = clock_boot_ms(clock_system()) + BODY_MS;
     }

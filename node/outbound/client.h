@@ -24,8 +24,10 @@ struct http_post {
     void (*sign)(struct http_post *post, struct buf *headers);
     void (*done)(struct http_post *post); /* on the worker; owns the post */
     bool keeps_response;                  /* the body is wanted */
+    const char *kept_header;              /* the name of a response header that is wanted; NULL: none */
     /* The result. A status counts once its headers are complete, whatever becomes of the body. */
     struct buf response;   /* as much of the body as came; the owner frees it */
+    struct buf header;     /* the value of kept_header; the owner frees it */
     unsigned status;       /* 0: there was no answer */
     int64_t retry_after_s; /* of the answer's Retry-After; 0: it has none */
     const char *why;       /* without an answer: the reason, static text */

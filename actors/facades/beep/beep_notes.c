@@ -6,6 +6,7 @@
 #include "actors/facades/beep/beep.h"
 #include "actors/messages/live.h"
 #include "actors/people/people.h"
+#include "actors/push/do_not_disturb.h"
 #include "actors/spaces/record.h"
 #include "node/base/event_list.h"
 #include "node/base/walk.h"
@@ -212,6 +213,10 @@ static enum err stream(struct query_context *ctx, const void *in, uint64_t *curs
     }
     struct place *place = (struct place *)(void *)ctx->stream->place->ptr;
     struct teller teller = {.ctx = ctx, .out = out};
+    struct do_not_disturb quiet;
+    size_t len_before = out->len;
+    TRY(do_not_disturb_load(ctx->rows(ctx, id_partition(ctx->caller.account)), ctx->caller.account, ctx->wall_ms,
+                            &quiet));
     TRY(blocks_open(ctx, &teller.blocks));
     for (unsigned p = 1; p <= place->partitions; p++) {
         struct id newest, *at = &place->at[p - 1];
@@ -223,7 +228,11 @@ static enum err stream(struct query_context *ctx, const void *in, uint64_t *curs
             *at = newest;
         }
     }
-    return tell_requests(ctx, place, room, out);
+    TRY(tell_requests(ctx, place, room, out));
+    if (quiet.enabled) { /* the place has moved on, so these notes do not come later */
+        out->len = len_before;
+    }
+    return OK;
 }
 
 const struct op beep_notes = {.type = OP_STREAM,

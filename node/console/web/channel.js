@@ -2,15 +2,16 @@
 import { html, useEffect, useRef, useState } from "./preact.js"
 import { call } from "./api.js"
 import { dayInWords } from "./dates.js"
+import { openLater } from "./dialog.js"
 import { Icon } from "./icons.js"
 import { Message } from "./message.js"
-import { Empty, Menu, Waiting, complain, tell } from "./parts.js"
+import { Empty, Menu, Waiting, complain } from "./parts.js"
 import { to } from "./route.js"
 import { Thread } from "./thread.js"
-import { look } from "./unread.js"
 import { explain, say } from "./words.js"
 
-const LEVELS = { all: "tellAll", mentions: "tellMentions", nothing: "tellNothing" }
+/** The menu item for the notification level of a chat, a channel or a community; space: that of the latter two. */
+export const levelAction = (id, space) => [say("notifyOrMute"), () => openLater(import("./notification_level.js"), "chooseLevel", id, space)]
 
 /** Messages that a path lists, each with a way to its place in the channel. address(message): where that is. */
 export function Found({ path, address, empty }) {
@@ -46,28 +47,16 @@ export function Search({ path, address, close, first = "", hint }) {
     ${asked && html`<${Found} key=${asked} path=${`${path}/search?limit=30&q=${encodeURIComponent(asked)}`} address=${address} empty=${say("nothingFound")} />`}`
 }
 
-/** Of what in this channel the user wants to be told. */
-function useLevel(id) {
-  const [level, setLevel] = useState(null), path = `/channels/${id}/notifications`
-  useEffect(() => { call("GET", path).then(now => setLevel(now.level), () => {}) }, [id])
-  const choose = next => call("PUT", path, { level: next }).then(() => {
-    setLevel(next)
-    look()
-    tell(say("saved"))
-  }, complain)
-  return Object.entries(LEVELS).map(([name, text]) => [(name === level ? "✓ " : "") + say(text), () => choose(name)])
-}
-
 /** place: of the channel, for to(); back: where one comes from; space: whose channels are searched, too; the rest is for Thread. */
 export function Channel({ channel, place, back, title, about, space, around, actions = [], ...rest }) {
-  const [panel, setPanel] = useState(null), levels = useLevel(channel.id)
+  const [panel, setPanel] = useState(null)
   const address = message => to(...(space ? ["spaces", space] : ["talks"]), message.channel, message.id), close = () => setPanel(null)
   useEffect(close, [around])
   const toggle = (name, icon, text) => html`<button type="button" class="quiet" aria-label=${say(text)} title=${say(text)} aria-pressed=${String(panel === name)}
     onClick=${() => setPanel(panel === name ? null : name)}><${Icon} name=${icon} /></button>`
   return html`<section class="pane">
     <header><a class="back quiet button" href=${back} aria-label=${say("back")}><${Icon} name="back" /></a><h2>${title}</h2><small>${about}</small>
-      <span class="tools">${toggle("search", "search", "search")}${toggle("pins", "pin", "pins")}<${Menu} label=${say("more")} icon="more" actions=${[...actions, ...levels]} /></span></header>
+      <span class="tools">${toggle("search", "search", "search")}${toggle("pins", "pin", "pins")}<${Menu} label=${say("more")} icon="more" actions=${[...actions, levelAction(channel.id, space)]} /></span></header>
     ${panel === "search" && html`<div class="panel"><${Search} path=${space ? "/spaces/" + space : "/channels/" + channel.id} address=${address} close=${close} /></div>`}
     ${panel === "pins" && html`<div class="panel"><${Found} path=${`/channels/${channel.id}/pins?limit=50`} address=${address} empty=${say("noPins")} /></div>`}
     <${Thread} key=${channel.id} channel=${channel} place=${place} around=${around} ...${rest} />

@@ -13,15 +13,19 @@ import { Jump } from "./jump.js"
 import { later } from "./later.js"
 import { runOutbox } from "./outbox.js"
 import { Unloaded, Unreached, Waiting, tell } from "./parts.js"
-import { ring, ringing } from "./ring.js"
+import { watchRequests } from "./requests.js"
+import { quiet, ring, ringing } from "./ring.js"
 import { route, to } from "./route.js"
-import { Count, countInWords, sumOf, unread } from "./unread.js"
 import { Unsent } from "./unsent.js"
+import { Count, countInWords, requests, requestsAt, sumOf, unread } from "./unread.js"
 import { store } from "./store.js"
 import { say } from "./words.js"
 import "./copies.js"
 
 const SHELL_MS = 3000 // the first view has the network to itself for so long
+
+const Quiet = () => quiet.use().enabled &&
+  html`<b class="count moon" role="img" aria-label=${say("doNotDisturb")} title=${say("doNotDisturb")}><${Icon} name="moon" /></b>`
 
 /* [first part of the address, icon, name, view, whether a channel counts for its number, a mark beside the name] */
 const PLACES = [
@@ -29,7 +33,7 @@ const PLACES = [
   ["talks", "talk", "talks", Talks, channel => !channel.space],
   ["home", "home", "home", Home],
   ["spaces", "people", "spaces", Spaces, channel => channel.space],
-  ["me", "person", "me", later(() => import("./me.js"))],
+  ["me", "person", "me", later(() => import("./me.js")), undefined, Quiet],
 ]
 
 /** The operators' place, for administrators. null: there is none; undefined: it is not loaded yet; false: its modules have not come. */
@@ -56,7 +60,7 @@ function Navigation({ at }) {
     <a class="brand" href=${to("reminders")}><${Bell} />belfry</a>
     <${Jump} places=${places} />
     ${places.map(([place, icon, name, , counted, Mark]) => html`<a key=${place} class="place" href=${to(place)} aria-current=${at === place ? "page" : null}>
-      <${Icon} name=${icon} /><span>${say(name)}</span>${counted && html`<${Count} of=${counted} />`}${Mark && html`<${Mark} />`}</a>`)}
+      <${Icon} name=${icon} /><span>${say(name)}</span><${Count} of=${counted} place=${place} />${Mark && html`<${Mark} />`}</a>`)}
   </nav>`
 }
 
@@ -67,14 +71,14 @@ function Safely({ children }) {
     <button onClick=${again}>${say("tryAgain")}</button></div>` : children
 }
 
-/** The title counts unread messages and ringing reminders. It is set without a render, which a hidden tab delays. */
+/** The title counts unread messages, requests and ringing reminders. It is set without a render, which a hidden tab delays. */
 function keepTitle(name) {
   const show = () => {
-    const sum = sumOf(unread.get()), count = sum.unread + ringing.get().size
+    const sum = sumOf(unread.get()), count = sum.unread + ringing.get().size + requestsAt(requests.get(), "")
     if (user.get()) document.title = (count ? `(${countInWords({ ...sum, unread: count })}) ` : "") + say(name) + " · belfry"
     navigator.setAppBadge?.(count).catch(() => {}) // only an installed app has one
   }
-  const stops = [unread.hear(show), ringing.hear(show)]
+  const stops = [unread.hear(show), ringing.hear(show), requests.hear(show)]
   show()
   return () => stops.forEach(stop => stop())
 }
@@ -95,6 +99,7 @@ export function Inside() {
   useEffect(watchAccount, [])
   useEffect(askForOperators, [])
   useEffect(ring, [])
+  useEffect(watchRequests, [])
   useEffect(() => { learnNodes() }, [])
   return html`<div class="frame">
     <a class="skip" href="#main" onClick=${event => { event.preventDefault(); document.querySelector("main").focus() }}>${say("skip")}</a>

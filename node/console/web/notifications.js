@@ -1,11 +1,12 @@
-/* The account's card for notifications: the switch for this device, and the subscriptions of the others. */
+/* The account's cards for notifications: do-not-disturb, the switch for this device, and the other devices. */
 import { html, useEffect, useState } from "./preact.js"
 import { call } from "./api.js"
 import { past } from "./dates.js"
-import { complain, useLoaded } from "./parts.js"
+import { DurationField, untilOf, withEnd } from "./duration_field.js"
+import { complain, useLoaded, useSubmit } from "./parts.js"
 import { subscription } from "./push.js"
-import { choice, choose, permission } from "./ring.js"
-import { say } from "./words.js"
+import { choice, choose, permission, quiet } from "./ring.js"
+import { explain, say } from "./words.js"
 import "./ring_words.js"
 
 function status(isOn, own) {
@@ -16,7 +17,26 @@ function status(isOn, own) {
   return own.failure ? say("pushFailure", { why: own.failure }) : say("pushOn")
 }
 
-export function View() {
+function DoNotDisturb() {
+  const { enabled, until, allow_reminders } = quiet.use()
+  const [busy, problem, submit] = useSubmit(async ({ duration, reminders }) => {
+    const next = enabled ? { allow_reminders } : { until: untilOf(duration), allow_reminders: reminders === "on" }
+    quiet.set(await call("PUT", "/users/me/do-not-disturb", { enabled: !enabled, ...next }))
+  })
+  const state = withEnd(say("quietOn"), until) + ". " +
+    say(allow_reminders ? "quietRemindersCome" : "quietRemindersWait")
+  return html`<form class="card do-not-disturb" onSubmit=${submit}><h2>${say("doNotDisturb")}</h2>
+    <p class="hint" role="status">${enabled ? state : say("quietOff")}</p>
+    ${!enabled && html`<${DurationField} /><label class="choice">
+      <input type="checkbox" name="reminders" defaultChecked=${allow_reminders} /> ${say("quietAllow")}</label>`}
+    ${problem && html`<p class="error" role="alert">${explain(problem)}</p>`}
+    <p class="buttons"><button disabled=${busy}>${say(enabled ? "quietStop" : "quietStart")}</button></p>
+  </form>`
+}
+
+export const View = () => html`<${DoNotDisturb} /><${Devices} />`
+
+function Devices() {
   const own = subscription.use(), isOn = choice.use() === true && permission() === "granted"
   const [all, , again] = useLoaded("/push/subscriptions"), [asked, setAsked] = useState(null)
   useEffect(() => { if (all) again() }, [own?.id])

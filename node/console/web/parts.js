@@ -161,6 +161,9 @@ export function tell(text, undo, finish) {
   fading = setTimeout(end, NEWS_MS)
 }
 
+/** As tell(), for what the user has not caused: it does not take away an Undo. */
+export const interject = text => news.get()?.undo || tell(text)
+
 /** Says in words why something did not work. */
 export const complain = problem => tell(explain(problem))
 

@@ -48,8 +48,22 @@ export function Offer({ text }) {
     <button type="button" class="second" onClick=${() => choose(true)}>${say("allow")}</button></p>`
 }
 
+/** The account's do-not-disturb setting. */
+export const quiet = store({})
+const LONGEST_TIMER_MS = 2 ** 31 - 1, OVERDUE_MS = 10000 // this clock may be ahead of the cluster's
+let quietEnds = 0
+
+function setQuiet(setting) {
+  clearTimeout(quietEnds)
+  quiet.set(setting)
+  const leftMs = new Date(setting.until) - Date.now()
+  if (setting.until) quietEnds = setTimeout(loadQuiet, leftMs > 0 ? Math.min(leftMs + 1000, LONGEST_TIMER_MS) : OVERDUE_MS)
+}
+const loadQuiet = () => call("GET", "/users/me/do-not-disturb").then(setQuiet, () => {}) // a new connection loads it again
+const isSilenced = type => quiet.get().enabled && !(type === "reminder" && quiet.get().allow_reminders)
+
 function show(note) {
-  if (document.hasFocus() || permission() !== "granted" || choice.get() === false) return
+  if (isSilenced(note.type) || document.hasFocus() || permission() !== "granted" || choice.get() === false) return
   const body = [...note.body.slice(0, 400)].slice(0, 200).join("")
   import("./push.js").then(({ worker }) => worker())
     .then(({ active }) => active.postMessage({ ...note, body }), () => {})
@@ -105,7 +119,8 @@ export function ring() {
     if (map.size > 0) view()
   }
   const stop = listen("events", (event, reminder) => {
-    if (event === "stream.gap") return load()
+    if (event === "do_not_disturb.changed") loadQuiet() // a replayed event may be out of date
+    if (event === "stream.gap") return Promise.all([load(), loadQuiet()])
     if (!event.startsWith("reminder.")) return
     const map = new Map(ringing.get())
     meanwhile?.push([event, reminder])
@@ -114,13 +129,14 @@ export function ring() {
     if (isCut && map.size < RINGING_PAGE / 2 && !meanwhile) load()
     if (event !== "reminder.fired") return
     const { id, title, content, due_at } = reminder
-    view().then(module => document.hasFocus() && module?.chime())
+    view().then(module => document.hasFocus() && !isSilenced("reminder") && module?.chime())
     show({ type: "reminder", id, title, body: content, due_at, tag: id, address: "#/reminders" })
   })
   load()
   return () => {
     stop()
     meanwhile = null
+    setQuiet({})
     ringing.set(new Map())
   }
 }

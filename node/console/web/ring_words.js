@@ -1,4 +1,4 @@
-/* The texts of ringing.js and notifications.js, as words.js has them for all others. */
+/* The texts of ringing reminders and notification settings, as words.js has them for all others. */
 import { learn } from "./words.js"
 
 learn({
@@ -9,8 +9,8 @@ learn({
   ringingSnooze: ["Snooze 10 min", "Reporter de 10 min"],
   ringingDismiss: ["Dismiss", "Ignorer"],
   pushTitle: ["Notifications", "Notifications"],
-  pushSwitch: ["Notify me on this device of reminders, direct messages and mentions",
-    "M’avertir sur cet appareil des rappels, des messages directs et des mentions"],
+  pushSwitch: ["Notify me on this device of reminders, messages and requests",
+    "M’avertir sur cet appareil des rappels, des messages et des demandes"],
   pushOn: ["They also arrive while belfry is closed.", "Elles arrivent aussi quand belfry est fermé."],
   pushUnsubscribed: ["They arrive only while belfry is open: this browser could not subscribe to push messages.",
     "Elles n’arrivent que si belfry est ouvert : ce navigateur n’a pas pu s’abonner aux messages push."],
@@ -24,4 +24,23 @@ learn({
   pushOthers: ["Other devices", "Autres appareils"],
   pushSince: ["Subscribed: {when}", "Abonnement : {when}"],
   pushRemove: ["Remove", "Retirer"],
+  quietOff: ["Pauses notifications on all your devices. Unread counts continue.",
+    "Suspend les notifications sur tous vos appareils. Les compteurs de messages non lus continuent."],
+  quietOn: ["Notifications are paused", "Les notifications sont suspendues"],
+  quietAllow: ["Let reminders through", "Laisser passer les rappels"],
+  quietRemindersCome: ["Reminders still come through.", "Les rappels arrivent quand même."],
+  quietRemindersWait: ["Reminders wait until it ends.", "Les rappels attendent la fin."],
+  quietStart: ["Pause notifications", "Suspendre les notifications"],
+  quietStop: ["Resume notifications", "Réactiver les notifications"],
+  durationLabel: ["Duration", "Durée"],
+  durationOpen: ["Until I change it", "Jusqu’à nouvel ordre"],
+  durationUntil: ["{state}, until {when}", "{state} (fin : {when})"],
+  levelLegend: ["Notify me of", "M’avertir de"],
+  levelNow: ["Now: {state}", "Actuellement : {state}"],
+  levelDefault: ["Default: all messages, but push only mentions",
+    "Par défaut : tous les messages, mais seules les mentions en push"],
+  levelInherited: ["The same as in the community", "Comme dans la communauté"],
+  level_all: ["All messages", "Tous les messages"],
+  level_mentions: ["Mentions only", "Mentions uniquement"],
+  level_nothing: ["Nothing (muted)", "Rien (en sourdine)"],
 })

@@ -2,7 +2,7 @@
 import { html, useEffect, useState } from "./preact.js"
 import { communities, communityOf } from "./account_events.js"
 import { call } from "./api.js"
-import { Channel } from "./channel.js"
+import { Channel, levelAction } from "./channel.js"
 import { openLater } from "./dialog.js"
 import { Icon } from "./icons.js"
 import { later } from "./later.js"
@@ -123,7 +123,7 @@ function Space({ id, at, around }) {
   const folders = channels.items.filter(one => one.type === "folder"), readable = channels.items.filter(one => one.type !== "folder"), Panel = PANELS.get(at)?.[1]
   const channel = Panel ? null : at ? readable.find(one => one.id === at) : matchMedia("(min-width: 50rem)").matches && readable.find(one => one.type === "text")
   const made = one => channelsAgain().then(() => one.type !== "folder" && go("spaces", id, one.id))
-  const actions = [...(may(space, CHANNELS) ? [[say("newChannel"), channelDialog("createChannel", id, folders, made)]] : []), [say("leave"), communityDialog("leave", space, again)]]
+  const actions = [...(may(space, CHANNELS) ? [[say("newChannel"), channelDialog("createChannel", id, folders, made)]] : []), levelAction(id, id), [say("leave"), communityDialog("leave", space, again)]]
   const people = async start => (await call("GET", `/spaces/${id}/members?limit=6` + (start && "&q=" + encodeURIComponent(start)))).items
   const place = ([name, [icon, , needs]]) => (!needs || may(space, needs)) && html`<li key=${name}><a href=${to("spaces", id, name)} aria-current=${at === name ? "true" : null}>
     <${Icon} name=${icon} />${say(name)}</a></li>`

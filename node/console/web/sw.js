@@ -5,11 +5,15 @@
 const LANGUAGE = new URL(location.href).searchParams.get("lang") === "fr" ? "fr" : "en"
 const TEXTS = {
   en: { done: "Done", snooze: "Snooze 10 min", due: "Due now.", mention: "{name} mentioned you",
+    friend_request: "{name} sent you a friend request", assignment: "{name} assigned you a reminder",
     failed: "That did not work. Try again, or open belfry." },
   fr: { done: "Terminé", snooze: "Reporter de 10 min", due: "C’est l’heure.", mention: "Mention de {name}",
+    friend_request: "{name} vous a envoyé une demande d’ami", assignment: "{name} vous a attribué un rappel",
     failed: "Cela a échoué. Réessayez, ou ouvrez belfry." },
 }[LANGUAGE]
 const FILES = "/console/current/" // redirects to the node's version
+/** The types of requests, as in requests.js, and where a click leads. TEXTS has their titles. */
+const REQUESTS = { friend_request: "#/talks/friends", assignment: "#/reminders" }
 const SNOOZE_MS = 600000, RETRY_MS = [250, 1000, 3000], TIMEOUT_MS = 10000
 
 /* Code, addresses, paths and escapes, whose content stays as it is; then links, and emphasis. markdown.js is exact, but
@@ -26,6 +30,7 @@ const withoutMarkup = text => text.replace(MARKUP, (all, block, code, address, e
  * same message or occurrence. */
 async function display(note) {
   const [shown] = await self.registration.getNotifications({ tag: note.tag }), isReminder = note.type === "reminder"
+  if (shown?.data.id > note.id) note = shown.data // a push that was held back, after the page has shown a later message
   await self.registration.showNotification(note.title, {
     body: isReminder ? note.body || TEXTS.due : withoutMarkup(note.body ?? ""),
     tag: note.tag,
@@ -54,9 +59,14 @@ async function receive(payload) {
     const subscription = await self.registration.pushManager.getSubscription()
     if (!subscription?.endpoint.includes(".push.apple.com/")) return // Safari ends silent subscriptions
   }
+  if (type in REQUESTS) {
+    const title = TEXTS[type].replace("{name}", () => payload.from ?? payload.title)
+    return show({ id, title, body: payload.from && payload.title, tag: type + id, address: REQUESTS[type] })
+  }
   const address = type === "reminder" ? "#/reminders" : type === "message" ? `#/talks/${channel}`
     : space ? `#/spaces/${space}/${channel}` : "#/home"
-  const title = type === "mention" ? TEXTS.mention.replace("{name}", () => payload.title) : payload.title
+  const title = type === "mention" ? TEXTS.mention.replace("{name}", () => payload.title)
+    : payload.channel_name ? `${payload.title} (#${payload.channel_name})` : payload.title
   await show({ ...payload, title, tag: channel ?? id, address })
 }
 

@@ -110,7 +110,7 @@ export function Talks({ at: [id, around] }) {
       <h1>${say("talks")}</h1>
       <${Begin} /><${Invite} />
       <ul class="choices panels">${[...PANELS].map(([place, [icon, name]]) => html`<li><a href=${to("talks", place)} aria-current=${id === place ? "true" : null}>
-        <${Icon} name=${icon} />${say(name)}</a></li>`)}</ul>
+        <${Icon} name=${icon} />${say(name)}<${Count} place=${"talks/" + place} /></a></li>`)}</ul>
       ${!all ? html`<${Waiting} />` : all.length > 0 ? html`<${List} all=${all} at=${id} />`
         : html`<${Empty} title=${say("noTalks")}><p>${say("noTalksNext")}</p><//>`}
       ${all?.length > 0 && html`<${Offer} text=${say("mayTell")} />`}

@@ -9,6 +9,8 @@ import { say } from "./words.js"
 export const unread = store(new Map())
 /** The conversations, by their last message: [{id, members, last_message?}]. */
 export const talks = store(null)
+/** How many requests wait, by the place that shows them (requests.js). */
+export const requests = store({})
 
 const MARK_MS = 3000 // between two marks of what is read
 const RETRY_MS = 5000
@@ -56,10 +58,16 @@ export const sumOf = (counts, test = () => true) => [...counts.values()].filter(
 
 export const countInWords = ({ unread, mentions }) => (mentions > 0 ? "@" : "") + (unread > 99 ? "99+" : unread)
 
-/** The badge of the channels that pass the test `of`. */
-export function Count({ of }) {
-  const sum = sumOf(unread.use(), of), label = say("unread", { n: sum.unread }) + (sum.mentions ? ", " + say("mentionCount", { n: sum.mentions }) : "")
-  return sum.unread > 0 && html`<b class=${sum.mentions ? "count named" : "count"} role="img" aria-label=${label}>${countInWords(sum)}</b>`
+/** How many requests wait at the places that begin so. */
+export const requestsAt = (counts, start) =>
+  Object.entries(counts).reduce((sum, [place, count]) => start !== undefined && place.startsWith(start) ? sum + count : sum, 0)
+
+/** The badge of the channels that pass the test `of`, and of the requests at a `place`. */
+export function Count({ of = () => false, place }) {
+  const sum = sumOf(unread.use(), of), asked = requestsAt(requests.use(), place), all = sum.unread + asked
+  const label = [sum.unread && say("unread", { n: sum.unread }), sum.mentions && say("mentionCount", { n: sum.mentions }),
+    asked && say("requestCount", { n: asked })].filter(Boolean).join(", ")
+  return all > 0 && html`<b class=${sum.mentions ? "count named" : "count"} role="img" aria-label=${label}>${countInWords({ ...sum, unread: all })}</b>`
 }
 
 /** Says whether the user is looking at the end of this channel. */

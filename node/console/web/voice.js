@@ -59,9 +59,10 @@ function unlink(id) {
 
 const play = sound => sound.setSinkId?.(chosen.get().audiooutput ?? "").catch(() => {}) // a device that is gone: the usual one plays
 
-function link(id, number) {
+function link(id, number, iceServers) {
   unlink(id)
-  const connection = new RTCPeerConnection({ bundlePolicy: "max-bundle" }), stream = new MediaStream(), sound = new Audio()
+  const connection = new RTCPeerConnection({ bundlePolicy: "max-bundle", iceServers })
+  const stream = new MediaStream(), sound = new Audio()
   connection.onconnectionstatechange = () => links.set(links.get())
   connection.ontrack = ({ track }) => {
     if (track.kind === "audio") Object.assign(sound, { autoplay: true, srcObject: new MediaStream([track]) })
@@ -77,8 +78,8 @@ function feed(connection) {
   return own && audio && connection.signalingState !== "closed" && Promise.all([video.sender.replaceTrack(own.picture), audio.sender.replaceTrack(own.microphone)])
 }
 
-function answer({ channel, link: number, with: id, sdp }) {
-  if (links.get().get(id)?.link !== number) link(id, number)
+function answer({ channel, link: number, with: id, sdp, ice_servers = [] }) {
+  if (links.get().get(id)?.link !== number) link(id, number, ice_servers)
   const to = links.get().get(id), { connection } = to
   to.work = to.work.then(async () => {
     await connection.setRemoteDescription({ type: "offer", sdp })

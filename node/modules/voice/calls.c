@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "node/base/map.h"
+#include "node/core/setting_checks.h"
 #include "node/modules/voice/media_server.h"
 #include "node/modules/voice/room.h"
 #include "node/peers/peers.h"
@@ -11,7 +12,8 @@ enum {
     PORTS_MAX = 500,   /* of a worker; further people get no seat, */
     ROOM_SEATS = 10,   /* as beyond these in a channel (clients of Beep; others: CALL_PEOPLE), */
     ACCOUNT_SEATS = 2, /* and these of an account */
-    SWEEP_MS = 1000
+    SWEEP_MS = 1000,
+    WARN_EVERY_MS = 60000
 };
 
 struct calls {
@@ -21,6 +23,8 @@ struct calls {
     struct list guests;        /* of struct person: those whose sockets are at other nodes */
     struct timer sweep;        /* set while there are any */
     unsigned ports;
+    struct udp_range range;
+    int64_t silent_until_ms; /* no warning about ports before */
     uint64_t refs;
     bool stopped;
 };
@@ -34,6 +38,34 @@ struct holder {
 static struct calls *calls_of(const struct node_worker *worker)
 {
     return module_worker_state(worker, &voice_rooms_module);
+}
+
+/* ---- ports ---- */
+
+/* Of all workers, which share --call-ports. */
+static atomic_uint *node_ports(const struct calls *calls)
+{
+    return module_state(calls->worker->node, &voice_rooms_module);
+}
+
+static void warn_of_ports(struct calls *calls)
+{
+    const struct node *node = calls->worker->node;
+    int64_t now_ms = calls->worker->worker.now_ms;
+    if (now_ms >= calls->silent_until_ms) {
+        calls->silent_until_ms = now_ms + WARN_EVERY_MS;
+        log_text(node->log, LOG_WARN, "no free UDP port for a call", "%u are in use by calls; see --call-ports",
+                 atomic_load(node_ports(calls)));
+    }
+}
+
+static bool has_ports(struct calls *calls, unsigned count)
+{
+    if (calls->range.min != 0 && atomic_load(node_ports(calls)) + count > calls->range.max - calls->range.min + 1) {
+        warn_of_ports(calls);
+        return false;
+    }
+    return calls->ports + count <= PORTS_MAX;
 }
 
 /* ---- what clients are told ---- */
@@ -135,7 +167,8 @@ static struct end *end_open(struct person *person)
     struct worker *worker = &calls->worker->worker;
     struct end *end = mem_zalloc(sizeof *end);
     if (calls->ports == PORTS_MAX || person->address[0] == 0 ||
-        relay_open(&end->relay, worker, person->address) != OK) {
+        relay_open(&end->relay, worker, person->address, calls->range) != OK) {
+        warn_of_ports(calls);
         free(end);
         return NULL;
     }
@@ -144,6 +177,7 @@ static struct end *end_open(struct person *person)
     list_add_tail(&person->ends, &end->link);
     person->ends_len++;
     calls->ports++;
+    atomic_fetch_add(node_ports(calls), 1);
     return end;
 }
 
@@ -153,6 +187,7 @@ static void end_close(struct end *end)
     list_remove(&end->link);
     end->person->ends_len--;
     end->person->calls->ports--;
+    atomic_fetch_sub(node_ports(end->person->calls), 1);
     free(end);
 }
 
@@ -186,7 +221,7 @@ static void offer(struct end *end)
                                         .other = end->told ? &other->answer : NULL,
                                         .other_id = other_id,
                                         .begins = end->begins});
-    room_text_offer(&text, end, buf_bytes(&sdp));
+    room_text_offer(&text, end->person->calls->worker->node, end, buf_bytes(&sdp));
     tell(end->person, &text);
     buf_free(&sdp);
 }
@@ -308,8 +343,8 @@ static void set_seated(struct person *person, bool wanted)
         map_add(&calls->holders, hash, holder);
     }
     bool seated = wanted && holder->seats < ACCOUNT_SEATS &&
-                  (person->place.phoenix ? room->seats < ROOM_SEATS && calls->ports < PORTS_MAX
-                                         : room->seats < CALL_PEOPLE && calls->ports + 2 * room->seats <= PORTS_MAX);
+                  (person->place.phoenix ? room->seats < ROOM_SEATS && has_ports(calls, 1)
+                                         : room->seats < CALL_PEOPLE && has_ports(calls, 2 * room->seats));
     unsigned by = (unsigned)seated - (unsigned)person->seated;
     person->seated = seated;
     room->seats += by;
@@ -592,6 +627,7 @@ static void *calls_new(struct node_worker *worker)
     struct calls *calls = mem_zalloc(sizeof *calls);
     calls->worker = worker;
     calls->sweep.fire = on_sweep;
+    CHECK(port_range_parse(worker->node->config.call_ports, &calls->range.min, &calls->range.max));
     list_init(&calls->guests);
     map_init(&calls->rooms, same_channel);
     map_init(&calls->holders, same_account);
@@ -632,4 +668,4 @@ void calls_tell_by(struct node_worker *worker, calls_tell_fn *out)
 }
 
 struct module voice_rooms_module = {
-    .worker_create = calls_new, .worker_destroy = calls_free, .worker_stop = calls_stop};
+    .size = sizeof(atomic_uint), .worker_create = calls_new, .worker_destroy = calls_free, .worker_stop = calls_stop};

@@ -67,10 +67,10 @@ static void draw(struct relay *relay, char *out, size_t len)
     out[len] = 0;
 }
 
-enum err relay_open(struct relay *relay, struct worker *worker, const char *address)
+enum err relay_open(struct relay *relay, struct worker *worker, const char *address, struct udp_range range)
 {
     *relay = (struct relay){.worker = worker};
     draw(relay, relay->username, RELAY_USERNAME_CHARS);
     draw(relay, relay->password, RELAY_PASSWORD_CHARS);
-    return udp_open(worker, address, on_datagram, relay, &relay->port);
+    return udp_open(worker, address, range, on_datagram, relay, &relay->port);
 }

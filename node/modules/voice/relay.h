@@ -27,6 +27,6 @@ struct relay {
 };
 
 /* address: where the browser reaches this node. The caller closes the port. Errors: ERR_IO. */
-enum err relay_open(struct relay *relay, struct worker *worker, const char *address) MUST_USE;
+enum err relay_open(struct relay *relay, struct worker *worker, const char *address, struct udp_range range) MUST_USE;
 
 #endif

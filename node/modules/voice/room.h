@@ -66,6 +66,7 @@ void room_text_crowded(struct buf *out, struct id channel, struct bytes url);
 
 /* Who is there; the same for all clients of /v1/ws. */
 void room_text_people(struct buf *out, const struct person *to);
-void room_text_offer(struct buf *out, const struct end *end, struct bytes sdp);
+struct node;
+void room_text_offer(struct buf *out, const struct node *node, const struct end *end, struct bytes sdp);
 
 #endif

@@ -3,6 +3,7 @@
 #include "node/base/json_out.h"
 #include "node/codec/phoenix.h"
 #include "node/modules/voice/room.h"
+#include "node/modules/voice/turn.h"
 
 /* ---- Phoenix ---- */
 
@@ -148,7 +149,7 @@ void room_text_people(struct buf *out, const struct person *to)
     }
 }
 
-void room_text_offer(struct buf *out, const struct end *end, struct bytes sdp)
+void room_text_offer(struct buf *out, const struct node *node, const struct end *end, struct bytes sdp)
 {
     if (end->person->place.phoenix) {
         struct buf payload = {0};
@@ -162,5 +163,6 @@ void room_text_offer(struct buf *out, const struct end *end, struct bytes sdp)
     json_out_int(out, "link", end->number);
     json_out_id(out, "with", end_other(end)->person->place.account);
     json_out_text(out, "sdp", sdp);
+    turn_add_ice_servers(node, end->person->place.account, out);
     buf_add_lit(out, "}}");
 }

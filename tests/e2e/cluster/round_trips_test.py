@@ -318,7 +318,7 @@ def list_operations(description):
 SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "listGroups", "listInvitations", "listPins",
          "listSchedules", "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserDelegations",
          "listUserSessions", "suggestPeople"}
-EMPTY = {"listApiKeys", "listConsumers", "listUserApiKeys",
+EMPTY = {"listApiKeys", "listConsumers", "listNotificationSettings", "listUserApiKeys",
          "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails",
          "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations"}
 

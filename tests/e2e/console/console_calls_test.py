@@ -3,29 +3,10 @@ runs this. presence_test.py has the protocol."""
 import json
 
 from accessibility import Looks
-from calls import Caller, channel_at
+from calls import FLOWS, VOICE, Caller, channel_at
 from harness.browser import TIMEOUT_S
 from village import Village, calling_browser
 
-# From now on `voice` is the page's module of calls.
-VOICE = """import(document.querySelector("script").src.replace("main", "voice")).then(module => { window.voice = module })"""
-# Waits until more sound, and more decoded pictures, have come from each of the others than had at the beginning.
-FLOWS = """async (count, kinds, ms) => {
-    const first = new Map()
-    for (const until = performance.now() + ms; performance.now() < until; await new Promise(done => setTimeout(done, 100))) {
-        let risen = 0
-        for (const {link, connection} of [...voice.links.get().values()]) {
-            for (const one of (await connection.getStats().catch(() => [])).values()) {
-                if (one.type !== "inbound-rtp" || !kinds.includes(one.kind)) continue
-                const key = link + one.kind, got = one.kind === "audio" ? one.bytesReceived : one.framesDecoded ?? 0
-                if (!first.has(key)) first.set(key, got)
-                risen += got > first.get(key)
-            }
-        }
-        if (risen === count * kinds.length) return true
-    }
-    throw new Error("nothing flows: " + [...voice.links.get().values()].map(({connection}) => connection.connectionState))
-}"""
 LINKS = "[...voice.links.get().values()].map(({link}) => link)"
 SENT = "[...voice.links.get().values()][0].connection.getSenders().map(({track}) => track && [track.label, track.enabled, track.readyState]).slice(0, 2)"
 

@@ -196,6 +196,37 @@ def test_a_push_shows_and_its_actions_work_with_no_page_open(node, user, worker)
     assert worker.js("caches.keys()") == []
 
 
+def test_requests_and_channel_messages_show_and_an_older_push_replaces_no_newer_one(user, worker):
+    user.page.close()
+    user.page = None
+    wait("no console is open", lambda: worker.js("clients.matchAll({includeUncontrolled: true})") == [])
+    message = {"type": "channel_message", "title": "bob", "channel": "c", "channel_name": "news", "space": "s"}
+    for payloads, shown, address in (
+            ([{"type": "friend_request", "id": "1", "title": "bob"}],
+             ["bob sent you a friend request", "", []], "#/talks/friends"),
+            ([{"type": "assignment", "id": "2", "title": "Milk", "from": "bob"}],
+             ["bob assigned you a reminder", "Milk", []], "#/reminders"),
+            ([{**message, "id": "4", "body": "newer"}, {**message, "id": "3", "body": "older"}],
+             ["bob (#news)", "newer", []], "#/spaces/s/c")):
+        for payload in payloads:
+            worker.deliver(payload)
+            worker.shows(shown)
+        assert worker.js("registration.getNotifications().then(([one]) => (one.close(), one.data.address))") == address
+        worker.shows_nothing()
+
+
+def test_do_not_disturb_silences_the_page(user, worker):
+    user.page.js("document.hasFocus = () => false")
+    user.client.put("/v1/users/me/do-not-disturb", {"enabled": True})
+    user.page.wait("document.querySelector('nav .moon') !== null")
+    user.module("ring", "notify('bob', 'silenced', 'first', '#/talks', 'message')")
+    user.client.put("/v1/users/me/do-not-disturb", {"enabled": False})
+    user.page.wait("!document.querySelector('nav .moon')")
+    user.module("ring", "notify('bob', 'heard', 'second', '#/talks', 'message')")
+    worker.shows(["bob", "heard", []])
+    worker.js("registration.getNotifications().then(([one]) => one.close())")
+
+
 def test_the_switch_and_signing_out_end_the_subscription(user, worker):
     user.page.call("Page.bringToFront")
     user.switch()

@@ -651,6 +651,23 @@ class Streams(FacadeTest):
             self.expect(owner.write(channels["new" + partition], "@$" + grace.me), 201)
             self.assertEqual(json.loads(grace.events.hear(notes)["event"])["payload"]["channelName"], "new" + partition)
 
+    def test_do_not_disturb_drops_notes(self):
+        hedy, owner = self.person("hedy"), self.person("alan")
+        native = self.node.login("hedy", PASSWORD)
+        server = self.expect(owner.send("POST", "/servers", name="Quiet", description="", visibility="public"), 201).json["id"]
+        self.expect(hedy.post("/v1/servers/%s/join" % server), 201)
+        notes = "notifications/users/" + hedy.me
+        channels = {name: self.expect(owner.post("/servers/%s/channels" % server, {"name": name, "type": 0}), 201).json["id"]
+                    for name in ("during", "after")}
+        messages = "channels/%s/messages" % channels["during"]
+        hedy.listen(notes, messages)
+        self.expect(native.put("/v1/users/me/do-not-disturb", {"enabled": True}), 200)
+        self.expect(owner.write(channels["during"], "@$" + hedy.me), 201)
+        hedy.events.hear(messages)
+        self.expect(native.put("/v1/users/me/do-not-disturb", {"enabled": False}), 200)
+        self.expect(owner.write(channels["after"], "@$" + hedy.me), 201)
+        self.assertEqual(json.loads(hedy.events.hear(notes)["event"])["payload"]["channelName"], "after")
+
     def test_a_broken_stream_comes_back_soon(self):
         """But not at once: the client gives up after five attempts. The number is random."""
         for _ in range(8):

@@ -55,3 +55,7 @@ def test_the_key_outlives_a_restore_and_a_new_secret_until_it_is_deleted(tmp_pat
         assert node.signup("other").delete("/v1/push/key").status == 403
         phone.call("DELETE", "/push/key")
         assert phone.call("GET", "/push/key")["public_key"] != phone.service.server_key
+        wait("the subscription ends with its key", lambda: phone.subscriptions() == [])
+        with contextlib.closing(Device(node, phone.name)) as again:
+            again.remind("new key")
+            assert again.wait_for("new key") == ["new key"] and phone.service.titles() == ["same key"]

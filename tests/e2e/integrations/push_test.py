@@ -3,6 +3,7 @@ import contextlib
 
 import pytest
 from harness import Node, wait
+from harness.cli import operate
 from harness.hooks import advance, settle
 from push_device import FLAGS, Device, names
 from push_service import encode
@@ -42,22 +43,7 @@ def test_a_reminder_reaches_each_device_of_its_creator_and_assignee(devices):
     assert stranger.service.posts == []
 
 
-def say(author, channel, text):
-    return author.call("POST", f"/channels/{channel}/messages", {"text": text})
-
-
-def bodies_until(device, last):
-    wait(f"{last} is pushed", lambda: last in [payload["body"] for payload in device.service.received()])
-    settle(device.node)
-    return [payload["body"] for payload in device.service.received()]
-
-
-def community(owner, *members):
-    space = owner.call("POST", "/spaces", {"name": next(names), "public": True})["id"]
-    for member in members:
-        member.call("POST", f"/spaces/{space}/join")
-    settle(owner.node)
-    return space, owner.call("POST", f"/spaces/{space}/channels", {"name": "news"})["id"]
+say, bodies_until, community = Device.say, Device.bodies_until, Device.community
 
 
 def test_direct_messages_are_pushed_unless_own_muted_or_blocked(node, devices):
@@ -127,9 +113,12 @@ def test_everyone_reaches_more_subscribers_than_one_step_takes():
             assert member.post(SUBSCRIPTIONS, owner.service.subscription()).status == 201
         settle(node)
         say(owner, channel, "@everyone")
-        wait("all are pushed", lambda: len(owner.service.received()) >= 105, timeout=60)
+        wait("all are pushed", lambda: len(owner.service.posts) >= 105, timeout=60)
         settle(node)
-        assert len(owner.service.received()) == 105
+        assert len(owner.service.posts) == 105
+        operate(node, "admin", owner.name)
+        assert node.login(owner.name).delete("/v1/push/key").status == 204
+        wait("all subscriptions end with their key", lambda: records(node, "push_subscriptions") == 0)
 
 
 # ---- the service's responses ----

@@ -7,10 +7,32 @@ import os
 import select
 import socket
 import struct
+import unittest
 import zlib
 
 from belfry import SLOW, wait_until
+from console_users import User
 from ws import Socket
+
+# From now on `voice` is the page's module of calls.
+VOICE = """import(document.querySelector("script").src.replace("main", "voice")).then(module => { window.voice = module })"""
+# Waits until more sound, and more decoded pictures, have come from each of the others than had at the beginning.
+FLOWS = """async (count, kinds, ms) => {
+    const first = new Map()
+    for (const until = performance.now() + ms; performance.now() < until; await new Promise(done => setTimeout(done, 100))) {
+        let risen = 0
+        for (const {link, connection} of [...voice.links.get().values()]) {
+            for (const one of (await connection.getStats().catch(() => [])).values()) {
+                if (one.type !== "inbound-rtp" || !kinds.includes(one.kind)) continue
+                const key = link + one.kind, got = one.kind === "audio" ? one.bytesReceived : one.framesDecoded ?? 0
+                if (!first.has(key)) first.set(key, got)
+                risen += got > first.get(key)
+            }
+        }
+        if (risen === count * kinds.length) return true
+    }
+    throw new Error("nothing flows: " + [...voice.links.get().values()].map(({connection}) => connection.connectionState))
+}"""
 
 
 def stun(username, password, *attributes, secret=None):
@@ -103,6 +125,21 @@ class Caller:
             self.test.addCleanup(self.ports[offer["with"]].media.close)
         self.test.assertEqual(self.say("answer", link=offer["link"], sdp=self.ports[offer["with"]].answer(offer["sdp"], self.fingerprint, 7)), "ok")
         return offer["sdp"]
+
+
+def voice_pair(node, stack):
+    """Two new users who speak in a new voice channel. The first gets the first offer. `stack` closes their sockets."""
+    test, users, callers = unittest.TestCase(), (User(node, "ada"), User(node, "bob")), []
+    stack.callback(test.doCleanups)
+    space, _ = users[0].community(users[1])
+    channel = users[0].call("POST", f"/spaces/{space}/channels", {"name": "bench", "type": "voice"})["id"]
+    for user in users:
+        caller = Caller(test, node.port, user.token, channel)
+        caller.account = user.id
+        caller.speak()
+        caller.hear("call.people")
+        callers.append(caller)
+    return callers
 
 
 def has_udp_port(pid, port):

@@ -15,12 +15,13 @@ names = (f"user{number}" for number in itertools.count())
 class Device:
     """A session with a push service of its own."""
 
-    def __init__(self, node: Node, name: str | None = None, target: Node | Cluster | None = None) -> None:
+    def __init__(self, node: Node, name: str | None = None, target: Node | Cluster | None = None,
+                 service: type[PushService] = PushService) -> None:
         self.node, self.name, self.target = node, name or next(names), target or node
         if name is None:
             node.signup(self.name)
         self.use(node.client().post("/v1/auth/login", {"login": self.name, "password": "correct horse"}))
-        self.service = PushService(self.call("GET", "/push/key")["public_key"], lambda: now_ms(self.target) / 1000)
+        self.service = service(self.call("GET", "/push/key")["public_key"], lambda: now_ms(self.target) / 1000)
         self.subscription = self.call("POST", "/push/subscriptions", self.service.subscription())
 
     def use(self, response: Response) -> None:
@@ -45,6 +46,24 @@ class Device:
         wait(f"{title} is pushed", lambda: title in self.service.titles())
         settle(self.target)
         return self.service.titles()
+
+    def say(self, channel: str, text: str) -> Any:
+        return self.call("POST", f"/channels/{channel}/messages", {"text": text})
+
+    def bodies_until(self, last: str) -> list[str]:
+        def bodies() -> list[str]:
+            return [payload.get("body") for payload in self.service.received()]
+        wait(f"{last} is pushed", lambda: last in bodies())
+        settle(self.target)
+        return bodies()
+
+    def community(self, *members: "Device") -> tuple[str, str]:
+        """Creates a community, and returns its id and that of its channel."""
+        space = self.call("POST", "/spaces", {"name": next(names), "public": True})["id"]
+        for member in members:
+            member.call("POST", f"/spaces/{space}/join")
+        settle(self.target)
+        return space, self.call("POST", f"/spaces/{space}/channels", {"name": "news"})["id"]
 
     def failure(self) -> Any:
         own, = (one for one in self.subscriptions() if one["id"] == self.subscription["id"])

@@ -32,7 +32,8 @@ def hkdf(salt: bytes, secret: bytes, info: bytes, length: int) -> bytes:
 
 
 class PushService(Server):
-    """Its subscription is restricted to `server_key`. `now` returns the cluster's Unix time."""
+    """Its subscription is restricted to `server_key`. `now` returns the cluster's Unix time. push_vendors.py adds the
+    rules of the real services."""
     path, default = "/push/subscription", reply(201, Location="/message/1")
 
     def __init__(self, server_key: str, now: Callable[[], float] = time.time) -> None:
@@ -42,6 +43,7 @@ class PushService(Server):
         self.point = self.key.public_key().public_bytes(serialization.Encoding.X962,
                                                         serialization.PublicFormat.UncompressedPoint)
         self.claims: dict[str, Any] = {}  # of the last token
+        self.signer = server_key  # the key of the last token
 
     def subscription(self) -> dict[str, Any]:
         """As a browser's PushSubscription.toJSON()."""
@@ -52,7 +54,7 @@ class PushService(Server):
         found = re.fullmatch(r"vapid t=(([\w-]+)\.([\w-]+))\.([\w-]{86}), k=([\w-]+)", authorization)
         assert found, authorization
         signed, header, claims, signature, key = found.groups()
-        assert key == self.server_key, "another key than the subscription's"
+        self.signer = key
         r, s = (int.from_bytes(half, "big") for half in struct.unpack("32s32s", decode(signature)))
         ec.EllipticCurvePublicKey.from_encoded_point(CURVE, decode(key)).verify(
             utils.encode_dss_signature(r, s), signed.encode(), ec.ECDSA(hashes.SHA256()))
@@ -72,13 +74,21 @@ class PushService(Server):
         assert record.endswith(b"\2")
         return record[:-1]
 
+    def refuse(self, headers: Any, body: bytes) -> bytes | None:
+        """The response to a well-formed request that this service does not accept."""
+        assert self.signer == self.server_key, "another key than the subscription's"
+        return None
+
     def take(self, path: str, headers: Any, body: bytes) -> bytes | None:
         with self.lock:
             try:
                 assert path == self.path and headers.get_all("Content-Encoding") == ["aes128gcm"], headers
-                assert re.fullmatch(r"\d+", headers["TTL"]) and re.fullmatch(r"[\w-]{1,32}", headers["Topic"]), headers
+                assert re.fullmatch(r"\d+", headers["TTL"]), headers
+                assert re.fullmatch(r"[\w-]{1,32}", headers.get("Topic", "none")), headers
                 assert headers["Urgency"] in ("very-low", "low", "normal", "high"), headers
                 self.verify(headers["Authorization"])
+                if (refusal := self.refuse(headers, body)) is not None:
+                    return refusal
                 text = self.decrypt(body)
                 self.posts.append(Post(headers, text, json.loads(text), self.now()))
             except (AssertionError, InvalidSignature, InvalidTag, LookupError, TypeError, ValueError) as error:
@@ -87,9 +97,10 @@ class PushService(Server):
             return self.replies.popleft() if self.replies else self.default
 
     def received(self) -> list[Any]:
-        """The payloads. As for an offline browser, a message replaces an earlier one with the same Topic."""
+        """The payloads. One that is sent again replaces its copy, as in the service worker."""
         with self.lock:
-            return list({post.headers["Topic"]: post.json for post in self.posts}.values())
+            return list({(post.json["type"], post.json["id"], post.json.get("due_at")): post.json
+                         for post in self.posts}.values())
 
     def titles(self) -> list[str]:
         return [payload["title"] for payload in self.received()]

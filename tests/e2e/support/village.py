@@ -75,9 +75,9 @@ GO = """async view => {
 }""" % DRAWN
 
 
-def calling_browser():
+def calling_browser(*flags):
     """It has made-up microphones, cameras and screens, and gives them to every page."""
-    return Browser("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream")
+    return Browser("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream", *flags)
 
 
 class Village(Cluster):

@@ -947,6 +947,18 @@ export interface components {
       enabled?: boolean;
       readonly updated_at?: unknown;
     };
+    DoNotDisturb: {
+      enabled: boolean;
+      /** Format: date-time */
+      until?: string;
+      allow_reminders: boolean;
+    };
+    NewDoNotDisturb: {
+      enabled: boolean;
+      /** Format: date-time */
+      until?: string;
+      allow_reminders?: boolean;
+    };
     Email: {
       email?: string;
       verified: boolean;
@@ -1200,12 +1212,16 @@ export interface components {
       level: "all" | "mentions" | "nothing";
       /** Format: date-time */
       until?: string;
+      /** @enum {string} */
+      afterwards?: "all" | "mentions" | "nothing";
     };
     NewNotifications: {
       /** @enum {string} */
       level: "all" | "mentions" | "nothing";
       /** Format: date-time */
       until?: string;
+      /** @enum {string} */
+      afterwards?: "all" | "mentions" | "nothing";
     };
     ReadMark: {
       /** Format: uuid */
@@ -1868,6 +1884,23 @@ export interface components {
     };
     MemberPage: {
       items: components["schemas"]["Member"][];
+      /** @description Cursor of the next page; null on the last page */
+      next_cursor: string | null;
+      /** @description For messages: subscribe from this cursor to miss no event */
+      position?: string;
+    };
+    NotificationSetting: {
+      /** @enum {string} */
+      level: "all" | "mentions" | "nothing";
+      /** Format: date-time */
+      until?: string;
+      /** Format: uuid */
+      about: string;
+      /** @enum {string} */
+      afterwards?: "all" | "mentions" | "nothing";
+    };
+    NotificationSettingPage: {
+      items: components["schemas"]["NotificationSetting"][];
       /** @description Cursor of the next page; null on the last page */
       next_cursor: string | null;
       /** @description For messages: subscribe from this cursor to miss no event */
@@ -2567,6 +2600,11 @@ export interface components {
       event: "friend.removed";
       id?: string;
       data: components["schemas"]["Talker"];
+    } | {
+      /** @enum {string} */
+      event: "do_not_disturb.changed";
+      id?: string;
+      data: components["schemas"]["DoNotDisturb"];
     } | {
       /** @enum {string} */
       event: "message.created";
@@ -5952,6 +5990,68 @@ export interface operations {
       };
     };
   };
+  getDoNotDisturb: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "enabled": true,
+           *     "until": "2030-01-31T09:00:00.000Z",
+           *     "allow_reminders": false
+           *   }
+           */
+          "application/json": components["schemas"]["DoNotDisturb"];
+        };
+      };
+    };
+  };
+  putDoNotDisturb: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "enabled": true,
+         *     "until": "2030-01-31T09:00:00.000Z",
+         *     "allow_reminders": true
+         *   }
+         */
+        "application/json": components["schemas"]["NewDoNotDisturb"];
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "enabled": true,
+           *     "until": "2030-01-31T09:00:00.000Z",
+           *     "allow_reminders": false
+           *   }
+           */
+          "application/json": components["schemas"]["DoNotDisturb"];
+        };
+      };
+    };
+  };
   getEmail: {
     parameters: {
       query?: {
@@ -9050,6 +9150,42 @@ export interface operations {
       /** @description No Content */
       204: {
         content?: never;
+      };
+    };
+  };
+  listNotificationSettings: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "items": [
+           *     {
+           *       "level": "nothing",
+           *       "until": "2030-01-31T09:00:00.000Z",
+           *       "about": "0194b705-46f8-8005-8000-00087c12e93f",
+           *       "afterwards": "all"
+           *     }
+           *     ],
+           *     "next_cursor": null
+           *   }
+           */
+          "application/json": components["schemas"]["NotificationSettingPage"];
+        };
       };
     };
   };

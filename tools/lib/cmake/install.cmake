@@ -5,6 +5,7 @@ install(DIRECTORY docs TYPE DOC)
 install(FILES tools/packaging/debian/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME belfry)
 install(FILES tools/packaging/monitoring/belfry.rules.yml tools/packaging/monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/monitoring)
+install(DIRECTORY tools/packaging/turn DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry)
 install(FILES bench/jmeter/reminders.jmx bench/jmeter/jmeter.bsh DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
 install(PROGRAMS bench/jmeter/run DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
 # What `belfry drill` runs.

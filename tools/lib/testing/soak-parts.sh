@@ -33,6 +33,7 @@ part mishaps "$NODE,belfry_next" "chaos --scenario mishaps" "operators' mistakes
 part real-sockets "$NODE alone" real_sockets "the suites that the gate runs in virtual time, on real sockets"
 part loads "$NODE,benches" loads "large loads, of which no request may fail"
 part api "$NODE,belfry_waits" api "API suites on the optimised build, and calls in a browser"
+part turn "$NODE jmeter" "soak_tests turn" "two browsers call through coturn, where direct UDP is blocked"
 part systemd "$NODE tree:systemd" "suite systemd" "the Debian package under systemd"
 part debian13 "$NODE tree:debian13" "suite debian13" "the build, a cluster and the package on Debian 13"
 part install "$NODE jmeter" "soak_tests doc_commands" "the docs' commands from a fresh install"
@@ -191,7 +192,7 @@ http2() {
 long_tests() {
     local files suites
     mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py |
-        grep -vE '/(chaos|simulate|loads|systemd|debian13|doc_commands)_test')
+        grep -vE '/(chaos|simulate|loads|systemd|debian13|doc_commands|turn)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")
     step "long tests $1" e2e release 3 "soak and not speed" "${suites[@]}"
 }

@@ -197,6 +197,13 @@ groups:
         annotations:
           summary: "{{ $labels.group }} dead-lettered messages of {{ $labels.topic }}."
           description: "belfry topics dead shows them, belfry topics redrive delivers them again."
+      - alert: BelfryPushRefused
+        expr: 'increase(belfry_push_refused_total{service!="other"}[30m]) > 0'
+        for: 0s
+        labels: {severity: warn}
+        annotations:
+          summary: "The push service {{ $labels.service }} refuses notifications from {{ $labels.instance }}."
+          description: "The log has its reason: search for 'push service refused'. Check --push-contact and the node's clock."
       - alert: BelfryOverloaded
         expr: "sum without (queue) (rate(belfry_admission_refused_total[2m])) > 0"
         for: 5m

@@ -159,3 +159,12 @@ tests:
     promql_expr_test:
       - {expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 15m, exp_samples: [
           {labels: '{alertname="BelfryLargestAccountsRefused", instance="a"}', value: 1}]}
+  - name: a vendor's first refusal of a push message alerts, and that of a user's own server does not
+    interval: 10s
+    input_series:
+      - {series: 'belfry_push_refused_total{instance="a", service="apple"}', values: '0x50 1x50'}
+      - {series: 'belfry_push_refused_total{instance="a", service="fcm"}', values: '0x100'}
+      - {series: 'belfry_push_refused_total{instance="a", service="other"}', values: '0+1x100'}
+    promql_expr_test:
+      - {expr: 'count by (service) (ALERTS{alertname="BelfryPushRefused", alertstate="firing"})', eval_time: 15m, exp_samples: [
+          {labels: '{service="apple"}', value: 1}]}

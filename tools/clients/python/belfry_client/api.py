@@ -650,6 +650,16 @@ NewAutoReply = TypedDict('NewAutoReply', {
     'enabled': NotRequired['bool'],
     'updated_at': NotRequired['Any'],
 })
+DoNotDisturb = TypedDict('DoNotDisturb', {
+    'enabled': 'bool',
+    'until': NotRequired['str'],
+    'allow_reminders': 'bool',
+})
+NewDoNotDisturb = TypedDict('NewDoNotDisturb', {
+    'enabled': 'bool',
+    'until': NotRequired['str'],
+    'allow_reminders': NotRequired['bool'],
+})
 Email = TypedDict('Email', {
     'email': NotRequired['str'],
     'verified': 'bool',
@@ -829,10 +839,12 @@ NewChannelMessage = TypedDict('NewChannelMessage', {
 Notifications = TypedDict('Notifications', {
     'level': "Literal['all', 'mentions', 'nothing']",
     'until': NotRequired['str'],
+    'afterwards': NotRequired["Literal['all', 'mentions', 'nothing']"],
 })
 NewNotifications = TypedDict('NewNotifications', {
     'level': "Literal['all', 'mentions', 'nothing']",
     'until': NotRequired['str'],
+    'afterwards': NotRequired["Literal['all', 'mentions', 'nothing']"],
 })
 ReadMark = TypedDict('ReadMark', {
     'message': 'str',
@@ -1067,6 +1079,17 @@ Member = TypedDict('Member', {
 })
 MemberPage = TypedDict('MemberPage', {
     'items': 'list[Member]',
+    'next_cursor': 'str | None',
+    'position': NotRequired['str'],
+})
+NotificationSetting = TypedDict('NotificationSetting', {
+    'level': "Literal['all', 'mentions', 'nothing']",
+    'until': NotRequired['str'],
+    'about': 'str',
+    'afterwards': NotRequired["Literal['all', 'mentions', 'nothing']"],
+})
+NotificationSettingPage = TypedDict('NotificationSettingPage', {
+    'items': 'list[NotificationSetting]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
 })
@@ -1536,7 +1559,7 @@ JobState = TypedDict('JobState', {
     'progress': NotRequired['Any'],
     'result': NotRequired['Any'],
 })
-AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________'
+AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValue______________________________'
 ReminderEvent: TypeAlias = 'ReminderEventValue | ReminderEventValue_'
 PresenceEvent: TypeAlias = 'PresenceEventValue | PresenceEventValue_ | PresenceEventValue__'
 QueueEvent: TypeAlias = 'QueueEventValue | QueueEventValue_'
@@ -1914,65 +1937,61 @@ AccountEventValue________ = TypedDict('AccountEventValue________', {
     'data': 'Talker',
 })
 AccountEventValue_________ = TypedDict('AccountEventValue_________', {
+    'event': "Literal['do_not_disturb.changed']",
+    'id': NotRequired['str'],
+    'data': 'DoNotDisturb',
+})
+AccountEventValue__________ = TypedDict('AccountEventValue__________', {
     'event': "Literal['message.created']",
     'id': NotRequired['str'],
     'data': 'ChannelMessage',
 })
-AccountEventValue__________ = TypedDict('AccountEventValue__________', {
+AccountEventValue___________ = TypedDict('AccountEventValue___________', {
     'event': "Literal['message.changed']",
     'id': NotRequired['str'],
     'data': 'ChannelMessage',
 })
-AccountEventValue___________ = TypedDict('AccountEventValue___________', {
+AccountEventValue____________ = TypedDict('AccountEventValue____________', {
     'event': "Literal['message.deleted']",
     'id': NotRequired['str'],
-    'data': 'AccountEventValue___________Data',
+    'data': 'AccountEventValue____________Data',
 })
-AccountEventValue___________Data = TypedDict('AccountEventValue___________Data', {
+AccountEventValue____________Data = TypedDict('AccountEventValue____________Data', {
     'id': 'str',
     'channel': 'str',
 })
-AccountEventValue____________ = TypedDict('AccountEventValue____________', {
+AccountEventValue_____________ = TypedDict('AccountEventValue_____________', {
     'event': "Literal['message.direct']",
     'id': NotRequired['str'],
     'data': 'Any',
 })
-AccountEventValue_____________ = TypedDict('AccountEventValue_____________', {
+AccountEventValue______________ = TypedDict('AccountEventValue______________', {
     'event': "Literal['message.mentioned']",
     'id': NotRequired['str'],
     'data': 'Any',
 })
-AccountEventValue______________ = TypedDict('AccountEventValue______________', {
+AccountEventValue_______________ = TypedDict('AccountEventValue_______________', {
     'event': "Literal['channel.read']",
     'id': NotRequired['str'],
     'data': 'UnreadChannel',
 })
-AccountEventValue_______________ = TypedDict('AccountEventValue_______________', {
+AccountEventValue________________ = TypedDict('AccountEventValue________________', {
     'event': "Literal['channel.created']",
     'id': NotRequired['str'],
     'data': 'Channel',
 })
-AccountEventValue________________ = TypedDict('AccountEventValue________________', {
+AccountEventValue_________________ = TypedDict('AccountEventValue_________________', {
     'event': "Literal['channel.changed']",
     'id': NotRequired['str'],
     'data': 'Channel',
 })
-AccountEventValue_________________ = TypedDict('AccountEventValue_________________', {
+AccountEventValue__________________ = TypedDict('AccountEventValue__________________', {
     'event': "Literal['channel.shown']",
     'id': NotRequired['str'],
     'data': 'Channel',
 })
-AccountEventValue__________________ = TypedDict('AccountEventValue__________________', {
-    'event': "Literal['channel.hidden']",
-    'id': NotRequired['str'],
-    'data': 'AccountEventValue__________________Data',
-})
-AccountEventValue__________________Data = TypedDict('AccountEventValue__________________Data', {
-    'id': 'str',
-    'space': 'str',
-})
 AccountEventValue___________________ = TypedDict('AccountEventValue___________________', {
-    'event': "Literal['channel.deleted']",
+    'event': "Literal['channel.hidden']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue___________________Data',
 })
@@ -1981,15 +2000,16 @@ AccountEventValue___________________Data = TypedDict('AccountEventValue_________
     'space': 'str',
 })
 AccountEventValue____________________ = TypedDict('AccountEventValue____________________', {
-    'event': "Literal['conversation.created']",
+    'event': "Literal['channel.deleted']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue____________________Data',
 })
 AccountEventValue____________________Data = TypedDict('AccountEventValue____________________Data', {
     'id': 'str',
+    'space': 'str',
 })
 AccountEventValue_____________________ = TypedDict('AccountEventValue_____________________', {
-    'event': "Literal['conversation.changed']",
+    'event': "Literal['conversation.created']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue_____________________Data',
 })
@@ -1997,7 +2017,7 @@ AccountEventValue_____________________Data = TypedDict('AccountEventValue_______
     'id': 'str',
 })
 AccountEventValue______________________ = TypedDict('AccountEventValue______________________', {
-    'event': "Literal['conversation.removed']",
+    'event': "Literal['conversation.changed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue______________________Data',
 })
@@ -2005,7 +2025,7 @@ AccountEventValue______________________Data = TypedDict('AccountEventValue______
     'id': 'str',
 })
 AccountEventValue_______________________ = TypedDict('AccountEventValue_______________________', {
-    'event': "Literal['space.joined']",
+    'event': "Literal['conversation.removed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue_______________________Data',
 })
@@ -2013,7 +2033,7 @@ AccountEventValue_______________________Data = TypedDict('AccountEventValue_____
     'id': 'str',
 })
 AccountEventValue________________________ = TypedDict('AccountEventValue________________________', {
-    'event': "Literal['space.changed']",
+    'event': "Literal['space.joined']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue________________________Data',
 })
@@ -2021,7 +2041,7 @@ AccountEventValue________________________Data = TypedDict('AccountEventValue____
     'id': 'str',
 })
 AccountEventValue_________________________ = TypedDict('AccountEventValue_________________________', {
-    'event': "Literal['space.roles_changed']",
+    'event': "Literal['space.changed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue_________________________Data',
 })
@@ -2029,33 +2049,41 @@ AccountEventValue_________________________Data = TypedDict('AccountEventValue___
     'id': 'str',
 })
 AccountEventValue__________________________ = TypedDict('AccountEventValue__________________________', {
-    'event': "Literal['space.left']",
+    'event': "Literal['space.roles_changed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue__________________________Data',
 })
 AccountEventValue__________________________Data = TypedDict('AccountEventValue__________________________Data', {
     'id': 'str',
-    'reason': "Literal['left', 'removed', 'banned', 'deleted']",
 })
 AccountEventValue___________________________ = TypedDict('AccountEventValue___________________________', {
-    'event': "Literal['stream.gap']",
+    'event': "Literal['space.left']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue___________________________Data',
 })
 AccountEventValue___________________________Data = TypedDict('AccountEventValue___________________________Data', {
-    'reason': 'str',
+    'id': 'str',
+    'reason': "Literal['left', 'removed', 'banned', 'deleted']",
 })
 AccountEventValue____________________________ = TypedDict('AccountEventValue____________________________', {
+    'event': "Literal['stream.gap']",
+    'id': NotRequired['str'],
+    'data': 'AccountEventValue____________________________Data',
+})
+AccountEventValue____________________________Data = TypedDict('AccountEventValue____________________________Data', {
+    'reason': 'str',
+})
+AccountEventValue_____________________________ = TypedDict('AccountEventValue_____________________________', {
     'event': "Literal['stream.position']",
     'id': NotRequired['str'],
     'data': 'dict[str, Any]',
 })
-AccountEventValue_____________________________ = TypedDict('AccountEventValue_____________________________', {
+AccountEventValue______________________________ = TypedDict('AccountEventValue______________________________', {
     'event': "Literal['stream.end']",
     'id': NotRequired['str'],
-    'data': 'AccountEventValue_____________________________Data',
+    'data': 'AccountEventValue______________________________Data',
 })
-AccountEventValue_____________________________Data = TypedDict('AccountEventValue_____________________________Data', {
+AccountEventValue______________________________Data = TypedDict('AccountEventValue______________________________Data', {
     'reason': 'str',
 })
 ReminderEventValue = TypedDict('ReminderEventValue', {
@@ -2359,6 +2387,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_auto_reply': ('GET', '/v1/users/me/auto-reply', 'safe', None, True),
     'put_auto_reply': ('PUT', '/v1/users/me/auto-reply', 'safe', 'application/json', True),
     'delete_auto_reply': ('DELETE', '/v1/users/me/auto-reply', 'delete', None, False),
+    'get_do_not_disturb': ('GET', '/v1/users/me/do-not-disturb', 'safe', None, True),
+    'put_do_not_disturb': ('PUT', '/v1/users/me/do-not-disturb', 'safe', 'application/json', True),
     'get_email': ('GET', '/v1/users/me/email', 'safe', None, True),
     'put_email': ('PUT', '/v1/users/me/email', 'safe', 'application/json', False),
     'patch_email': ('PATCH', '/v1/users/me/email', 'safe', 'application/json', False),
@@ -2447,6 +2477,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'join_space': ('POST', '/v1/spaces/{id}/join', 'key', None, True),
     'list_members': ('GET', '/v1/spaces/{id}/members', 'safe', None, True),
     'leave_space': ('DELETE', '/v1/spaces/{id}/members/me', 'delete', None, False),
+    'list_notification_settings': ('GET', '/v1/spaces/{id}/notification-settings', 'safe', None, True),
     'get_space_notifications': ('GET', '/v1/spaces/{id}/notifications', 'safe', None, True),
     'put_space_notifications': ('PUT', '/v1/spaces/{id}/notifications', 'safe', 'application/json', True),
     'delete_space_notifications': ('DELETE', '/v1/spaces/{id}/notifications', 'delete', None, False),
@@ -2791,7 +2822,7 @@ class Api:
         return cast('PushKey', self._call('get_push_key', {'consistency': consistency}, None, headers))
 
     def delete_push_key(self, *, headers: Mapping[str, str] | None = None) -> None:
-        'Discard the VAPID key; browsers must subscribe again (DELETE /v1/push/key)'
+        'Discard the VAPID key and all subscriptions; browsers must subscribe again (DELETE /v1/push/key)'
         self._call('delete_push_key', {}, None, headers)
 
     def list_push_subscriptions(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> PushSubscriptionPage:
@@ -2897,6 +2928,14 @@ class Api:
     def delete_auto_reply(self, *, headers: Mapping[str, str] | None = None) -> None:
         'Turn off your auto-reply (DELETE /v1/users/me/auto-reply)'
         self._call('delete_auto_reply', {}, None, headers)
+
+    def get_do_not_disturb(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DoNotDisturb:
+        'Get your do-not-disturb setting (GET /v1/users/me/do-not-disturb)'
+        return cast('DoNotDisturb', self._call('get_do_not_disturb', {'consistency': consistency}, None, headers))
+
+    def put_do_not_disturb(self, body: NewDoNotDisturb, *, headers: Mapping[str, str] | None = None) -> DoNotDisturb:
+        'Pause or resume your notifications on all devices (PUT /v1/users/me/do-not-disturb)'
+        return cast('DoNotDisturb', self._call('put_do_not_disturb', {}, body, headers))
 
     def get_email(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Email:
         'Get your email address and its verification status (GET /v1/users/me/email)'
@@ -3250,6 +3289,10 @@ class Api:
         'Leave a community or a group conversation (DELETE /v1/spaces/{id}/members/me)'
         self._call('leave_space', {'id': id}, None, headers)
 
+    def list_notification_settings(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> NotificationSettingPage:
+        'List the notification levels that you have chosen in a community (GET /v1/spaces/{id}/notification-settings)'
+        return cast('NotificationSettingPage', self._call('list_notification_settings', {'id': id, 'consistency': consistency}, None, headers))
+
     def get_space_notifications(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Notifications:
         'Get your notification level for a community (GET /v1/spaces/{id}/notifications)'
         return cast('Notifications', self._call('get_space_notifications', {'id': id, 'consistency': consistency}, None, headers))
@@ -3259,7 +3302,7 @@ class Api:
         return cast('Notifications', self._call('put_space_notifications', {'id': id}, body, headers))
 
     def delete_space_notifications(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
-        'Reset your notification level for a community to all messages (DELETE /v1/spaces/{id}/notifications)'
+        'Reset your notification level for a community to the default (DELETE /v1/spaces/{id}/notifications)'
         self._call('delete_space_notifications', {'id': id}, None, headers)
 
     def transfer_space(self, id: str, body: NewOwner, *, headers: Mapping[str, str] | None = None) -> None:
@@ -3821,6 +3864,10 @@ class Lists:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
         return cast('Iterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
 
+    def list_notification_settings(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[NotificationSetting]:
+        'List the notification levels that you have chosen in a community (GET /v1/spaces/{id}/notification-settings)'
+        return cast('Iterator[NotificationSetting]', self._call('list_notification_settings', {'id': id, 'consistency': consistency}, None, headers))
+
     def list_space_roles(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[SpaceRole]:
         'List roles, highest first (GET /v1/spaces/{id}/roles)'
         return cast('Iterator[SpaceRole]', self._call('list_space_roles', {'id': id, 'consistency': consistency}, None, headers))
@@ -4121,7 +4168,7 @@ class AsyncApi:
         return cast('PushKey', await self._call('get_push_key', {'consistency': consistency}, None, headers))
 
     async def delete_push_key(self, *, headers: Mapping[str, str] | None = None) -> None:
-        'Discard the VAPID key; browsers must subscribe again (DELETE /v1/push/key)'
+        'Discard the VAPID key and all subscriptions; browsers must subscribe again (DELETE /v1/push/key)'
         await self._call('delete_push_key', {}, None, headers)
 
     async def list_push_subscriptions(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> PushSubscriptionPage:
@@ -4227,6 +4274,14 @@ class AsyncApi:
     async def delete_auto_reply(self, *, headers: Mapping[str, str] | None = None) -> None:
         'Turn off your auto-reply (DELETE /v1/users/me/auto-reply)'
         await self._call('delete_auto_reply', {}, None, headers)
+
+    async def get_do_not_disturb(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DoNotDisturb:
+        'Get your do-not-disturb setting (GET /v1/users/me/do-not-disturb)'
+        return cast('DoNotDisturb', await self._call('get_do_not_disturb', {'consistency': consistency}, None, headers))
+
+    async def put_do_not_disturb(self, body: NewDoNotDisturb, *, headers: Mapping[str, str] | None = None) -> DoNotDisturb:
+        'Pause or resume your notifications on all devices (PUT /v1/users/me/do-not-disturb)'
+        return cast('DoNotDisturb', await self._call('put_do_not_disturb', {}, body, headers))
 
     async def get_email(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Email:
         'Get your email address and its verification status (GET /v1/users/me/email)'
@@ -4580,6 +4635,10 @@ class AsyncApi:
         'Leave a community or a group conversation (DELETE /v1/spaces/{id}/members/me)'
         await self._call('leave_space', {'id': id}, None, headers)
 
+    async def list_notification_settings(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> NotificationSettingPage:
+        'List the notification levels that you have chosen in a community (GET /v1/spaces/{id}/notification-settings)'
+        return cast('NotificationSettingPage', await self._call('list_notification_settings', {'id': id, 'consistency': consistency}, None, headers))
+
     async def get_space_notifications(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Notifications:
         'Get your notification level for a community (GET /v1/spaces/{id}/notifications)'
         return cast('Notifications', await self._call('get_space_notifications', {'id': id, 'consistency': consistency}, None, headers))
@@ -4589,7 +4648,7 @@ class AsyncApi:
         return cast('Notifications', await self._call('put_space_notifications', {'id': id}, body, headers))
 
     async def delete_space_notifications(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
-        'Reset your notification level for a community to all messages (DELETE /v1/spaces/{id}/notifications)'
+        'Reset your notification level for a community to the default (DELETE /v1/spaces/{id}/notifications)'
         await self._call('delete_space_notifications', {'id': id}, None, headers)
 
     async def transfer_space(self, id: str, body: NewOwner, *, headers: Mapping[str, str] | None = None) -> None:
@@ -5150,6 +5209,10 @@ class AsyncLists:
     def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Member]:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
         return cast('AsyncIterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
+
+    def list_notification_settings(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[NotificationSetting]:
+        'List the notification levels that you have chosen in a community (GET /v1/spaces/{id}/notification-settings)'
+        return cast('AsyncIterator[NotificationSetting]', self._call('list_notification_settings', {'id': id, 'consistency': consistency}, None, headers))
 
     def list_space_roles(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[SpaceRole]:
         'List roles, highest first (GET /v1/spaces/{id}/roles)'
