@@ -13,6 +13,13 @@
 
 const char *const account_roles[] = {"user", "admin", NULL};
 
+enum { STATUS_CHARS_MAX = 100, BIOGRAPHY_CHARS_MAX = 500 };
+#define ABOUT_FIELDS                                                          \
+    {FIELD_AT(TYPE_STRING, 26, account, status, 0), .since = 3},              \
+    {                                                                         \
+        FIELD_AT(TYPE_STRING, 27, account, biography, FIELD_TEXT), .since = 3 \
+    }
+
 const struct field account_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
                                        FIELD_STRING(2, account, username, 0, 0, FIELD_REQUIRED),
                                        FIELD_STRING(3, account, email, 0, 0, 0),
@@ -33,6 +40,7 @@ const struct field account_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
                                        FIELD_BOOL(19, account, keep_messages, FIELD_HIDDEN),
                                        FIELD_BOOL(24, account, second_factor, 0),
                                        {FIELD_AT(TYPE_BOOL, 25, account, bot, 0), .since = 2},
+                                       ABOUT_FIELDS,
                                        FIELDS_NAMED("Account")};
 
 const struct field profile_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
@@ -41,6 +49,7 @@ const struct field profile_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
                                        FIELD_STRING(5, account, last_name, 0, 0, 0),
                                        FIELD_TIME(7, account, created_at, FIELD_REQUIRED),
                                        {FIELD_AT(TYPE_BOOL, 25, account, bot, 0), .since = 2},
+                                       ABOUT_FIELDS,
                                        FIELDS_NAMED("Profile")};
 
 const struct field set_password_fields[] = {
@@ -52,7 +61,11 @@ const struct field put_link_fields[] = {FIELD_BLOB(1, put_link, link, 0), FIELDS
 const struct field account_patch_fields[] = {
     FIELD_STRING(1, account_patch, first_name, 0, LIMIT_NAME_CHARS, FIELD_NULLABLE),
     FIELD_STRING(2, account_patch, last_name, 0, LIMIT_NAME_CHARS, FIELD_NULLABLE),
-    FIELD_BOOL(3, account_patch, minitwit, 0), FIELDS_NAMED("AccountPatch")};
+    FIELD_BOOL(3, account_patch, minitwit, 0),
+    {FIELD_AT(TYPE_STRING, 4, account_patch, status, FIELD_NULLABLE), .max = STATUS_CHARS_MAX, .since = 3},
+    {FIELD_AT(TYPE_STRING, 5, account_patch, biography, FIELD_NULLABLE | FIELD_TEXT), .max = BIOGRAPHY_CHARS_MAX,
+     .since = 3},
+    FIELDS_NAMED("AccountPatch")};
 const struct field auth_create_fields[] = {FIELD_STRING(1, auth_create, username, 0, 0, 0),
                                            FIELD_STRING(2, auth_create, email, 0, 0, 0),
                                            FIELD_STRING(3, auth_create, first_name, 0, 0, 0),
@@ -266,22 +279,25 @@ enum err account_tag(const struct command_context *ctx, const void *in, uint64_t
     return context_tag(ctx, TABLE_ACCOUNT, ctx->key, out);
 }
 
+#define PATCH_TEXT(member)                                                                  \
+    do {                                                                                    \
+        if (FIELD_HAS(account_patch_fields, in, struct account_patch, member)) {            \
+            FIELD_SET(account_fields, &account, struct account, member, in->member);        \
+        } else if (FIELD_IS_NULL(account_patch_fields, in, struct account_patch, member)) { \
+            FIELD_CLEAR(account_fields, &account, struct account, member);                  \
+        }                                                                                   \
+    } while (0)
+
 enum err account_update(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct account_patch *in = raw;
     struct account account = {0};
     struct buf packed = {0};
     TRY(load_own(ctx, &account));
-    if (FIELD_HAS(account_patch_fields, in, struct account_patch, first_name)) {
-        FIELD_SET(account_fields, &account, struct account, first_name, in->first_name);
-    } else if (FIELD_IS_NULL(account_patch_fields, in, struct account_patch, first_name)) {
-        FIELD_CLEAR(account_fields, &account, struct account, first_name);
-    }
-    if (FIELD_HAS(account_patch_fields, in, struct account_patch, last_name)) {
-        FIELD_SET(account_fields, &account, struct account, last_name, in->last_name);
-    } else if (FIELD_IS_NULL(account_patch_fields, in, struct account_patch, last_name)) {
-        FIELD_CLEAR(account_fields, &account, struct account, last_name);
-    }
+    PATCH_TEXT(first_name);
+    PATCH_TEXT(last_name);
+    PATCH_TEXT(status);
+    PATCH_TEXT(biography);
     if (FIELD_HAS(account_patch_fields, in, struct account_patch, minitwit)) {
         FIELD_SET(account_fields, &account, struct account, minitwit, in->minitwit);
     }

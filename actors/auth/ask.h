@@ -133,7 +133,7 @@ struct account_change {
 extern const struct field account_change_fields[];
 struct account_patch {
     struct fieldset set;
-    struct bytes first_name, last_name;
+    struct bytes first_name, last_name, status, biography;
     bool minitwit;
 };
 extern const struct field account_patch_fields[];

@@ -45,7 +45,8 @@ struct account {
     struct bytes link;     /* digest of a link that sets a new password, once */
     int64_t link_until_ms; /* by command.now_ms */
     bool second_factor;    /* a password alone is not enough (second_factor.h) */
-    bool bot;              /* a program's: it has API keys, and never a password */
+    struct bytes status, biography;
+    bool bot; /* a program's: it has API keys, and never a password */
 };
 extern const struct field account_fields[]; /* as stored and as the owner sees it */
 extern const struct field profile_fields[]; /* as everybody sees it */

@@ -29,8 +29,8 @@ enum err file_erase(struct command_context *ctx, const struct file *file) MUST_U
 /* ---- picture.c ---- */
 
 /* May the caller choose the subject's picture? Errors: ERR_NOT_FOUND, ERR_FORBIDDEN. */
-enum err picture_check(struct rows *rows, const struct caller *caller, struct id subject,
-                       enum picture picture) MUST_USE;
+enum err picture_check(struct rows *rows, const struct caller *caller, struct id subject, enum picture picture,
+                       unsigned known) MUST_USE;
 /* A new file becomes the subject's picture; the one before is erased. */
 enum err picture_show(struct command_context *ctx, struct file *file) MUST_USE;
 /* A file is erased that was a picture. */

@@ -1,4 +1,5 @@
 /* Pictures that stand for somebody or something. */
+#include "actors/auth/auth.h"
 #include "actors/files/inner.h"
 #include "actors/spaces/record.h"
 #include "node/base/walk.h"
@@ -117,10 +118,14 @@ static enum err find_webhook(struct rows *rows, const struct caller *caller, str
     return channel_access(rows, found.channel, caller, out);
 }
 
-enum err picture_check(struct rows *rows, const struct caller *caller, struct id subject, enum picture picture)
+enum err picture_check(struct rows *rows, const struct caller *caller, struct id subject, enum picture picture,
+                       unsigned known)
 {
     struct channel_access access;
     struct standing who;
+    if (picture == PICTURE_BANNER && known >= 3 && id_eq(caller->account, subject)) {
+        return OK;
+    }
     switch (picture) {
     case PICTURE_PROFILE: return id_eq(caller->account, subject) ? OK : ERR_FORBIDDEN;
     case PICTURE_ICON:
@@ -136,7 +141,8 @@ static enum err check_seen(struct rows *rows, const struct caller *caller, struc
 {
     struct channel_access access;
     struct bytes value;
-    if (picture == PICTURE_PROFILE) {
+    struct account account;
+    if (picture == PICTURE_PROFILE || (picture == PICTURE_BANNER && account_find(rows, subject, &account) == OK)) {
         return OK;
     }
     if (picture == PICTURE_WEBHOOK) {

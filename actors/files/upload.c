@@ -31,21 +31,22 @@ const struct field file_append_fields[] = {FIELD_ID(1, file_append_in, id, 0),
 
 /* ---- the commands ---- */
 
-static enum err check_rights(struct rows *rows, const struct caller *caller, const struct file *file)
+static enum err check_rights(struct rows *rows, const struct caller *caller, const struct file *file, unsigned known)
 {
     struct channel_access access;
     if (FILE_HAS(file, picture)) {
-        return picture_check(rows, caller, file->channel, (enum picture)file->picture);
+        return picture_check(rows, caller, file->channel, (enum picture)file->picture, known);
     }
     TRY(channel_access(rows, file->channel, caller, &access));
     return (access.rights & RIGHT_ATTACH) != 0 ? OK : ERR_FORBIDDEN;
 }
 
 /* May he put a file of this size there? In a snapshot before the upload, and again in the reducer. */
-static enum err check(struct rows *rows, const struct caller *caller, const struct file *file, int64_t quota)
+static enum err check(struct rows *rows, const struct caller *caller, const struct file *file, int64_t quota,
+                      unsigned known)
 {
     int64_t used;
-    TRY(check_rights(rows, caller, file));
+    TRY(check_rights(rows, caller, file, known));
     TRY(quota_used(rows, TABLE_FILE_BYTES, caller->account, &used));
     return used <= quota && file->size <= quota - used ? OK : ERR_LIMIT_REACHED;
 }
@@ -71,7 +72,7 @@ enum err file_reserve_reduce(struct command_context *ctx, const void *raw, struc
     struct file file, other;
     (void)reply;
     TRY(unpack_file(ctx, in, &file));
-    TRY(check(ctx->rows, &ctx->caller, &file, in->quota));
+    TRY(check(ctx->rows, &ctx->caller, &file, in->quota, ctx->known));
     if (!id_is_none(file.space)) {
         int64_t quota = SPACE_QUOTA_SENT(file_add_fields, in, struct file_add_in);
         TRY(space_has_room(ctx, file.space, QUOTA_SPACE_FILE_MIB, quota, file.size));
@@ -106,7 +107,7 @@ enum err file_add_reduce(struct command_context *ctx, const void *raw, struct re
 {
     struct file file, reserved;
     TRY(unpack_file(ctx, raw, &file));
-    TRY(check_rights(ctx->rows, &ctx->caller, &file));
+    TRY(check_rights(ctx->rows, &ctx->caller, &file, ctx->known));
     TRY(find_reserved(ctx, file.id, &reserved));
     FILE_SET(&file, space, reserved.space);
     file_end_upload(&file);
@@ -269,7 +270,7 @@ static enum err look(struct procedure *p)
     }
     const struct quota_ask ask = {QUOTA_FILE_MIB, TABLE_FILE_BYTES, p->caller.account, home, file->size};
     TRY(quota_left(p, &ask, &quota));
-    enum err err = check(procedure_rows(p, home), &p->caller, file, quota);
+    enum err err = check(procedure_rows(p, home), &p->caller, file, quota, p->known);
     if (err == ERR_LIMIT_REACHED && p->quotas != NULL) {
         return reply_limit(p->reply, p->arena, err, "The account's quota is %lld MiB of files: delete some first",
                            (long long)(p->quotas->list[QUOTA_FILE_MIB] >> 20));

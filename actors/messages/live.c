@@ -517,7 +517,7 @@ struct event_head {
     bool only_author;
     bool hidden; /* from all but moderators and its author */
     struct id author;
-    bool has_reactions;
+    bool has_reactions, has_tags;
 };
 
 /* Without a head there is nothing to tell. What is hidden is deleted for all but moderators and its author. */
@@ -537,8 +537,8 @@ static enum err write_text(struct rows *rows, const struct news *news, bool mode
         buf_add(out, &head, sizeof head);
         add_deleted(news, out);
     } else if (!gone) {
-        struct event_head head = {is_new ? 'c' : 'h', message.only_author, false, message.author_id,
-                                  message.reactions.len > 0};
+        struct event_head head = {is_new ? 'c' : 'h', message.only_author,       false,
+                                  message.author_id,  message.reactions.len > 0, channel_tags_possible(message.text)};
         buf_add(out, &head, sizeof head);
         return field_json_from_pack(out, message_fields, packed);
     }
@@ -570,7 +570,7 @@ static enum err is_blocked(struct query_context *ctx, const struct place *place,
                : blocks_has(&place->blocks, author, out);
 }
 
-/* A reader who blocks somebody counts other reactions than the shared text has. */
+/* The shared text has no names of tagged channels, and a reader who blocks somebody counts other reactions. */
 static enum err view_text(struct query_context *ctx, struct rows *rows, const struct news *news, struct buf *out)
 {
     struct arena arena = {0};
@@ -613,7 +613,7 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
     if (head.type != 0 && !blocked && (!head.only_author || own)) {
         const char *type = head.type == 'c' ? created : head.type == 'h' ? changed : deleted;
         size_t event = begin_event(ctx, place, type, out);
-        if (head.has_reactions && (place->blocks.rows != NULL || place->blocks_filter != 0)) {
+        if (head.has_tags || (head.has_reactions && (place->blocks.rows != NULL || place->blocks_filter != 0))) {
             TRY(view_text(ctx, rows, news, out));
         } else {
             buf_add(out, text.ptr + sizeof head, text.len - sizeof head);

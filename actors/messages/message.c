@@ -2,6 +2,7 @@
 #include "actors/auth/limits.h"
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
+#include "actors/messages/channel_tag.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
 
@@ -37,6 +38,8 @@ const struct field message_fields[] = {
     FIELD_OBJECTS(20, message, files, attachment_fields, struct attachment, 0, LIMIT_MESSAGE_FILES, 0),
     FIELD_ID(24, message, webhook, 0),
     FIELD_ID(25, message, space, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_OBJECTS, 40, message, channels, 0), .sub = tagged_channel_fields,
+     .sub_size = sizeof(struct tagged_channel), .max = LIMIT_CHANNEL_TAGS, .since = 3},
     FIELDS_NAMED("ChannelMessage")};
 
 enum err message_find(struct rows *rows, struct id channel, struct id id, struct message *out, struct bytes *out_packed)

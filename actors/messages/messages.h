@@ -68,6 +68,7 @@ struct message {
                                who was to get it dropped it */
     struct bytes mentions;  /* of struct mention */
     struct bytes reactions; /* of struct reaction_count */
+    struct bytes channels;  /* of struct tagged_channel, for one reader; never stored (channel_tag.h) */
     struct bytes files;     /* of struct attachment (actors/files/files.h) */
     struct id answered;     /* who wrote reply_to; he is told as if he were named */
     struct id change;       /* its last one in TABLE_MESSAGE_LOG; none: it never changed */

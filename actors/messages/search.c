@@ -7,9 +7,12 @@
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
+enum { ZONE_CHARS_MAX = 64 };
+
 #define QUERY_FIELDS                                                                                 \
     FIELD_STRING(2, search_in, q, 1, LIMIT_SEARCH_CHARS, FIELD_QUERY | FIELD_REQUIRED | FIELD_TEXT), \
-        FIELD_INT(3, search_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELD_CURSOR(4, search_in)
+        FIELD_INT(3, search_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELD_CURSOR(4, search_in),      \
+        FIELD_STRING(5, search_in, time_zone, 1, ZONE_CHARS_MAX, FIELD_QUERY)
 const struct field message_search_fields[] = {FIELD_ID(1, search_in, id, FIELD_QUERY | FIELD_REQUIRED), QUERY_FIELDS,
                                               FIELDS_END};
 const struct field message_search_all_fields[] = {QUERY_FIELDS, FIELDS_END};
@@ -47,12 +50,18 @@ static enum err read_text(struct search *search, struct place *place, struct byt
     struct message message = {0};
     bool listed;
     TRY(field_unpack(message_fields, packed, &message));
+    if (search_filter_excludes_older(&search->query.filter, &message)) {
+        place->done = true;
+        return OK;
+    }
     TRY(message_is_listed(&message, &place->access, &search->ctx->caller, &search->viewer.blocks, &listed));
     if (!listed) {
         return OK;
     }
     search->texts -= (int)(message.text.len / LIMIT_SEARCH_TEXT_BYTES);
-    if (!search_scope_matches(place->scope, &message, &search->folded)) {
+    struct message spelled = message;
+    TRY(channel_tags_spell(place->scope->rows, search->ctx->arena, &search->ctx->caller, &spelled));
+    if (!search_scope_matches(place->scope, &spelled, &search->folded)) {
         return OK;
     }
     place->found = packed;
@@ -88,6 +97,28 @@ static enum err add_edited(struct search *search, struct place *place)
     return OK;
 }
 
+/* Passes over a block whose oldest message is too new. Edits do not change a message's date. */
+static enum err skip_if_too_new(struct search *search, struct place *place)
+{
+    struct message oldest = {0};
+    struct bytes packed;
+    struct id id;
+    if (search->query.filter.until_ms == INT64_MAX) {
+        return OK;
+    }
+    search->texts--;
+    enum err err = search_seek_from(place->scope->rows, TABLE_MESSAGE, place->access.channel,
+                                    id_next(place->block.after), &id, &packed);
+    if (err != OK) {
+        return none_is_ok(err);
+    }
+    TRY(field_unpack(message_fields, packed, &oldest));
+    if (search_filter_excludes_newer(&search->query.filter, &oldest)) {
+        place->bits = (struct search_bits){{0}};
+    }
+    return OK;
+}
+
 static enum err enter_block(struct search *search, struct place *place)
 {
     struct bytes value;
@@ -98,7 +129,8 @@ static enum err enter_block(struct search *search, struct place *place)
     TRY(search_block_read(value, &place->block));
     search_scope_candidates(place->scope, &place->block, &place->bits);
     place->in_block = true;
-    return add_edited(search, place);
+    TRY(add_edited(search, place));
+    return skip_if_too_new(search, place);
 }
 
 static void leave_block(struct place *place)
@@ -237,6 +269,11 @@ static enum err add_channels(struct search *search, const struct channel_access 
     TRY(search_scope_open(ctx, &search->query, channels[0].space, scope));
     for (size_t i = 0; i < len; i++) {
         struct place place = {.access = channels[i], .scope = scope, .at = search->before};
+        bool is_covered;
+        TRY(search_filter_covers(&search->query.filter, scope->rows, channels[i].channel, &is_covered));
+        if (!is_covered) {
+            continue;
+        }
         TRY(begin(&place));
         buf_add(&search->all, &place, sizeof place);
         search->len++;
@@ -309,10 +346,14 @@ static enum err read_cursor(struct bytes cursor, struct id *out)
 static enum err search_in(struct query_context *ctx, const struct search_in *in, add_places add, struct reply *reply)
 {
     struct search search = {.ctx = ctx, .texts = LIMIT_SEARCH_TEXTS, .blocks = LIMIT_SEARCH_BLOCKS};
-    TRY(search_query_parse(ctx, in->q, &search.query, reply));
+    TRY(search_query_parse(ctx, in, true, &search.query, reply));
     TRY(read_cursor(in->cursor, &search.before));
     TRY(message_viewer_open(ctx, &search.viewer));
     enum err err = add(&search, in->id); /* last: what is wrong with the question is said first */
+    if (err == OK && search.len == 0 && search.query.filter.in_len > 0) { /* no channel has that name: "in:out" */
+        err = search_query_parse(ctx, in, false, &search.query, reply);
+        err = err == OK ? add(&search, in->id) : err;
+    }
     if (err == OK && search.len > LIMIT_SEARCH_CHANNELS) {
         err = reply_limit(reply, ctx->arena, ERR_LIMIT_REACHED,
                           "A search can cover at most %d channels and conversations: search one community instead",

@@ -112,7 +112,7 @@ enum err search_repair(struct rows *rows) MUST_USE;
 struct search_in {
     struct fieldset set;
     struct id id; /* a channel or a space */
-    struct bytes q;
+    struct bytes q, time_zone;
     int64_t limit;
     struct bytes cursor;
 };

@@ -33,26 +33,6 @@ static bool skip(struct bytes *text, struct bytes prefix)
     return len > 0;
 }
 
-/* from:bob, from:@bob or from:"Ada Lovelace". Without a name it is the word "from". */
-static bool take_author(struct query_context *ctx, struct bytes *rest, struct search_query *out)
-{
-    struct bytes after = *rest;
-    if (out->from.len > 0 || !skip(&after, BYTES_LIT("from:"))) {
-        return false;
-    }
-    (void)skip(&after, BYTES_LIT("@"));
-    char end = skip(&after, BYTES_LIT("\"")) ? '"' : ' ';
-    out->from = fold_name(ctx->arena, bytes_cut(&after, end));
-    if (out->from.len == 0) {
-        return false;
-    }
-    if (bytes_is(out->from, "me")) { /* a username that nobody can have */
-        out->from_me = ctx->caller.account;
-    }
-    *rest = after;
-    return true;
-}
-
 /* Phones and other languages' keyboards type the typographic ones. */
 static bool skip_quotation_mark(struct bytes *text)
 {
@@ -65,51 +45,133 @@ static bool skip_quotation_mark(struct bytes *text)
     return false;
 }
 
-/* Folds the words between pairs of quotation marks. A mark without a partner is punctuation. */
-static struct bytes fold_quoted(struct arena *arena, struct bytes text)
+static struct bytes take_bytes(struct bytes *text, size_t len)
 {
-    struct buf quoted = {0};
-    const uint8_t *opened = NULL;
-    while (text.len > 0) {
-        const uint8_t *at = text.ptr;
-        if (!skip_quotation_mark(&text)) {
-            text = bytes_of(text.ptr + 1, text.len - 1);
-        } else if (opened == NULL) {
-            opened = text.ptr;
-        } else {
-            words_fold(bytes_of(opened, (size_t)(at - opened)), &quoted);
-            opened = NULL;
-        }
-    }
-    return keep(arena, &quoted);
+    struct bytes taken = bytes_of(text->ptr, len);
+    *text = bytes_of(text->ptr + len, text->len - len);
+    return taken;
 }
 
-enum err search_query_parse(struct query_context *ctx, struct bytes q, struct search_query *out, struct reply *reply)
+/* Takes a text in quotation marks. A mark without a partner is punctuation. */
+static bool take_quoted(struct bytes *rest, struct bytes *out)
 {
-    struct buf words = {0}, hashes = {0}, without_author = {0};
-    *out = (struct search_query){0};
-    while (q.len > 0) {
-        if (take_author(ctx, &q, out)) {
+    struct bytes text = *rest;
+    if (!skip_quotation_mark(&text)) {
+        return false;
+    }
+    for (struct bytes after = text; after.len > 0; (void)take_bytes(&after, 1)) {
+        *out = bytes_of(text.ptr, (size_t)(after.ptr - text.ptr));
+        if (skip_quotation_mark(&after)) {
+            *rest = after;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Takes at least one byte, and ends before a space or a quotation mark. */
+static struct bytes take_word(struct bytes *rest)
+{
+    struct bytes after = *rest;
+    size_t len = 0;
+    do {
+        len++;
+        after = bytes_of(rest->ptr + len, rest->len - len);
+    } while (after.len > 0 && after.ptr[0] != ' ' && !skip_quotation_mark(&after));
+    return take_bytes(rest, len);
+}
+
+static enum err set_author(struct query_context *ctx, struct bytes name, struct search_query *out)
+{
+    out->from = fold_name(ctx->arena, name);
+    if (bytes_is(out->from, "me")) { /* a username that nobody can have */
+        out->from_me = ctx->caller.account;
+    }
+    return out->from.len > 0 ? OK : ERR_NOT_FOUND;
+}
+
+struct parser {
+    struct query_context *ctx;
+    struct search_query *query;
+    struct reply *reply;
+    bool takes_in;
+    struct bytes rest;
+    struct buf words, quoted;
+};
+
+/* from:bob, from:@bob, in:"two words". Errors: ERR_NOT_FOUND, no filter begins here. */
+static enum err take_filter(struct parser *parser)
+{
+    struct bytes after = parser->rest, name = bytes_cut(&after, ':'), value;
+    bool is_author = bytes_is_nocase(name, "from") && parser->query->from.len == 0;
+    (void)skip(&after, is_author ? BYTES_LIT("@") : BYTES_LIT("#"));
+    if (!take_quoted(&after, &value)) {
+        value = skip(&after, BYTES_LIT("\"")) ? take_bytes(&after, after.len) : bytes_cut(&after, ' ');
+    }
+    if (value.len == 0 || (bytes_is_nocase(name, "in") && !parser->takes_in)) {
+        return ERR_NOT_FOUND;
+    }
+    TRY(is_author ? set_author(parser->ctx, value, parser->query)
+                  : search_filter_add(&parser->query->filter, name, value, parser->reply));
+    parser->rest = after;
+    return OK;
+}
+
+static void add_terms(struct parser *parser, struct bytes text)
+{
+    struct search_query *query = parser->query;
+    while (text.len > 0) {
+        struct bytes term = bytes_cut(&text, ' ');
+        (void)skip(&term, BYTES_LIT("@"));
+        words_fold(term, &parser->words);
+        if (term.len > 0 && query->terms_len < ARRAY_LEN(query->terms)) {
+            query->terms[query->terms_len++] = term;
+        }
+    }
+}
+
+static enum err parse(struct parser *parser)
+{
+    while (parser->rest.len > 0) {
+        struct bytes phrase;
+        if (skip(&parser->rest, BYTES_LIT(" "))) {
             continue;
         }
-        struct bytes term = bytes_cut(&q, ' ');
-        buf_add_bytes(&without_author, term);
-        buf_add_char(&without_author, ' ');
-        (void)skip(&term, BYTES_LIT("@"));
-        words_fold(term, &words);
-        if (term.len > 0 && out->terms_len < ARRAY_LEN(out->terms)) {
-            out->terms[out->terms_len++] = term;
+        if (take_quoted(&parser->rest, &phrase)) {
+            words_fold(phrase, &parser->quoted);
+            buf_add_char(&parser->quoted, '\n');
+            add_terms(parser, phrase);
+            continue;
+        }
+        if (skip_quotation_mark(&parser->rest)) {
+            continue;
+        }
+        enum err err = take_filter(parser);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (err == ERR_NOT_FOUND) {
+            add_terms(parser, take_word(&parser->rest));
         }
     }
-    words_hash_wanted(buf_bytes(&words), &hashes);
+    return OK;
+}
+
+enum err search_query_parse(struct query_context *ctx, const struct search_in *in, bool takes_in,
+                            struct search_query *out, struct reply *reply)
+{
+    struct parser parser = {.ctx = ctx, .query = out, .reply = reply, .takes_in = takes_in, .rest = in->q};
+    struct buf hashes = {0};
+    *out = (struct search_query){.filter = search_filter_none()};
+    enum err err = parse(&parser);
+    words_hash_wanted(buf_bytes(&parser.words), &hashes);
     hashes.len = MIN(hashes.len, LIMIT_SEARCH_HASHES * sizeof(uint16_t));
-    out->quoted = fold_quoted(ctx->arena, keep(ctx->arena, &without_author));
-    out->words = keep(ctx->arena, &words);
+    out->quoted = keep(ctx->arena, &parser.quoted);
+    out->words = keep(ctx->arena, &parser.words);
     out->hashes = keep(ctx->arena, &hashes);
-    if (out->hashes.len == 0 && out->from.len == 0) {
+    TRY(err);
+    if (out->hashes.len == 0 && out->from.len == 0 && !search_filter_is_set(&out->filter)) {
         return reply_invalid(reply, "?q", "no_words", "The query contains no searchable word");
     }
-    return OK;
+    return search_filter_set_zone(&out->filter, in->time_zone, reply);
 }
 
 /* ---- in one community, conversation or wall ---- */
@@ -125,6 +187,16 @@ static enum err find_author(struct arena *arena, struct id space, struct search_
         scope->author = first.account;
     }
     return OK;
+}
+
+/* A block has the words of a tag's id, not the channel's name. One of these words, the version and the partition, is
+ * the same for all channels of a community. */
+static void hash_tags(struct id space, struct buf *out)
+{
+    enum { WORD_AT = 14, WORD_BYTES = 4 };
+    char text[ID_TEXT_BYTES];
+    id_format(space, text);
+    words_hash_wanted(bytes_of(text + WORD_AT, WORD_BYTES), out);
 }
 
 static enum err find_renamed(struct arena *arena, struct id space, struct search_scope *scope)
@@ -148,7 +220,8 @@ static enum err find_renamed(struct arena *arena, struct id space, struct search
         }
         scope->renamed = kept;
     }
-    scope->renamed_hashes = keep(arena, &hashes);
+    hash_tags(space, &hashes);
+    scope->other_hashes = keep(arena, &hashes);
     return OK;
 }
 
@@ -173,9 +246,9 @@ void search_scope_candidates(const struct search_scope *scope, const struct sear
                              struct search_bits *out)
 {
     search_block_find(block, scope->hashes, out);
-    for (size_t at = 0; at < scope->renamed_hashes.len; at += sizeof(uint16_t)) {
+    for (size_t at = 0; at < scope->other_hashes.len; at += sizeof(uint16_t)) {
         struct search_bits mentioning;
-        search_block_find(block, bytes_of(scope->renamed_hashes.ptr + at, sizeof(uint16_t)), &mentioning);
+        search_block_find(block, bytes_of(scope->other_hashes.ptr + at, sizeof(uint16_t)), &mentioning);
         for (size_t i = 0; i < ARRAY_LEN(out->b); i++) {
             out->b[i] |= mentioning.b[i];
         }
@@ -211,12 +284,15 @@ static void fold_new_names(const struct search_scope *scope, const struct messag
 
 bool search_scope_matches(const struct search_scope *scope, const struct message *message, struct buf *folded)
 {
-    if (!is_by_author(scope, message, folded)) {
+    if (!search_filter_matches(&scope->query->filter, message) || !is_by_author(scope, message, folded)) {
         return false;
     }
     folded->len = 0;
     search_fold(message, folded);
     fold_new_names(scope, message, folded);
-    return words_contain(buf_bytes(folded), scope->query->words) &&
-           words_contain_whole(buf_bytes(folded), scope->query->quoted);
+    bool matches = words_contain(buf_bytes(folded), scope->query->words);
+    for (struct bytes phrases = scope->query->quoted; matches && phrases.len > 0;) {
+        matches = words_contain_phrase(buf_bytes(folded), bytes_cut(&phrases, '\n'));
+    }
+    return matches;
 }

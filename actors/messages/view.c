@@ -123,6 +123,12 @@ enum err message_view(const struct message_viewer *viewer, const struct message 
     bool on_wall = id_eq(message->author_id, message->channel); /* which has no members */
     TRY(shown.reactions.len > 0 ? view_reactions(viewer, rows, &shown) : OK);
     TRY(shown.mentions.len > 0 && !on_wall ? view_mentions(viewer->arena, rows, &shown) : OK);
+    if (channel_tags_possible(shown.text)) {
+        TRY(channel_tags_list(rows, viewer->arena, &ctx->caller, message, &shown.channels));
+    }
+    if (shown.channels.len > 0) {
+        MESSAGE_SET(&shown, channels, shown.channels);
+    }
     field_pack(&out, message_fields, &shown);
     *packed = arena_copy(viewer->arena, buf_bytes(&out));
     buf_free(&out);

@@ -1,9 +1,9 @@
-/* A stored message as one reader sees it: reactions without those of blocked users, the reader's own ones marked, and
- * mentioned members under their current usernames. */
+/* A stored message as one reader sees it: reactions without those of blocked users, the reader's own ones marked,
+ * mentioned members under their current usernames, and the names of tagged channels. */
 #ifndef BELFRY_ACTORS_MESSAGES_VIEW_H
 #define BELFRY_ACTORS_MESSAGES_VIEW_H
 
-#include "actors/messages/messages.h"
+#include "actors/messages/channel_tag.h"
 
 struct message_viewer {
     struct query_context *ctx; /* its caller is the reader */
@@ -16,7 +16,7 @@ enum err message_viewer_open(struct query_context *ctx, struct message_viewer *o
 /* False: every reader sees the stored record. */
 static inline bool message_view_varies(const struct message *message)
 {
-    return message->reactions.len > 0 || message->mentions.len > 0;
+    return message->reactions.len > 0 || message->mentions.len > 0 || channel_tags_possible(message->text);
 }
 /* Replaces *packed, the message's record, with what the reader sees; arena memory. */
 enum err message_view(const struct message_viewer *viewer, const struct message *message,

@@ -193,7 +193,13 @@ static enum err list_override(struct exporting *e, struct bytes item)
     struct override said = {0};
     struct moved_override out = {0};
     TRY(field_unpack(override_fields, item, &said));
-    TRY(find_role(e, said.role));
+    if (said.member) {
+        struct moved_person who;
+        TRY(find_person(e, said.role, &who));
+        MOVE_SET(moved_override, &out, member, who);
+    } else {
+        TRY(find_role(e, said.role));
+    }
     COPY(moved_override, &out, &said, role);
     COPY(moved_override, &out, &said, allow);
     COPY(moved_override, &out, &said, deny);

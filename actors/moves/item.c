@@ -38,12 +38,14 @@ const struct field moved_role_fields[] = {FIELD_ID(1, moved_role, id, FIELD_REQU
                                           MS(6, moved_role, from_ms, FIELD_REQUIRED),
                                           FIELDS_END};
 
-const struct field moved_override_fields[] = {FIELD_ID(1, moved_override, role, FIELD_REQUIRED),
-                                              RIGHTS(2, moved_override, allow),
-                                              RIGHTS(3, moved_override, deny),
-                                              MS(4, moved_override, from_ms, FIELD_REQUIRED),
-                                              MS(5, moved_override, again_ms, FIELD_REQUIRED),
-                                              FIELDS_END};
+const struct field moved_override_fields[] = {
+    FIELD_ID(1, moved_override, role, FIELD_REQUIRED),
+    RIGHTS(2, moved_override, allow),
+    RIGHTS(3, moved_override, deny),
+    MS(4, moved_override, from_ms, FIELD_REQUIRED),
+    MS(5, moved_override, again_ms, FIELD_REQUIRED),
+    {FIELD_AT(TYPE_OBJECT, 6, moved_override, member, 0), .sub = moved_person_fields, .since = 3},
+    FIELDS_END};
 
 const struct field moved_channel_fields[] = {
     FIELD_ID(1, moved_channel, id, FIELD_REQUIRED),

@@ -36,6 +36,7 @@ struct moved_override {
     struct fieldset set;
     struct id role;
     int64_t allow, deny, from_ms, again_ms;
+    struct moved_person member; /* the override is this member's own; `role` has the same id */
 };
 
 struct moved_channel {

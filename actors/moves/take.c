@@ -2,6 +2,7 @@
 #include "actors/auth/limits.h"
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
+#include "actors/messages/channel_tag.h"
 #include "actors/messages/limits.h"
 #include "actors/messages/messages.h"
 #include "actors/moves/inner.h"
@@ -83,7 +84,16 @@ static enum err add_override(const struct taking *t, struct bytes item, struct b
     struct override said = {0};
     struct id role;
     TRY(field_unpack(moved_override_fields, item, &from));
-    TRY(new_role(t, from.role, &role));
+    if (MOVE_HAS(moved_override, &from, member)) {
+        const struct move_match *who = move_find_person(t, from.member.id);
+        if (who == NULL) {
+            return OK;
+        }
+        role = who->account;
+        OVERRIDE_SET(&said, member, true);
+    } else {
+        TRY(new_role(t, from.role, &role));
+    }
     OVERRIDE_SET(&said, role, role);
     OVERRIDE_SET(&said, allow, from.allow);
     OVERRIDE_SET(&said, deny, from.deny);
@@ -304,6 +314,24 @@ static bool add_token(const struct renamed *renamed, struct bytes text, struct b
     return false;
 }
 
+/* Tags of this community's channels get their new ids. */
+static void retag(const struct taking *t, struct message *message)
+{
+    struct bytes rest = message->text, before;
+    struct buf text = {0};
+    struct id old, id;
+    while (channel_tag_next(&rest, &before, &old)) {
+        char name[ID_TEXT_BYTES];
+        id_format(find_channel(t, old, &id) == OK ? id : old, name);
+        buf_add_bytes(&text, before);
+        buf_printf(&text, "<#%.*s>", ID_TEXT_BYTES, name);
+    }
+    if (text.len > 0) {
+        buf_add_bytes(&text, rest);
+        MESSAGE_SET(message, text, keep(t, &text));
+    }
+}
+
 static enum err set_text(const struct taking *t, const struct moved_message *from, struct message *message)
 {
     struct renamed renamed = {.len = 0};
@@ -328,6 +356,9 @@ static enum err set_text(const struct taking *t, const struct moved_message *fro
     }
     if (text.len > 0) {
         MESSAGE_SET(message, text, keep(t, &text));
+    }
+    if (t->ctx->known >= 3) {
+        retag(t, message);
     }
     return OK;
 }

@@ -1,5 +1,5 @@
 /* An account's setting of who may start a conversation with it, or assign it a reminder. */
-#include "actors/people/privacy.h"
+#include "actors/shared/privacy.h"
 
 #include "actors/auth/auth.h"
 #include "actors/people/inner.h"

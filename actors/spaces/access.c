@@ -159,8 +159,9 @@ static enum err pass(const struct standing *who, const struct channel *channel, 
         if (id_eq(said.role, who->space)) {
             to_all = (unsigned)said.allow;
             from_all = (unsigned)said.deny;
-        } else if (is_among(who->roles, who->roles_len + who->restrictions_len, said.role)) {
-            bool holds = is_among(who->roles, who->roles_len, said.role); /* or it only restricts him */
+        } else if (said.member ? id_eq(said.role, who->member.id)
+                               : is_among(who->roles, who->roles_len + who->restrictions_len, said.role)) {
+            bool holds = said.member || is_among(who->roles, who->roles_len, said.role); /* or it only restricts him */
             said.allow = holds ? said.allow : 0;
             allow |= (unsigned)said.allow;
             deny |= (unsigned)said.deny;

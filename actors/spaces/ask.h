@@ -17,8 +17,9 @@ struct space_in {
     struct bytes name, description;
     bool public;
     int reactions;
+    struct bytes owner; /* the caller's username, if the command may go to another partition than the account's */
 };
-extern const struct field space_create_fields[], space_patch_fields[];
+extern const struct field space_create_fields[], space_create_command_fields[], space_patch_fields[];
 
 struct channel_in {
     struct fieldset set;
@@ -50,6 +51,7 @@ struct member_out {
     struct bytes roles, restrictions; /* TYPE_STRINGS: their ids */
     bool owner;
     int64_t joined_at;
+    struct bytes first_name, last_name, status; /* of the account */
 };
 extern const struct field member_out_fields[];
 
@@ -67,6 +69,7 @@ struct override_in {
     struct id id, role;
     int64_t allow, deny;
     bool history;
+    bool member; /* in a new channel's list: `role` is a member's account */
 };
 extern const struct field override_put_fields[], override_ask_fields[], override_item_fields[];
 
@@ -74,7 +77,8 @@ struct list_members_in {
     struct fieldset set;
     struct id id;
     int64_t limit;
-    struct bytes cursor, q;
+    struct bytes cursor, q, ids;
+    bool names;
 };
 extern const struct field list_members_fields[];
 
@@ -82,8 +86,10 @@ struct invitation_in {
     struct fieldset set;
     struct id id, invitation;
     int64_t max_uses, expires_at;
-    struct bytes code, digest, username; /* of who accepts */
+    struct bytes code, digest, username; /* of who accepts, or is invited */
     int64_t space_quota;
+    struct id invitee;
+    bool unheard;
 };
 extern const struct field invitation_create_fields[], invitation_ask_fields[], invitation_code_fields[],
     invitation_accept_fields[];
@@ -195,6 +201,8 @@ enum spaces_op {
     SPACE_QUOTA_PUT,
     SPACE_TRANSFER,
     SPACES_ERASE = 60,
+    INVITATION_LIST_RECEIVED,
+    INVITATION_ACCEPT_RECEIVED,
     SPACES_DO = 64, /* and above: commands */
     SPACES_DO_ERASE = SPACES_DO + SPACES_ERASE
 };

@@ -1,6 +1,7 @@
 /* What always holds of the rows of spaces. */
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/invitee.h"
 #include "actors/spaces/notify.h"
 #include "node/base/walk.h"
 
@@ -111,16 +112,22 @@ static enum err check_invitations(struct rows *rows)
 {
     struct walk walk = walk_of(rows, TABLE_SPACE_INVITATION, BYTES_NONE);
     struct bytes key, value;
-    uint64_t count = 0;
+    uint64_t count = 0, personal = 0;
     enum err err;
     while ((err = walk_next(&walk, &key, &value)) == OK) {
         struct invitation invitation = {0};
         TRY(field_unpack(invitation_fields, value, &invitation));
+        if (invitation_is_personal(&invitation)) {
+            struct id_pair back = id_pair(invitation.invitee_id, invitation.id);
+            TRY(is_there(rows, TABLE_SPACE_INVITEE, id_pair_bytes(&back)));
+            personal++;
+        }
         TRY(rows_get(rows, TABLE_INVITATION, invitation.digest, &value) == OK && bytes_eq(value, key) ? OK
                                                                                                       : ERR_CORRUPT);
         count++;
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(count_is(rows, TABLE_SPACE_INVITEE, BYTES_NONE, personal));
     return count_is(rows, TABLE_INVITATION, BYTES_NONE, count);
 }
 

@@ -1,5 +1,7 @@
 /* An account is deleted: it leaves all spaces. Another member inherits what it owned. */
 #include "actors/spaces/inner.h"
+#include "actors/spaces/invitee.h"
+#include "actors/spaces/member_override.h"
 #include "actors/spaces/seal.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
@@ -75,6 +77,7 @@ static enum err leave(struct command_context *ctx, struct id space, struct id ac
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(audit_erase_nicknames(ctx, space, &who.member));
     TRY(member_erase(ctx->rows, space, &who.member));
+    TRY(member_overrides_forget(ctx, space, account));
     TRY(who.state.direct ? announce_leave(ctx, &who, account, ACTIVITY_LEFT) : OK);
     STATE_SET(&who.state, members, who.state.members - 1);
     return last ? space_end(ctx, &who) : standing_save(ctx, &who, true);
@@ -112,7 +115,12 @@ static enum err forget_one(struct command_context *ctx, struct id account, unsig
     }
     err = first_space(ctx->rows, TABLE_SPACE_LEFT_BY, account, &space);
     if (err != ERR_NOT_FOUND) {
-        return err == OK ? restrictions_erase(ctx->rows, space, account) : err;
+        TRY(err == OK ? member_overrides_forget(ctx, space, account) : err);
+        return restrictions_erase(ctx->rows, space, account);
+    }
+    err = invitee_forget(ctx, account);
+    if (err != ERR_NOT_FOUND) {
+        return err;
     }
     TRY(first_space(ctx->rows, TABLE_SPACE_BANNED, account, &space));
     return unban(ctx, space, account);

@@ -2,6 +2,7 @@
 
 #include "actors/auth/auth.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/member_override.h"
 
 static enum err load(struct command_context *ctx, struct id space, struct standing *out)
 {
@@ -29,13 +30,19 @@ struct named {
 };
 _Static_assert(LIMIT_ROLES_OF_MEMBER <= LIMIT_CHANNEL_OVERRIDES, "struct named has room for both");
 
-static enum err name_role(struct rows *rows, struct id space, struct id role, struct named *named)
+static enum err name_once(struct id role, struct named *named)
 {
     TRY(named->len < ARRAY_LEN(named->list) ? OK : ERR_LIMIT_REACHED);
     for (size_t i = 0; i < named->len; i++) {
         TRY(id_eq(named->list[i], role) ? ERR_CONFLICT : OK);
     }
     named->list[named->len++] = role;
+    return OK;
+}
+
+static enum err name_role(struct rows *rows, struct id space, struct id role, struct named *named)
+{
+    TRY(name_once(role, named));
     return find(rows, TABLE_SPACE_ROLE, space, role);
 }
 
@@ -71,9 +78,21 @@ static enum err check_overrides(struct rows *rows, const struct channel *channel
     while (field_objects_next(&rest, &item)) {
         struct override said = {0};
         TRY(field_unpack(override_fields, item, &said));
-        TRY(name_role(rows, channel->space, said.role, &named));
+        TRY(said.member ? name_once(said.role, &named) : name_role(rows, channel->space, said.role, &named));
         bool fits = ((said.allow | said.deny) & ~(int64_t)CHANNEL_RIGHTS) == 0 && (said.allow & said.deny) == 0;
         TRY(fits ? OK : ERR_BAD_REQUEST);
+    }
+    return OK;
+}
+
+/* Members come after channels. */
+static enum err note_members(struct rows *rows, const struct channel *channel)
+{
+    struct bytes rest = channel->overrides, item;
+    while (field_objects_next(&rest, &item)) {
+        struct override said = {0};
+        TRY(field_unpack(override_fields, item, &said));
+        TRY(said.member ? member_overrides_note(rows, channel->space, said.role) : OK);
     }
     return OK;
 }
@@ -98,6 +117,7 @@ enum err space_import_channel(struct command_context *ctx, const struct channel 
     TRY(is_new(account_find(ctx->rows, channel->id, &wall)));
     TRY(id_is_none(channel->parent) ? OK : check_folder(ctx->rows, channel));
     TRY(check_overrides(ctx->rows, channel));
+    TRY(note_members(ctx->rows, channel));
     TRY(record_store(ctx->rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel));
     TRY(rows_put(ctx->rows, TABLE_SPACE_CHANNEL, id_pair_bytes(&key), BYTES_NONE));
     STATE_SET(&who.state, channels, who.state.channels + 1);

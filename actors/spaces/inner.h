@@ -35,7 +35,15 @@ enum err space_end(struct command_context *ctx, const struct standing *who) MUST
 enum err space_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 enum err space_get_query(struct query_context *ctx, const void *in, struct reply *reply);
 enum err space_list_query(struct query_context *ctx, const void *in, struct reply *reply);
-extern const struct step space_create_steps[], space_patch_steps[], space_delete_steps[], space_delete_any_steps[];
+extern const struct step space_patch_steps[], space_delete_steps[], space_delete_any_steps[];
+
+/* create.c */
+enum { SPREAD_SPACES_SINCE = 3 }; /* command version */
+struct space_create_state {
+    struct space_in in;
+    unsigned other; /* where a node with a later command version would have sent the request; 0: it was not read */
+};
+extern const struct step space_create_steps[];
 
 /* channel.c */
 enum err channel_tag(const struct command_context *ctx, const void *in, uint64_t *out);
@@ -101,6 +109,8 @@ enum err direct_leave(struct command_context *ctx, struct standing *who) MUST_US
 
 /* member_list.c: showing members, and the steps that change them. */
 void member_show(struct arena *arena, const struct standing *member, struct member_out *out);
+enum err member_list_address(const struct caller *caller, const void *in, struct arena *arena, unsigned partitions,
+                             struct address *out);
 enum err member_list_query(struct query_context *ctx, const void *in, struct reply *reply);
 /* The names that begin so: a prefix of keys in TABLE_SPACE_NAME; type: u for usernames, n for nicknames. */
 struct bytes member_name_prefix(struct arena *arena, struct id space, char type, struct bytes name);
@@ -140,6 +150,12 @@ enum err invitation_list_query(struct query_context *ctx, const void *in, struct
 /* The code names the partition. */
 enum err invitation_address(const void *raw, struct arena *arena, unsigned partitions, struct address *out);
 enum err invitation_erase(struct rows *rows, struct id space, const struct invitation *invitation) MUST_USE;
+/* Erases it, and notifies its invitee. The caller stores who->state. */
+enum err invitation_end(struct command_context *ctx, struct standing *who,
+                        const struct invitation *invitation) MUST_USE;
+/* Errors: ERR_NOT_FOUND, it has expired, or its creator may no longer invite. */
+enum err invitation_check_valid(struct rows *rows, struct id space, const struct invitation *invitation,
+                                int64_t wall_ms, struct standing *out_creator) MUST_USE;
 enum { INVITATION_CODE_BYTES = 2 + 16 };
 struct invitation_state {
     struct invitation_in in;
@@ -147,9 +163,10 @@ struct invitation_state {
     struct digest digest;
     struct address address;
     struct id space, creator;
+    struct bytes name; /* the key of the invitee's username */
 };
 extern const struct step invitation_create_steps[], invitation_get_steps[], invitation_delete_steps[],
-    invitation_accept_steps[];
+    invitation_accept_steps[], invitation_accept_received_steps[];
 
 /* export.c */
 extern const struct export_part spaces_exports[];

@@ -4,15 +4,21 @@
 #include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
 #include "actors/shared/page.h"
-#include "actors/spaces/inner.h"
+#include "actors/spaces/invitee.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
 #define INVITATION_SPACE FIELD_ID(1, invitation_in, id, FIELD_QUERY | FIELD_REQUIRED)
 const struct field invitation_create_fields[] = {
-    INVITATION_SPACE, FIELD_INT(2, invitation_in, max_uses, 1, LIMIT_SPACE_MEMBERS, 0),
-    FIELD_TIME(3, invitation_in, expires_at, 0), FIELD_BLOB(4, invitation_in, digest, DIGEST_BYTES),
+    INVITATION_SPACE,
+    FIELD_INT(2, invitation_in, max_uses, 1, LIMIT_SPACE_MEMBERS, 0),
+    FIELD_TIME(3, invitation_in, expires_at, 0),
+    FIELD_BLOB(4, invitation_in, digest, DIGEST_BYTES),
+    {FIELD_AT(TYPE_STRING, 7, invitation_in, username, 0), .min = 1, .max = LIMIT_USERNAME_CHARS,
+     .since = INVITEES_SINCE},
+    {FIELD_AT(TYPE_ID, 8, invitation_in, invitee, FIELD_HIDDEN), .since = INVITEES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 9, invitation_in, unheard, FIELD_HIDDEN), .since = INVITEES_SINCE},
     FIELDS_NAMED("NewInvitation")};
 const struct field invitation_ask_fields[] = {
     INVITATION_SPACE, FIELD_ID(5, invitation_in, invitation, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
@@ -34,8 +40,17 @@ static enum err store(struct rows *rows, struct id space, const struct invitatio
 enum err invitation_erase(struct rows *rows, struct id space, const struct invitation *invitation)
 {
     struct id_pair key = id_pair(space, invitation->id);
+    struct id_pair back = id_pair(invitation->invitee_id, invitation->id);
     TRY(rows_del(rows, TABLE_INVITATION, invitation->digest));
+    TRY(invitation_is_personal(invitation) ? rows_del(rows, TABLE_SPACE_INVITEE, id_pair_bytes(&back)) : OK);
     return rows_del(rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key));
+}
+
+enum err invitation_end(struct command_context *ctx, struct standing *who, const struct invitation *invitation)
+{
+    TRY(invitation_erase(ctx->rows, who->space, invitation));
+    STATE_SET(&who->state, invitations, who->state.invitations - 1);
+    return invitee_announce_end(ctx, who->space, invitation);
 }
 
 static bool is_over(const struct invitation *invitation, int64_t wall_ms)
@@ -43,21 +58,33 @@ static bool is_over(const struct invitation *invitation, int64_t wall_ms)
     return FIELD_HAS(invitation_fields, invitation, struct invitation, expires_at) && invitation->expires_at <= wall_ms;
 }
 
-/* One that is good. Errors: ERR_NOT_FOUND. */
-static enum err find(struct rows *rows, struct arena *arena, struct bytes digest, int64_t wall_ms, struct id *out_space,
+enum err invitation_check_valid(struct rows *rows, struct id space, const struct invitation *invitation,
+                                int64_t wall_ms, struct standing *out_creator)
+{
+    TRY(standing_find(rows, NULL, space, invitation->by, out_creator));
+    return is_over(invitation, wall_ms) || (out_creator->rights & RIGHT_INVITE) == 0 ? ERR_NOT_FOUND : OK;
+}
+
+static enum err load(struct rows *rows, struct arena *arena, struct bytes digest, struct id *out_space,
                      struct invitation *out)
 {
     struct bytes value;
     struct id_pair key;
-    struct standing maker;
     TRY(rows_get(rows, TABLE_INVITATION, digest, &value));
     TRY(value.len == sizeof key.b ? OK : ERR_CORRUPT);
     memcpy(key.b, value.ptr, sizeof key.b);
     memcpy(out_space->b, key.b, sizeof out_space->b);
     *out = (struct invitation){0};
-    TRY(record_load(rows, arena, TABLE_SPACE_INVITATION, id_pair_bytes(&key), invitation_fields, out));
-    TRY(standing_find(rows, NULL, *out_space, out->by, &maker));
-    return is_over(out, wall_ms) || (maker.rights & RIGHT_INVITE) == 0 ? ERR_NOT_FOUND : OK;
+    return record_load(rows, arena, TABLE_SPACE_INVITATION, id_pair_bytes(&key), invitation_fields, out);
+}
+
+/* One that is good. Errors: ERR_NOT_FOUND. */
+static enum err find(struct rows *rows, struct arena *arena, struct bytes digest, int64_t wall_ms, struct id *out_space,
+                     struct invitation *out)
+{
+    struct standing maker;
+    TRY(load(rows, arena, digest, out_space, out));
+    return invitation_check_valid(rows, *out_space, out, wall_ms, &maker);
 }
 
 /* ---- making and ending them ---- */
@@ -71,11 +98,46 @@ static enum err drop_expired(struct command_context *ctx, struct standing *who)
         struct invitation invitation = {0};
         TRY(field_unpack(invitation_fields, arena_copy(ctx->arena, value), &invitation));
         if (is_over(&invitation, ctx->wall_ms)) {
-            TRY(invitation_erase(ctx->rows, who->space, &invitation));
-            STATE_SET(&who->state, invitations, who->state.invitations - 1);
+            TRY(invitation_end(ctx, who, &invitation));
         }
     }
     return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* Finds the caller's valid invitation for the same user, and erases one that has expired or cannot arrive any longer.
+ * *out has no id if there is none. */
+static enum err find_repeated(struct command_context *ctx, struct standing *who, const struct invitation_in *in,
+                              struct invitation *out)
+{
+    struct id space;
+    TRY(invitee_check(ctx, who->space, in->invitee));
+    enum err err = load(ctx->rows, ctx->arena, in->digest, &space, out);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    if (is_over(out, ctx->wall_ms) || (out->unheard && !in->unheard)) {
+        TRY(invitation_end(ctx, who, out));
+        *out = (struct invitation){0};
+    }
+    return OK;
+}
+
+static void set_invitee(const struct command_context *ctx, const struct invitation_in *in,
+                        struct invitation *invitation)
+{
+    INVITATION_SET(invitation, invitee_id, in->invitee);
+    INVITATION_SET(invitation, invitee, in->username);
+    INVITATION_SET(invitation, max_uses, 1);
+    INVITATION_SET(invitation, expires_at, ctx->wall_ms + LIMIT_INVITEE_DAYS * 24LL * 3600 * 1000);
+    if (in->unheard) {
+        INVITATION_SET(invitation, unheard, true);
+    }
+}
+
+static void answer(const struct invitation *invitation, struct reply *reply)
+{
+    reply->location = invitation->id;
+    reply_struct(reply, invitation_fields, invitation);
 }
 
 enum err invitation_create(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -87,6 +149,14 @@ enum err invitation_create(struct command_context *ctx, const void *raw, struct 
     TRY(in->digest.len == DIGEST_BYTES ? OK : ERR_BAD_REQUEST);
     if (FIELD_HAS(invitation_create_fields, in, struct invitation_in, expires_at) && in->expires_at <= ctx->wall_ms) {
         return reply_invalid(reply, "/expires_at", "over", "The time must be in the future");
+    }
+    if (!id_is_none(in->invitee)) {
+        TRY(find_repeated(ctx, &who, in, &invitation));
+        if (!id_is_none(invitation.id)) {
+            answer(&invitation, reply);
+            return OK;
+        }
+        set_invitee(ctx, in, &invitation);
     }
     if (who.state.invitations >= LIMIT_SPACE_INVITATIONS) {
         TRY(drop_expired(ctx, &who));
@@ -111,12 +181,20 @@ enum err invitation_create(struct command_context *ctx, const void *raw, struct 
     TRY(store(ctx->rows, who.space, &invitation));
     TRY(rows_put(ctx->rows, TABLE_INVITATION, in->digest, id_pair_bytes(&key)));
     STATE_SET(&who.state, invitations, who.state.invitations + 1);
-    reply->location = invitation.id;
-    reply_struct(reply, invitation_fields, &invitation);
+    TRY(invitation_is_personal(&invitation) ? invitee_add(ctx, &who, &invitation) : OK);
+    answer(&invitation, reply);
     return standing_save(ctx, &who, false);
 }
 
-/* Its maker may end it, and who manages the space. */
+static enum err decline(struct command_context *ctx, struct id space, const struct invitation *invitation)
+{
+    struct standing who = {.space = space};
+    TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, &who.state));
+    TRY(invitation_end(ctx, &who, invitation));
+    return standing_save(ctx, &who, false);
+}
+
+/* Its maker may end it, its invitee, and who manages the space. */
 enum err invitation_delete(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct invitation_in *in = raw;
@@ -124,13 +202,16 @@ enum err invitation_delete(struct command_context *ctx, const void *raw, struct 
     struct invitation invitation = {0};
     struct id_pair key = id_pair(in->id, in->invitation);
     (void)reply;
+    enum err err = invitee_find(ctx->rows, ctx->arena, in->id, in->invitation, ctx->caller.account, &invitation);
+    if (err != ERR_NOT_FOUND) {
+        return err == OK ? decline(ctx, in->id, &invitation) : err;
+    }
     TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, 0, &who));
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_INVITATION, id_pair_bytes(&key), invitation_fields,
                     &invitation));
     bool own = id_eq(invitation.by, ctx->caller.account);
     TRY(own || (who.rights & RIGHT_MANAGE_SPACE) != 0 ? OK : ERR_NOT_FOUND);
-    TRY(invitation_erase(ctx->rows, in->id, &invitation));
-    STATE_SET(&who.state, invitations, who.state.invitations - 1);
+    TRY(invitation_end(ctx, &who, &invitation));
     TRY(own ? OK : space_audit(ctx, in->id, AUDIT_INVITATION_DELETED, invitation.by, BYTES_NONE));
     return standing_save(ctx, &who, false);
 }
@@ -214,9 +295,11 @@ enum err invitation_accept(struct command_context *ctx, const void *raw, struct 
     struct id space;
     bool new;
     TRY(find(ctx->rows, ctx->arena, in->digest, ctx->wall_ms, &space, &invitation));
+    bool is_personal = invitation_is_personal(&invitation); /* then member_enter erases it */
+    TRY(is_personal && !id_eq(invitation.invitee_id, ctx->caller.account) ? ERR_NOT_FOUND : OK);
     TRY(member_enter(ctx, space, in->username, SPACE_QUOTA_SENT(invitation_accept_fields, in, struct invitation_in),
                      &new));
-    TRY(new ? use(ctx, space, &invitation) : OK);
+    TRY(new && !is_personal ? use(ctx, space, &invitation) : OK);
     return space_answer(ctx->rows, ctx->arena, space, &ctx->caller, reply);
 }
 
@@ -226,6 +309,10 @@ static enum err create_send(struct procedure *p)
 {
     struct invitation_state *st = p->state;
     struct address address;
+    if (((const struct invitation_in *)p->in)->username.len > 0) {
+        procedure_chain(p, invitee_create_steps);
+        return OK;
+    }
     TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
     put_be(st->code, 2, address.partition);
     p->services->random(p, st->code + 2, sizeof st->code - 2);
@@ -287,6 +374,32 @@ static enum err accept_read_creator(struct procedure *p)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static enum err read_received(struct procedure *p)
+{
+    struct invitation_state *st = p->state;
+    TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &st->address));
+    procedure_read(p, st->address.partition);
+    return OK;
+}
+
+/* A member gets the community, so a retry succeeds. */
+static enum err read_inviter(struct procedure *p)
+{
+    const struct invitation_in *in = p->in;
+    struct invitation_state *st = p->state;
+    struct invitation invitation;
+    struct rows *rows = procedure_rows(p, st->address.partition);
+    enum err err = invitee_find(rows, p->arena, in->id, in->invitation, p->caller.account, &invitation);
+    if (err == ERR_NOT_FOUND) {
+        TRY(space_find_member(rows, in->id, p->caller.account));
+        TRY(space_answer(rows, p->arena, in->id, &p->caller, p->reply));
+        return procedure_done(p);
+    }
+    TRY(err);
+    st->address.key = invitation.digest;
+    return read_creator(p);
+}
+
 static enum err preview(struct procedure *p)
 {
     const struct invitation_state *st = p->state;
@@ -331,3 +444,10 @@ const struct step invitation_accept_steps[] = {{"invitation", read_invitation, f
                                                {"command", accept_send, false},
                                                {"answer", procedure_answer, false},
                                                {0}};
+const struct step invitation_accept_received_steps[] = {{"invitation", read_received, false},
+                                                        {"creator", read_inviter, false},
+                                                        {"authorize", authorize, false},
+                                                        {"read", accept_read, false},
+                                                        {"command", accept_send, false},
+                                                        {"answer", procedure_answer, false},
+                                                        {0}};

@@ -8,11 +8,14 @@
 #define LIMIT_SPACE_TEXT_BYTES 4096 /* a space's description, a channel's topic */
 #define LIMIT_SPACES_OF_ACCOUNT 200 /* memberships of an account in one partition, its own spaces among them */
 #define LIMIT_SPACE_MEMBERS 100000
+#define LIMIT_MEMBER_IDS 100     /* that one request for members names */
+#define LIMIT_MEMBER_NAMES 1000  /* accounts that a page searches by full name; then it is short, and has a cursor */
 #define LIMIT_SPACE_CHANNELS 500 /* folders included */
 #define LIMIT_SPACE_ROLES 100
 #define LIMIT_ROLES_OF_MEMBER 32
-#define LIMIT_CHANNEL_OVERRIDES 64   /* roles that a channel gives more or less */
+#define LIMIT_CHANNEL_OVERRIDES 64   /* roles and members that a channel gives more or less */
 #define LIMIT_SPACE_INVITATIONS 1000 /* that are good */
+#define LIMIT_INVITEE_DAYS 30        /* an invitation for one user expires then, unless it names a time */
 #define LIMIT_SPACE_BANS 10000
 #define LIMIT_SPACE_AUDIT 5000       /* lines kept; the oldest goes for a new one */
 #define LIMIT_SPACE_DETAIL_CHARS 200 /* of a ban's reason and of a line of the audit */

@@ -1,6 +1,8 @@
 /* Who belongs to a space. */
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/invitee.h"
+#include "actors/spaces/member_override.h"
 #include "actors/spaces/notify.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -158,6 +160,7 @@ enum err member_enter(struct command_context *ctx, struct id space, struct bytes
     TRY(space_has_room(ctx, space, QUOTA_SPACE_MEMBERS, quota, 1));
     TRY(member_add(ctx, &who, ctx->caller.account, username, false));
     TRY(restrictions_restore(ctx, space, &who.member));
+    TRY(invitee_joined(ctx, &who));
     return standing_save(ctx, &who, false); /* nobody who is there may do less or more */
 }
 
@@ -203,6 +206,7 @@ enum err member_go_for(struct command_context *ctx, struct standing *who, const 
     TRY(restrictions_keep(ctx->rows, who->space, member));
     TRY(audit_erase_nicknames(ctx, who->space, member));
     TRY(member_erase(ctx->rows, who->space, member));
+    TRY(member_overrides_leave(ctx, who->space, member->id));
     TRY(announce_leave(ctx, who, member->id, reason));
     STATE_SET(&who->state, members, who->state.members - 1);
     return standing_save(ctx, who, true);

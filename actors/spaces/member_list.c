@@ -5,6 +5,7 @@
 #include "node/base/limits.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
+#include "node/base/words.h"
 
 #define MEMBER_PATH(member_flags) \
     FIELD_ID(1, member_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELD_ID(2, member_in, member, FIELD_QUERY | member_flags)
@@ -17,8 +18,12 @@ const struct field member_patch_fields[] = {
     FIELDS_NAMED("MemberPatch")};
 const struct field list_members_fields[] = {
     FIELD_ID(1, list_members_in, id, FIELD_QUERY | FIELD_REQUIRED),
-    FIELD_INT(2, list_members_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELD_CURSOR(3, list_members_in),
-    FIELD_STRING(4, list_members_in, q, 1, LIMIT_SPACE_NAME_CHARS, FIELD_QUERY), FIELDS_END};
+    FIELD_INT(2, list_members_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
+    FIELD_CURSOR(3, list_members_in),
+    FIELD_STRING(4, list_members_in, q, 1, LIMIT_SPACE_NAME_CHARS, FIELD_QUERY),
+    FIELD_STRING(5, list_members_in, ids, 1, LIMIT_MEMBER_IDS *(ID_TEXT_BYTES + 1LL) - 1, FIELD_QUERY),
+    FIELD_BOOL(6, list_members_in, names, FIELD_QUERY),
+    FIELDS_END};
 const struct field member_out_fields[] = {
     FIELD_ID(1, member_out, id, FIELD_REQUIRED),
     FIELD_STRING(2, member_out, username, 0, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),
@@ -27,6 +32,9 @@ const struct field member_out_fields[] = {
     FIELD_BOOL(5, member_out, owner, FIELD_REQUIRED),
     FIELD_TIME(6, member_out, joined_at, FIELD_REQUIRED),
     FIELD_STRINGS(7, member_out, restrictions, 0),
+    {FIELD_AT(TYPE_STRING, 8, member_out, first_name, 0), .since = 3},
+    {FIELD_AT(TYPE_STRING, 9, member_out, last_name, 0), .since = 3},
+    {FIELD_AT(TYPE_STRING, 10, member_out, status, 0), .since = 3},
     FIELDS_NAMED("Member")};
 
 #define OUT(which, value) FIELD_SET(member_out_fields, out, struct member_out, which, value)
@@ -97,38 +105,142 @@ enum err space_find_names(struct rows *rows, struct arena *arena, struct id spac
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-/* ---- the list: by username; who is found by his nickname alone comes behind those found by username ---- */
+/* ---- the list: first the matches by username, then by nickname, then by full name ---- */
 
 struct member_page {
     struct query_context *ctx;
     struct rows *rows;
     struct id space;
-    struct bytes by_username; /* prefix of the keys that were asked for */
+    struct bytes by_username, by_nickname; /* prefixes of the keys that were asked for */
+    bool has_names;                        /* it shows what the members' accounts say */
     size_t left, rows_left;
     struct bytes last; /* the last key that was looked at */
     bool more;
     struct reply *reply;
 };
 
-static enum err list_one(struct member_page *page, struct bytes key)
+/* *out has no names if the account is being deleted, or is not fetched yet. */
+static enum err load_account(struct query_context *ctx, struct id id, struct account *out)
 {
-    struct standing member;
+    enum err err = account_find(ctx->rows(ctx, id_partition(id)), id, out);
+    if (err == ERR_NOT_FOUND) {
+        *out = (struct account){0};
+        return OK;
+    }
+    return err;
+}
+
+static enum err show_names(struct query_context *ctx, struct member_out *out)
+{
+    struct account account;
+    TRY(load_account(ctx, out->id, &account));
+    if (account.first_name.len > 0) {
+        OUT(first_name, account.first_name);
+    }
+    if (account.last_name.len > 0) {
+        OUT(last_name, account.last_name);
+    }
+    if (account.status.len > 0) {
+        OUT(status, account.status);
+    }
+    return OK;
+}
+
+static enum err add_item(struct member_page *page, const struct standing *member)
+{
     struct member_out out;
     struct buf packed = {0};
-    struct id id;
-    memcpy(id.b, key.ptr + key.len - sizeof id.b, sizeof id.b);
-    TRY(standing_find(page->rows, NULL, page->space, id, &member));
-    if (key.ptr[sizeof id.b] == 'n') { /* he was listed already if his username begins so, too */
-        struct bytes name = member_name_prefix(page->ctx->arena, page->space, 'u', member.member.username);
-        if (bytes_start_with(name, page->by_username)) {
-            return OK;
-        }
-    }
-    member_show(page->ctx->arena, &member, &out);
+    member_show(page->ctx->arena, member, &out);
+    TRY(page->has_names ? show_names(page->ctx, &out) : OK);
     field_pack(&packed, member_out_fields, &out);
     reply_item(page->reply, member_out_fields, buf_bytes(&packed));
     buf_free(&packed);
     page->left--;
+    return OK;
+}
+
+static bool matches(const struct member_page *page, char type, struct bytes name)
+{
+    return bytes_start_with(member_name_prefix(page->ctx->arena, page->space, type, name),
+                            type == 'u' ? page->by_username : page->by_nickname);
+}
+
+static enum err list_one(struct member_page *page, struct bytes key)
+{
+    struct standing member;
+    struct id id;
+    memcpy(id.b, key.ptr + key.len - sizeof id.b, sizeof id.b);
+    TRY(standing_find(page->rows, NULL, page->space, id, &member));
+    bool is_listed = key.ptr[sizeof id.b] == 'n' && matches(page, 'u', member.member.username);
+    return is_listed ? OK : add_item(page, &member);
+}
+
+/* `words` are folded, and lack the space at their end: the last one is a prefix. */
+static enum err list_if_named(struct member_page *page, struct id id, struct bytes words)
+{
+    struct account account;
+    struct standing member;
+    struct buf name = {0};
+    TRY(load_account(page->ctx, id, &account));
+    words_fold(account.first_name, &name);
+    name.len--;
+    words_fold(account.last_name, &name);
+    bool is_named = memmem(name.ptr, name.len, words.ptr, words.len) != NULL;
+    buf_free(&name);
+    if (!is_named) {
+        return OK;
+    }
+    TRY(standing_find(page->rows, NULL, page->space, id, &member));
+    bool is_listed = matches(page, 'u', member.member.username) || matches(page, 'n', member.member.nickname);
+    return is_listed ? OK : add_item(page, &member);
+}
+
+/* Full names are in the accounts, so no index of the community has them. The cursor is `f` and an account's id. */
+static enum err list_by_full_name(struct member_page *page, struct bytes q, struct bytes after)
+{
+    enum { ID_AT = sizeof(struct id) + 1, KEY_BYTES = ID_AT + sizeof(struct id) };
+    struct walk walk = walk_of(page->rows, TABLE_SPACE_MEMBER, id_bytes(&page->space));
+    uint8_t *last = arena_zalloc(page->ctx->arena, KEY_BYTES + 1);
+    struct bytes rest, value;
+    struct buf folded = {0};
+    enum err err = OK;
+    words_fold(q, &folded);
+    struct bytes words = arena_copy(page->ctx->arena, bytes_of(folded.ptr, folded.len - 1));
+    buf_free(&folded);
+    memcpy(last, page->space.b, sizeof page->space.b);
+    last[ID_AT - 1] = 'f';
+    if (after.len == KEY_BYTES && after.ptr[ID_AT - 1] == 'f') {
+        memcpy(last, after.ptr, KEY_BYTES);
+    }
+    walk_begin(&walk, bytes_of(last + ID_AT, sizeof(struct id) + 1));
+    page->last = bytes_of(last, KEY_BYTES);
+    for (int read = 0; words.len > 0 && (err = walk_next(&walk, &rest, &value)) == OK; read++) {
+        struct id id;
+        if (page->left == 0 || read == LIMIT_MEMBER_NAMES) {
+            page->more = true;
+            return OK;
+        }
+        TRY(rest.len == sizeof id.b ? OK : ERR_CORRUPT);
+        memcpy(id.b, rest.ptr, sizeof id.b);
+        memcpy(last + ID_AT, id.b, sizeof id.b);
+        TRY(list_if_named(page, id, words));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err list_by_ids(struct member_page *page, struct bytes ids)
+{
+    while (ids.len > 0) {
+        struct standing member;
+        struct id id;
+        if (!id_parse(bytes_cut(&ids, ','), &id)) {
+            return reply_invalid(page->reply, "?ids", "not_an_id", "Send account ids, separated by commas");
+        }
+        enum err err = standing_find(page->rows, NULL, page->space, id, &member);
+        if (err != ERR_NOT_FOUND) {
+            TRY(err == OK ? add_item(page, &member) : err);
+        }
+    }
     return OK;
 }
 
@@ -171,6 +283,16 @@ static enum err read_cursor(struct arena *arena, struct bytes cursor, struct id 
     return OK;
 }
 
+enum err member_list_address(const struct caller *caller, const void *raw, struct arena *arena, unsigned partitions,
+                             struct address *out)
+{
+    TRY(spaces_address(caller, raw, arena, partitions, out));
+    if (((const struct list_members_in *)raw)->names) {
+        out->partition = PROCEDURE_ALL_PARTITIONS;
+    }
+    return OK;
+}
+
 enum err member_list_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct list_members_in *in = raw;
@@ -180,19 +302,29 @@ enum err member_list_query(struct query_context *ctx, const void *raw, struct re
                                .rows = ctx->rows(ctx, id_partition(in->id)),
                                .space = in->id,
                                .by_username = member_name_prefix(ctx->arena, in->id, 'u', in->q),
+                               .by_nickname = member_name_prefix(ctx->arena, in->id, 'n', in->q),
+                               .has_names = in->names,
                                .left = in->limit > 0 ? (size_t)in->limit : LIMIT_PAGE_DEFAULT,
                                .rows_left = LIMIT_SCAN_ROWS,
                                .reply = reply};
     TRY(read_cursor(ctx->arena, in->cursor, in->id, &after));
     TRY(standing_check(page.rows, NULL, in->id, &ctx->caller, 0, &who));
     reply->fields = member_out_fields;
-    bool behind = after.len > sizeof in->id && after.ptr[sizeof in->id] == 'n';
+    if (in->ids.len > 0) {
+        return list_by_ids(&page, in->ids);
+    }
+    uint8_t stage = after.len > sizeof in->id ? after.ptr[sizeof in->id] : 'u';
+    bool by_full_name = in->names && in->q.len > 0;
+    bool behind = stage == 'n' || (stage == 'f' && by_full_name);
     if (in->cursor.len > 0 && !behind && !bytes_start_with(after, page.by_username)) {
         return ERR_INVALID_CURSOR;
     }
     TRY(behind ? OK : list_below(&page, page.by_username, after));
-    if (in->q.len > 0) {
-        TRY(list_below(&page, member_name_prefix(ctx->arena, in->id, 'n', in->q), after));
+    if (in->q.len > 0 && stage != 'f') {
+        TRY(list_below(&page, page.by_nickname, after));
+    }
+    if (by_full_name && !page.more) {
+        TRY(list_by_full_name(&page, in->q, after));
     }
     if (page.more) {
         text_base64url_add(&reply->cursor, bytes_of(page.last.ptr + sizeof in->id, page.last.len - sizeof in->id));

@@ -2,6 +2,7 @@
  * view a channel that they could not view before. */
 #include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/member_override.h"
 
 const struct field override_put_fields[] = {FIELD_ID(1, override_in, id, FIELD_QUERY | FIELD_REQUIRED),
                                             FIELD_ID(2, override_in, role, FIELD_QUERY | FIELD_REQUIRED),
@@ -12,8 +13,11 @@ const struct field override_put_fields[] = {FIELD_ID(1, override_in, id, FIELD_Q
 const struct field override_ask_fields[] = {FIELD_ID(1, override_in, id, FIELD_QUERY | FIELD_REQUIRED),
                                             FIELD_ID(2, override_in, role, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
 const struct field override_item_fields[] = {
-    FIELD_ID(2, override_in, role, FIELD_REQUIRED), FIELD_INT(3, override_in, allow, 0, RIGHTS_ALL, 0),
-    FIELD_INT(4, override_in, deny, 0, RIGHTS_ALL, 0), FIELDS_NAMED("NewChannelOverride")};
+    FIELD_ID(2, override_in, role, FIELD_REQUIRED),
+    FIELD_INT(3, override_in, allow, 0, RIGHTS_ALL, 0),
+    FIELD_INT(4, override_in, deny, 0, RIGHTS_ALL, 0),
+    {FIELD_AT(TYPE_BOOL, 6, override_in, member, 0), .since = MEMBER_OVERRIDES_SINCE},
+    FIELDS_NAMED("NewChannelOverride")};
 
 /* Who views it now reads what is written from now on: another message of this millisecond may come before the command.
  */
@@ -24,11 +28,12 @@ static int64_t from_now(const struct command_context *ctx)
 
 /* ---- folders ---- */
 
-static enum err is_role(struct rows *rows, struct id space, struct id role, bool *out)
+/* Overrides of deleted roles do not count. */
+static enum err is_counted(struct rows *rows, struct id space, const struct override *said, bool *out)
 {
-    struct id_pair key = id_pair(space, role);
+    struct id_pair key = id_pair(space, said->role);
     struct bytes value;
-    enum err err = rows_get(rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), &value);
+    enum err err = said->member ? OK : rows_get(rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), &value);
     *out = err == OK;
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -47,7 +52,7 @@ static enum err words_of(struct rows *rows, const struct channel *folder, struct
         struct override said = {0};
         bool counts;
         TRY(field_unpack(override_fields, item, &said));
-        TRY(is_role(rows, folder->space, said.role, &counts)); /* or it was deleted */
+        TRY(is_counted(rows, folder->space, &said, &counts));
         out->allow |= counts ? (unsigned)said.allow : 0;
         out->deny |= counts ? (unsigned)said.deny : 0;
         out->views = out->views || said.again_ms != 0;
@@ -141,7 +146,7 @@ static enum err read_before(struct command_context *ctx, const struct channel *c
         struct override said = {0};
         bool counts;
         TRY(field_unpack(override_fields, item, &said));
-        TRY(is_role(ctx->rows, channel->space, said.role, &counts));
+        TRY(is_counted(ctx->rows, channel->space, &said, &counts));
         out->to_all = id_eq(said.role, channel->space) ? said : out->to_all;
         if (id_eq(said.role, role)) {
             out->said = said;
@@ -193,7 +198,29 @@ static void set_history(struct command_context *ctx, const struct override_in *i
     }
 }
 
-static enum err say(struct command_context *ctx, const struct override_in *in, const struct space_role *role,
+/* Whom an override is for. */
+struct target {
+    bool is_member;
+    struct space_role role;
+    int64_t member_ms; /* from when on the member reads the channel now; INT64_MAX: not at all */
+};
+
+/* Errors: ERR_NOT_FOUND, the id is of no role and no member; ERR_FORBIDDEN. */
+static enum err find_target(struct command_context *ctx, const struct standing *who, const struct channel *channel,
+                            const struct override_in *in, struct target *out)
+{
+    struct id_pair key = id_pair(who->space, in->role);
+    *out = (struct target){0};
+    enum err err = record_load(ctx->rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &out->role);
+    if (err == ERR_NOT_FOUND) {
+        out->is_member = true;
+        return member_override_check(ctx, who, channel, in, &out->member_ms);
+    }
+    TRY(err);
+    return out->role.position < who->position ? OK : ERR_FORBIDDEN;
+}
+
+static enum err say(struct command_context *ctx, const struct override_in *in, const struct target *target,
                     unsigned rights, struct before *before, struct channel *channel)
 {
     struct override said;
@@ -211,7 +238,13 @@ static enum err say(struct command_context *ctx, const struct override_in *in, c
     OVERRIDE_SET(&said, role, in->role);
     OVERRIDE_SET(&said, allow, in->allow);
     OVERRIDE_SET(&said, deny, in->deny);
-    set_history(ctx, in, viewed_from(&everybody, role, channel, &before->to_all), &before->said, channel, &said);
+    int64_t viewed_ms = target->member_ms;
+    if (target->is_member) {
+        OVERRIDE_SET(&said, member, true);
+    } else {
+        viewed_ms = viewed_from(&everybody, &target->role, channel, &before->to_all);
+    }
+    set_history(ctx, in, viewed_ms, &before->said, channel, &said);
     if (said.allow != 0 || said.deny != 0 || said.again_ms != 0) {
         field_objects_add(&before->others, override_fields, &said);
     }
@@ -225,16 +258,14 @@ enum err override_put(struct command_context *ctx, const void *raw, struct reply
     const struct override_in *in = raw;
     struct standing who;
     struct channel channel;
-    struct space_role role = {0};
+    struct target target;
     struct before before = {.others_len = 0};
     unsigned rights;
     TRY(channel_manage(ctx, in->id, &who, &channel, &rights));
-    struct id_pair key = id_pair(who.space, in->role);
-    TRY(record_load(ctx->rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role));
-    TRY(role.position < who.position ? OK : ERR_FORBIDDEN);
+    TRY(find_target(ctx, &who, &channel, in, &target));
     TRY(check_words(in, reply));
     TRY(guard_folder_command(ctx, in));
-    enum err err = say(ctx, in, &role, rights, &before, &channel);
+    enum err err = say(ctx, in, &target, rights, &before, &channel);
     buf_free(&before.others);
     return err == OK ? channel_store(ctx, &channel, &who, AUDIT_CHANNEL_CHANGED, reply) : err;
 }
@@ -256,20 +287,19 @@ static bool names_role(struct bytes items, struct id role)
 static enum err add_initial(struct command_context *ctx, const struct standing *who, unsigned rights,
                             const struct override_in *in, struct channel *channel, struct reply *reply)
 {
-    struct space_role role = {0};
+    struct target target;
     struct before before = {.others_len = 0};
-    struct id_pair key = id_pair(who->space, in->role);
-    enum err err = record_load(ctx->rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role);
-    if (err == ERR_NOT_FOUND) {
+    enum err err = find_target(ctx, who, channel, in, &target);
+    if (err == ERR_NOT_FOUND || target.is_member != in->member) {
         return reply_invalid(reply, "/overrides", "not_a_role",
-                             "An override names a role that this community does not have");
+                             "An override must name a role of this community or, with \"member\": true, a member");
     }
     TRY(err);
-    TRY((rights & RIGHT_MANAGE_CHANNELS) != 0 && role.position < who->position ? OK : ERR_FORBIDDEN);
+    TRY((rights & RIGHT_MANAGE_CHANNELS) != 0 ? OK : ERR_FORBIDDEN);
     if (check_words(in, reply) != OK) {
         return reply_invalid(reply, "/overrides", reply->code, reply->detail);
     }
-    err = say(ctx, in, &role, rights, &before, channel);
+    err = say(ctx, in, &target, rights, &before, channel);
     buf_free(&before.others);
     return err;
 }

@@ -70,6 +70,7 @@ const struct field override_fields[] = {FIELD_ID(1, override, role, FIELD_REQUIR
                                         FIELD_INT(3, override, deny, 0, RIGHTS_ALL, FIELD_REQUIRED),
                                         FIELD_INT(4, override, from_ms, 0, INT64_MAX, FIELD_HIDDEN),
                                         FIELD_INT(5, override, again_ms, 0, INT64_MAX, FIELD_HIDDEN),
+                                        {FIELD_AT(TYPE_BOOL, 6, override, member, 0), .since = 3},
                                         FIELDS_NAMED("ChannelOverride")};
 
 const struct field channel_fields[] = {
@@ -96,6 +97,9 @@ const struct field invitation_fields[] = {FIELD_ID(1, invitation, id, FIELD_REQU
                                           FIELD_INT(6, invitation, max_uses, 1, LIMIT_SPACE_MEMBERS, 0),
                                           FIELD_INT(7, invitation, uses, 0, INT64_MAX, FIELD_REQUIRED),
                                           FIELD_STRING(8, invitation, code, 0, 0, 0),
+                                          {FIELD_AT(TYPE_ID, 9, invitation, invitee_id, 0), .since = 3},
+                                          {FIELD_AT(TYPE_STRING, 10, invitation, invitee, 0), .since = 3},
+                                          {FIELD_AT(TYPE_BOOL, 11, invitation, unheard, FIELD_HIDDEN), .since = 3},
                                           FIELDS_NAMED("Invitation")};
 
 const struct field ban_fields[] = {FIELD_ID(1, ban, id, FIELD_REQUIRED),

@@ -117,6 +117,7 @@ struct override {
     int64_t allow, deny;
     int64_t from_ms;  /* it allows to view: its holders read messages from then on */
     int64_t again_ms; /* it denied to view until then: whatever else allows it, its holders read from then on */
+    bool member;      /* `role` is an account, and the override is that member's own (member_override.h) */
 };
 extern const struct field override_fields[];
 
@@ -135,6 +136,10 @@ struct invitation {
     int64_t created_at, expires_at;
     int64_t max_uses, uses;
     struct bytes code; /* in the answer to who makes it, not stored */
+    /* An invitation for one user has no code (invitee.h). */
+    struct id invitee_id;
+    struct bytes invitee; /* the username, as it was */
+    bool unheard;         /* the invitee blocks its creator, and never sees it */
 };
 extern const struct field invitation_fields[];
 #define INVITATION_SET(row, which, value) FIELD_SET(invitation_fields, row, struct invitation, which, value)

@@ -2,6 +2,7 @@
  * may do more than before. */
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/invitee.h"
 #include "actors/spaces/notify.h"
 #include "node/base/walk.h"
 
@@ -108,13 +109,17 @@ static enum err repair_invitations(struct rows *rows)
     struct walk walk = walk_of(rows, TABLE_SPACE_INVITATION, BYTES_NONE);
     struct bytes key, value;
     enum err err;
+    TRY(walk_erase(rows, TABLE_SPACE_INVITEE, BYTES_NONE));
     while ((err = walk_next(&walk, &key, &value)) == OK) {
         struct invitation invitation = {0};
         uint8_t digest[DIGEST_BYTES];
+        struct id space;
+        memcpy(space.b, key.ptr, sizeof space.b);
         TRY(field_unpack(invitation_fields, value, &invitation));
         TRY(invitation.digest.len == sizeof digest ? OK : ERR_CORRUPT);
         memcpy(digest, invitation.digest.ptr, sizeof digest);
         TRY(rows_put(rows, TABLE_INVITATION, bytes_of(digest, sizeof digest), walk_key(&walk)));
+        TRY(invitation_is_personal(&invitation) ? invitee_index(rows, space, &invitation) : OK);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }

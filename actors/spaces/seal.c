@@ -61,7 +61,7 @@ static enum err copy_overrides(struct rows *rows, const struct channel *channel,
         struct override override = {0};
         TRY(field_unpack(override_fields, item, &override));
         struct id_pair key = id_pair(channel->space, override.role);
-        enum err err = rows_get(rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), &value);
+        enum err err = override.member ? OK : rows_get(rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), &value);
         TRY(err == ERR_NOT_FOUND ? OK : err);
         if (err == OK && (((override.allow | override.deny) & RIGHT_VIEW) != 0 || override.again_ms != 0)) {
             field_objects_add(out, override_fields, &override);
@@ -219,7 +219,7 @@ static enum err apply_viewers(struct standing *who, struct bytes viewers)
 /* The time from which the member could read when the seal was made. INT64_MAX: not at all. */
 static enum err find_past_access(const struct history_seal *seal, const struct standing *who, int64_t *out_ms)
 {
-    struct standing then = {.space = who->space};
+    struct standing then = {.space = who->space, .member.id = who->member.id};
     struct past_roles past = {0};
     enum err err = find_past_roles(&who->member, seal->sealed_ms, &past);
     if (err == ERR_LIMIT_REACHED || who->member.joined_ms >= seal->sealed_ms) {

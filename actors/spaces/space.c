@@ -11,6 +11,10 @@
                      FIELD_NULLABLE | FIELD_IN_BYTES | FIELD_TEXT),         \
         FIELD_BOOL(4, space_in, public, 0), FIELD_REACTIONS(5, space_in)
 const struct field space_create_fields[] = {SPACE_BODY(FIELD_REQUIRED), FIELDS_NAMED("NewSpace")};
+const struct field space_create_command_fields[] = {
+    SPACE_BODY(FIELD_REQUIRED),
+    {FIELD_AT(TYPE_STRING, 6, space_in, owner, 0), .since = SPREAD_SPACES_SINCE},
+    FIELDS_END};
 const struct field space_patch_fields[] = {FIELD_ID(1, space_in, id, FIELD_QUERY | FIELD_REQUIRED), SPACE_BODY(0),
                                            FIELDS_NAMED("SpacePatch")};
 const struct field space_ask_fields[] = {FIELD_ID(1, space_ask, id, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
@@ -228,13 +232,14 @@ enum err space_found(struct command_context *ctx, struct space *space, bool clos
     return standing_save(ctx, &owner, false);
 }
 
-/* In the account's own partition, so that accounts spread spaces as they are spread themselves. */
+/* A command without the owner's name runs in the account's partition. */
 enum err space_create(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct space_in *in = raw;
-    struct account account;
+    struct account account = {.username = in->owner};
     struct space space = {0};
-    enum err err = account_find(ctx->rows, ctx->caller.account, &account);
+    enum err err = in->owner.len > 0 ? member_check_gone(ctx->rows, ctx->caller.account)
+                                     : account_find(ctx->rows, ctx->caller.account, &account);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err;
     }
@@ -334,14 +339,6 @@ enum err spaces_send(struct procedure *p, enum spaces_op op)
     return OK;
 }
 
-static enum err send_create(struct procedure *p)
-{
-    struct address address;
-    TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &address));
-    procedure_command(p, KIND_SPACES, SPACES_DO + SPACE_CREATE, address, p->in, true);
-    return OK;
-}
-
 static enum err send_patch(struct procedure *p)
 {
     return spaces_send(p, SPACE_PATCH);
@@ -365,7 +362,6 @@ static enum err deleted_any(struct procedure *p)
     return procedure_answer(p);
 }
 
-const struct step space_create_steps[] = {{"command", send_create, false}, {"answer", procedure_answer, false}, {0}};
 const struct step space_patch_steps[] = {{"command", send_patch, false}, {"answer", procedure_answer, false}, {0}};
 const struct step space_delete_steps[] = {{"command", send_delete, false}, {"answer", procedure_answer, false}, {0}};
 const struct step space_delete_any_steps[] = {{"command", send_delete_any, false}, {"answer", deleted_any, false}, {0}};

@@ -1,5 +1,6 @@
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/invitee.h"
 #include "actors/spaces/notify.h"
 
 static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
@@ -18,6 +19,7 @@ static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
                                       {TABLE_SPACE_ERASE, "spaces_erased", false},
                                       {TABLE_SPACE_NAME, "space_member_names", false},
                                       {TABLE_SPACE_INVITATION, "space_invitations", false},
+                                      {TABLE_SPACE_INVITEE, "invitations_by_invitee", false},
                                       {TABLE_SPACE_BANNED, "spaces_by_banned", false},
                                       {TABLE_SPACE_GONE, "spaces_gone_accounts", false},
                                       {TABLE_SPACE_GONE_AGE, "spaces_gone_by_age", false},
@@ -57,7 +59,7 @@ static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
 #define LIST_OF_SPACE IN(list_of_space_fields, list_of_space_in)
 static const struct op ops[] = {
     {SPACE_CREATE, OP_PROCEDURE, 0, ROLE_USER, 201, "create_space", METHOD_POST, "/v1/spaces", "Create a community",
-     CREATE_SPACE, .steps = space_create_steps},
+     CREATE_SPACE, .state_size = sizeof(struct space_create_state), .steps = space_create_steps},
     {SPACE_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_USER, 200, "list_spaces", METHOD_GET, "/v1/spaces",
      "List your communities, newest first", IN(list_spaces_fields, list_spaces_in), .out = space_fields,
      .query = space_list_query},
@@ -82,10 +84,10 @@ static const struct op ops[] = {
     {CHANNEL_DELETE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_channel", METHOD_DELETE, "/v1/channels/{id}",
      "Delete a channel with its messages, or a folder with its channels", ASK, .steps = channel_delete_steps},
     {OVERRIDE_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_channel_override", METHOD_PUT,
-     "/v1/channels/{id}/overrides/{role}", "Set a role's permission override in a channel", PUT_OVERRIDE,
-     .steps = override_put_steps},
+     "/v1/channels/{id}/overrides/{role}", "Set the permission override of a role or a member in a channel",
+     PUT_OVERRIDE, .steps = override_put_steps},
     {OVERRIDE_DELETE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_channel_override", METHOD_DELETE,
-     "/v1/channels/{id}/overrides/{role}", "Remove a role's permission override from a channel",
+     "/v1/channels/{id}/overrides/{role}", "Remove the permission override of a role or a member from a channel",
      IN(override_ask_fields, override_in), .steps = override_delete_steps},
     {MEMBER_JOIN, OP_PROCEDURE, 0, ROLE_USER, 200, "join_space", METHOD_POST, "/v1/spaces/{id}/join",
      "Join a public community", JOIN, .state_size = sizeof(struct join_state), .steps = member_join_steps},
@@ -93,7 +95,7 @@ static const struct op ops[] = {
      "Leave a community or a group conversation", ASK, .steps = member_leave_steps},
     {MEMBER_LIST, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_members", METHOD_GET, "/v1/spaces/{id}/members",
      "List members by username; q filters by username or nickname prefix", IN(list_members_fields, list_members_in),
-     .out = member_out_fields, .address = spaces_address, .query = member_list_query},
+     .out = member_out_fields, .address = member_list_address, .query = member_list_query},
     {MEMBER_PATCH, OP_PROCEDURE, OP_MERGE_PATCH, ROLE_USER, 200, "patch_member", METHOD_PATCH,
      "/v1/spaces/{id}/members/{member}", "Change a member's nickname", PATCH_MEMBER, .steps = member_patch_steps},
     {MEMBER_REMOVE, OP_PROCEDURE, 0, ROLE_USER, 204, "remove_member", METHOD_DELETE, "/v1/spaces/{id}/members/{member}",
@@ -113,13 +115,13 @@ static const struct op ops[] = {
      "/v1/spaces/{id}/members/{member}/roles/{role}", "Remove a role from a member", ROLE_OF_MEMBER,
      .steps = role_take_steps},
     {INVITATION_CREATE, OP_PROCEDURE, OP_SECRET, ROLE_USER, 201, "create_invitation", METHOD_POST,
-     "/v1/spaces/{id}/invitations", "Create an invitation code", CREATE_INVITATION,
+     "/v1/spaces/{id}/invitations", "Create an invitation code, or invite a user", CREATE_INVITATION,
      .state_size = sizeof(struct invitation_state), .steps = invitation_create_steps},
     {INVITATION_LIST, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_invitations", METHOD_GET, "/v1/spaces/{id}/invitations",
      "List your active invitations; community managers see all", LIST_OF_SPACE, .out = invitation_fields,
      .address = spaces_address, .query = invitation_list_query},
     {INVITATION_DELETE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_invitation", METHOD_DELETE,
-     "/v1/spaces/{id}/invitations/{invitation}", "Revoke an invitation", ASK_INVITATION,
+     "/v1/spaces/{id}/invitations/{invitation}", "Revoke or decline an invitation", ASK_INVITATION,
      .steps = invitation_delete_steps},
     {INVITATION_GET, OP_PROCEDURE, 0, ROLE_USER, 200, "get_invitation", METHOD_GET, "/v1/invitations/{code}",
      "Get the community of an invitation", IN(invitation_code_fields, invitation_in), .out = space_fields,
@@ -127,6 +129,12 @@ static const struct op ops[] = {
     {INVITATION_ACCEPT, OP_PROCEDURE, 0, ROLE_USER, 200, "accept_invitation", METHOD_POST, "/v1/invitations/{code}",
      "Accept an invitation", IN(invitation_code_fields, invitation_in), .out = space_fields,
      .state_size = sizeof(struct invitation_state), .steps = invitation_accept_steps},
+    {INVITATION_LIST_RECEIVED, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_USER, 200, "list_received_invitations",
+     METHOD_GET, "/v1/invitations", "List the invitations that you have received, newest first",
+     IN(list_spaces_fields, list_spaces_in), .out = received_invitation_fields, .query = invitee_list_query},
+    {INVITATION_ACCEPT_RECEIVED, OP_PROCEDURE, 0, ROLE_USER, 200, "accept_received_invitation", METHOD_POST,
+     "/v1/spaces/{id}/invitations/{invitation}", "Accept an invitation that you have received", ASK_INVITATION,
+     .out = space_fields, .state_size = sizeof(struct invitation_state), .steps = invitation_accept_received_steps},
     {BAN_PUT, OP_PROCEDURE, 0, ROLE_USER, 204, "ban_member", METHOD_PUT, "/v1/spaces/{id}/bans/{member}", "Ban a user",
      PUT_BAN, .state_size = sizeof(struct ban_state), .steps = ban_put_steps},
     {BAN_LIST, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_bans", METHOD_GET, "/v1/spaces/{id}/bans", "List bans",
@@ -186,7 +194,8 @@ static const struct op ops[] = {
     {SPACES_ERASE, OP_PROCEDURE, .name = "erase", .state_size = sizeof(struct erase_state),
      .steps = spaces_erase_steps},
 
-    {SPACES_DO + SPACE_CREATE, OP_COMMAND, .name = "do_create_space", CREATE_SPACE, .reduce = space_create},
+    {SPACES_DO + SPACE_CREATE, OP_COMMAND, .name = "do_create_space", IN(space_create_command_fields, space_in),
+     .out = space_fields, .reduce = space_create},
     {SPACES_DO + SPACE_PATCH, OP_COMMAND, .name = "do_patch_space", PATCH_SPACE, .etag = space_tag,
      .reduce = space_patch},
     {SPACES_DO + SPACE_DELETE, OP_COMMAND, OP_WHEN_FULL, .name = "do_delete_space", ASK, .etag = space_tag,
@@ -237,6 +246,10 @@ static const struct op ops[] = {
     {SPACES_DO_ERASE, OP_COMMAND, OP_WHEN_FULL, .name = "do_erase", .in = spaces_erase_fields,
      .in_size = sizeof(struct fieldset), .reduce = spaces_erase},
     {0}};
+static const struct event_type events[] = {
+    {EVENT_INVITATION_RECEIVED, "invitation.received", received_invitation_fields},
+    {EVENT_INVITATION_ENDED, "invitation.ended", ended_invitation_fields},
+    {0}};
 static const struct alarm alarms[] = {{"erase", SPACES_ERASE, spaces_erase_due}, {0}};
 static const struct parcel_type parcels[] = {{PARCEL_MEMBER_RENAMED, "member_renamed", member_renamed_take}, {0}};
 
@@ -244,6 +257,7 @@ const struct kind spaces_kind = {.id = KIND_SPACES,
                                  .name = "spaces",
                                  .tables = tables,
                                  .ops = ops,
+                                 .events = events,
                                  .alarms = alarms,
                                  .forget = spaces_forget,
                                  .renamed = members_rename,

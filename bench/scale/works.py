@@ -67,16 +67,20 @@ class Works:
         for topic, published in zip(topics, self.send(first)):
             yield int(published["ids"][0].split("-")[0]), topic
 
+    def create_spaces(self, numbers: range) -> Iterator[tuple[int, tuple[str, str]]]:
+        owners = self.tokens[:len(numbers)]
+        requests = [post("/v1/spaces", owner, {"name": "Scale", "public": True}) for owner in owners]
+        for space, owner in zip(self.send(requests), owners):
+            yield partition_of(space["id"]), (space["id"], owner)
+
     def create_channels(self) -> list[tuple[str, str]]:
-        """Each account owns a community, which lies in its partition. The sender is a member from a random partition,
-        as in a real community."""
-        spaces = [space["id"] for space in self.send(
-            [post("/v1/spaces", token, {"name": "Scale", "public": True}) for token in self.tokens])]
+        """The sender is a member from a random partition, as in a real community."""
+        spaces = evenly(self.partitions, self.create_spaces)
         senders = random.Random(1).sample(self.tokens, len(self.tokens))
         self.send([post(f"/v1/spaces/{space}/join", sender, {})
-                   for space, sender, owner in zip(spaces, senders, self.tokens) if sender != owner])
+                   for (space, owner), sender in zip(spaces, senders) if sender != owner])
         channels = self.send([post(f"/v1/spaces/{space}/channels", owner, {"name": "general"})
-                              for space, owner in zip(spaces, self.tokens)])
+                              for space, owner in spaces])
         return [(channel["id"], sender) for channel, sender in zip(channels, senders)]
 
     def publishes(self, batch: int) -> list[Request]:

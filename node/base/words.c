@@ -264,12 +264,12 @@ static size_t prefix_bytes(struct bytes word, size_t count)
 /* A word is hashed by its prefixes of these lengths; a shorter one than the first is found only as a whole. */
 static const size_t prefix_chars[] = {3, 5, 8, 12};
 
-static bool contain(struct bytes text, struct bytes words, bool whole)
+bool words_contain(struct bytes text, struct bytes words)
 {
     struct bytes rest = words, word;
     while (words_next(&rest, &word)) {
         if (!is_joined(word)) { /* with the space before it; a short one also with that behind it */
-            word = bytes_of(word.ptr - 1, word.len + (!whole && prefix_bytes(word, prefix_chars[0]) > 0 ? 1 : 2));
+            word = bytes_of(word.ptr - 1, word.len + (prefix_bytes(word, prefix_chars[0]) > 0 ? 1 : 2));
         }
         if (memmem(text.ptr, text.len, word.ptr, word.len) == NULL) {
             return false;
@@ -278,14 +278,18 @@ static bool contain(struct bytes text, struct bytes words, bool whole)
     return true;
 }
 
-bool words_contain(struct bytes text, struct bytes words)
+bool words_contain_phrase(struct bytes text, struct bytes phrase)
 {
-    return contain(text, words, false);
-}
-
-bool words_contain_whole(struct bytes text, struct bytes words)
-{
-    return contain(text, words, true);
+    struct bytes rest = phrase, first, last, word;
+    if (!words_next(&rest, &first)) {
+        return true;
+    }
+    for (last = first; words_next(&rest, &word);) {
+        last = word;
+    }
+    const uint8_t *from = is_joined(first) ? first.ptr : first.ptr - 1;
+    const uint8_t *end = last.ptr + last.len + (is_joined(last) ? 0 : 1);
+    return memmem(text.ptr, text.len, from, (size_t)(end - from)) != NULL;
 }
 
 /* ---- hashes ---- */

@@ -13,8 +13,8 @@ bool words_next(struct bytes *rest, struct bytes *out) MUST_USE;
 /* Both are folded: whether each of these words begins a word of the text. One of fewer than three
  * characters must be the whole word. */
 bool words_contain(struct bytes text, struct bytes words) MUST_USE;
-/* The same, but each must be a whole word. */
-bool words_contain_whole(struct bytes text, struct bytes words) MUST_USE;
+/* Both are folded: whether the text has these whole words, one right after the other. */
+bool words_contain_phrase(struct bytes text, struct bytes phrase) MUST_USE;
 
 /* Appends hashes (uint16_t each, some perhaps twice) of folded text: of some prefixes of each word, or of each
  * character and of each pair of characters where there are no spaces. */

@@ -24,7 +24,7 @@ enum {
     PART_BYTES = 1 << 20,        /* of a file, in a line and in a request */
     LINE_BYTES = 2 * PART_BYTES, /* no export has a longer one */
     LIST_BYTES = 1 << 30,        /* of the list of users */
-    ITEM_PEOPLE = 52,            /* whom one message may name, with its author and whom it answers */
+    ITEM_PEOPLE = 64,            /* whom one item may name: a channel in its overrides, a message in its text */
     TRIES = 20                   /* of a request: each may be sent twice */
 };
 

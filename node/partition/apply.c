@@ -186,14 +186,19 @@ static enum err expire_idem(struct rows *rows, int64_t now_ms, struct arena *are
     return OK;
 }
 
-static struct bytes idem_key(const struct command *command, struct arena *arena)
+struct bytes apply_idempotency_row(struct id account, struct bytes digest, struct arena *arena)
 {
     struct buf key = {0};
-    buf_add_bytes(&key, id_bytes(&command->account));
-    buf_add_bytes(&key, command->idem_key);
+    buf_add_bytes(&key, id_bytes(&account));
+    buf_add_bytes(&key, digest);
     struct bytes out = arena_copy(arena, buf_bytes(&key));
     buf_free(&key);
     return out;
+}
+
+static struct bytes idem_key(const struct command *command, struct arena *arena)
+{
+    return apply_idempotency_row(command->account, command->idem_key, arena);
 }
 
 /* Finds the answer for this Idempotency-Key, or a reason to refuse. ERR_NOT_FOUND: carry out the command. */

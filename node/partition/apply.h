@@ -15,6 +15,8 @@
 #include "storage/state_writer.h"
 
 enum { TABLE_CONFIGURATION = 1, TABLE_REQUESTS = 2, TABLE_IDEM = 3, TABLE_IDEM_TIME = 4, TABLE_IDEM_COUNT = 5 };
+/* The key of a row of TABLE_IDEM, in arena memory. */
+struct bytes apply_idempotency_row(struct id account, struct bytes digest, struct arena *arena);
 
 /* The outcome of an entry. Allocated with malloc; whoever takes it from the entry owns it. */
 struct outcome {

@@ -10,6 +10,7 @@
 #include "actors/reminders/body.h"
 #include "actors/reminders/record.h"
 #include "actors/reminders/reminders.h"
+#include "actors/services/idempotency.h"
 #include "actors/services/identity_ask.h"
 #include "actors/services/known_usage.h"
 #include "actors/services/leaders.h"
@@ -257,6 +258,7 @@ static void service_ask(struct procedure *procedure, uint32_t service, void *req
     case SERVICE_VERIFY: service_password(procedure, request, service == SERVICE_VERIFY); return;
     case SERVICE_STAMP: token->claims.stamp_ms = procedure->now_ms; return;
     case SERVICE_SIGN_FACADE: token->err = service_sign_facade(procedure, &token->claims, token->out); return;
+    case SERVICE_IDEMPOTENCY:
     case SERVICE_UNREACHABLE:
     case SERVICE_KNOWN_USAGE: return;
     default: CHECK(service == SERVICE_MAIL_SENDER || service == SERVICE_IDENTITY_SOURCES); /* there are none */

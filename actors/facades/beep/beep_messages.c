@@ -2,6 +2,7 @@
 #include "actors/facades/beep/beep.h"
 
 #include "actors/files/files.h"
+#include "actors/messages/channel_tag.h"
 #include "actors/messages/messages.h"
 #include "actors/services/secrets.h"
 #include "node/base/text.h"
@@ -135,6 +136,7 @@ static enum err add_parent(struct query_context *ctx, struct buf *out, const str
     }
     json_out_open(out, "parentMessage", '{');
     beep_add_id(out, "id", parent.id);
+    TRY(channel_tags_spell(rows, ctx->arena, &ctx->caller, &parent));
     add_text(out, &parent);
     add_owner(ctx, out, &parent);
     buf_add_char(out, '}');
@@ -143,9 +145,11 @@ static enum err add_parent(struct query_context *ctx, struct buf *out, const str
 
 enum err beep_add_message(struct query_context *ctx, struct buf *out, const char *name, const struct message *message)
 {
+    struct message spelled = *message;
+    TRY(channel_tags_spell(ctx->rows(ctx, id_partition(message->channel)), ctx->arena, &ctx->caller, &spelled));
     json_out_open(out, name, '{');
     beep_add_id(out, "id", message->id);
-    add_text(out, message);
+    add_text(out, &spelled);
     beep_add_id(out, "channelId", message->channel);
     json_out_time(out, "createdAt", message->created_at);
     json_out_time(out, "updatedAt", message->edited_at > 0 ? message->edited_at : message->created_at);

@@ -196,7 +196,7 @@ def test_each_event_in_the_code_has_a_schema_and_an_example_that_fits(api):
     sources = [path for folder in ("actors", "node/api") for path in (ROOT / folder).rglob("*.c")
                if "facades" not in path.parts and not path.name.endswith("_test.c")]
     sources.remove(ROOT / "actors/spaces/record.c")  # the actions of the audit log have such names too
-    pattern = r'"((?:reminder|do_not_disturb|friend|message|channel|conversation|space|stream)\.[a-z_]+)"'
+    pattern = r'"((?:reminder|do_not_disturb|friend|invitation|message|channel|conversation|space|stream)\.[a-z_]+)"'
     in_code = {name for path in sources for name in re.findall(pattern, path.read_text())}
     assert in_code | {"message", "presence", "typing"} == set(events)
 
@@ -239,6 +239,9 @@ def test_streams_send_what_their_schemas_say(api, server):
         follow("/v1/presence", "?users=" + ian.user["id"])("presence")
         space = "/spaces/" + call(eve, "POST", "/spaces", {"name": "x", "public": True})["id"]
         expect("channel.read", "space.joined")
+        club = "/spaces/" + call(ian, "POST", "/spaces", {"name": "x"})["id"] + "/invitations"
+        call(eve, "DELETE", club + "/" + call(ian, "POST", club, {"username": "eve"})["id"])
+        expect("invitation.received", "invitation.ended")
         call(ian, "POST", space + "/join")
         channel = call(eve, "POST", space + "/channels", {"name": "x"})["id"]
         expect("channel.created")

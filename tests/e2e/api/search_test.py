@@ -46,7 +46,7 @@ class Words(SearchTest):
         whole, longer = "A black Cat, sleeping 上海市", "black category sleeps"
         self.write(self.ada, whole)
         self.write(self.ada, longer)
-        for q in ('"cat"', '“cat”', '« cat »', '"black cat" slee', '"cat black"', 'from:"ada" "CAT"', '"上海"'):
+        for q in ('"cat"', '“cat”', '« cat »', '"black cat" slee', '"cat" "black"', 'from:"ada" "CAT"', '"上海"'):
             self.assertEqual(self.search(self.ben, q), [whole], q)
         for q in ('cat', '"cat', '"black" cat', 'from:"ada" cat', '"" cat'):
             self.assertEqual(self.search(self.ben, q), [longer, whole], q)

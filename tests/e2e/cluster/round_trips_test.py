@@ -284,6 +284,8 @@ class Data:
         self.users = [site.user() for _ in range(USERS)]
         self.fan = fill_people(site, ada, self.users)
         self.space, self.channel, self.message = fill_community(site, ada, self.users)
+        for user in self.users[:20]:
+            call(user, "POST", f"/v1/spaces/{site.community(user)[0]}/invitations", {"username": name_of(ada)})
         self.topic = fill_queue(site, ada)
         for user in self.users[PAGE:PAGE + BLOCKED]:
             call(ada, "PUT", f"/v1/users/{name_of(user)}/block")
@@ -317,7 +319,7 @@ def list_operations(description):
 # Every list that is not named here must return a full page, so a new one needs data or a place in these sets.
 SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "listGroups", "listInvitations", "listPins",
          "listSchedules", "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserDelegations",
-         "listUserSessions", "suggestPeople"}
+         "listReceivedInvitations", "listUserSessions", "suggestPeople"}
 EMPTY = {"listApiKeys", "listConsumers", "listNotificationSettings", "listUserApiKeys",
          "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails",
          "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations"}

@@ -20,7 +20,7 @@ from fake_s3 import FakeS3
 from harness import Cluster, Node, settings, wait
 from harness.cli import belfry, fails, operate, succeeds
 from harness.client import expect, ok
-from harness.records import upload
+from harness.records import partition_of, upload
 from mail_server import MailServer, token
 from releases import fixture_folders
 from two_sets import FLAGS, PARTITIONS, TwoSets, partition_of_name, served
@@ -59,12 +59,20 @@ def id_of(user):
     return user.user["id"]
 
 
+def community_in(partitions, owner, name):
+    while True:
+        space = ok(owner.post("/v1/spaces", {"name": name, "public": True}))["id"]
+        if partition_of(space) in partitions:
+            return "/v1/spaces/" + space
+        ok(owner.delete("/v1/spaces/" + space))
+
+
 def before_the_backup(w):
     sets, lost, kept = w.sets, w.sets.lost, w.sets.kept
     for name, names_in, account_in in (("ada", kept, kept), ("bob", kept, lost), ("carl", kept, lost),
                                        ("dora", lost, kept), ("erin", lost, lost), ("hal", lost, kept)):
         setattr(w, name, sets.signup(sets.username(name, names_in), account_in))
-    w.club = "/v1/spaces/" + ok(w.bob.post("/v1/spaces", {"name": "lost", "public": True}))["id"]
+    w.club = community_in(lost, w.bob, "lost")
     w.talk = "/v1/channels/" + ok(w.bob.post(w.club + "/channels", {"name": "talk"}))["id"]
     ok(w.dora.post(w.club + "/join"))
     ok(w.dora.post(w.talk + "/messages", {"text": "erase me"}))
@@ -88,7 +96,7 @@ def in_the_lost_time(w):
     w.gus = sets.signup(sets.username("gus", lost), kept)
     w.unseen = sets.signup(sets.username("unseen", lost), lost)
     w.fays_key = ok(w.fay.post("/v1/api-keys", {"name": "fay"}))
-    ok(w.fay.post(f"/v1/spaces/{ok(w.ada.post('/v1/spaces', {'name': 'kept', 'public': True}))['id']}/join"))
+    ok(w.fay.post(community_in(kept, w.ada, "kept") + "/join"))
     w.hals_name, w.bobs_name = sets.username("hal-renamed", lost), sets.username("bob-renamed", kept)
     ok(w.hal.put("/v1/users/me/username", {"username": w.hals_name}))
     ok(w.bob.put("/v1/users/me/username", {"username": w.bobs_name}))

@@ -46,6 +46,14 @@ class User:
     def search(self, q: str, below: str = "", limit: int = 50) -> list[str]:
         return [message["id"] for message in self.items(f"{below}/search?limit={limit}&q={quote(q)}")]
 
+    def invalid(self, method: str, path: str, body: Any = None) -> tuple[str, str]:
+        """Pointer and code of the one field that the request is refused for."""
+        error, = self.call(422, method, path, body)["errors"]
+        return error["pointer"], error["code"]
+
+    def texts(self, channel: str) -> list[str]:
+        return [message["text"] for message in reversed(self.items(f"/channels/{channel}/messages"))]
+
     def delete_account(self) -> None:
         self.call(204, "DELETE", "/users/me")
 

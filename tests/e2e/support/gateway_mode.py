@@ -16,6 +16,7 @@ SUITES = """
     access accounts aliases api api_keys
     beanstalkd beep bounds browser caching calendar_input chat conflict_texts console console_calls
     account_stream console_chat daily_chat pictures
+    channel_tags invitees member_overrides profiles search_filters
     events feed files guide identity import import_files json_input ldap ldap_responses limit_texts limit_texts_node
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
     jobs queue_bodies queue_traps receive_ack

@@ -85,6 +85,15 @@ class Outage:
             if partition_of_id(user.id) in partitions:
                 return user
 
+    def community(self, owner: User, partitions: set[int]) -> str:
+        """The id of a new public community in one of these partitions."""
+        while True:
+            body = {"name": "club", "public": True}
+            space: str = self.request(self.nodes[0], owner, 201, "POST", "/spaces", body)["id"]
+            if partition_of_id(space) in partitions:
+                return space
+            self.request(self.nodes[0], owner, 204, "DELETE", "/spaces/" + space)
+
 
 class WideTopic:
     """A topic in all partitions, with its settings in the healthy set."""
@@ -190,7 +199,7 @@ def dead_set_quotas(stage: Stage) -> None:
     """a set is down; uploads and new topics go on, and what an account has there still counts"""
     outage = Outage(stage)
     user, host, first = outage.user(outage.live), outage.user(outage.dead), outage.nodes[0]
-    space = outage.request(first, host, 201, "POST", "/spaces", {"name": "club", "public": True})["id"]
+    space = outage.community(host, outage.dead)
     channel = outage.request(first, host, 201, "POST", f"/spaces/{space}/channels", {"name": "files"})["id"]
     stage.traffic.api.require(user, "POST", f"/spaces/{space}/join")
     for _ in range(39):  # the declared size counts at once; the default quota is 1,000 MiB
@@ -212,7 +221,7 @@ def dead_set_chat(stage: Stage) -> None:
     outage = Outage(stage)
     ada, bob, eve = (outage.user(outage.live) for _ in range(3))
     away, first = outage.user(outage.dead), outage.nodes[0]
-    space = "/spaces/" + outage.request(first, ada, 201, "POST", "/spaces", {"name": "club", "public": True})["id"]
+    space = "/spaces/" + outage.community(ada, outage.live)
     channel = "/channels/" + outage.request(first, ada, 201, "POST", space + "/channels", {"name": "talk"})["id"]
     for user in (bob, away):
         stage.traffic.api.require(user, "POST", space + "/join")

@@ -1,6 +1,7 @@
-/* The privacy setting: who may start a conversation with an account, or assign it a reminder. */
-#ifndef BELFRY_ACTORS_PEOPLE_PRIVACY_H
-#define BELFRY_ACTORS_PEOPLE_PRIVACY_H
+/* The privacy setting: who may start a conversation with an account, invite it, or assign it a reminder. The kind
+ * `people` implements it. */
+#ifndef BELFRY_ACTORS_SHARED_PRIVACY_H
+#define BELFRY_ACTORS_SHARED_PRIVACY_H
 
 #include "actors/procedure.h"
 

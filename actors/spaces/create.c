@@ -1,0 +1,69 @@
+/* Chooses the partition of a new community, so that those of one creator spread over the cluster. */
+#include "actors/auth/auth.h"
+#include "actors/services/idempotency.h"
+#include "actors/services/leaders.h"
+#include "actors/shared/placement.h"
+#include "actors/spaces/inner.h"
+
+/* Errors: ERR_NOT_FOUND, the partition keeps no response to the request's Idempotency-Key. */
+static enum err find_response(struct procedure *p, unsigned partition)
+{
+    struct idempotency_request key = procedure_idempotency(p);
+    struct bytes value;
+    return key.row.len == 0 ? ERR_NOT_FOUND : rows_get(procedure_rows(p, partition), key.table, key.row, &value);
+}
+
+/* Before command version 3 a community is in its creator's partition. From then on an Idempotency-Key decides, or else
+ * chance. A retry may meet the other rule, at a node that learns of the upgrade late. So it first looks for its
+ * response where that rule would have put it. */
+static enum err read_other_rule(struct procedure *p)
+{
+    struct space_create_state *st = p->state;
+    struct address home;
+    struct bytes row = procedure_idempotency(p).row;
+    TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &home));
+    if (p->known >= SPREAD_SPACES_SINCE) {
+        procedure_read(p, home.partition);
+    } else if (row.len > 0 && !procedure_is_down(p, partition_of_name(row, p->partitions))) {
+        st->other = partition_of_name(row, p->partitions);
+        procedure_read(p, st->other);
+    }
+    return OK;
+}
+
+/* *out stays the creator's partition if the request was first made there. */
+static enum err spread(struct procedure *p, unsigned *out)
+{
+    struct space_in *in = &((struct space_create_state *)p->state)->in;
+    struct bytes row = procedure_idempotency(p).row;
+    struct account account;
+    uint64_t chance;
+    enum err kept = find_response(p, *out);
+    enum err err = account_find(procedure_rows(p, *out), p->caller.account, &account);
+    TRY(err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err);
+    FIELD_SET(space_create_command_fields, in, struct space_in, owner, arena_copy(p->arena, account.username));
+    if (kept != ERR_NOT_FOUND) {
+        return kept;
+    }
+    p->services->random(p, &chance, sizeof chance);
+    *out = row.len > 0 ? partition_of_name(row, p->partitions) : placement_pick_any(p, chance);
+    return OK;
+}
+
+static enum err send_create(struct procedure *p)
+{
+    struct space_create_state *st = p->state;
+    struct address address;
+    TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &address));
+    st->in = *(const struct space_in *)p->in;
+    if (p->known >= SPREAD_SPACES_SINCE) {
+        TRY(spread(p, &address.partition));
+    } else if (st->other != 0 && find_response(p, st->other) == OK) {
+        address.partition = st->other;
+    }
+    procedure_command(p, KIND_SPACES, SPACES_DO + SPACE_CREATE, address, &st->in, true);
+    return OK;
+}
+
+const struct step space_create_steps[] = {
+    {"read", read_other_rule, false}, {"command", send_create, false}, {"answer", procedure_answer, false}, {0}};

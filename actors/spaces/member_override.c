@@ -1,0 +1,116 @@
+/* Checks who may change a member's own override, and ends it when the member goes. */
+#include "actors/spaces/member_override.h"
+
+#include "actors/spaces/inner.h"
+#include "node/base/walk.h"
+
+/* *out is all zeros if the channel has no override for the account. */
+static enum err find_own(const struct channel *channel, struct id account, struct override *out)
+{
+    struct bytes rest = channel->overrides, item;
+    while (field_objects_next(&rest, &item)) {
+        *out = (struct override){0};
+        TRY(field_unpack(override_fields, item, out));
+        if (out->member && id_eq(out->role, account)) {
+            return OK;
+        }
+    }
+    *out = (struct override){0};
+    return OK;
+}
+
+/* Anybody may be admitted, so that moderators can share a private channel. Other changes need a higher role. */
+enum err member_override_check(struct command_context *ctx, const struct standing *who, const struct channel *channel,
+                               const struct override_in *in, int64_t *out_ms)
+{
+    struct standing target;
+    struct override before;
+    unsigned rights;
+    *out_ms = INT64_MAX;
+    if (ctx->known < MEMBER_OVERRIDES_SINCE) {
+        return ERR_NOT_FOUND;
+    }
+    TRY(find_own(channel, in->role, &before));
+    enum err err = standing_find(ctx->rows, NULL, who->space, in->role, &target);
+    if (err == ERR_NOT_FOUND && before.member && in->allow == 0) {
+        return OK; /* the denials of a former member */
+    }
+    TRY(err);
+    bool only_grants = in->deny == before.deny && (before.allow & ~in->allow) == 0;
+    if (!only_grants && target.position >= who->position && !id_eq(in->role, who->member.id)) {
+        return context_limit(ctx, ERR_FORBIDDEN,
+                             "This member's highest role is not below yours: ask somebody with a higher role");
+    }
+    TRY(standing_in(ctx->rows, &target, channel, &rights, out_ms));
+    if (rights == 0) {
+        *out_ms = INT64_MAX;
+    }
+    return OK;
+}
+
+enum err member_overrides_note(struct rows *rows, struct id space, struct id account)
+{
+    struct id_pair key = id_pair(space, account);
+    struct bytes value;
+    enum err err = rows_get(rows, TABLE_SPACE_MEMBER, id_pair_bytes(&key), &value);
+    if (err == ERR_NOT_FOUND) {
+        err = rows_get(rows, TABLE_SPACE_LEFT, id_pair_bytes(&key), &value);
+    }
+    return err == ERR_NOT_FOUND ? restrictions_put(rows, space, account, BYTES_NONE) : err;
+}
+
+/* Stores the channel with `kept` in place of the account's override, or without one if that is NULL. */
+static enum err replace(struct rows *rows, struct channel *channel, struct id account, const struct override *kept)
+{
+    struct bytes rest = channel->overrides, item;
+    struct buf list = {0};
+    enum err err = OK;
+    while (err == OK && field_objects_next(&rest, &item)) {
+        struct override other = {0};
+        err = field_unpack(override_fields, item, &other);
+        if (!id_eq(other.role, account)) {
+            field_objects_add(&list, override_fields, &other);
+        }
+    }
+    if (kept != NULL) {
+        field_objects_add(&list, override_fields, kept);
+    }
+    CHANNEL_SET(channel, overrides, buf_bytes(&list));
+    if (err == OK) {
+        err = record_store(rows, TABLE_CHANNEL, id_bytes(&channel->id), channel_fields, channel);
+    }
+    buf_free(&list);
+    return err;
+}
+
+/* Reads at most LIMIT_SPACE_CHANNELS channels. */
+static enum err end_all(struct command_context *ctx, struct id space, struct id account, bool keeps_denials)
+{
+    struct walk walk = walk_of(ctx->rows, TABLE_SPACE_CHANNEL, id_bytes(&space));
+    struct bytes id, value;
+    enum err err = OK;
+    while (ctx->known >= MEMBER_OVERRIDES_SINCE && (err = walk_next(&walk, &id, &value)) == OK) {
+        struct channel channel = {0};
+        struct override own;
+        TRY(record_load(ctx->rows, NULL, TABLE_CHANNEL, id, channel_fields, &channel));
+        TRY(find_own(&channel, account, &own));
+        if (!own.member) {
+            continue;
+        }
+        bool stays = keeps_denials && (own.deny != 0 || own.again_ms != 0);
+        OVERRIDE_SET(&own, allow, 0);
+        TRY(replace(ctx->rows, &channel, account, stays ? &own : NULL));
+        TRY(stays ? member_overrides_note(ctx->rows, space, account) : OK);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err member_overrides_leave(struct command_context *ctx, struct id space, struct id account)
+{
+    return end_all(ctx, space, account, true);
+}
+
+enum err member_overrides_forget(struct command_context *ctx, struct id space, struct id account)
+{
+    return end_all(ctx, space, account, false);
+}
