@@ -87,6 +87,8 @@ export interface components {
       disabled?: boolean;
       second_factor?: boolean;
       bot?: boolean;
+      status?: string;
+      biography?: string;
     };
     AccountPage: {
       items: components["schemas"]["Account"][];
@@ -223,6 +225,8 @@ export interface components {
       readonly disabled?: unknown;
       readonly second_factor?: unknown;
       readonly bot?: unknown;
+      readonly status?: unknown;
+      readonly biography?: unknown;
     };
     Cluster: {
       /** Format: uuid */
@@ -664,6 +668,7 @@ export interface components {
       files?: components["schemas"]["Attachment"][];
       /** Format: uuid */
       webhook?: string;
+      channels?: components["schemas"]["TaggedChannel"][];
     };
     ChannelMessagePage: {
       items: components["schemas"]["ChannelMessage"][];
@@ -693,6 +698,34 @@ export interface components {
       type: string;
       /** Format: int64 */
       size: number;
+    };
+    TaggedChannel: {
+      /** Format: uuid */
+      id: string;
+      name: string;
+    };
+    ReceivedInvitation: {
+      /** Format: uuid */
+      id: string;
+      /** Format: uuid */
+      space: string;
+      name: string;
+      /** Format: int64 */
+      members: number;
+      by: string;
+      /** Format: uuid */
+      by_id: string;
+      /** Format: date-time */
+      created_at: string;
+      /** Format: date-time */
+      expires_at: string;
+    };
+    ReceivedInvitationPage: {
+      items: components["schemas"]["ReceivedInvitation"][];
+      /** @description Cursor of the next page; null on the last page */
+      next_cursor: string | null;
+      /** @description For messages: subscribe from this cursor to miss no event */
+      position?: string;
     };
     Mail: {
       /** Format: uuid */
@@ -911,6 +944,8 @@ export interface components {
       first_name?: string | null;
       last_name?: string | null;
       minitwit?: boolean;
+      status?: string | null;
+      biography?: string | null;
     };
     NewAppPassword: {
       /** Format: uuid */
@@ -1096,6 +1131,8 @@ export interface components {
       readonly disabled?: unknown;
       readonly second_factor?: unknown;
       readonly bot?: unknown;
+      readonly status?: unknown;
+      readonly biography?: unknown;
     };
     EventWebhook: {
       /** @description At most 2048 bytes in UTF-8 */
@@ -1174,6 +1211,7 @@ export interface components {
       role: string;
       allow: number;
       deny: number;
+      member?: boolean;
     };
     ChannelPatch: {
       name?: string;
@@ -1206,6 +1244,7 @@ export interface components {
       readonly mentions?: unknown;
       readonly reactions?: unknown;
       readonly webhook?: unknown;
+      readonly channels?: unknown;
     };
     Notifications: {
       /** @enum {string} */
@@ -1361,6 +1400,11 @@ export interface components {
             from_ms: number;
             /** Format: int64 */
             again_ms: number;
+            member?: {
+              /** Format: uuid */
+              id: string;
+              username: string;
+            };
           }[];
           position: number;
           /** Format: date-time */
@@ -1609,6 +1653,11 @@ export interface components {
             from_ms: number;
             /** Format: int64 */
             again_ms: number;
+            member?: {
+              /** Format: uuid */
+              id: string;
+              username: string;
+            };
           }[];
           position: number;
           /** Format: date-time */
@@ -1846,11 +1895,13 @@ export interface components {
       role: string;
       allow?: number;
       deny?: number;
+      member?: boolean;
     };
     NewInvitation: {
       max_uses?: number;
       /** Format: date-time */
       expires_at?: string;
+      username?: string;
     };
     Invitation: {
       /** Format: uuid */
@@ -1863,6 +1914,9 @@ export interface components {
       /** Format: int64 */
       uses: number;
       code?: string;
+      /** Format: uuid */
+      invitee_id?: string;
+      invitee?: string;
     };
     InvitationPage: {
       items: components["schemas"]["Invitation"][];
@@ -1881,6 +1935,9 @@ export interface components {
       /** Format: date-time */
       joined_at: string;
       restrictions?: string[];
+      first_name?: string;
+      last_name?: string;
+      status?: string;
     };
     MemberPage: {
       items: components["schemas"]["Member"][];
@@ -2238,6 +2295,8 @@ export interface components {
       /** Format: date-time */
       created_at: string;
       bot?: boolean;
+      status?: string;
+      biography?: string;
     };
     UserPatch: {
       /** @enum {string} */
@@ -2522,6 +2581,7 @@ export interface components {
       readonly reactions?: unknown;
       readonly files?: unknown;
       readonly webhook?: unknown;
+      readonly channels?: unknown;
     };
     DiscordMessage: {
       content?: string;
@@ -2590,6 +2650,21 @@ export interface components {
       event: "friend.asked";
       id?: string;
       data: components["schemas"]["Contact"];
+    } | {
+      /** @enum {string} */
+      event: "invitation.received";
+      id?: string;
+      data: components["schemas"]["ReceivedInvitation"];
+    } | {
+      /** @enum {string} */
+      event: "invitation.ended";
+      id?: string;
+      data: {
+        /** Format: uuid */
+        id: string;
+        /** Format: uuid */
+        space: string;
+      };
     } | {
       /** @enum {string} */
       event: "friend.added";
@@ -4713,6 +4788,50 @@ export interface operations {
       };
     };
   };
+  listReceivedInvitations: {
+    parameters: {
+      query?: {
+        /**
+         * @description The most items in a page
+         * @example 20
+         */
+        limit?: number;
+        /** @description The `next_cursor` of the previous page */
+        cursor?: string;
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "items": [
+           *     {
+           *       "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *       "space": "0194b701-52e0-8005-8000-0003a1c07e55",
+           *       "name": "Garden",
+           *       "members": 2,
+           *       "by": "ada",
+           *       "by_id": "0194b6f2-1c40-8005-8000-00015f3a9c21",
+           *       "created_at": "2030-01-30T09:00:00.000Z",
+           *       "expires_at": "2030-01-31T09:00:00.000Z"
+           *     }
+           *     ],
+           *     "next_cursor": null
+           *   }
+           */
+          "application/json": components["schemas"]["ReceivedInvitationPage"];
+        };
+      };
+    };
+  };
   searchLogs: {
     parameters: {
       query?: {
@@ -5277,6 +5396,11 @@ export interface operations {
         limit?: number;
         /** @description The `next_cursor` of the previous page */
         cursor?: string;
+        /**
+         * @description The zone of the query's dates; the default is UTC
+         * @example Europe/Paris
+         */
+        time_zone?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -6432,6 +6556,7 @@ export interface operations {
           readonly mentions?: unknown;
           readonly reactions?: unknown;
           readonly webhook?: unknown;
+          readonly channels?: unknown;
         };
       };
     };
@@ -7411,6 +7536,11 @@ export interface operations {
         limit?: number;
         /** @description The `next_cursor` of the previous page */
         cursor?: string;
+        /**
+         * @description The zone of the query's dates; the default is UTC
+         * @example Europe/Paris
+         */
+        time_zone?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -9098,6 +9228,16 @@ export interface operations {
         cursor?: string;
         /** @example bo */
         q?: string;
+        /**
+         * @description Only these members: up to 100 account ids, separated by commas. Other filters are ignored
+         * @example 0194b6f3-77a0-800b-8000-00022e8d41b7
+         */
+        ids?: string;
+        /**
+         * @description Adds `first_name`, `last_name` and `status`, and lets `q` match full names too
+         * @example true
+         */
+        names?: boolean;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -9487,6 +9627,11 @@ export interface operations {
         limit?: number;
         /** @description The `next_cursor` of the previous page */
         cursor?: string;
+        /**
+         * @description The zone of the query's dates; the default is UTC
+         * @example Europe/Paris
+         */
+        time_zone?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -10884,6 +11029,8 @@ export interface operations {
           readonly disabled?: unknown;
           readonly second_factor?: unknown;
           readonly bot?: unknown;
+          readonly status?: unknown;
+          readonly biography?: unknown;
         };
       };
     };
@@ -11179,7 +11326,10 @@ export interface operations {
       path: {
         /** @example 0194b705-46f8-8005-8000-00087c12e93f */
         id: string;
-        /** @example 0194b702-3b10-8005-8000-000630f5c6e2 */
+        /**
+         * @description The id of a role, or a member's account id
+         * @example 0194b702-3b10-8005-8000-000630f5c6e2
+         */
         role: string;
       };
       cookie?: never;
@@ -11232,7 +11382,10 @@ export interface operations {
       path: {
         /** @example 0194b705-46f8-8005-8000-00087c12e93f */
         id: string;
-        /** @example 0194b702-3b10-8005-8000-000630f5c6e2 */
+        /**
+         * @description The id of a role, or a member's account id
+         * @example 0194b702-3b10-8005-8000-000630f5c6e2
+         */
         role: string;
       };
       cookie?: never;
@@ -11472,6 +11625,45 @@ export interface operations {
            *   }
            */
           "application/json": components["schemas"]["DeletedContent"];
+        };
+      };
+    };
+  };
+  acceptReceivedInvitation: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description A retry with the same key returns the first response and has no second effect */
+        "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        invitation: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b701-52e0-8005-8000-0003a1c07e55",
+           *     "name": "Garden",
+           *     "description": "Tomatoes and more",
+           *     "public": true,
+           *     "owner": "ada",
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z",
+           *     "members": 2,
+           *     "permissions": 192,
+           *     "rights": 192
+           *   }
+           */
+          "application/json": components["schemas"]["Space"];
         };
       };
     };

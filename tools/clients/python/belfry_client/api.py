@@ -64,6 +64,8 @@ Account = TypedDict('Account', {
     'disabled': NotRequired['bool'],
     'second_factor': NotRequired['bool'],
     'bot': NotRequired['bool'],
+    'status': NotRequired['str'],
+    'biography': NotRequired['str'],
 })
 AccountPage = TypedDict('AccountPage', {
     'items': 'list[Account]',
@@ -161,6 +163,8 @@ NewBot = TypedDict('NewBot', {
     'disabled': NotRequired['Any'],
     'second_factor': NotRequired['Any'],
     'bot': NotRequired['Any'],
+    'status': NotRequired['Any'],
+    'biography': NotRequired['Any'],
 })
 Cluster = TypedDict('Cluster', {
     'cluster': 'str',
@@ -448,6 +452,7 @@ ChannelMessage = TypedDict('ChannelMessage', {
     'reactions': NotRequired['list[ReactionCount]'],
     'files': NotRequired['list[Attachment]'],
     'webhook': NotRequired['str'],
+    'channels': NotRequired['list[TaggedChannel]'],
 })
 ChannelMessagePage = TypedDict('ChannelMessagePage', {
     'items': 'list[ChannelMessage]',
@@ -469,6 +474,25 @@ Attachment = TypedDict('Attachment', {
     'name': 'str',
     'type': 'str',
     'size': 'int',
+})
+TaggedChannel = TypedDict('TaggedChannel', {
+    'id': 'str',
+    'name': 'str',
+})
+ReceivedInvitation = TypedDict('ReceivedInvitation', {
+    'id': 'str',
+    'space': 'str',
+    'name': 'str',
+    'members': 'int',
+    'by': 'str',
+    'by_id': 'str',
+    'created_at': 'str',
+    'expires_at': 'str',
+})
+ReceivedInvitationPage = TypedDict('ReceivedInvitationPage', {
+    'items': 'list[ReceivedInvitation]',
+    'next_cursor': 'str | None',
+    'position': NotRequired['str'],
 })
 Mail = TypedDict('Mail', {
     'id': 'str',
@@ -623,6 +647,8 @@ AccountPatch = TypedDict('AccountPatch', {
     'first_name': NotRequired['str | None'],
     'last_name': NotRequired['str | None'],
     'minitwit': NotRequired['bool'],
+    'status': NotRequired['str | None'],
+    'biography': NotRequired['str | None'],
 })
 NewAppPassword = TypedDict('NewAppPassword', {
     'id': 'str',
@@ -756,6 +782,8 @@ NewUsername = TypedDict('NewUsername', {
     'disabled': NotRequired['Any'],
     'second_factor': NotRequired['Any'],
     'bot': NotRequired['Any'],
+    'status': NotRequired['Any'],
+    'biography': NotRequired['Any'],
 })
 EventWebhook = TypedDict('EventWebhook', {
     'url': 'str',
@@ -809,6 +837,7 @@ ChannelOverride = TypedDict('ChannelOverride', {
     'role': 'str',
     'allow': 'int',
     'deny': 'int',
+    'member': NotRequired['bool'],
 })
 ChannelPatch = TypedDict('ChannelPatch', {
     'name': NotRequired['str'],
@@ -835,6 +864,7 @@ NewChannelMessage = TypedDict('NewChannelMessage', {
     'mentions': NotRequired['Any'],
     'reactions': NotRequired['Any'],
     'webhook': NotRequired['Any'],
+    'channels': NotRequired['Any'],
 })
 Notifications = TypedDict('Notifications', {
     'level': "Literal['all', 'mentions', 'nothing']",
@@ -1050,10 +1080,12 @@ NewChannelOverride = TypedDict('NewChannelOverride', {
     'role': 'str',
     'allow': NotRequired['int'],
     'deny': NotRequired['int'],
+    'member': NotRequired['bool'],
 })
 NewInvitation = TypedDict('NewInvitation', {
     'max_uses': NotRequired['int'],
     'expires_at': NotRequired['str'],
+    'username': NotRequired['str'],
 })
 Invitation = TypedDict('Invitation', {
     'id': 'str',
@@ -1062,6 +1094,8 @@ Invitation = TypedDict('Invitation', {
     'max_uses': NotRequired['int'],
     'uses': 'int',
     'code': NotRequired['str'],
+    'invitee_id': NotRequired['str'],
+    'invitee': NotRequired['str'],
 })
 InvitationPage = TypedDict('InvitationPage', {
     'items': 'list[Invitation]',
@@ -1076,6 +1110,9 @@ Member = TypedDict('Member', {
     'owner': 'bool',
     'joined_at': 'str',
     'restrictions': NotRequired['list[str]'],
+    'first_name': NotRequired['str'],
+    'last_name': NotRequired['str'],
+    'status': NotRequired['str'],
 })
 MemberPage = TypedDict('MemberPage', {
     'items': 'list[Member]',
@@ -1322,6 +1359,8 @@ Profile = TypedDict('Profile', {
     'last_name': NotRequired['str'],
     'created_at': 'str',
     'bot': NotRequired['bool'],
+    'status': NotRequired['str'],
+    'biography': NotRequired['str'],
 })
 UserPatch = TypedDict('UserPatch', {
     'role': NotRequired["Literal['user', 'admin']"],
@@ -1538,6 +1577,7 @@ WebhookMessage = TypedDict('WebhookMessage', {
     'reactions': NotRequired['Any'],
     'files': NotRequired['Any'],
     'webhook': NotRequired['Any'],
+    'channels': NotRequired['Any'],
 })
 DiscordMessage = TypedDict('DiscordMessage', {
     'content': NotRequired['str'],
@@ -1559,7 +1599,7 @@ JobState = TypedDict('JobState', {
     'progress': NotRequired['Any'],
     'result': NotRequired['Any'],
 })
-AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValue______________________________'
+AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValue______________________________ | AccountEventValue_______________________________ | AccountEventValue________________________________'
 ReminderEvent: TypeAlias = 'ReminderEventValue | ReminderEventValue_'
 PresenceEvent: TypeAlias = 'PresenceEventValue | PresenceEventValue_ | PresenceEventValue__'
 QueueEvent: TypeAlias = 'QueueEventValue | QueueEventValue_'
@@ -1651,6 +1691,11 @@ SpaceImportItemsItemsItemChannelOverridesItem = TypedDict('SpaceImportItemsItems
     'deny': 'int',
     'from_ms': 'int',
     'again_ms': 'int',
+    'member': NotRequired['SpaceImportItemsItemsItemChannelOverridesItemMember'],
+})
+SpaceImportItemsItemsItemChannelOverridesItemMember = TypedDict('SpaceImportItemsItemsItemChannelOverridesItemMember', {
+    'id': 'str',
+    'username': 'str',
 })
 SpaceImportItemsItemsItemLeaver = TypedDict('SpaceImportItemsItemsItemLeaver', {
     'who': 'SpaceImportItemsItemsItemLeaverWho',
@@ -1790,6 +1835,11 @@ SpaceExportItemsItemChannelOverridesItem = TypedDict('SpaceExportItemsItemChanne
     'deny': 'int',
     'from_ms': 'int',
     'again_ms': 'int',
+    'member': NotRequired['SpaceExportItemsItemChannelOverridesItemMember'],
+})
+SpaceExportItemsItemChannelOverridesItemMember = TypedDict('SpaceExportItemsItemChannelOverridesItemMember', {
+    'id': 'str',
+    'username': 'str',
 })
 SpaceExportItemsItemLeaver = TypedDict('SpaceExportItemsItemLeaver', {
     'who': 'SpaceExportItemsItemLeaverWho',
@@ -1927,105 +1977,103 @@ AccountEventValue______ = TypedDict('AccountEventValue______', {
     'data': 'Contact',
 })
 AccountEventValue_______ = TypedDict('AccountEventValue_______', {
+    'event': "Literal['invitation.received']",
+    'id': NotRequired['str'],
+    'data': 'ReceivedInvitation',
+})
+AccountEventValue________ = TypedDict('AccountEventValue________', {
+    'event': "Literal['invitation.ended']",
+    'id': NotRequired['str'],
+    'data': 'AccountEventValue________Data',
+})
+AccountEventValue________Data = TypedDict('AccountEventValue________Data', {
+    'id': 'str',
+    'space': 'str',
+})
+AccountEventValue_________ = TypedDict('AccountEventValue_________', {
     'event': "Literal['friend.added']",
     'id': NotRequired['str'],
     'data': 'Contact',
 })
-AccountEventValue________ = TypedDict('AccountEventValue________', {
+AccountEventValue__________ = TypedDict('AccountEventValue__________', {
     'event': "Literal['friend.removed']",
     'id': NotRequired['str'],
     'data': 'Talker',
 })
-AccountEventValue_________ = TypedDict('AccountEventValue_________', {
+AccountEventValue___________ = TypedDict('AccountEventValue___________', {
     'event': "Literal['do_not_disturb.changed']",
     'id': NotRequired['str'],
     'data': 'DoNotDisturb',
 })
-AccountEventValue__________ = TypedDict('AccountEventValue__________', {
+AccountEventValue____________ = TypedDict('AccountEventValue____________', {
     'event': "Literal['message.created']",
     'id': NotRequired['str'],
     'data': 'ChannelMessage',
 })
-AccountEventValue___________ = TypedDict('AccountEventValue___________', {
+AccountEventValue_____________ = TypedDict('AccountEventValue_____________', {
     'event': "Literal['message.changed']",
     'id': NotRequired['str'],
     'data': 'ChannelMessage',
 })
-AccountEventValue____________ = TypedDict('AccountEventValue____________', {
+AccountEventValue______________ = TypedDict('AccountEventValue______________', {
     'event': "Literal['message.deleted']",
     'id': NotRequired['str'],
-    'data': 'AccountEventValue____________Data',
+    'data': 'AccountEventValue______________Data',
 })
-AccountEventValue____________Data = TypedDict('AccountEventValue____________Data', {
+AccountEventValue______________Data = TypedDict('AccountEventValue______________Data', {
     'id': 'str',
     'channel': 'str',
 })
-AccountEventValue_____________ = TypedDict('AccountEventValue_____________', {
+AccountEventValue_______________ = TypedDict('AccountEventValue_______________', {
     'event': "Literal['message.direct']",
     'id': NotRequired['str'],
     'data': 'Any',
 })
-AccountEventValue______________ = TypedDict('AccountEventValue______________', {
+AccountEventValue________________ = TypedDict('AccountEventValue________________', {
     'event': "Literal['message.mentioned']",
     'id': NotRequired['str'],
     'data': 'Any',
 })
-AccountEventValue_______________ = TypedDict('AccountEventValue_______________', {
+AccountEventValue_________________ = TypedDict('AccountEventValue_________________', {
     'event': "Literal['channel.read']",
     'id': NotRequired['str'],
     'data': 'UnreadChannel',
 })
-AccountEventValue________________ = TypedDict('AccountEventValue________________', {
+AccountEventValue__________________ = TypedDict('AccountEventValue__________________', {
     'event': "Literal['channel.created']",
     'id': NotRequired['str'],
     'data': 'Channel',
 })
-AccountEventValue_________________ = TypedDict('AccountEventValue_________________', {
+AccountEventValue___________________ = TypedDict('AccountEventValue___________________', {
     'event': "Literal['channel.changed']",
     'id': NotRequired['str'],
     'data': 'Channel',
 })
-AccountEventValue__________________ = TypedDict('AccountEventValue__________________', {
+AccountEventValue____________________ = TypedDict('AccountEventValue____________________', {
     'event': "Literal['channel.shown']",
     'id': NotRequired['str'],
     'data': 'Channel',
 })
-AccountEventValue___________________ = TypedDict('AccountEventValue___________________', {
-    'event': "Literal['channel.hidden']",
-    'id': NotRequired['str'],
-    'data': 'AccountEventValue___________________Data',
-})
-AccountEventValue___________________Data = TypedDict('AccountEventValue___________________Data', {
-    'id': 'str',
-    'space': 'str',
-})
-AccountEventValue____________________ = TypedDict('AccountEventValue____________________', {
-    'event': "Literal['channel.deleted']",
-    'id': NotRequired['str'],
-    'data': 'AccountEventValue____________________Data',
-})
-AccountEventValue____________________Data = TypedDict('AccountEventValue____________________Data', {
-    'id': 'str',
-    'space': 'str',
-})
 AccountEventValue_____________________ = TypedDict('AccountEventValue_____________________', {
-    'event': "Literal['conversation.created']",
+    'event': "Literal['channel.hidden']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue_____________________Data',
 })
 AccountEventValue_____________________Data = TypedDict('AccountEventValue_____________________Data', {
     'id': 'str',
+    'space': 'str',
 })
 AccountEventValue______________________ = TypedDict('AccountEventValue______________________', {
-    'event': "Literal['conversation.changed']",
+    'event': "Literal['channel.deleted']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue______________________Data',
 })
 AccountEventValue______________________Data = TypedDict('AccountEventValue______________________Data', {
     'id': 'str',
+    'space': 'str',
 })
 AccountEventValue_______________________ = TypedDict('AccountEventValue_______________________', {
-    'event': "Literal['conversation.removed']",
+    'event': "Literal['conversation.created']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue_______________________Data',
 })
@@ -2033,7 +2081,7 @@ AccountEventValue_______________________Data = TypedDict('AccountEventValue_____
     'id': 'str',
 })
 AccountEventValue________________________ = TypedDict('AccountEventValue________________________', {
-    'event': "Literal['space.joined']",
+    'event': "Literal['conversation.changed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue________________________Data',
 })
@@ -2041,7 +2089,7 @@ AccountEventValue________________________Data = TypedDict('AccountEventValue____
     'id': 'str',
 })
 AccountEventValue_________________________ = TypedDict('AccountEventValue_________________________', {
-    'event': "Literal['space.changed']",
+    'event': "Literal['conversation.removed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue_________________________Data',
 })
@@ -2049,7 +2097,7 @@ AccountEventValue_________________________Data = TypedDict('AccountEventValue___
     'id': 'str',
 })
 AccountEventValue__________________________ = TypedDict('AccountEventValue__________________________', {
-    'event': "Literal['space.roles_changed']",
+    'event': "Literal['space.joined']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue__________________________Data',
 })
@@ -2057,33 +2105,49 @@ AccountEventValue__________________________Data = TypedDict('AccountEventValue__
     'id': 'str',
 })
 AccountEventValue___________________________ = TypedDict('AccountEventValue___________________________', {
-    'event': "Literal['space.left']",
+    'event': "Literal['space.changed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue___________________________Data',
 })
 AccountEventValue___________________________Data = TypedDict('AccountEventValue___________________________Data', {
     'id': 'str',
-    'reason': "Literal['left', 'removed', 'banned', 'deleted']",
 })
 AccountEventValue____________________________ = TypedDict('AccountEventValue____________________________', {
-    'event': "Literal['stream.gap']",
+    'event': "Literal['space.roles_changed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue____________________________Data',
 })
 AccountEventValue____________________________Data = TypedDict('AccountEventValue____________________________Data', {
-    'reason': 'str',
+    'id': 'str',
 })
 AccountEventValue_____________________________ = TypedDict('AccountEventValue_____________________________', {
-    'event': "Literal['stream.position']",
+    'event': "Literal['space.left']",
     'id': NotRequired['str'],
-    'data': 'dict[str, Any]',
+    'data': 'AccountEventValue_____________________________Data',
+})
+AccountEventValue_____________________________Data = TypedDict('AccountEventValue_____________________________Data', {
+    'id': 'str',
+    'reason': "Literal['left', 'removed', 'banned', 'deleted']",
 })
 AccountEventValue______________________________ = TypedDict('AccountEventValue______________________________', {
-    'event': "Literal['stream.end']",
+    'event': "Literal['stream.gap']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue______________________________Data',
 })
 AccountEventValue______________________________Data = TypedDict('AccountEventValue______________________________Data', {
+    'reason': 'str',
+})
+AccountEventValue_______________________________ = TypedDict('AccountEventValue_______________________________', {
+    'event': "Literal['stream.position']",
+    'id': NotRequired['str'],
+    'data': 'dict[str, Any]',
+})
+AccountEventValue________________________________ = TypedDict('AccountEventValue________________________________', {
+    'event': "Literal['stream.end']",
+    'id': NotRequired['str'],
+    'data': 'AccountEventValue________________________________Data',
+})
+AccountEventValue________________________________Data = TypedDict('AccountEventValue________________________________Data', {
     'reason': 'str',
 })
 ReminderEventValue = TypedDict('ReminderEventValue', {
@@ -2195,6 +2259,7 @@ SendPostBody = TypedDict('SendPostBody', {
     'mentions': NotRequired['Any'],
     'reactions': NotRequired['Any'],
     'webhook': NotRequired['Any'],
+    'channels': NotRequired['Any'],
 })
 BeginSecondFactorBody = TypedDict('BeginSecondFactorBody', {
     'password': 'str',
@@ -2246,6 +2311,8 @@ PutUserUsernameBody = TypedDict('PutUserUsernameBody', {
     'disabled': NotRequired['Any'],
     'second_factor': NotRequired['Any'],
     'bot': NotRequired['Any'],
+    'status': NotRequired['Any'],
+    'biography': NotRequired['Any'],
 })
 AckMessagesBody = TypedDict('AckMessagesBody', {
     'receipts': NotRequired['list[str]'],
@@ -2355,6 +2422,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'upload_file': ('POST', '/v1/files', 'key', 'application/octet-stream', True),
     'list_friends': ('GET', '/v1/friends', 'safe', None, True),
     'list_inbox': ('GET', '/v1/inbox', 'safe', None, True),
+    'list_received_invitations': ('GET', '/v1/invitations', 'safe', None, True),
     'search_logs': ('GET', '/v1/logs', 'safe', None, False),
     'list_mails': ('GET', '/v1/mails', 'safe', None, True),
     'get_node_urls': ('GET', '/v1/nodes', 'safe', None, True),
@@ -2541,6 +2609,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'ban_member': ('PUT', '/v1/spaces/{id}/bans/{member}', 'safe', 'application/json', False),
     'unban_member': ('DELETE', '/v1/spaces/{id}/bans/{member}', 'delete', None, False),
     'delete_banned_messages': ('DELETE', '/v1/spaces/{id}/bans/{member}/messages', 'safe', None, True),
+    'accept_received_invitation': ('POST', '/v1/spaces/{id}/invitations/{invitation}', 'key', None, True),
     'delete_invitation': ('DELETE', '/v1/spaces/{id}/invitations/{invitation}', 'delete', None, False),
     'patch_member': ('PATCH', '/v1/spaces/{id}/members/{member}', 'safe', 'application/json', True),
     'remove_member': ('DELETE', '/v1/spaces/{id}/members/{member}', 'delete', None, False),
@@ -2801,6 +2870,10 @@ class Api:
         'List your mentions and replies, newest first (GET /v1/inbox)'
         return cast('ChannelMessagePage', self._call('list_inbox', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    def list_received_invitations(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReceivedInvitationPage:
+        'List the invitations that you have received, newest first (GET /v1/invitations)'
+        return cast('ReceivedInvitationPage', self._call('list_received_invitations', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
     def search_logs(self, *, q: str | None = None, since: str | None = None, until: str | None = None, limit: int | None = None, cursor: str | None = None, after: str | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Search the logs of all nodes, newest first (GET /v1/logs)'
         return cast('bytes', self._call('search_logs', {'q': q, 'since': since, 'until': until, 'limit': limit, 'cursor': cursor, 'after': after}, None, headers))
@@ -2857,9 +2930,9 @@ class Api:
         'Revoke your calendar feed URL (DELETE /v1/reminders/feed)'
         self._call('delete_feed', {}, None, headers)
 
-    def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
+    def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         'Search all your communities and conversations, newest first (GET /v1/search)'
-        return cast('ChannelMessagePage', self._call('search_messages', {'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('ChannelMessagePage', self._call('search_messages', {'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     def list_spaces(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SpacePage:
         'List your communities, newest first (GET /v1/spaces)'
@@ -3093,9 +3166,9 @@ class Api:
         'Mark a channel as read up to a message (PUT /v1/channels/{id}/read)'
         self._call('mark_read', {'id': id}, body, headers)
 
-    def search_channel(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
+    def search_channel(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         "Search a channel's messages, newest first (GET /v1/channels/{id}/search)"
-        return cast('ChannelMessagePage', self._call('search_channel', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('ChannelMessagePage', self._call('search_channel', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     def type_in_channel(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Send a typing indicator (POST /v1/channels/{id}/typing)'
@@ -3274,16 +3347,16 @@ class Api:
         return cast('InvitationPage', self._call('list_invitations', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
     def create_invitation(self, id: str, body: NewInvitation | None = None, *, headers: Mapping[str, str] | None = None) -> Invitation:
-        'Create an invitation code (POST /v1/spaces/{id}/invitations)'
+        'Create an invitation code, or invite a user (POST /v1/spaces/{id}/invitations)'
         return cast('Invitation', self._call('create_invitation', {'id': id}, body, headers))
 
     def join_space(self, id: str, *, headers: Mapping[str, str] | None = None) -> Space:
         'Join a public community (POST /v1/spaces/{id}/join)'
         return cast('Space', self._call('join_space', {'id': id}, None, headers))
 
-    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MemberPage:
+    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MemberPage:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
-        return cast('MemberPage', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
+        return cast('MemberPage', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'consistency': consistency}, None, headers))
 
     def leave_space(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Leave a community or a group conversation (DELETE /v1/spaces/{id}/members/me)'
@@ -3325,9 +3398,9 @@ class Api:
         'Create a role (POST /v1/spaces/{id}/roles)'
         return cast('SpaceRole', self._call('create_space_role', {'id': id}, body, headers))
 
-    def search_space(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
+    def search_space(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         "Search a community's messages, newest first (GET /v1/spaces/{id}/search)"
-        return cast('ChannelMessagePage', self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('ChannelMessagePage', self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     def get_topic(self, topic: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Topic:
         "Get a topic's settings and statistics (GET /v1/topics/{topic})"
@@ -3510,11 +3583,11 @@ class Api:
         self._call('clear_reactions', {'id': id, 'message': message, 'emoji': emoji, 'account': account}, None, headers)
 
     def put_channel_override(self, id: str, role: str, body: OverridePut | None = None, *, headers: Mapping[str, str] | None = None) -> Channel:
-        "Set a role's permission override in a channel (PUT /v1/channels/{id}/overrides/{role})"
+        'Set the permission override of a role or a member in a channel (PUT /v1/channels/{id}/overrides/{role})'
         return cast('Channel', self._call('put_channel_override', {'id': id, 'role': role}, body, headers))
 
     def delete_channel_override(self, id: str, role: str, *, headers: Mapping[str, str] | None = None) -> None:
-        "Remove a role's permission override from a channel (DELETE /v1/channels/{id}/overrides/{role})"
+        'Remove the permission override of a role or a member from a channel (DELETE /v1/channels/{id}/overrides/{role})'
         self._call('delete_channel_override', {'id': id, 'role': role}, None, headers)
 
     def patch_channel_webhook(self, id: str, webhook: str, body: ChannelWebhookPatch | None = None, *, headers: Mapping[str, str] | None = None) -> ChannelWebhook:
@@ -3545,8 +3618,12 @@ class Api:
         "Delete a banned user's recent messages, and their reactions (DELETE /v1/spaces/{id}/bans/{member}/messages)"
         return cast('DeletedContent', self._call('delete_banned_messages', {'id': id, 'member': member, 'hours': hours}, None, headers))
 
+    def accept_received_invitation(self, id: str, invitation: str, *, headers: Mapping[str, str] | None = None) -> Space:
+        'Accept an invitation that you have received (POST /v1/spaces/{id}/invitations/{invitation})'
+        return cast('Space', self._call('accept_received_invitation', {'id': id, 'invitation': invitation}, None, headers))
+
     def delete_invitation(self, id: str, invitation: str, *, headers: Mapping[str, str] | None = None) -> None:
-        'Revoke an invitation (DELETE /v1/spaces/{id}/invitations/{invitation})'
+        'Revoke or decline an invitation (DELETE /v1/spaces/{id}/invitations/{invitation})'
         self._call('delete_invitation', {'id': id, 'invitation': invitation}, None, headers)
 
     def patch_member(self, id: str, member: str, body: MemberPatch | None = None, *, headers: Mapping[str, str] | None = None) -> Member:
@@ -3748,6 +3825,10 @@ class Lists:
         'List your mentions and replies, newest first (GET /v1/inbox)'
         return cast('Iterator[ChannelMessage]', self._call('list_inbox', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    def list_received_invitations(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ReceivedInvitation]:
+        'List the invitations that you have received, newest first (GET /v1/invitations)'
+        return cast('Iterator[ReceivedInvitation]', self._call('list_received_invitations', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
     def list_mails(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Mail]:
         'List pending and failed emails with their errors, newest first (GET /v1/mails)'
         return cast('Iterator[Mail]', self._call('list_mails', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -3764,9 +3845,9 @@ class Lists:
         'List reminders, newest first or by due time (GET /v1/reminders)'
         return cast('Iterator[Reminder]', self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'consistency': consistency}, None, headers))
 
-    def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ChannelMessage]:
+    def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ChannelMessage]:
         'Search all your communities and conversations, newest first (GET /v1/search)'
-        return cast('Iterator[ChannelMessage]', self._call('search_messages', {'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('Iterator[ChannelMessage]', self._call('search_messages', {'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     def list_spaces(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Space]:
         'List your communities, newest first (GET /v1/spaces)'
@@ -3824,9 +3905,9 @@ class Lists:
         "List a channel's pinned messages, newest first (GET /v1/channels/{id}/pins)"
         return cast('Iterator[ChannelMessage]', self._call('list_pins', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def search_channel(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ChannelMessage]:
+    def search_channel(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ChannelMessage]:
         "Search a channel's messages, newest first (GET /v1/channels/{id}/search)"
-        return cast('Iterator[ChannelMessage]', self._call('search_channel', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('Iterator[ChannelMessage]', self._call('search_channel', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     def list_channel_webhooks(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ChannelWebhook]:
         "List a channel's incoming webhooks with their URLs (GET /v1/channels/{id}/webhooks)"
@@ -3860,9 +3941,9 @@ class Lists:
         'List your active invitations; community managers see all (GET /v1/spaces/{id}/invitations)'
         return cast('Iterator[Invitation]', self._call('list_invitations', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Member]:
+    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Member]:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
-        return cast('Iterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
+        return cast('Iterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'consistency': consistency}, None, headers))
 
     def list_notification_settings(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[NotificationSetting]:
         'List the notification levels that you have chosen in a community (GET /v1/spaces/{id}/notification-settings)'
@@ -3872,9 +3953,9 @@ class Lists:
         'List roles, highest first (GET /v1/spaces/{id}/roles)'
         return cast('Iterator[SpaceRole]', self._call('list_space_roles', {'id': id, 'consistency': consistency}, None, headers))
 
-    def search_space(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ChannelMessage]:
+    def search_space(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[ChannelMessage]:
         "Search a community's messages, newest first (GET /v1/spaces/{id}/search)"
-        return cast('Iterator[ChannelMessage]', self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('Iterator[ChannelMessage]', self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[DelayedMessage]:
         'List delayed messages (GET /v1/topics/{topic}/delayed-messages)'
@@ -4147,6 +4228,10 @@ class AsyncApi:
         'List your mentions and replies, newest first (GET /v1/inbox)'
         return cast('ChannelMessagePage', await self._call('list_inbox', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    async def list_received_invitations(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReceivedInvitationPage:
+        'List the invitations that you have received, newest first (GET /v1/invitations)'
+        return cast('ReceivedInvitationPage', await self._call('list_received_invitations', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
     async def search_logs(self, *, q: str | None = None, since: str | None = None, until: str | None = None, limit: int | None = None, cursor: str | None = None, after: str | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Search the logs of all nodes, newest first (GET /v1/logs)'
         return cast('bytes', await self._call('search_logs', {'q': q, 'since': since, 'until': until, 'limit': limit, 'cursor': cursor, 'after': after}, None, headers))
@@ -4203,9 +4288,9 @@ class AsyncApi:
         'Revoke your calendar feed URL (DELETE /v1/reminders/feed)'
         await self._call('delete_feed', {}, None, headers)
 
-    async def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
+    async def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         'Search all your communities and conversations, newest first (GET /v1/search)'
-        return cast('ChannelMessagePage', await self._call('search_messages', {'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('ChannelMessagePage', await self._call('search_messages', {'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     async def list_spaces(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SpacePage:
         'List your communities, newest first (GET /v1/spaces)'
@@ -4439,9 +4524,9 @@ class AsyncApi:
         'Mark a channel as read up to a message (PUT /v1/channels/{id}/read)'
         await self._call('mark_read', {'id': id}, body, headers)
 
-    async def search_channel(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
+    async def search_channel(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         "Search a channel's messages, newest first (GET /v1/channels/{id}/search)"
-        return cast('ChannelMessagePage', await self._call('search_channel', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('ChannelMessagePage', await self._call('search_channel', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     async def type_in_channel(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Send a typing indicator (POST /v1/channels/{id}/typing)'
@@ -4620,16 +4705,16 @@ class AsyncApi:
         return cast('InvitationPage', await self._call('list_invitations', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
     async def create_invitation(self, id: str, body: NewInvitation | None = None, *, headers: Mapping[str, str] | None = None) -> Invitation:
-        'Create an invitation code (POST /v1/spaces/{id}/invitations)'
+        'Create an invitation code, or invite a user (POST /v1/spaces/{id}/invitations)'
         return cast('Invitation', await self._call('create_invitation', {'id': id}, body, headers))
 
     async def join_space(self, id: str, *, headers: Mapping[str, str] | None = None) -> Space:
         'Join a public community (POST /v1/spaces/{id}/join)'
         return cast('Space', await self._call('join_space', {'id': id}, None, headers))
 
-    async def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MemberPage:
+    async def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MemberPage:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
-        return cast('MemberPage', await self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
+        return cast('MemberPage', await self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'consistency': consistency}, None, headers))
 
     async def leave_space(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Leave a community or a group conversation (DELETE /v1/spaces/{id}/members/me)'
@@ -4671,9 +4756,9 @@ class AsyncApi:
         'Create a role (POST /v1/spaces/{id}/roles)'
         return cast('SpaceRole', await self._call('create_space_role', {'id': id}, body, headers))
 
-    async def search_space(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
+    async def search_space(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessagePage:
         "Search a community's messages, newest first (GET /v1/spaces/{id}/search)"
-        return cast('ChannelMessagePage', await self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('ChannelMessagePage', await self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     async def get_topic(self, topic: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Topic:
         "Get a topic's settings and statistics (GET /v1/topics/{topic})"
@@ -4856,11 +4941,11 @@ class AsyncApi:
         await self._call('clear_reactions', {'id': id, 'message': message, 'emoji': emoji, 'account': account}, None, headers)
 
     async def put_channel_override(self, id: str, role: str, body: OverridePut | None = None, *, headers: Mapping[str, str] | None = None) -> Channel:
-        "Set a role's permission override in a channel (PUT /v1/channels/{id}/overrides/{role})"
+        'Set the permission override of a role or a member in a channel (PUT /v1/channels/{id}/overrides/{role})'
         return cast('Channel', await self._call('put_channel_override', {'id': id, 'role': role}, body, headers))
 
     async def delete_channel_override(self, id: str, role: str, *, headers: Mapping[str, str] | None = None) -> None:
-        "Remove a role's permission override from a channel (DELETE /v1/channels/{id}/overrides/{role})"
+        'Remove the permission override of a role or a member from a channel (DELETE /v1/channels/{id}/overrides/{role})'
         await self._call('delete_channel_override', {'id': id, 'role': role}, None, headers)
 
     async def patch_channel_webhook(self, id: str, webhook: str, body: ChannelWebhookPatch | None = None, *, headers: Mapping[str, str] | None = None) -> ChannelWebhook:
@@ -4891,8 +4976,12 @@ class AsyncApi:
         "Delete a banned user's recent messages, and their reactions (DELETE /v1/spaces/{id}/bans/{member}/messages)"
         return cast('DeletedContent', await self._call('delete_banned_messages', {'id': id, 'member': member, 'hours': hours}, None, headers))
 
+    async def accept_received_invitation(self, id: str, invitation: str, *, headers: Mapping[str, str] | None = None) -> Space:
+        'Accept an invitation that you have received (POST /v1/spaces/{id}/invitations/{invitation})'
+        return cast('Space', await self._call('accept_received_invitation', {'id': id, 'invitation': invitation}, None, headers))
+
     async def delete_invitation(self, id: str, invitation: str, *, headers: Mapping[str, str] | None = None) -> None:
-        'Revoke an invitation (DELETE /v1/spaces/{id}/invitations/{invitation})'
+        'Revoke or decline an invitation (DELETE /v1/spaces/{id}/invitations/{invitation})'
         await self._call('delete_invitation', {'id': id, 'invitation': invitation}, None, headers)
 
     async def patch_member(self, id: str, member: str, body: MemberPatch | None = None, *, headers: Mapping[str, str] | None = None) -> Member:
@@ -5094,6 +5183,10 @@ class AsyncLists:
         'List your mentions and replies, newest first (GET /v1/inbox)'
         return cast('AsyncIterator[ChannelMessage]', self._call('list_inbox', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
+    def list_received_invitations(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ReceivedInvitation]:
+        'List the invitations that you have received, newest first (GET /v1/invitations)'
+        return cast('AsyncIterator[ReceivedInvitation]', self._call('list_received_invitations', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
     def list_mails(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Mail]:
         'List pending and failed emails with their errors, newest first (GET /v1/mails)'
         return cast('AsyncIterator[Mail]', self._call('list_mails', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -5110,9 +5203,9 @@ class AsyncLists:
         'List reminders, newest first or by due time (GET /v1/reminders)'
         return cast('AsyncIterator[Reminder]', self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'consistency': consistency}, None, headers))
 
-    def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ChannelMessage]:
+    def search_messages(self, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ChannelMessage]:
         'Search all your communities and conversations, newest first (GET /v1/search)'
-        return cast('AsyncIterator[ChannelMessage]', self._call('search_messages', {'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[ChannelMessage]', self._call('search_messages', {'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     def list_spaces(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Space]:
         'List your communities, newest first (GET /v1/spaces)'
@@ -5170,9 +5263,9 @@ class AsyncLists:
         "List a channel's pinned messages, newest first (GET /v1/channels/{id}/pins)"
         return cast('AsyncIterator[ChannelMessage]', self._call('list_pins', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def search_channel(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ChannelMessage]:
+    def search_channel(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ChannelMessage]:
         "Search a channel's messages, newest first (GET /v1/channels/{id}/search)"
-        return cast('AsyncIterator[ChannelMessage]', self._call('search_channel', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[ChannelMessage]', self._call('search_channel', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     def list_channel_webhooks(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ChannelWebhook]:
         "List a channel's incoming webhooks with their URLs (GET /v1/channels/{id}/webhooks)"
@@ -5206,9 +5299,9 @@ class AsyncLists:
         'List your active invitations; community managers see all (GET /v1/spaces/{id}/invitations)'
         return cast('AsyncIterator[Invitation]', self._call('list_invitations', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Member]:
+    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Member]:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
-        return cast('AsyncIterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'consistency': consistency}, None, headers))
 
     def list_notification_settings(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[NotificationSetting]:
         'List the notification levels that you have chosen in a community (GET /v1/spaces/{id}/notification-settings)'
@@ -5218,9 +5311,9 @@ class AsyncLists:
         'List roles, highest first (GET /v1/spaces/{id}/roles)'
         return cast('AsyncIterator[SpaceRole]', self._call('list_space_roles', {'id': id, 'consistency': consistency}, None, headers))
 
-    def search_space(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ChannelMessage]:
+    def search_space(self, id: str, *, q: str, limit: int | None = None, cursor: str | None = None, time_zone: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[ChannelMessage]:
         "Search a community's messages, newest first (GET /v1/spaces/{id}/search)"
-        return cast('AsyncIterator[ChannelMessage]', self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[ChannelMessage]', self._call('search_space', {'id': id, 'q': q, 'limit': limit, 'cursor': cursor, 'time_zone': time_zone, 'consistency': consistency}, None, headers))
 
     def list_delayed_messages(self, topic: str, *, group: str | None = None, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[DelayedMessage]:
         'List delayed messages (GET /v1/topics/{topic}/delayed-messages)'
