@@ -6,9 +6,9 @@ import { draftOf, saveDraft } from "./drafts.js"
 import { Icon } from "./icons.js"
 import { typing } from "./live.js"
 import { displayName, isNamed } from "./names.js"
-import { outbox, remove } from "./outbox.js"
+import { outbox } from "./outbox.js"
 import { Face, Name, complain } from "./parts.js"
-import { sendMessage } from "./sending.js"
+import { sendMessage, withdraw } from "./sending.js"
 import { Preview, plain } from "./text.js"
 import { say } from "./words.js"
 
@@ -81,7 +81,7 @@ function pastedFiles(clipboard) {
   return !text || text.startsWith("file:") || files.every(file => text.includes(file.name)) ? files : []
 }
 
-/** handle: gets {focus, reply(message), rewrite(a refused entry of the outbox)}. editLast: the user wants to change their last message. */
+/** handle: gets {focus, reply(message), rewrite(an entry of the outbox)}. editLast: the user wants to change their last message. */
 export function Composer({ channel, handle, wrote, people, editLast }) {
   const [text, setText] = useState(() => draftOf(channel)), [answers, setAnswers] = useState(() => JSON.parse(draftOf("reply." + channel) || null))
   const field = useRef(), said = useRef(0), files = outbox.use() && draftFiles(channel)
@@ -105,7 +105,7 @@ export function Composer({ channel, handle, wrote, people, editLast }) {
     rewrite(entry) {
       write([entry.label, field.current.value].filter(Boolean).join("\n"))
       if (entry.answers) answer(entry.answers)
-      remove([entry.id]) // its files are the draft's again
+      withdraw(entry)
       focus()
     },
   }

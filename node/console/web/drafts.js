@@ -7,6 +7,10 @@ const keyOf = name => `${PREFIX}${user.get()?.id}.${name}`
 
 export const draftOf = name => localStorage.getItem(keyOf(name)) ?? ""
 
+/** The drafts whose names begin so. */
+export const draftsLike = start =>
+  Object.keys(localStorage).filter(key => key.startsWith(keyOf(start))).map(key => localStorage.getItem(key))
+
 export function saveDraft(name, text) {
   try {
     if (text && hasSession()) localStorage.setItem(keyOf(name), text)

@@ -4,10 +4,10 @@ import { backOff, call, isTransient, user } from "./api.js"
 import { draftOf, saveDraft } from "./drafts.js"
 import { listen } from "./live.js"
 import { Message } from "./message.js"
-import { onSent, remove } from "./outbox.js"
+import { onSent } from "./outbox.js"
 import { Empty, Face, Field, Menu, Name, Waiting, complain, tell } from "./parts.js"
 import { go, to } from "./route.js"
-import { sendMessage, useWaiting } from "./sending.js"
+import { sendMessage, useWaiting, withdraw } from "./sending.js"
 import { explain, say } from "./words.js"
 
 const RETRY_MS = 1000
@@ -75,7 +75,7 @@ function Write({ posts, put }) {
   }
   const rewrite = entry => {
     write([entry.label, text].filter(Boolean).join("\n"))
-    remove([entry.id])
+    withdraw(entry)
   }
   const submit = event => {
     event.preventDefault()

@@ -6,6 +6,7 @@ import { Talks } from "./talks.js"
 import { Home } from "./home.js"
 import { Spaces } from "./spaces.js"
 import { watchAccount } from "./account_events.js"
+import { renewCopies } from "./copies.js"
 import { Dialogs } from "./dialog.js"
 import { Elsewhere, learnNodes } from "./failover.js"
 import { Bell, Icon } from "./icons.js"
@@ -20,7 +21,6 @@ import { Unsent } from "./unsent.js"
 import { Count, countInWords, requests, requestsAt, sumOf, unread } from "./unread.js"
 import { store } from "./store.js"
 import { say } from "./words.js"
-import "./copies.js"
 
 const SHELL_MS = 3000 // the first view has the network to itself for so long
 
@@ -97,6 +97,7 @@ export function Inside() {
   useLayoutEffect(runOutbox, [])
   useEffect(keepShellSoon, [])
   useEffect(watchAccount, [])
+  useEffect(renewCopies, [])
   useEffect(askForOperators, [])
   useEffect(ring, [])
   useEffect(watchRequests, [])

@@ -127,8 +127,9 @@ export function Message({ message, first, answered, found, tools }) {
   const [editing, setEditing] = useState(() => mine && draftOf(draftName(message)) && { text: draftOf(draftName(message)) }), [whole, showWhole] = useState(false)
   const path = `/channels/${message.channel}/messages/${message.id}`
   const amended = useEdit(message, tools.isLive ? null : tools.put), shown = amended ? { ...message, text: amended.label } : message
+  const rewrite = tools.rewrite && (() => tools.rewrite({ ...entry, label: shown.text }))
   const edit = () => {
-    if (entry?.problem) return tools.rewrite?.(entry)
+    if (entry?.problem) return rewrite?.()
     const text = draftOf(draftName(message)) || plain(shown)
     saveDraft(draftName(message), text)
     setEditing({ text, takesFocus: true })
@@ -149,8 +150,8 @@ export function Message({ message, first, answered, found, tools }) {
       .filter(Boolean).join(" · ")}</small>`}
     ${message.reactions && html`<${Reactions} message=${message} path=${path} react=${emoji => react(path, emoji, tools)} />`}
     ${amended?.problem && !editing && html`<${Refused} entry=${amended} edit=${edit} />`}
-    ${entry?.problem ? html`<${Refused} entry=${entry} edit=${tools.rewrite && edit} />` : entry && html`
-      <button type="button" class="quiet withdraw" aria-label=${say("discard")} title=${say("discard")} onClick=${() => discard(entry.id)}><${Icon} name="close" /></button>`}
+    ${entry?.problem ? html`<${Refused} entry=${entry} edit=${rewrite} />` : entry && html`
+      <button type="button" class="quiet withdraw" aria-label=${say("doNotSend")} title=${say("doNotSend")} onClick=${rewrite ?? (() => discard(entry.id))}><${Icon} name="close" /></button>`}
     ${!waits && html`<${Menu} label=${say("more")} icon="more" actions=${actionsOf(message, path, tools, edit)} />`}
   </article>`
 }

@@ -2,12 +2,14 @@
  * The entries of a lane go in order. Any tab may send one, and a request may be repeated, so each has a nonce or an
  * idempotency key. Locks only save work: pages without TLS have none. */
 import { Problem, backOff, call, isTransient, owner, random, reached, user, verified } from "./api.js"
+import { draftsLike, saveDraft } from "./drafts.js"
 import { table } from "./local.js"
 import { store } from "./store.js"
 import { say } from "./words.js"
 
 const ENTRIES_MAX = 500, BYTES_MAX = 250 * 1024 * 1024
 const RETRY_MS = 1500, TIMEOUT_MS = 15000, LOCK_MS = 60000
+const UNWRITTEN = "outbox."
 const KEY_MS = 23 * 3600000 // the server remembers an idempotency key for a day
 
 /** Oldest first: {id, kind, lane, label, created_at, size?, problem?: why it was refused, needs?: ids of entries that
@@ -44,9 +46,17 @@ function change(list, ids, writing) {
 async function reload() {
   const before = writes, stored = await entries.all().catch(() => null)
   if (before !== writes) return reload()
-  if (!stored) return
-  const list = [...stored.filter(one => !unsaved.has(one.id)), ...outbox.get().filter(one => unsaved.has(one.id))]
+  const own = outbox.get().filter(one => !stored || unsaved.has(one.id))
+  const list = [...stored?.filter(one => !unsaved.has(one.id)) ?? [], ...own]
   outbox.set(list.sort((a, b) => a.order - b.order))
+}
+
+/** IndexedDB writes later, and not at all if the page is left before. Until then the entry is a draft, which the next
+ * page takes over. */
+function add(entry) {
+  saveDraft(UNWRITTEN + entry.id, JSON.stringify(entry))
+  const writing = entries.put(entry.id, entry).then(() => saveDraft(UNWRITTEN + entry.id, ""))
+  change([...outbox.get(), entry], [entry.id], writing)
 }
 
 /** Adds an entry, and returns it. Throws a Problem if there is no room. */
@@ -62,7 +72,7 @@ export function enqueue(fields, blob) {
     unsavedBlobs.set(entry.id, blob)
     blobs.put(entry.id, blob).then(() => unsavedBlobs.delete(entry.id), () => {})
   }
-  change([...list, entry], [entry.id], entries.put(entry.id, entry))
+  add(entry)
   return entry
 }
 
@@ -71,7 +81,10 @@ export const update = (id, fields) =>
 
 /** Takes entries out, without those that they need. */
 export function remove(ids) {
-  ids.forEach(id => unsavedBlobs.delete(id))
+  for (const id of ids) {
+    unsavedBlobs.delete(id)
+    saveDraft(UNWRITTEN + id, "")
+  }
   if (ids.some(id => entryOf(id)?.size)) blobs.remove(ids).catch(() => {})
   isFull.set(false)
   change(outbox.get().filter(one => !ids.includes(one.id)), ids, entries.remove(ids))
@@ -146,6 +159,7 @@ async function drain(lane) {
 /** Sends the signed-in user's entries, until the function that it returns is called. */
 export function runOutbox() {
   const wake = () => outbox.get().forEach(({ lane }) => lanes.has(lane) || drain(lane))
+  draftsLike(UNWRITTEN).forEach(text => add(JSON.parse(text)))
   const stops = [outbox.hear(wake), verified.hear(wake)]
   tabs.onmessage = ({ data }) => data.sent ? data.account === user.get()?.id && delivered.set(data.sent) : reload()
   reload()
@@ -159,7 +173,5 @@ export function runOutbox() {
 }
 
 addEventListener("beforeunload", event => {
-  if (outbox.get().some(({ id, response }) => unsaved.has(id) || (unsavedBlobs.has(id) && !response))) {
-    event.preventDefault()
-  }
+  if (outbox.get().some(({ id, response }) => unsavedBlobs.has(id) && !response)) event.preventDefault()
 })

@@ -55,6 +55,9 @@ export function editMessage(message, text) {
   if (refused.length > 0) remove(refused.map(entry => entry.id))
 }
 
+/** Takes a waiting message and its edits out of the outbox. Its files are the draft's again. */
+export const withdraw = ({ id }) => remove([id, ...outbox.get().filter(one => one.amends === id).map(one => one.id)])
+
 /** The message's last edit that is in the outbox, if any. put(message) gets the result. */
 export function useEdit(message, put) {
   const find = () => outbox.get().findLast(entry => isEditOf(entry, message)), [, setEdit] = useState(find)

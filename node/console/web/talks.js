@@ -8,7 +8,7 @@ import { Icon } from "./icons.js"
 import { later } from "./later.js"
 import { listen } from "./live.js"
 import { NameField } from "./name_field.js"
-import { displayName, isNamed, useDisplayNames, withNames } from "./names.js"
+import { isNamed, useDisplayNames, withNames } from "./names.js"
 import { Empty, Face, Name, Share, Waiting, complain, useSubmit } from "./parts.js"
 import { Offer } from "./ring.js"
 import { go, to } from "./route.js"
@@ -18,9 +18,10 @@ import { explain, list, say } from "./words.js"
 
 /* In place of a conversation's id: the panels below; and where a friend is led who was given the user's address. */
 const WITH = "with"
+const NAMED = 40 // so many users of the latest chats are listed by their full names, which take a request each
 
 const others = talk => talk.members.filter(member => member.id !== user.get().id)
-export const title = talk => list(others(talk).map(displayName)) || user.get().username
+export const title = talk => list(others(talk).map(member => member.username)) || user.get().username
 
 function useOnline(talk) {
   const [online, setOnline] = useState(new Map()), ids = talk ? others(talk).map(member => member.id).join() : ""
@@ -45,18 +46,20 @@ function Begin() {
   </form>`
 }
 
-function previewOf(talk) {
+function previewOf(talk, nameOf) {
   const { author, author_id, text, files } = talk.last_message
-  const who = author_id === user.get().id ? say("you") : talk.group && author
+  const who = author_id === user.get().id ? say("you") : talk.group && nameOf({ id: author_id, username: author })
   return html`${who && html`<bdi>${who}</bdi>: `}<bdi><${Preview} text=${text || say("fileCount", { n: files })} /></bdi>`
 }
 
 function List({ all, at }) {
+  const named = all.flatMap(others).slice(0, NAMED), names = useDisplayNames(named)
+  const nameOf = member => names[named.findIndex(({ id }) => id === member.id)] ?? member.username
   return html`<ul class="choices chats">${all.map(talk => {
-    const last = talk.last_message, when = last && new Date(last.created_at)
+    const last = talk.last_message, when = last && new Date(last.created_at), name = list(others(talk).map(nameOf)) || title(talk)
     return html`<li key=${talk.id}><a href=${to("talks", talk.id)} aria-current=${talk.id === at ? "true" : null}>
-      <${Face} name=${title(talk)} id=${others(talk).length > 1 ? null : (others(talk)[0] ?? user.get()).id} /><${Name}>${title(talk)}<//>
-      ${last && html`<time datetime=${last.created_at} title=${inFull(when)}>${past(when)}</time><small>${previewOf(talk)}</small>`}
+      <${Face} name=${name} id=${others(talk).length > 1 ? null : (others(talk)[0] ?? user.get()).id} /><${Name}>${name}<//>
+      ${last && html`<time datetime=${last.created_at} title=${inFull(when)}>${past(when)}</time><small>${previewOf(talk, nameOf)}</small>`}
       <${Count} of=${one => one.channel === talk.id} /></a></li>`
   })}</ul>`
 }

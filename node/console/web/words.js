@@ -23,6 +23,7 @@ const WORDS = {
   broken: ["Something went wrong in this view.", "Une erreur s’est produite dans cette vue."],
   unloaded: ["Part of this page failed to load.", "Une partie de cette page n’a pas pu être chargée."],
   discard: ["Discard", "Abandonner"],
+  doNotSend: ["Do not send", "Ne pas envoyer"],
   notSent: ["{n} item was not sent.|{n} items were not sent.", "{n} élément n’a pas été envoyé.|{n} éléments n’ont pas été envoyés."],
   sentLater: ["{n} item will be sent later.|{n} items will be sent later.", "{n} élément sera envoyé plus tard.|{n} éléments seront envoyés plus tard."],
   showOutbox: ["Show", "Afficher"],

@@ -133,8 +133,12 @@ def open_channel(page, view):
 def test_the_console_opens_offline_and_sends_later(tab, site, ada, bob):
     chat, (space, channel) = ada.chat(bob), ada.community()
     bob.write(chat, "are you there?")
-    page = tab(ada, "talks/" + chat)
+    page = tab(ada, "reminders")
+    page.has(".empty", "No reminders.")
+    page.go("talks/" + chat)
     page.has(".message", "are you there?")
+    page.js(MODULE % "outbox" + """.then(({enqueue}) =>
+        enqueue({kind: "reminder", lane: "reminders", path: "/reminders", body: {title: "Tea"}}))""")
     open_channel(page, f"spaces/{space}/{channel}")
     page.js("caches.open('belfry.shell /console/older/').then(cache => cache.put('/', new Response('older')))")
     keep_shell(page)
@@ -142,6 +146,8 @@ def test_the_console_opens_offline_and_sends_later(tab, site, ada, bob):
     cached = page.js("caches.keys().then(([name]) => caches.open(name)).then(cache => cache.keys())"
                      ".then(all => all.map(one => new URL(one.url).pathname))")
     assert {path for path in cached if not path.startswith("/console/")} == {"/", "/favicon.ico"}
+    wait("the reminders are copied", lambda: "Tea" in page.js(
+        MODULE % "local" + ".then(({table}) => table('copies').all()).then(JSON.stringify)"), interval=0.2)
 
     site.cut()
     page.send("one")
@@ -155,6 +161,8 @@ def test_the_console_opens_offline_and_sends_later(tab, site, ada, bob):
     page.has(".message.waits em", "three")
     page.has(".unsent", "3 items will be sent later.")
     page.check("main")
+    page.go("reminders")
+    page.has(".reminders", "Tea")
     page.go("home")
     page.type(".post textarea", "a post")
     page.push("Publish")
@@ -328,6 +336,22 @@ def test_messages_are_sent_although_the_browser_stores_nothing(tab, ada, bob):
     page.lacks(".message.waits")
 
 
+def test_a_message_outlasts_a_reload_before_it_is_stored_and_can_be_taken_back(tab, ada, bob):
+    chat = ada.chat(bob)
+    page = tab(ada, "talks/" + chat)
+    page.js("""new Promise(done => { indexedDB.open("belfry").onsuccess = ({target}) => {
+        const rows = target.result.transaction("local", "readwrite").objectStore("local")
+        const block = () => { rows.get(0).onsuccess = () => done(block()) }
+        block()
+    }})""")
+    for text in ("one", "oops", "two"):
+        page.send(text)
+    page.push("", "li:nth-last-child(3) .withdraw")
+    page.wait(FIELD + " === 'oops'")
+    page.reload()
+    arrive(ada, chat, ["one", "two"])
+
+
 def test_the_outbox_outlasts_an_expired_session_but_no_sign_out_or_other_user(tab, ada, bob):
     chat = ada.chat(bob)
     page = tab(ada, "talks/" + chat)
@@ -480,6 +504,7 @@ def test_chats_show_and_find_full_names_and_nicknames(tab, ada, bob):
     page.has(".by", "Robert Éluard")
     page.has(".by small", "@" + bob.name)
     page.has(".pane h2", "Robert Éluard")
+    page.has(".chats .name", "Robert Éluard")
     page.keys("@elu")
     page.has("[role=option]", "Robert Éluard")
     page.check(".pane")
