@@ -217,7 +217,7 @@ def test_a_request_without_a_response_is_repeated(tab, ada, bob):
     assert page.js("lost")
 
 
-@pytest.mark.parametrize("locks", [True, False])
+@pytest.mark.parametrize("locks", [pytest.param(True, marks=pytest.mark.soak), False])
 def test_another_tab_sends_what_a_closed_one_has_left(tab, browser, site, ada, bob, locks):
     chat = ada.chat(bob)
     page = tab(ada, "talks/" + chat)
@@ -307,6 +307,7 @@ def test_a_refused_message_is_edited_or_discarded(tab, ada, bob):
     page.has("dialog", "Everything has been sent.")
 
 
+@pytest.mark.soak
 def test_the_outbox_is_bounded_and_asks_before_an_unsafe_repeat(tab, ada):
     page = tab(ada, "talks/" + ada.chat(ada))
     page.has(".composer")
@@ -326,6 +327,7 @@ def test_the_outbox_is_bounded_and_asks_before_an_unsafe_repeat(tab, ada):
     ada.until("/reminders", lambda listed: [one["title"] for one in listed["items"]] == ["Tea"])
 
 
+@pytest.mark.soak
 def test_messages_are_sent_although_the_browser_stores_nothing(tab, ada, bob):
     chat = ada.chat(bob)
     page = tab(ada, "talks/" + chat)
@@ -336,6 +338,7 @@ def test_messages_are_sent_although_the_browser_stores_nothing(tab, ada, bob):
     page.lacks(".message.waits")
 
 
+@pytest.mark.soak
 def test_a_message_outlasts_a_reload_before_it_is_stored_and_can_be_taken_back(tab, ada, bob):
     chat = ada.chat(bob)
     page = tab(ada, "talks/" + chat)
@@ -448,7 +451,7 @@ def test_pasted_text_goes_before_its_picture(tab, ada):
     assert page.texts(".attached .name") == ["screenshot.png", "report.pdf"]
 
 
-@pytest.mark.parametrize("has_read, count", [(True, 40), (False, 130)])
+@pytest.mark.parametrize("has_read, count", [(True, 40), pytest.param(False, 130, marks=pytest.mark.soak)])
 def test_a_channel_opens_at_its_first_unread_message(tab, ada, bob, has_read, count):
     space, channel = ada.community()
     ada.write(channel, "before bob has joined")
