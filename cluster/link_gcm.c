@@ -5,6 +5,7 @@
 #include <openssl/evp.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/auxv.h>
 
 #include "node/base/endian.h"
 #include "node/base/parts.h"
@@ -19,7 +20,11 @@ struct link_gcm {
 
 bool link_gcm_in_hardware(void)
 {
+#if defined(__aarch64__) /* libsodium 1.0.18 has no AES-GCM for arm64, and always says no */
+    return (getauxval(AT_HWCAP) & (HWCAP_AES | HWCAP_PMULL)) == (HWCAP_AES | HWCAP_PMULL);
+#else
     return crypto_aead_aes256gcm_is_available() == 1;
+#endif
 }
 
 struct link_gcm *link_gcm_new(const uint8_t key[LINK_GCM_KEY_SIZE], bool encrypts)

@@ -24,7 +24,7 @@ static void expect_key_change(size_t size, unsigned frames)
         put_le(nonce, 8, i % frames);
         const struct bytes pieces[] = {bytes_of(plain, 7), BYTES_NONE, bytes_of(plain + 7, size - 7)};
         link_gcm_encrypt(sender, head, pieces, ARRAY_LEN(pieces), sealed);
-        if (link_gcm_in_hardware() && (i < 2 || i + 1 >= frames)) {
+        if (crypto_aead_aes256gcm_is_available() == 1 && (i < 2 || i + 1 >= frames)) {
             crypto_aead_aes256gcm_encrypt(expected, NULL, plain, size, head, sizeof head, NULL, nonce,
                                           i < frames ? key : next);
             assert_memory_equal(sealed, expected, sealed_len);
@@ -117,6 +117,7 @@ static void test_gcm_is_used_only_if_both_sides_offer_it(void **state)
         }
         assert_true(bytes_is(buf_bytes(&pair.got), "abababab"));
         assert_true(kinds_in_clear == (offers == 3 && link_gcm_in_hardware()));
+        printf("offers %d: %s\n", (int)offers, kinds_in_clear ? "AES-GCM" : "XChaCha20-Poly1305");
         pair_close(&pair);
     }
 }

@@ -4,7 +4,6 @@
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -22,6 +21,7 @@
 #include "node/net/listen.h"
 #include "node/net/tls_checks.h"
 #include "node/peers/peers.h"
+#include "storage/map_size.h"
 #include "storage/page_size.h"
 
 struct flight {
@@ -109,14 +109,24 @@ static void check_format(struct flight *flight)
 /* The state is a file that is mapped into memory. It takes addresses, not memory. */
 static void check_address_space(struct flight *flight)
 {
-    void *room = mmap(NULL, LIMIT_MAP_BYTES, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (room == MAP_FAILED) {
+    static const char remedy[] = "ulimit -v unlimited (systemd: LimitAS=infinity), or a kernel with 48-bit addresses";
+    char path[PATH_MAX];
+    struct stat file;
+    unsigned long long map = map_size_bytes();
+    (void)snprintf(path, sizeof path, "%s/state/data.mdb", flight->config->data);
+    if (map == 0) {
         config_refuse(flight->config, flight->refused, "data",
-                      "its state needs %llu GiB of address space, more than this process is allowed: ulimit -v "
-                      "unlimited (systemd: LimitAS=infinity)",
-                      LIMIT_MAP_BYTES >> 30);
-    } else {
-        (void)munmap(room, LIMIT_MAP_BYTES);
+                      "its state needs at least %llu GiB of address space, more than this process is allowed: %s",
+                      MAP_SIZE_SHARES * MAP_SIZE_MIN_BYTES >> 30, remedy);
+    } else if (map < LIMIT_MAP_BYTES && stat(path, &file) == 0 && (uint64_t)file.st_size > map) {
+        config_refuse(flight->config, flight->refused, "data",
+                      "its state file is larger than the %llu GiB that this process has address space for: %s",
+                      map >> 30, remedy);
+    } else if (map < LIMIT_MAP_BYTES) {
+        config_refuse(flight->config, flight->warnings, "data",
+                      "this process has little address space, so new data is refused from %llu MiB of state on; for "
+                      "more: %s",
+                      (unsigned long long)map_size_quota(map, 0) >> 20, remedy);
     }
 }
 

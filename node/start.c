@@ -53,6 +53,7 @@
 #include "node/tls_reload.h"
 #include "node/turn_end.h"
 #include "storage/compaction.h"
+#include "storage/map_size.h"
 #include "storage/state_drop.h"
 
 enum { HAND_OVER_MS = 3000, IDLE_MS = 200, DRAIN_MS = 10000 };
@@ -156,10 +157,11 @@ static enum err open_state(struct node *node, bool salvage)
 {
     char path[PATH_MAX];
     disk_path(node->config.data, "state", path);
+    uint64_t quota = map_size_quota(map_size_bytes(), (uint64_t)node->config.state_quota_mib << 20);
     struct state_options options = {.dir = path,
                                     .partitions = node->partitions_len,
-                                    .map_bytes = LIMIT_MAP_BYTES,
-                                    .quota_bytes = (uint64_t)node->config.state_quota_mib << 20,
+                                    .map_bytes = map_size_bytes(),
+                                    .quota_bytes = quota,
                                     .salvage = salvage,
                                     .damaged = on_damaged,
                                     .ctx = node};

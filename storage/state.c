@@ -106,7 +106,7 @@ enum err state_open(const struct state_options *options, struct state **out)
     }
     enum err err = state_err_of(mdb_env_create(&state->env));
     if (err == OK) {
-        err = state_err_of(mdb_env_set_mapsize(state->env, options->map_bytes));
+        err = options->map_bytes == 0 ? ERR_IO : state_err_of(mdb_env_set_mapsize(state->env, options->map_bytes));
     }
     if (err == OK) {
         err = state_err_of(mdb_env_set_maxreaders(state->env, MAX_READERS));

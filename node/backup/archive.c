@@ -27,6 +27,7 @@
 #include "node/outbound/s3.h"
 #include "storage/backup.h"
 #include "storage/durable.h"
+#include "storage/map_size.h"
 #include "storage/partition_metadata.h"
 
 enum { LATE_MS = 5000, COMMIT_WAIT_MS = 10000, LOOK_MS = 20 };
@@ -436,7 +437,7 @@ static int backup(const struct archive_node *node, const struct backup_where *wh
     disk_path(data, "state", state_dir);
     disk_path(data, "files", job.files);
     struct state_options options = {
-        .dir = state_dir, .partitions = job.identity.partitions + 1, .map_bytes = LIMIT_MAP_BYTES, .read_only = true};
+        .dir = state_dir, .partitions = job.identity.partitions + 1, .map_bytes = map_size_bytes(), .read_only = true};
     err = state_open(&options, &job.state);
     if (err != OK) {
         return archive_fail("the state cannot be opened", err);

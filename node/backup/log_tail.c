@@ -11,6 +11,7 @@
 #include "node/data/data_lock.h"
 #include "node/partition/apply.h"
 #include "node/partition/command.h"
+#include "storage/map_size.h"
 
 /* No backup can be made from such a directory alone, and its partitions that kept their quorum move on. */
 static bool lacks_partitions(const char *data, const struct identity *identity)
@@ -20,7 +21,7 @@ static bool lacks_partitions(const char *data, const struct identity *identity)
     struct state_reader *reader = NULL;
     disk_path(data, "state", dir);
     const struct state_options options = {
-        .dir = dir, .partitions = identity->partitions + 1, .map_bytes = LIMIT_MAP_BYTES, .read_only = true};
+        .dir = dir, .partitions = identity->partitions + 1, .map_bytes = map_size_bytes(), .read_only = true};
     if (state_open(&options, &state) != OK) {
         return false;
     }

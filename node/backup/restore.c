@@ -23,6 +23,7 @@
 #include "node/migrate/first_layout.h"
 #include "storage/durable.h"
 #include "storage/file_bytes.h"
+#include "storage/map_size.h"
 #include "storage/segments.h"
 
 enum { RESTORE_BATCH = 5000 };
@@ -341,7 +342,7 @@ static enum err restore_begin(void *ctx, const struct backup_manifest *manifest)
     }
     TRY(make_directory(restore));
     disk_path(restore->data, "state", path);
-    struct state_options options = {.dir = path, .partitions = manifest->partitions, .map_bytes = LIMIT_MAP_BYTES};
+    struct state_options options = {.dir = path, .partitions = manifest->partitions, .map_bytes = map_size_bytes()};
     (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be written", restore->data);
     TRY(state_open(&options, &restore->state));
     TRY(state_begin(restore->state));

@@ -1,6 +1,7 @@
 #include "node/base/crc32c.h"
 
 #include <pthread.h>
+#include <sys/auxv.h>
 
 static uint32_t table[256];
 static pthread_once_t table_once = PTHREAD_ONCE_INIT;
@@ -42,6 +43,21 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse(uint32_t crc, const
     }
     return ~rest;
 }
+#elif defined(__aarch64__)
+/* Assembly, because clang 14 offers the intrinsics only if the whole file may assume the extension. */
+static uint32_t crc32c_arm(uint32_t crc, const uint8_t *at, size_t len)
+{
+    crc = ~crc;
+    for (; len >= 8; len -= 8, at += 8) {
+        uint64_t word;
+        memcpy(&word, at, 8);
+        __asm__(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(word));
+    }
+    for (; len > 0; len--, at++) {
+        __asm__(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1" : "+r"(crc) : "r"((uint32_t)*at));
+    }
+    return ~crc;
+}
 #endif
 
 uint32_t crc32c(uint32_t crc, const void *ptr, size_t len)
@@ -49,6 +65,10 @@ uint32_t crc32c(uint32_t crc, const void *ptr, size_t len)
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("sse4.2")) {
         return crc32c_sse(crc, ptr, len);
+    }
+#elif defined(__aarch64__)
+    if ((getauxval(AT_HWCAP) & HWCAP_CRC32) != 0) {
+        return crc32c_arm(crc, ptr, len);
     }
 #endif
     return crc32c_table(crc, ptr, len);

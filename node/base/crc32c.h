@@ -1,4 +1,4 @@
-/* CRC32C (Castagnoli, RFC 3720 appendix B.4). Uses the SSE4.2 instruction if the CPU has it. */
+/* CRC32C (Castagnoli, RFC 3720 appendix B.4). Uses the instructions of SSE4.2 or ARMv8 if the CPU has them. */
 #ifndef BELFRY_BASE_CRC32C_H
 #define BELFRY_BASE_CRC32C_H
 

@@ -4,6 +4,7 @@
 #include <sys/statvfs.h>
 
 #include "storage/disk.h"
+#include "storage/map_size.h"
 #include "storage/space.h"
 #include "storage/state_space.h"
 
@@ -61,7 +62,7 @@ static int64_t room_of(uint64_t capacity, uint64_t available, uint64_t taken)
 
 static int64_t state_room(const struct node *node)
 {
-    uint64_t quota = (uint64_t)node->config.state_quota_mib << 20;
+    uint64_t quota = map_size_quota(map_size_bytes(), (uint64_t)node->config.state_quota_mib << 20);
     return quota == 0 || node->state == NULL ? ROOM_AMPLE : room_of(quota, quota, state_used_bytes(node->state));
 }
 

@@ -23,6 +23,7 @@
 #include "node/data/recovery.h"
 #include "node/data/volume.h"
 #include "node/migrate/first_layout.h"
+#include "storage/map_size.h"
 
 enum { WHY_BYTES = 1024 };
 
@@ -161,7 +162,7 @@ static enum err write_state(struct migration *migration, enum recovery_belief be
     struct first_layout *conversion = &migration->conversion;
     unsigned partitions = migration->identity.partitions + 1;
     disk_path(migration->staging, "state", path);
-    struct state_options options = {.dir = path, .partitions = partitions, .map_bytes = LIMIT_MAP_BYTES};
+    struct state_options options = {.dir = path, .partitions = partitions, .map_bytes = map_size_bytes()};
     TRY(state_open(&options, &conversion->state));
     TRY(state_begin(conversion->state));
     TRY(read_old(migration, belief, true));

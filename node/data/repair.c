@@ -17,6 +17,7 @@
 #include "node/partition/command.h"
 #include "node/peers/runs.h"
 #include "storage/compaction.h"
+#include "storage/map_size.h"
 #include "storage/partition_metadata.h"
 #include "storage/state_drop.h"
 
@@ -161,7 +162,7 @@ static enum err save_point_of_file(const char *data, const char *point_name, uns
     char path[PATH_MAX];
     struct state *state;
     disk_path(data, "state", path);
-    struct state_options options = {.dir = path, .partitions = partitions, .map_bytes = LIMIT_MAP_BYTES};
+    struct state_options options = {.dir = path, .partitions = partitions, .map_bytes = map_size_bytes()};
     TRY(state_open(&options, &state));
     enum err err = durable_save_state(disk_posix(), data, "state", point_name, partitions, state);
     state_close(state);
@@ -175,7 +176,7 @@ static enum err salvage_state(const char *data, const struct identity *identity,
     unsigned partitions = identity->partitions + 1;
     struct salvage salvage = {.replica = replica_of(identity->node)};
     disk_path(data, "state.new", path);
-    struct state_options options = {.dir = path, .partitions = partitions, .map_bytes = LIMIT_MAP_BYTES};
+    struct state_options options = {.dir = path, .partitions = partitions, .map_bytes = map_size_bytes()};
     enum err err = state_open(&options, &salvage.state);
     if (err == OK) {
         out->row = salvage_row;

@@ -1,4 +1,4 @@
-"""Machines that belfry does not support: another page size, and a system on which tools/deps cannot install."""
+"""Unusual machines: another page size, little address space, and a system on which tools/deps cannot install."""
 import os
 import re
 import shutil
@@ -6,7 +6,9 @@ import subprocess
 
 import pytest
 
-from harness.cli import belfry
+from harness.cli import belfry, operate
+from harness.client import expect
+from harness.node import Node
 from harness.settings import ROOT
 
 pytestmark = pytest.mark.release
@@ -39,6 +41,34 @@ def test_another_page_size_is_refused_before_anything_is_written(large_pages, tm
     assert done.returncode == 1
     assert re.search("page size of 16 KiB.* needs 4 KiB", done.stdout + done.stderr), done
     assert os.listdir(tmp_path) == []
+
+
+@pytest.mark.parametrize("limit_gib, quota_gib", [(512, 112), (24, 3.5)], ids=["39 bits", "the smallest map"])
+def test_with_little_address_space_a_node_takes_a_smaller_map(limit_gib, quota_gib):
+    node = Node("--partitions", "2")
+    try:
+        node.start()  # the state file now records a map of 1 TiB
+        expect(node.signup("ada").post("/v1/reminders", {"title": "tea"}), 201)
+        node.stop()
+        node.prefix = ["prlimit", f"--as={limit_gib << 30}"]
+        node.start()
+        assert f"new data is refused from {quota_gib * 1024:.0f} MiB of state on" in node.log_text()
+        offset = os.path.getsize(node.log_path)
+        operate(node, "compact")  # maps a copy beside the state
+        node.wait_until_ready(offset, 30)
+        ada = node.login("ada")
+        expect(ada.post("/v1/reminders", {"title": "milk"}), 201)
+        assert {item["title"] for item in expect(ada.get("/v1/reminders"), 200)["items"]} == {"tea", "milk"}
+    finally:
+        node.close()
+
+
+def test_a_state_that_is_larger_than_the_map_is_refused(tmp_path):
+    (tmp_path / "state").mkdir()
+    with open(tmp_path / "state/data.mdb", "wb") as sparse:
+        sparse.truncate(5 << 30)
+    done = belfry(*SERVE, "--check-config", "--data", tmp_path, prefix=["prlimit", f"--as={24 << 30}"], status=1)
+    assert "larger than the 4 GiB that this process has address space for: ulimit -v" in done.stdout + done.stderr
 
 
 def run_deps(folder, stubs, **environment):

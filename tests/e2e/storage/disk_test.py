@@ -306,8 +306,8 @@ class Addresses(unittest.TestCase):
     def test_a_process_that_may_not_map_the_state_says_so_and_begins_nothing(self):
         node = Node()
         self.addCleanup(node.close)
-        node.prefix = ["prlimit", "--as=%d" % (64 << 30)]
+        node.prefix = ["prlimit", "--as=%d" % (8 << 30)]
         node.launch()
         self.assertEqual(node.process.wait(60 * SLOW), 1)
-        self.assertIn("needs 1024 GiB of address space, more than this process is allowed: ulimit -v unlimited", node.log_text())
+        self.assertIn("needs at least 12 GiB of address space, more than this process is allowed: ulimit -v unlimited", node.log_text())
         self.assertFalse(os.path.exists(node.data))
