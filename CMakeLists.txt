@@ -15,6 +15,9 @@ if(CMAKE_C_FLAGS_RELEASE STREQUAL "-O3 -DNDEBUG") # CMake's default, not the use
 endif()
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}) # tools and tests look for all programs there
 set(CMAKE_LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+if(NOT DEFINED CMAKE_INSTALL_RPATH_USE_LINK_PATH) # the installed binary finds shared libraries under other prefixes
+  set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)
+endif()
 
 option(BELFRY_WERROR "Treat compiler warnings as errors" OFF)
 set(BELFRY_WARNINGS -Wall -Wextra -Wconversion -Wshadow $<$<BOOL:${BELFRY_WERROR}>:-Werror> -Wno-missing-field-initializers)

@@ -29,7 +29,7 @@ class Package(unittest.TestCase):
     def setUpClass(cls):
         cls.dir = tempfile.TemporaryDirectory(prefix="belfry-")
         cls.root = cls.dir.name + "/root"
-        run(HERE + "/tools/package", "--no-build", cls.dir.name, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "DPKG_DEB_COMPRESSOR_TYPE": "none"})
+        run(HERE + "/tools/package", "--no-build", cls.dir.name, env={**os.environ, "BUILD": os.path.dirname(os.path.abspath(BINARY)), "DPKG_DEB_COMPRESSOR_TYPE": "none", "DEBEMAIL": ""})
         (cls.package,) = glob.glob(cls.dir.name + "/belfry_*.deb")
         run("dpkg-deb", "-x", cls.package, cls.root)
 
@@ -45,6 +45,7 @@ class Package(unittest.TestCase):
         control = run("dpkg-deb", "-f", self.package)
         for library in ("libc6", "libssl3", "libcurl4", "libldap-2.5-0", "libnghttp2-14", "libwslay1", "tzdata"):
             self.assertRegex(control, r"Depends: .*\b%s\b" % library)
+        self.assertIn("\nMaintainer: No maintainer <nobody@belfry.invalid>\n", control)
         copyright = self.read("usr/share/doc/belfry/copyright")
         for part in ("libraft-dev", "liblmdb-dev", "libuv1-dev", "libsodium-dev", "node-llhttp"):
             self.assertIn("==== %s " % part, copyright)
@@ -153,7 +154,7 @@ if sys.argv[1] == "--build":
         f.write(open(tested, "rb").read().replace(old, new.ljust(len(old), b"\0")))
     os.chmod(built, 0o755)
 else:
-    os.execv(os.environ["CMAKE"], [os.environ["CMAKE"], *sys.argv[1:], "-DBUILD_TESTING=OFF"])
+    os.execv(os.environ["CMAKE"], [os.environ["CMAKE"], *sys.argv[1:], *["-DBUILD_TESTING=OFF"] * (sys.argv[1] == "-S")])
 """
 
 
@@ -230,7 +231,7 @@ class Release(unittest.TestCase):
         self.assertEqual(self.git("tag", "-l", "--format=%(contents)").strip(), "belfry %s\n\n- Something new" % self.version)
         self.assertEqual(self.git("status", "--porcelain"), "")
         said = subprocess.run(["sha256sum", "-c", "SHA256SUMS"], cwd=self.out, capture_output=True, text=True)
-        self.assertRegex(said.stdout, r"^belfry_%s-1_\w+.deb: OK\n$" % re.escape(self.version))
+        self.assertRegex(said.stdout, r"^belfry_%s-1_\w+.deb: OK\nbelfry-%s-linux-\w+.tar.gz: OK\n$" % ((re.escape(self.version),) * 2))
         self.refused("released already")
 
     def test_it_refuses_what_is_not_ready(self):

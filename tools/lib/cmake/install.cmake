@@ -29,8 +29,10 @@ string(CONFIGURE [[
   string(RANDOM LENGTH 12 made) # installs may run side by side
   set(made "@PROJECT_BINARY_DIR@/install-${made}")
   execute_process(COMMAND "@PROJECT_SOURCE_DIR@/tools/lib/cmake/install-files" "$<TARGET_FILE:belfry>" "${binary}" "${etc}" "${made}"
-                  COMMAND_ERROR_IS_FATAL ANY)
-  file(INSTALL "${made}/belfry.1.gz" "${made}/belfry-serve.1.gz" DESTINATION "${man}")
+                          @CMAKE_CROSSCOMPILING_EMULATOR@ COMMAND_ERROR_IS_FATAL ANY)
+  if(EXISTS "${made}/belfry.1.gz")
+    file(INSTALL "${made}/belfry.1.gz" "${made}/belfry-serve.1.gz" DESTINATION "${man}")
+  endif()
   file(INSTALL "${made}/changelog.gz" DESTINATION "${doc}")
   file(INSTALL "${made}/belfry.service" DESTINATION "${units}")
   if(EXISTS "$ENV{DESTDIR}${etc}/belfry.conf")

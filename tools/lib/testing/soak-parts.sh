@@ -36,6 +36,14 @@ part api "$NODE,belfry_waits" api "API suites on the optimised build, and calls 
 part turn "$NODE jmeter" "soak_tests turn" "two browsers call through coturn, where direct UDP is blocked"
 part systemd "$NODE tree:systemd" "suite systemd" "the Debian package under systemd"
 part debian13 "$NODE tree:debian13" "suite debian13" "the build, a cluster and the package on Debian 13"
+part tarball "$NODE tree:bare-12 tree:bare-13 tree:python-12 tree:python-13" "soak_tests tarball" \
+    "the tarball on bare systems of Debian 12 and 13"
+part source-install tree:libraries "soak_tests source_builds::test_without_root_npm_or_a_home_directorys_files" \
+    "a build and an install without root, npm and the console"
+part clang-shared alone "soak_tests source_builds::test_clang_with_shared_libraries_passes_the_contributors_check" \
+    "clang, shared libraries under a prefix, and tools/check --no-root"
+part containerfile tree:bare-12 containerfile "the Containerfile's steps, without a container engine"
+part arm64 "tree:arm64 alone" "soak_tests arm64" "a cross-build: the unit tests and the tour under QEMU"
 part install "$NODE jmeter" "soak_tests doc_commands" "the docs' commands from a fresh install"
 part flood "$NODE alone" flood "slow and idle clients"
 part units "fuzz:all alone" units "unit tests with more random runs"
@@ -92,6 +100,10 @@ half_of() {
 
 release_tests() {
     step "tests of $1" tests/releases/run "$1"
+}
+
+containerfile() {
+    step containerfile as_root "${PYTEST[@]}" tests/e2e/operations/containerfile_test.py
 }
 
 simulator() {
@@ -192,7 +204,8 @@ http2() {
 long_tests() {
     local files suites
     mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py |
-        grep -vE '/(chaos|simulate|loads|systemd|debian13|doc_commands|turn)_test')
+        grep -vE '/(chaos|simulate|loads|systemd|debian13|doc_commands|turn)_test' |
+        grep -vE '/(tarball|source_builds|containerfile|arm64)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")
     step "long tests $1" e2e release 3 "soak and not speed" "${suites[@]}"
 }
