@@ -85,6 +85,8 @@ struct send_state {
     struct bytes text;                /* as the caller wrote it, or as his program has rewritten it */
     struct direct_member self, other; /* if it goes to a conversation of two, */
     bool direct;                      /* which this says */
+    struct direct_member *members;    /* if it goes to a group: all but `self`. `other` is the one whose script runs */
+    size_t members_len, members_asked;
     struct script_run run;
     bool runs;      /* the step before asked for the run */
     bool no_direct; /* the channel is known to be a wall or a community's */

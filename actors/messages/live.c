@@ -517,7 +517,7 @@ struct event_head {
     bool only_author;
     bool hidden; /* from all but moderators and its author */
     struct id author;
-    bool has_reactions, has_tags;
+    bool has_reactions, has_tags, is_dropped_for_some;
 };
 
 /* Without a head there is nothing to tell. What is hidden is deleted for all but moderators and its author. */
@@ -533,12 +533,14 @@ static enum err write_text(struct rows *rows, const struct news *news, bool mode
     if (gone && (hidden || !is_new)) {
         struct event_head head = {.type = is_new ? 0 : 'd', .only_author = err == OK && message.only_author};
         head.hidden = hidden;
+        head.is_dropped_for_some = err == OK && message.dropped_for.len > 0;
         head.author = hidden ? message.author_id : head.author;
         buf_add(out, &head, sizeof head);
         add_deleted(news, out);
     } else if (!gone) {
         struct event_head head = {is_new ? 'c' : 'h', message.only_author,       false,
                                   message.author_id,  message.reactions.len > 0, channel_tags_possible(message.text)};
+        head.is_dropped_for_some = message.dropped_for.len > 0;
         buf_add(out, &head, sizeof head);
         return field_json_from_pack(out, message_fields, packed);
     }
@@ -610,6 +612,12 @@ static enum err add_news(struct query_context *ctx, struct rows *rows, struct pl
         memcpy(&head, text.ptr, sizeof head);
     }
     TRY(is_blocked(ctx, place, head.author, &blocked));
+    if (head.is_dropped_for_some) {
+        struct message message;
+        struct bytes packed;
+        TRY(message_find(rows, news->channel, news->message, &message, &packed));
+        blocked = blocked || message_is_dropped_for(&message, ctx->caller.account);
+    }
     if (head.type != 0 && !blocked && (!head.only_author || own)) {
         const char *type = head.type == 'c' ? created : head.type == 'h' ? changed : deleted;
         size_t event = begin_event(ctx, place, type, out);

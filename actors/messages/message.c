@@ -5,6 +5,7 @@
 #include "actors/messages/channel_tag.h"
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
+#include "actors/messages/view.h"
 
 const struct field mention_fields[] = {FIELD_ID(1, mention, id, FIELD_REQUIRED),
                                        FIELD_STRING(2, mention, username, 0, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),
@@ -40,6 +41,7 @@ const struct field message_fields[] = {
     FIELD_ID(25, message, space, FIELD_HIDDEN),
     {FIELD_AT(TYPE_OBJECTS, 40, message, channels, 0), .sub = tagged_channel_fields,
      .sub_size = sizeof(struct tagged_channel), .max = LIMIT_CHANNEL_TAGS, .since = 3},
+    {FIELD_AT(TYPE_BYTES, 30, message, dropped_for, FIELD_HIDDEN), .since = 3},
     FIELDS_NAMED("ChannelMessage")};
 
 enum err message_find(struct rows *rows, struct id channel, struct id id, struct message *out, struct bytes *out_packed)
@@ -50,12 +52,22 @@ enum err message_find(struct rows *rows, struct id channel, struct id id, struct
     return field_unpack(message_fields, *out_packed, out);
 }
 
+bool message_is_dropped_for(const struct message *message, struct id account)
+{
+    for (size_t at = 0; at + sizeof account.b <= message->dropped_for.len; at += sizeof account.b) {
+        if (memcmp(message->dropped_for.ptr + at, account.b, sizeof account.b) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool message_is_shown(const struct message *message, const struct channel_access *access, const struct caller *caller)
 {
     bool moderates = (access->rights & (RIGHT_MANAGE_MESSAGES | RIGHT_ADMINISTRATOR)) != 0;
     bool wrote = !id_is_none(caller->account) && id_eq(message->author_id, caller->account);
     return !message->deleted && id_ms(message->id) >= access->from_ms && (!message->hidden || moderates || wrote) &&
-           (!message->only_author || wrote);
+           (!message->only_author || wrote) && !message_is_dropped_for(message, caller->account);
 }
 
 enum err message_is_listed(const struct message *message, const struct channel_access *access,
@@ -176,7 +188,10 @@ enum err message_delete(struct command_context *ctx, const struct message *messa
     MESSAGE_SET(&gone, created_at, message->created_at);
     MESSAGE_SET(&gone, deleted, true);
     MESSAGE_SET(&gone, only_author, message->only_author); /* who never saw it is not told */
-    if (message->reactions.len > 0) {                      /* of any number of people: an alarm erases them */
+    if (message->dropped_for.len > 0) {
+        MESSAGE_SET(&gone, dropped_for, message->dropped_for);
+    }
+    if (message->reactions.len > 0) { /* of any number of people: an alarm erases them */
         TRY(rows_put(ctx->rows, TABLE_MESSAGE_ERASE, id_bytes(&message->id), BYTES_NONE));
     }
     TRY(files_erase(ctx, message->files));

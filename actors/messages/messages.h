@@ -74,6 +74,8 @@ struct message {
     struct id change;       /* its last one in TABLE_MESSAGE_LOG; none: it never changed */
     struct id webhook;      /* that posted it; `author` is its name then */
     struct id space;        /* the community of the roles that it names; none: it names none */
+    /* Ids, one behind the other: members of a group whose scripts dropped it. */
+    struct bytes dropped_for;
 };
 extern const struct field message_fields[];
 #define MESSAGE_SET(ptr, member, value) FIELD_SET(message_fields, ptr, struct message, member, value)
@@ -94,12 +96,13 @@ struct message_post {
     struct bytes mentions; /* of struct mention */
     struct bytes files;    /* their ids, one behind the other */
     bool automatic;
-    struct id webhook;   /* posts it instead of the caller; its name becomes the author */
-    bool quiet;          /* who wrote reply_to is not told of the answer: its author blocks him */
-    bool dropped;        /* a program of whoever was to get it does not want him to see it */
-    struct bytes ran;    /* of struct message_program */
-    struct bytes called; /* ids, one behind the other: those named whose programs want to know */
-    int64_t space_quota; /* message_send sets it */
+    struct id webhook;        /* posts it instead of the caller; its name becomes the author */
+    bool quiet;               /* who wrote reply_to is not told of the answer: its author blocks him */
+    bool dropped;             /* a program of whoever was to get it does not want him to see it */
+    struct bytes dropped_for; /* as in struct message */
+    struct bytes ran;         /* of struct message_program */
+    struct bytes called;      /* ids, one behind the other: those named whose programs want to know */
+    int64_t space_quota;      /* message_send sets it */
 };
 /* What somebody's program, which saw the message before it was written, wants done with it (actors/shared/script.h). */
 struct message_program {

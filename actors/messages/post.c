@@ -22,13 +22,21 @@ const struct field message_send_in_fields[] = {FIELD_ID(1, send_in, id, FIELD_QU
                                                FIELDS_NAMED("NewChannelMessage")};
 const struct field message_send_post_in_fields[] = {FIELD_ID(1, send_in, id, FIELD_HIDDEN), SEND_FIELDS, FIELDS_END};
 const struct field message_post_fields[] = {
-    FIELD_STRING(1, message_post, text, 0, 0, 0), FIELD_STRING(2, message_post, nonce, 0, 0, 0),
-    FIELD_ID(3, message_post, reply_to, 0),       FIELD_STRING(4, message_post, author, 0, 0, 0),
-    FIELD_BOOL(5, message_post, automatic, 0),    FIELD_BLOB(6, message_post, mentions, 0),
-    FIELD_BOOL(7, message_post, quiet, 0),        FIELD_BLOB(8, message_post, files, 0),
-    FIELD_ID(12, message_post, webhook, 0),       FIELD_BOOL(13, message_post, dropped, 0),
-    FIELD_BLOB(14, message_post, ran, 0),         FIELD_BLOB(15, message_post, called, 0),
-    SPACE_QUOTA_FIELD(16, message_post),          FIELDS_END};
+    FIELD_STRING(1, message_post, text, 0, 0, 0),
+    FIELD_STRING(2, message_post, nonce, 0, 0, 0),
+    FIELD_ID(3, message_post, reply_to, 0),
+    FIELD_STRING(4, message_post, author, 0, 0, 0),
+    FIELD_BOOL(5, message_post, automatic, 0),
+    FIELD_BLOB(6, message_post, mentions, 0),
+    FIELD_BOOL(7, message_post, quiet, 0),
+    FIELD_BLOB(8, message_post, files, 0),
+    FIELD_ID(12, message_post, webhook, 0),
+    FIELD_BOOL(13, message_post, dropped, 0),
+    FIELD_BLOB(14, message_post, ran, 0),
+    FIELD_BLOB(15, message_post, called, 0),
+    SPACE_QUOTA_FIELD(16, message_post),
+    {FIELD_AT(TYPE_BYTES, 30, message_post, dropped_for, FIELD_HIDDEN), .since = 3},
+    FIELDS_END};
 #define POST_HAS(ptr, member) FIELD_HAS(message_post_fields, ptr, struct message_post, member)
 
 /* ---- nonces: a message that is sent again is stored once ---- */
@@ -178,6 +186,9 @@ static void fill(struct command_context *ctx, struct id channel, const struct ca
     }
     if (post->mentions.len > 0) {
         MESSAGE_SET(out, mentions, post->mentions);
+    }
+    if (post->dropped_for.len > 0) {
+        MESSAGE_SET(out, dropped_for, post->dropped_for);
     }
     if (post->automatic) {
         MESSAGE_SET(out, automatic, true);
@@ -510,6 +521,10 @@ static enum err send_command(struct procedure *p)
     const struct send_in *in = p->in;
     struct send_state *st = p->state;
     message_take_program(p);
+    if (st->members_asked < st->members_len) {
+        procedure_goto(p, SEND_INCOMING);
+        return OK;
+    }
     TRY(message_add_auto_reply(p));
     if (FIELD_HAS(message_send_in_fields, in, struct send_in, nonce)) {
         POST_SET(&st->post, nonce, in->nonce);

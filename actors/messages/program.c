@@ -1,8 +1,11 @@
-/* People's own programs see the direct messages of a conversation of two: that of the writer may rewrite a message, and
- * that of the other one may drop it and answer it. They run on the entry node, before the message's command. What they
- * want done stands in that command, so it is done when the message is written, and once. */
+/* User scripts see direct messages: that of the writer may rewrite a message, and that of a recipient may drop it for
+ * that recipient, and reply. In a group only those run that ask for it, one after the other. They run on the entry
+ * node, before the message's command. What they want done stands in that command, so it is done when the message is
+ * written, and once. */
 #include "actors/hint.h"
 #include "actors/messages/inner.h"
+#include "actors/services/leaders.h"
+#include "actors/spaces/direct_group.h"
 
 const struct field message_program_fields[] = {
     FIELD_ID(1, message_program, owner, 0), FIELD_STRING(2, message_program, username, 0, 0, 0),
@@ -10,14 +13,75 @@ const struct field message_program_fields[] = {
 
 /* ---- before the command ---- */
 
-enum err message_ask_program(struct procedure *p, struct id channel, enum script_event event)
+static void run_script(struct procedure *p, struct bytes to)
 {
     struct send_state *st = p->state;
     struct buf message = {0};
+    script_value_add(&message, BYTES_LIT("text"), SCRIPT_STRING, st->text);
+    script_value_add(&message, BYTES_LIT("from"), SCRIPT_STRING, st->self.username);
+    script_value_add(&message, BYTES_LIT("to"), SCRIPT_STRING, to);
+    if (st->members_len > 0) {
+        script_value_add(&message, BYTES_LIT("group"), SCRIPT_TRUE, BYTES_NONE);
+    }
+    FIELD_SET(script_job_fields, &st->run.job, struct script_job, message, arena_copy(p->arena, buf_bytes(&message)));
+    buf_free(&message);
+    st->runs = true;
+    procedure_script(p, &st->run);
+}
+
+static enum err ask_writer_in_group(struct procedure *p, struct id channel)
+{
+    struct send_state *st = p->state;
+    struct buf names = {0};
+    TRY(direct_find_group(procedure_rows(p, id_partition(channel)), p->arena, channel, p->caller.account, &st->self,
+                          &st->members, &st->members_len));
+    TRY(script_find(p, st->self.account, SCRIPT_OUTGOING, &st->run));
+    if (st->run.runs_in_groups) {
+        for (size_t i = 0; i < st->members_len; i++) {
+            buf_add_str(&names, i > 0 ? ", " : "");
+            buf_add_bytes(&names, st->members[i].username);
+        }
+        run_script(p, buf_bytes(&names));
+        buf_free(&names);
+    }
+    return OK;
+}
+
+/* A member who blocks the writer does not see the message, and nor does their script. A member whose partition is down
+ * does not stop the group: their script is skipped. */
+static enum err ask_next_in_group(struct procedure *p)
+{
+    struct send_state *st = p->state;
+    while (st->members_asked < st->members_len && !st->runs) {
+        bool blocks = false;
+        st->other = st->members[st->members_asked++];
+        unsigned partition = id_partition(st->other.account);
+        enum err err = procedure_is_down(p, partition)
+                           ? ERR_NOT_FOUND
+                           : script_is_on(procedure_rows(p, partition), st->other.account, SCRIPT_INCOMING);
+        TRY(err == OK ? contact_blocks(procedure_rows(p, partition), st->other.account, st->self.account, &blocks)
+                      : OK);
+        if (err == OK) {
+            err = blocks ? ERR_NOT_FOUND : script_find(p, st->other.account, SCRIPT_INCOMING, &st->run);
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (err == OK && st->run.runs_in_groups) {
+            run_script(p, st->other.username);
+        }
+    }
+    return OK;
+}
+
+enum err message_ask_program(struct procedure *p, struct id channel, enum script_event event)
+{
+    struct send_state *st = p->state;
     bool out = event == SCRIPT_OUTGOING;
     st->runs = false;
     if (st->no_direct) {
         return OK;
+    }
+    if (st->members_len > 0) {
+        return ask_next_in_group(p);
     }
     enum err err = direct_find_pair(procedure_rows(p, id_partition(channel)), p->arena, channel, p->caller.account,
                                     &st->self, &st->other);
@@ -26,18 +90,15 @@ enum err message_ask_program(struct procedure *p, struct id channel, enum script
         HINT(procedure_rows(p, id_partition(st->other.account)), PROBE_SCRIPT, .account = st->other.account,
              .number = event);
     }
-    err = err == OK ? script_find(p, out ? st->self.account : st->other.account, event, &st->run) : err;
-    if (err != OK) {
-        return err == ERR_NOT_FOUND ? OK : err;
+    if (st->direct) {
+        err = script_find(p, out ? st->self.account : st->other.account, event, &st->run);
+    } else if (err == ERR_NOT_FOUND && out) {
+        err = ask_writer_in_group(p, channel);
     }
-    script_value_add(&message, BYTES_LIT("text"), SCRIPT_STRING, st->text);
-    script_value_add(&message, BYTES_LIT("from"), SCRIPT_STRING, st->self.username);
-    script_value_add(&message, BYTES_LIT("to"), SCRIPT_STRING, st->other.username);
-    FIELD_SET(script_job_fields, &st->run.job, struct script_job, message, arena_copy(p->arena, buf_bytes(&message)));
-    buf_free(&message);
-    st->runs = true;
-    procedure_script(p, &st->run);
-    return OK;
+    if (st->direct && err == OK) {
+        run_script(p, st->other.username);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
 /* What no message can hold is a fault of the program. */
@@ -53,6 +114,16 @@ static void check_texts(struct script_result *result, bool may_be_empty)
     if (!good) {
         *result = (struct script_result){.log = result->log,
                                          .failure = BYTES_LIT("script: a message must have 1 to 16384 bytes of text")};
+    }
+}
+
+/* Each reply goes to every member, which bounds what one command sends. */
+static void check_one_reply(struct script_result *result)
+{
+    struct bytes rest = result->replies, item;
+    if (field_objects_next(&rest, &item) && rest.len > 0) {
+        *result =
+            (struct script_result){.log = result->log, .failure = BYTES_LIT("script: at most 1 reply in a group")};
     }
 }
 
@@ -83,8 +154,17 @@ void message_take_program(struct procedure *p)
         return;
     }
     check_texts(result, st->post.files.len > 0);
+    if (st->members_len > 0) {
+        check_one_reply(result);
+    }
     st->text = out && result->text.ptr != NULL ? result->text : st->text;
-    if (!out && result->dropped) {
+    if (!out && result->dropped && st->members_len > 0) {
+        struct buf ids = {0};
+        buf_add_bytes(&ids, st->post.dropped_for);
+        buf_add_bytes(&ids, id_bytes(&st->other.account));
+        POST_SET(&st->post, dropped_for, arena_copy(p->arena, buf_bytes(&ids)));
+        buf_free(&ids);
+    } else if (!out && result->dropped) {
         POST_SET(&st->post, dropped, true);
     }
     add_program(p, out ? &st->self : &st->other, result->replies, script_report(&st->run, p->arena));

@@ -27,4 +27,7 @@ enum err wall_is_withheld(struct query_context *ctx, const struct channel_access
 /* As messages_want_post, for a struct message_viewer. It leaves out the posts of disabled accounts. */
 bool messages_want_viewed_post(void *viewer, const struct page_row *row, struct bytes *out_packed, enum err *out_err);
 
+/* Whether the account's script has dropped this message of a group. */
+bool message_is_dropped_for(const struct message *message, struct id account);
+
 #endif

@@ -2,12 +2,28 @@
 #ifndef BELFRY_ACTORS_ROUTING_INNER_H
 #define BELFRY_ACTORS_ROUTING_INNER_H
 
+#include "actors/routing/limits.h"
 #include "actors/routing/routing.h"
 #include "actors/shared/routed_event.h"
 
 enum { ROUTING_SINCE = 3 };
 /* Operation tags: in logs for ever. */
-enum routing_op { ROUTING_GET = 1, ROUTING_PUT, ROUTING_DELETE, ROUTING_RUN, ROUTING_DO_SET = 32, ROUTING_DO_DRAIN };
+enum routing_op {
+    ROUTING_GET = 1,
+    ROUTING_PUT,
+    ROUTING_DELETE,
+    ROUTING_RUN,
+    ROUTING_GET_PIPELINE,
+    ROUTING_PUT_PIPELINE,
+    ROUTING_DELIVER_CHAT,
+    /* 16: ROUTING_SUBMIT_CHAT */
+    ROUTING_DO_SET = 32,
+    ROUTING_DO_DRAIN,
+    ROUTING_DO_SET_PIPELINE
+};
+
+/* A version above `newest`, for a setting of which each partition has a copy. */
+int64_t routing_next_version(struct procedure *p, int64_t newest);
 
 /* ---- route.c ---- */
 
@@ -85,5 +101,54 @@ struct route_drain {
 extern const struct field route_drain_fields[];
 extern const struct step route_drain_steps[];
 enum err route_drain_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+
+/* ---- chat_stages.c ---- */
+
+#define CHAT_DELIVERY_TOPIC BYTES_LIT("chat-pipeline.delivery")
+#define CHAT_GROUP BYTES_LIT("chat")
+
+struct chat_topic {
+    enum route_status status;
+    const char *problem; /* static; NULL if the status is ROUTE_OK */
+    int64_t tid;         /* 0: it is missing */
+    bool has_group;
+    int64_t waiting, dead_letters;
+};
+enum err chat_topic_inspect(struct query_context *ctx, struct bytes name, struct chat_topic *out) MUST_USE;
+
+struct chat_pipeline_in {
+    struct fieldset set;
+    struct bytes topics;
+};
+struct chat_pipeline_change {
+    struct caller caller;
+    struct bytes names[LIMIT_CHAT_STAGES + 1]; /* of the stages, and of the last topic if there are any */
+    struct chat_topic topics[LIMIT_CHAT_STAGES + 1];
+    size_t len;
+    struct chat_pipeline pipeline;
+    unsigned written; /* copies */
+};
+extern const struct field chat_pipeline_in_fields[], chat_pipeline_out_fields[];
+extern const struct step chat_pipeline_put_steps[];
+enum err chat_pipeline_query(struct query_context *ctx, const void *in, struct reply *reply);
+enum err chat_pipeline_set_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+
+/* ---- chat_messages.c ---- */
+
+struct chat_submit_state {
+    bool is_fresh; /* all partitions were read behind a barrier */
+};
+struct chat_delivery_state {
+    struct bytes stages, topic; /* those that are still to be looked at, and the removed one at hand */
+    int64_t wait_ms;            /* at the end of the run */
+    struct bytes deliveries;    /* the rest of a receive */
+    struct bytes receipts[LIMIT_CHAT_BATCH];
+    size_t receipts_len; /* to be acknowledged */
+    /* The message at hand. */
+    struct bytes receipt, text;
+    struct id sender, channel;
+    struct digest digest;
+};
+extern const struct step chat_submit_steps[], chat_delivery_steps[];
 
 #endif

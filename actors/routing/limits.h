@@ -1,4 +1,4 @@
-/* The bounds of the event route. Each line says what happens when the bound is reached. */
+/* The bounds of the event route and the chat pipeline. Each line says what happens when the bound is reached. */
 #ifndef BELFRY_ACTORS_ROUTING_LIMITS_H
 #define BELFRY_ACTORS_ROUTING_LIMITS_H
 
@@ -9,5 +9,9 @@
 #define LIMIT_ROUTED_BATCH_BYTES (256ULL * 1024) /* which ends after so many bytes */
 #define LIMIT_ROUTED_FULL_MS 1000                /* until a full topic is tried again, */
 #define LIMIT_ROUTED_BLOCKED_MS 5000             /* and one that is missing or unsuitable */
+
+#define LIMIT_CHAT_STAGES 15                         /* 422 */
+#define LIMIT_CHAT_TOPIC_BYTES (256LL * 1024 * 1024) /* max_bytes of the topics that the pipeline creates */
+#define LIMIT_CHAT_BATCH 50                          /* messages that the delivery receives at once */
 
 #endif

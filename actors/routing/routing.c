@@ -162,16 +162,20 @@ static enum err parse_types(struct procedure *p, struct bytes packed, int64_t *o
 }
 
 /* The random bits order two changes that are made at once. */
+int64_t routing_next_version(struct procedure *p, int64_t newest)
+{
+    uint32_t chance;
+    p->services->random(p, &chance, sizeof chance);
+    return ((newest >> VERSION_RANDOM_BITS) + 1) << VERSION_RANDOM_BITS | chance >> (32 - VERSION_RANDOM_BITS);
+}
+
 static enum err choose_version(struct procedure *p)
 {
     struct route_change *change = p->state;
     struct procedure_context context;
     struct survey survey;
-    uint32_t chance;
     TRY(survey_partitions(procedure_context(&context, p), &survey));
-    p->services->random(p, &chance, sizeof chance);
-    ROUTE_SET(version, ((survey.version >> VERSION_RANDOM_BITS) + 1) << VERSION_RANDOM_BITS |
-                           chance >> (32 - VERSION_RANDOM_BITS));
+    ROUTE_SET(version, routing_next_version(p, survey.version));
     return OK;
 }
 
@@ -235,6 +239,7 @@ static const struct step delete_steps[] = {{"read", step_read_all, false},
 
 /* ---- the kind ---- */
 
+#define PIPELINE_PATH "/v1/cluster/chat-pipeline"
 #define PATH "/v1/cluster/event-route"
 static const struct op ops[] = {
     {ROUTING_GET, OP_QUERY, OP_ALL_PARTITIONS, ROLE_ADMIN, 200, "get_event_route", METHOD_GET, PATH,
@@ -252,11 +257,27 @@ static const struct op ops[] = {
      .reduce = event_route_set_reduce, .since = ROUTING_SINCE},
     {ROUTING_DO_DRAIN, OP_COMMAND, .name = "drain_route", .in = route_drain_fields,
      .in_size = sizeof(struct route_drain), .reduce = route_drain_reduce, .since = ROUTING_SINCE},
+    {ROUTING_GET_PIPELINE, OP_QUERY, OP_ALL_PARTITIONS, ROLE_ADMIN, 200, "get_chat_pipeline", METHOD_GET, PIPELINE_PATH,
+     "Get the topics that the chat facade's messages pass", .out = chat_pipeline_out_fields,
+     .query = chat_pipeline_query},
+    {ROUTING_PUT_PIPELINE, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "put_chat_pipeline", METHOD_PUT, PIPELINE_PATH,
+     "Set the topics that the chat facade's messages pass", .in = chat_pipeline_in_fields,
+     .in_size = sizeof(struct chat_pipeline_in), .out = chat_pipeline_out_fields,
+     .state_size = sizeof(struct chat_pipeline_change), .steps = chat_pipeline_put_steps, .since = ROUTING_SINCE},
+    {ROUTING_SUBMIT_CHAT, OP_PROCEDURE, .name = "submit_chat", .state_size = sizeof(struct chat_submit_state),
+     .steps = chat_submit_steps, .since = ROUTING_SINCE},
+    {ROUTING_DELIVER_CHAT, OP_PROCEDURE, .name = "deliver_chat", .state_size = sizeof(struct chat_delivery_state),
+     .steps = chat_delivery_steps, .since = ROUTING_SINCE},
+    {ROUTING_DO_SET_PIPELINE, OP_COMMAND, .name = "set_chat_pipeline", .in = chat_pipeline_fields,
+     .in_size = sizeof(struct chat_pipeline), .reduce = chat_pipeline_set_reduce, .since = ROUTING_SINCE},
     {0}};
-static const struct table tables[] = {
-    {TABLE_EVENT_ROUTE, "event_route", false}, {TABLE_ROUTED_EVENT, "routed_events", false}, {0}};
+static const struct table tables[] = {{TABLE_EVENT_ROUTE, "event_route", false},
+                                      {TABLE_ROUTED_EVENT, "routed_events", false},
+                                      {TABLE_CHAT_PIPELINE, "chat_pipeline", false},
+                                      {0}};
 static const struct parcel_type parcels[] = {{PARCEL_ROUTED_EVENT, "routed_event", routed_event_take}, {0}};
 static const struct alarm alarms[] = {{"route events", ROUTING_RUN, route_backlog_due}, {0}};
+static const struct errand errands[] = {{"deliver chat messages", ROUTING_DELIVER_CHAT, TABLE_CHAT_PIPELINE}, {0}};
 
 const struct kind routing_kind = {.id = KIND_ROUTING,
                                   .name = "routing",
@@ -264,6 +285,7 @@ const struct kind routing_kind = {.id = KIND_ROUTING,
                                   .ops = ops,
                                   .parcels = parcels,
                                   .alarms = alarms,
+                                  .errands = errands,
                                   .observe = routed_event_observe,
                                   .check = route_backlog_check,
                                   .repair = route_backlog_repair,

@@ -3,12 +3,11 @@
 #ifndef BELFRY_ACTORS_ROUTING_H
 #define BELFRY_ACTORS_ROUTING_H
 
-#include "actors/kind.h"
+#include "actors/shared/chat_pipeline.h"
 
 extern const struct kind routing_kind;
 
-/* Never reused. */
-enum { KIND_ROUTING = 46 };
+/* Never reused. actors/shared/chat_pipeline.h has the kind's number and a table. */
 enum { TABLE_EVENT_ROUTE = 205, TABLE_ROUTED_EVENT = 206 };
 enum { PARCEL_ROUTED_EVENT = 246 };
 

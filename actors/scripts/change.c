@@ -21,6 +21,12 @@ static enum err put_begin(struct procedure *p)
     CHANGE_SET(event, in->event);
     CHANGE_SET(source, in->source);
     CHANGE_SET(enabled, !off);
+    if (in->groups && in->event != SCRIPT_INCOMING && in->event != SCRIPT_OUTGOING) {
+        return reply_invalid(p->reply, "/groups", "conflict", "Only incoming and outgoing scripts have this setting");
+    }
+    if (in->groups) {
+        CHANGE_SET(groups, true);
+    }
     st->run.owner = p->caller.account;
     FIELD_SET(script_job_fields, &st->run.job, struct script_job, event, in->event);
     FIELD_SET(script_job_fields, &st->run.job, struct script_job, source, in->source);
@@ -101,6 +107,9 @@ enum err script_change_reduce(struct command_context *ctx, const void *raw, stru
     SCRIPT_SET(source, in->source);
     SCRIPT_SET(enabled, in->enabled);
     SCRIPT_SET(updated_at, ctx->wall_ms);
+    if (in->groups) {
+        SCRIPT_SET(groups, true);
+    }
     field_pack(&packed, script_fields, &script);
     err = rows_put(ctx->rows, TABLE_SCRIPT, bytes_of(key.b, sizeof key.b), buf_bytes(&packed));
     if (err == OK) {

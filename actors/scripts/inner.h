@@ -26,7 +26,7 @@ struct script_in {
     struct fieldset set;
     int event;
     struct bytes source;
-    bool enabled;
+    bool enabled, groups;
     bool deleted; /* of the command alone */
 };
 extern const struct field script_in_fields[], script_put_fields[], script_change_fields[];

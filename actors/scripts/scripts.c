@@ -6,11 +6,15 @@
 
 #define EVENT FIELD_ENUM(1, script_in, event, script_events, FIELD_QUERY | FIELD_REQUIRED)
 #define SOURCE(flags) FIELD_STRING(2, script_in, source, 1, LIMIT_SCRIPT_BYTES, (flags) | FIELD_IN_BYTES | FIELD_TEXT)
+#define GROUPS                                                   \
+    {                                                            \
+        FIELD_AT(TYPE_BOOL, 5, script_in, groups, 0), .since = 3 \
+    }
 const struct field script_in_fields[] = {EVENT, FIELDS_END};
-const struct field script_put_fields[] = {EVENT, SOURCE(FIELD_REQUIRED), FIELD_BOOL(3, script_in, enabled, 0),
+const struct field script_put_fields[] = {EVENT, SOURCE(FIELD_REQUIRED), FIELD_BOOL(3, script_in, enabled, 0), GROUPS,
                                           FIELDS_NAMED("NewScript")};
-const struct field script_change_fields[] = {EVENT, SOURCE(0), FIELD_BOOL(3, script_in, enabled, 0),
-                                             FIELD_BOOL(4, script_in, deleted, 0), FIELDS_END};
+const struct field script_change_fields[] = {
+    EVENT, SOURCE(0), FIELD_BOOL(3, script_in, enabled, 0), FIELD_BOOL(4, script_in, deleted, 0), GROUPS, FIELDS_END};
 
 struct list_in {
     struct fieldset set;

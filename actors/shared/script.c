@@ -15,7 +15,9 @@ static const char *const types[] = {"gone", "string", "number", "true", "false",
 const struct field script_fields[] = {
     FIELD_ENUM(1, script, event, script_events, FIELD_REQUIRED),
     FIELD_STRING(2, script, source, 0, LIMIT_SCRIPT_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES | FIELD_TEXT),
-    FIELD_BOOL(3, script, enabled, FIELD_REQUIRED), FIELD_TIME(4, script, updated_at, FIELD_REQUIRED),
+    FIELD_BOOL(3, script, enabled, FIELD_REQUIRED),
+    FIELD_TIME(4, script, updated_at, FIELD_REQUIRED),
+    {FIELD_AT(TYPE_BOOL, 5, script, groups, 0), .since = 3},
     FIELDS_NAMED("Script")};
 const struct field auto_reply_fields[] = {
     FIELD_STRING(1, auto_reply, text, 1, LIMIT_AUTO_REPLY_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES | FIELD_TEXT),
@@ -157,7 +159,9 @@ enum err script_find(struct procedure *p, struct id owner, enum script_event eve
     struct script script;
     TRY(find(procedure_rows(p, id_partition(owner)), owner, event, &script));
     TRY(script.enabled ? check_enabled(p, owner) : ERR_NOT_FOUND);
-    return make_run(p, owner, event, arena_copy(p->arena, script.source), out);
+    TRY(make_run(p, owner, event, arena_copy(p->arena, script.source), out));
+    out->runs_in_groups = script.groups;
+    return OK;
 }
 
 enum err script_open(struct procedure *p, struct id owner, enum script_event event, struct bytes source,

@@ -40,6 +40,7 @@ struct script {
     struct bytes source;
     bool enabled;
     int64_t updated_at;
+    bool groups; /* it also runs in conversations of more than two */
 };
 extern const struct field script_fields[];
 
@@ -97,6 +98,7 @@ bool script_result_is_good(const struct script_result *result) MUST_USE;
 /* What a procedure asks for by procedure_script. */
 struct script_run {
     struct id owner;
+    bool runs_in_groups; /* set by script_find */
     struct script_job job;
     struct script_result result; /* out; of the procedure's memory */
 };

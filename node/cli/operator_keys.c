@@ -1,4 +1,4 @@
-/* belfry keys create, bots create, bots key and events route. */
+/* belfry keys create, bots create, bots key, events route and pipeline set. */
 #include "node/cli/operator_keys.h"
 
 #include "node/base/json_out.h"
@@ -59,6 +59,15 @@ int operator_route_events(struct line *line)
     buf_add_char(&request, '{');
     json_out_str(&request, "topic", line->words[0]);
     add_list(&request, "events", line->words[1]);
+    buf_add_char(&request, '}');
+    return send_body(line, "PUT", &request);
+}
+
+int operator_set_chat_pipeline(struct line *line)
+{
+    struct buf request = {0};
+    buf_add_char(&request, '{');
+    add_list(&request, "topics", line->words[0] != NULL ? line->words[0] : "");
     buf_add_char(&request, '}');
     return send_body(line, "PUT", &request);
 }

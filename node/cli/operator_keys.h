@@ -1,4 +1,4 @@
-/* The commands for API keys, bots and the event route that take more than a fixed request. */
+/* The commands for API keys, bots, the event route and the chat pipeline that take more than a fixed request. */
 #ifndef BELFRY_OPERATOR_KEYS_H
 #define BELFRY_OPERATOR_KEYS_H
 
@@ -9,5 +9,7 @@ int operator_create_key(struct line *line);
 int operator_create_bot(struct line *line);
 /* Words: TOPIC [EVENTS] */
 int operator_route_events(struct line *line);
+/* Words: [TOPICS] */
+int operator_set_chat_pipeline(struct line *line);
 
 #endif

@@ -14,6 +14,7 @@
 #include "actors/messages/messages.h"
 #include "actors/people/people.h"
 #include "actors/services/tokens.h"
+#include "actors/shared/chat_pipeline.h"
 #include "node/base/event_list.h"
 #include "node/base/text.h"
 
@@ -205,6 +206,7 @@ static enum err find_account(struct query_context *ctx, struct bytes text, struc
 struct chat_send {
     unsigned at; /* of the receivers */
     struct bytes number;
+    struct chat_submission submission;
 };
 enum { SEND_NEXT = 0 };
 
@@ -232,7 +234,7 @@ static enum err send_next(struct procedure *p)
 
 static enum err send_talk(struct procedure *p)
 {
-    const struct chat_send *st = p->state;
+    struct chat_send *st = p->state;
     struct account account = {0};
     struct procedure_context ctx;
     enum err err = find_account(procedure_context(&ctx, p), st->number, &account);
@@ -241,6 +243,11 @@ static enum err send_talk(struct procedure *p)
         return OK;
     }
     TRY(err);
+    TRY(chat_pipeline_load(procedure_rows(p, id_partition(account.id)), p->arena, &st->submission.pipeline));
+    if (chat_pipeline_is_active(&st->submission.pipeline)) {
+        st->submission.sender = number_of(&ctx.ctx, p->caller.account);
+        st->submission.recipient = number_of(&ctx.ctx, account.id);
+    }
     struct ask *ask = ask_begin(p, &people_kind, PEOPLE_POST_DIRECT);
     json_out_open(&ask->body, "usernames", '[');
     json_out_text(&ask->body, NULL, account.username);
@@ -252,6 +259,7 @@ static enum err send_talk(struct procedure *p)
 static enum err send_message(struct procedure *p)
 {
     const struct facade_in *in = p->in;
+    struct chat_send *st = p->state;
     struct conversation conversation = {0};
     char channel[ID_TEXT_BYTES];
     if (p->err != OK) {
@@ -259,6 +267,12 @@ static enum err send_message(struct procedure *p)
         return err_retryable(p->err) ? p->err : OK;
     }
     TRY(field_unpack(conversation_fields, buf_bytes(&p->answer.body), &conversation));
+    if (chat_pipeline_is_active(&st->submission.pipeline)) {
+        st->submission.channel = conversation.id;
+        st->submission.text = form_text(&in->form, "message");
+        chat_pipeline_submit(p, &st->submission);
+        return OK;
+    }
     id_format(conversation.id, channel);
     struct ask *ask = ask_begin(p, &messages_kind, MESSAGES_SEND);
     ask_param(ask, "id", arena_copy(p->arena, bytes_of(channel, sizeof channel)));
@@ -269,7 +283,7 @@ static enum err send_message(struct procedure *p)
 static enum err send_sent(struct procedure *p)
 {
     procedure_goto(p, SEND_NEXT);
-    return p->err != OK && err_retryable(p->err) ? p->err : OK;
+    return p->err != OK && (err_retryable(p->err) || p->err == ERR_TOPIC_FULL) ? p->err : OK;
 }
 
 static const struct step send_steps[] = {{"next", send_next, false},

@@ -3,6 +3,7 @@ import { html, useEffect, useRef, useState } from "./preact.js"
 import { call } from "./api.js"
 import { past } from "./dates.js"
 import { confirmFirst } from "./dialog.js"
+import { ChatPipeline } from "./operate_chat_pipeline.js"
 import { Consumers, FindJob, GroupCharts, GroupSettings, LOOK_MS, NewGroup, PauseButton, Restrictions } from "./operate_jobs.js"
 import { Message, getExact } from "./operate_message.js"
 import { Table, count, span, useFresh } from "./operate_parts.js"
@@ -56,7 +57,7 @@ function All() {
   const [page, problem] = useFresh("/cluster/queues?limit=200" + (part && "&topic=" + encodeURIComponent(part)), LOOK_MS), rate = useRates(page?.items)
   const number = text => [text, "number"]
   return html`<div class="search"><input type="search" aria-label=${say("findTopic")} placeholder=${say("findTopic")} value=${part} maxlength="200" spellcheck=${false} autocapitalize="none" onInput=${event => setPart(event.target.value)} /></div>
-    <${NewTopic} open=${name => go(...base(), name)} />
+    <${NewTopic} open=${name => go(...base(), name)} /><${ChatPipeline} />
     ${!page ? problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : html`<${Waiting} />`
       : page.items.length === 0 ? html`<${Empty} title=${say("noTopics")}><p>${say("noTopicsNext")}</p><//>` : html`
       <${Table} label=${say("queues")} heads=${[[say("topic")], [say("group")], number(say("depth")), number(say("oldest")), number(say("inFlight")), number(say("deadLetters")), number(say("comesIn")), number(say("isDone"))]}>

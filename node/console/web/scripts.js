@@ -46,8 +46,8 @@ function Trial({ event, source }) {
 
 function Editor({ event, script, again }) {
   const [source, setSource] = useState(script?.source ?? ""), chooser = useRef(), { uses, example } = EVENTS.get(event)
-  const [busy, problem, submit] = useSubmit(async () => {
-    await call("PUT", `${PATH}/${event}`, { source, enabled: script?.enabled ?? true })
+  const [busy, problem, submit] = useSubmit(async ({ groups }) => {
+    await call("PUT", `${PATH}/${event}`, { source, enabled: script?.enabled ?? true, groups: groups && true })
     await again()
     tell(say("saved"))
   })
@@ -62,6 +62,8 @@ function Editor({ event, script, again }) {
       <${Field} as="textarea" name="source" label=${say("programSource")} value=${source} onInput=${({ target }) => setSource(target.value)} placeholder=${example}
         rows="10" dir="ltr" spellcheck=${false} autocapitalize="off" required
         hint=${say("programUses", { names: list(["message.text", ...uses, "store", "log(…)"]) })} error=${problem && (explainField(problem, "source") ?? explain(problem))} />
+      ${["incoming", "outgoing"].includes(event) && html`<label class="choice"><input type="checkbox" name="groups"
+        defaultChecked=${script?.groups} /><span>${say("programInGroups")}</span></label>`}
       <input type="file" hidden ref=${chooser} onChange=${open} />
       <p class="buttons"><button aria-busy=${String(busy)}>${say("save")}</button>
         <button type="button" class="second" onClick=${() => chooser.current.click()}>${say("programFile")}</button></p></form>
@@ -72,7 +74,7 @@ function Editor({ event, script, again }) {
 
 function Program({ event, script, again }) {
   const path = `${PATH}/${event}`, title = "program-" + event
-  const put = enabled => call("PUT", path, { source: script.source, enabled }).catch(complain).then(() => again())
+  const put = enabled => call("PUT", path, { source: script.source, enabled, groups: script.groups }).catch(complain).then(() => again())
   const remove = () => call("DELETE", path).then(() => again()).then(() => tell(say("deleted"), () => put(script.enabled)), complain)
   return html`<section class="card" aria-labelledby=${title}><header><h2 id=${title}>${say("program_" + event)}</h2>
       ${script && html`<label class="choice"><input type="checkbox" checked=${script.enabled} onChange=${({ target }) => put(target.checked)} /> ${say("programOn")}</label>`}</header>

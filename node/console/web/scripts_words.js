@@ -11,6 +11,7 @@ learn({
   programUses: ["It can use {names}.", "Il peut utiliser {names}."],
   noProgram: ["No script.", "Aucun script."],
   programChanged: ["Changed: {when}", "Modifié : {when}"],
+  programInGroups: ["Also run in group chats", "Exécuter aussi dans les discussions de groupe"],
   programOn: ["Enabled", "Activé"],
   writeProgram: ["New script", "Nouveau script"],
   programSource: ["Lua script", "Script Lua"],

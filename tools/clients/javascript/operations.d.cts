@@ -31,6 +31,8 @@ export type OperationName =
   | "getAvailability"
   | "getBackup"
   | "makeBackup"
+  | "getChatPipeline"
+  | "putChatPipeline"
   | "getClock"
   | "setClock"
   | "getCompaction"

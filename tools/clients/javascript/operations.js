@@ -32,6 +32,8 @@ export const operations = {
   getAvailability: {"method": "GET", "path": "/v1/cluster/availability", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   getBackup: {"method": "GET", "path": "/v1/cluster/backup", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   makeBackup: {"method": "POST", "path": "/v1/cluster/backup", "retry": "once", "sends": null, "returnsJson": true, "paged": false},
+  getChatPipeline: {"method": "GET", "path": "/v1/cluster/chat-pipeline", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
+  putChatPipeline: {"method": "PUT", "path": "/v1/cluster/chat-pipeline", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},
   getClock: {"method": "GET", "path": "/v1/cluster/clock", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   setClock: {"method": "POST", "path": "/v1/cluster/clock", "retry": "once", "sends": null, "returnsJson": true, "paged": false},
   getCompaction: {"method": "GET", "path": "/v1/cluster/compaction", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},

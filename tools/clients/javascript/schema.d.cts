@@ -384,6 +384,27 @@ export interface components {
       finished_at: string;
       detail?: string;
     };
+    ChatPipeline: {
+      stages: components["schemas"]["ChatStage"][];
+      removed: components["schemas"]["ChatStage"][];
+      delivery?: components["schemas"]["ChatStage"];
+      incomplete: boolean;
+    };
+    ChatStage: {
+      topic: string;
+      problem?: string;
+      /** Format: int64 */
+      waiting: number;
+      /** Format: int64 */
+      dead_letters: number;
+    };
+    NewChatPipeline: {
+      topics: string[];
+      readonly stages?: unknown;
+      readonly removed?: unknown;
+      readonly delivery?: unknown;
+      readonly incomplete?: unknown;
+    };
     Clock: {
       /** Format: date-time */
       date: string;
@@ -1098,6 +1119,7 @@ export interface components {
       enabled: boolean;
       /** Format: date-time */
       updated_at: string;
+      groups?: boolean;
     };
     ScriptPage: {
       items: components["schemas"]["Script"][];
@@ -2268,6 +2290,7 @@ export interface components {
       /** @description At most 65536 bytes in UTF-8 */
       source: string;
       enabled?: boolean;
+      groups?: boolean;
       readonly event?: unknown;
       readonly updated_at?: unknown;
     };
@@ -3982,6 +4005,90 @@ export interface operations {
            *   }
            */
           "application/json": components["schemas"]["Backups"];
+        };
+      };
+    };
+  };
+  getChatPipeline: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "stages": [
+           *     {
+           *       "topic": "spam",
+           *       "waiting": 2,
+           *       "dead_letters": 0
+           *     }
+           *     ],
+           *     "removed": [],
+           *     "incomplete": false,
+           *     "delivery": {
+           *     "topic": "chat-pipeline.delivery",
+           *     "waiting": 0,
+           *     "dead_letters": 0
+           *     }
+           *   }
+           */
+          "application/json": components["schemas"]["ChatPipeline"];
+        };
+      };
+    };
+  };
+  putChatPipeline: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "topics": [
+         *     "spam"
+         *     ]
+         *   }
+         */
+        "application/json": components["schemas"]["NewChatPipeline"];
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "stages": [
+           *     {
+           *       "topic": "spam",
+           *       "waiting": 2,
+           *       "dead_letters": 0
+           *     }
+           *     ],
+           *     "removed": [],
+           *     "incomplete": false,
+           *     "delivery": {
+           *     "topic": "chat-pipeline.delivery",
+           *     "waiting": 0,
+           *     "dead_letters": 0
+           *     }
+           *   }
+           */
+          "application/json": components["schemas"]["ChatPipeline"];
         };
       };
     };

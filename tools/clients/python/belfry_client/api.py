@@ -273,6 +273,25 @@ BackupDrill = TypedDict('BackupDrill', {
     'finished_at': 'str',
     'detail': NotRequired['str'],
 })
+ChatPipeline = TypedDict('ChatPipeline', {
+    'stages': 'list[ChatStage]',
+    'removed': 'list[ChatStage]',
+    'delivery': NotRequired['ChatStage'],
+    'incomplete': 'bool',
+})
+ChatStage = TypedDict('ChatStage', {
+    'topic': 'str',
+    'problem': NotRequired['str'],
+    'waiting': 'int',
+    'dead_letters': 'int',
+})
+NewChatPipeline = TypedDict('NewChatPipeline', {
+    'topics': 'list[str]',
+    'stages': NotRequired['Any'],
+    'removed': NotRequired['Any'],
+    'delivery': NotRequired['Any'],
+    'incomplete': NotRequired['Any'],
+})
 Clock = TypedDict('Clock', {
     'date': 'str',
     'nodes': 'list[NodeClock]',
@@ -752,6 +771,7 @@ Script = TypedDict('Script', {
     'source': 'str',
     'enabled': 'bool',
     'updated_at': 'str',
+    'groups': NotRequired['bool'],
 })
 ScriptPage = TypedDict('ScriptPage', {
     'items': 'list[Script]',
@@ -1336,6 +1356,7 @@ Trimmed = TypedDict('Trimmed', {
 NewScript = TypedDict('NewScript', {
     'source': 'str',
     'enabled': NotRequired['bool'],
+    'groups': NotRequired['bool'],
     'event': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
 })
@@ -2400,6 +2421,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_availability': ('GET', '/v1/cluster/availability', 'safe', None, True),
     'get_backup': ('GET', '/v1/cluster/backup', 'safe', None, True),
     'make_backup': ('POST', '/v1/cluster/backup', 'once', None, True),
+    'get_chat_pipeline': ('GET', '/v1/cluster/chat-pipeline', 'safe', None, True),
+    'put_chat_pipeline': ('PUT', '/v1/cluster/chat-pipeline', 'safe', 'application/json', True),
     'get_clock': ('GET', '/v1/cluster/clock', 'safe', None, True),
     'set_clock': ('POST', '/v1/cluster/clock', 'once', None, True),
     'get_compaction': ('GET', '/v1/cluster/compaction', 'safe', None, True),
@@ -2781,6 +2804,14 @@ class Api:
     def make_backup(self, *, headers: Mapping[str, str] | None = None) -> Backups:
         'Start a backup into --backup-dir (POST /v1/cluster/backup)'
         return cast('Backups', self._call('make_backup', {}, None, headers))
+
+    def get_chat_pipeline(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChatPipeline:
+        "Get the topics that the chat facade's messages pass (GET /v1/cluster/chat-pipeline)"
+        return cast('ChatPipeline', self._call('get_chat_pipeline', {'consistency': consistency}, None, headers))
+
+    def put_chat_pipeline(self, body: NewChatPipeline, *, headers: Mapping[str, str] | None = None) -> ChatPipeline:
+        "Set the topics that the chat facade's messages pass (PUT /v1/cluster/chat-pipeline)"
+        return cast('ChatPipeline', self._call('put_chat_pipeline', {}, body, headers))
 
     def get_clock(self, *, headers: Mapping[str, str] | None = None) -> Clock:
         "Get the cluster's date and each node's clock skew (GET /v1/cluster/clock)"
@@ -4139,6 +4170,14 @@ class AsyncApi:
     async def make_backup(self, *, headers: Mapping[str, str] | None = None) -> Backups:
         'Start a backup into --backup-dir (POST /v1/cluster/backup)'
         return cast('Backups', await self._call('make_backup', {}, None, headers))
+
+    async def get_chat_pipeline(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ChatPipeline:
+        "Get the topics that the chat facade's messages pass (GET /v1/cluster/chat-pipeline)"
+        return cast('ChatPipeline', await self._call('get_chat_pipeline', {'consistency': consistency}, None, headers))
+
+    async def put_chat_pipeline(self, body: NewChatPipeline, *, headers: Mapping[str, str] | None = None) -> ChatPipeline:
+        "Set the topics that the chat facade's messages pass (PUT /v1/cluster/chat-pipeline)"
+        return cast('ChatPipeline', await self._call('put_chat_pipeline', {}, body, headers))
 
     async def get_clock(self, *, headers: Mapping[str, str] | None = None) -> Clock:
         "Get the cluster's date and each node's clock skew (GET /v1/cluster/clock)"

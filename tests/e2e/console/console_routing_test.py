@@ -1,0 +1,58 @@
+"""The chat pipeline and scripts in groups, in a real browser."""
+import contextlib
+
+import pytest
+
+from console_users import Tab, User
+from harness import wait
+from harness.browser import Browser
+from harness.cli import operate
+from shared_fixtures import closing_fixture, node_fixture
+
+pytestmark = [pytest.mark.release, pytest.mark.heavy]
+
+server = node_fixture("--partitions", "2")
+browser = closing_fixture(Browser)
+
+
+@pytest.fixture
+def tab(browser):
+    """Opens tabs. An error in a page fails the test; a refused request is none."""
+    browser.errors.clear()
+    with contextlib.ExitStack() as tabs:
+        yield lambda user, view: tabs.enter_context(contextlib.closing(Tab(browser, user, view)))
+    assert [error for error in browser.errors if "status of 4" not in error] == []
+
+
+def test_an_administrator_sets_the_pipeline(server, tab):
+    root = User(server, "root")
+    operate(server, "admin", root.name)
+    operate(server, "api", "PUT", "/v1/topics/keeps", "{}")
+    page = tab(root, "operate/queues")
+    page.push("Chat pipeline", "summary")
+    page.has(".chat-pipeline form")
+    page.fill(pipeline_topics="spam, keeps")
+    page.push("Save", ".chat-pipeline button")
+    page.has(".chat-pipeline .error", "keeps acknowledged messages")
+    page.fill(pipeline_topics="spam, translate")
+    page.push("Save", ".chat-pipeline button")
+    page.has(".chat-pipeline table", "Delivery")
+    assert page.texts(".chat-pipeline tbody th") == ["spam", "translate", "chat-pipeline.delivery"]
+    page.check(".chat-pipeline")
+    page.fill(pipeline_topics="")
+    page.push("Save", ".chat-pipeline button")
+    page.lacks(".chat-pipeline table")
+
+
+def test_a_script_stays_in_groups_when_it_is_switched_off(server, tab):
+    ada = User(server, "ada")
+    page = tab(ada, "me/scripts/incoming")
+    page.has(".programs textarea")
+    page.fill(source="drop()", groups=True)
+    page.push("Save")
+    wait("the script", lambda: ada.request("GET", "/users/me/scripts/incoming").json.get("groups"))
+    page.check(".programs")
+    page.go("me/scripts")
+    page.has(".programs header .choice")
+    page.click(".programs header .choice input")
+    ada.until("/users/me/scripts/incoming", lambda script: script["groups"] and not script["enabled"])
