@@ -3,9 +3,11 @@
  * step somebody looks into his inbox, and at what is unread. SEED chooses the steps, STEPS says how many. */
 #include <stdlib.h>
 
+#include "actors/backfill/backfill.h"
 #include "actors/messages/inner.h"
 #include "actors/shared/coalesced.h"
 #include "actors/spaces/ask.h"
+#include "actors/spaces/notify.h"
 #include "tests/support/world.h"
 
 enum { PEOPLE = 4, EVERYONE = PEOPLE, MODS, NAMES, MESSAGES = 90, NOTHING_CHOSEN = -1 };
@@ -349,6 +351,22 @@ static void look(struct model *model)
     arena_close(&arena);
 }
 
+/* The index begins late, as after an upgrade, and so also has to cover earlier choices. */
+static void build_and_check_index(struct model *model)
+{
+    enum { BEGINS = 200 };
+    struct backfill_step one = {{.has = 3}, notify_index.table, 1};
+    if (model->step >= BEGINS && model->step < BEGINS + 2 * PEOPLE) {
+        assert_true(err_status(run(model, &backfill_kind, BACKFILL_STEP, (struct id){{0}}, 0, &one, NULL)) < 500);
+    }
+    for (int who = 0; who < PEOPLE && model->step >= BEGINS + 2 * PEOPLE; who++) {
+        struct id_pair key = id_pair(model->space, person(who));
+        struct bytes value;
+        enum err err = rows_get(&model->world.replicas[0].rows.rows, TABLE_NOTIFY_ALL, id_pair_bytes(&key), &value);
+        assert_int_equal(err == OK, model->chosen[0][who] == NOTIFY_ALL || model->chosen[1][who] == NOTIFY_ALL);
+    }
+}
+
 static void step(struct model *model)
 {
     int dice = some(model, 100);
@@ -383,6 +401,7 @@ static void test_who_is_told_of_what(void **state)
         for (int i = 0; i < 500 && left > 0; i++, left--) {
             step(model);
             look(model);
+            build_and_check_index(model);
         }
         assert_true(model->world.results[ERR_FORBIDDEN] > 0);
         world_lose_rows(&model->world);

@@ -21,7 +21,7 @@ SUITES = """
     limits mail messages minitwit names notices oidc openapi password_reset people presence private_channels queue
     jobs queue_bodies queue_traps receive_ack
     reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
-    console_keys console_notifications openapi_texts push schedules
+    console_keys console_notifications openapi_texts push push_attention schedules
     group_scripts incoming_webhooks
     tasks tenants text_files user_content views waits webhooks ws""".split()
 
