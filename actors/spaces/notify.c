@@ -14,8 +14,10 @@ const struct field notify_put_fields[] = {
     {FIELD_AT(TYPE_ENUM, 4, notify_in, afterwards, 0), .choices = levels, .since = 3},
     FIELDS_NAMED("NewNotifications")};
 const struct field notify_fields[] = {
-    FIELD_ENUM(1, notify_setting, level, levels, FIELD_REQUIRED), FIELD_TIME(2, notify_setting, until, 0),
-    FIELD_ID(3, notify_setting, about, FIELD_HIDDEN), FIELD_ENUM(4, notify_setting, afterwards, levels, 0),
+    FIELD_ENUM(1, notify_setting, level, levels, FIELD_REQUIRED),
+    FIELD_TIME(2, notify_setting, until, 0),
+    FIELD_ID(3, notify_setting, about, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_ENUM, 4, notify_setting, afterwards, 0), .choices = levels, .since = 3},
     FIELDS_NAMED("Notifications")};
 const struct field notify_listed_fields[] = {
     FIELD_ENUM(1, notify_setting, level, levels, FIELD_REQUIRED), FIELD_TIME(2, notify_setting, until, 0),
