@@ -13,6 +13,7 @@
 #include "node/core/config.h"
 #include "node/core/format.h"
 #include "node/data/rejoin.h"
+#include "node/departure.h"
 #include "node/echo.h"
 #include "node/modules/hashing/compute.h"
 #include "node/modules/hashing/hashers.h"
@@ -190,6 +191,7 @@ static int run(struct start *start)
     supervisor_watch(NULL);
     bool again = rejoin_is_restart_wanted();
     supervisor_say(again ? "STATUS=restarting" : "STOPPING=1");
+    departure_delay(node);
     node_stop(node);
     tls_reload_close();
     if (again) {

@@ -24,6 +24,7 @@
 #include "node/data/recovery.h"
 #include "node/data/rejoin.h"
 #include "node/data/repair.h"
+#include "node/departure.h"
 #include "node/exec/alarms.h"
 #include "node/exec/coalesced_commands.h"
 #include "node/exec/errands.h"
@@ -686,6 +687,7 @@ void node_stop(struct node *node)
     wait_until_quiet(node, IDLE_MS);
     post_all(node, stop_idle_worker);
     wait_until_quiet(node, DRAIN_MS);
+    bool has_left = departure_leave(node);
     atomic_store(&node->stopping, true);
     post_all(node, close_worker);
     wait_until_quiet(node, DRAIN_MS);
@@ -705,6 +707,9 @@ void node_stop(struct node *node)
         err = stop_writing(node);
     }
     modules_stopped(node);
+    if (has_left && err == OK) {
+        err = rejoin_discard(node->config.data);
+    }
     log_text(node->log, err == OK ? LOG_INFO : LOG_ERROR, "stopped", "%s", err == OK ? "gracefully" : err_code(err));
     free_node(node);
 }

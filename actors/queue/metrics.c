@@ -135,6 +135,7 @@ static struct largest largest_of(struct query_context *ctx, const struct family 
 struct survey {
     struct query_context *ctx;
     struct largest topics, groups;
+    uint64_t died; /* in all groups of the present partition */
 };
 
 static void take_groups(struct survey *survey, struct rows *rows, uint64_t tid, struct row *names,
@@ -156,6 +157,7 @@ static void take_groups(struct survey *survey, struct rows *rows, uint64_t tid, 
             return;
         }
         of.oldest_at = oldest.at;
+        survey->died += group.died;
         (void)snprintf(names->group, sizeof names->group, "%.*s", (int)name.len, (const char *)name.ptr);
         add(&survey->groups, names, &of);
     }
@@ -207,9 +209,14 @@ void queue_metrics(struct query_context *ctx, struct bytes led, struct buf *out)
 {
     struct survey survey = {
         .ctx = ctx, .topics = largest_of(ctx, topic_families), .groups = largest_of(ctx, group_families)};
+    buf_add_lit(out, "# HELP belfry_partition_dead_lettered Messages that became dead letters, in all present groups "
+                     "of a partition that this node leads.\n# TYPE belfry_partition_dead_lettered gauge\n");
     for (unsigned p = 1; p <= ctx->partitions; p++) {
         if (led.ptr[p] != 0) {
+            survey.died = 0;
             take_partition(&survey, p);
+            buf_printf(out, "belfry_partition_dead_lettered{partition=\"%u\"} %llu\n", p,
+                       (unsigned long long)survey.died);
         }
     }
     write_all(&survey.topics, out);

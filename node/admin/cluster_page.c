@@ -177,6 +177,7 @@ struct cluster_out {
     int64_t sets;
     bool settled;
     struct bytes moves;
+    bool zones_set;
 };
 const struct field cluster_out_fields[] = {
     FIELD_ID(1, cluster_out, cluster, FIELD_REQUIRED),
@@ -195,6 +196,7 @@ const struct field cluster_out_fields[] = {
     FIELD_BOOL(13, cluster_out, settled, FIELD_REQUIRED),
     FIELD_OBJECTS(14, cluster_out, moves, move_out_fields, struct move_out, 0, ID_PARTITION_MAX *LIMIT_PEERS,
                   FIELD_REQUIRED),
+    FIELD_BOOL(15, cluster_out, zones_set, FIELD_REQUIRED),
     FIELDS_NAMED("Cluster")};
 
 struct node_view {
@@ -364,6 +366,7 @@ static void write_json(struct node *node, const struct census *census, struct by
                                  .advice = advice,
                                  .failures_tolerated = members_failures_tolerated(node),
                                  .zone_loss_tolerated = members_survive_zone_loss(node),
+                                 .zones_set = members_have_zones(node),
                                  .copies = census->layout.copies == 3   ? 0
                                            : census->layout.copies == 5 ? 1
                                                                         : 2,

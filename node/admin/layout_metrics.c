@@ -36,8 +36,12 @@ void layout_metrics(struct node *node, struct buf *out)
                    census->leaderless);
     metrics_single(out, "belfry_sets", "gauge", "Sets of nodes that share the partitions; 0: data is not sharded.",
                    census->layout.sets);
-    metrics_single(out, "belfry_zone_loss_tolerated", "gauge", "1 when any one zone may fail without stopping writes.",
+    metrics_single(out, "belfry_zone_loss_tolerated", "gauge",
+                   "1 when any one zone may fail without stopping writes; unless belfry_zones_set is 1, that is only "
+                   "about host names.",
                    members_survive_zone_loss(node));
+    metrics_single(out, "belfry_zones_set", "gauge", "1 when every node but the gateways has a --zone.",
+                   members_have_zones(node));
     write_moves(census, out);
     census_free(census);
 }

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
-#include "actors/queue/message_rows.h"
 #include "node/admin/clock_page.h"
 #include "node/admin/health_metrics.h"
 #include "node/admin/layout_metrics.h"
+#include "node/admin/record_counts.h"
 #include "node/api/streams.h"
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
@@ -31,37 +31,17 @@ static void write_counts(const char *name, const uint64_t counts[STATE_TABLES], 
     }
 }
 
-/* A partition that is being filled or erased has only some of its rows, so it does not count. */
 static void write_records(struct node *node, struct buf *out)
 {
-    uint64_t counts[STATE_TABLES] = {0}, led[STATE_TABLES] = {0};
-    struct state_reader *reader;
-    if (node->state == NULL || state_reader_new(node->state, &reader) != OK) {
+    struct record_counts counts;
+    if (!record_counts_take(node, &counts)) {
         return;
     }
-    bool good = state_reader_renew(reader) == OK;
-    for (unsigned p = 0; p < node->partitions_len && good; p++) {
-        struct state_partition metadata;
-        if (partition_is_remote(&node->partitions[p])) {
-            continue;
-        }
-        bool leads = atomic_load(&node->partitions[p].leader);
-        int64_t surplus; /* queue messages share rows */
-        good = state_reader_partition(reader, p, &metadata) == OK;
-        if (good && message_rows_surplus(state_reader_rows(reader, p), &surplus) == OK) {
-            metadata.counts[TABLE_QUEUE_MESSAGE] += (uint64_t)surplus;
-        }
-        for (unsigned t = 0; t < STATE_TABLES && good; t++) {
-            counts[t] += metadata.counts[t];
-            led[t] += leads ? metadata.counts[t] : 0;
-        }
-    }
-    state_reader_free(reader);
     metrics_head(out, "belfry_records", "gauge", "Records in the partitions that this node holds, by kind.");
-    write_counts("belfry_records", counts, out);
+    write_counts("belfry_records", counts.held, out);
     metrics_head(out, "belfry_records_led", "gauge",
                  "Records in the partitions that this node leads; the sum over all nodes is the cluster's.");
-    write_counts("belfry_records_led", led, out);
+    write_counts("belfry_records_led", counts.led, out);
 }
 
 static long resident_bytes(void)

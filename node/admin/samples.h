@@ -9,7 +9,9 @@ enum { SAMPLE_MS = 10000, SAMPLES = 360 };
 struct sample {
     uint32_t number; /* when it began, in SAMPLE_MS since 1970; 0: there is none */
     uint32_t requests, failed;
-    uint32_t half_us, most_us; /* half of the requests took no longer; 99 % took no longer */
+    uint32_t half_us, most_us;                 /* half of the requests took no longer; 99 % took no longer */
+    bool has_records;                          /* false before release 0.3.0 */
+    uint64_t accounts, chat_messages, follows; /* at its end, in the partitions that the node led */
 };
 struct samples {
     struct sample ring[SAMPLES];

@@ -2,6 +2,10 @@
 
 #include <stdlib.h>
 
+#include "actors/auth/auth.h"
+#include "actors/people/people.h"
+#include "actors/shared/message_table.h"
+#include "node/admin/record_counts.h"
 #include "node/admin/samples.h"
 #include "node/core/identity.h"
 #include "node/membership/members.h"
@@ -97,7 +101,11 @@ static void tell(struct node_worker *worker, uint64_t to, struct word word)
                                     .requests = sample.requests,
                                     .failed = sample.failed,
                                     .p50_us = sample.half_us,
-                                    .p99_us = sample.most_us};
+                                    .p99_us = sample.most_us,
+                                    .has_records = sample.has_records,
+                                    .accounts = (int64_t)sample.accounts,
+                                    .chat_messages = (int64_t)sample.chat_messages,
+                                    .follows = (int64_t)sample.follows};
         field_objects_add(&items, traffic_item_fields, &item);
     }
     struct traffic_body message = {
@@ -121,7 +129,11 @@ static enum err unpack_word(struct bytes body, struct sample room[SAMPLES], stru
                                       .requests = (uint32_t)item.requests,
                                       .failed = (uint32_t)item.failed,
                                       .half_us = (uint32_t)item.p50_us,
-                                      .most_us = (uint32_t)item.p99_us};
+                                      .most_us = (uint32_t)item.p99_us,
+                                      .has_records = item.has_records,
+                                      .accounts = (uint64_t)item.accounts,
+                                      .chat_messages = (uint64_t)item.chat_messages,
+                                      .follows = (uint64_t)item.follows};
     }
     *out = (struct word){message.node, bytes_of(room, len * sizeof *room), message.asks, message.live};
     return OK;
@@ -202,6 +214,15 @@ static void traffic_on_word(struct node_worker *worker, const struct link_hello 
     CHECK(pthread_mutex_unlock(&traffic->mutex) == 0);
 }
 
+static void count_records(struct node *node, struct sample *sample)
+{
+    struct record_counts counts;
+    sample->has_records = record_counts_take(node, &counts);
+    sample->accounts = counts.led[TABLE_ACCOUNT];
+    sample->chat_messages = counts.led[TABLE_MESSAGE];
+    sample->follows = counts.led[TABLE_FOLLOW];
+}
+
 static void traffic_tend(struct node_worker *worker)
 {
     struct node *node = worker->node;
@@ -220,6 +241,7 @@ static void traffic_tend(struct node_worker *worker)
     if (traffic->number != 0) {
         metrics_add_up(node->metrics, &now);
         struct sample sample = sample_between(traffic->number, &traffic->before, &now);
+        count_records(node, &sample);
         CHECK(pthread_mutex_lock(&traffic->mutex) == 0);
         samples_put(&place_of(traffic, node->id, clock_boot_ms(node->clock))->samples, &sample);
         CHECK(pthread_mutex_unlock(&traffic->mutex) == 0);
@@ -240,6 +262,7 @@ const struct field traffic_in_fields[] = {FIELD_TIME(1, traffic_in, since, FIELD
 struct sample_out {
     struct fieldset set;
     int64_t at, requests, failed, half_us, most_us, p50_us, p99_us;
+    int64_t accounts, chat_messages, follows; /* missing: a node of an earlier release */
 };
 static const struct field sample_out_fields[] = {
     FIELD_TIME(1, sample_out, at, FIELD_REQUIRED),
@@ -249,6 +272,9 @@ static const struct field sample_out_fields[] = {
     {FIELD_AT(TYPE_INT, 5, sample_out, most_us, FIELD_REQUIRED), .max = INT64_MAX, .deprecated = true},
     FIELD_INT(6, sample_out, p50_us, 0, INT64_MAX, FIELD_REQUIRED),
     FIELD_INT(7, sample_out, p99_us, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_INT(8, sample_out, accounts, 0, INT64_MAX, 0),
+    FIELD_INT(9, sample_out, chat_messages, 0, INT64_MAX, 0),
+    FIELD_INT(10, sample_out, follows, 0, INT64_MAX, 0),
     FIELDS_NAMED("TrafficSample")};
 
 struct node_traffic {
@@ -284,6 +310,11 @@ static void add_samples(struct bytes samples, struct buf *out)
                                  .most_us = sample.most_us,
                                  .p50_us = sample.half_us,
                                  .p99_us = sample.most_us};
+        if (sample.has_records) {
+            FIELD_SET(sample_out_fields, &one, struct sample_out, accounts, (int64_t)sample.accounts);
+            FIELD_SET(sample_out_fields, &one, struct sample_out, chat_messages, (int64_t)sample.chat_messages);
+            FIELD_SET(sample_out_fields, &one, struct sample_out, follows, (int64_t)sample.follows);
+        }
         field_objects_add(out, sample_out_fields, &one);
     }
 }

@@ -65,9 +65,13 @@ static bool is_under_replicated(const json_t *partition)
 void operator_layout_print_summary(const json_t *cluster)
 {
     long long sets = number(cluster, "sets");
-    (void)puts(json_is_true(json_object_get(cluster, "zone_loss_tolerated"))
-                   ? "The cluster survives the loss of any one zone right now."
-                   : "The loss of one zone could stop a partition right now.");
+    if (json_is_false(json_object_get(cluster, "zones_set"))) {
+        (void)puts("Not every node has a --zone, so it is unknown what the loss of a zone does.");
+    } else if (json_is_true(json_object_get(cluster, "zone_loss_tolerated"))) {
+        (void)puts("The cluster survives the loss of any one zone right now.");
+    } else {
+        (void)puts("The loss of one zone could stop a partition right now.");
+    }
     if (sets > 0) {
         const char *copies = member_string_or_empty(cluster, "copies");
         (void)printf("Each partition has %s copies, on %lld set%s of nodes; a set survives %s.\n", copies, sets,

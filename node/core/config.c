@@ -187,6 +187,10 @@ static const struct flag flags[] = {
             "the host name",
             setting_zone),
     SWITCH("gateway", gateway, "serve clients without holding data partitions or a vote; needs --join"),
+    SWITCH("remove-on-exit", remove_on_exit,
+           "a gateway leaves the cluster when it stops, and joins as a new node at its next start; for autoscaling"),
+    NUMBER("shutdown-delay-ms", shutdown_delay_ms, 0, 300000, 0,
+           "after SIGTERM, /readyz fails for this long before the listeners close, so that load balancers notice"),
     NUMBER("move-rate-mib", move_rate_mib, 1, 65536, 64,
            "MiB per second at which a node sends the rows of moving partitions, and at which it fetches their files"),
     CHECKED("balance", balance, "weighted_response_time",
@@ -786,6 +790,9 @@ static void check_together(const struct config *config, struct buf *refused)
     if (config->read_only && (config->join[0] != 0 || config->backup_dir[0] != 0)) {
         config_refuse(config, refused, config->join[0] != 0 ? "join" : "backup-dir",
                       "cannot be combined with --read-only: a copy must not touch the cluster or its backups");
+    }
+    if (config->remove_on_exit && !config->gateway) {
+        config_refuse(config, refused, "remove-on-exit", "needs --gateway: remove other nodes with belfry remove");
     }
     if (config->backup_dir[0] != 0 && config->backup_key_file[0] == 0) {
         config_refuse(config, refused, "backup-dir", "needs --backup-key-file: backups are encrypted");

@@ -58,6 +58,8 @@ struct config {
     char copies[CONFIG_TEXT], zone[CONFIG_TEXT]; /* copies: 3, 5 or all */
     int64_t move_rate_mib;
     bool gateway; /* this node holds no data partition */
+    bool remove_on_exit;
+    int64_t shutdown_delay_ms;
     bool no_http2;
     bool read_only; /* node/exec/read_only.h */
     bool print_config, example_config, check_config, found;

@@ -98,11 +98,25 @@ bool rejoin_is_possible(const struct config *config, struct log *log, const stru
     return asking.found;
 }
 
+/* The identity goes last, so that an interrupted move is done again. */
+static const char *const names[] = {"state",    "log", "durable",       "running", "promise",
+                                    "gave-way", "run", "loss-accepted", "identity"};
+
+enum err rejoin_discard(const char *data)
+{
+    char path[PATH_MAX];
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        disk_path(data, names[i], path);
+        if (unlink(path) != 0 && errno != ENOENT) {
+            TRY(errno == EISDIR ? disk_remove_dir(data, names[i]) : ERR_IO);
+        }
+    }
+    struct disk *disk = disk_posix();
+    return disk->sync_dir(disk, data);
+}
+
 enum err rejoin_set_aside(const char *data, int64_t now_ms)
 {
-    /* The identity goes last, so that an interrupted move is done again. */
-    static const char *const names[] = {"state",    "log", "durable",       "running", "promise",
-                                        "gave-way", "run", "loss-accepted", "identity"};
     struct disk *disk = disk_posix();
     char aside[PATH_MAX - 64], from[PATH_MAX], to[PATH_MAX];
     (void)snprintf(aside, sizeof aside, "%s/damaged-%lld", data, (long long)now_ms);

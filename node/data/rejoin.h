@@ -17,6 +17,8 @@
 bool rejoin_is_possible(const struct config *config, struct log *log, const struct identity *identity);
 /* Moves everything except the lock into a directory damaged-TIME, inside the data directory. Errors: ERR_IO. */
 enum err rejoin_set_aside(const char *data, int64_t now_ms) MUST_USE;
+/* Deletes the same files, for a node that has left the cluster and has closed them. Errors: ERR_IO. */
+enum err rejoin_discard(const char *data) MUST_USE;
 /* Starts the process anew with the same arguments, as the binary that is now at its path. Returns only if that fails.
  */
 void rejoin_restart(void);

@@ -200,6 +200,10 @@ bool members_take_join(struct node *node, const struct link_hello *from, struct 
 
 static void say_removed(struct node *node)
 {
+    if (node->config.remove_on_exit && atomic_load(&node->leaving)) {
+        log_text(node->log, LOG_INFO, "left the cluster", "%s", "--remove-on-exit");
+        return;
+    }
     log_text(node->log, LOG_ERROR, "this node was removed from the cluster",
              "it no longer participates; stop it and delete %s, or restart it with an empty data directory",
              node->config.data);

@@ -58,6 +58,8 @@ unsigned members_failures_tolerated(struct node *node);
 bool members_have_spare_vote(struct node *node);
 /* Whether every partition keeps a majority if all nodes of any one zone fail now. Any thread. */
 bool members_survive_zone_loss(struct node *node);
+/* Whether every member but the gateways has a --zone. Otherwise host names stand in for zones. Any thread. */
+bool members_have_zones(struct node *node);
 /* Whether that node was removed, as far as this node has heard. A removed node is never taken in again. */
 bool members_was_removed(struct node_worker *worker, uint64_t replica);
 /* The number of nodes in the cluster, as far as this node knows; 0: not known yet. A node that is not a member may get

@@ -129,6 +129,19 @@ bool members_survive_zone_loss(struct node *node)
     return live.len > 0;
 }
 
+bool members_have_zones(struct node *node)
+{
+    struct raft_group_members members;
+    members_seen(node->members, &members);
+    for (unsigned i = 0; i < members.len; i++) {
+        struct status status;
+        if (statuses_find(node, members.list[i].replica, &status) && status.zone_is_default && !status.is_gateway) {
+            return false;
+        }
+    }
+    return node->config.gateway || node->config.zone[0] != 0;
+}
+
 /* ---- votes that are due ---- */
 
 /* A partition that only moves has all its voters meanwhile, and one without a leader cannot promote anybody. A spare

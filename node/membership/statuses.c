@@ -75,6 +75,7 @@ struct status_message {
     int64_t disk_room, state_room;
     int64_t health_state, health_reason, stall_ms, delay_ms; /* struct health_report */
     bool storage_full, storage_failed;
+    bool zone_is_default;
 };
 static const struct field status_fields[] = {
     FIELD_INT(1, status_message, started_ms, 0, INT64_MAX, 0),
@@ -101,6 +102,7 @@ static const struct field status_fields[] = {
     FIELD_INT(35, status_message, delay_ms, 0, INT64_MAX, 0),
     FIELD_BOOL(36, status_message, storage_full, 0),
     FIELD_BOOL(37, status_message, storage_failed, 0),
+    FIELD_BOOL(38, status_message, zone_is_default, 0),
     FIELDS_END};
 FIELDS_FOR_PEERS(status, status_fields);
 
@@ -263,6 +265,7 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     note_health(self, node->statuses->health);
     self->files = node->statuses->files;
     (void)snprintf(self->zone, sizeof self->zone, "%.*s", LAYOUT_ZONE_BYTES - 1, own_zone(node));
+    self->zone_is_default = node->config.zone[0] == 0;
     self->is_gateway = node->config.gateway;
     self->disk_bytes = node->statuses->sizes.disk_bytes;
     self->state_bytes = node->statuses->sizes.state_bytes;
@@ -305,6 +308,7 @@ static void pack_self(struct node *node, struct buf *out)
                                      .files_lost = (int64_t)self->files.lost,
                                      .files_pending = self->files.is_pending,
                                      .zone = bytes_str(self->zone),
+                                     .zone_is_default = self->zone_is_default,
                                      .gateway = self->is_gateway,
                                      .disk_bytes = (int64_t)self->disk_bytes,
                                      .state_bytes = (int64_t)self->state_bytes,
@@ -373,6 +377,7 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     memcpy(status->applied, message.applied.ptr, message.applied.len);
     (void)snprintf(status->zone, sizeof status->zone, "%.*s", (int)message.zone.len,
                    message.zone.len > 0 ? (const char *)message.zone.ptr : "");
+    status->zone_is_default = message.zone_is_default;
     status->is_gateway = message.gateway;
     status->disk_bytes = (uint64_t)message.disk_bytes;
     status->state_bytes = (uint64_t)message.state_bytes;

@@ -33,6 +33,7 @@ struct status {
     bool reports_files;         /* false for release 0.1.0; then `files` is all zero */
     struct file_status files;
     char zone[LAYOUT_ZONE_BYTES]; /* empty for release 0.1.0 */
+    bool zone_is_default;         /* it is the host name; releases before 0.3.0 do not say so */
     bool is_gateway;
     uint64_t disk_bytes, state_bytes;    /* sizes of its disk and its state file; 0 until the layout has had sets */
     uint64_t *applied, *rows, *verified; /* by partition; only for the owner */

@@ -28,10 +28,16 @@ const struct field hear_body_fields[] = {BLOB(1, hear_body, facade, 0, BODY_FACA
                                          BLOB(8, hear_body, event, 0, BODY_EVENT_MAX),
                                          FIELDS_END};
 
-const struct field traffic_item_fields[] = {
-    COUNT(1, traffic_item, number, UINT32_MAX), COUNT(2, traffic_item, requests, UINT32_MAX),
-    COUNT(3, traffic_item, failed, UINT32_MAX), COUNT(4, traffic_item, p50_us, UINT32_MAX),
-    COUNT(5, traffic_item, p99_us, UINT32_MAX), FIELDS_END};
+const struct field traffic_item_fields[] = {COUNT(1, traffic_item, number, UINT32_MAX),
+                                            COUNT(2, traffic_item, requests, UINT32_MAX),
+                                            COUNT(3, traffic_item, failed, UINT32_MAX),
+                                            COUNT(4, traffic_item, p50_us, UINT32_MAX),
+                                            COUNT(5, traffic_item, p99_us, UINT32_MAX),
+                                            FIELD_BOOL(6, traffic_item, has_records, 0),
+                                            FIELD_INT(7, traffic_item, accounts, 0, INT64_MAX, 0),
+                                            FIELD_INT(8, traffic_item, chat_messages, 0, INT64_MAX, 0),
+                                            FIELD_INT(9, traffic_item, follows, 0, INT64_MAX, 0),
+                                            FIELDS_END};
 const struct field traffic_body_fields[] = {
     ID(1, traffic_body, node),
     FIELD_OBJECTS(2, traffic_body, samples, traffic_item_fields, struct traffic_item, 0, 0, FIELD_REQUIRED),

@@ -53,6 +53,8 @@ struct traffic_body {
 struct traffic_item {
     struct fieldset set;
     int64_t number, requests, failed, p50_us, p99_us;
+    bool has_records;
+    int64_t accounts, chat_messages, follows;
 };
 extern const struct field traffic_body_fields[], traffic_item_fields[];
 

@@ -107,8 +107,9 @@ static void test_traffic(void **state)
     struct buf samples = {0}, body = {0};
     struct fieldset all = body_all(traffic_item_fields);
     (void)state;
-    field_objects_add(&samples, traffic_item_fields, &(struct traffic_item){all, 1, 2, 3, 4, 0xfffffff5});
-    field_objects_add(&samples, traffic_item_fields, &(struct traffic_item){all, 6, 7, 8, 9, 10});
+    field_objects_add(&samples, traffic_item_fields,
+                      &(struct traffic_item){all, 1, 2, 3, 4, 0xfffffff5, .has_records = false});
+    field_objects_add(&samples, traffic_item_fields, &(struct traffic_item){all, 6, 7, 8, 9, 10, .has_records = false});
     body_pack(&body, traffic_body_fields,
               &(struct traffic_body){.node = ID(1), .samples = buf_bytes(&samples), .live = true});
     expect_both_ways("traffic", PEER_TRAFFIC, PEER_TRAFFIC_V1, &body);

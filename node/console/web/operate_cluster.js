@@ -7,6 +7,7 @@ import { Layout, hasLayout } from "./operate_layout.js"
 import { Lines, bySort } from "./operate_logs.js"
 import { Dot, Table, bytes, count, nameOf, span, useFresh } from "./operate_parts.js"
 import { Backlogs } from "./operate_queues.js"
+import { Records } from "./operate_records.js"
 import { Empty, Menu, Waiting, complain, tell } from "./parts.js"
 import { to } from "./route.js"
 import { Text } from "./text.js"
@@ -97,7 +98,7 @@ function Traffic({ nodes }) {
     <${Chart} ...${chart} title=${say("rate")} lines=${rates} sum=${total} now=${count(total(last(rates)))} />
     <${Chart} ...${chart} title=${say("latency")} href=${to("operate", "logs", "duration_ms>=1000")} lines=${slowest} sum=${most} format=${span} now=${span(most(last(slowest)))} />
     <${Chart} ...${chart} title=${say("failures")} href=${to("operate", "logs", "status>=500")} lines=${failed} sum=${total} now=${count(failures)} />
-  </div>`
+  </div><${Records} known=${known} chart=${chart} />`
 }
 
 // ---- what else an operator wants to know ----

@@ -52,7 +52,8 @@ export function Layout({ cluster }) {
   const short = partitions.filter(partition => partition.under_replicated)
   const summary = [cluster.sets > 0 && say("copiesEach", { copies: cluster.copies }),
     failures > 0 ? say("toleratesFailures", { n: failures }) : say("toleratesNoFailure"),
-    say(cluster.zone_loss_tolerated ? "toleratesZone" : "toleratesNoZone")]
+    say(cluster.zones_set === false ? "zonesUnknown"
+      : cluster.zone_loss_tolerated ? "toleratesZone" : "toleratesNoZone")]
   return html`<section class="card layout"><h2>${say("layout")}</h2><p>${summary.filter(Boolean).join(" ")}</p>
     ${leaderless.length > 0 && html`<p class="late">${say("leaderless", { list: numbers(leaderless) })}</p>`}
     ${short.length > 0 && html`<p class="late">${say("underReplicated", { list: numbers(short) })}</p>`}

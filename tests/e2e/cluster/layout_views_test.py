@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from harness import Cluster
+from harness import Cluster, wait
 from harness.browser import Browser
 from harness.cli import operate
 from shared_fixtures import closing_fixture
@@ -143,3 +143,37 @@ def test_every_node_shows_the_progress_of_a_move(browser):
         tab.js("() => { location.hash = '#/operate' }", None)
         tab.wait("document.querySelector('.moves progress')?.value > 0")
         tab.sees("Set 2")
+
+
+def test_the_traffic_samples_of_all_nodes_add_up_to_the_clusters_records():
+    with Cluster(3, *SMALL) as cluster:
+        ada, *_ = [cluster.signup(0, name) for name in ("ada", "bob", "eve")]
+        assert ada.put("/v1/users/bob/follow").status == 204
+        channel = ada.post("/v1/direct", {"usernames": ["bob"]}).json["id"]
+        for text in ("one", "two"):
+            assert ada.post(f"/v1/channels/{channel}/messages", {"text": text}).status == 201
+
+        def totals():
+            nodes = json.loads(operate(cluster.nodes[1], "api", "GET", "/v1/cluster/traffic"))["nodes"]
+            newest = [node["samples"][-1] for node in nodes if node["samples"]]
+            return [sum(sample[name] for sample in newest) for name in ("accounts", "chat_messages", "follows")]
+        wait("the samples count them", lambda: totals() == [3, 2, 1], 40, 1)
+
+
+def test_no_claim_about_zones_until_every_node_with_data_has_one():
+    with Cluster(4, *SMALL, start=False) as cluster:
+        first, second, third, gateway = cluster.nodes
+        first.flags += ["--zone", "a"]
+        second.flags += ["--zone", "b"]
+        gateway.flags += ["--gateway"]
+        cluster.start()
+        assert not wait_settled(cluster, first, 0)["zones_set"] and first.metric("belfry_zones_set") == 0
+        summary = operate(first, "nodes")
+        assert "Not every node has a --zone" in summary and "survives the loss of any one zone" not in summary
+
+        third.stop()
+        third.flags += ["--zone", "c"]
+        cluster.start()
+        for node in (first, gateway):
+            cluster.wait("it knows the zones", lambda: "survives the loss of any one zone" in operate(node, "nodes"))
+            assert node.metric("belfry_zones_set") == 1

@@ -133,6 +133,10 @@ class Operator(BrowserTest):
         page = self.enter()
         self.go(page, "operate")
         page.wait("document.querySelector('.chart path[class^=line]')?.getAttribute('d')")
+        counts = [str(int(self.node.metric("belfry_records_led", kind=kind)))
+                  for kind in ("accounts", "channel_messages", "follows")]
+        page.wait("[...document.querySelectorAll('.records strong')].map(one => one.textContent).join() == '%s'"
+                  % ",".join(counts))
 
     def test_others_do_not_load_it_and_it_is_only_where_operators_work(self):
         self.expect_errors("status of 404")
