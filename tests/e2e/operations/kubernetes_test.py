@@ -1,106 +1,48 @@
 """Back up, lose everything, restore and start, in pods of tools/packaging/container/*.yaml.
 
-No Kubernetes runs here. Each container gets the manifest's arguments, user, volumes, fsGroup and read-only root in a
-mount namespace, on a host of hosts.py. The seccomp profile and the resource limits are left out.
+No Kubernetes runs here: kubelet.py starts the containers. recipes/control_plane_test.py has a real control plane.
 """
+import json
 import re
 import shlex
 import shutil
-import subprocess
+import signal
 import tempfile
 from pathlib import Path
 
 import pytest
-import yaml
 
 import format1
-from belfry import BINARY, SLOW
+from belfry import BINARY
 from documented_steps import restore_steps
 from harness import Client
-from harness.node import open_logs
-from harness.settings import ROOT
 from hosts import Hosts
+from kubelet import Kubelet, manifest
+from recipes import run
 
 pytestmark = pytest.mark.release
 
 FILE = b"a file" * 1000
-
-
-def manifest(name):
-    return {part["kind"]: part for part in yaml.safe_load_all((ROOT / "tools/packaging/container" / name).read_text())}
-
-
 STATEFUL_SET = manifest("kubernetes.yaml")["StatefulSet"]
 RESTORE = manifest("restore.yaml")
 
 
-def run(*command, **options):
-    done = subprocess.run(command, capture_output=True, timeout=60 * SLOW, **options)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+class Pods(Kubelet):
+    """The StatefulSet's pods, on machines without a zone."""
 
-
-class Kubelet:
     def __init__(self, folder, hosts):
-        self.folder, self.hosts = folder, hosts
-        self.tree = run(ROOT / "tools/lib/testing/debian-tree", text=True).strip()
-        self.image, self.claims, self.secret = folder / "image", folder / "claims", folder / "secret"
-        for path in (folder / "root", self.image / "usr/bin", self.image / "etc"):
-            path.mkdir(parents=True)
-        shutil.copy(BINARY, self.image / "usr/bin/belfry")
+        super().__init__(folder)
+        self.hosts = hosts
         name, spec = STATEFUL_SET["metadata"]["name"], STATEFUL_SET["spec"]
         self.pods = {f"{name}-{i}": hosts[i] for i in range(spec["replicas"])}
-        (self.image / "etc/hosts").write_text(
-            "".join(f"{host.address} {pod}.{spec['serviceName']}\n" for pod, host in self.pods.items()))
-
-    def create_secret(self, *files):
-        """As a secret volume has them: links into a folder that can be swapped."""
-        shutil.rmtree(self.secret, ignore_errors=True)
-        (self.secret / "..data").mkdir(parents=True)
-        for file in files:
-            shutil.copy(file, self.secret / "..data")
-            (self.secret / file.name).symlink_to("..data/" + file.name)
-
-    def mount_volume(self, volume, fs_group):
-        if "secret" in volume:
-            for file in (self.secret / "..data").iterdir():
-                file.chmod(volume["secret"]["defaultMode"])
-            run("chgrp", "-R", fs_group, self.secret)
-            return self.secret
-        path = self.claims / volume["persistentVolumeClaim"]["claimName"]
-        (path / "lost+found").mkdir(0o700, parents=True, exist_ok=True)  # a new ext4 volume belongs to root
-        run("chgrp", "-hR", fs_group, path)
-        run("chmod", "-R", "ug+rwX", path)
-        run("find", path, "-type", "d", "-exec", "chmod", "g+s", "{}", "+")
-        return path
-
-    def container(self, spec, volumes):
-        """Prepares the volumes. Returns the prefix that runs a command in the pod's container."""
-        container, = spec["containers"]
-        pod, own = spec["securityContext"], container["securityContext"]
-        assert own == {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True,
-                       "capabilities": {"drop": ["ALL"]}}
-        root = self.folder / "root"
-        script = [f"mount -t overlay overlay -o ro,lowerdir={self.image}:{self.tree} {root}",
-                  f"mount -t proc proc {root}/proc", f"mount --rbind /dev {root}/dev"]
-        for mount in container["volumeMounts"]:
-            volume, = (volume for volume in volumes if volume["name"] == mount["name"])
-            (self.image / mount["mountPath"].lstrip("/")).mkdir(parents=True, exist_ok=True)
-            script.append(f"mount --bind -o {'ro' if mount.get('readOnly') else 'rw'} "
-                          f"{self.mount_volume(volume, str(pod['fsGroup']))} {root}{mount['mountPath']}")
-        return ["unshare", "--mount", "sh", "-ec", "; ".join([*script, 'exec "$@"']), "sh", "chroot", str(root),
-                "setpriv", f"--reuid={pod['runAsUser']}", f"--regid={pod['runAsGroup']}", f"--groups={pod['fsGroup']}",
-                "--no-new-privs", "--bounding-set=-all", "--inh-caps=-all"]
+        self.publish_names({f"{pod}.{spec['serviceName']}": host.address for pod, host in self.pods.items()})
 
     def start(self, pod):
-        host, spec = self.pods[pod], STATEFUL_SET["spec"]["template"]["spec"]
+        spec = STATEFUL_SET["spec"]["template"]["spec"]
         claims = [claim["metadata"]["name"] for claim in STATEFUL_SET["spec"]["volumeClaimTemplates"]]
         volumes = [{"name": name, "persistentVolumeClaim": {"claimName": f"{name}-{pod}"}} for name in claims]
-        host.in_container = [*host.prefix, *self.container(spec, spec["volumes"] + volumes)]
-        open_logs.add(host.log_path)
-        with open(host.log_path, "ab") as log:
-            host.process = subprocess.Popen([*host.in_container, "belfry", *spec["containers"][0]["args"],
-                                             *host.hashing_flags, "--partitions=2"], stdout=log, stderr=log)
+        self.launch(self.pods[pod], {"metadata": {"name": pod, "labels": {}},
+                                     "spec": {**spec, "volumes": spec["volumes"] + volumes}})
 
     def wait_ready(self):
         self.hosts.wait("all pods are ready", lambda: all(host.is_ready() for host in self.hosts), 60)
@@ -109,12 +51,8 @@ class Kubelet:
         """Runs a documented `kubectl exec`, with its redirection."""
         stdin, pod, command = re.fullmatch(r"kubectl exec (-i )?(\S+) -- (.*)", line).groups()
         assert bool(stdin) == ("<" in command)
-        if pod == RESTORE["Pod"]["metadata"]["name"]:
-            spec = RESTORE["Pod"]["spec"]
-            prefix = self.container(spec, spec["volumes"])
-        else:
-            prefix = self.pods[pod].in_container
-        run("sh", "-c", f"{shlex.join(prefix)} {command}", cwd=self.folder)
+        prefix = self.container(RESTORE["Pod"]) if pod == RESTORE["Pod"]["metadata"]["name"] else self.prefixes[pod]
+        return run("sh", "-c", f"{shlex.join(prefix)} {command}", cwd=self.folder)
 
 
 def exec_line(*words):
@@ -125,7 +63,7 @@ def exec_line(*words):
 @pytest.fixture
 def kubelet():
     with tempfile.TemporaryDirectory(prefix="belfry-") as folder, Hosts(STATEFUL_SET["spec"]["replicas"]) as hosts:
-        yield Kubelet(Path(folder), hosts)
+        yield Pods(Path(folder), hosts)
 
 
 def test_back_up_lose_everything_restore_and_start(kubelet):
@@ -150,6 +88,9 @@ def test_back_up_lose_everything_restore_and_start(kubelet):
     token = call(kubelet.pods[first], "POST", "/v1/auth/signup", account).json["access_token"]
     file = "/v1/files/" + call(kubelet.pods[first], "POST", "/v1/files", FILE, token=token, raw=True).json["id"]
     kubelet.exec(back_up)
+    seen = json.loads(kubelet.exec(f"kubectl exec {first} -- belfry nodes -o json --data /var/lib/belfry"))
+    assert {node["address"] for node in seen["nodes"]} == {f"{pod}.belfry-peers:9080" for pod in kubelet.pods}
+    assert not seen["zone_loss_tolerated"], "the pods' names must not pass for zones"
 
     for host in kubelet.hosts:
         host.kill()
@@ -171,6 +112,8 @@ def test_back_up_lose_everything_restore_and_start(kubelet):
     for host in kubelet.hosts:
         assert call(host, "GET", file, token=token).body == FILE
 
+    kubelet.pods[first].send_signal(signal.SIGTERM)
+    kubelet.hosts.wait("the pod delays its end", lambda: "delaying the shutdown" in kubelet.pods[first].log_text())
     kubelet.pods[first].stop()
     kubelet.start(first)  # each mount applies fsGroup again
     kubelet.wait_ready()

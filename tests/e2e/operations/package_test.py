@@ -250,12 +250,13 @@ class Manifests(unittest.TestCase):
     def test_kubernetes(self):
         """TypeScript also notices members that there are not."""
         lines = []
-        with open(HERE + "/tools/packaging/container/kubernetes.yaml") as f, open(HERE + "/tools/packaging/container/restore.yaml") as g:
-            for i, part in enumerate([*yaml.safe_load_all(f), *yaml.safe_load_all(g)]):
+        folder = HERE + "/tools/packaging/container/"
+        with open(folder + "kubernetes.yaml") as f, open(folder + "restore.yaml") as g, open(folder + "gateways.yaml") as h:
+            for i, part in enumerate([*yaml.safe_load_all(f), *yaml.safe_load_all(g), *yaml.safe_load_all(h)]):
                 group, _, version = part["apiVersion"].rpartition("/")
                 module = "/".join(filter(None, ["kubernetes-models", group.removesuffix(".k8s.io"), version, part["kind"]]))
                 lines += ['import { I%s as T%d } from "%s"' % (part["kind"], i, module), "export const part%d: T%d = %s" % (i, i, json.dumps(part))]
-        self.assertEqual(len(lines), 12)
+        self.assertEqual(len(lines), 20)
         modules = run(HERE + "/tools/deps", "--npm").strip()
         with tempfile.TemporaryDirectory(prefix="belfry-") as folder:
             os.symlink(modules, folder + "/node_modules")

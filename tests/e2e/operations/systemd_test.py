@@ -1,29 +1,16 @@
 """The Debian package under a real systemd, which systemd-nspawn boots in a Debian tree without a network."""
-import contextlib
 import json
-import os
-import pathlib
-import re
-import subprocess
 
 import pytest
 
-from belfry import BINARY, SLOW, wait_until
+from belfry import wait_until
 from documented_steps import restore_steps
 from harness.settings import ROOT
+from nspawn import Machine, booted, make_package
+from recipes import run
 
 pytestmark = [pytest.mark.release, pytest.mark.soak, pytest.mark.disk]
 
-# Arguments: the tree, a scratch folder, then cgroup.procs files. All mounts end with the mount namespace.
-BOOT = """
-tree=$1; cd "$2"; shift 2
-for procs; do echo $$ >"$procs"; done
-mkdir root upper work
-mount -t tmpfs tmpfs /run
-mount -t overlay overlay -o "lowerdir=$tree,upperdir=upper,workdir=work" root
-exec systemd-nspawn --quiet --boot --directory root --machine belfry-test --register=no --keep-unit --private-network \
-    --link-journal=no --resolv-conf=off --console=read-only --bind-ro "$PWD/package:/package"
-"""
 SETTINGS = """
 listen = 127.0.0.1:80
 partitions = 2
@@ -32,53 +19,7 @@ backup-key-file = /etc/belfry/backup.key
 """
 
 
-def run(*command, **options):
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120 * SLOW, **options)
-    assert done.returncode == 0, f"{command}: exit status {done.returncode}\n{done.stdout}{done.stderr}"
-    return done.stdout
-
-
-@contextlib.contextmanager
-def own_cgroups():
-    """Makes a cgroup below ours in each hierarchy that systemd manages, so that it sees no other process."""
-    memberships = dict(re.findall(r"^\d+:(|name=systemd):(.*)$", pathlib.Path("/proc/self/cgroup").read_text(), re.M))
-    mounts = {"": ["-t", "cgroup2"], "name=systemd": ["-t", "cgroup", "-O", "name=systemd"]}
-    child = f"belfry-test-{os.urandom(4).hex()}"  # one name: systemd-nspawn copies it between the hierarchies
-    cgroups = [pathlib.Path(run("findmnt", "-nfo", "TARGET", *mounts[name]).strip() + path, child)
-               for name, path in memberships.items()]
-
-    def is_removed(cgroup):
-        for folder, _, _ in os.walk(cgroup, topdown=False):
-            with contextlib.suppress(OSError):  # a process is still ending
-                os.rmdir(folder)
-        return not cgroup.exists()
-
-    try:
-        for cgroup in cgroups:
-            cgroup.mkdir()
-        yield cgroups
-    finally:
-        wait_until("the cgroups are removed", lambda: all([is_removed(cgroup) for cgroup in cgroups]))
-
-
-class Machine:
-    def __init__(self, nspawn, console):
-        def init_pid():
-            assert nspawn.poll() is None, console.read_text()
-            found = subprocess.run(["pgrep", "-P", str(nspawn.pid), "-x", "systemd"], capture_output=True, text=True)
-            return found.stdout.strip()
-        self.enter = ["nsenter", "--target", wait_until("systemd runs", init_pid, 60, 0.1), "--all", "--root", "--wd",
-                      "env", "-i", "PATH=/usr/sbin:/usr/bin", "DEBIAN_FRONTEND=noninteractive"]
-        wait_until("the boot is over", lambda: self.output("systemctl is-system-running") in ("running", "degraded"),
-                   60, 0.2, console.read_text)
-
-    def sh(self, script):
-        return run(*self.enter, "sh", "-ec", script).strip()
-
-    def output(self, script):
-        """Ignores the exit status."""
-        return subprocess.run([*self.enter, "sh", "-c", script], capture_output=True, text=True).stdout.strip()
-
+class Service(Machine):
     def journal(self):
         return self.sh("journalctl --no-pager -u belfry -o cat")
 
@@ -103,18 +44,9 @@ class Machine:
 @pytest.fixture
 def machine(tmp_path):
     tree = run(ROOT / "tools/lib/testing/debian-tree", "--systemd").strip()
-    build = os.path.dirname(os.path.abspath(BINARY))
-    run(ROOT / "tools/package", "--no-build", tmp_path / "package",
-        env={**os.environ, "BUILD": build, "DPKG_DEB_COMPRESSOR_TYPE": "none"})
-    with own_cgroups() as cgroups, open(tmp_path / "console", "w") as console:
-        nspawn = subprocess.Popen(["unshare", "--mount", "sh", "-ec", BOOT, "sh", tree, tmp_path,
-                                   *(cgroup / "cgroup.procs" for cgroup in cgroups)],
-                                  stdin=subprocess.DEVNULL, stdout=console, stderr=console)
-        try:
-            yield Machine(nspawn, tmp_path / "console")
-        finally:
-            nspawn.terminate()  # an orderly shutdown
-            nspawn.wait(120 * SLOW)
+    make_package(tmp_path / "package")
+    with booted(tree, tmp_path, "--private-network", f"--bind-ro={tmp_path}/package:/package") as enter:
+        yield Service(enter)
 
 
 def test_the_package_works_under_its_unit(machine):

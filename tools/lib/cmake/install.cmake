@@ -4,8 +4,12 @@ install(TARGETS belfry)
 install(DIRECTORY docs TYPE DOC)
 install(FILES tools/packaging/debian/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME belfry)
 install(FILES tools/packaging/monitoring/belfry.rules.yml tools/packaging/monitoring/dashboard.json
+        tools/packaging/monitoring/prometheus.yml tools/packaging/monitoring/alertmanager.yml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/monitoring)
 install(DIRECTORY tools/packaging/turn DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry)
+install(DIRECTORY tools/packaging/recipes DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry USE_SOURCE_PERMISSIONS)
+install(DIRECTORY tools/packaging/container/ DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/recipes/kubernetes
+        USE_SOURCE_PERMISSIONS PATTERN Containerfile* EXCLUDE)
 install(FILES bench/jmeter/reminders.jmx bench/jmeter/jmeter.bsh DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
 install(PROGRAMS bench/jmeter/run DESTINATION ${CMAKE_INSTALL_DATADIR}/belfry/jmeter)
 # What `belfry drill` runs.

@@ -9,6 +9,8 @@ declare -A NEEDS COMMAND SUMMARY
 #   PRESET:TARGET,...  what to build
 #   tree:NAME          a tree of tools/lib/testing/debian-tree
 #   jmeter             JMeter, and the other packages that only the soak needs
+#   recipes            the programs that the recipes of tools/packaging/ are for
+#   kubernetes         its control plane
 #   alone              in a run of all parts, no other runs at the same time
 part() {
     PARTS+=("$1")
@@ -45,6 +47,12 @@ part clang-shared alone "soak_tests source_builds::test_clang_with_shared_librar
 part containerfile tree:bare-12 containerfile "the Containerfile's steps, without a container engine"
 part arm64 "tree:arm64 alone" "soak_tests arm64" "a cross-build: the unit tests and the tour under QEMU"
 part install "$NODE jmeter" "soak_tests doc_commands" "the docs' commands from a fresh install"
+part proxies "$NODE" "soak_tests proxies" "Chromium, long polls and a canary through nginx, Caddy and HAProxy"
+part alerts "$NODE" "soak_tests monitoring" "Prometheus and Alertmanager report a lost quorum; the dashboard has data"
+part kubernetes "$NODE recipes kubernetes alone" "soak_tests control_plane" "the manifests under a real control plane"
+part ansible "$NODE recipes tree:recipes" "soak_tests three_hosts" "the playbook and fail2ban on three machines"
+part saml "$NODE recipes" "soak_tests saml" "sign-in with SAML through a broker"
+part encrypted-volume "$NODE recipes" "soak_tests encrypted_volume" "a data directory under fscrypt"
 part flood "$NODE alone" flood "slow and idle clients"
 part units "fuzz:all alone" units "unit tests with more random runs"
 for half in 1 2; do
@@ -203,7 +211,7 @@ http2() {
 # The tests that are too long for the gate, of the suites that have no part of their own.
 long_tests() {
     local files suites
-    mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py |
+    mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py | grep -v /recipes/ |
         grep -vE '/(chaos|simulate|loads|systemd|debian13|doc_commands|turn)_test' |
         grep -vE '/(tarball|source_builds|containerfile|arm64)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")

@@ -40,6 +40,8 @@ metadata:
   labels: {app: belfry}
 spec:
   serviceName: belfry-peers
+  # Change this number only after running ./resize with it. Applying a lower number than the running one, or
+  # kubectl scale, stops nodes that still hold data, and with them their partitions.
   replicas: 3
   podManagementPolicy: Parallel # a cluster is founded by all its nodes together
   selector:
@@ -50,12 +52,20 @@ spec:
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8080"}
     spec:
       terminationGracePeriodSeconds: 60 # a node hands its work over before it ends
+      automountServiceAccountToken: false
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532 # belfry takes a secret that its group may read, if root owns it
         seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway # DoNotSchedule insists, but needs a zone on each machine
+          labelSelector:
+            matchLabels: {app: belfry}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -74,6 +84,15 @@ spec:
             - --peer-listen=0.0.0.0:9080
             - --join=belfry-0.belfry-peers:9080,belfry-1.belfry-peers:9080,belfry-2.belfry-peers:9080
             - --secret-file=/etc/belfry-secret/cluster.key
+            - --advertise=$(POD).belfry-peers:9080 # a pod that returns without its volume replaces its old member
+            - --zone=k8s-$(ZONE) # without the label all pods share one zone, so none is claimed to be dispensable
+            - --move-after-s=900 # pulling an image or moving a volume moves no partition
+            - --shutdown-delay-ms=5000 # until the Service has dropped the pod
+          env:
+            - name: POD
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: ZONE # Kubernetes copies this label from the machine: PodTopologyLabelsAdmission
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
           ports:
             - {name: http, containerPort: 8080}
             - {name: peers, containerPort: 9080}

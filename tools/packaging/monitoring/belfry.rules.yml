@@ -1,14 +1,27 @@
-# Alerts for Prometheus. Its job must be called belfry. belfry.test.yml tries them (promtool test rules).
+# Alerts for Prometheus. belfry.test.yml tests them (promtool test rules).
+# The labels namespace and cluster keep clusters apart. Under another job name than belfry, a target counts as a node
+# for a day after it was last scraped.
 groups:
   - name: belfry
     rules:
       - alert: BelfryDown
-        expr: "up{job=\"belfry\"} == 0"
+        expr: "up{job=\"belfry\"} == 0 or (up == 0 and on (job, instance) last_over_time(belfry_build_info[1d]))"
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is down."
           description: "Check its log. A partition stays available while a majority of its voters is up."
+      - alert: BelfryAbsent
+        expr: >-
+          (group by (namespace, cluster) (last_over_time(belfry_build_info[1d]))
+            unless group by (namespace, cluster) (
+              up{job="belfry"} or (up and on (job, instance) last_over_time(belfry_build_info[1d]))))
+          or (absent(up{job="belfry"}) unless on () last_over_time(belfry_build_info[1d]))
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Prometheus has no target of belfry{{ with $labels.cluster }} in the cluster {{ . }}{{ end }}."
+          description: "Check the service discovery, and whether the pods can be scheduled."
       - alert: BelfryNotReady
         expr: "belfry_ready == 0"
         for: 1m
@@ -24,14 +37,14 @@ groups:
           summary: "{{ $labels.instance }} has a lasting or recurring fault: {{ $labels.reason }}."
           description: "Check its disk. belfry nodes shows whether its peers have taken over."
       - alert: BelfryPartitionWithoutLeader
-        expr: "sum by (partition) (belfry_partition_leader) == 0"
+        expr: "sum by (namespace, cluster, partition) (belfry_partition_leader) == 0"
         for: 10s
         labels: {severity: page}
         annotations:
           summary: "Partition {{ $labels.partition }} has no leader: its writes fail."
           description: "A majority of its nodes must reach each other. belfry nodes shows which node is missing."
       - alert: BelfryMemberMissing
-        expr: "max(belfry_members_missing) > 0"
+        expr: "max by (namespace, cluster) (belfry_members_missing) > 0"
         for: 5m
         labels: {severity: warn}
         annotations:
@@ -45,14 +58,14 @@ groups:
           summary: "{{ $labels.instance }} reports that one more node failure stops a partition."
           description: "belfry nodes shows which node is missing. Start that node, or add one."
       - alert: BelfryUnderReplicated
-        expr: "min(belfry_partitions_under_replicated and belfry_sets > 0) > 0"
+        expr: "min by (namespace, cluster) (belfry_partitions_under_replicated and belfry_sets > 0) > 0"
         for: 15m
         labels: {severity: warn}
         annotations:
           summary: "{{ $value }} partitions have too few copies."
           description: "belfry nodes shows them, and the moves that restore them. Start the lost nodes, or add nodes."
       - alert: BelfryMovesStalled
-        expr: "min(sum by (instance) (belfry_moves)) > 0 unless sum(rate(belfry_snapshot_sent_bytes_total[5m])) > 0 unless sum(changes(belfry_partitions_held[5m])) > 0"
+        expr: "min by (namespace, cluster) (sum by (namespace, cluster, instance) (belfry_moves)) > 0 unless sum by (namespace, cluster) (rate(belfry_snapshot_sent_bytes_total[5m])) > 0 unless sum by (namespace, cluster) (changes(belfry_partitions_held[5m])) > 0"
         for: 30m
         labels: {severity: warn}
         annotations:
@@ -66,7 +79,7 @@ groups:
           summary: "{{ $labels.instance }} is missing {{ $value }} files."
           description: "Do not remove any node. If the number does not fall, start the nodes that are down, and check this node's disk."
       - alert: BelfryFilesLost
-        expr: "max(belfry_files_lost) > 0"
+        expr: "max by (namespace, cluster) (belfry_files_lost) > 0"
         for: 1m
         labels: {severity: page}
         annotations:
@@ -94,49 +107,49 @@ groups:
           summary: "The scrub on {{ $labels.instance }} has not finished a pass that was due a week ago."
           description: "Search the node's log for scrub, or raise --scrub-rate-mib. See docs/operations/scrub.md."
       - alert: BelfryBehind
-        expr: "max by (instance) (belfry_partition_behind_seconds) > 30"
+        expr: "max by (namespace, cluster, instance) (belfry_partition_behind_seconds) > 30"
         for: 1m
         labels: {severity: warn}
         annotations:
           summary: "{{ $labels.instance }} has replication lag, or no contact with a leader."
           description: "Check its disk and its network."
       - alert: BelfryManyElections
-        expr: "sum by (instance) (changes(belfry_partition_term[10m])) > 100"
+        expr: "sum by (namespace, cluster, instance) (changes(belfry_partition_term[10m])) > 100"
         for: 0s
         labels: {severity: warn}
         annotations:
           summary: "{{ $labels.instance }} sees frequent leader elections."
           description: "Check its machine and its network for stalls."
       - alert: BelfryErrors
-        expr: "sum by (instance) (rate(belfry_http_requests_total{status=~\"5..\"}[5m])) > 0.01 * sum by (instance) (rate(belfry_http_requests_total[5m]))"
+        expr: "sum by (namespace, cluster, instance) (rate(belfry_http_requests_total{status=~\"5..\", route!~\"/readyz|/livez\"}[5m])) > 0.01 * sum by (namespace, cluster, instance) (rate(belfry_http_requests_total{route!~\"/readyz|/livez\"}[5m]))"
         for: 5m
         labels: {severity: page}
         annotations:
           summary: "More than 1 % of the responses of {{ $labels.instance }} are 5xx errors."
           description: "belfry logs 'status>=500' lists them with their error codes."
       - alert: BelfrySlowDisk
-        expr: "histogram_quantile(0.99, sum by (instance, le) (rate(belfry_log_sync_seconds_bucket[5m]))) > 0.1"
+        expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, le) (rate(belfry_log_sync_seconds_bucket[5m]))) > 0.1"
         for: 5m
         labels: {severity: warn}
         annotations:
           summary: "p99 fsync latency of {{ $labels.instance }} is over 100 ms."
           description: "Check its disk: every write waits for an fsync on a majority of the nodes."
       - alert: BelfrySlowCommits
-        expr: "histogram_quantile(0.99, sum by (instance, le) (rate(belfry_commit_seconds_bucket[5m]))) > 0.5"
+        expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, le) (rate(belfry_commit_seconds_bucket[5m]))) > 0.5"
         for: 5m
         labels: {severity: warn}
         annotations:
           summary: "p99 commit latency is over 500 ms in the partitions that {{ $labels.instance }} leads."
           description: "Check the disks (BelfrySlowDisk) and the network between the nodes."
       - alert: BelfrySlowReads
-        expr: "histogram_quantile(0.99, sum by (instance, le) (rate(belfry_http_request_duration_seconds_bucket{status=\"2xx\", group!=\"auth\"}[5m]))) > 1"
+        expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, le) (rate(belfry_http_request_duration_seconds_bucket{status=\"2xx\", group!=\"auth\"}[5m]))) > 1"
         for: 5m
         labels: {severity: warn}
         annotations:
           summary: "p99 request latency of {{ $labels.instance }} is over 1 s."
           description: "Break the latency down by the label group. Check the node's CPU and its commit latency."
       - alert: BelfryHashesWait
-        expr: "histogram_quantile(0.95, sum by (instance, le) (rate(belfry_hash_wait_seconds_bucket[5m]))) > 1"
+        expr: "histogram_quantile(0.95, sum by (namespace, cluster, instance, le) (rate(belfry_hash_wait_seconds_bucket[5m]))) > 1"
         for: 5m
         labels: {severity: warn}
         annotations:
@@ -150,7 +163,7 @@ groups:
           summary: "The disk of {{ $labels.instance }} is nearly full."
           description: "Free some space: below --disk-reserve-mib the node refuses new data."
       - alert: BelfryFiles
-        expr: "process_open_fds{job=\"belfry\"} > 0.8 * process_max_fds"
+        expr: "process_open_fds > 0.8 * process_max_fds and on (job, instance) belfry_build_info"
         for: 1m
         labels: {severity: warn}
         annotations:
@@ -184,18 +197,23 @@ groups:
           summary: "The TLS certificate of {{ $labels.instance }} expires within a week."
           description: "Replace the certificate file. If it is already renewed, the log says why the node refuses it."
       - alert: BelfryQueueOld
-        expr: "max by (topic, group) (belfry_queue_oldest_age_seconds) > 600"
+        expr: "max by (namespace, cluster, topic, group) (belfry_queue_oldest_age_seconds) > 600"
         for: 5m
         labels: {severity: warn}
         annotations:
           summary: "Messages of {{ $labels.topic }} have been waiting for {{ $labels.group }} for over ten minutes."
           description: "Its consumers are too slow or down: see belfry topics groups {{ $labels.topic }}. The topic * aggregates all but the largest topics: see belfry topics."
       - alert: BelfryDeadLetters
-        expr: "sum by (topic, group) (increase(belfry_queue_dead_total[10m])) > 0"
+        # The second half sees groups whose counter is new, or that have none.
+        expr: >-
+          sum by (namespace, cluster, topic, group) (increase(belfry_queue_dead_total[10m])) > 0
+          or (max by (namespace, cluster, partition) (belfry_partition_dead_lettered)
+              > min by (namespace, cluster, partition) (min_over_time(belfry_partition_dead_lettered[10m]))
+            unless on (namespace, cluster, partition) increase(belfry_queue_dead_total[10m]) > 0)
         for: 0s
         labels: {severity: warn}
         annotations:
-          summary: "{{ $labels.group }} dead-lettered messages of {{ $labels.topic }}."
+          summary: "{{ if $labels.topic }}{{ $labels.group }} dead-lettered messages of {{ $labels.topic }}.{{ else }}A group in partition {{ $labels.partition }} dead-lettered messages.{{ end }}"
           description: "belfry topics dead shows them, belfry topics redrive delivers them again."
       - alert: BelfryPushRefused
         expr: 'increase(belfry_push_refused_total{service!="other"}[30m]) > 0'

@@ -1,6 +1,6 @@
 # promtool test rules belfry.test.yml: a good cluster alerts nobody, and each fault is noticed.
 rule_files: [belfry.rules.yml]
-evaluation_interval: 10s
+evaluation_interval: 30s
 tests:
   - name: all is well
     interval: 10s
@@ -55,6 +55,7 @@ tests:
   - name: a disk stalls again and again
     interval: 10s
     input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x1000'}
       - {series: 'belfry_health_fault{instance="a", reason="log_stalled"}', values: '0x30 1x3 0x3 1x3 0x3 1x3 0x3 1x3 0x3'}
       - {series: 'belfry_health_fault{instance="a", reason="disk_full"}', values: '0x70'}
     promql_expr_test:
@@ -63,6 +64,7 @@ tests:
   - name: copies of files stay missing, files are lost, no failure is tolerated
     interval: 10s
     input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x1000'}
       - {series: 'belfry_members{instance="a"}', values: '3x100'}
       - {series: 'belfry_failures_tolerated{instance="a"}', values: '0x100'}
       - {series: 'belfry_files_missing{instance="a"}', values: '7x100'}
@@ -74,6 +76,7 @@ tests:
   - name: a lost node's copies do not come back
     interval: 1m
     input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x1000'}
       - {series: 'belfry_sets{instance="a"}', values: '2x60'}
       - {series: 'belfry_partitions_under_replicated{instance="a"}', values: '8x60'}
       - {series: 'belfry_moves{instance="a", state="waiting"}', values: '7x60'}
@@ -86,6 +89,7 @@ tests:
   - name: a long move makes progress, first by a snapshot, then partition by partition; node b is cut off
     interval: 1m
     input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x1000'}
       - {series: 'belfry_sets{instance="a"}', values: '2x120'}
       - {series: 'belfry_sets{instance="b"}', values: '2x120'}
       - {series: 'belfry_partitions_under_replicated{instance="a"}', values: '0x120'}
@@ -99,6 +103,7 @@ tests:
   - name: the scrub finds a corrupt file on one node; an old finding on another one is no news
     interval: 2m
     input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x1000'}
       - {series: 'belfry_scrub_corrupt_total{instance="a", kind="file"}', values: '2x10 3x10'}
       - {series: 'belfry_scrub_corrupt_total{instance="b", kind="file"}', values: '2x20'}
     promql_expr_test:
@@ -107,6 +112,7 @@ tests:
   - name: commits, reads and hashes are slow; signing in may be
     interval: 10s
     input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x1000'}
       - {series: 'belfry_commit_seconds_bucket{instance="a", le="0.25"}', values: '0+90x100'}
       - {series: 'belfry_commit_seconds_bucket{instance="a", le="1"}', values: '0+100x100'}
       - {series: 'belfry_commit_seconds_bucket{instance="a", le="+Inf"}', values: '0+100x100'}
@@ -126,6 +132,7 @@ tests:
   - name: errors, dead letters, a disk that fills, a certificate that ends
     interval: 10s
     input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x1000'}
       - {series: 'belfry_http_requests_total{instance="a", status="200"}', values: '0+100x100'}
       - {series: 'belfry_http_requests_total{instance="a", status="503"}', values: '0+10x100'}
       - {series: 'belfry_queue_dead_total{instance="a", topic="t", group="g"}', values: '0+1x100'}
@@ -141,6 +148,7 @@ tests:
   - name: lasting overload alerts, and a peak of a minute does not
     interval: 10s
     input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x1000'}
       - {series: 'belfry_admission_refused_total{instance="a", queue="write"}', values: '0+50x100'}
       - {series: 'belfry_admission_refused_total{instance="a", queue="read"}', values: '0+5x100'}
       - {series: 'belfry_admission_refused_total{instance="b", queue="write"}', values: '0+900x6 5400x94'}
@@ -154,6 +162,7 @@ tests:
   - name: the largest accounts are refused
     interval: 10s
     input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x1000'}
       - {series: 'belfry_storage_space_refused_total{instance="a"}', values: '0x50 1x50'}
       - {series: 'belfry_storage_space_refused_total{instance="b"}', values: '7x100'}
     promql_expr_test:
@@ -168,3 +177,60 @@ tests:
     promql_expr_test:
       - {expr: 'count by (service) (ALERTS{alertname="BelfryPushRefused", alertstate="firing"})', eval_time: 15m, exp_samples: [
           {labels: '{service="apple"}', value: 1}]}
+  - name: no target was ever found
+    interval: 1m
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [
+          {labels: '{alertname="BelfryAbsent"}', value: 1}]}
+  - name: under another job name, one cluster leaves service discovery, a node of another is down, and so is a stranger
+    interval: 1m
+    input_series:
+      - {series: 'up{job="pods", namespace="one", instance="a"}', values: '1x3 stale'}
+      - {series: 'belfry_build_info{job="pods", namespace="one", instance="a"}', values: '1x3 stale'}
+      - {series: 'up{job="pods", namespace="one", instance="stranger"}', values: '0x20'}
+      - {series: 'up{job="pods", namespace="two", instance="b"}', values: '1x3 0x17'}
+      - {series: 'belfry_build_info{job="pods", namespace="two", instance="b"}', values: '1x3 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 3m, exp_samples: []}
+      - {expr: 'count by (alertname, namespace) (ALERTS{alertstate="firing"})', eval_time: 15m, exp_samples: [
+          {labels: '{alertname="BelfryAbsent", namespace="one"}', value: 1},
+          {labels: '{alertname="BelfryDown", namespace="two"}', value: 1}]}
+  - name: a healthy cluster hides nothing of another one
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", cluster="good", instance="a"}', values: '1x60'}
+      - {series: 'belfry_partition_leader{cluster="good", instance="a", partition="1"}', values: '1x60'}
+      - {series: 'belfry_sets{cluster="good", instance="a"}', values: '2x60'}
+      - {series: 'belfry_partitions_under_replicated{cluster="good", instance="a"}', values: '0x60'}
+      - {series: 'belfry_moves{cluster="good", instance="a", state="waiting"}', values: '0x60'}
+      - {series: 'belfry_snapshot_sent_bytes_total{cluster="good", instance="a"}', values: '0+1000x60'}
+      - {series: 'belfry_partition_leader{cluster="bad", instance="b", partition="1"}', values: '0x60'}
+      - {series: 'belfry_sets{cluster="bad", instance="b"}', values: '2x60'}
+      - {series: 'belfry_partitions_under_replicated{cluster="bad", instance="b"}', values: '8x60'}
+      - {series: 'belfry_moves{cluster="bad", instance="b", state="waiting"}', values: '7x60'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing"})', eval_time: 50m, exp_samples: [
+          {labels: '{alertname="BelfryPartitionWithoutLeader", cluster="bad"}', value: 1},
+          {labels: '{alertname="BelfryUnderReplicated", cluster="bad"}', value: 1},
+          {labels: '{alertname="BelfryMovesStalled", cluster="bad"}', value: 1}]}
+  - name: a group's counter appears at 1 in partition 1; partition 2 changes its leader; partition 3 loses a group
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x20'}
+      - {series: 'belfry_queue_dead_total{instance="a", partition="1", topic="t", group="g"}', values: '_x5 1x15'}
+      - {series: 'belfry_partition_dead_lettered{instance="a", partition="1"}', values: '0x4 1x15'}
+      - {series: 'belfry_partition_dead_lettered{instance="a", partition="2"}', values: '9x4 stale'}
+      - {series: 'belfry_partition_dead_lettered{instance="b", partition="2"}', values: '_x5 9x15'}
+      - {series: 'belfry_partition_dead_lettered{instance="a", partition="3"}', values: '9x4 5x15'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, partition) (ALERTS{alertstate="firing"})', eval_time: 8m, exp_samples: [
+          {labels: '{alertname="BelfryDeadLetters", partition="1"}', value: 1}]}
+      - {expr: 'count(ALERTS)', eval_time: 19m, exp_samples: []}
+  - name: probes of a drained node are no errors
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x20'}
+      - {series: 'belfry_http_requests_total{instance="a", route="/readyz", status="503"}', values: '0+30x20'}
+      - {series: 'belfry_http_requests_total{instance="a", route="/metrics", status="200"}', values: '0+6x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 15m, exp_samples: []}

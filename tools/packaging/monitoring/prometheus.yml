@@ -1,0 +1,15 @@
+# Prometheus for a cluster of three nodes. Copy it and belfry.rules.yml to /etc/prometheus/, and change the names.
+global:
+  scrape_interval: 10s
+  evaluation_interval: 10s
+rule_files: [belfry.rules.yml]
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: ["localhost:9093"]
+scrape_configs:
+  - job_name: belfry
+    static_configs:
+      # One entry for each cluster, with its gateways. The rules keep clusters apart by this label.
+      - labels: {cluster: main}
+        targets: ["h1:8080", "h2:8080", "h3:8080"]
