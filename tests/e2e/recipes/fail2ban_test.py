@@ -4,6 +4,7 @@ import shutil
 import pytest
 
 from harness import wait
+from harness.ports import free_ports
 from recipes import PACKAGING, run
 
 pytestmark = pytest.mark.release
@@ -11,7 +12,8 @@ pytestmark = pytest.mark.release
 
 def test_only_guesses_match_and_a_username_cannot_name_another_address(node, tmp_path):
     node.stop()
-    node.start("--trusted-proxies", "127.0.0.1", "--ldap-url", "ldap://127.0.0.1:1", "--ldap-base", "dc=example")
+    absent_directory = f"ldap://127.0.0.1:{free_ports(1)[0]}"
+    node.start("--trusted-proxies", "127.0.0.1", "--ldap-url", absent_directory, "--ldap-base", "dc=example")
     node.signup("ada")
 
     def sign_in(address, login, password="wrong horse", path="/v1/auth/login"):

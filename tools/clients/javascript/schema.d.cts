@@ -249,6 +249,7 @@ export interface components {
       sets: number;
       settled: boolean;
       moves: components["schemas"]["Move"][];
+      zones_set: boolean;
     };
     Node: {
       id: string;
@@ -588,6 +589,12 @@ export interface components {
       p50_us: number;
       /** Format: int64 */
       p99_us: number;
+      /** Format: int64 */
+      accounts?: number;
+      /** Format: int64 */
+      chat_messages?: number;
+      /** Format: int64 */
+      follows?: number;
     };
     Conversation: {
       /** Format: uuid */
@@ -3889,6 +3896,7 @@ export interface operations {
            *     "makes_backups": false,
            *     "failures_tolerated": 0,
            *     "zone_loss_tolerated": false,
+           *     "zones_set": false,
            *     "copies": "3",
            *     "sets": 0,
            *     "settled": true,

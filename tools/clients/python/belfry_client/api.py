@@ -181,6 +181,7 @@ Cluster = TypedDict('Cluster', {
     'sets': 'int',
     'settled': 'bool',
     'moves': 'list[Move]',
+    'zones_set': 'bool',
 })
 Node = TypedDict('Node', {
     'id': 'str',
@@ -402,6 +403,9 @@ TrafficSample = TypedDict('TrafficSample', {
     'most_us': 'int',
     'p50_us': 'int',
     'p99_us': 'int',
+    'accounts': NotRequired['int'],
+    'chat_messages': NotRequired['int'],
+    'follows': NotRequired['int'],
 })
 Conversation = TypedDict('Conversation', {
     'id': 'str',
