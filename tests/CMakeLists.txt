@@ -2,7 +2,7 @@
 file(GLOB BELFRY_TEST_SUPPORT CONFIGURE_DEPENDS support/*.c)
 add_library(belfry_support STATIC ${BELFRY_TEST_SUPPORT})
 target_compile_options(belfry_support PRIVATE ${BELFRY_WARNINGS})
-target_link_libraries(belfry_support PUBLIC belfry_core)
+target_link_libraries(belfry_support PUBLIC belfry_core ${LIB_CMOCKA})
 file(GLOB BELFRY_TESTS CONFIGURE_DEPENDS */*_test.c)
 belfry_tests(${BELFRY_TESTS})
 
@@ -30,6 +30,7 @@ list(FILTER BELFRY_GROUP EXCLUDE REGEX "_test\\.c$")
 add_library(group_guards OBJECT ${BELFRY_GROUP})
 target_compile_options(group_guards PRIVATE ${BELFRY_WARNINGS})
 target_compile_definitions(group_guards PRIVATE RAFT_GROUP_GUARD_TESTS)
+target_link_libraries(group_guards PRIVATE belfry_cluster) # for the folders of its libraries' headers
 file(GLOB BELFRY_SIM CONFIGURE_DEPENDS sim/sim_*.c)
 belfry_program(group_sim sim/group_sim.c ${BELFRY_SIM} $<TARGET_OBJECTS:group_guards>)
 add_test(NAME group_sim COMMAND group_sim --runs 50)
