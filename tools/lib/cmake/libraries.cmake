@@ -11,7 +11,7 @@ function(belfry_missing what)
 endfunction()
 
 # belfry_library(NAME header module... [SHARED | HEADER_ONLY] [OR_PLAIN library] [HINT text])
-# Sets LIB_<NAME> to a target, and LIB_<NAME>_INCLUDE to the folder of the header.
+# Sets LIB_<NAME> to a target, LIB_<NAME>_INCLUDE to the folder of the header, and LIB_<NAME>_STATIC for an archive.
 # module: the names under which pkg-config may know the library, each with its version constraint.
 # SHARED: stays a shared library in a static build, so that the system's security updates reach it.
 # OR_PLAIN: the library's file name, for distributions that ship no .pc file.
@@ -60,6 +60,7 @@ function(belfry_library name header)
   target_link_libraries(${target} INTERFACE ${belfry_file})
   set_property(GLOBAL PROPERTY BELFRY_TARGET_OF_${library} ${target})
   if(belfry_file MATCHES "\\.a$")
+    set(LIB_${name}_STATIC ON PARENT_SCOPE)
     file(APPEND ${BELFRY_CONTAINED} "${belfry_file}\n")
     list(REMOVE_ITEM ${pc}_STATIC_LIBRARIES ${library})
     belfry_link_needs(${target} "${${pc}_STATIC_LIBRARY_DIRS}" ${${pc}_STATIC_LIBRARIES})
