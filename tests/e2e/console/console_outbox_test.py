@@ -208,7 +208,7 @@ def test_a_request_without_a_response_is_repeated(tab, ada, bob):
             const timeout = window.expire, response = await real.fetch.call(window, url, options)
             if (options.method !== "POST" || window.lost) return response
             window.lost = true
-            return new Promise((_, fail) => { options.signal.onabort = fail; timeout() })
+            return new Promise((_, fail) => { options.signal?.addEventListener("abort", fail); timeout?.() })
         }
     }""", None)
     page.send("one")
