@@ -2,11 +2,13 @@
  * moment, and what has been handled meanwhile is not sent. */
 #include "actors/files/files.h"
 #include "actors/messages/activity_stream.h"
+#include "actors/messages/channel_tag.h"
 #include "actors/people/people.h"
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/ringing.h"
+#include "actors/spaces/received_invitation.h"
 #include "actors/spaces/record.h"
 
 static const struct field payload_fields[] = {FIELD_ENUM(1, push_payload, type, push_types, 0),
@@ -97,6 +99,20 @@ static enum err read_friend_request(struct procedure *p, struct id account,
     return OK;
 }
 
+static enum err read_invitation(struct procedure *p, struct id account, const struct push_notification *notification,
+                                struct push_payload *out)
+{
+    struct procedure_context context;
+    struct query_context *ctx = procedure_context(&context, p);
+    struct received_invitation invitation;
+    ctx->caller = (struct caller){.account = account, .role = ROLE_USER};
+    TRY(received_invitation_find(ctx, notification->about, &invitation));
+    set_texts(p->arena, invitation.name, BYTES_NONE, out);
+    PAYLOAD_SET(from, invitation.by);
+    PAYLOAD_SET(space, invitation.space);
+    return OK;
+}
+
 static enum err add_channel_name(struct procedure *p, struct id id, struct push_payload *out)
 {
     struct channel channel = {0};
@@ -139,6 +155,8 @@ static enum err read_message(struct procedure *p, struct id account, const struc
     if (is_ordinary) { /* a mention has a notification of its own */
         TRY(found.mentioned ? ERR_NOT_FOUND : add_channel_name(p, found.message.channel, out));
     }
+    TRY(channel_tags_spell(procedure_rows(p, id_partition(found.message.channel)), p->arena, &ctx->caller,
+                           &found.message));
     enum err err = add_text(&found.message, &text);
     set_texts(p->arena, found.message.author.len > 0 ? found.message.author : BYTES_LIT("belfry"), buf_bytes(&text),
               out);
@@ -158,6 +176,7 @@ static enum err (*const readers[PUSH_TYPES])(struct procedure *p, struct id acco
     [PUSH_CHANNEL_MESSAGE] = read_message,
     [PUSH_FRIEND_REQUEST] = read_friend_request,
     [PUSH_ASSIGNMENT] = read_assignment,
+    [PUSH_INVITATION] = read_invitation,
 };
 
 enum err push_payload_read(struct procedure *p, struct id account, const struct push_notification *notification,

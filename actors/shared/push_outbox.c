@@ -4,8 +4,8 @@
 #include "actors/shared/packed_row.h"
 #include "node/base/walk.h"
 
-const char *const push_types[] = {"reminder",       "message",    "mention", "channel_message",
-                                  "friend_request", "assignment", NULL};
+const char *const push_types[] = {"reminder",       "message",    "mention",    "channel_message",
+                                  "friend_request", "assignment", "invitation", NULL};
 _Static_assert(ARRAY_LEN(push_types) == PUSH_TYPES + 1, "each type has a name");
 
 const struct field push_notification_fields[] = {FIELD_ENUM(1, push_notification, type, push_types, 0),

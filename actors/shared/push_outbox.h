@@ -28,6 +28,7 @@ enum push_type {
     PUSH_CHANNEL_MESSAGE, /* since PUSH_NOTIFY_SINCE, as all that follow */
     PUSH_FRIEND_REQUEST,
     PUSH_ASSIGNMENT,
+    PUSH_INVITATION,
     PUSH_TYPES
 };
 extern const char *const push_types[];

@@ -6,15 +6,9 @@
 #include "actors/shared/blocks.h"
 #include "actors/shared/page.h"
 #include "actors/shared/privacy.h"
+#include "actors/shared/push_send.h"
 #include "node/base/walk.h"
 
-/* An invitation as its invitee sees it. */
-struct received_invitation {
-    struct fieldset set;
-    struct id id, space, by_id;
-    struct bytes name, by;
-    int64_t members, created_at, expires_at;
-};
 const struct field received_invitation_fields[] = {
     FIELD_ID(1, received_invitation, id, FIELD_REQUIRED),
     FIELD_ID(2, received_invitation, space, FIELD_REQUIRED),
@@ -124,7 +118,8 @@ enum err invitee_add(struct command_context *ctx, const struct standing *creator
         return OK;
     }
     TRY(show(ctx->rows, ctx->arena, creator, invitation, &shown));
-    return event_add(ctx, invitation->invitee_id, EVENT_INVITATION_RECEIVED, shown);
+    TRY(event_add(ctx, invitation->invitee_id, EVENT_INVITATION_RECEIVED, shown));
+    return push_notify(ctx, invitation->invitee_id, PUSH_INVITATION, invitation->id);
 }
 
 enum err invitee_announce_end(struct command_context *ctx, struct id space, const struct invitation *invitation)
@@ -210,6 +205,19 @@ static bool want_received(void *page, const struct page_row *row, struct bytes *
     enum err err = list_one(page, row, out_packed);
     *out_err = err == ERR_NOT_FOUND ? OK : err;
     return err == OK;
+}
+
+enum err received_invitation_find(struct query_context *ctx, struct id id, struct received_invitation *out)
+{
+    struct invitee_page list = {.ctx = ctx};
+    struct page_row row = {.rows = ctx->rows(ctx, id_partition(id)), .id = id};
+    struct id_pair key = id_pair(ctx->caller.account, id);
+    struct bytes packed;
+    TRY(blocks_open(ctx, &list.blocks));
+    TRY(rows_get(row.rows, TABLE_SPACE_INVITEE, id_pair_bytes(&key), &row.value));
+    TRY(list_one(&list, &row, &packed));
+    *out = (struct received_invitation){0};
+    return field_unpack(received_invitation_fields, packed, out);
 }
 
 enum err invitee_list_query(struct query_context *ctx, const void *raw, struct reply *reply)

@@ -4,13 +4,14 @@
 #define BELFRY_ACTORS_SPACES_INVITEE_H
 
 #include "actors/spaces/inner.h"
+#include "actors/spaces/received_invitation.h"
 
 /* Never reused. */
 enum { TABLE_SPACE_INVITEE = 150 /* account | invitation; value: the space */ };
 enum { EVENT_INVITATION_RECEIVED = 30, EVENT_INVITATION_ENDED = 31 };
 enum { INVITEES_SINCE = 3 }; /* command version */
 
-extern const struct field received_invitation_fields[], ended_invitation_fields[];
+extern const struct field ended_invitation_fields[];
 
 static inline bool invitation_is_personal(const struct invitation *invitation)
 {

@@ -4,12 +4,8 @@ import { user } from "./api.js"
 import { listen } from "./live.js"
 import { notify, unnotify } from "./ring.js"
 import { to } from "./route.js"
-import { store } from "./store.js"
 import { plain } from "./text.js"
-import { allOf, coalesced, look, reset, talks, unread } from "./unread.js"
-
-/** The user's communities, each with its `channels`. null: not loaded yet. */
-export const communities = store(null)
+import { allOf, coalesced, communities, look, reset, talks, unread } from "./unread.js"
 
 const STREAM_CHANNELS = 100 // the server's limit
 const STREAMS = 10 // beyond so many channels, only mentions are counted at once

@@ -1,39 +1,20 @@
 /* A channel on the screen: its name, what can be done with it, and what is written there, was found there, or is pinned there. */
 import { html, useEffect, useRef, useState } from "./preact.js"
-import { call } from "./api.js"
-import { dayInWords } from "./dates.js"
 import { openLater } from "./dialog.js"
 import { Icon } from "./icons.js"
-import { Message } from "./message.js"
-import { Empty, Menu, Waiting, complain } from "./parts.js"
+import { later } from "./later.js"
+import { Menu } from "./parts.js"
 import { to } from "./route.js"
 import { Thread } from "./thread.js"
-import { explain, say } from "./words.js"
+import { say } from "./words.js"
 
 /** The menu item for the notification level of a chat, a channel or a community; space: that of the latter two. */
 export const levelAction = (id, space) => [say("notifyOrMute"), () => openLater(import("./notification_level.js"), "chooseLevel", id, space)]
 
-/** Messages that a path lists, each with a way to its place in the channel. address(message): where that is. */
-export function Found({ path, address, empty }) {
-  const [state, setState] = useState({}), change = how => setState(now => ({ ...now, list: how(now.list) }))
-  const drop = id => change(list => list.filter(one => one.id !== id))
-  const put = message => change(list => list.map(one => one.id === message.id ? message : one))
-  const load = cursor => call("GET", path + (cursor ? "&cursor=" + encodeURIComponent(cursor) : "")).then(({ items, next_cursor }) => {
-    setState(now => ({ list: [...(cursor ? now.list : []), ...items], cursor: next_cursor }))
-    return items.length === 0 && next_cursor && load(next_cursor) // a page may be empty before the end
-  })
-  useEffect(() => { load().catch(problem => setState({ problem })) }, [path])
-  const { list, cursor, problem } = state
-  if (problem) return html`<${Empty} title=${problem.errors ? say("searchWords") : explain(problem)} />`
-  if (!list) return html`<${Waiting} />`
-  if (list.length === 0 && !cursor) return html`<${Empty} title=${empty} />`
-  return html`<ol class="posts">${list.map(message => html`<li key=${message.id}><a class="day" href=${address(message)}><span>${dayInWords(new Date(message.created_at))} · ${say("show")}</span></a>
-      <${Message} message=${message} first=${true} tools=${{ put, drop }} /></li>`)}</ol>
-    ${cursor && html`<button type="button" class="second" onClick=${() => load(cursor).catch(complain)}>${say("showMore")}</button>`}`
-}
+export const Found = later(() => import("./found.js"))
 
 /** first: what to search for at once. */
-export function Search({ path, address, close, first = "", hint }) {
+export function Search({ path, address, close, first = "" }) {
   const [asked, ask] = useState(first), field = useRef()
   useEffect(() => field.current.focus(), [])
   const search = event => {
@@ -43,8 +24,8 @@ export function Search({ path, address, close, first = "", hint }) {
   return html`<form class="search" role="search" onSubmit=${search} onKeyDown=${event => event.key === "Escape" && close?.()}>
       <input ref=${field} type="search" defaultValue=${first} dir="auto" aria-label=${say("search")} placeholder=${say("search")} maxlength="200" enterkeyhint="search" />
       <button class="second">${say("find")}</button></form>
-    ${!asked && hint && html`<p class="hint">${hint}</p>`}
-    ${asked && html`<${Found} key=${asked} path=${`${path}/search?limit=30&q=${encodeURIComponent(asked)}`} address=${address} empty=${say("nothingFound")} />`}`
+    ${!asked && html`<p class="hint">${say("searchHint")}</p>`}
+    ${asked && html`<${Found} key=${asked} path=${path + "/search?limit=30"} query=${asked} address=${address} empty=${say("nothingFound")} />`}`
 }
 
 /** place: of the channel, for to(); back: where one comes from; space: whose channels are searched, too; the rest is for Thread. */

@@ -1,13 +1,22 @@
 /* Dialogs that create and change channels and folders, and manage a channel's incoming webhooks. */
 import { html, useState } from "./preact.js"
-import { call } from "./api.js"
+import { call, user } from "./api.js"
 import { DialogForm, confirmFirst, openDialog } from "./dialog.js"
+import { MemberPicker } from "./member_picker.js"
 import { Field, Name, Waiting, copy, useLoaded, useSubmit } from "./parts.js"
-import { VIEW, isPrivate } from "./permissions.js"
+import { ALL, VIEW, isPrivate, may } from "./permissions.js"
+import { communities } from "./unread.js"
 import { explain, say } from "./words.js"
 import "./community_words.js"
 
 const overrideOf = (channel, role) => ({ allow: 0, deny: 0, ...channel?.overrides?.find(one => one.role === role) })
+
+/** The members with an override of their own. Whoever makes a channel private does not lock themselves out. */
+function admitted(space, channel) {
+  const ids = channel?.overrides.filter(one => one.member && one.allow & VIEW).map(one => one.role) ?? []
+  const isAdministrator = communities.get()?.some(one => one.id === space && may(one, ALL))
+  return isPrivate(channel) || isAdministrator ? ids : [...ids, user.get().id]
+}
 
 function Access({ space, channel }) {
   const [closed, setClosed] = useState(isPrivate(channel)), [roles] = useLoaded(`/spaces/${space}/roles`)
@@ -18,8 +27,9 @@ function Access({ space, channel }) {
   return html`<label class="choice"><input type="checkbox" name="closed" checked=${closed}
       onChange=${({ target }) => setClosed(target.checked)} /> ${say("privateChannel")}</label>
     ${closed && html`<fieldset class="within">
-      <legend class="hint">${say(choices?.length === 0 ? "privateNoRoles" : "privateRoles")}</legend>
-      ${choices ?? html`<${Waiting} />`}</fieldset>`}
+      <legend class="hint">${say("privateRoles")}</legend>
+      ${choices ?? html`<${Waiting} />`}
+      <${MemberPicker} space=${space} first=${admitted(space, channel)} /></fieldset>`}
     ${channel && (closed || isPrivate(channel)) && html`<label class="choice">
       <input type="checkbox" name="history" /> ${say("showHistory")}</label>`}`
 }
@@ -46,7 +56,8 @@ const roleBoxes = form => [...form.querySelectorAll("[name=role]")]
 /** A private channel is created in one request, so that it is never open. */
 export function createChannel(space, folders, done) {
   const act = async ({ name, type, topic, parent, closed }, form) => {
-    const allowed = roleBoxes(form).filter(box => box.checked).map(box => ({ role: box.value, allow: VIEW }))
+    const allowed = roleBoxes(form).filter(box => box.checked)
+      .map(box => ({ role: box.value, allow: VIEW, ...("member" in box.dataset && { member: true }) }))
     done(await call("POST", `/spaces/${space}/channels`, {
       name, type, ...(topic && { topic }), ...(parent && { parent }),
       ...(closed && { overrides: [{ role: space, deny: VIEW }, ...allowed] }),
@@ -55,7 +66,7 @@ export function createChannel(space, folders, done) {
   openDialog(say("newChannel"), ChannelForm, { space, folders, act })
 }
 
-/** Changes only who may view. Roles are allowed before all others are denied, so that none loses its history. */
+/** Changes only who may view. The chosen are allowed before all others are denied, so that none loses its history. */
 async function setAccess(channel, { closed, history }, form) {
   const set = (role, allowed, denied) => {
     const now = overrideOf(channel, role), path = `/channels/${channel.id}/overrides/${role}`
@@ -65,7 +76,8 @@ async function setAccess(channel, { closed, history }, form) {
   const boxes = roleBoxes(form)
   for (const box of boxes.filter(box => box.checked)) await set(box.value, VIEW, 0)
   if (!!closed !== isPrivate(channel)) await set(channel.space, 0, closed ? VIEW : 0)
-  for (const box of boxes.filter(box => !box.checked && box.defaultChecked)) await set(box.value, 0, 0)
+  const dropped = boxes.filter(box => !box.checked && overrideOf(channel, box.value).allow & VIEW)
+  for (const box of dropped) await set(box.value, 0, 0)
 }
 
 export function editChannel(channel, folders, done) {

@@ -1,12 +1,13 @@
-/* Dialogs about a community: inviting, banning, leaving, handing it over and deleting it. */
+/* Dialogs about a community: inviting, nicknames, banning, leaving, handing it over and deleting it. */
 import { html, useState } from "./preact.js"
 import { call, user } from "./api.js"
 import { DialogForm, confirmFirst, openDialog } from "./dialog.js"
 import { NameField } from "./name_field.js"
-import { Field, Share, tell } from "./parts.js"
+import { forgetNames } from "./names.js"
+import { Field, Share, complain, tell, useSubmit } from "./parts.js"
 import { go, to } from "./route.js"
 import { allOf } from "./unread.js"
-import { say } from "./words.js"
+import { explain, say } from "./words.js"
 import "./community_words.js"
 
 const HOUR_MS = 3600000
@@ -15,6 +16,21 @@ const HOUR_MS = 3600000
 const Period = ({ none, ...field }) => html`<${Field} as="select" name="hours" ...${field}>
   <option value="">${none}</option>
   ${[1, 24, 168].map(hours => html`<option value=${hours}>${say("period_" + hours)}</option>`)}<//>`
+
+function InviteUser({ space }) {
+  const [sent, setSent] = useState(null)
+  const [busy, problem, submit] = useSubmit(async ({ invitee }, form) => {
+    const username = invitee.trim().replace(/^@/, "")
+    setSent((await call("POST", `/spaces/${space.id}/invitations`, { username })).invitee)
+    form.reset()
+  })
+  const error = problem?.errors ? say("noSuchUser")
+    : problem?.status === 409 ? say("alreadyMember") : problem && explain(problem)
+  return html`<form class="begin invitee" onSubmit=${submit}>
+      <${NameField} name="invitee" label=${say("inviteUser")} error=${error} />
+      <button disabled=${busy}>${say("invite")}</button></form>
+    <p class="hint" role="status" dir="auto">${sent && !problem && say("invited", { name: sent })}</p>`
+}
 
 function Invite({ space, close }) {
   const [code, setCode] = useState(null)
@@ -25,13 +41,28 @@ function Invite({ space, close }) {
     return html`<${Share} address=${`${location.origin}/${to("spaces", "join", code)}`} text=${say("invitation")}
       close=${close} />`
   }
-  return html`<${DialogForm} act=${act} button=${say("makeAddress")} close=${close} stays>
+  return html`<${InviteUser} space=${space} /><h3>${say("inviteByLink")}</h3>
+    <${DialogForm} act=${act} button=${say("makeAddress")} close=${close} stays>
     <${Period} label=${say("inviteExpires")} none=${say("noLimit")} />
     <${Field} name="uses" type="number" min="1" max="100000" label=${say("inviteUses")} placeholder=${say("noLimit")} />
   <//>`
 }
 
 export const invite = space => openDialog(say("invite"), Invite, { space })
+
+export const setNickname = (space, member, done) => openDialog(say("nickname"), DialogForm, {
+  button: say("save"),
+  act: async ({ nickname }) => {
+    await call("PATCH", `/spaces/${space.id}/members/${member.id}`, { nickname: nickname.trim() || null })
+    forgetNames(space.id, member)
+    await done?.()
+  },
+  children: html`<${Field} name="nickname" label=${say("nicknameOf", { name: member.username })} maxlength="100"
+    defaultValue=${member.nickname} hint=${say("nicknameHint")} dir="auto" />`,
+})
+
+export const setOwnNickname = space => call("GET", `/spaces/${space.id}/members?ids=${user.get().id}`)
+  .then(({ items: [member] }) => setNickname(space, member), complain)
 
 export function ban(space, { id, username: name }, done) {
   const path = `/spaces/${space.id}/bans/${id}`

@@ -14,10 +14,11 @@ import { say } from "./words.js"
 
 const TYPING_MS = 3000, OFFERED = 6, QUOTED = 200
 
-/** What can follow "@" or ":": [{label, text: what takes its place, person}]. */
-async function completions(typed, people) {
+/** What can follow "@", "#" or ":": [{label, text: what takes its place, person}]. */
+async function completions(typed, people, channel) {
   const start = typed.slice(1)
   if (typed[0] === "@") return (await people?.(start) ?? []).map(person => ({ person, label: displayName(person), text: "@" + person.username }))
+  if (typed[0] === "#") return (await import("./channel_tags.js")).suggest(start, channel)
   const { suggest } = await import("./emoji.js")
   return (await suggest(start)).map(([name, emoji]) => ({ label: `${emoji} :${name}:`, text: emoji }))
 }
@@ -29,10 +30,10 @@ function insert(field, write, piece, from = field.selectionStart, to = field.sel
   write(field.value)
 }
 
-/** Offers names behind an @, and emoji behind a colon. people(start) finds those that begin so: [{id, username}]. */
-function useNames(field, text, write, people) {
+/** Offers names behind an @, channels behind a #, and emoji behind a colon. people(start) finds those that begin so: [{id, username}]. */
+function useNames(field, text, write, people, channel) {
   const [found, setFound] = useState({ names: [] }), [choice, setChoice] = useState({}), loading = useRef()
-  const typed = /(?:^|\s)(@[^\s@]{0,64}|:[a-z+][\w+-]{1,30})$/.exec(text.slice(0, field.current?.selectionStart ?? text.length))?.[1]
+  const typed = /(?:^|\s)([@#][^\s@#]{0,64}|:[a-z+][\w+-]{1,30})$/.exec(text.slice(0, field.current?.selectionStart ?? text.length))?.[1]
   // Until the response is here, the earlier list is narrowed to what still fits.
   const isCurrent = found.typed === typed, fits = ({ person, label }) => person ? isNamed(person, typed.slice(1)) : label.includes(typed)
   const names = isCurrent ? found.names : typed && typed[0] === found.typed?.[0] ? found.names.filter(fits) : []
@@ -43,7 +44,7 @@ function useNames(field, text, write, people) {
   }
   useLayoutEffect(() => {
     if (!typed) return found.typed && setNames([])
-    const own = loading.current = completions(typed, people).catch(() => [])
+    const own = loading.current = completions(typed, people, channel).catch(() => [])
     own.then(all => own === loading.current && setNames(all.slice(0, OFFERED)))
   }, [typed])
   /** The user may have typed on since `at`. */
@@ -68,7 +69,7 @@ function useNames(field, text, write, people) {
     event.preventDefault()
     return true
   }
-  const list = names.length > 0 && html`<ul class="names" role="listbox" id="names" aria-label=${say(typed[0] === "@" ? "people" : "emoji")}>${names.map((name, i) => html`
+  const list = names.length > 0 && html`<ul class="names" role="listbox" id="names" aria-label=${say(typed[0] === "@" ? "people" : typed[0] === "#" ? "channels" : "emoji")}>${names.map((name, i) => html`
     <li key=${name.text + name.label} id=${"name-" + i} role="option" aria-selected=${String(i === chosen)} onPointerDown=${event => { event.preventDefault(); take(name) }}>
       ${name.person && html`<${Face} name=${name.label} id=${name.person.id} />`}<${Name}>${name.label}<//>
       ${name.person && name.label !== name.person.username && html`<small><${Name}>${name.text}<//></small>`}</li>`)}</ul>`
@@ -98,7 +99,7 @@ export function Composer({ channel, handle, wrote, people, editLast }) {
       typing(channel)
     }
   }
-  const [names, nameKey, active] = useNames(field, text, write, people)
+  const [names, nameKey, active] = useNames(field, text, write, people, channel)
   handle.current = {
     focus,
     reply: message => answer({ id: message.id, author: message.author, text: plain(message).slice(0, QUOTED) }),

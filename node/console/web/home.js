@@ -2,6 +2,7 @@
 import { html, useEffect, useRef, useState } from "./preact.js"
 import { backOff, call, isTransient, user } from "./api.js"
 import { draftOf, saveDraft } from "./drafts.js"
+import { later } from "./later.js"
 import { listen } from "./live.js"
 import { Message } from "./message.js"
 import { onSent } from "./outbox.js"
@@ -93,6 +94,8 @@ function Write({ posts, put }) {
   ${waiting.length > 0 && html`<ol class="posts">${waiting.reverse().map(post => html`<li key=${post.nonce}><${Message} message=${post} first=${true} tools=${{ rewrite }} /></li>`)}</ol>`}`
 }
 
+const Banner = later(() => import("./banner.js"))
+
 function Person({ name }) {
   const path = "/users/" + encodeURIComponent(name), isMe = name === user.get().username
   const [about, setAbout] = useState(null), [problem, setProblem] = useState(null)
@@ -104,13 +107,15 @@ function Person({ name }) {
   const block = () => call("PUT", path + "/block").then(() => tell(say("blocked", { name }), () => call("DELETE", path + "/block").then(load, complain)), complain).then(load)
   if (problem) return html`<${Empty} title=${problem.status === 404 ? say("noSuchUser") : explain(problem)} />`
   if (!about) return html`<${Waiting} />`
-  return html`<header class="person"><${Face} name=${about.username} id=${about.id} />
+  return html`<${Banner} id=${about.id} /><header class="person"><${Face} name=${about.username} id=${about.id} />
       <div><h1><${Name}>${about.username}<//>${about.bot && html`<span class="bot">${say("bot")}</span>`}</h1>
         <p><bdi>${[about.first_name, about.last_name].filter(Boolean).join(" ")}</bdi></p>
+        ${about.status && html`<p><i><bdi>${about.status}</bdi></i></p>`}
         <p class="hint">${say("follows", { n: about.following })} · ${say("followers", { n: about.followers })}${about.follows_you ? " · " + say("followsYou") : ""}</p></div>
       ${!isMe && html`<p class="buttons"><button type="button" class=${about.followed ? "second" : ""} onClick=${follow}>${say(about.followed ? "unfollow" : "follow")}</button>
         <button type="button" class="second" onClick=${talk}>${say("talk")}</button>
         <${Menu} label=${say("more")} icon="more" actions=${[[say("block"), block]]} /></p>`}</header>
+    ${about.biography && html`<p class="biography" dir="auto">${about.biography}</p>`}
     <${Posts} key=${name} path=${path + "/posts"} empty=${html`<${Empty} title=${say("noPosts")} />`} />`
 }
 

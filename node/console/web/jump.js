@@ -1,14 +1,13 @@
 /* Ctrl+K: to any place by a few letters of its name, and a new reminder from everywhere. */
 import { html, useEffect, useRef, useState } from "./preact.js"
-import { communities } from "./account_events.js"
 import { call } from "./api.js"
-import { dueInWords, dueOf } from "./dates.js"
+import { dueInWords, dueOf, zone } from "./dates.js"
 import { Icon } from "./icons.js"
 import { complain, tell } from "./parts.js"
 import { go } from "./route.js"
 import { placeOfMessage, title } from "./talks.js"
 import { plain } from "./text.js"
-import { talks } from "./unread.js"
+import { communities, talks } from "./unread.js"
 import { say } from "./words.js"
 
 const SHOWN = 8, MESSAGES = 4
@@ -42,7 +41,7 @@ function useMessagesWith(typed) {
   useEffect(() => {
     let left = false
     const search = async cursor => {
-      const { items, next_cursor } = await call("GET", "/search?" + new URLSearchParams({ q: typed, limit: MESSAGES, ...(cursor && { cursor }) }))
+      const { items, next_cursor } = await call("GET", "/search?" + new URLSearchParams({ q: typed, time_zone: zone, limit: MESSAGES, ...(cursor && { cursor }) }))
       if (left) return
       setFound({ typed, items })
       if (items.length === 0 && next_cursor) await search(next_cursor) // a page may be empty before the end

@@ -1,6 +1,7 @@
 /* The own account. */
 import { html, useEffect, useState } from "./preact.js"
 import { AutoReply, Privacy, changeUsername } from "./account_chat.js"
+import { View as Banner } from "./banner.js"
 import { call, forget, user } from "./api.js"
 import { signOut } from "./outbox_dialogs.js"
 import { inFull, past } from "./dates.js"
@@ -20,15 +21,18 @@ const Topics = later(() => import("./operate_own.js"))
 
 function Profile() {
   const me = user.use()
-  const [busy, problem, submit] = useSubmit(async ({ first_name, last_name }) => {
-    user.set(await call("PATCH", "/users/me", { first_name: first_name || null, last_name: last_name || null }))
+  const [busy, problem, submit] = useSubmit(async fields => {
+    user.set(await call("PATCH", "/users/me", Object.fromEntries(Object.entries(fields)
+      .filter(([name, text]) => text !== (me[name] ?? "")).map(([name, text]) => [name, text || null]))))
     tell(say("saved"))
   })
   return html`<form class="card" onSubmit=${submit}><h2>${say("profile")}</h2>
     <p class="hint"><bdi>${me.username}</bdi> · <a href=${to("home", me.username)}>${say("myPosts")}</a></p>
-    <${PictureField} id=${me.id} name=${me.username} kind="profile" />
+    <${PictureField} id=${me.id} name=${me.username} kind="profile" /><${Banner} id=${me.id} isEditable />
     <div class="row"><${Field} name="first_name" label=${say("firstName")} defaultValue=${me.first_name ?? ""} autocomplete="given-name" error=${explainField(problem, "first_name")} />
       <${Field} name="last_name" label=${say("lastName")} defaultValue=${me.last_name ?? ""} autocomplete="family-name" error=${explainField(problem, "last_name")} /></div>
+    <${Field} name="status" label=${say("ownStatus")} defaultValue=${me.status ?? ""} maxlength="100" dir="auto" error=${explainField(problem, "status")} />
+    <${Field} as="textarea" name="biography" label=${say("biography")} defaultValue=${me.biography ?? ""} maxlength="500" rows="3" dir="auto" error=${explainField(problem, "biography")} />
     ${problem && !problem.errors && html`<p class="error" role="alert">${explain(problem)}</p>`}
     <p class="buttons"><button disabled=${busy}>${say("save")}</button>
       <button type="button" class="second" onClick=${changeUsername}>${say("changeUsername")}</button></p></form>`

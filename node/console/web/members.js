@@ -1,12 +1,13 @@
 /* Who belongs to a community, and what those who look after it can do with a member. */
 import { html, useEffect, useMemo, useState } from "./preact.js"
 import { call, user } from "./api.js"
-import { ban } from "./community_dialogs.js"
+import { ban, setNickname } from "./community_dialogs.js"
 import { confirmFirst } from "./dialog.js"
 import { listen } from "./live.js"
+import { displayName } from "./names.js"
 import { Face, Menu, Name, Waiting, complain, useLoaded } from "./parts.js"
 import { go, to } from "./route.js"
-import { MANAGE_ROLES, THROW_OUT, may } from "./permissions.js"
+import { MANAGE_ROLES, NICKNAMES, OWN_NICKNAME, THROW_OUT, may } from "./permissions.js"
 import { say } from "./words.js"
 
 const SHOWN = 100 // as many as one can be told of
@@ -28,6 +29,7 @@ function actionsOf(space, member, roles, again) {
     act: () => call("DELETE", path).then(again) })
   return [
     ...(isMe ? [] : [[say("talk"), talk]]),
+    ...(may(space, isMe ? OWN_NICKNAME : NICKNAMES) && (isMe || !member.owner) ? [[say("nickname"), () => setNickname(space, member, again)]] : []),
     ...(may(space, MANAGE_ROLES) ? roles.filter(role => role.id !== space.id).map(role => [(member.roles.includes(role.id) ? "✓ " : "") + role.name, give(role)]) : []),
     ...(may(space, THROW_OUT) && !isMe && !member.owner ? [[say("throwOut"), remove], [say("ban"), () => ban(space, member, again)]] : []),
   ]
@@ -35,13 +37,14 @@ function actionsOf(space, member, roles, again) {
 
 export function View({ space }) {
   const [asked, ask] = useState("")
-  const [page, , again] = useLoaded(`/spaces/${space.id}/members?limit=${SHOWN}` + (asked && "&q=" + encodeURIComponent(asked)))
+  const [page, , again] = useLoaded(`/spaces/${space.id}/members?names=true&limit=${SHOWN}` + (asked && "&q=" + encodeURIComponent(asked)))
   const [roles] = useLoaded(`/spaces/${space.id}/roles`), names = useMemo(() => new Map(roles?.items.map(role => [role.id, role.name])), [roles])
   const members = page?.items, online = useOnline(space.id, page?.items)
-  const about = member => [member.owner && say("owner"), ...member.roles.map(id => names.get(id))].filter(Boolean).join(", ")
+  const about = member => [displayName(member) !== member.username && "@" + member.username,
+    [member.owner && say("owner"), ...member.roles.map(id => names.get(id))].filter(Boolean).join(", "), member.status].filter(Boolean).join(" · ")
   return html`<input type="search" aria-label=${say("findMember")} placeholder=${say("findMember")} onInput=${event => ask(event.target.value.trim())} maxlength="100" />
     ${!members ? html`<${Waiting} />` : html`<ul class="found">${members.map(member => html`<li key=${member.id}><${Face} name=${member.username} id=${member.id} />
-      <div><a href=${to("home", member.username)}><${Name}>${member.nickname ?? member.username}<//></a> ${online.get(member.id) === "online" && html`<small class="online">${say("online")}</small>`}
+      <div><a href=${to("home", member.username)}><${Name}>${displayName(member)}<//></a> ${online.get(member.id) === "online" && html`<small class="online">${say("online")}</small>`}
         <p class="hint" dir="auto">${about(member)}</p></div>
       <${Menu} label=${say("more")} icon="more" actions=${actionsOf(space, member, roles?.items ?? [], again)} /></li>`)}</ul>`}
     ${page?.next_cursor && html`<p class="hint">${say("moreMembers")}</p>`}`

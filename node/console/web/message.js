@@ -130,7 +130,7 @@ export function Message({ message, first, answered, found, tools }) {
   const rewrite = tools.rewrite && (() => tools.rewrite({ ...entry, label: shown.text }))
   const edit = () => {
     if (entry?.problem) return rewrite?.()
-    const text = draftOf(draftName(message)) || plain(shown)
+    const text = draftOf(draftName(message)) || plain(shown, true)
     saveDraft(draftName(message), text)
     setEditing({ text, takesFocus: true })
   }

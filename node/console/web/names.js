@@ -20,11 +20,10 @@ export const isNamed = (person, start) => [person.username, person.nickname ?? "
   .some(name => ` ${fold(name)}`.includes(" " + fold(start)))
 
 async function load(key, { id, username }, space) {
-  const name = encodeURIComponent(username), isIt = one => one.id === id
-  const [profile, members] = await Promise.all([call("GET", "/users/" + name),
-    space && call("GET", `/spaces/${space}/members?limit=5&q=${name}`)])
+  const member = space && (await call("GET", `/spaces/${space}/members?names=true&ids=${id}`)).items[0]
+  const person = member || await call("GET", "/users/" + encodeURIComponent(username))
   if (known.get().size >= NAMES_MAX) [known.get(), asked].forEach(map => map.clear())
-  if (isIt(profile)) known.set(known.get().set(key, { ...profile, nickname: members?.items.find(isIt)?.nickname }))
+  if (person.id === id) known.set(known.get().set(key, person))
 }
 
 /** person: {id, username}. Returns it with its other names, as far as they can be loaded. */
@@ -39,6 +38,9 @@ export async function withNames(person, space) {
   if (!known.get().has(key)) await asked.get(key).loading
   return known.get().get(key) ?? person
 }
+
+/** The user's names have changed. */
+export const forgetNames = (space, person) => asked.delete(`${space}/${person.id}`) && withNames(person, space)
 
 /** The display names of these users. */
 export function useDisplayNames(people, space) {

@@ -7,12 +7,15 @@ import "./chat_words.js"
 
 const SIDE_PX = 256
 
-/** The middle of the image as a small square, because everybody who sees a message downloads it. */
-async function squareOf(file) {
-  const image = await createImageBitmap(file), side = Math.min(image.width, image.height)
-  const canvas = Object.assign(document.createElement("canvas"), { width: SIDE_PX, height: SIDE_PX })
+/** The middle of the image, scaled down because many download it. null: it is no image. */
+export async function cropped(file, width = SIDE_PX, height = width) {
+  const image = await createImageBitmap(file).catch(() => null)
+  if (!image) return null
+  const scale = Math.max(width / image.width, height / image.height)
+  const wide = image.width * scale, high = image.height * scale
+  const canvas = Object.assign(document.createElement("canvas"), { width, height })
   const draw = Object.assign(canvas.getContext("2d"), { imageSmoothingQuality: "high" })
-  draw.drawImage(image, (image.width - side) / 2, (image.height - side) / 2, side, side, 0, 0, SIDE_PX, SIDE_PX)
+  draw.drawImage(image, (width - wide) / 2, (height - high) / 2, wide, high)
   return new Promise(done => canvas.toBlob(done, "image/webp", 0.9)) // PNG where the browser writes no WebP
 }
 
@@ -20,7 +23,7 @@ async function squareOf(file) {
 export function PictureField({ id, name, kind }) {
   const [busy, setBusy] = useState(false), now = pictures.use().get(id)
   const upload = async file => {
-    const square = await squareOf(file).catch(() => null)
+    const square = await cropped(file)
     if (!square) return tell(say("notAPicture"))
     const stored = await call("POST", `/files?picture=${kind}&channel=${id}&name=${kind}`, square)
     setPicture(id, { file: stored.id, address: URL.createObjectURL(square) })

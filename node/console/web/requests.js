@@ -12,6 +12,8 @@ import { say } from "./words.js"
 const KINDS = [
   { type: "friend_request", place: "talks/friends", event: "friend.asked", changes: /^friend\./,
     list: "/friends?state=asks_you&limit=100", text: one => [say("friendAsks", { name: one.username })] },
+  { type: "invitation", place: "spaces", event: "invitation.received", changes: /^invitation\./,
+    list: "/invitations?limit=100", text: one => [say("invitedYou", { name: one.by }), one.name] },
   { type: "assignment", place: "reminders", event: "reminder.assigned", changes: /^reminder\.(.*assigned|deleted)/,
     list: "/reminders?scope=assigned&completed=false&limit=100", onceSeen: true,
     text: one => one.created_by !== user.get()?.username && [say("assignedYou", { name: one.created_by }), one.title] },

@@ -6,20 +6,26 @@ import { enqueue, entryOf, kinds, onSent, outbox, remove, update } from "./outbo
 import { say } from "./words.js"
 
 const NONCE_MS = 6.5 * 86400000 // the server remembers a nonce for a week
-const EMOJI_MS = 10000
+const REPLACE_MS = 10000
 
-/** Replaces :smile: and its like. Without the list of emoji the text goes as it was typed. */
-const withEmoji = text => !/:[\w+-]*[a-z+][\w+-]*:|:(?:-1|100):/.test(text) ? text : new Promise(done => {
-  setTimeout(done, EMOJI_MS, text)
-  import("./emoji.js").then(emoji => emoji.withEmoji(text)).then(done, () => done(text))
+/** Without its module or its list, a replacement leaves the text as it was typed. */
+const replaced = (text, pattern, replace) => !pattern.test(text) ? text : new Promise(done => {
+  setTimeout(done, REPLACE_MS, text)
+  replace().then(done, () => done(text))
 })
+
+/** Replaces #channel, and :smile: and its like. */
+async function textOf(typed, channel) {
+  const text = await replaced(typed, /#\S/, async () => (await import("./channel_tags.js")).withTags(typed, channel))
+  return replaced(text, /:[\w+-]*[a-z+][\w+-]*:|:(?:-1|100):/, async () => (await import("./emoji.js")).withEmoji(text))
+}
 
 const post = (channel, body, options) => call("POST", `/channels/${channel}/messages`, body, {}, options)
 
 async function send({ id, channel, label, answers, needs, isRenewed }, options) {
   const files = needs.map(entryOf), failed = files.findIndex(file => !file?.response)
   if (failed >= 0) throw new Problem(files[failed]?.problem ?? { detail: say("fileUnreadable") })
-  const body = { text: await withEmoji(label), nonce: id, reply_to: answers?.id }
+  const body = { text: await textOf(label, channel), nonce: id, reply_to: answers?.id }
   if (files.length > 0) body.files = files.map(file => file.response.id)
   try {
     return await post(channel, body, options)
@@ -32,7 +38,7 @@ async function send({ id, channel, label, answers, needs, isRenewed }, options) 
 
 /** A message that had no id when it was edited is found by repeating its nonce. */
 async function sendEdit({ channel, label, message, amends }, options) {
-  const text = await withEmoji(label), id = message ?? (await post(channel, { text, nonce: amends }, options)).id
+  const text = await textOf(label, channel), id = message ?? (await post(channel, { text, nonce: amends }, options)).id
   return call("PATCH", `/channels/${channel}/messages/${id}`, { text }, {}, options)
 }
 

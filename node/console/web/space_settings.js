@@ -5,12 +5,12 @@ import { OwnerButtons } from "./community_dialogs.js"
 import { dueInWords, past } from "./dates.js"
 import { confirmFirst } from "./dialog.js"
 import { Field, Name, Waiting, complain, tell, useLoaded, useSubmit } from "./parts.js"
-import { ALL, CHANGE, CHANNELS, INVITE, MANAGE_ROLES, THROW_OUT, VIEW, WEBHOOKS, WRITE, may } from "./permissions.js"
+import { ALL, CHANGE, CHANNELS, INVITE, MANAGE_ROLES, NICKNAMES, OWN_NICKNAME, THROW_OUT, VIEW, WEBHOOKS, WRITE, may } from "./permissions.js"
 import { PictureField } from "./picture_field.js"
 import { explain, say } from "./words.js"
 
 const RIGHTS = [[ALL, "all"], [CHANGE, "change"], [MANAGE_ROLES, "roles"], [INVITE, "invite"], [CHANNELS, "channels"], [WEBHOOKS, "webhooks"], [VIEW, "view"], [WRITE, "write"], [0x800, "attach"],
-  [0x4000, "react"], [0x2000, "everyone"], [0x400, "messages"], [THROW_OUT, "ban"]]
+  [0x4000, "react"], [0x2000, "everyone"], [0x400, "messages"], [OWN_NICKNAME, "nickname"], [NICKNAMES, "nicknames"], [THROW_OUT, "ban"]]
 
 function About({ space, again }) {
   const [busy, problem, submit] = useSubmit(async ({ name, description, open, emoji }) => {
@@ -65,7 +65,7 @@ function Ends({ path, title, hint, name, end }) {
     <ul class="found">${all.items.map(one => html`<li key=${one.id}><div>${name(one)}</div><button type="button" class="second" onClick=${() => remove(one)}>${end}</button></li>`)}</ul>`}</section>`
 }
 
-const limitsOf = ({ max_uses, expires_at }) => [max_uses && say("inviteLimit", { n: max_uses }), expires_at && say("inviteUntil", { when: dueInWords({ at: new Date(expires_at) }) })]
+const limitsOf = ({ max_uses, expires_at, invitee }) => [max_uses && !invitee && say("inviteLimit", { n: max_uses }), expires_at && say("inviteUntil", { when: dueInWords({ at: new Date(expires_at) }) })]
   .filter(Boolean).join(", ")
 
 export function View({ space, again }) {
@@ -73,7 +73,7 @@ export function View({ space, again }) {
   return html`${may(space, CHANGE) && html`<${About} space=${space} again=${again} />`}
     ${may(space, MANAGE_ROLES) && html`<${Roles} space=${space.id} />`}
     ${may(space, INVITE) && html`<${Ends} path=${path + "/invitations"} title=${say("invitations")} hint=${say("noInvitations")} end=${say("end")}
-      name=${one => html`${say("invitationUsed", { n: one.uses, when: past(new Date(one.created_at)) })}<p class="hint">${limitsOf(one)}</p>`} />`}
+      name=${one => html`${one.invitee ? html`<${Name}>${one.invitee}<//>` : say("invitationUsed", { n: one.uses, when: past(new Date(one.created_at)) })}<p class="hint">${limitsOf(one)}</p>`} />`}
     ${may(space, THROW_OUT) && html`<${Ends} path=${path + "/bans"} title=${say("bans")} hint=${say("noBans")} end=${say("letIn")}
       name=${one => html`<${Name}>${one.username}<//><p class="hint" dir="auto">${one.reason}</p>`} />`}
     ${space.owner === user.get().username && html`<section class="card"><h2>${say("ownership")}</h2><${OwnerButtons} space=${space} done=${again} /></section>`}`

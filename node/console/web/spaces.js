@@ -1,6 +1,6 @@
 /* Communities and their channels. */
 import { html, useEffect, useState } from "./preact.js"
-import { communities, communityOf } from "./account_events.js"
+import { communityOf } from "./account_events.js"
 import { call } from "./api.js"
 import { Channel, levelAction } from "./channel.js"
 import { openLater } from "./dialog.js"
@@ -8,9 +8,9 @@ import { Icon } from "./icons.js"
 import { later } from "./later.js"
 import { listen } from "./live.js"
 import { Empty, Face, Field, Menu, Name, Waiting, complain, useLoaded, useSubmit } from "./parts.js"
-import { CHANGE, CHANNELS, INVITE, MANAGE_ROLES, THROW_OUT, WEBHOOKS, WRITE, isPrivate, may } from "./permissions.js"
+import { CHANGE, CHANNELS, INVITE, MANAGE_ROLES, OWN_NICKNAME, THROW_OUT, WEBHOOKS, WRITE, isPrivate, may } from "./permissions.js"
 import { go, to } from "./route.js"
-import { Count } from "./unread.js"
+import { Count, communities, requests } from "./unread.js"
 import { explain, say } from "./words.js"
 
 // ---- which community ----
@@ -43,9 +43,11 @@ function Create() {
     <button disabled=${busy}>${say("create")}</button></form>`
 }
 
+const Invitations = later(() => import("./invitations.js"))
+
 function All() {
-  const mine = communities.use()
-  return html`<div class="column"><h1>${say("spaces")}</h1>
+  const mine = communities.use(), invited = requests.use().spaces
+  return html`<div class="column"><h1>${say("spaces")}</h1>${invited > 0 && html`<${Invitations} />`}
     ${!mine ? html`<${Waiting} />` : mine.length === 0 ? html`<${Empty} title=${say("noSpaces")}><p>${say("noSpacesNext")}</p><//>` : html`
       <ul class="choices large">${mine.map(space => html`<li key=${space.id}><a href=${to("spaces", space.id)}><${Face} name=${space.name} id=${space.id} />
         <${Name}>${space.name}<//><${Count} of=${one => one.space === space.id} /></a></li>`)}</ul>`}
@@ -123,8 +125,8 @@ function Space({ id, at, around }) {
   const folders = channels.items.filter(one => one.type === "folder"), readable = channels.items.filter(one => one.type !== "folder"), Panel = PANELS.get(at)?.[1]
   const channel = Panel ? null : at ? readable.find(one => one.id === at) : matchMedia("(min-width: 50rem)").matches && readable.find(one => one.type === "text")
   const made = one => channelsAgain().then(() => one.type !== "folder" && go("spaces", id, one.id))
-  const actions = [...(may(space, CHANNELS) ? [[say("newChannel"), channelDialog("createChannel", id, folders, made)]] : []), levelAction(id, id), [say("leave"), communityDialog("leave", space, again)]]
-  const people = async start => (await call("GET", `/spaces/${id}/members?limit=6` + (start && "&q=" + encodeURIComponent(start)))).items
+  const actions = [...(may(space, CHANNELS) ? [[say("newChannel"), channelDialog("createChannel", id, folders, made)]] : []), levelAction(id, id), ...(may(space, OWN_NICKNAME) ? [[say("nickname"), communityDialog("setOwnNickname", space)]] : []), [say("leave"), communityDialog("leave", space, again)]]
+  const people = async start => (await call("GET", `/spaces/${id}/members?limit=6&names=true` + (start && "&q=" + encodeURIComponent(start)))).items
   const place = ([name, [icon, , needs]]) => (!needs || may(space, needs)) && html`<li key=${name}><a href=${to("spaces", id, name)} aria-current=${at === name ? "true" : null}>
     <${Icon} name=${icon} />${say(name)}</a></li>`
   const back = html`<a class="back quiet button" href=${to("spaces", id)} aria-label=${say("back")}><${Icon} name="back" /></a>`

@@ -6,14 +6,16 @@ const LANGUAGE = new URL(location.href).searchParams.get("lang") === "fr" ? "fr"
 const TEXTS = {
   en: { done: "Done", snooze: "Snooze 10 min", due: "Due now.", mention: "{name} mentioned you",
     friend_request: "{name} sent you a friend request", assignment: "{name} assigned you a reminder",
+    invitation: "{name} invited you to a community",
     failed: "That did not work. Try again, or open belfry." },
   fr: { done: "Terminé", snooze: "Reporter de 10 min", due: "C’est l’heure.", mention: "Mention de {name}",
     friend_request: "{name} vous a envoyé une demande d’ami", assignment: "{name} vous a attribué un rappel",
+    invitation: "{name} vous invite dans une communauté",
     failed: "Cela a échoué. Réessayez, ou ouvrez belfry." },
 }[LANGUAGE]
 const FILES = "/console/current/" // redirects to the node's version
 /** The types of requests, as in requests.js, and where a click leads. TEXTS has their titles. */
-const REQUESTS = { friend_request: "#/talks/friends", assignment: "#/reminders" }
+const REQUESTS = { friend_request: "#/talks/friends", assignment: "#/reminders", invitation: "#/spaces" }
 const SNOOZE_MS = 600000, RETRY_MS = [250, 1000, 3000], TIMEOUT_MS = 10000
 
 /* Code, addresses, paths and escapes, whose content stays as it is; then links, and emphasis. markdown.js is exact, but

@@ -95,7 +95,7 @@ const address = message => to(...placeOfMessage(message))
 /* In place of an id: [icon, title, view]. */
 const PANELS = new Map([
   ["mentions", ["at", "mentions", () => html`<${Found} path="/inbox?limit=50" address=${address} empty=${say("noMentions")} />`]],
-  ["search", ["search", "searchAll", ({ text }) => html`<${Search} key=${text} path="" first=${text} address=${address} hint=${say("searchHint")} />`]],
+  ["search", ["search", "searchAll", ({ text }) => html`<${Search} key=${text} path="" first=${text} address=${address} />`]],
   ["friends", ["person", "friends", later(() => import("./friends.js"))]],
 ])
 

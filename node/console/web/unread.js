@@ -9,6 +9,8 @@ import { say } from "./words.js"
 export const unread = store(new Map())
 /** The conversations, by their last message: [{id, members, last_message?}]. */
 export const talks = store(null)
+/** The user's communities, each with its `channels`. null: not loaded yet. */
+export const communities = store(null)
 /** How many requests wait, by the place that shows them (requests.js). */
 export const requests = store({})
 

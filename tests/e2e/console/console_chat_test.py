@@ -271,7 +271,7 @@ def test_an_owner_sets_up_channels(tab, ada, bob):
     page.push("Invite")
     page.fill(hours="24", uses="3")
     page.check()
-    page.submit()
+    page.push("Create link")
     code = page.wait("document.querySelector('.share input')?.value").rsplit("/", 1)[1]
     assert bob.call("GET", "/invitations/" + code)["id"] == space
     page.go(f"spaces/{space}/settings")

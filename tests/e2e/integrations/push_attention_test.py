@@ -56,6 +56,26 @@ def test_a_friend_request_and_an_assignment_are_pushed_once(node, devices):
     assert "due_at" not in undated and bob.service.posts == []
 
 
+def test_an_invitation_and_a_private_channel_by_member(node, devices):
+    ada, bob = devices(), devices()
+    space = bob.call("POST", "/spaces", {"name": "Garden"})["id"]
+    invitation = bob.call("POST", f"/spaces/{space}/invitations", {"username": ada.name})["id"]
+    ada.wait_for("Garden")
+    assert ada.service.posts[0].json == {"type": "invitation", "id": invitation, "title": "Garden", "from": bob.name,
+                                         "space": space}
+    ada.call("POST", f"/spaces/{space}/invitations/{invitation}")
+    closed = {"role": space, "deny": VIEW}
+    admitted = {"role": ada.call("GET", "/users/me")["id"], "member": True, "allow": VIEW}
+    hidden, shared = (bob.call("POST", f"/spaces/{space}/channels", {"name": name, "overrides": overrides})["id"]
+                      for name, overrides in (("hidden", [closed]), ("shared", [closed, admitted])))
+    for channel in hidden, shared:
+        bob.call("POST", f"/channels/{channel}/messages", {"text": f"@{ada.name} <#{hidden}> <#{shared}>"})
+    wait("the mention is pushed", lambda: len(ada.service.posts) > 1)
+    settle(node)
+    assert [(post.json["channel"], post.json["body"]) for post in ada.service.posts[1:]] == [
+        (shared, f"@{ada.name} #… #shared")]
+
+
 def test_requests_that_have_ended_meanwhile_are_not_pushed(node, devices):
     ada, accepted, blocked = devices(), devices(), devices()
     pause(ada)
