@@ -2,6 +2,7 @@
 #include "actors/auth/api_key_routes.h"
 
 #include "actors/auth/limits.h"
+#include "actors/services/secrets.h"
 #include "actors/services/tokens.h"
 #include "actors/shared/topic_name.h"
 #include "actors/system/api_key_scopes.h"
@@ -11,9 +12,10 @@
 #include "node/codec/field_list.h"
 
 #define USERNAME FIELD_STRING(1, api_key_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_QUERY | FIELD_REQUIRED)
-#define NEW_KEY                                                             \
-    FIELD_STRING(2, api_key_in, name, 1, LIMIT_NAME_CHARS, FIELD_REQUIRED), \
-        FIELD_LIST(3, api_key_in, scopes, 1, LIMIT_SCOPES, 0), FIELD_TIME(4, api_key_in, expires_at, 0)
+#define NEW_KEY                                                                                          \
+    FIELD_STRING(2, api_key_in, name, 1, LIMIT_NAME_CHARS, FIELD_REQUIRED),                              \
+        FIELD_LIST(3, api_key_in, scopes, 1, LIMIT_SCOPES, 0), FIELD_TIME(4, api_key_in, expires_at, 0), \
+        FIELD_BOOL(6, api_key_in, signing, 0)
 #define KEY_ID FIELD_ID(5, api_key_in, id, FIELD_QUERY | FIELD_REQUIRED)
 const struct field new_api_key_fields[] = {NEW_KEY, FIELDS_NAMED("NewApiKey")};
 const struct field new_bot_key_fields[] = {NEW_KEY, USERNAME, FIELDS_NAMED("NewBotApiKey")};
@@ -26,11 +28,13 @@ const struct field new_bot_fields[] = {FIELD_STRING(1, api_key_in, username, 1, 
 struct created_api_key {
     struct fieldset set;
     struct id id;
-    struct bytes key;
+    struct bytes key, access_key_id, secret_access_key;
 };
 const struct field created_api_key_fields[] = {
     FIELD_ID(1, created_api_key, id, FIELD_REQUIRED),
-    FIELD_STRING(2, created_api_key, key, 0, 0, FIELD_REQUIRED | FIELD_SECRET), FIELDS_NAMED("CreatedApiKey")};
+    FIELD_STRING(2, created_api_key, key, 0, 0, FIELD_REQUIRED | FIELD_SECRET),
+    FIELD_STRING(3, created_api_key, access_key_id, 0, 0, 0),
+    FIELD_STRING(4, created_api_key, secret_access_key, 0, 0, FIELD_SECRET), FIELDS_NAMED("CreatedApiKey")};
 
 /* ---- whose keys ---- */
 
@@ -106,6 +110,23 @@ static enum err read_account(struct procedure *p)
     return OK;
 }
 
+/* Draws the secret access key, and returns it as the row holds it. */
+static struct bytes new_signing_secret(struct procedure *p)
+{
+    struct api_key_state *st = p->state;
+    const struct id_pair key = id_pair(st->text.account, st->text.id);
+    const struct sealed_secret place = {.table = TABLE_API_KEY, .key = id_pair_bytes(&key)};
+    struct buf sealed = {0};
+    p->services->random(p, st->secret_access_key, sizeof st->secret_access_key);
+    for (size_t i = 0; i < sizeof st->secret_access_key; i++) {
+        st->secret_access_key[i] = "abcdefghijklmnopqrstuvwxyz234567"[st->secret_access_key[i] & 31];
+    }
+    procedure_seal(p, &place, bytes_of(st->secret_access_key, sizeof st->secret_access_key), &sealed);
+    struct bytes copy = arena_copy(p->arena, buf_bytes(&sealed));
+    buf_free(&sealed);
+    return copy;
+}
+
 static struct bytes pack_row(struct procedure *p, const struct api_key_text *text)
 {
     const struct api_key_in *in = p->in;
@@ -122,6 +143,10 @@ static struct bytes pack_row(struct procedure *p, const struct api_key_text *tex
     if (in->expires_at != 0) {
         API_KEY_SET(&row, expires_at, in->expires_at);
         API_KEY_SET(&row, until_ms, p->now_ms + (in->expires_at - p->wall_ms));
+    }
+    if (in->signing) {
+        API_KEY_SET(&row, signing, true);
+        API_KEY_SET(&row, signing_secret, new_signing_secret(p));
     }
     field_pack(&packed, api_key_fields, &row);
     struct bytes copy = arena_copy(p->arena, buf_bytes(&packed));
@@ -161,6 +186,9 @@ static enum err put_key(struct procedure *p)
     st->text.account = account.id;
     st->text.id = id_make(p->now_ms, system_address.partition, chance);
     API_KEY_COMMAND_SET(&st->command, id, st->text.id);
+    if (in->signing) {
+        API_KEY_COMMAND_SET(&st->command, signs, true);
+    }
     API_KEY_COMMAND_SET(&st->command, row, pack_row(p, &st->text));
     procedure_command(p, KIND_SYSTEM, SYSTEM_PUT_API_KEY, system_address, &st->command, false);
     return OK;
@@ -171,10 +199,18 @@ static enum err show_key(struct procedure *p)
     const struct api_key_state *st = p->state;
     struct created_api_key out = {0};
     struct buf key = {0};
+    char access_key_id[ACCESS_KEY_ID_CHARS];
     buf_add_lit(&key, API_KEY_PREFIX);
     text_base64url_add(&key, bytes_of(&st->text, sizeof st->text));
     FIELD_SET(created_api_key_fields, &out, struct created_api_key, id, st->text.id);
     FIELD_SET(created_api_key_fields, &out, struct created_api_key, key, buf_bytes(&key));
+    if (st->command.signs) {
+        access_key_id_format(st->text.account, st->text.id, access_key_id);
+        FIELD_SET(created_api_key_fields, &out, struct created_api_key, access_key_id,
+                  bytes_of(access_key_id, sizeof access_key_id));
+        FIELD_SET(created_api_key_fields, &out, struct created_api_key, secret_access_key,
+                  bytes_of(st->secret_access_key, sizeof st->secret_access_key));
+    }
     reply_struct(p->reply, created_api_key_fields, &out);
     buf_free(&key);
     p->services->audit(p, "api_key_created", st->shared.username, ((const struct api_key_in *)p->in)->name);

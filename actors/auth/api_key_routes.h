@@ -23,6 +23,7 @@ struct api_key_in {
     struct bytes username, name, scopes;
     int64_t expires_at;
     struct id id;
+    bool signing;
 };
 extern const struct field new_api_key_fields[], new_bot_key_fields[], created_api_key_fields[], api_key_id_fields[],
     user_keys_fields[], user_key_id_fields[], new_bot_fields[];
@@ -30,6 +31,7 @@ extern const struct field new_api_key_fields[], new_bot_key_fields[], created_ap
 struct api_key_state {
     struct change_state shared; /* first: the steps of inner.h work on it */
     struct api_key_text text;
+    char secret_access_key[SECRET_ACCESS_KEY_CHARS];
     struct api_key_command command;
 };
 struct bot_state {

@@ -12,14 +12,20 @@ const struct field api_key_fields[] = {FIELD_ID(1, api_key, id, FIELD_REQUIRED),
                                        FIELD_TIME(6, api_key, used_at, 0),
                                        FIELD_BLOB(7, api_key, digest, DIGEST_BYTES),
                                        FIELD_INT(8, api_key, until_ms, 0, INT64_MAX, FIELD_HIDDEN),
+                                       FIELD_BOOL(9, api_key, signing, 0),
+                                       FIELD_BLOB(10, api_key, signing_secret, 0),
                                        FIELDS_NAMED("ApiKey")};
-const struct field api_key_command_fields[] = {FIELD_ID(1, api_key_command, account, 0),
-                                               FIELD_ID(2, api_key_command, id, 0),
-                                               FIELD_BLOB(3, api_key_command, row, 0),
-                                               FIELD_INT(4, api_key_command, stamp_ms, 0, INT64_MAX, 0),
-                                               {FIELD_AT(TYPE_BOOL, 5, api_key_command, observes, 0), .since = 3},
-                                               {FIELD_AT(TYPE_BOOL, 6, api_key_command, administers, 0), .since = 3},
-                                               FIELDS_END};
+const struct field api_key_command_fields[] = {
+    FIELD_ID(1, api_key_command, account, 0),
+    FIELD_ID(2, api_key_command, id, 0),
+    FIELD_BLOB(3, api_key_command, row, 0),
+    FIELD_INT(4, api_key_command, stamp_ms, 0, INT64_MAX, 0),
+    {FIELD_AT(TYPE_BOOL, 5, api_key_command, observes, 0), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 6, api_key_command, administers, 0), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 7, api_key_command, signs, 0), .since = 3},
+    {FIELD_AT(TYPE_BYTES, 8, api_key_command, old_secret, FIELD_HIDDEN), .since = 3},
+    {FIELD_AT(TYPE_BYTES, 9, api_key_command, new_secret, FIELD_HIDDEN), .since = 3},
+    FIELDS_END};
 
 bool api_key_parse(struct bytes text, struct api_key_text *out)
 {
@@ -33,6 +39,35 @@ bool api_key_parse(struct bytes text, struct api_key_text *out)
 struct digest api_key_digest(const struct api_key_text *text)
 {
     return digest_of(BYTES_LIT("api key"), bytes_of(text, sizeof *text));
+}
+
+enum { PREFIX_CHARS = sizeof ACCESS_KEY_PREFIX - 1 };
+_Static_assert(ACCESS_KEY_ID_CHARS == PREFIX_CHARS + 2 * sizeof(struct id_pair), "two digits for each byte");
+
+void access_key_id_format(struct id account, struct id id, char out[ACCESS_KEY_ID_CHARS])
+{
+    const struct id_pair pair = id_pair(account, id);
+    memcpy(out, ACCESS_KEY_PREFIX, PREFIX_CHARS);
+    for (size_t i = 0; i < 2 * sizeof pair.b; i++) {
+        out[PREFIX_CHARS + i] = "0123456789ABCDEF"[pair.b[i / 2] >> (i % 2 == 0 ? 4 : 0) & 15];
+    }
+}
+
+bool access_key_id_parse(struct bytes text, struct id *out_account, struct id *out_id)
+{
+    struct id_pair pair;
+    char again[ACCESS_KEY_ID_CHARS];
+    if (text.len != ACCESS_KEY_ID_CHARS) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof pair.b; i++) {
+        const uint8_t *digits = text.ptr + PREFIX_CHARS + 2 * i;
+        pair.b[i] = (uint8_t)(text_hex_digit(digits[0]) * 16 + text_hex_digit(digits[1]));
+    }
+    memcpy(out_account->b, pair.b, sizeof out_account->b);
+    memcpy(out_id->b, pair.b + sizeof out_account->b, sizeof out_id->b);
+    access_key_id_format(*out_account, *out_id, again);
+    return bytes_eq(text, bytes_of(again, sizeof again));
 }
 
 enum err api_key_find(struct rows *rows, struct id account, struct id id, struct api_key *out)
@@ -90,17 +125,35 @@ enum err api_keys_drop_all(struct command_context *ctx, struct id account)
     }
 }
 
-enum err api_key_use_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+static enum err rewrite(struct command_context *ctx, const struct api_key_command *in, const struct api_key *row)
 {
-    const struct api_key_command *in = raw;
     struct id_pair key = id_pair(in->account, in->id);
-    struct api_key row;
     struct buf packed = {0};
-    (void)reply;
-    TRY(api_key_find(ctx->rows, in->account, in->id, &row));
-    API_KEY_SET(&row, used_at, ctx->wall_ms);
-    field_pack(&packed, api_key_fields, &row);
+    field_pack(&packed, api_key_fields, row);
     enum err err = rows_put(ctx->rows, TABLE_API_KEY, id_pair_bytes(&key), buf_bytes(&packed));
     buf_free(&packed);
     return err;
+}
+
+enum err api_key_use_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct api_key_command *in = raw;
+    struct api_key row;
+    (void)reply;
+    TRY(api_key_find(ctx->rows, in->account, in->id, &row));
+    API_KEY_SET(&row, used_at, ctx->wall_ms);
+    return rewrite(ctx, in, &row);
+}
+
+enum err api_key_reseal_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct api_key_command *in = raw;
+    struct api_key row;
+    (void)reply;
+    TRY(api_key_find(ctx->rows, in->account, in->id, &row));
+    if (!row.signing || !bytes_eq(row.signing_secret, in->old_secret)) {
+        return ERR_CONFLICT;
+    }
+    API_KEY_SET(&row, signing_secret, in->new_secret);
+    return rewrite(ctx, in, &row);
 }

@@ -7,7 +7,7 @@
 
 /* Never reused. */
 enum { TABLE_API_KEY = 195 };
-enum { SYSTEM_PUT_API_KEY = 60, SYSTEM_DROP_API_KEY, SYSTEM_USE_API_KEY };
+enum { SYSTEM_PUT_API_KEY = 60, SYSTEM_DROP_API_KEY, SYSTEM_USE_API_KEY, SYSTEM_RESEAL_API_KEY };
 enum { API_KEYS_SINCE = 2, LIMIT_API_KEYS = 50, API_KEY_SECRET_BYTES = 22 };
 #define API_KEY_PREFIX "bfk_"
 
@@ -19,6 +19,13 @@ struct api_key_text {
 bool api_key_parse(struct bytes text, struct api_key_text *out) MUST_USE;
 struct digest api_key_digest(const struct api_key_text *text);
 
+/* A key may also sign requests (AWS Signature Version 4). Its access key id is this prefix, then account and id in
+ * upper-case hexadecimal. Its secret has only letters and digits too, because some clients take both in a URL. */
+#define ACCESS_KEY_PREFIX "BFK"
+enum { ACCESS_KEY_ID_CHARS = 67, SECRET_ACCESS_KEY_CHARS = 40 };
+void access_key_id_format(struct id account, struct id id, char out[ACCESS_KEY_ID_CHARS]);
+bool access_key_id_parse(struct bytes text, struct id *out_account, struct id *out_id) MUST_USE;
+
 /* A row: TABLE_API_KEY, key = account | id. */
 struct api_key {
     struct fieldset set;
@@ -28,12 +35,14 @@ struct api_key {
     int64_t created_at, expires_at, used_at;
     struct bytes digest;
     int64_t until_ms; /* expires_at, in the cluster's time */
+    bool signing;
+    struct bytes signing_secret; /* sealed for this row: a signature cannot be checked with a digest */
 };
 extern const struct field api_key_fields[], api_key_command_fields[];
 #define API_KEY_SET(ptr, member, value) FIELD_SET(api_key_fields, ptr, struct api_key, member, value)
 #define API_KEY_HAS(ptr, member) FIELD_HAS(api_key_fields, ptr, struct api_key, member)
 
-/* The input of all three commands. */
+/* The input of all its commands. */
 struct api_key_command {
     struct fieldset set;
     struct id account, id;
@@ -41,6 +50,8 @@ struct api_key_command {
     int64_t stamp_ms; /* to put: procedure_stamp, from before the account was read */
     bool observes;    /* to put: it has topics:observe, so nodes of earlier releases would refuse the key */
     bool administers; /* to put: it has a scope of accounts, which they would refuse too */
+    bool signs;       /* to put: it has a signing secret, which they would not seal again */
+    struct bytes old_secret, new_secret; /* to reseal */
 };
 #define API_KEY_COMMAND_SET(ptr, member, value) \
     FIELD_SET(api_key_command_fields, ptr, struct api_key_command, member, value)
@@ -53,19 +64,22 @@ enum err api_keys_drop_all(struct command_context *ctx, struct id account) MUST_
 enum err api_key_put_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 enum err api_key_drop_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 enum err api_key_use_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
+/* Errors: ERR_CONFLICT, the row has another secret by now. */
+enum err api_key_reseal_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 
 /* Of system.c: refuses the session's tokens from now on; and the time up to which the account's tokens are revoked. */
 enum err system_revoke_session(struct command_context *ctx, struct id session) MUST_USE;
 enum err system_cutoff_ms(struct rows *rows, struct id account, int64_t *out) MUST_USE;
 
-#define API_KEY_OP(tag, name_, flags_, reducer)                                                                  \
-    {                                                                                                            \
-        tag, OP_COMMAND, .flags = (flags_), .name = (name_), .in = api_key_command_fields,                       \
-                         .in_size = sizeof(struct api_key_command), .reduce = (reducer), .since = API_KEYS_SINCE \
+#define API_KEY_OP(tag, name_, flags_, reducer, since_)                                                    \
+    {                                                                                                      \
+        tag, OP_COMMAND, .flags = (flags_), .name = (name_), .in = api_key_command_fields,                 \
+                         .in_size = sizeof(struct api_key_command), .reduce = (reducer), .since = (since_) \
     }
-#define SYSTEM_API_KEY_OPS                                                                  \
-    API_KEY_OP(SYSTEM_PUT_API_KEY, "put_api_key", 0, api_key_put_reduce),                   \
-        API_KEY_OP(SYSTEM_DROP_API_KEY, "drop_api_key", OP_WHEN_FULL, api_key_drop_reduce), \
-        API_KEY_OP(SYSTEM_USE_API_KEY, "use_api_key", 0, api_key_use_reduce)
+#define SYSTEM_API_KEY_OPS                                                                                  \
+    API_KEY_OP(SYSTEM_PUT_API_KEY, "put_api_key", 0, api_key_put_reduce, API_KEYS_SINCE),                   \
+        API_KEY_OP(SYSTEM_DROP_API_KEY, "drop_api_key", OP_WHEN_FULL, api_key_drop_reduce, API_KEYS_SINCE), \
+        API_KEY_OP(SYSTEM_USE_API_KEY, "use_api_key", 0, api_key_use_reduce, API_KEYS_SINCE),               \
+        API_KEY_OP(SYSTEM_RESEAL_API_KEY, "reseal_api_key", 0, api_key_reseal_reduce, 3)
 
 #endif

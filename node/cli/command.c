@@ -33,6 +33,8 @@ static const struct {
     [OPTION_FAIL] = {"--fail", "REASON", NULL, "make the messages dead letters, and do not acknowledge them"},
     [OPTION_RELEASE] = {"--release", "MS", NULL, "return the messages after this delay, without using an attempt"},
     [OPTION_ERASE] = {"--erase", NULL, NULL, "erase all messages, delayed ones and dead letters too"},
+    [OPTION_SIGNING] = {"--signing", NULL, NULL,
+                        "also create an access key id and a secret access key, for SQS clients"},
     [OPTION_PRUNE] = {"--prune", NULL, NULL, "delete previously imported records that are no longer in the file"},
     [OPTION_PRUNE_MISSING] = {"--prune-missing", NULL, NULL, "as --prune, but also where the file lacks a whole table"},
     [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the backup's encryption key, created by belfry secret"},

@@ -40,6 +40,9 @@ int operator_create_key(struct line *line)
     buf_add_char(&request, '{');
     json_out_str(&request, "name", words[0]);
     add_list(&request, "scopes", words[1]);
+    if (line->options[OPTION_SIGNING] != NULL) {
+        json_out_bool(&request, "signing", true);
+    }
     buf_add_char(&request, '}');
     return send_body(line, "POST", &request);
 }

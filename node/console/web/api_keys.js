@@ -34,6 +34,7 @@ function NewKey({ path, owner, done, close }) {
   const [busy, problem, submit] = useSubmit(async fields => done(await call("POST", path, {
     name: fields.key_name,
     ...(fields.access === "scoped" && { scopes: scopesOf(fields) }),
+    ...(fields.signing && { signing: true }),
     ...(fields.days && { expires_at: new Date(Date.now() + fields.days * DAY_MS).toISOString() }),
   })))
   const scopesCode = problem?.errors?.find(one => one.pointer === "/scopes")?.code
@@ -47,6 +48,7 @@ function NewKey({ path, owner, done, close }) {
         ${LIFETIMES_DAYS.map(n => html`<option value=${n}>${say("keyDays", { days: n })}</option>`)}<//></div>
     ${isScoped && html`<${Scopes} offered=${owner.role === "admin" ? ALL_SCOPES : SCOPES}
       error=${scopesCode && say(scopesCode === "too_few" ? "noScope" : "wrongScope")} />`}
+    <label class="choice"><input type="checkbox" name="signing" /><span>${say("keySigning")}</span></label>
     ${problem && !scopesCode && !nameError && html`<p class="error" role="alert">${explain(problem)}</p>`}
     <p class="buttons"><button disabled=${busy}>${say("create")}</button>
       <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p></form>`
@@ -55,12 +57,17 @@ function NewKey({ path, owner, done, close }) {
 function Key({ one, revoke }) {
   const expiry = one.expires_at && new Date(one.expires_at)
   const facts = [one.used_at ? say("lastUsed", { when: past(new Date(one.used_at)) }) : say("keyUnused"),
+    one.signing && say("keySigns"),
     expiry && say(expiry < new Date() ? "keyExpired" : "keyExpires", { when: inFull(expiry) })]
   return html`<li><span><bdi>${one.name}</bdi><small>${one.scopes?.join(", ") ?? say("keyFull")}</small>
       <small>${facts.filter(Boolean).join(" · ")}</small></span>
     <button type="button" class="second" aria-label=${say("revokeKey", { name: one.name })}
       onClick=${revoke}>${say("end")}</button></li>`
 }
+
+/** A signing key comes as environment variables, whose names the AWS SDKs read. */
+const secretsOf = made => !made.access_key_id ? made.key : [`API_KEY=${made.key}`,
+  `AWS_ACCESS_KEY_ID=${made.access_key_id}`, `AWS_SECRET_ACCESS_KEY=${made.secret_access_key}`].join("\n")
 
 /** The keys at `path`. An administrator lists and revokes anybody's, but `creates` only those of bots. */
 export function ApiKeys({ path, owner, creates }) {
@@ -82,7 +89,7 @@ export function ApiKeys({ path, owner, creates }) {
       : html`<ul class="sessions">${all.items.map(one => html`
         <${Key} key=${one.id} one=${one} revoke=${() => revoke(one)} />`)}</ul>`
   return html`<div class="keys">${list}
-    ${made ? html`<${Kept} text=${made.key} hint=${say("keyShownOnce")} close=${() => setMade(null)} />`
+    ${made ? html`<${Kept} text=${secretsOf(made)} hint=${say("keyShownOnce")} close=${() => setMade(null)} />`
       : adding ? html`<${NewKey} path=${path} owner=${owner} done=${done} close=${() => setAdding(false)} />`
         : creates && html`<p><button type="button" class="second"
           onClick=${() => setAdding(true)}>${say("newKey")}</button></p>`}</div>`
