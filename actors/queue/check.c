@@ -3,6 +3,7 @@
 #include "actors/queue/job_note.h"
 #include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/message_move.h"
 #include "actors/queue/message_rows.h"
 #include "actors/queue/ownership.h"
 #include "actors/queue/parked_runs.h"
@@ -541,6 +542,7 @@ static enum err check_time(struct rows *rows, struct arena *arena, struct bytes 
     case TIME_RETAIN: MUST(queue.state.retain_at == at); return OK;
     case TIME_DEDUP: MUST(queue.state.dedup_at == at); return OK;
     case TIME_ROOM: MUST(queue.state.room_at == at); return OK;
+    case TIME_MOVE: return message_move_check_time(&queue, at);
     case TIME_SPLIT: return message_rows_check_time(rows, queue.tid, key_read_u64(rest.ptr), at);
     case TIME_EXPIRE: {
         struct queue_message message;

@@ -50,7 +50,7 @@ static bool should_accept(const struct procedure *p)
     if (!st->topic.is_given || st->has_accepted || !id_eq(st->topic.owner, p->caller.account)) {
         return false;
     }
-    return p->steps == publish_steps || p->steps == publish_raw_steps || p->steps == receive_steps ||
+    return st->accepts || p->steps == publish_steps || p->steps == publish_raw_steps || p->steps == receive_steps ||
            p->steps == subscribe_steps || p->steps == put_webhook_steps;
 }
 

@@ -25,6 +25,12 @@ struct put_in {
     int64_t backoff_ms, backoff_max_ms;
     int64_t max_bytes, backoff_jitter_percent;
     struct bytes owner; /* a username or an account's id */
+    int64_t delay_ms, wait_ms, max_message_bytes;
+    bool dedup_by_body, dedup_per_key, batch_retries, keep_metadata;
+    struct bytes tags;
+    /* For facades. */
+    bool only_creates;               /* a topic that exists stays as it is */
+    const struct bytes *tags_before; /* unless NULL, ERR_CONFLICT if the topic has other tags by now */
 };
 struct topic_out {
     struct fieldset set;
@@ -40,6 +46,9 @@ struct topic_out {
     int64_t max_bytes;
     bool accepted;
     int64_t backoff_ms, backoff_max_ms, backoff_jitter_percent;
+    int64_t delay_ms, wait_ms, max_message_bytes;
+    bool dedup_by_body, dedup_per_key, batch_retries, keep_metadata;
+    struct bytes tags;
 };
 struct queue_group_out {
     struct fieldset set;
@@ -53,7 +62,7 @@ struct queue_group_out {
 };
 struct queue_message_in {
     struct fieldset set;
-    struct bytes body, key, headers, destinations, dedup_id, unique_id;
+    struct bytes body, key, headers, destinations, dedup_id, unique_id, attributes;
     int encoding;
     int64_t delay_ms, deliver_at, ttl_ms, priority;
 };
@@ -77,12 +86,14 @@ struct receive_in {
     struct bytes topic, group;
     int64_t max, wait_ms, visibility_ms;
     struct bytes ack, consumer;
+    int64_t visibility_min_ms; /* for facades: a shorter lease is raised to this */
 };
 struct queue_message_out { /* for the description of the API; answers are written by json.c */
     struct fieldset set;
-    struct bytes id, body, key, headers, receipt, last_error;
+    struct bytes id, body, key, headers, receipt, last_error, attributes, dedup_id;
+    struct id sender;
     int encoding, reason;
-    int64_t attempt, attempts, published_at, priority, expires_at, died_at, deliver_at;
+    int64_t attempt, attempts, published_at, priority, expires_at, died_at, deliver_at, first_delivered_at;
     bool alone, last_attempt;
 };
 struct queue_messages_out {
@@ -98,6 +109,7 @@ struct settle_in {
     struct fieldset set;
     struct bytes topic, group, receipts, acks, reason, progress;
     int64_t delay_ms, visibility_ms;
+    bool late;
 };
 struct ack_one { /* and how the message goes on */
     struct fieldset set;
@@ -148,6 +160,7 @@ struct list_topics {
     int64_t limit;
     struct bytes cursor;
     bool given; /* those that the caller gave away, and that are not accepted yet */
+    struct bytes prefix;
 };
 struct backlogs_in {
     struct fieldset set;
@@ -179,10 +192,12 @@ struct client {
     struct buf items; /* arena memory */
     struct bytes item;
     struct put_topic put;
-    bool lowers;         /* the topic exists, and the request raises none of its limits */
-    bool has_accepted;   /* the request has accepted the topic, which this replica may not show yet */
-    bool has_asked;      /* a receive has sent a command */
-    bool may_not_create; /* a PUT is sent as PUT_CHANGE */
+    bool lowers;             /* the topic exists, and the request raises none of its limits */
+    bool has_accepted;       /* the request has accepted the topic, which this replica may not show yet */
+    bool accepts;            /* a facade's request that publishes or consumes, and so accepts a given topic */
+    const struct step *then; /* of a facade: these steps follow a publish or a receive, in place of its response */
+    bool has_asked;          /* a receive has sent a command */
+    bool may_not_create;     /* a PUT is sent as PUT_CHANGE */
     struct dead_ask dead;
     struct queue_group_ask ask;
     struct left_ask left_ask;
@@ -216,6 +231,8 @@ struct settle_state {
     size_t len, slips;       /* slips: of them, those that go on, and are not settled yet */
     const struct step *then; /* of a receive that acknowledges: its steps, which go on in place of an answer */
     unsigned then_step;
+    enum settle_verb verb; /* of settle_for_facade */
+    int64_t ms;
     unsigned down;    /* a partition that is down, whose receipts were left out; 0: none */
     bool omits_notes; /* the topic's account was refused storage for results or progress */
 };
@@ -306,6 +323,32 @@ enum err settle_take_results(struct procedure *p, struct bytes answer) MUST_USE;
 void settle_then(struct procedure *p, unsigned step);
 /* Appends the member "results". */
 void settle_add_results(const struct procedure *p, struct buf *out);
+
+/* ---- for facades, after a client_find_to_ step ---- */
+
+/* Publishes the messages, whose bodies are text, and goes on with client.then. The state is struct publish_state, which
+ * then has their ids. `key` must live as long as the procedure. */
+enum err publish_for_facade(struct procedure *p, const struct queue_message_in *messages, size_t count,
+                            const struct publish_key *key) MUST_USE;
+/* Settles the receipts, and goes on with these steps. The input begins like struct queue_group_in. The state is struct
+ * settle_state, which then has the results. */
+void settle_for_facade(struct procedure *p, enum settle_verb verb, int64_t ms, struct receipt *receipts, size_t len,
+                       const struct step *then);
+
+/* ---- what a receive has got ---- */
+
+struct delivered {
+    const struct topic *topic;
+    const struct delivery_entry *entry;
+    struct queue_message message;
+    struct receipt receipt;
+    int64_t first_date; /* of its first attempt; 0: the topic does not keep metadata */
+};
+/* Calls `visit` for each message of the delivery. One whose lease is over already has none. */
+enum err client_each_delivered(struct procedure *p, struct rows *rows, const struct received *received,
+                               unsigned partition,
+                               enum err (*visit)(struct procedure *p, const struct delivered *one, void *data),
+                               void *data) MUST_USE;
 
 /* ---- JSON ---- */
 

@@ -4,6 +4,7 @@
 #include "actors/queue/client.h"
 #include "actors/queue/job_note.h"
 #include "actors/queue/last_error.h"
+#include "actors/queue/metadata.h"
 #include "actors/queue/routing_slip.h"
 #include "node/codec/field_map.h"
 
@@ -21,6 +22,15 @@ enum err dead_letter_topic_find(struct rows *rows, const struct topic *topic, ui
     *out = (struct dead_letter_topic){topic->owner,
                                       bytes_of(value.ptr + sizeof out->sender, value.len - sizeof out->sender)};
     return OK;
+}
+
+enum err dead_letter_topic_of(struct rows *rows, struct bytes topic, struct bytes group, struct dead_letter_topic *out)
+{
+    struct topic settings;
+    uint32_t gid;
+    TRY(topic_find(rows, topic, &settings));
+    TRY(queue_group_find_gid(rows, (uint64_t)settings.tid, group, &gid));
+    return dead_letter_topic_find(rows, &settings, gid, out);
 }
 
 enum err dead_letter_topic_put(struct queue *queue, struct queue_group *group, const struct dead_letter_topic *target)
@@ -82,18 +92,12 @@ static struct bytes slip_to(const struct dead_letter_topic *target, struct arena
     return slip;
 }
 
-static enum err send_copy(struct queue *queue, struct queue_group *group, uint64_t number, const struct dead *dead,
+enum err dead_letter_send(struct queue *queue, struct queue_group *group, uint64_t number, struct queue_message message,
                           const struct dead_letter_topic *target)
 {
     const unsigned partition = partition_of_name(target->name, queue->ctx->partitions);
-    const struct bytes slip = slip_to(target, queue->ctx->arena);
-    struct queue_message message;
-    struct bytes error;
     struct buf image = {0};
-    TRY(queue_message_load(queue, number, &message));
-    TRY(last_error_find(queue->rows, queue->tid, group->gid, number, &error));
-    message.headers = headers_of(queue, group, &message, dead, error);
-    message.destinations = slip;
+    message.destinations = slip_to(target, queue->ctx->arena);
     message.flags |= QUEUE_MESSAGE_TO_OWNER;
     message.expires_at = 0;
     message.lease_s = 0;
@@ -102,6 +106,26 @@ static enum err send_copy(struct queue *queue, struct queue_group *group, uint64
     enum err err = routing_slip_send(queue, group, number, partition, buf_bytes(&image));
     buf_free(&image);
     return err;
+}
+
+static enum err send_copy(struct queue *queue, struct queue_group *group, uint64_t number, const struct dead *dead,
+                          const struct dead_letter_topic *target)
+{
+    struct queue_message message;
+    struct message_metadata metadata;
+    struct bytes error;
+    TRY(queue_message_load(queue, number, &message));
+    TRY(last_error_find(queue->rows, queue->tid, group->gid, number, &error));
+    TRY(message_metadata_read(&message, &metadata));
+    if (queue->topic.keep_metadata || metadata.origin_topic.len > 0) {
+        METADATA_SET(&metadata, origin_topic, queue->name);
+        if (id_is_none(metadata.origin_uid)) {
+            METADATA_SET(&metadata, origin_uid, message_uid(&queue->topic, queue->ctx->partition, message.id));
+        }
+    }
+    message.headers =
+        message_headers_with(headers_of(queue, group, &message, dead, error), &metadata, queue->ctx->arena);
+    return dead_letter_send(queue, group, number, message, target);
 }
 
 static enum err keep_for_retention(struct queue *queue, struct queue_group *group, uint64_t number, struct dead dead)

@@ -24,12 +24,17 @@ int64_t delivery_next(struct bytes row)
 enum err delivery_read(struct bytes row, struct delivery *out, struct bytes *out_entries)
 {
     struct head head;
+    int64_t date = 0;
+    if (row.len > sizeof head && (row.len - sizeof head) % sizeof(struct delivery_entry) == sizeof date) {
+        row.len -= sizeof date;
+        memcpy(&date, row.ptr + row.len, sizeof date);
+    }
     if (row.len <= sizeof head || (row.len - sizeof head) % sizeof(struct delivery_entry) != 0) {
         return ERR_CORRUPT;
     }
     memcpy(&head, row.ptr, sizeof head);
     *out_entries = bytes_of(row.ptr + sizeof head, row.len - sizeof head);
-    *out = (struct delivery){.consumer = head.consumer, .next = head.next};
+    *out = (struct delivery){.consumer = head.consumer, .next = head.next, .date = date};
     out->len = out->before = out_entries->len / sizeof(struct delivery_entry);
     return OK;
 }
@@ -101,6 +106,9 @@ static enum err put(struct queue *queue, struct queue_group *group, const struct
     struct buf value = {0};
     buf_add(&value, &head, sizeof head);
     buf_add(&value, delivery->entries, delivery->len * sizeof *delivery->entries);
+    if (delivery->date != 0) {
+        buf_add(&value, &delivery->date, sizeof delivery->date);
+    }
     enum err err = rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), buf_bytes(&value));
     buf_free(&value);
     return err;

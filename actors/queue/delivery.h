@@ -26,7 +26,7 @@ static inline bool delivery_marks(const struct queue_message *message)
 static inline bool delivery_is_suspect(const struct topic *topic, uint32_t attempts, uint32_t crashes)
 {
     bool last = topic->max_attempts > 0 && attempts + 1 >= (uint64_t)topic->max_attempts;
-    return crashes >= 2 || (crashes == 1 && last);
+    return !topic->batch_retries && (crashes >= 2 || (crashes == 1 && last));
 }
 
 /* An even consumer with this bit is only a label for lists (consumers.h): what it holds is not counted. Streams have
@@ -43,6 +43,7 @@ struct delivery {
     uint64_t consumer; /* 0: a plain receive */
     bool alone;        /* a new one: its consumer gets nothing beside it */
     int64_t next;      /* first deadline; the time row's */
+    int64_t date;      /* when it was made, if the topic keeps metadata; else 0, and not in the row */
     struct delivery_entry *entries;
     size_t len, before; /* entries now, and as it was read */
 };

@@ -256,6 +256,9 @@ enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct
                           enum death reason) MUST_USE;
 /* From flight to its end. */
 enum err queue_group_finish(struct queue *queue, struct queue_group *group, struct taken taken) MUST_USE;
+/* From ready or waiting to its end. */
+enum err queue_group_finish_pending(struct queue *queue, struct queue_group *group, uint64_t number,
+                                    const struct pending *pending) MUST_USE;
 /* A dead letter's time: TABLE_QUEUE_TIME. */
 struct queue_key dead_time_key(uint64_t tid, uint32_t gid, uint64_t number, const struct dead *dead);
 /* A dead letter. Errors: ERR_NOT_FOUND. */

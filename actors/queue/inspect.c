@@ -109,6 +109,13 @@ static enum err open_shard(struct procedure *p, uint64_t *out_tid, struct topic_
 
 #define OUT(member, value) FIELD_SET(topic_out_fields, out, struct topic_out, member, value)
 
+#define OUT_IF_SET(member)              \
+    do {                                \
+        if (topic->member != 0) {       \
+            OUT(member, topic->member); \
+        }                               \
+    } while (0)
+
 void client_settings(struct topic_out *out, const struct topic *topic)
 {
     OUT(name, topic->name);
@@ -129,11 +136,11 @@ void client_settings(struct topic_out *out, const struct topic *topic)
         OUT(backoff_ms, topic->backoff_ms);
         OUT(backoff_max_ms, topic_backoff_max_ms(topic));
     }
-    if (topic->backoff_jitter_percent > 0) {
-        OUT(backoff_jitter_percent, topic->backoff_jitter_percent);
-    }
-    if (topic->max_bytes > 0) {
-        OUT(max_bytes, topic->max_bytes);
+    OUT_IF_SET(backoff_jitter_percent);
+    OUT_IF_SET(max_bytes);
+    TOPIC_OPTIONS(OUT_IF_SET);
+    if (topic_tags(topic).len > 0) {
+        OUT(tags, topic->tags);
     }
     if (topic->is_given) {
         OUT(accepted, false);
@@ -230,13 +237,13 @@ static int by_name(const void *a, const void *b)
 }
 
 /* The next name that concerns the caller in a partition; administrators see all. */
-static enum err next_name(struct query_context *ctx, unsigned partition, bool given, struct bytes after,
-                          struct bytes *out)
+static enum err next_name(struct query_context *ctx, unsigned partition, const struct list_topics *in,
+                          struct bytes after, struct bytes *out)
 {
     uint8_t table = TABLE_TOPIC;
     struct queue_key key = {.len = 0};
     struct bytes found, value;
-    if (given) {
+    if (in->given) {
         table = TABLE_QUEUE;
         key = topic_given_key(ctx->caller.account, BYTES_NONE);
     } else if (ctx->caller.role != ROLE_ADMIN) {
@@ -244,13 +251,15 @@ static enum err next_name(struct query_context *ctx, unsigned partition, bool gi
         key_bytes_add(&key, id_bytes(&ctx->caller.account));
     }
     size_t prefix = key.len;
-    key_bytes_add(&key, after);
-    if (after.len > 0) {
+    if (after.len > 0 && bytes_cmp(after, in->prefix) >= 0) {
+        key_bytes_add(&key, after);
         key_bytes_add(&key, bytes_of("", 1));
+    } else {
+        key_bytes_add(&key, in->prefix);
     }
     TRY(queue_seek_ge(ctx->rows(ctx, partition), table, &key, prefix, &found, &value));
     *out = arena_copy(ctx->arena, bytes_of(found.ptr + prefix, found.len - prefix));
-    return OK;
+    return bytes_start_with(*out, in->prefix) ? OK : ERR_NOT_FOUND;
 }
 
 /* A topic is listed from its home partition, unless it is another's and the caller blocks its owner or giver. */
@@ -333,7 +342,7 @@ enum err list_topics_query(struct query_context *ctx, const void *raw, struct re
                 end = end.len == 0 || bytes_cmp(after, end) < 0 ? after : end;
                 break;
             }
-            enum err err = next_name(ctx, p, in->given, after, &after);
+            enum err err = next_name(ctx, p, in, after, &after);
             if (err == ERR_NOT_FOUND) {
                 break;
             }

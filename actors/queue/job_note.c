@@ -2,7 +2,8 @@
 #include "actors/queue/job_note.h"
 
 static const struct field note_fields[] = {FIELD_BLOB(1, job_note, progress, 0), FIELD_BLOB(2, job_note, result, 0),
-                                           FIELD_INT(3, job_note, end, JOB_END_NONE, JOB_END_MOVED, 0), FIELDS_END};
+                                           FIELD_INT(3, job_note, end, JOB_END_NONE, JOB_END_MOVED, 0),
+                                           FIELD_TIME(4, job_note, first_date, 0), FIELDS_END};
 #define NOTE_SET(note, member, value) FIELD_SET(note_fields, note, struct job_note, member, value)
 
 static struct queue_key note_key(uint64_t tid, uint32_t gid, uint64_t number)
@@ -48,6 +49,8 @@ static enum err update(struct queue *queue, struct queue_group *group, uint64_t 
         NOTE_SET(&note, progress, change.progress);
     } else if (change.result.len > 0) {
         NOTE_SET(&note, result, change.result);
+    } else if (change.first_date != 0) {
+        NOTE_SET(&note, first_date, change.first_date);
     } else {
         NOTE_SET(&note, end, change.end);
     }
@@ -72,6 +75,11 @@ enum err job_note_result(struct queue *queue, struct queue_group *group, uint64_
 enum err job_note_end(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end)
 {
     return queue->ctx->known >= 3 ? update(queue, group, number, (struct job_note){.end = end}) : OK;
+}
+
+enum err job_note_first_date(struct queue *queue, struct queue_group *group, uint64_t number, int64_t date)
+{
+    return update(queue, group, number, (struct job_note){.first_date = date});
 }
 
 static enum err forget(struct queue *queue, struct queue_group *group, uint64_t number)

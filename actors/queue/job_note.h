@@ -12,6 +12,7 @@ struct job_note {
     struct fieldset set;
     struct bytes progress, result;
     int64_t end;
+    int64_t first_date; /* of its first attempt, once that is over (keep_metadata) */
 };
 
 /* The values point into the row. Without a row, all is zero. */
@@ -21,6 +22,7 @@ enum err job_note_progress(struct queue *queue, struct queue_group *group, uint6
                            struct bytes value) MUST_USE;
 enum err job_note_result(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes value) MUST_USE;
 enum err job_note_end(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end) MUST_USE;
+enum err job_note_first_date(struct queue *queue, struct queue_group *group, uint64_t number, int64_t date) MUST_USE;
 /* In all groups that are open. */
 enum err job_notes_forget(struct queue *queue, uint64_t number) MUST_USE;
 

@@ -1,7 +1,7 @@
 /* Messages as JSON, written straight from their rows. */
 #include "actors/queue/client.h"
 #include "actors/queue/last_error.h"
-#include "actors/queue/probes.h"
+#include "actors/queue/metadata.h"
 #include "actors/system/past_dates.h"
 #include "node/base/event_list.h"
 #include "node/base/json_out.h"
@@ -33,6 +33,9 @@ static void add_headers(struct buf *out, struct bytes packed)
 {
     struct field_map map = field_map_of(packed);
     struct bytes name, value;
+    if (map.entries == 0) {
+        return;
+    }
     json_out_open(out, "headers", '{');
     while (field_map_next(&map, &name, &value)) {
         json_out_key(out, NULL);
@@ -41,6 +44,32 @@ static void add_headers(struct buf *out, struct bytes packed)
         json_text_add(out, value);
     }
     buf_add_char(out, '}');
+}
+
+static void add_metadata(struct buf *out, const struct queue_message *message)
+{
+    struct message_metadata metadata;
+    struct message_attribute attribute;
+    if (message_metadata_read(message, &metadata) != OK) {
+        return;
+    }
+    if (metadata.attributes.len > 0) {
+        json_out_open(out, "attributes", '[');
+        while (message_attribute_next(&metadata.attributes, &attribute)) {
+            json_out_open(out, NULL, '{');
+            json_out_text(out, "name", attribute.name);
+            json_out_text(out, "type", attribute.type);
+            json_out_text(out, "value", attribute.value);
+            buf_add_char(out, '}');
+        }
+        buf_add_char(out, ']');
+    }
+    if (!id_is_none(metadata.sender)) {
+        json_out_id(out, "sender", metadata.sender);
+    }
+    if (metadata.dedup_id.len > 0) {
+        json_out_text(out, "dedup_id", metadata.dedup_id);
+    }
 }
 
 static void add_body(struct buf *out, const struct queue_message *message)
@@ -77,6 +106,7 @@ static void add_members(struct buf *out, const struct procedure *p, unsigned par
     }
     if (message->headers.len > 1) {
         add_headers(out, message->headers);
+        add_metadata(out, message);
     }
     if (message->priority != PRIORITY_DEFAULT) {
         json_out_int(out, "priority", message->priority);
@@ -131,57 +161,42 @@ static enum err add_history(struct buf *out, struct rows *rows, const struct top
     return OK;
 }
 
-static void delivered(struct buf *out, struct procedure *p, unsigned partition, const struct queue_message *message,
-                      const struct delivery_entry *entry, const struct received *received)
+struct delivery_writer {
+    struct rows *rows;
+    struct buf *out;
+    bool events;
+};
+
+static enum err add_delivered(struct procedure *p, const struct delivered *one, void *data)
 {
-    struct receipt receipt = {partition, received->gid, received->smallest, received->id, entry->number};
+    const struct delivery_writer *writer = data;
+    struct buf *out = writer->out;
+    size_t event = writer->events ? event_list_begin(out, "message", BYTES_NONE) : 0;
     json_out_open(out, NULL, '{');
-    add_members(out, p, partition, message);
-    if (entry->attempts == 1) {
-        procedure_delivered(p, p->now_ms - message->available_at);
+    add_members(out, p, one->receipt.partition, &one->message);
+    json_out_int(out, "attempt", one->entry->attempts);
+    if (one->first_date != 0) {
+        json_out_time(out, "first_delivered_at", one->first_date);
     }
-    json_out_int(out, "attempt", entry->attempts);
     json_out_key(out, "receipt");
     buf_add_char(out, '"');
-    receipt_add(out, &receipt);
+    receipt_add(out, &one->receipt);
     buf_add_lit(out, "\"}");
+    if (UNLIKELY(one->entry->attempts > 1 || one->entry->crashes > 0 || one->topic->max_attempts == 1)) {
+        TRY(add_history(out, writer->rows, one->topic, one->receipt.gid, one->entry));
+    }
+    if (writer->events) {
+        event_list_end(out, event);
+    }
+    return OK;
 }
 
 enum err client_deliver(struct procedure *p, struct rows *rows, const struct received *received, unsigned partition,
                         enum deliver_form form, struct buf *out)
 {
-    const struct client *st = p->state;
-    struct topic topic;
-    struct delivery delivery;
-    bool events = form == DELIVER_EVENTS;
-    if (rows_often_miss(rows)) {
-        delivery_fetch(rows, p->arena, st->topic.name, received);
-    }
-    TRY(topic_find(rows, st->topic.name, &topic));
-    enum err err =
-        delivery_find(rows, p->arena, (uint64_t)topic.tid, received->gid, received->smallest, received->id, &delivery);
-    if (err == ERR_NOT_FOUND) {
-        return OK; /* its lease is over already: somebody else gets them */
-    }
-    TRY(err);
-    buf_add_str(out, events ? "" : "{\"messages\":[");
-    struct message_reader reader = {.rows = rows, .tid = (uint64_t)topic.tid};
-    for (size_t i = 0; i < delivery.len; i++) {
-        struct queue_message message;
-        err = message_reader_get(&reader, delivery.entries[i].number, &message);
-        if (err == ERR_NOT_FOUND) {
-            continue; /* retention has taken it */
-        }
-        TRY(err);
-        size_t event = events ? event_list_begin(out, "message", BYTES_NONE) : 0;
-        delivered(out, p, partition, &message, &delivery.entries[i], received);
-        if (UNLIKELY(delivery.entries[i].attempts > 1 || delivery.entries[i].crashes > 0 || topic.max_attempts == 1)) {
-            TRY(add_history(out, rows, &topic, received->gid, &delivery.entries[i]));
-        }
-        if (events) {
-            event_list_end(out, event);
-        }
-    }
-    buf_add_str(out, events ? "" : "]}");
+    struct delivery_writer writer = {rows, out, form == DELIVER_EVENTS};
+    buf_add_str(out, writer.events ? "" : "{\"messages\":[");
+    TRY(client_each_delivered(p, rows, received, partition, add_delivered, &writer));
+    buf_add_str(out, writer.events ? "" : "]}");
     return OK;
 }

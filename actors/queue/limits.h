@@ -56,11 +56,17 @@
 #define LIMIT_RATE_WINDOW_MIN_MS 100
 #define LIMIT_RATE_WINDOW_MS (24LL * 3600 * 1000)
 #define LIMIT_RATE_WINDOW_DEFAULT_MS 1000
-#define LIMIT_JOB_PROGRESS_BYTES 1024 /* 422 */
-#define LIMIT_JOB_RESULT_BYTES 16384  /* 422 */
-#define LIMIT_JOB_STATE_LOOKS 20000   /* deliveries that are searched for one message: 503 */
-#define LIMIT_CONSUMER_NAME_BYTES 128 /* 422 */
-#define LIMIT_CONSUMER_NAMES 1000     /* of a group in a partition: a new one replaces a random one */
-#define LIMIT_REDRIVE 100000          /* in one request */
+#define LIMIT_JOB_PROGRESS_BYTES 1024  /* 422 */
+#define LIMIT_JOB_RESULT_BYTES 16384   /* 422 */
+#define LIMIT_JOB_STATE_LOOKS 20000    /* deliveries that are searched for one message: 503 */
+#define LIMIT_CONSUMER_NAME_BYTES 128  /* 422 */
+#define LIMIT_CONSUMER_NAMES 1000      /* of a group in a partition: a new one replaces a random one */
+#define LIMIT_MESSAGE_ATTRIBUTES 10    /* of a message: 422 */
+#define LIMIT_ATTRIBUTE_NAME_BYTES 256 /* its name, and its type: 422 */
+#define LIMIT_TOPIC_TAGS 50            /* 422 */
+#define LIMIT_TOPIC_TAG_BYTES 32768    /* all of a topic: 422 */
+#define LIMIT_MOVES_KEPT 10            /* of a topic: the oldest is forgotten */
+#define LIMIT_MOVE_RATE 500            /* the largest rate_limit of a move: 422 */
+#define LIMIT_REDRIVE 100000           /* in one request */
 
 #endif

@@ -16,6 +16,7 @@ const struct field put_topic_fields[] = {FIELD_BLOB(1, put_topic, topic, LIMIT_B
                                          FIELD_INT(2, put_topic, how, PUT_ANY, PUT_MAKE, 0),
                                          FIELD_INT(3, put_topic, quota, 0, INT64_MAX, 0),
                                          {FIELD_AT(TYPE_ID, 4, put_topic, owner, 0), .since = 2},
+                                         {FIELD_AT(TYPE_BYTES, 5, put_topic, tags_before, FIELD_HIDDEN), .since = 3},
                                          FIELDS_END};
 const struct field no_input_fields[] = {FIELDS_END};
 const struct field dead_ask_fields[] = {FIELD_STRING(1, dead_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
@@ -169,6 +170,10 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
     }
     if (!from_home && !topic_allows(&queue.topic, &ctx->caller, USE_MANAGE)) {
         return ERR_FORBIDDEN;
+    }
+    if (FIELD_HAS(put_topic_fields, in, struct put_topic, tags_before) &&
+        !bytes_eq(in->tags_before, topic_tags(&queue.topic))) {
+        return ERR_CONFLICT;
     }
     topic_complete(&topic, &queue.topic);
     if (topic.partitions != queue.topic.partitions ||

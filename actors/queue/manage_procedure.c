@@ -30,6 +30,12 @@ static enum err begin(struct procedure *p, enum put_how how)
         return reply_invalid(p->reply, "/retain_acked", "conflict",
                              "A topic with several partitions requires retain_acked");
     }
+    if (in->tags.len > LIMIT_TOPIC_TAG_BYTES) {
+        return reply_invalid(p->reply, "/tags", "too_long", "A topic's tags can have at most 32 KiB together");
+    }
+    if (in->tags_before != NULL) {
+        FIELD_SET(put_topic_fields, &st->put, struct put_topic, tags_before, *in->tags_before);
+    }
     st->home = partition_of_name(in->topic, p->partitions);
     procedure_read(p, PROCEDURE_ALL_PARTITIONS); /* for the names of users */
     return OK;
@@ -37,7 +43,7 @@ static enum err begin(struct procedure *p, enum put_how how)
 
 static enum err put_begin(struct procedure *p)
 {
-    return begin(p, PUT_ANY);
+    return begin(p, ((const struct put_in *)p->in)->only_creates ? PUT_MAKE : PUT_ANY);
 }
 
 static enum err patch_begin(struct procedure *p)
@@ -71,6 +77,8 @@ static void fill_topic(const struct put_in *in, const struct caller *caller, str
     TAKE(backoff_ms);
     TAKE(backoff_max_ms);
     TAKE(backoff_jitter_percent);
+    TOPIC_OPTIONS(TAKE);
+    TAKE(tags);
     if (!id_is_none(caller->account)) {
         SET_TOPIC(owner, caller->account);
     }
@@ -152,7 +160,7 @@ static enum err resolve_owner(struct procedure *p, struct bytes name)
 static enum err restrict_creation(struct procedure *p)
 {
     struct client *st = p->state;
-    enum err err = st->put.how == PUT_ANY ? topic_check_creator(p) : OK;
+    enum err err = st->put.how != PUT_CHANGE ? topic_check_creator(p) : OK;
     if (err != ERR_FORBIDDEN) {
         return err;
     }
@@ -239,6 +247,14 @@ static enum err put_resolve(struct procedure *p)
     return check_shards_and_quota(p);
 }
 
+static bool has_same_options(const struct topic *a, const struct topic *b)
+{
+    bool same = bytes_eq(topic_tags(a), topic_tags(b));
+#define COMPARE(member) same = same && a->member == b->member
+    TOPIC_OPTIONS(COMPARE);
+    return same;
+}
+
 /* The same again changes nothing; but whoever sent preconditions is to hear whether they hold. */
 static bool is_same(const struct topic *a, const struct topic *b)
 {
@@ -249,7 +265,8 @@ static bool is_same(const struct topic *a, const struct topic *b)
            a->idle_group_ms == b->idle_group_ms && bytes_eq(a->publish_ids, b->publish_ids) &&
            bytes_eq(a->consume_ids, b->consume_ids) && a->publish_all == b->publish_all &&
            a->consume_all == b->consume_all && id_eq(a->owner, b->owner) && a->backoff_ms == b->backoff_ms &&
-           a->backoff_jitter_percent == b->backoff_jitter_percent && topic_backoff_max_ms(a) == topic_backoff_max_ms(b);
+           a->backoff_jitter_percent == b->backoff_jitter_percent &&
+           topic_backoff_max_ms(a) == topic_backoff_max_ms(b) && has_same_options(a, b);
 }
 
 static bool is_user(const struct topic *topic, const struct caller *caller)
@@ -269,7 +286,8 @@ static enum err find_if_lowers(struct procedure *p)
     topic_complete(&wish, &before);
     st->lowers = wish.retention_ms <= before.retention_ms && wish.max_messages <= before.max_messages &&
                  (before.max_bytes == 0 || (wish.max_bytes > 0 && wish.max_bytes <= before.max_bytes)) &&
-                 wish.publish_ids.len + wish.consume_ids.len <= before.publish_ids.len + before.consume_ids.len;
+                 wish.publish_ids.len + wish.consume_ids.len <= before.publish_ids.len + before.consume_ids.len &&
+                 topic_tags(&wish).len <= topic_tags(&before).len;
     return OK;
 }
 

@@ -1,5 +1,5 @@
 /* The bytes of a message, in the state and in commands: a head of fixed size, then the key, the headers (a packed
- * map), the destinations and the body. Numbers are in native byte order. */
+ * map, and behind it any metadata.h), the destinations and the body. Numbers are in native byte order. */
 #ifndef BELFRY_ACTORS_QUEUE_MESSAGE_H
 #define BELFRY_ACTORS_QUEUE_MESSAGE_H
 
@@ -12,8 +12,9 @@ enum queue_message_flags {
     QUEUE_MESSAGE_BASE64 = 2,       /* the publisher gave the body in base64, or raw */
     QUEUE_MESSAGE_DATED = 4,        /* delayed until a date: until then available_at and expires_at are dates */
     QUEUE_MESSAGE_JSON = 8,         /* the body is the text of a JSON value that is no string */
-    QUEUE_MESSAGE_UNIQUE = 16,  /* it has a unique_id (unique.h), whose digest a command has in place of a dedup_id's */
-    QUEUE_MESSAGE_TO_OWNER = 32 /* on its way to a dead-letter topic, which its publisher must own */
+    QUEUE_MESSAGE_UNIQUE = 16, /* it has a unique_id (unique.h), whose digest a command has in place of a dedup_id's */
+    QUEUE_MESSAGE_TO_OWNER = 32, /* on its way to a dead-letter topic, which its publisher must own */
+    QUEUE_MESSAGE_MOVED = 64     /* on its way for a move (message_move.h) */
 };
 
 struct queue_message {

@@ -376,9 +376,8 @@ enum err queue_group_give_back(struct queue *queue, struct queue_group *group, s
     return requeue(queue, group, taken, delay_ms, JOB_EVENT_NOTHING, false);
 }
 
-enum err queue_group_finish(struct queue *queue, struct queue_group *group, struct taken taken)
+static enum err finish(struct queue *queue, struct queue_group *group, struct taken taken)
 {
-    TRY(leave_flight(queue, group, &taken));
     group->state.acked++;
     TRY(group->state.last_errors > 0 ? last_error_forget(queue, group, taken.number) : OK);
     TRY(queue_group_release(queue, group, taken.number, taken.key_hash));
@@ -387,6 +386,20 @@ enum err queue_group_finish(struct queue *queue, struct queue_group *group, stru
     }
     enum err err = queue_erase(queue, taken.number);
     return err == ERR_NOT_FOUND ? OK : err; /* retention was faster */
+}
+
+enum err queue_group_finish(struct queue *queue, struct queue_group *group, struct taken taken)
+{
+    TRY(leave_flight(queue, group, &taken));
+    return finish(queue, group, taken);
+}
+
+enum err queue_group_finish_pending(struct queue *queue, struct queue_group *group, uint64_t number,
+                                    const struct pending *pending)
+{
+    TRY(queue_group_unpend(queue, group, number, pending));
+    queue->moves++;
+    return finish(queue, group, (struct taken){.number = number, .key_hash = pending->key_hash, .marked = true});
 }
 
 enum err queue_group_dead(struct queue *queue, struct queue_group *group, uint64_t number, struct dead *out)

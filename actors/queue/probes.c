@@ -2,6 +2,7 @@
 #include "actors/queue/probes.h"
 
 #include "actors/queue/client.h"
+#include "actors/queue/job_note.h"
 #include "actors/queue/last_error.h"
 #include "actors/queue/limits.h"
 #include "actors/shared/page.h"
@@ -56,7 +57,11 @@ enum err probe_delivery(const struct probe *probe, const struct hint *hint)
         TRY(err == ERR_NOT_FOUND ? OK : err);
         if (delivery.entries[i].attempts > 1) {
             struct bytes error;
+            struct job_note note;
             TRY(last_error_find(shard.rows, shard.tid, (uint32_t)hint->gid, delivery.entries[i].number, &error));
+            TRY(delivery.date != 0
+                    ? job_note_find(shard.rows, shard.tid, (uint32_t)hint->gid, delivery.entries[i].number, &note)
+                    : OK);
         }
     }
     return OK;

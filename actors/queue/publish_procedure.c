@@ -1,6 +1,9 @@
 /* Publishing: the procedures that check and encode messages, and send DO_PUBLISH. */
+#include <sodium.h>
+
 #include "actors/queue/client.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/metadata.h"
 #include "actors/queue/ownership.h"
 #include "actors/queue/routing_slip.h"
 #include "actors/services/storage_usage.h"
@@ -113,7 +116,7 @@ static void dedup_by_key(const struct publish_key *key, uint64_t at, struct publ
 /* The digest of its dedup_id or unique_id. The field table gives the second no `since`, because finding that out would
  * unpack every message once more. */
 static enum err encode_identity(struct procedure *p, size_t at, const struct queue_message_in *in,
-                                struct publish_head *head)
+                                struct bytes dedup_id, struct publish_head *head)
 {
     const struct publish_state *st = p->state;
     const bool is_unique = in->unique_id.len > 0;
@@ -122,16 +125,70 @@ static enum err encode_identity(struct procedure *p, size_t at, const struct que
     }
     TRY(is_unique && p->known < 3 ? ERR_UPGRADING : OK);
     struct digest digest =
-        is_unique ? digest_of(BYTES_LIT("unique"), in->unique_id) : digest_of(BYTES_LIT("dedup"), in->dedup_id);
+        is_unique ? digest_of(BYTES_LIT("unique"), in->unique_id) : digest_of(BYTES_LIT("dedup"), dedup_id);
     head->has_dedup = 1;
     memcpy(head->dedup, digest.b, sizeof head->dedup);
     /* Keys are spread over partitions, which do not know each other's ids: there an id is one of its key, whether
      * two keys share a partition or not. */
-    uint64_t of_key = st->client.shards > 1 ? queue_message_key_hash(in->key) : 0;
+    uint64_t of_key =
+        st->client.shards > 1 || (st->client.topic.dedup_per_key && !is_unique) ? queue_message_key_hash(in->key) : 0;
     for (size_t i = 0; i < sizeof of_key; i++) {
         head->dedup[i] ^= (uint8_t)(of_key >> 8 * i);
     }
     return OK;
+}
+
+/* The one that was given, or with dedup_by_body the body's SHA-256 in hexadecimal. */
+static struct bytes dedup_id_of(struct procedure *p, const struct queue_message_in *in, struct bytes body)
+{
+    const struct client *client = p->state;
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    if (LIKELY(!client->topic.dedup_by_body) || in->dedup_id.len > 0 || in->unique_id.len > 0) {
+        return in->dedup_id;
+    }
+    char *hex = arena_alloc(p->arena, 2 * sizeof hash + 1);
+    CHECK(crypto_hash_sha256(hash, body.ptr, body.len) == 0);
+    return bytes_str(sodium_bin2hex(hex, 2 * sizeof hash + 1, hash, sizeof hash));
+}
+
+/* The attributes have no `since`, for the same reason as unique_id. */
+static enum err check_content(struct procedure *p, size_t at, struct bytes attributes, size_t size)
+{
+    const struct client *client = p->state;
+    if (size > LIMIT_QUEUE_MESSAGE_BYTES) {
+        return refuse_message(p, at, "body", "too_long", "A message body can have at most 1 MiB");
+    }
+    if (attributes.len > 0) {
+        const char *fault = message_attributes_fault(attributes, p->arena, &size);
+        TRY(p->known < 3 ? ERR_UPGRADING : OK);
+        TRY(fault != NULL ? refuse_message(p, at, "attributes", "not_an_attribute", fault) : OK);
+    }
+    if (size > topic_message_bytes_max(&client->topic)) {
+        (void)reply_limit(p->reply, p->arena, ERR_INVALID_FIELDS,
+                          "Body and attributes can have at most %zu bytes together (the topic's max_message_bytes)",
+                          topic_message_bytes_max(&client->topic));
+        return refuse_message(p, at, "body", "too_long", p->reply->detail);
+    }
+    return OK;
+}
+
+static struct bytes headers_of(struct procedure *p, const struct queue_message_in *in, struct bytes dedup_id)
+{
+    const struct topic *topic = &((const struct client *)p->state)->topic;
+    if (LIKELY(in->attributes.len == 0 && !topic->keep_metadata)) {
+        return with_trace(p, in->headers);
+    }
+    struct message_metadata metadata = {0};
+    if (in->attributes.len > 0) {
+        METADATA_SET(&metadata, attributes, in->attributes);
+    }
+    if (topic->keep_metadata && !id_is_none(p->caller.account)) {
+        METADATA_SET(&metadata, sender, p->caller.account);
+    }
+    if (topic->keep_metadata && dedup_id.len > 0) {
+        METADATA_SET(&metadata, dedup_id, dedup_id);
+    }
+    return message_headers_with(with_trace(p, in->headers), &metadata, p->arena);
 }
 
 /* One message, as commands have it. raw: its body is any bytes. */
@@ -146,17 +203,17 @@ static enum err encode_message(struct procedure *p, size_t at, const struct queu
         TRY(is_json ? refuse_message(p, at, "body", "not_base64", "A body in base64 must be a string") : OK);
         TRY(decode_base64(p, at, &body));
     }
-    if (body.len > LIMIT_QUEUE_MESSAGE_BYTES) {
-        return refuse_message(p, at, "body", "too_long", "A message body can have at most 1 MiB");
-    }
+    TRY(check_content(p, at, in->attributes, body.len));
     if (HAS(in, delay_ms) && HAS(in, deliver_at)) {
         return refuse_message(p, at, "deliver_at", "conflict", "Set delay_ms or deliver_at, not both");
     }
     if (HAS(in, deliver_at) && in->deliver_at > p->wall_ms + LIMIT_DELAY_MS) {
         return refuse_message(p, at, "deliver_at", "out_of_range", "A delay can be at most 136 years");
     }
-    TRY((in->dedup_id.len | in->unique_id.len) != 0 ? encode_identity(p, at, in, &head) : OK);
-    head.delay_ms = in->delay_ms;
+    const struct bytes dedup_id = dedup_id_of(p, in, body);
+    TRY((dedup_id.len | in->unique_id.len) != 0 ? encode_identity(p, at, in, dedup_id, &head) : OK);
+    bool has_default_delay = st->client.topic.delay_ms > 0 && !HAS(in, delay_ms) && !HAS(in, deliver_at);
+    head.delay_ms = has_default_delay ? st->client.topic.delay_ms : in->delay_ms;
     head.deliver_at = in->deliver_at;
     struct bytes destinations;
     TRY(encode_destinations(p, at, in->destinations, &destinations));
@@ -167,7 +224,7 @@ static enum err encode_message(struct procedure *p, size_t at, const struct queu
                                     .expires_at = in->ttl_ms,
                                     .key_hash = queue_message_key_hash(in->key),
                                     .key = in->key,
-                                    .headers = with_trace(p, in->headers),
+                                    .headers = headers_of(p, in, dedup_id),
                                     .destinations = destinations,
                                     .body = body};
     message.flags |= in->unique_id.len > 0 ? QUEUE_MESSAGE_UNIQUE : 0;
@@ -239,6 +296,18 @@ static enum err publish_raw_encode(struct procedure *p)
 }
 
 enum { PUBLISH_SEND = 2 };
+
+enum err publish_for_facade(struct procedure *p, const struct queue_message_in *messages, size_t count,
+                            const struct publish_key *key)
+{
+    publish_room(p, count, key);
+    for (size_t at = 0; at < count; at++) {
+        TRY(encode_message(p, at, &messages[at], false));
+    }
+    procedure_chain(p, publish_steps);
+    procedure_goto(p, PUBLISH_SEND);
+    return OK;
+}
 
 /* The messages for the present shard, in one piece. A single one is not copied. */
 static struct bytes join_items(struct procedure *p)
@@ -384,6 +453,10 @@ static enum err publish_answer(struct procedure *p)
 {
     struct publish_state *st = p->state;
     struct buf *out = &p->reply->body;
+    if (st->client.then != NULL) {
+        procedure_chain(p, st->client.then);
+        return OK;
+    }
     p->reply->type = "application/json";
     p->reply->status = 201;
     if (st->key->use == PUBLISH_KEY_OF_REQUEST && !st->has_stored) {

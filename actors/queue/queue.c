@@ -7,6 +7,8 @@
 #include "actors/queue/job.h"
 #include "actors/queue/job_state.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/message_move.h"
+#include "actors/queue/metadata.h"
 #include "actors/queue/purge.h"
 #include "actors/queue/routing_slip.h"
 #include "actors/queue/trim.h"
@@ -41,9 +43,9 @@ const struct field queue_group_in_fields[] = {FIELD_STRING(1, queue_group_in, to
         FIELD_AT(TYPE_INT, 14, put_in, backoff_max_ms, 0), .min = 1, .max = LIMIT_BACKOFF_MS, .since = 2     \
     }
 const struct field put_in_fields[] = {SETTING_FIELDS, FIELD_STRING(15, put_in, owner, 0, 0, FIELD_NULLABLE),
-                                      FIELDS_NAMED("TopicSettings")};
+                                      TOPIC_OPTION_FIELDS(put_in, 3), FIELDS_NAMED("TopicSettings")};
 static const struct field patch_in_fields[] = {SETTING_FIELDS, FIELD_STRING(15, put_in, owner, 1, 0, 0),
-                                               FIELDS_NAMED("TopicPatch")};
+                                               TOPIC_OPTION_FIELDS(put_in, 3), FIELDS_NAMED("TopicPatch")};
 
 const struct field topic_out_fields[] = {FIELD_STRING(1, topic_out, name, 0, 0, FIELD_REQUIRED),
                                          FIELD_INT(2, topic_out, visibility_ms, 0, INT64_MAX, FIELD_REQUIRED),
@@ -72,6 +74,7 @@ const struct field topic_out_fields[] = {FIELD_STRING(1, topic_out, name, 0, 0, 
                                          FIELD_BOOL(18, topic_out, accepted, 0),
                                          FIELD_INT(19, topic_out, max_bytes, 0, INT64_MAX, 0),
                                          FIELD_INT(27, topic_out, backoff_jitter_percent, 0, 100, 0),
+                                         TOPIC_OPTION_FIELDS(topic_out, 0),
                                          FIELDS_NAMED("Topic")};
 
 const struct field queue_group_out_fields[] = {
@@ -114,9 +117,13 @@ static const char *const encodings[] = {"utf8", "base64", NULL};
         FIELD_INT(9, queue_message_in, priority, 0, UINT32_MAX, from),                                   \
         FIELD_STRING(10, queue_message_in, dedup_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES | from)
 const struct field queue_message_in_fields[] = {
-    MESSAGE_FIELDS(FIELD_REQUIRED, 0), FIELD_MAP(4, queue_message_in, headers, LIMIT_QUEUE_MESSAGE_HEADERS, FIELD_TEXT),
+    MESSAGE_FIELDS(FIELD_REQUIRED, 0),
+    FIELD_MAP(4, queue_message_in, headers, LIMIT_QUEUE_MESSAGE_HEADERS, FIELD_TEXT),
     FIELD_LIST(5, queue_message_in, destinations, 0, LIMIT_DESTINATIONS, 0),
-    FIELD_STRING(11, queue_message_in, unique_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES), FIELDS_NAMED("NewMessage")};
+    FIELD_STRING(11, queue_message_in, unique_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES),
+    FIELD_OBJECTS(12, queue_message_in, attributes, message_attribute_fields, struct message_attribute, 0,
+                  LIMIT_MESSAGE_ATTRIBUTES, 0),
+    FIELDS_NAMED("NewMessage")};
 const struct field publish_in_fields[] = {FIELD_STRING(1, publish_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_OBJECTS(2, publish_in, messages, queue_message_in_fields,
                                                         struct queue_message_in, 1, LIMIT_BATCH, FIELD_REQUIRED),
@@ -157,7 +164,10 @@ const struct field subscribe_in_fields[] = {
         FIELD_MAP(5, queue_message_out, headers, 0, FIELD_TEXT),                                                    \
         FIELD_INT(9, queue_message_out, priority, 0, UINT32_MAX, 0),                                                \
         FIELD_TIME(8, queue_message_out, published_at, FIELD_REQUIRED),                                             \
-        FIELD_TIME(10, queue_message_out, expires_at, 0)
+        FIELD_TIME(10, queue_message_out, expires_at, 0),                                                           \
+        FIELD_OBJECTS(18, queue_message_out, attributes, message_attribute_fields, struct message_attribute, 0,     \
+                      LIMIT_MESSAGE_ATTRIBUTES, 0),                                                                 \
+        FIELD_ID(19, queue_message_out, sender, 0), FIELD_STRING(20, queue_message_out, dedup_id, 0, 0, 0)
 const struct field queue_message_out_fields[] = {SHOWN_FIELDS, FIELDS_NAMED("Message")};
 static const struct field delivery_out_fields[] = {
     SHOWN_FIELDS,
@@ -166,6 +176,7 @@ static const struct field delivery_out_fields[] = {
     FIELD_BOOL(15, queue_message_out, alone, 0),
     FIELD_BOOL(16, queue_message_out, last_attempt, 0),
     FIELD_STRING(14, queue_message_out, last_error, 0, 0, FIELD_TEXT),
+    FIELD_TIME(21, queue_message_out, first_delivered_at, 0),
     FIELDS_NAMED("Delivery")};
 static const struct field delayed_out_fields[] = {
     SHOWN_FIELDS, FIELD_TIME(17, queue_message_out, deliver_at, FIELD_REQUIRED), FIELDS_NAMED("DelayedMessage")};
@@ -194,7 +205,10 @@ const struct field ack_one_fields[] = {
         FIELD_STRING(2, settle_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY), \
         FIELD_LIST(3, settle_in, receipts, 1, LIMIT_BATCH, 0)
 const struct field ack_in_fields[] = {
-    SETTLE_FIELDS, FIELD_OBJECTS(6, settle_in, acks, ack_one_fields, struct ack_one, 1, LIMIT_BATCH, 0), FIELDS_END};
+    SETTLE_FIELDS,
+    FIELD_OBJECTS(6, settle_in, acks, ack_one_fields, struct ack_one, 1, LIMIT_BATCH, 0),
+    {FIELD_AT(TYPE_BOOL, 9, settle_in, late, 0), .since = 3},
+    FIELDS_END};
 const struct field nack_in_fields[] = {SETTLE_FIELDS,
                                        FIELD_INT(4, settle_in, delay_ms, 0, LIMIT_DELAY_MS, 0),
                                        {FIELD_AT(TYPE_STRING, 7, settle_in, reason, FIELD_IN_BYTES | FIELD_TEXT),
@@ -244,10 +258,12 @@ const struct field seek_in_fields[] = {FIELD_STRING(1, seek_in, topic, 1, LIMIT_
                                        FIELD_STRING(2, seek_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                        FIELD_ENUM(3, seek_in, to, seeks, FIELD_REQUIRED),
                                        FIELD_TIME(4, seek_in, time, 0), FIELDS_END};
-const struct field list_topics_fields[] = {FIELD_INT(1, list_topics, limit, 1, LIMIT_PAGE, FIELD_QUERY),
-                                           FIELD_CURSOR(2, list_topics),
-                                           {FIELD_AT(TYPE_BOOL, 3, list_topics, given, FIELD_QUERY), .since = 3},
-                                           FIELDS_END};
+const struct field list_topics_fields[] = {
+    FIELD_INT(1, list_topics, limit, 1, LIMIT_PAGE, FIELD_QUERY),
+    FIELD_CURSOR(2, list_topics),
+    {FIELD_AT(TYPE_BOOL, 3, list_topics, given, FIELD_QUERY), .since = 3},
+    {FIELD_AT(TYPE_STRING, 4, list_topics, prefix, FIELD_QUERY | FIELD_IN_BYTES), .max = LIMIT_TOPIC_BYTES, .since = 3},
+    FIELDS_END};
 
 static const struct table tables[] = {{TABLE_TOPIC, "topics", true},
                                       {TABLE_TOPIC_USER, "topic_users", false},
@@ -306,6 +322,15 @@ static const struct op ops[] = {
     {QUEUE_TOPIC_PURGE, OP_PROCEDURE, 0, ROLE_USER, 200, "purge_topic", METHOD_POST, TOPIC "/purge",
      "Erase all messages of a topic", IN(topic_in_fields, topic_in), .state_size = sizeof(struct purge_state),
      .out = topic_purged_fields, .steps = purge_topic_steps, .since = 3},
+    {QUEUE_MOVE, OP_PROCEDURE, 0, ROLE_USER, 201, "start_move", METHOD_POST, TOPIC "/moves",
+     "Move a group's messages to another topic", IN(start_move_fields, move_in),
+     .state_size = sizeof(struct move_state), .out = message_move_fields, .steps = start_move_steps, .since = 3},
+    {QUEUE_MOVES, OP_PROCEDURE, 0, ROLE_USER, 200, "get_moves", METHOD_GET, TOPIC "/moves",
+     "Get a topic's latest moves", IN(topic_in_fields, topic_in), STATE, .out = message_moves_fields,
+     .steps = get_moves_steps, .since = 3},
+    {QUEUE_MOVE_CANCEL, OP_PROCEDURE, 0, ROLE_USER, 200, "cancel_move", METHOD_DELETE, TOPIC "/moves/{id}",
+     "Cancel a running move", IN(cancel_move_fields, move_in), .state_size = sizeof(struct move_state),
+     .out = message_move_fields, .steps = cancel_move_steps, .since = 3},
     {QUEUE_DELAYED, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_delayed_messages", METHOD_GET,
      TOPIC "/delayed-messages", "List delayed messages", IN(delayed_in_fields, delayed_in), STATE,
      .out = delayed_out_fields, .steps = delayed_steps, .since = 3},
@@ -390,6 +415,8 @@ static const struct op ops[] = {
      .out = trim_step_fields, .reduce = trim_reduce, .since = 3},
     {QUEUE_DO_PURGE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_purge", IN(purge_step_fields, purge_step),
      .out = purge_step_fields, .reduce = purge_reduce, .since = 3},
+    {QUEUE_DO_MOVE, OP_COMMAND, .name = "do_move", IN(move_ask_fields, move_in), .out = message_move_fields,
+     .reduce = move_reduce, .since = 3},
     {QUEUE_DO_CONTROL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_control", IN(control_ask_fields, control_ask),
      .reduce = control_reduce, .since = 3},
     {QUEUE_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", IN(no_input_fields, no_input),

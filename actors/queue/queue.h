@@ -58,6 +58,7 @@ enum queue_op {
     QUEUE_DO_LOWER, /* DO_PUT, admitted on a full disk */
     QUEUE_DO_CONTROL,
     QUEUE_DO_PURGE,
+    QUEUE_DO_MOVE,
     QUEUE_RELEASE = 64,
     QUEUE_FAIL,
     QUEUE_GROUP_PUT,
@@ -68,7 +69,10 @@ enum queue_op {
     QUEUE_JOB,
     QUEUE_DELAYED,
     QUEUE_DEAD_DELETE,
-    QUEUE_TOPIC_PURGE
+    QUEUE_TOPIC_PURGE,
+    QUEUE_MOVE,
+    QUEUE_MOVES,
+    QUEUE_MOVE_CANCEL
 };
 
 /* ---- what coalesced commands hold (actors/shared/coalesced.h) ---- */
@@ -102,7 +106,8 @@ enum settle_verb {
     SETTLE_RETURN, /* a NACK that counts for nothing */
     /* Since command version 3. */
     SETTLE_RELEASE, /* uses no attempt */
-    SETTLE_FAIL
+    SETTLE_FAIL,
+    SETTLE_ACK_LATE /* also after the lease, unless somebody else has the message */
 };
 struct settle_ask {
     uint32_t verb, name_len;
@@ -139,6 +144,9 @@ enum err receive_up_to(struct queue *queue, struct queue_group *group, uint64_t 
                        const struct queue_message *message, bool *out_more) MUST_USE;
 /* That pending message is delivered. Errors: ERR_NOT_FOUND. */
 enum err receive_this(struct queue *queue, struct queue_group *group, uint64_t number, struct received *out) MUST_USE;
+/* Takes the group's next message into flight, without a delivery: the caller must end that in this command. Errors:
+ * ERR_NOT_FOUND, with *out_more if this command cannot look any further. */
+enum err receive_take(struct queue *queue, struct queue_group *group, struct taken *out, bool *out_more) MUST_USE;
 enum err receive_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err ack_receive_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 /* One item of DO_SETTLE; appends its answer. queue NULL: the topic does not exist. */
@@ -184,7 +192,8 @@ struct put_topic {
     int64_t how;
     int64_t
         quota; /* how many topics the payer may have in this partition, if this one is new to that account (quota.h) */
-    struct id owner; /* the topic passes to this account */
+    struct id owner;          /* the topic passes to this account */
+    struct bytes tags_before; /* if given: ERR_CONFLICT unless the topic has these */
 };
 extern const struct field put_topic_fields[];
 enum err topic_tag(const struct command_context *ctx, const void *in, uint64_t *out);

@@ -1,6 +1,7 @@
 /* Numbers deliveries, and keeps a group's revoked receipts (ROW_REVOKED). */
 #include "actors/queue/receipts.h"
 
+#include "actors/queue/job_note.h"
 #include "actors/queue/limits.h"
 
 static uint64_t topic_digit(const struct queue *queue)
@@ -47,12 +48,16 @@ static enum err forget_oldest(struct queue *queue, struct queue_group *group)
     return rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
 }
 
-enum err receipt_revoke(struct queue *queue, struct queue_group *group, uint64_t delivery, uint64_t number)
+enum err receipt_revoke(struct queue *queue, struct queue_group *group, const struct delivery *delivery,
+                        struct taken taken)
 {
-    if (!is_recorded(group, delivery)) {
+    if (delivery->date != 0 && taken.attempts == 1) {
+        TRY(job_note_first_date(queue, group, taken.number, delivery->date));
+    }
+    if (!is_recorded(group, delivery->id)) {
         return OK;
     }
-    struct queue_key key = revoked_key(queue, group, delivery, number);
+    struct queue_key key = revoked_key(queue, group, delivery->id, taken.number);
     TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), BYTES_NONE));
     group->changed = true;
     return ++group->state.revoked > LIMIT_REVOKED ? forget_oldest(queue, group) : OK;
@@ -64,6 +69,13 @@ static enum err has_row(struct queue *queue, const struct queue_key *key, bool *
     enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(key), &value);
     *out = err == OK;
     return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err receipt_is_revoked(struct queue *queue, const struct queue_group *group, const struct settle_one *receipt,
+                            bool *out)
+{
+    struct queue_key key = revoked_key(queue, group, receipt->id, receipt->number);
+    return has_row(queue, &key, out);
 }
 
 /* Whether the group has yet to get the message. That exposes most receipts that were never given out. */
@@ -85,8 +97,7 @@ enum err receipt_was_acked(struct queue *queue, struct queue_group *group, const
         receipt->id / LIMIT_DELIVERIES_EACH > queue->ctx->version) {
         return OK;
     }
-    struct queue_key key = revoked_key(queue, group, receipt->id, receipt->number);
-    TRY(has_row(queue, &key, &revoked));
+    TRY(receipt_is_revoked(queue, group, receipt, &revoked));
     TRY(is_untaken(queue, group, receipt->number, &untaken));
     *out = !revoked && !untaken;
     return OK;

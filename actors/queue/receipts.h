@@ -10,8 +10,12 @@
 /* The id of a new delivery: the log index, then a digit that tells the partition's topics apart. Deliveries of one
  * command share it, as they have different messages. */
 uint64_t receipt_next_delivery(struct queue *queue, struct queue_group *group);
-/* Beyond LIMIT_REVOKED in a group the oldest is forgotten, and with it all receipts up to its delivery. */
-enum err receipt_revoke(struct queue *queue, struct queue_group *group, uint64_t delivery, uint64_t number) MUST_USE;
+/* The message leaves the delivery without an acknowledgement; the date of a first attempt is kept. Beyond LIMIT_REVOKED
+ * in a group the oldest receipt is forgotten, and with it all up to its delivery. */
+enum err receipt_revoke(struct queue *queue, struct queue_group *group, const struct delivery *delivery,
+                        struct taken taken) MUST_USE;
+enum err receipt_is_revoked(struct queue *queue, const struct queue_group *group, const struct settle_one *receipt,
+                            bool *out) MUST_USE;
 /* For a receipt that is not in flight. */
 enum err receipt_was_acked(struct queue *queue, struct queue_group *group, const struct settle_one *receipt,
                            bool *out) MUST_USE;

@@ -323,6 +323,7 @@ static enum err deliver(struct pick *pick, uint64_t consumer, struct received *o
                                 .id = receipt_next_delivery(queue, pick->group),
                                 .consumer = consumer,
                                 .alone = pick->alone,
+                                .date = queue->topic.keep_metadata ? queue->ctx->wall_ms : 0,
                                 .entries = pick->entries,
                                 .len = pick->len};
     for (size_t i = 0; i < pick->len; i++) {
@@ -383,6 +384,19 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
     }
     queue_group_is_active(queue, pick.group);
     return deliver(&pick, ask.consumer, out);
+}
+
+enum err receive_take(struct queue *queue, struct queue_group *group, struct taken *out, bool *out_more)
+{
+    struct pick pick = {.queue = queue, .group = group, .max = 1, .entries = delivery_room(queue, 1)};
+    enum err err = pick_all(&pick);
+    TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err);
+    *out_more = pick.more;
+    if (pick.len == 0) {
+        return ERR_NOT_FOUND;
+    }
+    *out = delivery_taken(&pick.entries[0]);
+    return OK;
 }
 
 /* ---- jobs of tubes (job.h) ---- */

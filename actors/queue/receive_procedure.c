@@ -1,4 +1,6 @@
 /* Receiving: the procedure that looks for messages, sends DO_RECEIVE, and waits. It may acknowledge first. */
+#include <sys/param.h>
+
 #include "actors/hint.h"
 #include "actors/queue/client.h"
 #include "actors/queue/consumers.h"
@@ -74,6 +76,10 @@ static void make_item(struct procedure *p, bool with_acks)
     struct receive_ask ask = {.max = RECEIVE_HAS(max) ? (uint32_t)in->max : 1,
                               .name_len = (uint32_t)consumer_name(p).len,
                               .visibility_ms = RECEIVE_HAS(visibility_ms) ? in->visibility_ms : -1};
+    if (in->visibility_min_ms > 0) {
+        ask.visibility_ms =
+            MAX(in->visibility_min_ms, RECEIVE_HAS(visibility_ms) ? in->visibility_ms : st->topic.visibility_ms);
+    }
     buf_add(&item, &ask, sizeof ask);
     buf_add_bytes(&item, consumer_name(p));
     if (with_acks) {
@@ -100,12 +106,13 @@ static enum err receive_begin(struct procedure *p)
     } else {
         make_item(p, false);
     }
-    st->until_ms = p->now_ms + in->wait_ms;
+    const int64_t wait_ms = RECEIVE_HAS(wait_ms) ? in->wait_ms : st->topic.wait_ms;
+    st->until_ms = p->now_ms + wait_ms;
     st->shard = st->first = client_some_shard(p);
-    if (in->wait_ms > 0 && !st->watches) {
+    if (wait_ms > 0 && !st->watches) {
         procedure_watch(p, topic_watch_id(in->topic));
     }
-    if (in->wait_ms > 0) {
+    if (wait_ms > 0) {
         procedure_stand_in_line(p, in->group);
     }
     return OK;
@@ -278,6 +285,10 @@ static enum err receive_got(struct procedure *p)
 static enum err receive_deliver(struct procedure *p)
 {
     const struct client *st = p->state;
+    if (st->then != NULL) {
+        procedure_chain(p, st->then);
+        return OK;
+    }
     struct rows *rows = procedure_rows(p, client_partition(p, st->shard));
     TRY(client_deliver(p, rows, &st->received, client_partition(p, st->shard), DELIVER_LIST, &p->reply->body));
     procedure_goto(p, RECEIVE_ANSWER);
@@ -300,7 +311,12 @@ static enum err receive_next(struct procedure *p)
 static enum err receive_answer(struct procedure *p)
 {
     const struct receive_in *in = p->in;
+    const struct client *st = p->state;
     struct buf *out = &p->reply->body;
+    if (st->then != NULL) { /* with received.id 0 */
+        procedure_chain(p, st->then);
+        return OK;
+    }
     p->reply->type = "application/json";
     if (out->len == 0) {
         buf_add_lit(out, "{\"messages\":[]}");

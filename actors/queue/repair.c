@@ -5,6 +5,7 @@
 
 #include "actors/queue/control.h"
 #include "actors/queue/job_note.h"
+#include "actors/queue/message_move.h"
 #include "actors/queue/message_rows.h"
 #include "actors/queue/ownership.h"
 #include "actors/queue/parked_runs.h"
@@ -703,6 +704,7 @@ static enum err repair_topic(struct repair *repair, struct bytes name)
     TRY(repair_dedups(repair));
     TRY(unique_repair(&queue));
     TRY(repair_groups(repair));
+    TRY(message_move_repair(&queue));
     queue.state.holes = queue.state.holes == UINT64_MAX ? queue.state.next : queue.state.holes;
     TRY(queue.state.ordinal != 0 ? OK : ordinal_give(repair->rows, queue.tid, &queue.state.ordinal));
     queue.changed = true;

@@ -3,6 +3,7 @@
 #include "actors/events/relay.h"
 #include "actors/queue/capacity.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/message_move.h"
 #include "node/base/limits.h"
 
 enum { PUBLISHER_BYTES = 17, SENDS_MOST = 200 /* of one command */ };
@@ -250,6 +251,7 @@ static enum err take_in(struct command_context *ctx, const struct parcel *parcel
         message.destinations = BYTES_NONE;
     }
     buf_free(&rest);
+    TRY((message.flags & QUEUE_MESSAGE_MOVED) != 0 ? message_move_arrive(ctx, &message) : OK);
     message.id = 0;
     message.flags &= (uint8_t) ~(QUEUE_MESSAGE_UNIQUE | QUEUE_MESSAGE_TO_OWNER);
     if (message.expires_at > 0) { /* its time to live begins anew */
@@ -279,9 +281,14 @@ static enum err come_back(struct command_context *ctx, struct id account, struct
     struct parcel parcel = {0};
     struct queue queue;
     struct queue_group *group;
+    struct queue_message message;
     (void)account;
     TRY(field_unpack(parcel_fields, data, &parcel));
     enum err err = queue_open_tid(&queue, ctx, (uint64_t)parcel.tid);
+    if (err == OK && queue_message_read(parcel.image, &message) == OK && (message.flags & QUEUE_MESSAGE_MOVED) != 0) {
+        TRY(message_move_come_back(&queue, message));
+        return queue_save(&queue);
+    }
     if (err == OK) {
         err = queue_group_load(&queue, (uint32_t)parcel.gid, &group);
     }

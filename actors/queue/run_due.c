@@ -5,6 +5,7 @@
 #include "actors/queue/dead_letter_topic.h"
 #include "actors/queue/job_note.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/message_move.h"
 #include "actors/queue/message_rows.h"
 #include "actors/queue/receipts.h"
 #include "actors/queue/throttle.h"
@@ -143,7 +144,7 @@ static enum err lease_ends(struct due_run *run, int64_t time, struct bytes rest)
             delivery.entries[kept++] = *entry;
             continue;
         }
-        TRY(must(receipt_revoke(queue, group, delivery.id, entry->number)));
+        TRY(must(receipt_revoke(queue, group, &delivery, delivery_taken(entry))));
         TRY(must(queue_group_retry(queue, group, delivery_taken(entry), 0, JOB_EVENT_TIMEOUT)));
     }
     delivery.len = kept;
@@ -289,6 +290,7 @@ static enum err due_of_topic(struct due_run *run, struct bytes time)
     case TIME_RATE: return rate_allows_more(run, rest);
     case TIME_ROOM: return room_is_made(run);
     case TIME_SPLIT: return message_rows_split(&run->queue, key_read_u64(rest.ptr));
+    case TIME_MOVE: return message_move_run(&run->queue, (int64_t)key_read_u64(time.ptr));
     case TIME_SWEEP: break;
     }
     return ERR_CORRUPT;

@@ -25,6 +25,7 @@ struct open_delivery {
     struct queue_group *group;
     struct delivery delivery;
     bool open, changed;
+    bool acks_late; /* the item's verb was SETTLE_ACK_LATE */
 };
 
 static enum err close_delivery(struct queue *queue, struct open_delivery *open)
@@ -92,7 +93,7 @@ static enum err settle_entry(struct queue *queue, struct queue_group *group, con
         taken.priority = (uint32_t)ask->priority;
     }
     remove_entry(delivery, entry);
-    TRY(ask->verb == SETTLE_ACK ? OK : receipt_revoke(queue, group, delivery->id, taken.number));
+    TRY(ask->verb == SETTLE_ACK ? OK : receipt_revoke(queue, group, delivery, taken));
     switch ((enum settle_verb)ask->verb) {
     case SETTLE_NACK: return nack(queue, group, taken, ask->ms, image);
     case SETTLE_RETURN: return queue_group_retry(queue, group, taken, 0, JOB_EVENT_NOTHING);
@@ -102,6 +103,7 @@ static enum err settle_entry(struct queue *queue, struct queue_group *group, con
         return queue_group_bury(queue, group, taken, DEATH_FAILED);
     case SETTLE_BURY: return queue_group_bury(queue, group, taken, DEATH_BURIED);
     case SETTLE_ACK:
+    case SETTLE_ACK_LATE:
     case SETTLE_EXTEND: break;
     }
     return queue_group_finish(queue, group, taken);
@@ -115,6 +117,27 @@ static enum err settle_again(struct queue *queue, struct queue_group *group, con
     TRY(ask->verb == SETTLE_ACK ? receipt_was_acked(queue, group, one, &was_acked) : OK);
     *out = was_acked ? SETTLED_OK : SETTLED_GONE;
     return OK;
+}
+
+/* Finishes a message that waits for its next delivery, if the receipt once held it. One with destinations is delivered
+ * again, because it goes on only from flight. */
+static enum err ack_late(struct queue *queue, struct queue_group *group, const struct settle_one *one,
+                         struct bytes note, enum settle_result *out)
+{
+    struct queue_message message;
+    struct pending pending;
+    bool was_held;
+    TRY(receipt_is_revoked(queue, group, one, &was_held));
+    enum err err = was_held ? queue_group_pending(queue, group, one->number, &pending) : ERR_NOT_FOUND;
+    err = err == OK ? queue_message_load(queue, one->number, &message) : err;
+    if (err != OK || pending.state == PENDING_PARKED || message.destinations.len > 0) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    *out = SETTLED_OK;
+    queue_group_is_active(queue, group);
+    TRY(note.len > 0 ? job_note_result(queue, group, one->number, note) : OK);
+    err = queue_group_finish_pending(queue, group, one->number, &pending);
+    return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
 }
 
 /* A lease that is over counts until the message is taken back: nobody else has it yet. */
@@ -133,7 +156,8 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
     err = open_delivery(queue, group, one, open);
     struct delivery_entry *entry = err == OK ? find_entry(&open->delivery, one->number) : NULL;
     if (entry == NULL) {
-        return err == OK || err == ERR_NOT_FOUND ? settle_again(queue, group, ask, one, out) : err;
+        TRY(err == OK || err == ERR_NOT_FOUND ? settle_again(queue, group, ask, one, out) : err);
+        return open->acks_late && *out == SETTLED_GONE ? ack_late(queue, group, one, note, out) : OK;
     }
     if (ask->verb == SETTLE_ACK && queue->state.slips > 0) {
         bool waits;
@@ -161,7 +185,7 @@ static bool is_whole(struct bytes item, unsigned known)
         return false;
     }
     memcpy(&ask, item.ptr, sizeof ask);
-    if (ask.verb < SETTLE_ACK || ask.verb > (known >= 3 ? SETTLE_FAIL : SETTLE_RETURN) ||
+    if (ask.verb < SETTLE_ACK || ask.verb > (known >= 3 ? SETTLE_ACK_LATE : SETTLE_RETURN) ||
         ask.name_len > item.len - sizeof ask || ask.ms < -1 || ask.ms > LIMIT_DELAY_MS || ask.priority > UINT32_MAX) {
         return false;
     }
@@ -180,6 +204,10 @@ enum err settle_item(struct queue *queue, const struct caller *caller, struct by
     memcpy(&ask, item.ptr, sizeof ask);
     if (!topic_allows(&queue->topic, caller, USE_CONSUME)) {
         return ERR_FORBIDDEN;
+    }
+    if (ask.verb == SETTLE_ACK_LATE) {
+        ask.verb = SETTLE_ACK;
+        open.acks_late = true;
     }
     struct bytes name = bytes_of(item.ptr + sizeof ask, ask.name_len);
     struct bytes rest = bytes_of(name.ptr + name.len, item.len - sizeof ask - name.len);
@@ -208,7 +236,7 @@ static enum err take_back(struct queue *queue, struct queue_group *group, uint64
     struct delivery delivery;
     TRY(delivery_open(queue, group->gid, smallest, id, &delivery));
     for (size_t i = 0; i < delivery.len; i++) {
-        TRY(receipt_revoke(queue, group, id, delivery.entries[i].number));
+        TRY(receipt_revoke(queue, group, &delivery, delivery_taken(&delivery.entries[i])));
         TRY(queue_group_retry(queue, group, delivery_taken(&delivery.entries[i]), 0, JOB_EVENT_TIMEOUT));
     }
     delivery.len = 0;

@@ -3,6 +3,7 @@
 #include "actors/queue/client.h"
 #include "actors/queue/job_note.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/metadata.h"
 #include "actors/queue/ownership.h"
 #include "actors/queue/routing_slip.h"
 #include "actors/services/leaders.h"
@@ -214,7 +215,15 @@ static enum err settle_send(struct procedure *p, enum settle_verb verb, int64_t 
 
 static enum err ack_send(struct procedure *p)
 {
-    return settle_send(p, SETTLE_ACK, 0);
+    const struct settle_state *st = p->state;
+    bool is_late = st->then == NULL && ((const struct settle_in *)p->in)->late; /* a receive has another input */
+    return settle_send(p, is_late ? SETTLE_ACK_LATE : SETTLE_ACK, 0);
+}
+
+static enum err facade_send(struct procedure *p)
+{
+    const struct settle_state *st = p->state;
+    return settle_send(p, st->verb, st->ms);
 }
 
 static enum err nack_send(struct procedure *p)
@@ -372,8 +381,10 @@ static enum err resolve(struct procedure *p, struct bytes name, const struct que
 }
 
 /* Headers of the acknowledgement replace those of the same name. */
-static void merge_headers(struct procedure *p, const struct ack_one *ack, struct queue_message *message)
+static enum err merge_headers(struct procedure *p, const struct ack_one *ack, struct queue_message *message)
 {
+    struct message_metadata metadata;
+    TRY(message_metadata_read(message, &metadata));
     static const struct field any = {.max = LIMIT_QUEUE_MESSAGE_HEADERS, .flags = FIELD_TEXT};
     struct field_map_draft draft = {0};
     struct field_map first = field_map_of(ack->headers), second = field_map_of(message->headers);
@@ -385,7 +396,8 @@ static void merge_headers(struct procedure *p, const struct ack_one *ack, struct
     while (field_map_next(&second, &name, &value) && fault != MAP_FULL) {
         fault = field_map_add(&draft, &any, name, value); /* one that is there already is not added */
     }
-    message->headers = field_map_end(&draft, p->arena);
+    message->headers = message_headers_with(field_map_end(&draft, p->arena), &metadata, p->arena);
+    return OK;
 }
 
 static void change_body(const struct ack_one *ack, struct queue_message *message)
@@ -421,7 +433,7 @@ static enum err add_slip(struct procedure *p, size_t at, struct buf *item)
     TRY(resolve(p, names[0], &message, &target));
     change_body(&st->acks[at], &message);
     if (ACK_HAS(&st->acks[at], headers)) {
-        merge_headers(p, &st->acks[at], &message);
+        TRY(merge_headers(p, &st->acks[at], &message));
     }
     queue_message_add(&image, &message);
     add_one(item, st, at, target, buf_bytes(&image));
@@ -506,3 +518,20 @@ const struct step nack_steps[] = SETTLE_STEPS(nack_send);
 const struct step release_steps[] = SETTLE_STEPS(release_send);
 const struct step fail_steps[] = SETTLE_STEPS(fail_send);
 const struct step extend_steps[] = SETTLE_STEPS(extend_send);
+
+void settle_for_facade(struct procedure *p, enum settle_verb verb, int64_t ms, struct receipt *receipts, size_t len,
+                       const struct step *then)
+{
+    static const struct step steps[] = SETTLE_STEPS(facade_send);
+    struct settle_state *st = p->state;
+    st->receipts = receipts;
+    st->results = arena_zalloc(p->arena, len);
+    st->acks = arena_zalloc(p->arena, len * sizeof *st->acks);
+    st->len = len;
+    st->verb = verb;
+    st->ms = ms;
+    st->then = then;
+    st->then_step = st->client.shard = 0;
+    procedure_chain(p, steps);
+    procedure_goto(p, SETTLE_SEND);
+}

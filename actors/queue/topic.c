@@ -35,6 +35,7 @@ const struct field topic_fields[] = {
     {FIELD_AT(TYPE_BOOL, 24, topic, is_given, FIELD_HIDDEN), .since = 3},
     {FIELD_AT(TYPE_INT, 25, topic, max_bytes, 0), .max = LIMIT_TOPIC_MAX_BYTES, .since = 3},
     {FIELD_AT(TYPE_INT, 26, topic, backoff_jitter_percent, 0), .max = 100, .since = 3},
+    TOPIC_OPTION_FIELDS(topic, 3),
     FIELDS_END};
 
 static bool holds(struct bytes ids, struct id account)
@@ -59,6 +60,11 @@ bool topic_allows(const struct topic *topic, const struct caller *caller, enum t
     case USE_MANAGE: break;
     }
     return false;
+}
+
+size_t topic_message_bytes_max(const struct topic *topic)
+{
+    return topic->max_message_bytes > 0 ? (size_t)topic->max_message_bytes : LIMIT_QUEUE_MESSAGE_BYTES;
 }
 
 int64_t topic_backoff_max_ms(const struct topic *topic)
@@ -221,6 +227,13 @@ enum err topic_find(struct rows *rows, struct bytes name, struct topic *out)
         }                                                                       \
     } while (0)
 
+#define COMPLETE_IF_SET(member)  \
+    do {                         \
+        if (from->member != 0) { \
+            COMPLETE(member);    \
+        }                        \
+    } while (0)
+
 void topic_complete(struct topic *topic, const struct topic *as_it_is)
 {
     static const struct topic usual = {.visibility_ms = LIMIT_VISIBILITY_DEFAULT_MS,
@@ -248,11 +261,11 @@ void topic_complete(struct topic *topic, const struct topic *as_it_is)
     COMPLETE(consume);
     COMPLETE(consume_ids);
     COMPLETE(consume_all);
-    if (from->backoff_jitter_percent > 0) {
-        COMPLETE(backoff_jitter_percent);
-    }
-    if (from->max_bytes > 0) {
-        COMPLETE(max_bytes);
+    COMPLETE_IF_SET(backoff_jitter_percent);
+    COMPLETE_IF_SET(max_bytes);
+    TOPIC_OPTIONS(COMPLETE_IF_SET);
+    if (topic_tags(from).len > 0) {
+        COMPLETE(tags);
     }
     if (FIELD_HAS(topic_fields, from, struct topic, backoff_ms)) {
         COMPLETE(backoff_ms);

@@ -40,6 +40,10 @@ struct topic {
     int64_t backoff_ms, backoff_max_ms; /* missing until they are set: release 0.1.0 does not know them */
     int64_t max_bytes;                  /* missing or 0: no limit */
     int64_t backoff_jitter_percent;     /* the same */
+    /* Since command version 3, and missing until they are set. */
+    int64_t delay_ms, wait_ms, max_message_bytes;
+    bool dedup_by_body, dedup_per_key, batch_retries, keep_metadata;
+    struct bytes tags;
     /* Not shown. */
     struct id owner;                       /* none: only administrators manage it */
     struct bytes publish_ids, consume_ids; /* accounts, one behind another */
@@ -49,6 +53,34 @@ struct topic {
     struct id giver; /* none: that account was deleted */
 };
 extern const struct field topic_fields[];
+/* The settings above that are off at 0, for the tables of the row, the request and the response: tags 30 to 37. */
+#define TOPIC_OPTION_FIELDS(s, since_)                                                                          \
+    {FIELD_AT(TYPE_INT, 30, s, delay_ms, 0), .max = LIMIT_DELAY_MS, .since = (since_)},                         \
+        {FIELD_AT(TYPE_INT, 31, s, wait_ms, 0), .max = LIMIT_WAIT_MS, .since = (since_)},                       \
+        {FIELD_AT(TYPE_INT, 32, s, max_message_bytes, 0), .max = LIMIT_QUEUE_MESSAGE_BYTES, .since = (since_)}, \
+        {FIELD_AT(TYPE_BOOL, 33, s, dedup_by_body, 0), .since = (since_)},                                      \
+        {FIELD_AT(TYPE_BOOL, 34, s, dedup_per_key, 0), .since = (since_)},                                      \
+        {FIELD_AT(TYPE_BOOL, 35, s, batch_retries, 0), .since = (since_)},                                      \
+        {FIELD_AT(TYPE_BOOL, 36, s, keep_metadata, 0), .since = (since_)},                                      \
+    {                                                                                                           \
+        FIELD_AT(TYPE_MAP, 37, s, tags, 0), .max = LIMIT_TOPIC_TAGS, .since = (since_)                          \
+    }
+/* Calls X with each of them but the tags. */
+#define TOPIC_OPTIONS(X)  \
+    X(delay_ms);          \
+    X(wait_ms);           \
+    X(max_message_bytes); \
+    X(dedup_by_body);     \
+    X(dedup_per_key);     \
+    X(batch_retries);     \
+    X(keep_metadata)
+/* An empty map is one byte. */
+static inline struct bytes topic_tags(const struct topic *topic)
+{
+    return topic->tags.len > 1 ? topic->tags : BYTES_NONE;
+}
+/* The most bytes of a message's body and attributes. */
+size_t topic_message_bytes_max(const struct topic *topic);
 enum overflow { OVERFLOW_REJECT, OVERFLOW_DROP_OLDEST };
 extern const char *const topic_overflows[];
 enum topic_use { USE_PUBLISH, USE_CONSUME, USE_MANAGE };
@@ -114,6 +146,7 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_SPAN = 'r',       /* number of its last message -> struct key_span */
                  ROW_UNIQUE = 'q',     /* digest of a unique_id -> id (unique.h) */
                  ROW_UNIQUE_OF = 'i',  /* id -> that digest */
+                 ROW_MOVES = 'w',      /* message_move.h */
                  /* Of no topic: behind tid 0. */
                  ROW_GIVEN = 'v',   /* giver, name */
                  ROW_ORDINAL = 'o', /* ordinal -> tid */
@@ -179,7 +212,8 @@ enum queue_time {
     TIME_DEAD,   /* gid, number: a dead letter was kept for long enough */
     TIME_ROOM,
     TIME_SPLIT, /* number of the last message of a run that has marks (message_rows.h) */
-    TIME_RATE   /* gid: its rate limit allows more (throttle.h) */
+    TIME_RATE,  /* gid: its rate limit allows more (throttle.h) */
+    TIME_MOVE   /* a move goes on (message_move.h) */
 };
 struct queue_key time_key(int64_t at, enum queue_time type, uint64_t tid);
 /* Of a delayed message. Those with a date stand in TABLE_QUEUE_DATE, which goes by wall_ms and has such keys too. */

@@ -26,11 +26,14 @@ export interface components {
       scopes?: string[];
       /** Format: date-time */
       expires_at?: string;
+      signing?: boolean;
     };
     CreatedApiKey: {
       /** Format: uuid */
       id: string;
       key: string;
+      access_key_id?: string;
+      secret_access_key?: string;
     };
     ApiKey: {
       /** Format: uuid */
@@ -43,6 +46,7 @@ export interface components {
       expires_at?: string;
       /** Format: date-time */
       used_at?: string;
+      signing?: boolean;
     };
     ApiKeyPage: {
       items: components["schemas"]["ApiKey"][];
@@ -943,6 +947,17 @@ export interface components {
       /** Format: int64 */
       max_bytes?: number;
       backoff_jitter_percent?: number;
+      /** Format: int64 */
+      delay_ms?: number;
+      wait_ms?: number;
+      max_message_bytes?: number;
+      dedup_by_body?: boolean;
+      dedup_per_key?: boolean;
+      batch_retries?: boolean;
+      keep_metadata?: boolean;
+      tags?: {
+        [key: string]: string;
+      };
     };
     TopicPage: {
       items: components["schemas"]["Topic"][];
@@ -2066,6 +2081,17 @@ export interface components {
       backoff_ms?: number;
       backoff_max_ms?: number;
       owner?: string | null;
+      /** Format: int64 */
+      delay_ms?: number;
+      wait_ms?: number;
+      max_message_bytes?: number;
+      dedup_by_body?: boolean;
+      dedup_per_key?: boolean;
+      batch_retries?: boolean;
+      keep_metadata?: boolean;
+      tags?: {
+        [key: string]: string;
+      };
       readonly name?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
@@ -2099,6 +2125,17 @@ export interface components {
       backoff_ms?: number;
       backoff_max_ms?: number;
       owner?: string;
+      /** Format: int64 */
+      delay_ms?: number;
+      wait_ms?: number;
+      max_message_bytes?: number;
+      dedup_by_body?: boolean;
+      dedup_per_key?: boolean;
+      batch_retries?: boolean;
+      keep_metadata?: boolean;
+      tags?: {
+        [key: string]: string;
+      };
     };
     DelayedMessage: {
       id: string;
@@ -2115,6 +2152,16 @@ export interface components {
       published_at: string;
       /** Format: date-time */
       expires_at?: string;
+      attributes?: {
+        /** @description At most 256 bytes in UTF-8 */
+        name: string;
+        /** @description At most 256 bytes in UTF-8 */
+        type: string;
+        value: string;
+      }[];
+      /** Format: uuid */
+      sender?: string;
+      dedup_id?: string;
       /** Format: date-time */
       deliver_at: string;
     };
@@ -2201,6 +2248,13 @@ export interface components {
       destinations?: string[];
       /** @description At most 256 bytes in UTF-8 */
       unique_id?: string;
+      attributes?: {
+        /** @description At most 256 bytes in UTF-8 */
+        name: string;
+        /** @description At most 256 bytes in UTF-8 */
+        type: string;
+        value: string;
+      }[];
     };
     Published: {
       ids: string[];
@@ -2220,6 +2274,16 @@ export interface components {
       published_at: string;
       /** Format: date-time */
       expires_at?: string;
+      attributes?: {
+        /** @description At most 256 bytes in UTF-8 */
+        name: string;
+        /** @description At most 256 bytes in UTF-8 */
+        type: string;
+        value: string;
+      }[];
+      /** Format: uuid */
+      sender?: string;
+      dedup_id?: string;
     };
     MessagePage: {
       items: components["schemas"]["Message"][];
@@ -2227,6 +2291,40 @@ export interface components {
       next_cursor: string | null;
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
+    };
+    NewMessageMove: {
+      /** @description At most 200 bytes in UTF-8 */
+      group: string;
+      /** @description At most 200 bytes in UTF-8 */
+      to?: string;
+      rate_limit?: number;
+      readonly id?: unknown;
+      readonly status?: unknown;
+      readonly total?: unknown;
+      readonly moved?: unknown;
+      readonly started_at?: unknown;
+      readonly failure?: unknown;
+    };
+    MessageMove: {
+      /** Format: uuid */
+      id: string;
+      group: string;
+      to?: string;
+      /** Format: int64 */
+      rate_limit?: number;
+      /** @enum {string} */
+      status: "running" | "completed" | "cancelled" | "failed";
+      /** Format: int64 */
+      total: number;
+      /** Format: int64 */
+      moved: number;
+      /** Format: date-time */
+      started_at: string;
+      /** @enum {string} */
+      failure?: "undeliverable" | "unknown_origin" | "source_changed";
+    };
+    MessageMoves: {
+      moves: components["schemas"]["MessageMove"][];
     };
     TopicPurged: {
       /** Format: int64 */
@@ -2338,6 +2436,7 @@ export interface components {
       scopes?: string[];
       /** Format: date-time */
       expires_at?: string;
+      signing?: boolean;
     };
     Delegation: {
       /** @enum {string} */
@@ -2502,6 +2601,16 @@ export interface components {
       published_at: string;
       /** Format: date-time */
       expires_at?: string;
+      attributes?: {
+        /** @description At most 256 bytes in UTF-8 */
+        name: string;
+        /** @description At most 256 bytes in UTF-8 */
+        type: string;
+        value: string;
+      }[];
+      /** Format: uuid */
+      sender?: string;
+      dedup_id?: string;
       /** Format: int64 */
       attempts: number;
       /** @enum {string} */
@@ -2542,12 +2651,24 @@ export interface components {
       published_at: string;
       /** Format: date-time */
       expires_at?: string;
+      attributes?: {
+        /** @description At most 256 bytes in UTF-8 */
+        name: string;
+        /** @description At most 256 bytes in UTF-8 */
+        type: string;
+        value: string;
+      }[];
+      /** Format: uuid */
+      sender?: string;
+      dedup_id?: string;
       /** Format: int64 */
       attempt: number;
       receipt: string;
       alone?: boolean;
       last_attempt?: boolean;
       last_error?: string;
+      /** Format: date-time */
+      first_delivered_at?: string;
     };
     ScheduleSettings: {
       /** @description At most 256 bytes in UTF-8 */
@@ -5782,6 +5903,7 @@ export interface operations {
         /** @description The `next_cursor` of the previous page */
         cursor?: string;
         given?: boolean;
+        prefix?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -10238,6 +10360,83 @@ export interface operations {
       };
     };
   };
+  getMoves: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "moves": [
+           *     {
+           *       "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *       "group": "workers",
+           *       "status": "running",
+           *       "total": 38,
+           *       "moved": 12,
+           *       "started_at": "2030-01-30T09:00:00.000Z"
+           *     }
+           *     ]
+           *   }
+           */
+          "application/json": components["schemas"]["MessageMoves"];
+        };
+      };
+    };
+  };
+  startMove: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+      };
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "group": "workers",
+         *     "rate_limit": 100
+         *   }
+         */
+        "application/json": components["schemas"]["NewMessageMove"];
+      };
+    };
+    responses: {
+      /** @description Created */
+      201: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "group": "workers",
+           *     "status": "running",
+           *     "total": 38,
+           *     "moved": 12,
+           *     "started_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["MessageMove"];
+        };
+      };
+    };
+  };
   purgeTopic: {
     parameters: {
       query?: never;
@@ -12119,7 +12318,8 @@ export interface operations {
             /** @description At most 16384 bytes in UTF-8 */
             result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
           }[];
-        };
+          late?: boolean;
+        } & (unknown | unknown);
       };
     };
     responses: {
@@ -12837,6 +13037,38 @@ export interface operations {
       /** @description No Content */
       204: {
         content?: never;
+      };
+    };
+  };
+  cancelMove: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example photos */
+        topic: string;
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "group": "workers",
+           *     "status": "running",
+           *     "total": 38,
+           *     "moved": 12,
+           *     "started_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["MessageMove"];
+        };
       };
     };
   };

@@ -20,10 +20,13 @@ NewApiKey = TypedDict('NewApiKey', {
     'name': 'str',
     'scopes': NotRequired['list[str]'],
     'expires_at': NotRequired['str'],
+    'signing': NotRequired['bool'],
 })
 CreatedApiKey = TypedDict('CreatedApiKey', {
     'id': 'str',
     'key': 'str',
+    'access_key_id': NotRequired['str'],
+    'secret_access_key': NotRequired['str'],
 })
 ApiKey = TypedDict('ApiKey', {
     'id': 'str',
@@ -32,6 +35,7 @@ ApiKey = TypedDict('ApiKey', {
     'created_at': 'str',
     'expires_at': NotRequired['str'],
     'used_at': NotRequired['str'],
+    'signing': NotRequired['bool'],
 })
 ApiKeyPage = TypedDict('ApiKeyPage', {
     'items': 'list[ApiKey]',
@@ -648,6 +652,14 @@ Topic = TypedDict('Topic', {
     'accepted': NotRequired['bool'],
     'max_bytes': NotRequired['int'],
     'backoff_jitter_percent': NotRequired['int'],
+    'delay_ms': NotRequired['int'],
+    'wait_ms': NotRequired['int'],
+    'max_message_bytes': NotRequired['int'],
+    'dedup_by_body': NotRequired['bool'],
+    'dedup_per_key': NotRequired['bool'],
+    'batch_retries': NotRequired['bool'],
+    'keep_metadata': NotRequired['bool'],
+    'tags': NotRequired['dict[str, str]'],
 })
 TopicPage = TypedDict('TopicPage', {
     'items': 'list[Topic]',
@@ -1214,6 +1226,14 @@ TopicSettings = TypedDict('TopicSettings', {
     'backoff_ms': NotRequired['int'],
     'backoff_max_ms': NotRequired['int'],
     'owner': NotRequired['str | None'],
+    'delay_ms': NotRequired['int'],
+    'wait_ms': NotRequired['int'],
+    'max_message_bytes': NotRequired['int'],
+    'dedup_by_body': NotRequired['bool'],
+    'dedup_per_key': NotRequired['bool'],
+    'batch_retries': NotRequired['bool'],
+    'keep_metadata': NotRequired['bool'],
+    'tags': NotRequired['dict[str, str]'],
     'name': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
@@ -1243,6 +1263,14 @@ TopicPatch = TypedDict('TopicPatch', {
     'backoff_ms': NotRequired['int'],
     'backoff_max_ms': NotRequired['int'],
     'owner': NotRequired['str'],
+    'delay_ms': NotRequired['int'],
+    'wait_ms': NotRequired['int'],
+    'max_message_bytes': NotRequired['int'],
+    'dedup_by_body': NotRequired['bool'],
+    'dedup_per_key': NotRequired['bool'],
+    'batch_retries': NotRequired['bool'],
+    'keep_metadata': NotRequired['bool'],
+    'tags': NotRequired['dict[str, str]'],
 })
 DelayedMessage = TypedDict('DelayedMessage', {
     'id': 'str',
@@ -1253,6 +1281,9 @@ DelayedMessage = TypedDict('DelayedMessage', {
     'priority': NotRequired['int'],
     'published_at': 'str',
     'expires_at': NotRequired['str'],
+    'attributes': NotRequired['list[DelayedMessageAttributesItem]'],
+    'sender': NotRequired['str'],
+    'dedup_id': NotRequired['str'],
     'deliver_at': 'str',
 })
 DelayedMessagePage = TypedDict('DelayedMessagePage', {
@@ -1304,6 +1335,7 @@ NewMessage = TypedDict('NewMessage', {
     'headers': NotRequired['dict[str, str]'],
     'destinations': NotRequired['list[str]'],
     'unique_id': NotRequired['str'],
+    'attributes': NotRequired['list[NewMessageAttributesItem]'],
 })
 Published = TypedDict('Published', {
     'ids': 'list[str]',
@@ -1317,11 +1349,39 @@ Message = TypedDict('Message', {
     'priority': NotRequired['int'],
     'published_at': 'str',
     'expires_at': NotRequired['str'],
+    'attributes': NotRequired['list[MessageAttributesItem]'],
+    'sender': NotRequired['str'],
+    'dedup_id': NotRequired['str'],
 })
 MessagePage = TypedDict('MessagePage', {
     'items': 'list[Message]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
+})
+NewMessageMove = TypedDict('NewMessageMove', {
+    'group': 'str',
+    'to': NotRequired['str'],
+    'rate_limit': NotRequired['int'],
+    'id': NotRequired['Any'],
+    'status': NotRequired['Any'],
+    'total': NotRequired['Any'],
+    'moved': NotRequired['Any'],
+    'started_at': NotRequired['Any'],
+    'failure': NotRequired['Any'],
+})
+MessageMove = TypedDict('MessageMove', {
+    'id': 'str',
+    'group': 'str',
+    'to': NotRequired['str'],
+    'rate_limit': NotRequired['int'],
+    'status': "Literal['running', 'completed', 'cancelled', 'failed']",
+    'total': 'int',
+    'moved': 'int',
+    'started_at': 'str',
+    'failure': NotRequired["Literal['undeliverable', 'unknown_origin', 'source_changed']"],
+})
+MessageMoves = TypedDict('MessageMoves', {
+    'moves': 'list[MessageMove]',
 })
 TopicPurged = TypedDict('TopicPurged', {
     'count': 'int',
@@ -1395,6 +1455,7 @@ NewBotApiKey = TypedDict('NewBotApiKey', {
     'name': 'str',
     'scopes': NotRequired['list[str]'],
     'expires_at': NotRequired['str'],
+    'signing': NotRequired['bool'],
 })
 Delegation = TypedDict('Delegation', {
     'type': "Literal['account_webhook', 'topic_webhook', 'channel_webhook', 'invitation', 'signup_invitation', 'calendar_feed', 'script', 'auto_reply', 'schedule']",
@@ -1529,6 +1590,9 @@ DeadLetter = TypedDict('DeadLetter', {
     'priority': NotRequired['int'],
     'published_at': 'str',
     'expires_at': NotRequired['str'],
+    'attributes': NotRequired['list[DeadLetterAttributesItem]'],
+    'sender': NotRequired['str'],
+    'dedup_id': NotRequired['str'],
     'attempts': 'int',
     'reason': "Literal['attempts', 'buried', 'undeliverable', 'failed']",
     'died_at': 'str',
@@ -1556,11 +1620,15 @@ Delivery = TypedDict('Delivery', {
     'priority': NotRequired['int'],
     'published_at': 'str',
     'expires_at': NotRequired['str'],
+    'attributes': NotRequired['list[DeliveryAttributesItem]'],
+    'sender': NotRequired['str'],
+    'dedup_id': NotRequired['str'],
     'attempt': 'int',
     'receipt': 'str',
     'alone': NotRequired['bool'],
     'last_attempt': NotRequired['bool'],
     'last_error': NotRequired['str'],
+    'first_delivered_at': NotRequired['str'],
 })
 ScheduleSettings = TypedDict('ScheduleSettings', {
     'cron': NotRequired['str'],
@@ -1950,6 +2018,21 @@ SpaceExportItemsItemReactionWho = TypedDict('SpaceExportItemsItemReactionWho', {
     'id': 'str',
     'username': 'str',
 })
+DelayedMessageAttributesItem = TypedDict('DelayedMessageAttributesItem', {
+    'name': 'str',
+    'type': 'str',
+    'value': 'str',
+})
+NewMessageAttributesItem = TypedDict('NewMessageAttributesItem', {
+    'name': 'str',
+    'type': 'str',
+    'value': 'str',
+})
+MessageAttributesItem = TypedDict('MessageAttributesItem', {
+    'name': 'str',
+    'type': 'str',
+    'value': 'str',
+})
 ScheduleMessage = TypedDict('ScheduleMessage', {
     'body': 'Any',
     'encoding': NotRequired["Literal['utf8', 'base64']"],
@@ -1957,6 +2040,16 @@ ScheduleMessage = TypedDict('ScheduleMessage', {
     'headers': NotRequired['dict[str, str]'],
     'ttl_ms': NotRequired['int'],
     'priority': NotRequired['int'],
+})
+DeadLetterAttributesItem = TypedDict('DeadLetterAttributesItem', {
+    'name': 'str',
+    'type': 'str',
+    'value': 'str',
+})
+DeliveryAttributesItem = TypedDict('DeliveryAttributesItem', {
+    'name': 'str',
+    'type': 'str',
+    'value': 'str',
 })
 ScheduleSettingsMessage = TypedDict('ScheduleSettingsMessage', {
     'body': 'Any',
@@ -2342,6 +2435,7 @@ PutUserUsernameBody = TypedDict('PutUserUsernameBody', {
 AckMessagesBody = TypedDict('AckMessagesBody', {
     'receipts': NotRequired['list[str]'],
     'acks': NotRequired['list[AckMessagesBodyAcksItem]'],
+    'late': NotRequired['bool'],
 })
 AckMessagesBodyAcksItem = TypedDict('AckMessagesBodyAcksItem', {
     'receipt': 'str',
@@ -2591,6 +2685,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'list_messages': ('GET', '/v1/topics/{topic}/messages', 'safe', None, True),
     'publish_messages': ('POST', '/v1/topics/{topic}/messages', 'key', 'application/json', True),
     'publish_raw_message': ('POST', '/v1/topics/{topic}/messages/raw', 'key', 'application/octet-stream', True),
+    'get_moves': ('GET', '/v1/topics/{topic}/moves', 'safe', None, True),
+    'start_move': ('POST', '/v1/topics/{topic}/moves', 'once', 'application/json', True),
     'purge_topic': ('POST', '/v1/topics/{topic}/purge', 'once', None, True),
     'list_schedules': ('GET', '/v1/topics/{topic}/schedules', 'safe', None, True),
     'trim_topic': ('POST', '/v1/topics/{topic}/trim', 'once', None, True),
@@ -2663,6 +2759,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'delete_webhook': ('DELETE', '/v1/topics/{topic}/groups/{group}/webhook', 'delete', None, False),
     'get_message': ('GET', '/v1/topics/{topic}/messages/{id}', 'safe', None, True),
     'cancel_message': ('DELETE', '/v1/topics/{topic}/messages/{id}', 'delete', None, False),
+    'cancel_move': ('DELETE', '/v1/topics/{topic}/moves/{id}', 'safe', None, True),
     'get_schedule': ('GET', '/v1/topics/{topic}/schedules/{name}', 'safe', None, True),
     'put_schedule': ('PUT', '/v1/topics/{topic}/schedules/{name}', 'safe', 'application/json', True),
     'delete_schedule': ('DELETE', '/v1/topics/{topic}/schedules/{name}', 'delete', None, False),
@@ -2989,9 +3086,9 @@ class Api:
         "List all users' posts, newest first (GET /v1/timeline/public)"
         return cast('ChannelMessagePage', self._call('list_public_posts', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_topics(self, *, limit: int | None = None, cursor: str | None = None, given: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TopicPage:
+    def list_topics(self, *, limit: int | None = None, cursor: str | None = None, given: bool | None = None, prefix: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TopicPage:
         'List the topics that you can use (GET /v1/topics)'
-        return cast('TopicPage', self._call('list_topics', {'limit': limit, 'cursor': cursor, 'given': given, 'consistency': consistency}, None, headers))
+        return cast('TopicPage', self._call('list_topics', {'limit': limit, 'cursor': cursor, 'given': given, 'prefix': prefix, 'consistency': consistency}, None, headers))
 
     def list_unread(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> UnreadChannelPage:
         'List channels and direct conversations with unread messages (GET /v1/unread)'
@@ -3473,6 +3570,14 @@ class Api:
         'Publish the request body as one message (POST /v1/topics/{topic}/messages/raw)'
         return cast('Published', self._call('publish_raw_message', {'topic': topic}, body, headers))
 
+    def get_moves(self, topic: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MessageMoves:
+        "Get a topic's latest moves (GET /v1/topics/{topic}/moves)"
+        return cast('MessageMoves', self._call('get_moves', {'topic': topic, 'consistency': consistency}, None, headers))
+
+    def start_move(self, topic: str, body: NewMessageMove, *, headers: Mapping[str, str] | None = None) -> MessageMove:
+        "Move a group's messages to another topic (POST /v1/topics/{topic}/moves)"
+        return cast('MessageMove', self._call('start_move', {'topic': topic}, body, headers))
+
     def purge_topic(self, topic: str, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
         'Erase all messages of a topic (POST /v1/topics/{topic}/purge)'
         return cast('TopicPurged', self._call('purge_topic', {'topic': topic}, None, headers))
@@ -3761,6 +3866,10 @@ class Api:
         'Cancel a delayed message, or erase any (DELETE /v1/topics/{topic}/messages/{id})'
         self._call('cancel_message', {'topic': topic, 'id': id, 'force': force}, None, headers)
 
+    def cancel_move(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> MessageMove:
+        'Cancel a running move (DELETE /v1/topics/{topic}/moves/{id})'
+        return cast('MessageMove', self._call('cancel_move', {'topic': topic, 'id': id}, None, headers))
+
     def get_schedule(self, topic: str, name: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Schedule:
         'Get a schedule (GET /v1/topics/{topic}/schedules/{name})'
         return cast('Schedule', self._call('get_schedule', {'topic': topic, 'name': name, 'consistency': consistency}, None, headers))
@@ -3900,9 +4009,9 @@ class Lists:
         "List all users' posts, newest first (GET /v1/timeline/public)"
         return cast('Iterator[ChannelMessage]', self._call('list_public_posts', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_topics(self, *, limit: int | None = None, cursor: str | None = None, given: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Topic]:
+    def list_topics(self, *, limit: int | None = None, cursor: str | None = None, given: bool | None = None, prefix: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Topic]:
         'List the topics that you can use (GET /v1/topics)'
-        return cast('Iterator[Topic]', self._call('list_topics', {'limit': limit, 'cursor': cursor, 'given': given, 'consistency': consistency}, None, headers))
+        return cast('Iterator[Topic]', self._call('list_topics', {'limit': limit, 'cursor': cursor, 'given': given, 'prefix': prefix, 'consistency': consistency}, None, headers))
 
     def list_unread(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[UnreadChannel]:
         'List channels and direct conversations with unread messages (GET /v1/unread)'
@@ -4355,9 +4464,9 @@ class AsyncApi:
         "List all users' posts, newest first (GET /v1/timeline/public)"
         return cast('ChannelMessagePage', await self._call('list_public_posts', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    async def list_topics(self, *, limit: int | None = None, cursor: str | None = None, given: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TopicPage:
+    async def list_topics(self, *, limit: int | None = None, cursor: str | None = None, given: bool | None = None, prefix: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> TopicPage:
         'List the topics that you can use (GET /v1/topics)'
-        return cast('TopicPage', await self._call('list_topics', {'limit': limit, 'cursor': cursor, 'given': given, 'consistency': consistency}, None, headers))
+        return cast('TopicPage', await self._call('list_topics', {'limit': limit, 'cursor': cursor, 'given': given, 'prefix': prefix, 'consistency': consistency}, None, headers))
 
     async def list_unread(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> UnreadChannelPage:
         'List channels and direct conversations with unread messages (GET /v1/unread)'
@@ -4839,6 +4948,14 @@ class AsyncApi:
         'Publish the request body as one message (POST /v1/topics/{topic}/messages/raw)'
         return cast('Published', await self._call('publish_raw_message', {'topic': topic}, body, headers))
 
+    async def get_moves(self, topic: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MessageMoves:
+        "Get a topic's latest moves (GET /v1/topics/{topic}/moves)"
+        return cast('MessageMoves', await self._call('get_moves', {'topic': topic, 'consistency': consistency}, None, headers))
+
+    async def start_move(self, topic: str, body: NewMessageMove, *, headers: Mapping[str, str] | None = None) -> MessageMove:
+        "Move a group's messages to another topic (POST /v1/topics/{topic}/moves)"
+        return cast('MessageMove', await self._call('start_move', {'topic': topic}, body, headers))
+
     async def purge_topic(self, topic: str, *, headers: Mapping[str, str] | None = None) -> TopicPurged:
         'Erase all messages of a topic (POST /v1/topics/{topic}/purge)'
         return cast('TopicPurged', await self._call('purge_topic', {'topic': topic}, None, headers))
@@ -5127,6 +5244,10 @@ class AsyncApi:
         'Cancel a delayed message, or erase any (DELETE /v1/topics/{topic}/messages/{id})'
         await self._call('cancel_message', {'topic': topic, 'id': id, 'force': force}, None, headers)
 
+    async def cancel_move(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> MessageMove:
+        'Cancel a running move (DELETE /v1/topics/{topic}/moves/{id})'
+        return cast('MessageMove', await self._call('cancel_move', {'topic': topic, 'id': id}, None, headers))
+
     async def get_schedule(self, topic: str, name: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Schedule:
         'Get a schedule (GET /v1/topics/{topic}/schedules/{name})'
         return cast('Schedule', await self._call('get_schedule', {'topic': topic, 'name': name, 'consistency': consistency}, None, headers))
@@ -5266,9 +5387,9 @@ class AsyncLists:
         "List all users' posts, newest first (GET /v1/timeline/public)"
         return cast('AsyncIterator[ChannelMessage]', self._call('list_public_posts', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_topics(self, *, limit: int | None = None, cursor: str | None = None, given: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Topic]:
+    def list_topics(self, *, limit: int | None = None, cursor: str | None = None, given: bool | None = None, prefix: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Topic]:
         'List the topics that you can use (GET /v1/topics)'
-        return cast('AsyncIterator[Topic]', self._call('list_topics', {'limit': limit, 'cursor': cursor, 'given': given, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[Topic]', self._call('list_topics', {'limit': limit, 'cursor': cursor, 'given': given, 'prefix': prefix, 'consistency': consistency}, None, headers))
 
     def list_unread(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[UnreadChannel]:
         'List channels and direct conversations with unread messages (GET /v1/unread)'

@@ -1,0 +1,55 @@
+/* A move consumes the backlog of a group in the background, and sends each message to another topic of the same owner,
+ * or back to where it died. They travel as routing slips do, exactly once. A message that the other topic refuses
+ * returns to the end of this one, and the move fails. Since command version 3.
+ *
+ * ROW_MOVES has the topic's latest moves, newest first. Only that one can be running, and it then has a TIME_MOVE. */
+#ifndef BELFRY_ACTORS_QUEUE_MESSAGE_MOVE_H
+#define BELFRY_ACTORS_QUEUE_MESSAGE_MOVE_H
+
+#include "actors/queue/client.h"
+
+enum move_status { MOVE_RUNNING, MOVE_COMPLETED, MOVE_CANCELLED, MOVE_FAILED };
+enum move_failure { MOVE_UNDELIVERABLE, MOVE_UNKNOWN_ORIGIN, MOVE_SOURCE_CHANGED };
+struct message_move {
+    struct fieldset set;
+    struct id id;
+    struct bytes group, to;
+    int64_t rate_limit, total, moved, started_at;
+    int status, failure;
+    /* Not shown. */
+    struct id owner; /* of the topic at the start */
+    int64_t due_at;
+};
+struct message_moves {
+    struct fieldset set;
+    struct bytes moves;
+};
+extern const struct field message_move_fields[], message_moves_fields[];
+
+/* The input of both requests, and of DO_MOVE, which cancels if it has an id. */
+struct move_in {
+    struct fieldset set;
+    struct bytes topic, group, to;
+    int64_t rate_limit;
+    struct id id;
+};
+extern const struct field start_move_fields[], cancel_move_fields[], move_ask_fields[];
+enum err move_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+
+/* TIME_MOVE is due. Errors: ERR_NOT_FOUND, no move waits for that time. */
+enum err message_move_run(struct queue *queue, int64_t at) MUST_USE;
+/* For a message with QUEUE_MESSAGE_MOVED. At its destination it counts as newly published. */
+enum err message_move_arrive(struct command_context *ctx, struct queue_message *message) MUST_USE;
+enum err message_move_come_back(struct queue *queue, struct queue_message message) MUST_USE;
+/* Errors: ERR_CORRUPT. */
+enum err message_move_check_time(struct queue *queue, int64_t at) MUST_USE;
+/* Gives a running move its time again. */
+enum err message_move_repair(struct queue *queue) MUST_USE;
+
+struct move_state {
+    struct client client;
+    struct move_in ask;
+};
+extern const struct step start_move_steps[], get_moves_steps[], cancel_move_steps[];
+
+#endif
