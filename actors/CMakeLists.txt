@@ -1,4 +1,4 @@
-belfry_module(USES node/codec LIBRARIES ${LIB_IDN2} ${LIB_Z})
+belfry_module(USES node/codec LIBRARIES ${LIB_IDN2} ${LIB_MD} ${LIB_Z})
 set_property(SOURCE versions.c APPEND PROPERTY COMPILE_DEFINITIONS BELFRY_VERSION="${BELFRY_VERSION}")
 # The reminders are hot code in tests, so they are OPTIMISED.
 file(GLOB reminders reminders/*.c)

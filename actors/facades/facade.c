@@ -5,8 +5,9 @@
 #include "actors/shared/page.h"
 #include "node/base/text.h"
 
-const struct facade *const facades[] = {&remindme_facade,     &tasks_facade, &beanstalkd_facade, &minitwit_facade,
-                                        &minitwit_api_facade, &beep_facade,  &chat_facade,       NULL};
+const struct facade *const facades[] = {&remindme_facade, &tasks_facade,        &beanstalkd_facade,
+                                        &minitwit_facade, &minitwit_api_facade, &beep_facade,
+                                        &chat_facade,     &sqs_facade,          NULL};
 
 const struct facade *facade_find(struct bytes name)
 {

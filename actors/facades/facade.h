@@ -10,7 +10,7 @@
 #include "actors/kind.h"
 #include "node/codec/form.h"
 
-enum { FACADE_PARAMS = 4, FACADE_COOKIES = 3 };
+enum { FACADE_PARAMS = 4, FACADE_COOKIES = 3, FACADE_HEADERS = 4 };
 
 struct facade_route {
     struct op op;    /* path NULL ends the table. in and in_size stay empty: every route gets a struct facade_in */
@@ -37,11 +37,24 @@ struct facade_route {
     FACADE_ROUTE(METHOD_GET, path_, name_, variant_, .type = OP_QUERY, .flags = OP_ALL_PARTITIONS, .role = ROLE_USER, \
                  .query = (query_))
 
+/* A request as it was sent, for a facade that decodes it itself (struct facade, route_of). */
+struct facade_request {
+    struct bytes path, query, body;
+    struct bytes headers[FACADE_HEADERS]; /* struct facade, headers */
+    struct bytes id;                      /* X-Request-Id */
+    bool secure;                          /* it came over TLS */
+    /* Once its signature is checked (struct facade, signing_service). */
+    struct bytes region;
+    struct digest body_digest;
+    bool has_scopes; /* the key has some, which the route must check */
+};
+
 /* The input of a route's query or procedure. */
 struct facade_in {
     const struct facade_route *route;
-    struct form form;                   /* of the body; empty without one */
-    struct bytes params[FACADE_PARAMS]; /* of the path, decoded */
+    const struct facade_request *request; /* NULL unless the facade has route_of */
+    struct form form;                     /* of the body; empty without one */
+    struct bytes params[FACADE_PARAMS];   /* of the path, decoded */
     struct form query;
     struct bytes cookies[FACADE_COOKIES]; /* struct facade, cookies: as they were sent */
     enum err refused;                     /* struct facade, late: why the body cannot be read */
@@ -90,7 +103,13 @@ struct facade_failure {
     enum err err;
     enum method method;
     const char *pointer, *detail; /* ERR_INVALID_FIELDS: which field, and why; ERR_INVALID_JSON: what the parser said */
+    const char *code;             /* of the failed reply, or one of those below; NULL: none */
+    const struct facade_request *request; /* as in struct facade_in */
 };
+/* Why a signature is refused, in the words of AWS. An unknown key is ERR_UNAUTHORIZED without a code. */
+#define SIGNATURE_MISSING "MissingAuthenticationToken"
+#define SIGNATURE_MALFORMED "IncompleteSignature"
+#define SIGNATURE_WRONG "SignatureDoesNotMatch"
 
 /* A request's body that is not empty. */
 struct facade_body {
@@ -118,6 +137,12 @@ struct facade {
     unsigned partitions_max; /* as many fit into its ids; 0: any number */
     bool slash_free;         /* /x/ is /x; else GET /x is sent to /x/ if that is a route */
     bool plain;              /* its clients speak another protocol than HTTP (beanstalkd.h): it has no routes */
+    /* Its clients sign requests for this service with an API key (AWS Signature Version 4). NULL: they send tokens. */
+    const char *signing_service;
+    /* For a protocol that names the action in a header or a parameter: the path of the POST route that serves this GET
+     * or POST. Such routes get the request as it was sent, with these headers, and no form. NULL: paths are routes. */
+    const char *(*route_of)(const struct facade_request *request);
+    const char *headers[FACADE_HEADERS];
     const struct facade_route *routes;
     enum err (*read_body)(const struct facade_body *body, struct form *out); /* NULL: facade_read_leniently */
     /* The clients open streams, and say later what they want to hear there (procedure_hear). This gives the stream
@@ -132,7 +157,7 @@ struct facade {
 extern const struct facade *const facades[]; /* NULL-terminated */
 const struct facade *facade_find(struct bytes name);
 extern const struct facade tasks_facade, remindme_facade, beanstalkd_facade, minitwit_facade, minitwit_api_facade,
-    beep_facade, chat_facade;
+    beep_facade, chat_facade, sqs_facade;
 
 static inline const struct facade_route *facade_route_of(const struct op *op)
 {

@@ -4,6 +4,7 @@
 #define BELFRY_API_KEY_CHECK_H
 
 #include "node/api/router.h"
+#include "node/api/sigv4.h"
 #include "node/core/module.h"
 #include "node/crypto/token.h"
 
@@ -16,6 +17,10 @@ static inline bool api_key_is_meant(struct bytes token)
 
 /* As authenticate(). */
 const struct token_entry *api_key_authenticate(struct node_worker *worker, struct bytes token, int64_t now_ms) MUST_USE;
+/* The same for a signed request; also returns a digest of its body. Errors: ERR_UNAUTHORIZED, there is no such key;
+ * ERR_INVALID_CREDENTIALS, the signature is wrong. */
+enum err api_key_verify(struct node_worker *worker, const struct http_request *http, const struct sigv4 *signature,
+                        int64_t now_ms, struct digest *out_body, const struct token_entry **out) MUST_USE;
 /* Returns NULL if the key of api_key_authenticate may call the route, and otherwise the reason. */
 const char *api_key_refusal(struct node_worker *worker, const struct token_entry *entry,
                             const struct route_match *match, struct arena *arena) MUST_USE;

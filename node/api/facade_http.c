@@ -11,9 +11,26 @@ static struct bytes without_slash(const struct facade *facade, struct bytes path
     return bytes_of(path.ptr, path.len - cut);
 }
 
+struct facade_request facade_http_request(const struct facade *facade, const struct http_request *http)
+{
+    struct facade_request request = {
+        .path = http->path, .query = http->query, .body = http->body, .secure = http->secure};
+    for (unsigned i = 0; i < FACADE_HEADERS && facade->headers[i] != NULL; i++) {
+        request.headers[i] = http_header(http, facade->headers[i]);
+    }
+    return request;
+}
+
 void facade_http_match(const struct router *router, const struct facade *facade, const struct http_request *http,
                        struct route_match *out)
 {
+    if (facade->route_of != NULL) {
+        const struct facade_request request = facade_http_request(facade, http);
+        router_match(router, facade, http->method == METHOD_GET ? METHOD_POST : http->method,
+                     bytes_str(facade->route_of(&request)), out);
+        out->unclear = http->query.len > 0; /* it may hold a whole message, which no log may show */
+        return;
+    }
     router_match(router, facade, http->method, without_slash(facade, http->path), out);
 }
 
@@ -91,6 +108,10 @@ enum err facade_http_decode(const struct facade *facade, const struct route_matc
     struct facade_in *in = arena_zalloc(arena, sizeof *in);
     _Static_assert((int)FACADE_PARAMS >= (int)ROUTE_PARAMS, "every parameter has its place");
     in->route = facade_route_of(match->route->op);
+    *out_in = in;
+    if (facade->route_of != NULL) {
+        return http->body.len > facade->body_max ? ERR_TOO_LARGE : OK;
+    }
     for (unsigned i = 0; i < ROUTE_PARAMS && match->params[i].ptr != NULL; i++) {
         in->params[i] = form_percent_decode(match->params[i], false, arena);
     }
@@ -101,7 +122,6 @@ enum err facade_http_decode(const struct facade *facade, const struct route_matc
     in->browser = http_header(http, "sec-fetch-site").len > 0 || http_header(http, "origin").len > 0;
     in->over = bytes_is(http_header(http, "last-event-id"), FACADE_STREAM_OVER);
     in->secure = bytes_start_with(http_header(http, "origin"), BYTES_LIT("https:"));
-    *out_in = in;
     in->refused = decode_body(facade, http, arena, &in->form, out_why);
     return facade->late ? OK : in->refused;
 }

@@ -8,6 +8,8 @@
 
 void facade_http_match(const struct router *router, const struct facade *facade, const struct http_request *http,
                        struct route_match *out);
+/* Borrows from the HTTP request. The id and what a signature says stay empty. */
+struct facade_request facade_http_request(const struct facade *facade, const struct http_request *http);
 /* For GET /x if the facade has only /x/: adds the header Location and returns true. */
 bool facade_http_redirects(const struct router *router, const struct facade *facade, const struct http_request *http,
                            struct buf *headers);

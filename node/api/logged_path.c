@@ -60,6 +60,6 @@ struct bytes logged_path(struct buf *room, const struct http_request *http, cons
         path = bytes_of(secret.ptr + secret.len, (size_t)(path.ptr + path.len - secret.ptr) - secret.len);
     }
     buf_add_bytes(room, path);
-    add_query(room, http->query);
+    add_query(room, match->unclear ? BYTES_NONE : http->query);
     return bytes_of(room->ptr, room->len < PATH_SHOWN ? room->len : PATH_SHOWN);
 }

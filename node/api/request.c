@@ -199,6 +199,24 @@ static enum flow_next authorize_key(struct request *request, const struct token_
     return FLOW_NEXT;
 }
 
+static enum flow_next auth_signed(struct request *request)
+{
+    const struct token_entry *entry;
+    enum err err = request_check_signature(request, &entry);
+    if (err == OK) {
+        take_claims(request, entry);
+        return FLOW_NEXT;
+    }
+    if (!request->has_awaited_key && !is_within_limits(request)) {
+        return flow_fail(&request->flow, ERR_RATE_LIMITED);
+    }
+    if (err != ERR_UNAUTHORIZED) {
+        return flow_fail(&request->flow, err);
+    }
+    return request_awaits_new_keys(request) ? FLOW_WAIT
+                                            : flow_fail(&request->flow, authenticate_refusal(node_of(request)));
+}
+
 static enum flow_next request_auth(struct flow *flow)
 {
     struct request *request = request_of(flow);
@@ -207,6 +225,9 @@ static enum flow_next request_auth(struct flow *flow)
     if (conn_is_local(request->base)) {
         request->caller.role = ROLE_ADMIN; /* who can open the node's socket is its operator */
         return FLOW_NEXT;
+    }
+    if (request->facade != NULL && request->facade->signing_service != NULL) {
+        return auth_signed(request);
     }
     if (request->facade != NULL && facade_route_of(route->op)->optional) {
         return auth_optional(request);
@@ -267,6 +288,7 @@ static enum err decode_for_facade(struct request *request)
 {
     TRY(facade_http_decode(request->facade, &request->match, request->http, &request->arena, &request->in,
                            &request->errors.json_detail));
+    ((struct facade_in *)request->in)->request = request_raw(request);
     ((struct facade_in *)request->in)->admitted = is_admitted(request);
     ((struct facade_in *)request->in)->ordinary = !request->listener->operators;
     return OK;

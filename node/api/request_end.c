@@ -59,7 +59,9 @@ static void facade_problem(struct request *request, enum err err)
     struct facade_failure why = {.err = err,
                                  .method = request->http->method,
                                  .pointer = failed->pointer,
-                                 .detail = json ? request->errors.json_detail : failed->detail};
+                                 .detail = json ? request->errors.json_detail : failed->detail,
+                                 .code = failed->code,
+                                 .request = request_raw(request)};
     struct reply reply = {.status = (uint16_t)err_status(err)};
     request->facade->fail(&why, &reply);
     request->status = reply.status;

@@ -4,6 +4,7 @@
 
 #include "actors/facades/facade.h"
 #include "node/api/answer.h"
+#include "node/api/facade_http.h"
 #include "node/api/flow.h"
 #include "node/api/inner_request.h"
 #include "node/api/router.h"
@@ -21,6 +22,7 @@ struct request {
     int64_t started_ns;
     const struct http_listener *listener;
     const struct facade *facade; /* the facade of the listener; NULL: none */
+    struct facade_request *raw;  /* see request_raw */
     struct http_client client;
     unsigned retry_after_s; /* if the client has sent too many requests */
     struct arena arena;
@@ -60,6 +62,17 @@ static inline struct node *node_of(const struct request *request)
 static inline struct request *request_of(struct flow *flow)
 {
     return container_of(flow, struct request, flow);
+}
+
+/* The request for a facade that decodes it itself; NULL for any other facade. */
+static inline struct facade_request *request_raw(struct request *request)
+{
+    if (request->raw == NULL && request->facade->route_of != NULL) {
+        request->raw = arena_alloc(&request->arena, sizeof *request->raw);
+        *request->raw = facade_http_request(request->facade, request->http);
+        request->raw->id = bytes_str(request->id);
+    }
+    return request->raw;
 }
 
 static inline bool is_stream(const struct request *request)

@@ -22,12 +22,13 @@ from harness.cli import operate
 from harness.client import expect
 from harness.hooks import advance, now_ms, settle
 from push_service import PushService
+from sqs import Request, Signer, signing_key
 from strict_receivers import Server
 from strict_smtp import StrictSmtp
 from ws import Socket
 
 PAGE = Path(__file__).parents[3] / "docs/operations/security.md"
-FACADES = ("tasks", "remindme", "minitwit", "beep", "chat", "beanstalkd")
+FACADES = ("tasks", "remindme", "minitwit", "beep", "chat", "beanstalkd", "sqs")
 INVITE, SEND = 8, 0x80
 BEFORE, AFTER = "word-before", "word-after"  # what each access carries, before and after the change
 LATER_S = 300
@@ -482,6 +483,30 @@ def beanstalkd(s):
     s.bob.call(200, "PUT", topic, {"visibility_ms": 3_600_000})
     s.before_round.append(lambda: connection.sendall(b"reserve\r\n"))
     return delivers(s.publisher(topic), tap(connection), "job")
+
+
+def receiving(s, key, topic, **more):
+    signer = Signer(key, lambda: now_ms(s.cluster) / 1000)
+    return Request(s.ports["sqs"], signer, "ReceiveMessage", {"QueueUrl": topic, **more})
+
+
+@access("`sqs` signature", KEY | TOPIC)
+def signature(s):
+    key, topic = signing_key(s.ada.client), s.topic()
+    return lambda word: works(receiving(s, key, topic).send(), 403)
+
+
+@access("`sqs` long poll", KEY | TOPIC)
+def signed_long_poll(s):
+    key, polls = signing_key(s.ada.client), []
+
+    def begin():
+        topic, connection = s.topic(), s.keep(socket.create_connection(("127.0.0.1", s.ports["sqs"])))
+        connection.sendall(bytes(receiving(s, key, topic, WaitTimeSeconds=20)))
+        wait("the poll has made its group", lambda: s.bob.client.get(f"/v1{topic}/groups/sqs").status == 200)
+        polls.append(delivers(s.publisher(topic), tap(connection), "poll"))
+    s.before_round.append(begin)
+    return lambda word: polls.pop()(word)
 
 
 # ---- changes ----

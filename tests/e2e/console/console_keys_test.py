@@ -1,6 +1,7 @@
 """API keys and bots in the console, and what /docs teaches, in a real browser."""
 import contextlib
 import datetime
+import re
 
 import pytest
 
@@ -66,6 +67,12 @@ def test_a_user_creates_uses_and_revokes_a_key(server, tab):
     page.go("me")
     page.has(".keys li", "last used")
     revoke(page, server, key)
+
+    page.push("New API key")
+    page.fill(key_name="celery", topics_read=True, signing=True)
+    assert re.fullmatch(r"API_KEY=\S+\sAWS_ACCESS_KEY_ID=\w{67}\sAWS_SECRET_ACCESS_KEY=\w{40}", take_key(page))
+    page.has(".keys li", "with SQS credentials")
+    page.check(".keys")
 
 
 def test_an_administrator_creates_a_bot_whose_profile_and_messages_say_so(server, tab):

@@ -86,7 +86,8 @@ def parse(text, has_js_test=False):
     other_code = re.search(r"^(?: {4}|\t| *```| *~~~).*", FENCE.sub("", text), re.M)
     assert not other_code, f"no test runs this block:\n{other_code[0]}"
     for name in page.files:
-        assert any(name in block.commands for block in page.blocks), f"no test runs this block: {name}"
+        uses = name, "import " + name.removesuffix(".py")
+        assert any(use in block.commands for use in uses for block in page.blocks), f"no test runs this block: {name}"
     return page
 
 
@@ -137,7 +138,8 @@ def run(clone, blocks, files={}):
 
 
 def guides():
-    for path in sorted(set(GUIDES.glob("*.md")) - {GUIDES / "clients.md"}):  # clients_test.py runs that one
+    others = {GUIDES / "clients.md", GUIDES / "sqs.md"}  # clients_test.py and test_sqs_guide run these
+    for path in sorted(set(GUIDES.glob("*.md")) - others):
         kills = "kill -9" in path.read_text()
         yield pytest.param(path, id=path.stem, marks=[pytest.mark.failover] if kills else [])
 
@@ -149,6 +151,15 @@ def test_guide(clone, path):
         (clone / "node_modules").symlink_to(subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip())
     if page.blocks:
         run(clone, [Block("tools/up" if page.uses_cluster() else "tools/up 1"), *page.blocks], page.files)
+
+
+@pytest.mark.soak
+def test_sqs_guide(clone):
+    """It needs Celery, and starts a cluster of its own."""
+    page = read(GUIDES / "sqs.md")
+    start, *blocks = page.blocks
+    isolated = Block("unset ${!AWS_@}; export PATH=$PWD/build:$PATH HOME=$PWD AWS_EC2_METADATA_DISABLED=true")
+    run(clone, [isolated, Block(start.commands.strip() + " --detach"), *blocks], page.files)
 
 
 @pytest.mark.failover

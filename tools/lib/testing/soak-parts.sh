@@ -53,6 +53,7 @@ part kubernetes "$NODE recipes kubernetes alone" "soak_tests control_plane" "the
 part ansible "$NODE recipes tree:recipes" "soak_tests three_hosts" "the playbook and fail2ban on three machines"
 part saml "$NODE recipes" "soak_tests saml" "sign-in with SAML through a broker"
 part encrypted-volume "$NODE recipes" "soak_tests encrypted_volume" "a data directory under fscrypt"
+part sqs "$NODE jmeter" "soak_tests sqs_clients" "real SQS clients behind HAProxy, also while leaders are killed"
 part flood "$NODE alone" flood "slow and idle clients"
 part units "fuzz:all alone" units "unit tests with more random runs"
 for half in 1 2; do
@@ -212,7 +213,7 @@ http2() {
 long_tests() {
     local files suites
     mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py | grep -v /recipes/ |
-        grep -vE '/(chaos|simulate|loads|systemd|debian13|doc_commands|turn)_test' |
+        grep -vE '/(chaos|simulate|loads|systemd|debian13|sqs_clients|doc_commands|turn)_test' |
         grep -vE '/(tarball|source_builds|containerfile|arm64)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")
     step "long tests $1" e2e release 3 "soak and not speed" "${suites[@]}"

@@ -1,0 +1,363 @@
+/* Creating, finding, changing, describing, purging and deleting a queue. */
+#include "actors/facades/sqs/inner.h"
+#include "actors/queue/control.h"
+#include "actors/queue/dead_letter_topic.h"
+#include "actors/system/api_key_scopes.h"
+#include "node/codec/field_map.h"
+
+enum { ROUNDS_MAX = 20 };
+static const int64_t retention_default_ms = 4LL * 24 * 3600 * 1000, fifo_dedup_window_ms = 5LL * 60 * 1000;
+
+#define PUT_SET(member, value) FIELD_SET(put_in_fields, put, struct put_in, member, value)
+
+static struct put_in *put_new(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    struct put_in *put = arena_zalloc(p->arena, sizeof *put);
+    PUT_SET(topic, st->queue.topic);
+    return put;
+}
+
+/* Creates the group if need be, and gives it the dead-letter queue of the settings if they have a policy. */
+static void put_group(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    struct put_group_in *put = arena_zalloc(p->arena, sizeof *put);
+    FIELD_SET(put_group_in_fields, put, struct put_group_in, topic, st->queue.topic);
+    FIELD_SET(put_group_in_fields, put, struct put_group_in, group, st->queue.group);
+    if (st->settings->has_redrive_policy) {
+        FIELD_SET(put_group_in_fields, put, struct put_group_in, dead_letter_topic, st->settings->dead_letter_queue);
+    }
+    sqs_operate(p, QUEUE_GROUP_PUT, put);
+}
+
+static enum err describe(struct procedure *p, struct sqs_queue *out)
+{
+    const struct sqs_state *st = p->state;
+    struct dead_letter_topic target = {0};
+    enum err err = dead_letter_topic_of(procedure_rows(p, st->client.home), st->queue.topic, st->queue.group, &target);
+    *out = (struct sqs_queue){&st->client.topic, err == OK ? target.name : BYTES_NONE, st->counts};
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* Before anything is changed. The target's partition must be fresh. */
+static enum err check_dead_letter_queue(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    const struct bytes name = st->settings->dead_letter_queue;
+    const char *reason = NULL;
+    struct topic target;
+    if (name.len == 0) {
+        return OK;
+    }
+    if (!sqs_has_scope(p, name, SCOPE_WRITE)) {
+        return sqs_refuse(p, SQS_ACCESS_DENIED, "The API key lacks a scope: a dead-letter queue needs topics:write.");
+    }
+    enum err err = topic_find(procedure_rows(p, partition_of_name(name, p->partitions)), name, &target);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (err == ERR_NOT_FOUND || !id_eq(target.owner, p->caller.account)) {
+        reason = "Dead letter target does not exist";
+    } else if (bytes_eq(name, st->queue.topic)) {
+        reason = "A queue cannot be its own dead-letter queue";
+    } else if (sqs_is_fifo(name) != sqs_is_fifo(st->queue.topic)) {
+        reason = "Dead-letter queue must be same type of queue as the source";
+    } else if (!sqs_allows_source(p, &target, st->queue.topic)) {
+        reason = "The RedriveAllowPolicy of the dead-letter queue does not allow this queue";
+    }
+    return reason == NULL ? OK
+                          : sqs_refuse(p, SQS_INVALID_PARAMETER,
+                                       "The value for parameter RedrivePolicy is invalid. Reason: %s.", reason);
+}
+
+static enum err respond_with_url(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    sqs_text(sqs_response_begin(p->reply, st->in), "QueueUrl", sqs_url(p, st->queue.topic));
+    sqs_response_end(p->reply, st->in);
+    return procedure_done(p);
+}
+
+/* ---- CreateQueue ---- */
+
+enum { CREATE_LOOK = 1 };
+
+static enum err create_begin(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    TRY(sqs_begin(p));
+    const struct bytes name = st->request->queue_name;
+    TRY(name.ptr != NULL ? OK : sqs_missing(p, "QueueName"));
+    if (!sqs_is_queue_name(name)) {
+        return sqs_refuse(p, SQS_INVALID_PARAMETER,
+                          "A queue's name has 1 to 80 letters, digits, hyphens and underscores, does not begin with a "
+                          "hyphen, and may end with .fifo.");
+    }
+    TRY(sqs_choose_queue(p, name));
+    TRY(sqs_settings_parse(p, true));
+    procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+    return client_find_home(p);
+}
+
+/* Another request may be faster, so the next step looks again. */
+static enum err create_topic(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    struct put_in *put = put_new(p);
+    TRY(st->rounds++ < ROUNDS_MAX ? check_dead_letter_queue(p) : ERR_OVERLOADED);
+    put->only_creates = true;
+    PUT_SET(retain_acked, false);
+    PUT_SET(max_attempts, 0);
+    PUT_SET(retention_ms, retention_default_ms);
+    PUT_SET(batch_retries, true);
+    PUT_SET(keep_metadata, true);
+    if (sqs_is_fifo(st->queue.topic)) {
+        PUT_SET(dedup_window_ms, fifo_dedup_window_ms);
+    }
+    TRY(sqs_settings_apply(p, BYTES_NONE, put));
+    sqs_operate(p, QUEUE_PUT, put);
+    procedure_goto(p, CREATE_LOOK);
+    return OK;
+}
+
+/* The topic and its dead-letter queue are two commands. A request that finds only the first completes the creation. */
+static enum err create_look(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    const struct sqs_settings *wanted = st->settings;
+    struct sqs_queue queue;
+    enum err err = client_found(p);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? create_topic(p) : err;
+    }
+    if (!sqs_may_use(p, &st->client.topic)) {
+        return sqs_refuse(
+            p, SQS_QUEUE_EXISTS,
+            "Another account has a queue with this name, and names are unique in the cluster: choose another.");
+    }
+    TRY(describe(p, &queue));
+    const bool is_owner = client_may(p, USE_MANAGE) == OK;
+    const bool lacks_target = is_owner && wanted->dead_letter_queue.len > 0 && queue.dead_letter_queue.len == 0;
+    if (lacks_target) {
+        queue.dead_letter_queue = wanted->dead_letter_queue;
+    }
+    const char *attribute = sqs_settings_differ(p, &queue);
+    if (attribute != NULL) {
+        return sqs_refuse(p, SQS_QUEUE_EXISTS,
+                          "A queue already exists with the same name and a different value for attribute %s",
+                          attribute);
+    }
+    if (lacks_target || (is_owner && st->rounds > 0)) {
+        TRY(check_dead_letter_queue(p));
+        put_group(p);
+    }
+    return OK;
+}
+
+const struct step sqs_create_steps[] = {
+    {"begin", create_begin, false}, {"look", create_look, false}, {"respond", respond_with_url, false}, {0}};
+
+/* ---- GetQueueUrl ---- */
+
+static enum err url_begin(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    TRY(sqs_begin(p));
+    TRY(st->request->queue_name.ptr != NULL ? sqs_choose_queue(p, st->request->queue_name)
+                                            : sqs_missing(p, "QueueName"));
+    return client_find_fresh(p);
+}
+
+static enum err url_respond(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    TRY(client_found(p));
+    return sqs_may_use(p, &st->client.topic) ? respond_with_url(p) : ERR_NOT_FOUND;
+}
+
+const struct step sqs_url_steps[] = {{"begin", url_begin, false}, {"respond", url_respond, false}, {0}};
+
+/* ---- GetQueueAttributes and ListQueueTags ---- */
+
+#define FIND_STEPS                                                              \
+    {"begin", sqs_begin_with_queue, false}, {"find", client_find_fresh, false}, \
+    {                                                                           \
+        "found", sqs_found, false                                               \
+    }
+enum { GET_RESPOND = 6 };
+
+static enum err get_topic(struct procedure *p)
+{
+    bool wants_counts;
+    TRY(sqs_attribute_names_check(p, &wants_counts));
+    if (wants_counts) {
+        sqs_operate(p, QUEUE_GET, p->in);
+    } else {
+        procedure_goto(p, GET_RESPOND);
+    }
+    return OK;
+}
+
+static enum err get_group(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    struct topic_out topic = {0};
+    TRY(field_unpack(topic_out_fields, buf_bytes(&p->answer.body), &topic));
+    st->counts = (struct sqs_counts){.visible = topic.messages, .delayed = topic.delayed};
+    sqs_operate(p, QUEUE_GROUP, p->in);
+    return OK;
+}
+
+/* Without the group, or the permission to see it, all messages count as visible. */
+static enum err got_group(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    struct queue_group_out group = {0};
+    if (p->err != OK) {
+        return p->err == ERR_NOT_FOUND || p->err == ERR_FORBIDDEN ? OK : p->err;
+    }
+    TRY(field_unpack(queue_group_out_fields, buf_bytes(&p->answer.body), &group));
+    st->counts.visible = group.depth;
+    st->counts.not_visible = group.in_flight + group.waiting;
+    return OK;
+}
+
+static enum err get_respond(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    struct sqs_queue queue;
+    TRY(describe(p, &queue));
+    sqs_attributes_write(p, sqs_response_begin(p->reply, st->in), &queue);
+    sqs_response_end(p->reply, st->in);
+    return OK;
+}
+
+const struct step sqs_get_steps[] = {FIND_STEPS,
+                                     {"topic", get_topic, false},
+                                     {"group", get_group, false},
+                                     {"counted", got_group, true},
+                                     {"respond", get_respond, false},
+                                     {0}};
+
+static enum err tags_respond(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    const struct sqs_writer w = sqs_response_begin(p->reply, st->in);
+    struct field_map tags = field_map_of(st->client.topic.tags);
+    struct bytes key, value;
+    bool is_open = false;
+    while (field_map_next(&tags, &key, &value)) {
+        if (!bytes_start_with(key, BYTES_LIT(SQS_RESERVED_TAG))) {
+            if (!is_open) {
+                sqs_open(w, "Tags", '{');
+            }
+            is_open = true;
+            sqs_pair(w, "Tag", "Key", key, value);
+        }
+    }
+    if (is_open) {
+        sqs_close(w, '}');
+    }
+    sqs_response_end(p->reply, st->in);
+    return OK;
+}
+
+const struct step sqs_tags_steps[] = {FIND_STEPS, {"respond", tags_respond, false}, {0}};
+
+/* ---- SetQueueAttributes, TagQueue and UntagQueue ---- */
+
+enum { CHANGE_FIND = 1 };
+
+static enum err change_begin(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    TRY(sqs_begin_with_queue(p));
+    if (p->steps == sqs_set_steps) {
+        TRY(st->request->attributes.len > 0 ? OK : sqs_missing(p, "Attributes"));
+    } else if (p->steps == sqs_tag_steps) {
+        TRY(st->request->tags.len > 0 ? OK : sqs_missing(p, "Tags"));
+    } else {
+        TRY(st->request->tag_keys.len > 0 ? OK : sqs_missing(p, "TagKeys"));
+    }
+    return sqs_settings_parse(p, false);
+}
+
+static enum err change_found(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    TRY(sqs_found(p));
+    TRY(client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE));
+    if (st->settings->dead_letter_queue.len > 0) {
+        procedure_read(p, partition_of_name(st->settings->dead_letter_queue, p->partitions));
+    }
+    return OK;
+}
+
+/* A dead-letter queue is set before the limit of attempts, and removed after it, so no message dies without one. */
+static enum err change_add_target(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    TRY(sqs_settings_apply(p, st->client.topic.tags, put_new(p))); /* it may refuse */
+    if (st->settings->dead_letter_queue.len > 0) {
+        TRY(check_dead_letter_queue(p));
+        put_group(p);
+    }
+    return OK;
+}
+
+static enum err change_topic(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    struct put_in *put = put_new(p);
+    TRY(sqs_settings_apply(p, st->client.topic.tags, put));
+    if (st->settings->tags_len > 0) {
+        struct bytes *before = arena_alloc(p->arena, sizeof *before);
+        *before = topic_tags(&st->client.topic);
+        put->tags_before = before;
+    }
+    sqs_operate(p, QUEUE_PATCH, put);
+    return OK;
+}
+
+static enum err change_remove_target(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    if (p->err == ERR_CONFLICT) { /* somebody else has changed the tags */
+        st->client.shards = 0;
+        st->client.topic = (struct topic){0};
+        procedure_goto(p, CHANGE_FIND);
+        return ++st->rounds < ROUNDS_MAX ? OK : ERR_OVERLOADED;
+    }
+    TRY(p->err);
+    if (st->settings->has_redrive_policy && st->settings->dead_letter_queue.len == 0) {
+        put_group(p);
+    }
+    return OK;
+}
+
+#define CHANGE_STEPS                                                                                    \
+    {"begin", change_begin, false}, {"find", client_find_fresh, false}, {"found", change_found, false}, \
+        {"add_target", change_add_target, false}, {"change", change_topic, false},                      \
+        {"remove_target", change_remove_target, true},                                                  \
+    {                                                                                                   \
+        "done", sqs_done, false                                                                         \
+    }
+const struct step sqs_set_steps[] = {CHANGE_STEPS, {0}};
+const struct step sqs_tag_steps[] = {CHANGE_STEPS, {0}};
+const struct step sqs_untag_steps[] = {CHANGE_STEPS, {0}};
+
+/* ---- PurgeQueue and DeleteQueue ---- */
+
+static enum err purge(struct procedure *p)
+{
+    sqs_operate(p, QUEUE_TOPIC_PURGE, p->in);
+    return OK;
+}
+
+static enum err remove_topic(struct procedure *p)
+{
+    sqs_operate(p, QUEUE_DELETE, p->in);
+    return OK;
+}
+
+const struct step sqs_purge_steps[] = {FIND_STEPS, {"purge", purge, false}, {"done", sqs_done, false}, {0}};
+const struct step sqs_remove_steps[] = {FIND_STEPS, {"delete", remove_topic, false}, {"done", sqs_done, false}, {0}};

@@ -1,0 +1,146 @@
+"""Unmodified SQS clients on three nodes behind HAProxy, which has the configuration of the reference."""
+import contextlib
+import itertools
+import os
+import re
+import signal
+import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+import harness
+import sqs
+from harness import free_ports, wait
+from harness.client import Endpoint
+from harness.settings import ROOT, SLOW
+
+pytestmark = [pytest.mark.soak, pytest.mark.release, pytest.mark.failover]
+SUPPORT, PYTHON = ROOT / "tests/e2e/support", "/usr/bin/python3"
+TASKS, GROUPS = 5000, "abcd"
+
+
+@contextlib.contextmanager
+def running(*command, **options):
+    with subprocess.Popen(command, process_group=0, **options) as process:
+        try:
+            yield process
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    """It has one data partition, so that one's leader is the leader of every queue."""
+    with harness.Cluster(3, "--partitions", "1", start=False) as made:
+        ports, (port,) = made.add_facade("sqs"), free_ports(1)
+        made.start()
+        text = re.search(r"```haproxy\n(.*?)```", (ROOT / "docs/reference/facade-sqs.md").read_text(), re.S)[1]
+        text = text.replace("bind :9324", f"bind 127.0.0.1:{port}")
+        for i, node in enumerate(made.nodes):
+            text = text.replace(f"10.0.0.{i + 1}:9324 check port 8080", f"127.0.0.1:{ports[i]} check port {node.port}")
+        assert text.count("127.0.0.1") == 4 and "10.0.0" not in text
+        (tmp_path / "haproxy.cfg").write_text(text)
+        key, made.done = sqs.new_key(made.nodes[0]), tmp_path / "done"
+        made.env, made.sqs = sqs.environment(port, key) | {"DONE": str(made.done)}, sqs.client(port, key, attempts=10)
+        made.done.touch()
+        with running("/usr/sbin/haproxy", "-db", "-f", tmp_path / "haproxy.cfg"):
+            wait("HAProxy passes requests on", lambda: Endpoint("127.0.0.1", port).probe("/")[0] == 403)
+            yield made
+
+
+def output(cluster, *command, **env):
+    return subprocess.check_output(command, env=cluster.env | env, text=True, timeout=60 * SLOW)
+
+
+def celery_worker(cluster):
+    return running(PYTHON, "-m", "celery", "-A", "sqs_celery", "worker", "--concurrency", "2", cwd=SUPPORT, env=cluster.env)
+
+
+def done(cluster):
+    return cluster.done.read_text().splitlines()
+
+
+def wait_empty(cluster, name):
+    url = cluster.sqs.get_queue_url(QueueName=name)["QueueUrl"]
+    names = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"]
+    wait(name + " is empty", lambda: cluster.sqs.get_queue_attributes(QueueUrl=url, AttributeNames=names)["Attributes"]
+         == dict.fromkeys(names, "0"), 60, 0.2)
+
+
+@pytest.mark.parametrize("client", ["sdk", "consumer"])
+def test_javascript(cluster, client):
+    assert output(cluster, "node", SUPPORT / "sqs_clients.js", client, NODE_PATH=sqs.installed("--aws-js")) == "ok\n"
+
+
+def test_symfony_messenger(cluster):
+    assert output(cluster, "php", SUPPORT / "sqs_clients.php").splitlines() == [
+        "é", "delayed", "0 left", "first", "second", "0 left"]
+    wait_empty(cluster, "symfony")
+
+
+def test_celery_with_retries_and_countdowns(cluster):
+    with celery_worker(cluster):
+        output(cluster, PYTHON, SUPPORT / "sqs_celery.py", "few")
+        wait("the tasks are done", lambda: len(done(cluster)) >= 3, 60, 0.1)
+        wait_empty(cluster, "celery")
+    assert sorted(done(cluster)) == ["after 2 retries", "after a countdown", "é"]
+
+
+class Fifo:
+    """A producer and two consumers of a FIFO queue."""
+
+    def __init__(self, client):
+        attributes = {"FifoQueue": "true", "ContentBasedDeduplication": "true", "VisibilityTimeout": str(int(5 * SLOW))}
+        self.client, self.url = client, client.create_queue(QueueName="orders.fifo", Attributes=attributes)["QueueUrl"]
+        self.enough, self.drained, self.seen = threading.Event(), threading.Event(), {group: [] for group in GROUPS}
+
+    def produce(self):
+        for number in itertools.count():
+            if self.enough.wait(0.1):
+                return number
+            sent = self.client.send_message_batch(QueueUrl=self.url, Entries=[
+                {"Id": group, "MessageGroupId": group, "MessageBody": f"{group}{number}"} for group in GROUPS])
+            assert sent["Failed"] == []
+
+    def consume(self):
+        while not self.drained.is_set():
+            response = self.client.receive_message(QueueUrl=self.url, MaxNumberOfMessages=10, WaitTimeSeconds=1)
+            if messages := response.get("Messages"):
+                for message in messages:
+                    self.seen[message["Body"][0]].append(int(message["Body"][1:]))
+                self.client.delete_message_batch(QueueUrl=self.url, Entries=[
+                    {"Id": one["MessageId"], "ReceiptHandle": one["ReceiptHandle"]} for one in messages])
+
+
+@pytest.mark.timeout(1200)
+def test_celery_and_a_fifo_queue_while_the_leader_is_killed_twice(cluster):
+    cluster.sqs.create_queue(QueueName="celery", Attributes={"VisibilityTimeout": "10"})  # Celery would make it 30 minutes
+    fifo = Fifo(cluster.sqs)
+    with ThreadPoolExecutor() as pool, contextlib.ExitStack() as stack:
+        stack.callback(fifo.drained.set)
+        stack.callback(fifo.enough.set)
+        stack.enter_context(celery_worker(cluster))
+        sender = stack.enter_context(running(PYTHON, SUPPORT / "sqs_celery.py", str(TASKS), env=cluster.env))
+        producer, *consumers = map(pool.submit, (fifo.produce, fifo.consume, fifo.consume))
+        for count in TASKS // 10, TASKS // 3:
+            wait(f"{count} tasks are done", lambda: len(done(cluster)) >= count, 120, 0.1)
+            leader = cluster.leader(1)
+            cluster.kill(leader)
+            at_kill = len(done(cluster))
+            assert at_kill < TASKS - 200
+            wait("tasks go on without that node", lambda: len(done(cluster)) > at_kill + 100, 60, 0.1)
+            cluster.start()
+        wait("all tasks are done", lambda: len(set(done(cluster))) == TASKS, 120, 0.2)
+        fifo.enough.set()
+        sent = producer.result()
+        for name in "celery", "orders.fifo":
+            wait_empty(cluster, name)
+        assert sender.wait() == 0
+    assert [consumer.result() for consumer in consumers] == [None, None]
+    assert set(done(cluster)) == set(map(str, range(TASKS)))
+    for seen in fifo.seen.values():  # one that was not deleted comes again before the next
+        assert [number for number, _ in itertools.groupby(seen)] == list(range(sent))
+    print(f"{len(done(cluster)) - TASKS} tasks ran twice; {sent} messages in each FIFO group")

@@ -1,0 +1,143 @@
+"""Clients of the SQS facade: botocore with the newest service model in either format, and signed requests by hand."""
+import contextlib
+import copy
+import datetime
+import functools
+import itertools
+import json
+import os
+import subprocess
+import time
+from pathlib import Path
+
+import botocore.session
+import pytest
+from botocore.auth import SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.config import Config
+from botocore.credentials import Credentials
+from botocore.exceptions import ClientError
+
+from harness.client import Client, expect
+from harness.settings import ROOT, SLOW
+
+FORMATS, REGION = ("json", "query"), "eu-north-1"
+ISOLATED = {"AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull}
+os.environ.update(ISOLATED)
+
+numbers = itertools.count()
+
+
+def installed(option):
+    return Path(subprocess.check_output([ROOT / "tools/deps", option], text=True).strip())
+
+
+def environment(port, key):
+    """All that a client in another process is told."""
+    return {"PATH": os.environ["PATH"], "SQS_ENDPOINT": f"http://127.0.0.1:{port}", "AWS_DEFAULT_REGION": REGION,
+            "AWS_REGION": REGION, "AWS_ACCESS_KEY_ID": key["access_key_id"],
+            "AWS_SECRET_ACCESS_KEY": key["secret_access_key"], "PYTHONDONTWRITEBYTECODE": "1", **ISOLATED}
+
+
+def signing_key(user, **more):
+    return expect(user.post("/v1/api-keys", {"name": "sqs", "signing": True, **more}), 201)
+
+
+def new_key(node, **more):
+    """Of a new account."""
+    return signing_key(node.signup(f"sqs{next(numbers)}"), **more)
+
+
+# ---- the service model ----
+
+@functools.cache
+def last_query_model():
+    return json.loads((Path(botocore.__file__).parent / "data/sqs/2012-11-05/service-2.json").read_text())
+
+
+@functools.cache
+def model(wire_format="json"):
+    """AWS now publishes it only for JSON. The names on the wire of the query format come from the last model that had
+    them, and for later additions from the API reference."""
+    if wire_format == "json":
+        path, = installed("--boto3").glob("lib/python3.??/site-packages/botocore/data/sqs/*/service-2.json")
+        return json.loads(path.read_text())
+    made, old = copy.deepcopy(model()), last_query_model()
+    made["metadata"] = old["metadata"]
+    for name, shape in made["shapes"].items():
+        before = old["shapes"].get(name, {})
+        pairs = [(shape, before), *((shape[part], before.get(part, {})) for part in ("member", "key", "value") if part in shape),
+                 *((member, before.get("members", {}).get(part, {})) for part, member in shape.get("members", {}).items())]
+        for new, source in pairs:
+            new.update({trait: source[trait] for trait in ("locationName", "flattened", "error") if trait in source})
+    made["shapes"]["MessageSystemAttributeList"]["member"]["locationName"] = "MessageSystemAttributeName"
+    made["shapes"]["ListMessageMoveTasksResultEntryList"]["member"]["locationName"] = "ListMessageMoveTasksResultEntry"
+    for name, operation in made["operations"].items():
+        operation.get("output", {})["resultWrapper"] = name + "Result"
+    return made
+
+
+@functools.cache
+def session(wire_format):
+    made = botocore.session.Session()
+    loader = made.get_component("data_loader")
+    load = loader.load_service_model
+    loader.load_service_model = lambda name, kind, api_version=None: (
+        model(wire_format) if kind == "service-2" else load(name, kind, api_version))
+    return made
+
+
+# ---- clients ----
+
+class Signer(SigV4Auth):
+    """botocore's, with a clock that can follow advance()."""
+
+    def __init__(self, key, clock=time.time, service="sqs", region=REGION):
+        super().__init__(Credentials(key["access_key_id"], key["secret_access_key"]), service, region)
+        self.clock = clock
+
+    def _modify_request_before_signing(self, request):
+        date = datetime.datetime.fromtimestamp(self.clock(), datetime.timezone.utc)
+        request.context["timestamp"] = date.strftime("%Y%m%dT%H%M%SZ")
+        super()._modify_request_before_signing(request)
+
+
+def client(port, key, wire_format="json", clock=time.time, attempts=1):
+    """It leaves the checking of parameters to the server."""
+    config = Config(signature_version=botocore.UNSIGNED, parameter_validation=False, proxies={}, read_timeout=30 * SLOW,
+                    retries={"total_max_attempts": attempts, "mode": "standard"})
+    made = session(wire_format).create_client("sqs", REGION, endpoint_url=f"http://127.0.0.1:{port}", config=config)
+    made.meta.events.register_last("request-created", lambda request, **_: Signer(key, clock).add_auth(request))
+    return made
+
+
+@contextlib.contextmanager
+def refused(code, status=400, text=""):
+    with pytest.raises(ClientError) as raised:
+        yield
+    response = raised.value.response
+    assert response["Error"]["Code"].removeprefix("AWS.SimpleQueueService.") == code, response
+    assert response["ResponseMetadata"]["HTTPStatusCode"] == status and text in response["Error"]["Message"], response
+
+
+class Request:
+    """A signed request whose parts a test can change before it is sent."""
+
+    def __init__(self, port, signer, action=None, body=b"", method="POST", path="/", headers=None):
+        """With an action, in the JSON format."""
+        self.port, self.method, self.path = port, method, path
+        self.body = body if isinstance(body, bytes) else json.dumps(body).encode()
+        headers = {"Host": f"127.0.0.1:{port}", "Content-Type": "application/x-www-form-urlencoded", **(headers or {})}
+        if action:
+            headers.update({"Content-Type": "application/x-amz-json-1.0", "X-Amz-Target": "AmazonSQS." + action})
+        signed = AWSRequest(method, f"http://127.0.0.1:{port}{path}", headers, self.body)
+        signer.add_auth(signed)
+        self.headers = dict(signed.headers)
+
+    def send(self):
+        with contextlib.closing(Client(self.port)) as connection:
+            return connection.exchange(self.method, self.path, self.body, self.headers)
+
+    def __bytes__(self):
+        head = "".join(f"{name}: {value}\r\n" for name, value in self.headers.items())
+        return f"{self.method} {self.path} HTTP/1.1\r\n{head}Content-Length: {len(self.body)}\r\n\r\n".encode() + self.body

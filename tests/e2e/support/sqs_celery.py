@@ -1,0 +1,30 @@
+"""A Celery application whose tasks append to the file DONE. As a program: `sqs_celery.py few|COUNT` sends tasks."""
+import os
+import sys
+import time
+
+from celery import Celery
+
+app = Celery("sqs_celery", broker=os.environ["SQS_ENDPOINT"].replace("http:", "sqs:"))
+
+
+@app.task(name="note")
+def note(text, not_before=0):
+    with open(os.environ["DONE"], "a") as file:
+        file.write(f"{text}\n" if time.time() >= not_before else "too early\n")
+
+
+@app.task(name="flaky", bind=True)
+def flaky(task):
+    if task.request.retries < 2:
+        raise task.retry(countdown=1)
+    note(f"after {task.request.retries} retries")
+
+
+if __name__ == "__main__" and sys.argv[1] == "few":
+    note.delay("é")
+    note.apply_async(["after a countdown", time.time() + 3], countdown=3)
+    flaky.delay()
+elif __name__ == "__main__":
+    for number in range(int(sys.argv[1])):
+        note.delay(number)
