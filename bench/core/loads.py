@@ -162,7 +162,7 @@ class Queue:
         self.load("declare")
         servers.drain()
 
-    def load(self, mode: str, **flags: float) -> dict[str, float]:
+    def load(self, mode: str, **flags: float | str) -> dict[str, float]:
         """Returns the program's counts. `messages` and `seconds` leave out the warm-up."""
         flags.setdefault("size", VALUE_BYTES)
         words = (f"--{name.replace('_', '-')}={value}" for name, value in flags.items())

@@ -44,6 +44,7 @@ TARGETS = [
     Target("JavaScript, concurrency 100: jobs/s", "BullMQ", floor=1, goal=3),
 
     Target("CPU per write, four workers over one", floor=1.3),
+    Target("CPU per message, SQS over /v1", floor=1.5),
     Target("publish by 100: disk bytes per byte", floor=9),
     Target("checkpoints of a sparse 100 GiB state, % of a core", floor=1),
 

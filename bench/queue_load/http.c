@@ -1,7 +1,5 @@
 /* belfry: a request a batch, and an answer before the next one. */
-#include <stdlib.h>
-
-#include "bench/queue_load/load.h"
+#include "bench/queue_load/answer.h"
 
 static void add_head(struct conn *conn, const char *method, const char *tail, size_t body_len)
 {
@@ -15,61 +13,6 @@ static void add_request(struct conn *conn, const char *method, const char *tail,
 {
     add_head(conn, method, tail, body.len);
     buf_add_bytes(&conn->out, body);
-}
-
-struct answer {
-    unsigned status;
-    struct bytes body;
-};
-
-/* The bytes behind what is looked for, up to the end; none when it is not there. */
-static struct bytes behind(struct bytes in, const char *what)
-{
-    size_t len = strlen(what);
-    const uint8_t *at = in.len == 0 ? NULL : memmem(in.ptr, in.len, what, len);
-    return at == NULL ? BYTES_NONE : bytes_of(at + len, in.len - (size_t)(at + len - in.ptr));
-}
-
-/* The bytes of a whole answer; 0 when more are needed. */
-static size_t parse_answer(struct bytes in, struct answer *out)
-{
-    struct bytes rest = behind(in, "\r\n\r\n");
-    if (rest.ptr == NULL) {
-        return 0;
-    }
-    struct bytes head = bytes_of(in.ptr, in.len - rest.len);
-    struct bytes length = behind(head, "\r\nContent-Length: ");
-    size_t len = length.ptr == NULL ? 0 : strtoul((const char *)length.ptr, NULL, 10);
-    if (rest.len < len) {
-        return 0;
-    }
-    if (!bytes_start_with(head, BYTES_LIT("HTTP/1.1 "))) {
-        load_fail("not an answer: %.*s", (int)head.len, head.ptr);
-    }
-    out->status = (unsigned)strtoul((const char *)head.ptr + 9, NULL, 10);
-    out->body = bytes_of(rest.ptr, len);
-    return head.len + len;
-}
-
-static void expect(const struct answer *answer, unsigned status, const char *what)
-{
-    if (answer->status != status) {
-        load_fail("%s: %u %.*s", what, answer->status, (int)answer->body.len, answer->body.ptr);
-    }
-}
-
-/* Blocking. */
-static unsigned ask(struct conn *conn)
-{
-    struct answer answer;
-    size_t used;
-    conn_send(conn);
-    do {
-        conn_read(conn);
-        used = parse_answer(conn_in(conn), &answer);
-    } while (used == 0);
-    conn_use(conn, used);
-    return answer.status;
 }
 
 static void add_receive(struct conn *conn)
@@ -122,16 +65,6 @@ static void consume(struct conn *conn)
     add_receive(conn);
 }
 
-/* The string that begins here, in JSON; none of ours has an escape. */
-static struct bytes string_at(struct bytes in)
-{
-    const uint8_t *end = memchr(in.ptr, '"', in.len);
-    if (end == NULL) {
-        load_fail("a string without an end");
-    }
-    return bytes_of(in.ptr, (size_t)(end - in.ptr));
-}
-
 /* A server that is older than the field `ack` of a receive has refused it. */
 static bool acks_apart;
 
@@ -139,7 +72,7 @@ static bool acks_apart;
 static void acknowledge(struct conn *conn)
 {
     struct buf body = {NULL, 0, 0};
-    conn->acking = acks_apart || conn->options->workload != RECEIVE;
+    conn->acking = acks_apart || conn->options->workload != RECEIVE || conn->options->ack == ACK_AWAITED;
     if (conn->acking) {
         buf_add_lit(&body, "{\"receipts\":[");
     } else {

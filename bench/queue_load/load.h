@@ -62,7 +62,7 @@ struct conn {
     struct buf replies;           /* receipts, or where the next acknowledgement goes */
 };
 
-extern const struct protocol protocol_http, protocol_amqp, protocol_nats;
+extern const struct protocol protocol_http, protocol_amqp, protocol_nats, protocol_sqs;
 
 /* The next body: the digits of its time, then random text. Valid until the next call. */
 struct bytes load_body(struct load *load);

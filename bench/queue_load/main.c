@@ -1,17 +1,17 @@
-/* bench_queue_load http|amqp|nats declare|publish|receive|latency --ports=A,B,C [options]: see bench/run. */
+/* bench_queue_load http|amqp|nats|sqs declare|publish|receive|latency --ports=A,B,C [options]: see bench/run. */
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "bench/queue_load/run.h"
 
-static const struct protocol *const protocols[] = {&protocol_http, &protocol_amqp, &protocol_nats};
+static const struct protocol *const protocols[] = {&protocol_http, &protocol_amqp, &protocol_nats, &protocol_sqs};
 static const char *const workloads[] = {"declare", "publish", "receive", "latency"};
 static const char *const ack_modes[] = {"each", "all", "awaited"};
 
 _Noreturn static void usage(void)
 {
-    load_fail("usage: bench_queue_load http|amqp|nats declare|publish|receive|latency --ports=A,B,C\n"
+    load_fail("usage: bench_queue_load http|amqp|nats|sqs declare|publish|receive|latency --ports=A,B,C\n"
               "  [--queue=NAME] [--queues=1] [--publishers=8] [--consumers=8] [--batch=1] [--size=200] [--rate=500]\n"
               "  [--count=N] [--warm-up=1] [--seconds=5] [--token=T] [--ack=each|all|awaited] [--pending=N]");
 }
