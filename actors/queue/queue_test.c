@@ -1151,6 +1151,7 @@ static void m_run_due(struct world *world, bool dates)
         case TIME_DEAD: m_burial_ends(event.topic, event.group, event.b, world->now); break;
         case TIME_ROOM:
         case TIME_RATE:
+        case TIME_MOVE:
         case TIME_SPLIT:
         case TIME_SWEEP: fail();
         }
@@ -2221,6 +2222,7 @@ static uint8_t m_settle_one(struct world *world, struct m_topic *topic, struct m
     case SETTLE_BURY: m_bury(topic, group, place, world->index, now); break;
     case SETTLE_ACK:
     case SETTLE_EXTEND: m_finish(topic, group, place, now); break;
+    case SETTLE_ACK_LATE: fail();
     }
     return SETTLED_OK;
 }
