@@ -21,7 +21,11 @@ static void take_notice(struct partition *partition, const struct notice *notice
 {
     struct node *node = partition->node;
     switch ((enum notice_topic)notice->topic) {
-    case NOTICE_REVOKED: revocations_add(node->revocations, notice->payload, stamp_now(node).now_ms); return;
+    case NOTICE_REVOKED:
+        for (struct bytes rest = notice->payload, one; field_objects_next(&rest, &one);) {
+            revocations_add(node->revocations, one, stamp_now(node).now_ms);
+        }
+        return;
     case NOTICE_KEYS: CHECK(sealed_add_key(node, notice->payload) == OK); return;
     case NOTICE_DATES: clocks_notice(node, notice->payload); return;
     case NOTICE_MEMBERS: upgrade_notice(node, notice->payload); return;

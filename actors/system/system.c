@@ -92,6 +92,18 @@ static enum err replace(struct command_context *ctx, struct bytes key, struct re
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+/* All revocations of a command share one notice, since an account has more keys than a command has notices. */
+static void notify_revoked(struct command_context *ctx, const struct revocation *row)
+{
+    struct buf all = {0};
+    if (ctx->notices_len > 0 && ctx->notices[ctx->notices_len - 1].topic == NOTICE_REVOKED) {
+        buf_add_bytes(&all, ctx->notices[--ctx->notices_len].payload);
+    }
+    field_objects_add(&all, revocation_fields, row);
+    context_notify(ctx, NOTICE_REVOKED, buf_bytes(&all));
+    buf_free(&all);
+}
+
 static enum err revoke(struct command_context *ctx, const struct revoke *in)
 {
     struct buf key = {0}, until = {0}, packed = {0};
@@ -119,7 +131,7 @@ static enum err revoke(struct command_context *ctx, const struct revoke *in)
         err = rows_put(ctx->rows, TABLE_REVOKED_TIME, buf_bytes(&until), BYTES_NONE);
     }
     if (err == OK) {
-        context_notify(ctx, NOTICE_REVOKED, buf_bytes(&packed));
+        notify_revoked(ctx, &row);
     }
     buf_free(&key);
     buf_free(&until);

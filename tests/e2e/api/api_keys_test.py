@@ -176,10 +176,12 @@ def test_a_long_poll_gets_nothing_after_its_key_is_revoked(cluster):
 @pytest.mark.parametrize("verb", ("disable", "delete"))
 def test_keys_end_with_their_account(cluster, verb):
     ada = sign_up(cluster)
-    key = new_key(ada)["key"]
-    expect(cluster.nodes[1].client(key).get("/v1/reminders"), 200)
+    keys = [new_key(ada)["key"] for _ in range(50)]  # as many as an account can have
+    for key in keys:
+        expect(cluster.nodes[1].client(key).get("/v1/reminders"), 200)
     operate(cluster.nodes[0], "accounts", verb, ada.user["username"])
-    wait_refused(cluster, key)
+    for key in keys:
+        wait_refused(cluster, key)
 
 
 def test_a_bot(cluster):
