@@ -301,7 +301,7 @@ bool sigv4_matches(struct sigv4_hasher *hasher, const struct http_request *http,
     buf_add_char(text, '\n');
     add_query(text, http->query);
     buf_add_char(text, '\n');
-    for (struct bytes rest = signature->signed_headers; rest.ptr != NULL;) {
+    for (struct bytes rest = signature->signed_headers; rest.len > 0;) {
         add_header(text, http, bytes_cut(&rest, ';'));
     }
     buf_add_char(text, '\n');

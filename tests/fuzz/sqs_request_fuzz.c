@@ -1,5 +1,5 @@
-/* The body of an SQS request (fuzz_expand), decoded as JSON and as a form. Whatever decodes has UTF-8 texts and bounded,
- * ordered lists; its message's attributes go through the queue's checks; and as XML its body has no markup. */
+/* The body of an SQS request (fuzz_expand), decoded as JSON and as a form. Whatever decodes has UTF-8 texts and
+ * bounded, ordered lists; its message's attributes go through the queue's checks; and as XML its body has no markup. */
 #include <stdlib.h>
 
 #include "actors/facades/sqs/sqs_request.h"
@@ -80,7 +80,7 @@ static void check(struct bytes body, bool is_json)
     } else {
         CHECK(why != NULL && why[0] != 0);
     }
-    arena_free(&arena);
+    arena_close(&arena);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)

@@ -76,7 +76,8 @@ def test_deduplication_by_body_and_per_key(ada):
 
 
 def test_attributes_and_metadata(node, ada):
-    attributes = [{"name": "long", "type": "String", "value": "é" * 5000}, {"name": "n", "type": "Number.int", "value": "7"},
+    attributes = [{"name": "long", "type": "String", "value": "é" * 5000},
+                  {"name": "n", "type": "Number.int", "value": "7"},
                   {"name": "bytes", "type": "Binary", "value": "AP8="}]
     plain, keeping = Topic(ada), Topic(ada, keep_metadata=True)
     for topic in plain, keeping:

@@ -56,7 +56,8 @@ def output(cluster, *command, **env):
 
 
 def celery_worker(cluster):
-    return running(PYTHON, "-m", "celery", "-A", "sqs_celery", "worker", "--concurrency", "2", cwd=SUPPORT, env=cluster.env)
+    return running(PYTHON, "-m", "celery", "-A", "sqs_celery", "worker", "--concurrency", "2",
+                   cwd=SUPPORT, env=cluster.env)
 
 
 def done(cluster):
@@ -117,7 +118,7 @@ class Fifo:
 
 @pytest.mark.timeout(1200)
 def test_celery_and_a_fifo_queue_while_the_leader_is_killed_twice(cluster):
-    cluster.sqs.create_queue(QueueName="celery", Attributes={"VisibilityTimeout": "10"})  # Celery would make it 30 minutes
+    cluster.sqs.create_queue(QueueName="celery", Attributes={"VisibilityTimeout": "10"})  # not Celery's 30 minutes
     fifo = Fifo(cluster.sqs)
     with ThreadPoolExecutor() as pool, contextlib.ExitStack() as stack:
         stack.callback(fifo.drained.set)

@@ -33,7 +33,8 @@ def scenario(function):
 @contextlib.contextmanager
 def running(*flags):
     port, = free_ports(1)
-    with contextlib.closing(harness.Node("--partitions", "3", "--listen", f"127.0.0.1:{port},facade=sqs", *flags)) as node:
+    listener = f"127.0.0.1:{port},facade=sqs"
+    with contextlib.closing(harness.Node("--partitions", "3", "--listen", listener, *flags)) as node:
         node.sqs_port = port
         yield node.start()
 
@@ -80,7 +81,8 @@ class Account:
         self.node, self.format, self.key = node, wire_format, sqs.new_key(node)
         self.v1 = node.client(self.key["key"])
         self.client = sqs.client(node.sqs_port, self.key, wire_format, lambda: now_ms(node) / 1000)
-        self.client.meta.events.register("provide-client-params", lambda params, context, **_: context.update(sent=params))
+        self.client.meta.events.register("provide-client-params",
+                                         lambda params, context, **_: context.update(sent=params))
         self.client.meta.events.register("after-call", self.record)
 
     def record(self, http_response, parsed, model, context, **_):
@@ -109,7 +111,8 @@ class Account:
 class Queue:
     def __init__(self, account, name, attributes):
         self.account, self.name, self.arn = account, name, ARN + name
-        self.url = account.create_queue(QueueName=name, Attributes={"VisibilityTimeout": "600", **attributes})["QueueUrl"]
+        attributes = {"VisibilityTimeout": "600", **attributes}
+        self.url = account.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"]
 
     def __getattr__(self, action):
         return functools.partial(getattr(self.account, action), QueueUrl=self.url)
@@ -118,7 +121,7 @@ class Queue:
         return self.send_message(MessageBody=body, **more)
 
     def receive(self, **more):
-        everything = {"MaxNumberOfMessages": 10, "MessageSystemAttributeNames": ["All"], "MessageAttributeNames": ["All"]}
+        everything = dict(MaxNumberOfMessages=10, MessageSystemAttributeNames=["All"], MessageAttributeNames=["All"])
         return self.receive_message(**everything | more).get("Messages", [])
 
     def bodies(self, **more):
@@ -177,8 +180,8 @@ def creating_and_deleting(a):
     found = a.get_queue_attributes(QueueUrl=url, AttributeNames=["All"])["Attributes"]
     assert abs(int(found.pop("CreatedTimestamp")) - now_ms(a.node) / 1000) < 300 and found.pop("LastModifiedTimestamp")
     assert found == {"QueueArn": ARN + name, "DelaySeconds": "0", "MaximumMessageSize": "1048576",
-                     "MessageRetentionPeriod": "345600", "ReceiveMessageWaitTimeSeconds": "0", "VisibilityTimeout": "30",
-                     "SqsManagedSseEnabled": "false", "ApproximateNumberOfMessages": "0",
+                     "MessageRetentionPeriod": "345600", "ReceiveMessageWaitTimeSeconds": "0",
+                     "VisibilityTimeout": "30", "SqsManagedSseEnabled": "false", "ApproximateNumberOfMessages": "0",
                      "ApproximateNumberOfMessagesNotVisible": "0", "ApproximateNumberOfMessagesDelayed": "0"}
     assert a.create_queue(QueueName=name, Attributes={"VisibilityTimeout": "30"})["QueueUrl"] == url
     with refused("QueueAlreadyExists", text="VisibilityTimeout"):
@@ -310,7 +313,8 @@ def a_message_with_everything(a):
         md5(body), md5_of_attributes(ATTRIBUTES), md5_of_attributes(TRACE))
     message, = queue.receive(VisibilityTimeout=100)
     assert (message["MessageId"], message["Body"], message["MD5OfBody"]) == (sent["MessageId"], body, md5(body))
-    assert (message["MessageAttributes"], message["MD5OfMessageAttributes"]) == (ATTRIBUTES, md5_of_attributes(ATTRIBUTES))
+    assert message["MessageAttributes"] == ATTRIBUTES
+    assert message["MD5OfMessageAttributes"] == md5_of_attributes(ATTRIBUTES)
     system = message["Attributes"]
     assert 0 <= int(system["ApproximateFirstReceiveTimestamp"]) - int(system["SentTimestamp"]) < 300_000
     assert abs(int(system["SentTimestamp"]) - now_ms(a.node)) < 300_000
@@ -343,7 +347,8 @@ def bad_messages(a):
                 {"a b": string("c")}, {f"a{n}": string("b") for n in range(11)}):
         with refused("InvalidParameterValue"):
             queue.send("x", MessageAttributes=bad)
-    for more in ({"DelaySeconds": 901}, {"MessageDeduplicationId": "d"}, {"MessageSystemAttributes": {"a": string("b")}},
+    for more in ({"DelaySeconds": 901}, {"MessageDeduplicationId": "d"},
+                 {"MessageSystemAttributes": {"a": string("b")}},
                  {"MessageSystemAttributes": {"AWSTraceHeader": {"DataType": "Binary", "BinaryValue": b"x"}}}):
         with refused("InvalidParameterValue"):
             queue.send("x", **more)
@@ -543,7 +548,8 @@ def move_tasks(a):
     slow = {"SourceArn": dead.arn, "DestinationArn": elsewhere.arn, "MaxNumberOfMessagesPerSecond": 1}
     handle = a.start_message_move_task(**slow)["TaskHandle"]
     task = last_task(a, dead)
-    assert {**slow, "TaskHandle": handle, "Status": "RUNNING", "ApproximateNumberOfMessagesToMove": 300}.items() <= task.items()
+    assert {**slow, "TaskHandle": handle, "Status": "RUNNING"}.items() <= task.items()
+    assert task["ApproximateNumberOfMessagesToMove"] == 300
     assert abs(task["StartedTimestamp"] - now_ms(a.node)) < 300_000
     with refused("InvalidParameterValue", text="running"):
         a.start_message_move_task(**slow)

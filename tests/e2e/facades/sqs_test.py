@@ -193,7 +193,8 @@ def allowed(client, ada, own_url):
             getattr(client, action)(**request)
             found.add(action)
         except sqs.ClientError as error:
-            if (error.response["Error"]["Code"], error.response["ResponseMetadata"]["HTTPStatusCode"]) != ("AccessDenied", 403):
+            status = error.response["ResponseMetadata"]["HTTPStatusCode"]
+            if (error.response["Error"]["Code"], status) != ("AccessDenied", 403):
                 found.add(action)
     return found
 
@@ -234,7 +235,8 @@ def test_scopes(cluster):
     with refused("AccessDenied", 403, "scope"):
         client.create_queue(QueueName=ada.name + "-third")
     with refused("AccessDenied", 403, "scope"):
-        client.set_queue_attributes(QueueUrl=other, Attributes={"RedrivePolicy": json.dumps({"deadLetterTargetArn": arn})})
+        client.set_queue_attributes(QueueUrl=other,
+                                    Attributes={"RedrivePolicy": json.dumps({"deadLetterTargetArn": arn})})
     with refused("AccessDenied", 403, "scope"):
         client.start_message_move_task(SourceArn=arn + "-other", DestinationArn=arn)
 
@@ -245,11 +247,11 @@ def test_forms_of_the_query_format(cluster):
     ada = Account(cluster)
     path = "/000000000000/" + ada.name
     assert ada.request(None, b"Action=SendMessage&MessageBody=a+b%2B%0D", path=path).send().status == 200
-    assert ada.request(method="GET", path=path + "/?MessageBody=private%20words&Action=SendMessage").send().status == 200
+    assert ada.request(method="GET", path=path + "/?MessageBody=private%20text&Action=SendMessage").send().status == 200
     entries = b"&".join(b"SendMessageBatchRequestEntry.%d.%s=m%d" % (n, member, n)
                         for member in (b"MessageBody", b"Id") for n in (10, 2))
     assert ada.request(None, entries + b"&Action=SendMessageBatch", path=path).send().status == 200
-    assert ada.bodies() == ["a b+\r", "private words", "m2", "m10"]
+    assert ada.bodies() == ["a b+\r", "private text", "m2", "m10"]
     settle(cluster)
     assert "private" not in cluster.nodes[1].log_text()
 

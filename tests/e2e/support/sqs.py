@@ -8,7 +8,9 @@ import json
 import os
 import subprocess
 import time
+from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 import botocore.session
 import pytest
@@ -18,45 +20,49 @@ from botocore.config import Config
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 
-from harness.client import Client, expect
+from harness.client import Client, Response, expect
+from harness.node import Node
 from harness.settings import ROOT, SLOW
 
 FORMATS, REGION = ("json", "query"), "eu-north-1"
-ISOLATED = {"AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull}
+ISOLATED = {"AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": os.devnull,
+            "AWS_SHARED_CREDENTIALS_FILE": os.devnull}
 os.environ.update(ISOLATED)
 
+Key = dict[str, str]
+Clock = Callable[[], float]
 numbers = itertools.count()
 
 
-def installed(option):
+def installed(option: str) -> Path:
     return Path(subprocess.check_output([ROOT / "tools/deps", option], text=True).strip())
 
 
-def environment(port, key):
+def environment(port: int, key: Key) -> dict[str, str]:
     """All that a client in another process is told."""
     return {"PATH": os.environ["PATH"], "SQS_ENDPOINT": f"http://127.0.0.1:{port}", "AWS_DEFAULT_REGION": REGION,
             "AWS_REGION": REGION, "AWS_ACCESS_KEY_ID": key["access_key_id"],
             "AWS_SECRET_ACCESS_KEY": key["secret_access_key"], "PYTHONDONTWRITEBYTECODE": "1", **ISOLATED}
 
 
-def signing_key(user, **more):
+def signing_key(user: Client, **more: Any) -> Any:
     return expect(user.post("/v1/api-keys", {"name": "sqs", "signing": True, **more}), 201)
 
 
-def new_key(node, **more):
+def new_key(node: Node) -> Any:
     """Of a new account."""
-    return signing_key(node.signup(f"sqs{next(numbers)}"), **more)
+    return signing_key(node.signup(f"sqs{next(numbers)}"))
 
 
 # ---- the service model ----
 
 @functools.cache
-def last_query_model():
+def last_query_model() -> Any:
     return json.loads((Path(botocore.__file__).parent / "data/sqs/2012-11-05/service-2.json").read_text())
 
 
 @functools.cache
-def model(wire_format="json"):
+def model(wire_format: str = "json") -> Any:
     """AWS now publishes it only for JSON. The names on the wire of the query format come from the last model that had
     them, and for later additions from the API reference."""
     if wire_format == "json":
@@ -66,8 +72,10 @@ def model(wire_format="json"):
     made["metadata"] = old["metadata"]
     for name, shape in made["shapes"].items():
         before = old["shapes"].get(name, {})
-        pairs = [(shape, before), *((shape[part], before.get(part, {})) for part in ("member", "key", "value") if part in shape),
-                 *((member, before.get("members", {}).get(part, {})) for part, member in shape.get("members", {}).items())]
+        members = before.get("members", {})
+        pairs = [(shape, before),
+                 *((shape[part], before.get(part, {})) for part in ("member", "key", "value") if part in shape),
+                 *((member, members.get(part, {})) for part, member in shape.get("members", {}).items())]
         for new, source in pairs:
             new.update({trait: source[trait] for trait in ("locationName", "flattened", "error") if trait in source})
     made["shapes"]["MessageSystemAttributeList"]["member"]["locationName"] = "MessageSystemAttributeName"
@@ -78,7 +86,7 @@ def model(wire_format="json"):
 
 
 @functools.cache
-def session(wire_format):
+def session(wire_format: str) -> Any:
     made = botocore.session.Session()
     loader = made.get_component("data_loader")
     load = loader.load_service_model
@@ -89,20 +97,20 @@ def session(wire_format):
 
 # ---- clients ----
 
-class Signer(SigV4Auth):
+class Signer(SigV4Auth):  # type: ignore[misc]
     """botocore's, with a clock that can follow advance()."""
 
-    def __init__(self, key, clock=time.time, service="sqs", region=REGION):
+    def __init__(self, key: Key, clock: Clock = time.time, service: str = "sqs", region: str = REGION) -> None:
         super().__init__(Credentials(key["access_key_id"], key["secret_access_key"]), service, region)
         self.clock = clock
 
-    def _modify_request_before_signing(self, request):
+    def _modify_request_before_signing(self, request: Any) -> None:
         date = datetime.datetime.fromtimestamp(self.clock(), datetime.timezone.utc)
         request.context["timestamp"] = date.strftime("%Y%m%dT%H%M%SZ")
         super()._modify_request_before_signing(request)
 
 
-def client(port, key, wire_format="json", clock=time.time, attempts=1):
+def client(port: int, key: Key, wire_format: str = "json", clock: Clock = time.time, attempts: int = 1) -> Any:
     """It leaves the checking of parameters to the server."""
     config = Config(signature_version=botocore.UNSIGNED, parameter_validation=False, proxies={}, read_timeout=30 * SLOW,
                     retries={"total_max_attempts": attempts, "mode": "standard"})
@@ -112,7 +120,7 @@ def client(port, key, wire_format="json", clock=time.time, attempts=1):
 
 
 @contextlib.contextmanager
-def refused(code, status=400, text=""):
+def refused(code: str, status: int = 400, text: str = "") -> Iterator[None]:
     with pytest.raises(ClientError) as raised:
         yield
     response = raised.value.response
@@ -123,7 +131,8 @@ def refused(code, status=400, text=""):
 class Request:
     """A signed request whose parts a test can change before it is sent."""
 
-    def __init__(self, port, signer, action=None, body=b"", method="POST", path="/", headers=None):
+    def __init__(self, port: int, signer: Signer, action: str | None = None, body: object = b"", method: str = "POST",
+                 path: str = "/", headers: dict[str, str] | None = None) -> None:
         """With an action, in the JSON format."""
         self.port, self.method, self.path = port, method, path
         self.body = body if isinstance(body, bytes) else json.dumps(body).encode()
@@ -134,10 +143,11 @@ class Request:
         signer.add_auth(signed)
         self.headers = dict(signed.headers)
 
-    def send(self):
+    def send(self) -> Response:
         with contextlib.closing(Client(self.port)) as connection:
             return connection.exchange(self.method, self.path, self.body, self.headers)
 
-    def __bytes__(self):
+    def __bytes__(self) -> bytes:
         head = "".join(f"{name}: {value}\r\n" for name, value in self.headers.items())
-        return f"{self.method} {self.path} HTTP/1.1\r\n{head}Content-Length: {len(self.body)}\r\n\r\n".encode() + self.body
+        head += f"Content-Length: {len(self.body)}\r\n"
+        return f"{self.method} {self.path} HTTP/1.1\r\n{head}\r\n".encode() + self.body

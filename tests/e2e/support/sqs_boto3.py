@@ -13,7 +13,8 @@ except client.exceptions.QueueDoesNotExist as error:
     assert error.response["Error"]["Code"] == "AWS.SimpleQueueService.NonExistentQueue"
 
 queue = sqs.create_queue(QueueName=name, Attributes={"VisibilityTimeout": "600"})
-attributes = {"size": {"DataType": "Number", "StringValue": "3"}, "png": {"DataType": "Binary", "BinaryValue": b"\0\xff"}}
+attributes = {"size": {"DataType": "Number", "StringValue": "3"},
+              "png": {"DataType": "Binary", "BinaryValue": b"\0\xff"}}
 bodies = [f"é <{n}>\r\n" for n in range(10)]
 queue.send_messages(Entries=[{"Id": str(n), "MessageBody": body, "MessageAttributes": attributes}
                              for n, body in enumerate(bodies)])
@@ -24,7 +25,7 @@ first.change_visibility(VisibilityTimeout=0)
 again, = queue.receive_messages(AttributeNames=["All"])
 assert (again.message_id, again.attributes["ApproximateReceiveCount"]) == (first.message_id, "2")
 again.delete()
-assert queue.attributes["ApproximateNumberOfMessages"] == queue.attributes["ApproximateNumberOfMessagesNotVisible"] == "0"
+assert [queue.attributes["ApproximateNumberOfMessages" + which] for which in ("", "NotVisible")] == ["0", "0"]
 assert [one.url for one in sqs.queues.all()] == [queue.url]
 queue.delete()
 print(client.meta.service_model.protocol)

@@ -3,19 +3,19 @@ import os
 import sys
 import time
 
-from celery import Celery
+from celery import Celery, Task
 
 app = Celery("sqs_celery", broker=os.environ["SQS_ENDPOINT"].replace("http:", "sqs:"))
 
 
-@app.task(name="note")
-def note(text, not_before=0):
+@app.task(name="note")  # type: ignore[misc]
+def note(text: object, not_before: float = 0) -> None:
     with open(os.environ["DONE"], "a") as file:
         file.write(f"{text}\n" if time.time() >= not_before else "too early\n")
 
 
-@app.task(name="flaky", bind=True)
-def flaky(task):
+@app.task(name="flaky", bind=True)  # type: ignore[misc]
+def flaky(task: Task) -> None:
     if task.request.retries < 2:
         raise task.retry(countdown=1)
     note(f"after {task.request.retries} retries")

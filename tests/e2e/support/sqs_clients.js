@@ -21,7 +21,8 @@ async function assertEmpty(QueueUrl) {
 
 async function sdk() {
   await assert.rejects(sqs.getQueueUrl({ QueueName: "absent" }), QueueDoesNotExist)
-  const bodies = ["é\r\n😀", '{"a":"\\"}'], attributes = { png: { DataType: "Binary", BinaryValue: Uint8Array.of(0, 255) } }
+  const bodies = ["é\r\n😀", '{"a":"\\"}']
+  const attributes = { png: { DataType: "Binary", BinaryValue: Uint8Array.of(0, 255) } }
   const QueueUrl = await filledQueue("js-sdk", bodies, attributes)
   const { Messages } = await sqs.receiveMessage({ QueueUrl, MaxNumberOfMessages: 10, MessageAttributeNames: ["All"] })
   assert.deepEqual(Messages.map(one => one.Body), bodies)

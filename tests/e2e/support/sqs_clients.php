@@ -20,7 +20,8 @@ class Job
 function work(string $queue, array $stamps): void
 {
     $dsn = sprintf('sqs://%s:%s@%s/%s?sslmode=disable&region=%s', getenv('AWS_ACCESS_KEY_ID'),
-        getenv('AWS_SECRET_ACCESS_KEY'), substr(getenv('SQS_ENDPOINT'), strlen('http://')), $queue, getenv('AWS_REGION'));
+        getenv('AWS_SECRET_ACCESS_KEY'), substr(getenv('SQS_ENDPOINT'), strlen('http://')), $queue,
+        getenv('AWS_REGION'));
     $transport = (new AmazonSqsTransportFactory())->createTransport($dsn, [], new PhpSerializer());
     foreach ($stamps as $text => $stamp) {
         $transport->send(new Envelope(new Job($text), $stamp));
