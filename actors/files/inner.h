@@ -4,6 +4,7 @@
 
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
+#include "actors/files/sniff.h"
 #include "actors/services/file_part.h"
 #include "actors/spaces/spaces.h"
 
@@ -53,10 +54,7 @@ enum err file_store(struct rows *rows, const struct file *file) MUST_USE; /* rec
 
 /* ---- sniff.c ---- */
 
-/* The type of a picture, a sound or a video that browsers show, by its first bytes. NULL: it is none of these. Not SVG,
- * because that can hold scripts. */
-const char *file_sniff(struct bytes head);
-/* The same of a record's type, as static text. */
+/* As file_sniff, for a record's type. */
 const char *file_type(struct bytes type);
 
 /* ---- upload.c ---- */

@@ -3,6 +3,7 @@
 #include "actors/files/files.h"
 #include "actors/messages/by_webhook.h"
 #include "actors/messages/inner.h"
+#include "actors/messages/link_preview.h"
 #include "actors/messages/live.h"
 #include "actors/messages/moderate.h"
 #include "actors/messages/search.h"
@@ -57,6 +58,12 @@ static const struct op ops[] = {
      .out = message_fields, .query = messages_public_query},
     {MESSAGES_GET, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_channel_message", METHOD_GET, ONE, "Get a message",
      IN(message_in_fields, message_in), .out = message_fields, .address = message_address, .query = message_get_query},
+    {MESSAGES_PREVIEW, OP_PROCEDURE, 0, ROLE_USER, 200, "get_link_preview", METHOD_GET, ONE "/preview",
+     "Get the preview of a message's first link", IN(message_in_fields, message_in), .out = link_preview_fields,
+     STATE(link_preview_state), .steps = link_preview_steps},
+    {MESSAGES_PREVIEW_IMAGE, OP_PROCEDURE, 0, ROLE_USER, 200, "get_link_preview_image", METHOD_GET,
+     ONE "/preview/image", "Get the image of a link preview", IN(message_in_fields, message_in), .media = "*/*",
+     STATE(link_preview_state), .steps = link_preview_image_steps},
     {MESSAGES_FILE, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_file", METHOD_GET, FILE_PATH,
      "Download a file or a byte range", IN(message_file_in_fields, message_file_in), .media = "*/*", .also = 206,
      .address = message_address, .query = message_file_query},

@@ -42,6 +42,8 @@ const struct field script_job_fields[] = {FIELD_ENUM(1, script_job, event, scrip
                                           FIELD_INT(5, script_job, seed, 0, INT64_MAX, 0),
                                           FIELD_BOOL(6, script_job, compile, 0),
                                           FIELD_INT(7, script_job, run_ms, 0, INT32_MAX, 0),
+                                          FIELD_BLOB(8, script_job, page, 0),
+                                          FIELD_BLOB(9, script_job, content_type, 0),
                                           FIELDS_END};
 const struct field script_result_fields[] = {FIELD_STRING(1, script_result, failure, 0, 0, 0),
                                              FIELD_STRING(2, script_result, log, 0, 0, 0),
@@ -50,6 +52,7 @@ const struct field script_result_fields[] = {FIELD_STRING(1, script_result, fail
                                              VALUES(5, script_result, replies, 0),
                                              VALUES(6, script_result, store, 0),
                                              FIELD_BOOL(7, script_result, not_run, 0),
+                                             FIELD_BLOB(8, script_result, summary, 0),
                                              FIELDS_END};
 const struct field script_ran_fields[] = {
     FIELD_ID(1, script_ran, id, FIELD_REQUIRED),

@@ -76,6 +76,8 @@ struct script_job {
     int64_t seed;         /* for math.random */
     bool compile;         /* only says whether it is a program */
     int64_t run_ms;       /* by the clock: then it is ended */
+    /* In place of a script: a web page, of which the result has the summary (node/codec/page_summary.h). */
+    struct bytes page, content_type;
 };
 extern const struct field script_job_fields[];
 
@@ -88,6 +90,7 @@ struct script_result {
     struct bytes text;    /* message.text, if the program changed it */
     struct bytes replies; /* of struct script_value: texts */
     struct bytes store;   /* of struct script_value: what it remembers anew, or no longer */
+    struct bytes summary; /* of a page, packed */
 };
 extern const struct field script_result_fields[];
 /* The process that ran it may have been taken over: everything is as a program within its bounds leaves it. */

@@ -161,6 +161,10 @@ static const struct flag flags[] = {
             "mailto:ADDRESS or https://NAME at which Web Push services can reach the operator; Apple's requires one; "
             "default: an https --public-url, or else --mail-from",
             setting_push_contact),
+    SWITCH("link-previews", link_previews, "fetch the pages that messages link to, and show their title and image"),
+    CHECKED("link-preview-allow", link_preview_allow, "",
+            "A,B/BITS,C: private addresses and networks that link previews may reach; all users can read their titles",
+            setting_networks),
     CHECKED("otlp-url", otlp_url, "",
             "URL of an OpenTelemetry collector for traces, like http://10.0.0.9:4318/v1/traces", setting_url),
     TEXT("otlp-headers-file", otlp_headers_file, "",

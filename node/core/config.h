@@ -61,6 +61,8 @@ struct config {
     bool remove_on_exit;
     int64_t shutdown_delay_ms;
     bool no_http2;
+    bool link_previews;
+    char link_preview_allow[CONFIG_JOIN];
     bool read_only; /* node/exec/read_only.h */
     bool print_config, example_config, check_config, found;
     unsigned said[CONFIG_SETTINGS]; /* the place where each was set last (config.c) */

@@ -68,7 +68,7 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *data)
         post->header.len = 0;
         buf_add_bytes(&post->header, value);
     }
-    if (status >= 200 && post->body_until_ms == 0) {
+    if (status >= 200 && post->body_until_ms == 0 && post->get_bytes_max == 0) {
         post->body_until_ms = clock_boot_ms(clock_system()) + BODY_MS;
     }
     return take_answer(bytes, size, count, data);
@@ -82,6 +82,37 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *data)
         buf_add(&post->response, bytes, taken);
     }
     return taken;
+}
+
+static size_t take_document(char *bytes, size_t size, size_t count, void *data)
+{
+    struct http_post *post = data;
+    size_t room = post->get_bytes_max - post->response.len;
+    post->is_cut = size * count > room;
+    buf_add(&post->response, bytes, post->is_cut ? room : size * count);
+    return post->is_cut ? 0 : size * count;
+}
+
+/* Each redirect that needs a connection passes open_socket. */
+static void prepare_get(CURL *handle)
+{
+    enum { REDIRECTS_MAX = 5 };
+    CHECK(curl_easy_setopt(handle, CURLOPT_REDIR_PROTOCOLS_STR, "http,https") == CURLE_OK);
+    CHECK(curl_easy_setopt(handle, CURLOPT_DISALLOW_USERNAME_IN_URL, 1L) == CURLE_OK);
+    (void)curl_easy_setopt(handle, CURLOPT_FOLLOWLOCATION, 1L);
+    (void)curl_easy_setopt(handle, CURLOPT_MAXREDIRS, (long)REDIRECTS_MAX);
+    (void)curl_easy_setopt(handle, CURLOPT_ACCEPT_ENCODING, "gzip");
+}
+
+static void note_document(struct http_post *post)
+{
+    enum { TYPE_BYTES_MAX = 256 };
+    char *type = NULL, *url = NULL;
+    (void)curl_easy_getinfo(post->handle, CURLINFO_CONTENT_TYPE, &type);
+    (void)curl_easy_getinfo(post->handle, CURLINFO_EFFECTIVE_URL, &url);
+    buf_add(&post->content_type, type, type == NULL ? 0 : strnlen(type, TYPE_BYTES_MAX));
+    buf_add_bytes(&post->final_url, bytes_str(url));
+    buf_add_char(&post->final_url, 0);
 }
 
 static struct curl_slist *lines_of(struct http_post *post)
@@ -104,17 +135,18 @@ static void begin(struct http_client *client, struct http_post *post)
 {
     CURL *handle = curl_easy_init();
     CHECK(handle != NULL);
+    bool is_get = post->get_bytes_max > 0;
     post->handle = handle;
     post->lines = lines_of(post);
     list_add_tail(&client->sent, &post->link);
-    transfer_prepare_request(handle, &(struct transfer_request){.method = "POST",
+    transfer_prepare_request(handle, &(struct transfer_request){.method = is_get ? "GET" : "POST",
                                                                 .url = (const char *)post->url.ptr,
                                                                 .body = buf_bytes(&post->body),
                                                                 .lines = post->lines,
-                                                                .take = take_body,
+                                                                .take = is_get ? take_document : take_body,
                                                                 .ctx = post,
                                                                 .connect_ms = LIMIT_POST_CONNECT_MS,
-                                                                .whole_ms = LIMIT_POST_MS});
+                                                                .whole_ms = is_get ? post->get_ms : LIMIT_POST_MS});
     (void)curl_easy_setopt(handle, CURLOPT_PRIVATE, post);
     CHECK(curl_easy_setopt(handle, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK);
     (void)curl_easy_setopt(handle, CURLOPT_OPENSOCKETDATA, post);
@@ -122,6 +154,9 @@ static void begin(struct http_client *client, struct http_post *post)
     (void)curl_easy_setopt(handle, CURLOPT_FOLLOWLOCATION, 0L);
     (void)curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, take_header);
     (void)curl_easy_setopt(handle, CURLOPT_HEADERDATA, post);
+    if (is_get) {
+        prepare_get(handle);
+    }
     CHECK(curl_multi_add_handle(client->multi, handle) == CURLM_OK);
 }
 
@@ -150,6 +185,9 @@ static void end(struct http_client *client, struct http_post *post, CURLcode cod
         (void)curl_easy_getinfo(post->handle, CURLINFO_RETRY_AFTER, &retry_after_s);
     } else {
         post->why = why_not(post, code);
+    }
+    if (post->get_bytes_max > 0) {
+        note_document(post);
     }
     post->status = (unsigned)status;
     post->retry_after_s = retry_after_s;
@@ -336,4 +374,34 @@ bool http_client_send(struct http_client *client, struct http_post *post)
     }
     (void)pthread_mutex_unlock(&client->mutex);
     return taken;
+}
+
+void http_post_close(struct http_post *post)
+{
+    buf_free(&post->url);
+    buf_free(&post->body);
+    buf_free(&post->response);
+    buf_free(&post->content_type);
+    buf_free(&post->final_url);
+}
+
+void http_url_resolve(const char *base, struct bytes reference, struct buf *out)
+{
+    CURLU *url = curl_url();
+    struct buf text = {0};
+    char *resolved = NULL;
+    CHECK(url != NULL);
+    for (size_t at = 0; at < reference.len; at++) { /* as browsers do */
+        uint8_t c = reference.ptr[at];
+        buf_printf(&text, c <= ' ' || c >= 0x80 ? "%%%02X" : "%c", c);
+    }
+    buf_add_char(&text, 0);
+    if (curl_url_set(url, CURLUPART_URL, base, 0) == CURLUE_OK &&
+        curl_url_set(url, CURLUPART_URL, (const char *)text.ptr, 0) == CURLUE_OK &&
+        curl_url_get(url, CURLUPART_URL, &resolved, 0) == CURLUE_OK && strncmp(resolved, "http", strlen("http")) == 0) {
+        buf_add_str(out, resolved);
+    }
+    curl_free(resolved);
+    curl_url_cleanup(url);
+    buf_free(&text);
 }

@@ -1,7 +1,7 @@
 /* Sends requests to other people's servers, with libcurl, on one thread of its own. Their names and addresses come from
  * users, so the client connects only to public addresses, and to those that the operator allows. It looks at each
- * address when it opens the socket, so a name that changes its answer helps nobody. It follows no redirects and uses no
- * proxies. */
+ * address when it opens the socket, so a name that changes its answer helps nobody. It uses no proxies, and follows
+ * redirects only for a GET. */
 #ifndef BELFRY_HTTP_CLIENT_H
 #define BELFRY_HTTP_CLIENT_H
 
@@ -25,6 +25,11 @@ struct http_post {
     void (*done)(struct http_post *post); /* on the worker; owns the post */
     bool keeps_response;                  /* the body is wanted */
     const char *kept_header;              /* the name of a response header that is wanted; NULL: none */
+    /* If not 0, the request is a GET that keeps so much of the decompressed body, and must end within get_ms. */
+    size_t get_bytes_max;
+    int64_t get_ms;
+    struct buf content_type, final_url; /* of a GET's response; the URL ends with a zero byte */
+    bool is_cut;                        /* its body was longer */
     /* The result. A status counts once its headers are complete, whatever becomes of the body. */
     struct buf response;   /* as much of the body as came; the owner frees it */
     struct buf header;     /* the value of kept_header; the owner frees it */
@@ -48,5 +53,10 @@ void http_client_wait(struct http_client *client, int64_t wait_ms);
 void http_client_free(struct http_client *client);
 /* Any thread. Returns false if too many requests are under way; then the owner keeps the post. */
 bool http_client_send(struct http_client *client, struct http_post *post) MUST_USE;
+/* Frees the post's buffers. */
+void http_post_close(struct http_post *post);
+
+/* Appends the http(s) URL that a reference in the page at `base` stands for, or nothing. */
+void http_url_resolve(const char *base, struct bytes reference, struct buf *out);
 
 #endif

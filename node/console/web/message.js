@@ -120,6 +120,14 @@ function Answers({ message, answered, tools }) {
   return tools.address ? html`<a class="answers" href=${tools.address(message.reply_to)}>${text}</a>` : html`<p class="answers">${text}</p>`
 }
 
+/** link_preview.js, once a message has a link. */
+const previews = store(null)
+function LinkPreview({ message }) {
+  const module = previews.use()
+  useEffect(() => { if (!module) import("./link_preview.js").then(previews.set, () => {}) }, [])
+  return module && html`<${module.LinkPreview} message=${message} />`
+}
+
 /** tools: {put, drop, isLive} of the list that it is in, and what the user may do there: {reply, pins, manages, unreadFrom}, and address(message): where one is shown;
  * space: its community; focus() and rewrite(entry): those of its composer. */
 export function Message({ message, first, answered, found, tools }) {
@@ -145,6 +153,7 @@ export function Message({ message, first, answered, found, tools }) {
     ${message.reply_to && html`<${Answers} message=${message} answered=${answered} tools=${tools} />`}
     ${editing ? html`<${Change} message=${message} opened=${editing} close=${close} />` : html`<${Text} message=${shown} whole=${whole} showWhole=${() => showWhole(true)} />`}
     ${entry?.needs.length > 0 && html`<${Attached} files=${entry.needs.map(entryOf).filter(Boolean)} />`}
+    ${!waits && !message.webhook && /https?:\/\//i.test(message.text) && html`<${LinkPreview} message=${message} />`}
     ${message.files && html`<${Files} files=${message.files} />`}
     ${(message.edited_at || message.pinned || message.hidden) && html`<small>${[message.pinned && say("pinned"), message.hidden && say("hidden"), message.edited_at && say("edited")]
       .filter(Boolean).join(" · ")}</small>`}

@@ -47,7 +47,7 @@ static bool receive_all(int fd, uint8_t *to, size_t len)
 bool runner_send(int fd, struct bytes packed)
 {
     uint32_t len = (uint32_t)packed.len;
-    return packed.len <= LIMIT_SCRIPT_JOB_BYTES && send_all(fd, (const uint8_t *)&len, sizeof len) &&
+    return packed.len <= LIMIT_SCRIPT_INPUT_BYTES && send_all(fd, (const uint8_t *)&len, sizeof len) &&
            send_all(fd, packed.ptr, packed.len);
 }
 
@@ -55,7 +55,7 @@ bool runner_receive(int fd, struct buf *out)
 {
     uint32_t len;
     out->len = 0;
-    if (!receive_all(fd, (uint8_t *)&len, sizeof len) || len > LIMIT_SCRIPT_JOB_BYTES ||
+    if (!receive_all(fd, (uint8_t *)&len, sizeof len) || len > LIMIT_SCRIPT_INPUT_BYTES ||
         !receive_all(fd, buf_room(out, len), len)) {
         return false;
     }
@@ -202,7 +202,7 @@ int runner_main(int argc, char **argv)
     (void)setrlimit(RLIMIT_CORE, &no_core);
     runner.answer = mmap(NULL, sizeof *runner.answer, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     CHECK(runner.answer != MAP_FAILED);
-    (void)buf_room(&runner.job, LIMIT_SCRIPT_JOB_BYTES); /* so they never move, and leave nothing behind */
+    (void)buf_room(&runner.job, LIMIT_SCRIPT_INPUT_BYTES); /* so they never move, and leave nothing behind */
     (void)buf_room(&runner.result, LIMIT_SCRIPT_JOB_BYTES);
     for (bool goes_on = true; goes_on && runner_receive(RUNNER_FD, &runner.job);) {
         run(&runner);

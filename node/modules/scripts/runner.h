@@ -8,7 +8,7 @@
 enum { RUNNER_FD = 3 };
 
 /* A message between node and runner, in both directions: its length (4 bytes, of this machine's order), then its bytes.
- * False: the other one is gone, or its message is longer than LIMIT_SCRIPT_JOB_BYTES. */
+ * False: the other one is gone, or its message is longer than LIMIT_SCRIPT_INPUT_BYTES. */
 bool runner_send(int fd, struct bytes packed) MUST_USE;
 bool runner_receive(int fd, struct buf *out) MUST_USE;
 

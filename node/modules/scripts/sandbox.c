@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "node/base/text.h"
+#include "node/codec/page_summary.h"
 
 /* ---- the door ---- */
 
@@ -38,9 +39,9 @@ static void add_rules(scmp_filter_ctx filter)
     CHECK(good);
 }
 
-void sandbox_close_door(uint64_t process_bytes)
+static void confine(uint64_t process_bytes, long cpu_ms)
 {
-    struct itimerval time = {.it_value = {.tv_usec = LIMIT_SCRIPT_CPU_MS * 1000}};
+    struct itimerval time = {.it_value = {.tv_sec = cpu_ms / 1000, .tv_usec = cpu_ms % 1000 * 1000}};
     struct rlimit memory = {process_bytes + LIMIT_SCRIPT_PROCESS_BYTES, process_bytes + LIMIT_SCRIPT_PROCESS_BYTES};
     /* It kills the thread, which is the process's only one. To kill the process, libseccomp wants the system call
      * seccomp, which systemd's @system-service does not have. */
@@ -50,6 +51,35 @@ void sandbox_close_door(uint64_t process_bytes)
     CHECK(setrlimit(RLIMIT_DATA, &memory) == 0);
     CHECK(setitimer(ITIMER_PROF, &time, NULL) == 0);
     CHECK(seccomp_load(filter) == 0); /* also sets PR_SET_NO_NEW_PRIVS */
+}
+
+void sandbox_close_door(uint64_t process_bytes)
+{
+    confine(process_bytes, LIMIT_SCRIPT_CPU_MS);
+}
+
+static _Noreturn void leave(struct sandbox_answer *answer, const struct script_result *result)
+{
+    struct buf packed = {0};
+    field_pack(&packed, script_result_fields, result);
+    if (packed.len <= sizeof answer->packed) {
+        memcpy(answer->packed, packed.ptr, packed.len);
+        answer->len = (uint32_t)packed.len;
+    }
+    _exit(0);
+}
+
+/* ---- a web page ---- */
+
+static _Noreturn void summarize(const struct script_job *job, uint64_t process_bytes, struct sandbox_answer *answer)
+{
+    struct script_result result = {0};
+    struct buf summary = {0};
+    void *decoder = page_decoder_open(job->content_type, job->page);
+    confine(process_bytes, LIMIT_PAGE_CPU_MS);
+    page_summary_read(decoder, job->page, &summary);
+    FIELD_SET(script_result_fields, &result, struct script_result, summary, buf_bytes(&summary));
+    leave(answer, &result);
 }
 
 /* ---- a run ---- */
@@ -82,7 +112,6 @@ static struct bytes cut(struct bytes text, size_t most)
 static _Noreturn void end(struct sandbox *box, struct bytes failure)
 {
     struct script_result result = {0};
-    struct buf packed = {0};
     SET(log, cut(buf_bytes(&box->log), LIMIT_SCRIPT_LOG_BYTES));
     if (failure.len > 0) {
         SET(failure, cut(failure, LIMIT_SCRIPT_FAILURE_BYTES));
@@ -94,12 +123,7 @@ static _Noreturn void end(struct sandbox *box, struct bytes failure)
             SET(text, box->text);
         }
     }
-    field_pack(&packed, script_result_fields, &result);
-    if (packed.len <= sizeof box->answer->packed) {
-        memcpy(box->answer->packed, packed.ptr, packed.len);
-        box->answer->len = (uint32_t)packed.len;
-    }
-    _exit(0);
+    leave(box->answer, &result);
 }
 
 static void *allocate(void *data, void *old, size_t old_size, size_t size)
@@ -377,6 +401,9 @@ _Noreturn void sandbox_run(struct bytes packed_job, uint64_t process_bytes, stru
     struct sandbox box = {.job = &job, .answer = answer};
     if (field_unpack(script_job_fields, packed_job, &job) != OK) {
         end(&box, BYTES_LIT("the node and its runner do not understand each other"));
+    }
+    if (job.page.len > 0) {
+        summarize(&job, process_bytes, answer);
     }
     lua_State *lua = lua_newstate(allocate, &box);
     CHECK(lua != NULL);

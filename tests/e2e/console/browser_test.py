@@ -13,6 +13,7 @@ from facade import Product
 from harness import free_ports
 from harness.cli import succeeds
 from other_site import Elsewhere
+from web_site import Site
 
 PICTURE = bytes.fromhex("47494638396101000100800000000000ffffff21f90401000000002c00000000010001000002024401003b")
 REFUSED = r"the server responded with a status of 40[134]"
@@ -200,7 +201,10 @@ class OneAfterTheOther(BrowserTest):
         key = os.path.join(backups.name, "key")
         succeeds("secret", key)
         cls.elsewhere, cls.people = elsewhere.origin, 0
-        cls.flags = ("--cors-origins", elsewhere.origin, "--backup-dir", backups.name, "--backup-key-file", key)
+        cls.flags = ("--cors-origins", elsewhere.origin, "--backup-dir", backups.name, "--backup-key-file", key,
+                     "--link-previews", "--link-preview-allow", "127.0.0.1")
+        cls.site = Site()
+        cls.addClassCleanup(cls.site.close)
         super().setUpClass()
 
     def person(self, name, admin=False):
@@ -225,7 +229,7 @@ class OneAfterTheOther(BrowserTest):
             self.assertIn(client.put(path, {"url": "https://example.org/" + name}).status, (200, 201))
         space = self.expect(client.post("/v1/spaces", {"name": "space of " + name}), 201).json["id"]
         channel = self.expect(client.post("/v1/spaces/%s/channels" % space, {"name": "channel of " + name}), 201).json["id"]
-        said = self.expect(client.post("/v1/channels/%s/messages" % channel, {"text": "said by " + name}), 201).json["id"]
+        said = self.expect(client.post("/v1/channels/%s/messages" % channel, {"text": "said by " + name + " " + self.site.add(PICTURE, "image/gif")}), 201).json["id"]
         invitation = self.expect(client.post("/v1/spaces/%s/invitations" % space, {}), 201).json["code"]
         file = self.expect(client.post("/v1/files?name=notes-of-" + name, b"written by " + name.encode(), raw=True), 201).json["id"]
         shared = self.expect(client.post("/v1/files?name=plan&channel=" + channel, b"planned by " + name.encode(), raw=True), 201).json["id"]

@@ -244,3 +244,36 @@ def test_refusals(node, root, pair):
                          (["keeps"], "topic_unsuitable"), (["used"], "topic_unsuitable")):
         assert root.call(422, "PUT", PIPELINE, {"topics": topics})["errors"][0]["code"] == code
     assert "retain_acked" in fails("pipeline", "set", "keeps", "--data", node.data)
+
+
+@pytest.mark.soak
+@pytest.mark.failover
+def test_each_message_is_delivered_once_while_leaders_die():
+    cluster, ports = facade_cluster("chat", 3, "--partitions", "3", "--workers", "1", "--limits", "off")
+    with contextlib.closing(cluster):
+        reader, *senders = (Chatter(cluster.nodes[0], ports[0]) for _ in range(5))
+        channels, texts = [reader.talk(sender) for sender in senders], [str(n) for n in range(150)]
+        operate(cluster.nodes[0], "pipeline", "set", "first,second")
+        for text, sender in itertools.product(texts, senders):
+            sender.send(text, reader)
+        operate(cluster.nodes[0], "pipeline", "clear")
+
+        def delivered():
+            client = cluster.at(0, reader.client)
+            return [[message["text"] for message in client.items(f"/v1/channels/{channel}/messages?limit=200")][::-1]
+                    for channel in channels]
+
+        def count():
+            with contextlib.suppress(AssertionError):  # an election
+                return sum(map(len, delivered()))
+            return 0
+
+        for partition in 1, 2, 3:
+            before = count()
+            wait("messages flow", lambda: count() > min(before, len(texts) * len(senders) - 1), timeout=60)
+            leader = cluster.leader(partition)
+            cluster.kill(leader)
+            cluster.launch(leader)
+            cluster.wait_ready()
+        wait("all arrive", lambda: count() >= len(texts) * len(senders), timeout=120)
+        assert delivered() == [texts] * len(senders)

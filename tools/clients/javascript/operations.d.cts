@@ -233,6 +233,8 @@ export type OperationName =
   | "deleteChannelMessage"
   | "pinChannelMessage"
   | "unpinChannelMessage"
+  | "getLinkPreview"
+  | "getLinkPreviewImage"
   | "listReactions"
   | "clearReactions"
   | "putChannelOverride"

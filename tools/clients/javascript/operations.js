@@ -234,6 +234,8 @@ export const operations = {
   deleteChannelMessage: {"method": "DELETE", "path": "/v1/channels/{id}/messages/{message}", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
   pinChannelMessage: {"method": "PUT", "path": "/v1/channels/{id}/messages/{message}/pin", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   unpinChannelMessage: {"method": "DELETE", "path": "/v1/channels/{id}/messages/{message}/pin", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
+  getLinkPreview: {"method": "GET", "path": "/v1/channels/{id}/messages/{message}/preview", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
+  getLinkPreviewImage: {"method": "GET", "path": "/v1/channels/{id}/messages/{message}/preview/image", "retry": "safe", "sends": null, "returnsJson": false, "paged": false},
   listReactions: {"method": "GET", "path": "/v1/channels/{id}/messages/{message}/reactions", "retry": "safe", "sends": null, "returnsJson": true, "paged": true},
   clearReactions: {"method": "DELETE", "path": "/v1/channels/{id}/messages/{message}/reactions", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
   putChannelOverride: {"method": "PUT", "path": "/v1/channels/{id}/overrides/{role}", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},

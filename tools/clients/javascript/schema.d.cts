@@ -2482,6 +2482,15 @@ export interface components {
       text?: string;
       hidden?: boolean;
     };
+    LinkPreview: {
+      /** @enum {string} */
+      status: "ok" | "none" | "off";
+      url?: string;
+      title?: string;
+      description?: string;
+      site_name?: string;
+      has_image?: boolean;
+    };
     Reaction: {
       /** @description At most 64 bytes in UTF-8 */
       emoji: string;
@@ -11554,6 +11563,64 @@ export interface operations {
            *   }
            */
           "application/json": components["schemas"]["ChannelMessage"];
+        };
+      };
+    };
+  };
+  getLinkPreview: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+        /** @example 0194b70a-0c58-8005-8000-0005d47e1a88 */
+        message: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "status": "ok",
+           *     "url": "https://example.org/launch",
+           *     "title": "We have launched",
+           *     "has_image": true
+           *   }
+           */
+          "application/json": components["schemas"]["LinkPreview"];
+        };
+      };
+    };
+  };
+  getLinkPreviewImage: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+        /** @example 0194b70a-0c58-8005-8000-0005d47e1a88 */
+        message: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          "*/*": unknown;
         };
       };
     };

@@ -1491,6 +1491,14 @@ ChannelMessagePatch = TypedDict('ChannelMessagePatch', {
     'text': NotRequired['str'],
     'hidden': NotRequired['bool'],
 })
+LinkPreview = TypedDict('LinkPreview', {
+    'status': "Literal['ok', 'none', 'off']",
+    'url': NotRequired['str'],
+    'title': NotRequired['str'],
+    'description': NotRequired['str'],
+    'site_name': NotRequired['str'],
+    'has_image': NotRequired['bool'],
+})
 Reaction = TypedDict('Reaction', {
     'emoji': 'str',
     'username': 'str',
@@ -2721,6 +2729,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'delete_channel_message': ('DELETE', '/v1/channels/{id}/messages/{message}', 'delete', None, False),
     'pin_channel_message': ('PUT', '/v1/channels/{id}/messages/{message}/pin', 'safe', None, True),
     'unpin_channel_message': ('DELETE', '/v1/channels/{id}/messages/{message}/pin', 'safe', None, True),
+    'get_link_preview': ('GET', '/v1/channels/{id}/messages/{message}/preview', 'safe', None, True),
+    'get_link_preview_image': ('GET', '/v1/channels/{id}/messages/{message}/preview/image', 'safe', None, False),
     'list_reactions': ('GET', '/v1/channels/{id}/messages/{message}/reactions', 'safe', None, True),
     'clear_reactions': ('DELETE', '/v1/channels/{id}/messages/{message}/reactions', 'delete', None, False),
     'put_channel_override': ('PUT', '/v1/channels/{id}/overrides/{role}', 'safe', 'application/json', True),
@@ -3713,6 +3723,14 @@ class Api:
     def unpin_channel_message(self, id: str, message: str, *, headers: Mapping[str, str] | None = None) -> ChannelMessage:
         'Unpin a message (DELETE /v1/channels/{id}/messages/{message}/pin)'
         return cast('ChannelMessage', self._call('unpin_channel_message', {'id': id, 'message': message}, None, headers))
+
+    def get_link_preview(self, id: str, message: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> LinkPreview:
+        "Get the preview of a message's first link (GET /v1/channels/{id}/messages/{message}/preview)"
+        return cast('LinkPreview', self._call('get_link_preview', {'id': id, 'message': message, 'consistency': consistency}, None, headers))
+
+    def get_link_preview_image(self, id: str, message: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
+        'Get the image of a link preview (GET /v1/channels/{id}/messages/{message}/preview/image)'
+        return cast('bytes', self._call('get_link_preview_image', {'id': id, 'message': message, 'consistency': consistency}, None, headers))
 
     def list_reactions(self, id: str, message: str, *, limit: int | None = None, cursor: str | None = None, emoji: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReactionPage:
         "List a message's reactions (GET /v1/channels/{id}/messages/{message}/reactions)"
@@ -5091,6 +5109,14 @@ class AsyncApi:
     async def unpin_channel_message(self, id: str, message: str, *, headers: Mapping[str, str] | None = None) -> ChannelMessage:
         'Unpin a message (DELETE /v1/channels/{id}/messages/{message}/pin)'
         return cast('ChannelMessage', await self._call('unpin_channel_message', {'id': id, 'message': message}, None, headers))
+
+    async def get_link_preview(self, id: str, message: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> LinkPreview:
+        "Get the preview of a message's first link (GET /v1/channels/{id}/messages/{message}/preview)"
+        return cast('LinkPreview', await self._call('get_link_preview', {'id': id, 'message': message, 'consistency': consistency}, None, headers))
+
+    async def get_link_preview_image(self, id: str, message: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
+        'Get the image of a link preview (GET /v1/channels/{id}/messages/{message}/preview/image)'
+        return cast('bytes', await self._call('get_link_preview_image', {'id': id, 'message': message, 'consistency': consistency}, None, headers))
 
     async def list_reactions(self, id: str, message: str, *, limit: int | None = None, cursor: str | None = None, emoji: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> ReactionPage:
         "List a message's reactions (GET /v1/channels/{id}/messages/{message}/reactions)"

@@ -1,5 +1,6 @@
-"""The chat pipeline and scripts in groups, in a real browser."""
+"""Link previews, the chat pipeline and scripts in groups, in a real browser."""
 import contextlib
+from pathlib import Path
 
 import pytest
 
@@ -8,10 +9,12 @@ from harness import wait
 from harness.browser import Browser
 from harness.cli import operate
 from shared_fixtures import closing_fixture, node_fixture
+from web_site import Site
 
 pytestmark = [pytest.mark.release, pytest.mark.heavy]
 
-server = node_fixture("--partitions", "2")
+server = node_fixture("--partitions", "2", "--link-previews", "--link-preview-allow", "127.0.0.1")
+site = closing_fixture(Site)
 browser = closing_fixture(Browser)
 
 
@@ -56,3 +59,23 @@ def test_a_script_stays_in_groups_when_it_is_switched_off(server, tab):
     page.has(".programs header .choice")
     page.click(".programs header .choice input")
     ada.until("/users/me/scripts/incoming", lambda script: script["groups"] and not script["enabled"])
+
+
+def test_a_link_has_a_preview_of_text_and_a_proxied_image(server, site, tab):
+    ada, bob = User(server, "ada"), User(server, "bob")
+    image = site.add((Path(__file__).resolve().parents[2] / "fixtures/media/exif.png").read_bytes(), "image/png")
+    url = site.add(f"""<meta property="og:title" content="<img src={image}> *Launch*">
+        <meta property="og:site_name" content="News"><meta property="og:image" content="{image}">
+        <meta name="description" content="{'The bells ring again. ' * 20}">""")
+    channel = ada.chat(bob)
+    message = ada.write(channel, "look: " + url)
+    page = tab(bob, "talks/" + channel)
+    page.wait("document.querySelector('.link-preview img')?.naturalWidth > 0")
+    assert page.texts(".link-preview b") == [f"<img src={image}> *Launch*"]
+    assert page.js("document.querySelector('.link-preview').href") == url
+    assert len(site.requests) == 2
+    assert page.js("performance.getEntriesByType('resource').every(one => one.name.startsWith(location.origin))")
+    page.check(".message")
+    ada.call("PATCH", f"/channels/{channel}/messages/{message}", {"text": site.add("<title>Edited</title>")})
+    page.has(".link-preview", "Edited")
+    page.lacks(".link-preview img")

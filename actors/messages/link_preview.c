@@ -1,0 +1,142 @@
+/* Finds a message's first link, and responds with its preview to whoever may read the message. */
+#include "actors/messages/link_preview.h"
+
+#include "actors/messages/inner.h"
+#include "actors/messages/mention_syntax.h"
+#include "actors/services/rate_limit.h"
+#include "node/base/text.h"
+#include "node/codec/markdown_out.h"
+
+#define LIMIT_PREVIEW_REQUESTS 600 /* of an account, on a node in a minute: 429 */
+
+enum preview_status { PREVIEW_OK, PREVIEW_NONE, PREVIEW_OFF };
+static const char *const statuses[] = {"ok", "none", "off", NULL};
+
+struct link_preview {
+    struct fieldset set;
+    int status;
+    struct bytes url, title, description, site_name;
+    bool has_image;
+};
+const struct field link_preview_fields[] = {FIELD_ENUM(1, link_preview, status, statuses, FIELD_REQUIRED),
+                                            FIELD_STRING(2, link_preview, url, 0, PAGE_URL_CHARS, 0),
+                                            FIELD_STRING(3, link_preview, title, 0, PAGE_TITLE_CHARS, 0),
+                                            FIELD_STRING(4, link_preview, description, 0, PAGE_DESCRIPTION_CHARS, 0),
+                                            FIELD_STRING(5, link_preview, site_name, 0, PAGE_SITE_CHARS, 0),
+                                            FIELD_BOOL(6, link_preview, has_image, 0),
+                                            FIELDS_NAMED("LinkPreview")};
+#define PREVIEW_SET(member, value) FIELD_SET(link_preview_fields, &preview, struct link_preview, member, value)
+
+/* ---- the link ---- */
+
+/* A link ends before a parenthesis that it has not opened, and before the punctuation or emphasis that follows it. */
+static struct bytes trim_link(struct bytes link)
+{
+    size_t len = 0;
+    for (int open = 0; len < link.len && (link.ptr[len] != ')' || open > 0); len++) {
+        open += (link.ptr[len] == '(') - (link.ptr[len] == ')');
+    }
+    while (len > 0 && strchr(".,:;!?*_~']", link.ptr[len - 1]) != NULL) {
+        len--;
+    }
+    return bytes_of(link.ptr, len);
+}
+
+struct bytes link_preview_url(struct bytes text)
+{
+    for (size_t at = 0; at < text.len;) {
+        size_t end = mention_skip_verbatim(text, at);
+        if (end == at || markdown_url_end(text, at) == at || (at > 0 && text.ptr[at - 1] == '<')) {
+            at = end > at ? end : at + 1;
+            continue;
+        }
+        const uint8_t *target = memmem(text.ptr + at, end - at, "](", strlen("]("));
+        if (target == NULL) {
+            struct bytes link = trim_link(bytes_of(text.ptr + at, end - at));
+            return link.len <= PAGE_URL_CHARS && !text_has_controls(link) ? link : BYTES_NONE;
+        }
+        at = (size_t)(target - text.ptr); /* it is only the label of a link */
+    }
+    return BYTES_NONE;
+}
+
+/* ---- the procedures ---- */
+
+static enum err read_channel(struct procedure *p)
+{
+    const struct message_in *in = p->in;
+    TRY(id_is_placed(in->id, p->partitions) ? OK : ERR_NOT_FOUND);
+    procedure_read(p, id_partition(in->id));
+    return OK;
+}
+
+/* Webhooks' messages have no previews: their links lead to internal tools, and Slack and Discord let senders forbid it.
+ */
+static enum err fetch_page(struct procedure *p)
+{
+    static const struct bucket_rate rate = {LIMIT_PREVIEW_REQUESTS, 60 * 1000000000LL};
+    const struct message_in *in = p->in;
+    struct link_preview_state *st = p->state;
+    struct channel_access access;
+    struct message message;
+    struct id bucket = p->caller.account;
+    TRY(message_find_shown(procedure_rows(p, id_partition(in->id)), p->arena, &p->caller, in->id, in->message, &access,
+                           &message));
+    st->page.url = id_is_none(message.webhook) ? link_preview_url(message.text) : BYTES_NONE;
+    if (st->page.url.len > 0 && procedure_fetches_links(p)) {
+        bucket.b[0] ^= 0xff; /* not that of the account's other limits */
+        TRY(procedure_limit(p, bucket, &rate));
+        procedure_fetch_link(p, &st->page);
+    }
+    return OK;
+}
+
+static enum err show_preview(struct procedure *p)
+{
+    const struct link_preview_state *st = p->state;
+    const struct page_summary *summary = &st->page.summary;
+    struct link_preview preview = {0};
+    PREVIEW_SET(status, procedure_fetches_links(p) ? PREVIEW_NONE : PREVIEW_OFF);
+    if (summary->title.len + summary->image_url.len > 0) {
+        PREVIEW_SET(status, PREVIEW_OK);
+        PREVIEW_SET(url, st->page.url);
+        PREVIEW_SET(has_image, summary->image_url.len > 0);
+    }
+    if (summary->title.len > 0) {
+        PREVIEW_SET(title, summary->title);
+    }
+    if (preview.status == PREVIEW_OK && summary->description.len > 0) {
+        PREVIEW_SET(description, summary->description);
+    }
+    if (preview.status == PREVIEW_OK && summary->site_name.len > 0) {
+        PREVIEW_SET(site_name, summary->site_name);
+    }
+    reply_struct(p->reply, link_preview_fields, &preview);
+    return OK;
+}
+
+static enum err fetch_image(struct procedure *p)
+{
+    struct link_preview_state *st = p->state;
+    TRY(st->page.summary.image_url.len > 0 ? OK : ERR_NOT_FOUND);
+    st->image = (struct link_fetch){.url = st->page.summary.image_url, .wants_image = true};
+    procedure_fetch_link(p, &st->image);
+    return OK;
+}
+
+static enum err show_image(struct procedure *p)
+{
+    const struct link_preview_state *st = p->state;
+    TRY(st->image.image_type != NULL ? OK : ERR_NOT_FOUND);
+    p->reply->type = st->image.image_type;
+    buf_add_bytes(&p->reply->body, st->image.image);
+    return OK;
+}
+
+const struct step link_preview_steps[] = {
+    {"read", read_channel, false}, {"page", fetch_page, false}, {"show", show_preview, false}, {0}};
+const struct step link_preview_image_steps[] = {{"read", read_channel, false},
+                                                {"page", fetch_page, false},
+                                                {"image", fetch_image, false},
+                                                {"show", show_image, false},
+                                                {0}};

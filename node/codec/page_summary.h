@@ -1,0 +1,25 @@
+/* Finds what a link preview shows of a web page: its Open Graph or Twitter card properties, or else its title and
+ * description. Anybody can write the page, so page_summary_read belongs in a confined process. */
+#ifndef BELFRY_CODEC_PAGE_SUMMARY_H
+#define BELFRY_CODEC_PAGE_SUMMARY_H
+
+#include "node/codec/field.h"
+
+enum { PAGE_TITLE_CHARS = 200, PAGE_DESCRIPTION_CHARS = 300, PAGE_SITE_CHARS = 100, PAGE_URL_CHARS = 2048 };
+
+/* Each text is one line without control characters. The image's URL may be relative. */
+struct page_summary {
+    struct fieldset set;
+    struct bytes title, description, site_name, image_url;
+};
+extern const struct field page_summary_fields[];
+
+/* Returns a converter from the page's encoding, or NULL for UTF-8. It may open files of the C library. */
+void *page_decoder_open(struct bytes content_type, struct bytes page);
+void page_decoder_close(void *decoder);
+/* Appends a packed summary. It makes no system call but for memory, and its time and memory have no bound. */
+void page_summary_read(void *decoder, struct bytes page, struct buf *out);
+/* Unpacks what another process has sent. False: page_summary_read cannot have written it. */
+bool page_summary_unpack(struct bytes packed, struct page_summary *out) MUST_USE;
+
+#endif
