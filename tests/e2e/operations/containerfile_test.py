@@ -19,7 +19,7 @@ git clone -q --depth 1 "file://$ROOT" context
 """
 SERVE = r"""
 mount --bind root/var/lib/belfry root/var/lib/belfry
-mount -o remount,ro root
+mount -o remount,bind,ro root
 export -f serve_and_ask
 unshare --net bash -euxo pipefail -c serve_and_ask
 """
