@@ -60,5 +60,5 @@ export async function place() {
     if (problem.status === 404) return null
   }
   await dressed
-  return ["operate", "pulse", "operate", Operate, null, Alarm]
+  return ["operate", "pulse", "operate", Operate, undefined, Alarm]
 }
