@@ -122,18 +122,32 @@ static void erase_exif(struct scan *scan, int64_t at)
     }
 }
 
+static void erase_coordinate_values(struct scan *scan, int64_t at, int64_t entry_bytes, int64_t value, bool is_little)
+{
+    for (int64_t i = 0; i <= 2; i += 2) {
+        int64_t offset = number(scan, at + i * entry_bytes + value, 4, is_little);
+        if (offset > 0) {
+            fill(scan, offset - scan->offset, offset - scan->offset + COORDINATE_BYTES, 0);
+        }
+    }
+}
+
 /* A TIFF file's directories may lie in a later part than its header. There the entries for the latitude and for the
  * longitude's direction are the signature, and offsets count from the start of the file. */
 static void erase_coordinates(struct scan *scan, int64_t at)
 {
-    bool is_little = HAS(scan, at, "\2\0\5\0\3\0\0\0") && HAS(scan, at + ENTRY_BYTES, "\3\0\2\0\2\0\0\0");
-    if (is_little || (HAS(scan, at, "\0\2\0\5\0\0\0\3") && HAS(scan, at + ENTRY_BYTES, "\0\3\0\2\0\0\0\2"))) {
-        for (int64_t i = 0; i <= 2; i += 2) {
-            int64_t value = number(scan, at + i * ENTRY_BYTES + 8, 4, is_little);
-            if (value > 0) {
-                fill(scan, value - scan->offset, value - scan->offset + COORDINATE_BYTES, 0);
-            }
+    enum { BIG_ENTRY_BYTES = 20 }; /* BigTIFF's counts and offsets have eight bytes */
+    if (HAS(scan, at, "\2\0\5\0\3\0\0\0")) {
+        if (HAS(scan, at + ENTRY_BYTES, "\3\0\2\0\2\0\0\0")) {
+            erase_coordinate_values(scan, at, ENTRY_BYTES, 8, true);
+        } else if (HAS(scan, at + BIG_ENTRY_BYTES, "\3\0\2\0\2\0\0\0\0\0\0\0")) {
+            erase_coordinate_values(scan, at, BIG_ENTRY_BYTES, 12, true);
         }
+    } else if (HAS(scan, at, "\0\2\0\5\0\0\0\3") && HAS(scan, at + ENTRY_BYTES, "\0\3\0\2\0\0\0\2")) {
+        erase_coordinate_values(scan, at, ENTRY_BYTES, 8, false);
+    } else if (HAS(scan, at, "\0\2\0\5\0\0\0\0\0\0\0\3") &&
+               HAS(scan, at + BIG_ENTRY_BYTES, "\0\3\0\2\0\0\0\0\0\0\0\2")) {
+        erase_coordinate_values(scan, at, BIG_ENTRY_BYTES, 16, false);
     }
 }
 
@@ -151,18 +165,11 @@ static bool is_letter(int byte)
     return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z');
 }
 
-/* exif:GPSLatitude="48,51N" or <exif:GPSLatitude>48,51N</…, in any namespace. */
-static void erase_xmp(struct scan *scan, int64_t at)
+/* `from` is the end of a property's name. */
+static void erase_xmp_value(struct scan *scan, int64_t from)
 {
-    if (!HAS(scan, at, ":GPS") && !HAS(scan, at, ":Gps")) {
-        return;
-    }
-    int64_t name = at + 4, from = name;
-    while (from - name < TEXT_BYTES_MAX && is_letter(peek(scan, from))) {
-        from++;
-    }
     bool is_attribute = HAS(scan, from, "=\"") || HAS(scan, from, "='");
-    if (from - name < EVIDENCE || (!is_attribute && peek(scan, from) != '>')) {
+    if (!is_attribute && peek(scan, from) != '>') {
         return;
     }
     int end = is_attribute ? peek(scan, from + 1) : '<';
@@ -173,6 +180,29 @@ static void erase_xmp(struct scan *scan, int64_t at)
     }
     if (peek(scan, to) == end) {
         fill(scan, from, to, ' ');
+    }
+}
+
+/* exif:GPSLatitude="48,51N" or <exif:GPSLatitude>48,51N</…, in any namespace. */
+static void erase_xmp(struct scan *scan, int64_t at)
+{
+    if (!HAS(scan, at, ":GPS") && !HAS(scan, at, ":Gps")) {
+        return;
+    }
+    int64_t name = at + 4, from = name;
+    while (from - name < TEXT_BYTES_MAX && is_letter(peek(scan, from))) {
+        from++;
+    }
+    if (from - name >= EVIDENCE) {
+        erase_xmp_value(scan, from);
+    }
+}
+
+/* Other properties that end in latitude, longitude or altitude, such as drone-dji:Latitude and dwc:decimalLongitude. */
+static void erase_xmp_coordinate(struct scan *scan, int64_t at)
+{
+    if (HAS(scan, at, "titude") || HAS(scan, at, "gitude")) {
+        erase_xmp_value(scan, at + (int64_t)strlen("titude"));
     }
 }
 
@@ -224,15 +254,45 @@ static void erase_loci(struct scan *scan, int64_t at)
     }
 }
 
+/* JPEG XL compresses Exif and XMP with Brotli, so their boxes become free space. A box begins with its size. */
+static void erase_compressed_box(struct scan *scan, int64_t at)
+{
+    enum { TYPE = 4, TYPES_BYTES = 8 };
+    if (at < 0 || scan->len - at < TYPE + TYPES_BYTES ||
+        (!HAS(scan, at + TYPE, "brobExif") && !HAS(scan, at + TYPE, "brobxml "))) {
+        return;
+    }
+    fill(scan, at + TYPE + TYPES_BYTES, at + number(scan, at, 4, false), 0);
+    memcpy(scan->ptr + at + TYPE, "free\0\0\0", TYPES_BYTES);
+}
+
 /* ---- PNG ---- */
+
+/* Whether a text chunk's keyword names a position. ImageMagick copies each property of Exif and XMP into a chunk of its
+ * own, such as exif:GPSLatitude. */
+static bool names_position(struct scan *scan, int64_t at)
+{
+    enum { KEYWORD_BYTES_MAX = 79 };
+    static const char *const parts[] = {"gps", "latitude", "longitude", "longtitude", "location", "coordinates"};
+    char keyword[KEYWORD_BYTES_MAX + 1] = "";
+    for (int i = 0; i < KEYWORD_BYTES_MAX && peek(scan, at + i) > 0; i++) {
+        keyword[i] = (char)(peek(scan, at + i) | 0x20);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        if (strstr(keyword, parts[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static uint32_t checksum(const struct scan *scan, int64_t from, int64_t to, const char *type)
 {
     return (uint32_t)crc32(crc32(0, (const uint8_t *)type, 4), scan->ptr + from, (unsigned)(to - from));
 }
 
-/* A chunk is its length, type, data and checksum. Text may be compressed, so a chunk with XMP or a copy of Exif becomes
- * an empty private one. Returns where to search on. */
+/* A chunk is its length, type, data and checksum. Text may be compressed, so a chunk with XMP, a copy of Exif or a
+ * position becomes an empty private one. Returns where to search on. */
 static int64_t erase_chunk(struct scan *scan, int64_t at)
 {
     static const char *const types[] = {"eXIf", "iTXt", "tEXt", "zTXt"};
@@ -246,8 +306,9 @@ static int64_t erase_chunk(struct scan *scan, int64_t at)
         return at + 1;
     }
     bool is_exif = type == types[0];
-    if ((!is_exif && !HAS(scan, data, "XML:com.adobe.xmp") && !HAS(scan, data, "Raw profile type")) ||
-        peek(scan, end + 3) < 0) {
+    bool is_metadata = is_exif || HAS(scan, data, "XML:com.adobe.xmp") || HAS(scan, data, "Raw profile type") ||
+                       names_position(scan, data);
+    if (!is_metadata || peek(scan, end + 3) < 0) {
         return at + 1;
     }
     struct scan chunk = {scan->ptr + data, end - data, 0, false};
@@ -267,21 +328,46 @@ static int64_t erase_chunk(struct scan *scan, int64_t at)
 
 /* ---- the search ---- */
 
+#define SIGNATURE(format, at, text)        \
+    {                                      \
+        format, at, sizeof(text) - 1, text \
+    }
+static const struct {
+    enum gps_format format;
+    uint8_t at, len;
+    const char *text;
+} signatures[] = {SIGNATURE(GPS_PNG, 0, "\x89PNG\r\n\x1a\n"),
+                  SIGNATURE(GPS_TIFF, 0, "II*\0"),
+                  SIGNATURE(GPS_TIFF, 0, "MM\0*"),
+                  SIGNATURE(GPS_TIFF, 0, "II+\0"),
+                  SIGNATURE(GPS_TIFF, 0, "MM\0+"),
+                  SIGNATURE(GPS_TIFF, 0, "8BPS\0"),
+                  SIGNATURE(GPS_MEDIA, 4, "ftyp"),
+                  SIGNATURE(GPS_MEDIA, 4, "JXL \r\n\x87\n"),
+                  SIGNATURE(GPS_MEDIA, 4, "jP  \r\n\x87\n"),
+                  SIGNATURE(GPS_MEDIA, 0, "GIF89a"),
+                  SIGNATURE(GPS_MEDIA, 0, "\x1a\x45\xdf\xa3"),
+                  SIGNATURE(GPS_MEDIA, 0, "FLV\1"),
+                  SIGNATURE(GPS_MEDIA, 0, "ID3\3"),
+                  SIGNATURE(GPS_MEDIA, 0, "ID3\4")};
+
 enum gps_format gps_format_of(struct bytes head)
 {
     enum { HEAD_BYTES = 12 };
     if (head.len < HEAD_BYTES) {
         return GPS_OTHER;
     }
-    if (memcmp(head.ptr, "\x89PNG\r\n\x1a\n", 8) == 0) {
-        return GPS_PNG;
-    }
-    if (memcmp(head.ptr, "II*\0", 4) == 0 || memcmp(head.ptr, "MM\0*", 4) == 0) {
-        return GPS_TIFF;
+    for (size_t i = 0; i < ARRAY_LEN(signatures); i++) {
+        if (memcmp(head.ptr + signatures[i].at, signatures[i].text, signatures[i].len) == 0) {
+            return signatures[i].format;
+        }
     }
     bool is_webp = memcmp(head.ptr, "RIFF", 4) == 0 && memcmp(head.ptr + 8, "WEBP", 4) == 0;
-    bool has_boxes = memcmp(head.ptr + 4, "ftyp", 4) == 0 || memcmp(head.ptr + 4, "JXL \r\n\x87\n", 8) == 0;
-    return is_webp || has_boxes ? GPS_MEDIA : GPS_OTHER;
+    /* Older QuickTime files have no ftyp. The first byte of the box's size tells them from text. */
+    bool is_quicktime =
+        head.ptr[0] < '\t' && (memcmp(head.ptr + 4, "moov", 4) == 0 || memcmp(head.ptr + 4, "mdat", 4) == 0 ||
+                               memcmp(head.ptr + 4, "wide", 4) == 0);
+    return is_webp || is_quicktime ? GPS_MEDIA : GPS_OTHER;
 }
 
 static void erase_in_media(struct scan *scan, int64_t at, bool is_tiff)
@@ -293,6 +379,12 @@ static void erase_in_media(struct scan *scan, int64_t at, bool is_tiff)
     }
     if (is_unknown || first == ':') {
         erase_xmp(scan, at);
+    }
+    if (is_unknown || first == 't' || first == 'g') {
+        erase_xmp_coordinate(scan, at);
+    }
+    if (!is_tiff && first == 0) {
+        erase_compressed_box(scan, at);
     }
     if (is_tiff && (is_unknown || first == 0 || first == 2)) {
         erase_coordinates(scan, at);
@@ -307,8 +399,8 @@ static void erase_in_media(struct scan *scan, int64_t at, bool is_tiff)
 
 size_t gps_erase(enum gps_format format, struct gps_part part)
 {
-    static const bool begins[256] = {
-        ['I'] = true, ['M'] = true, [':'] = true, [0] = true, [2] = true, ['+'] = true, ['-'] = true, ['l'] = true};
+    static const bool begins[256] = {['I'] = true, ['M'] = true, [':'] = true, [0] = true,   [2] = true,
+                                     ['+'] = true, ['-'] = true, ['l'] = true, ['t'] = true, ['g'] = true};
     struct scan scan = {part.ptr, (int64_t)part.len, (int64_t)part.offset, false};
     int64_t evidence = format == GPS_PNG ? EVIDENCE - 1 : EVIDENCE; /* a chunk's length cannot be guessed */
     int64_t at = part.offset > 0 ? 1 - evidence : 0;

@@ -10,8 +10,8 @@
 
 enum gps_format {
     GPS_OTHER, /* stays as it is */
-    GPS_MEDIA, /* HEIC, AVIF, MP4, QuickTime, 3GP, WebP, JPEG XL */
-    GPS_TIFF,  /* also DNG */
+    GPS_MEDIA, /* HEIC, AVIF, MP4, QuickTime, 3GP, WebP, JPEG XL, JPEG 2000, GIF, WebM, Matroska, FLV, MP3 */
+    GPS_TIFF,  /* also DNG, BigTIFF and PSD. Their raw pixels could look like an ISO 6709 string */
     GPS_PNG
 };
 

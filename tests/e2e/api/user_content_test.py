@@ -2,6 +2,7 @@
 Slack's and Discord's payloads become messages, and deleted text can be removed from the disk."""
 import contextlib
 import json
+import re
 import struct
 import subprocess
 import zlib
@@ -47,13 +48,15 @@ def read_tags(content):
     """Returns the tags that tell a position, and the others."""
     command = ["exiftool", "-json", "-n", "-a", "-G1", "-ee", "--System:all", "--Composite:all", "-"]
     tags, = json.loads(subprocess.run(command, input=content, capture_output=True, check=True).stdout)
-    located = {name for name in tags if "GPS" in name or "Location" in name}
+    located = {name for name in tags if re.search("GPS|Location|titude|gitude|UserDefinedText", name, re.IGNORECASE)}
     return ({name: tags[name] for name in located if any(digit in str(tags[name]) for digit in "123456789")},
             {name: tags[name] for name in tags.keys() - located if not name.startswith("XMP")})
 
 
 @pytest.mark.parametrize("name", ("exif.heic", "exif.avif", "exif.png", "exif.webp", "exif.tiff", "exif.jpg",
-                                  "keys.mov", "xyz.mp4", "loci.3gp"))
+                                  "keys.mov", "xyz.mp4", "loci.3gp", "magick.png", "magick.webp", "magick.tiff",
+                                  "converted.avif", "tagged.gif", "tagged.jp2", "tagged.psd", "drone.webp",
+                                  "converted.webm", "converted.mkv", "converted.flv", "converted.mp3"))
 def test_a_position_is_erased(ada, name):
     sent = (MEDIA / name).read_bytes()
     position, others = read_tags(sent)
@@ -61,6 +64,41 @@ def test_a_position_is_erased(ada, name):
     left, kept = read_tags(upload(ada, sent)[1])
     assert left == {}
     assert kept == others or name.endswith(".jpg")  # which loses its device too
+
+
+def test_jpeg_xl_loses_its_compressed_metadata(ada):
+    """Debian's exiftool cannot read these boxes, so the test walks them."""
+    sent = (MEDIA / "brotli.jxl").read_bytes()
+    kept, at, erased = upload(ada, sent)[1], 0, 0
+    while at < len(sent):
+        size, kind = struct.unpack(">I4s", sent[at:at + 8])
+        box = sent[at:at + size]
+        assert kept[at:at + size] == (box[:4] + b"free" + bytes(size - 8) if kind == b"brob" else box)
+        at, erased = at + size, erased + (kind == b"brob")
+    assert erased == 2
+
+
+def test_quicktime_without_a_brand_and_bigtiff_lose_their_position(ada):
+    video = (MEDIA / "keys.mov").read_bytes()
+    files = [video[:4] + b"wide" + video[8:]]
+    for order, head in (("<", b"II"), (">", b"MM")):
+        def entry(tag, kind, count, value):
+            return struct.pack(order + "HHQ", tag, kind, count) + (value.ljust(8, b"\0") if kind == 2
+                                                                   else struct.pack(order + "Q", value))
+        gps = entry(1, 2, 2, b"N") + entry(2, 5, 3, 148) + entry(3, 2, 2, b"E") + entry(4, 5, 3, 172)
+        files.append(head + struct.pack(order + "HHHQQ", 43, 8, 0, 16, 1) + entry(0x8825, 18, 1, 52)
+                     + struct.pack(order + "QQ", 0, 4) + gps + struct.pack(order + "Q12I", 0, *(48, 1) * 6))
+    for sent in files:
+        assert read_tags(sent)[0] != {} and read_tags(upload(ada, sent)[1])[0] == {}
+
+
+def test_an_hdr_jpeg_becomes_its_plain_image(ada):
+    """Nothing may refer to the gain map that is gone."""
+    photo = (MEDIA / "exif.jpg").read_bytes()
+    segments = ((0xe1, b"http://ns.adobe.com/xap/1.0/\0<x hdrgm:Version='1.0'/>"), (0xe2, b"MPF\0MM\0*"),
+                (0xe2, b"urn:iso:std:iso:ts:21496:-1\0\0\0\0\0"))
+    hdr = b"".join(struct.pack(">BBH", 0xff, marker, len(data) + 2) + data for marker, data in segments)
+    assert upload(ada, photo[:2] + hdr + photo[2:] + photo)[1] == upload(ada, photo)[1]
 
 
 def test_a_profile_picture_loses_its_position(ada):
