@@ -18,6 +18,7 @@ enum reminder_op {
     REMINDER_MADE,
     REMINDER_DISMISS = 20,
     REMINDER_DECLINE,
+    REMINDER_UNDO,
     REMINDER_DO_CREATE = 32,
     REMINDER_DO_PUT,
     REMINDER_DO_PATCH,
@@ -25,7 +26,8 @@ enum reminder_op {
     REMINDER_DO_SNOOZE,
     REMINDER_DO_FIRE,
     REMINDER_DO_DISMISS = 60,
-    REMINDER_DO_DECLINE
+    REMINDER_DO_DECLINE,
+    REMINDER_DO_UNDO
 };
 
 /* What a client may send: POST and PUT the whole, PATCH a part. One struct, three tables: the path parameter and what
@@ -97,6 +99,9 @@ enum err reminder_check_rights(const struct reminder *r, const struct caller *ca
 enum err reminder_load_visible(struct command_context *ctx, struct id id, struct reminder *out) MUST_USE;
 /* Writes the record, of a new version, and answers with it. */
 enum err reminder_store(struct command_context *ctx, struct reminder *r, struct reply *reply) MUST_USE;
+/* Updates the indexes and the record, responds with it, and sends its events. */
+enum err reminder_update(struct command_context *ctx, const struct reminder *before, struct reminder *after,
+                         struct reply *reply) MUST_USE;
 /* Removes the assignee, and notifies both users. The record must not point into the rows. */
 enum err reminder_unassign(struct command_context *ctx, struct reminder *r) MUST_USE;
 /* Events of a change: to its creator, and to whom it is or was assigned. before is NULL for a new one. */
@@ -128,6 +133,6 @@ enum err reminder_schedule(struct procedure *p, const struct reminder *before, b
 /* The command version that the values of an input need; 1 for the inputs of other kinds. */
 unsigned reminder_version_needed(const struct field *fields, const void *in);
 extern const struct step reminder_create_steps[], reminder_put_steps[], reminder_patch_steps[], reminder_delete_steps[],
-    reminder_snooze_steps[], reminder_dismiss_steps[], reminder_decline_steps[];
+    reminder_snooze_steps[], reminder_dismiss_steps[], reminder_decline_steps[], reminder_undo_steps[];
 
 #endif

@@ -8,6 +8,7 @@
 #include "actors/reminders/order.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
+#include "actors/reminders/undo.h"
 #include "actors/shared/routed_event.h"
 
 #define HAS BODY_HAS
@@ -195,6 +196,19 @@ static bool same_indexes(const struct reminder *a, const struct reminder *b)
            (!armed || a->armed_at == b->armed_at);
 }
 
+enum err reminder_update(struct command_context *ctx, const struct reminder *before, struct reminder *after,
+                         struct reply *reply)
+{
+    if (!same_indexes(before, after)) {
+        TRY(reminder_unindex(ctx->rows, before));
+        TRY(reminder_index(ctx->rows, after));
+    }
+    TRY(order_update(ctx->rows, before, after));
+    TRY(ringing_update(ctx->rows, before, after));
+    TRY(reminder_store(ctx, after, reply));
+    return reminder_tell(ctx, before, after, buf_bytes(&reply->body));
+}
+
 static enum err change(struct command_context *ctx, const struct reminder_body *in, bool whole, struct reply *reply)
 {
     struct reminder before = {0};
@@ -211,14 +225,8 @@ static enum err change(struct command_context *ctx, const struct reminder_body *
         set_defaults(&after);
     }
     TRY(set_all(ctx, &after, in, reply));
-    if (!same_indexes(&before, &after)) {
-        TRY(reminder_unindex(ctx->rows, &before));
-        TRY(reminder_index(ctx->rows, &after));
-    }
-    TRY(order_update(ctx->rows, &before, &after));
-    TRY(ringing_update(ctx->rows, &before, &after));
-    TRY(reminder_store(ctx, &after, reply));
-    return reminder_tell(ctx, &before, &after, buf_bytes(&reply->body));
+    undo_record(ctx, in, &before, &after);
+    return reminder_update(ctx, &before, &after, reply);
 }
 
 enum err reminder_put(struct command_context *ctx, const void *in, struct reply *reply)

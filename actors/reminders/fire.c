@@ -220,12 +220,7 @@ enum err reminder_snooze(struct command_context *ctx, const void *raw, struct re
     }
     struct reminder after = before;
     schedule_snooze(&after, until);
-    TRY(reminder_unindex(ctx->rows, &before));
-    TRY(reminder_index(ctx->rows, &after));
-    TRY(order_update(ctx->rows, &before, &after));
-    TRY(ringing_update(ctx->rows, &before, &after));
-    TRY(reminder_store(ctx, &after, reply));
-    return reminder_tell(ctx, &before, &after, buf_bytes(&reply->body));
+    return reminder_update(ctx, &before, &after, reply);
 }
 
 enum err reminder_dismiss(struct command_context *ctx, const void *raw, struct reply *reply)

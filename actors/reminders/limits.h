@@ -5,6 +5,7 @@
 #define LIMIT_TITLE_CHARS 200
 #define LIMIT_CONTENT_BYTES (64 * 1024)
 #define LIMIT_QUERY_CHARS 200
+#define LIMIT_QUERY_TERMS 16              /* of a search; the last one is all the rest */
 #define LIMIT_ZONE_BYTES 64               /* the name of a time zone */
 #define LIMIT_RECURRENCE_INPUT_BYTES 8192 /* RRULE and EXDATE, as a client sends them */
 #define LIMIT_RECURRENCE_BYTES 2048       /* as they are stored, with EXDATE lines merged */
@@ -12,6 +13,7 @@
 #define LIMIT_SNOOZE_MS (366LL * 24 * 3600 * 1000)
 #define LIMIT_DUE_LATE_MS 60000    /* what is given a time longer ago than this does not ring: it is overdue */
 #define LIMIT_DONE_AGAIN_MS 120000 /* done of a series that comes again within this is the same done, sent twice */
+#define LIMIT_UNDO_MS 3600000      /* a `done` that is older cannot be undone */
 #define LIMIT_FIRE_BATCH 64        /* due reminders in one command */
 #define LIMIT_FIRE_SERIES 8        /* of them, series whose next time is computed */
 #define LIMIT_UNASSIGN_STEP 16     /* assignments that a block ends at a time; the rest follows */

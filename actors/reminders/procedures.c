@@ -245,6 +245,14 @@ static enum err decline_command(struct procedure *p)
     return OK;
 }
 
+static enum err undo_command(struct procedure *p)
+{
+    struct reminder r;
+    TRY(find_reminder(p, &r));
+    change_command(p, REMINDER_DO_UNDO, p->in);
+    return OK;
+}
+
 enum { FIND = 3 }; /* row of put and patch */
 
 /* The reminder was changed between the look and the command, by its own ringing perhaps: once more. */
@@ -275,5 +283,7 @@ const struct step reminder_dismiss_steps[] = {
     {"find", delete_begin, false}, {"command", dismiss_command, false}, {"answer", procedure_answer, false}, {0}};
 const struct step reminder_decline_steps[] = {
     {"find", delete_begin, false}, {"command", decline_command, false}, {"answer", procedure_answer, false}, {0}};
+const struct step reminder_undo_steps[] = {
+    {"find", delete_begin, false}, {"command", undo_command, false}, {"answer", procedure_answer, false}, {0}};
 const struct step reminder_snooze_steps[] = {
     {"find", snooze_begin, false}, {"command", snooze_command, false}, {"answer", procedure_answer, false}, {0}};

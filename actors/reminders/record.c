@@ -3,6 +3,7 @@
 
 #include "actors/auth/limits.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/undo.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
 
@@ -28,13 +29,14 @@ const struct field reminder_fields[] = {FIELD_ID(1, reminder, id, FIELD_REQUIRED
                                         FIELD_TIME(18, reminder, fired_at, 0),
                                         FIELD_TIME(19, reminder, starts_at, FIELD_HIDDEN),
                                         FIELD_TIME(20, reminder, armed_at, FIELD_HIDDEN),
-                                        FIELD_TIME(21, reminder, occurrence_at, FIELD_HIDDEN),
+                                        FIELD_TIME(21, reminder, occurrence_at, 0),
                                         FIELD_TIME(22, reminder, next_at, FIELD_HIDDEN),
                                         FIELD_TIME(23, reminder, day_ends_at, FIELD_HIDDEN),
                                         FIELD_TIME(24, reminder, day_rings_at, FIELD_HIDDEN),
                                         FIELD_TIME(25, reminder, over_at, FIELD_HIDDEN),
                                         FIELD_TIME(26, reminder, finished_ms, FIELD_HIDDEN),
                                         FIELD_BOOL(40, reminder, of_tasks, FIELD_HIDDEN),
+                                        {FIELD_AT(TYPE_BYTES, 41, reminder, undo, FIELD_HIDDEN), .since = UNDO_SINCE},
                                         FIELDS_NAMED("Reminder")};
 
 enum err reminder_load(struct rows *rows, struct id id, struct reminder *out, struct bytes *out_packed)

@@ -34,6 +34,7 @@ struct reminder {
     int64_t day_rings_at;  /* due on a day: nine in the morning in the time zone */
     int64_t day_ends_at;   /* its last millisecond there; then it is overdue */
     int64_t fired_at;      /* when it last did */
+    struct bytes undo;     /* the times before the last `done` (undo.h); absent once they have changed again */
     bool of_tasks;         /* made through the tasks facade: whoever comes through it may change it */
 };
 

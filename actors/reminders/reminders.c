@@ -6,6 +6,8 @@
 #include "actors/reminders/order_page.h"
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
+#include "actors/reminders/search.h"
+#include "actors/reminders/undo.h"
 
 #include "actors/auth/limits.h"
 #include "actors/reminders/limits.h"
@@ -13,7 +15,6 @@
 #include "actors/shared/blocks.h"
 #include "actors/shared/page.h"
 #include "node/base/limits.h"
-#include "node/base/text.h"
 
 enum { SCOPE_MINE, SCOPE_PUBLIC, SCOPE_ASSIGNED, SCOPE_ALL, SCOPE_RINGING };
 static const char *const scopes[] = {"mine", "public", "assigned", "all", "ringing", NULL};
@@ -93,16 +94,8 @@ static enum err get_query(struct query_context *ctx, const void *raw, struct rep
 struct filter {
     const struct list_in *in;
     struct query_context *ctx;
-    struct buf needle, hay;
+    struct reminder_search search;
 };
-
-static bool text_matches(struct filter *filter, const struct reminder *r)
-{
-    filter->hay.len = 0;
-    return text_fold(r->title, &filter->hay) &&
-           (buf_add_char(&filter->hay, '\n'), text_fold(r->content, &filter->hay)) &&
-           memmem(filter->hay.ptr, filter->hay.len, filter->needle.ptr, filter->needle.len) != NULL;
-}
 
 /* Whether it is an assignment that the caller is to be spared. */
 static bool is_muted(const struct filter *filter, const struct reminder *r)
@@ -129,7 +122,7 @@ static bool matches(void *data, const struct reminder *r)
            (!LIST_HAS(status) || r->status == in->status) && (!LIST_HAS(completed) || r->completed == in->completed) &&
            (!LIST_HAS(due_before) || (due && schedule_due(r) < in->due_before)) &&
            (!LIST_HAS(due_after) || (due && schedule_due(r) >= in->due_after)) &&
-           (filter->needle.len == 0 || text_matches(filter, r));
+           reminder_search_matches(&filter->search, r);
 }
 
 static bool list_want(void *ctx, const struct page_row *row, struct bytes *out_packed, enum err *out_err)
@@ -208,9 +201,11 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
     if (scope == SCOPE_RINGING) {
         page_add_all(&page, TABLE_REMINDER_RINGING, account);
     }
-    enum err err = LIST_HAS(q) && !text_fold(in->q, &filter.needle) ? ERR_BAD_REQUEST : fill(&page, &filter, reply);
-    buf_free(&filter.needle);
-    buf_free(&filter.hay);
+    enum err err = LIST_HAS(q) ? reminder_search_parse(&filter.search, in->q, ctx->arena) : OK;
+    if (err == OK) {
+        err = fill(&page, &filter, reply);
+    }
+    reminder_search_close(&filter.search);
     return err;
 }
 
@@ -258,6 +253,9 @@ static const struct op ops[] = {
     {REMINDER_DECLINE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "decline_reminder", METHOD_POST,
      "/v1/reminders/{id}/decline", "Decline a reminder that is assigned to you", .in = reminder_id_in,
      .in_size = sizeof(struct reminder_id), STATE, .steps = reminder_decline_steps, .since = ASSIGNMENT_SINCE},
+    {REMINDER_UNDO, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "undo_reminder_completion", METHOD_POST,
+     "/v1/reminders/{id}/undo", "Undo the last completion of a reminder", IN(reminder_id_in, reminder_id), STATE,
+     .steps = reminder_undo_steps, .since = UNDO_SINCE},
     {REMINDER_MADE, OP_STREAM, 0, ROLE_USER, 200, "stream_new_reminders", METHOD_GET, "/v1/reminders/new",
      "Stream the reminders that you create, from any client", .in = made_in_fields, .in_size = sizeof(struct made_in),
      .address = caller_address, .stream = reminders_made_stream},
@@ -278,6 +276,8 @@ static const struct op ops[] = {
     {REMINDER_DO_DECLINE, OP_COMMAND, OP_WHEN_FULL, .name = "do_decline", .in = reminder_id_in,
      .in_size = sizeof(struct reminder_id), .etag = reminder_tag, .reduce = reminder_decline,
      .since = ASSIGNMENT_SINCE},
+    {REMINDER_DO_UNDO, OP_COMMAND, .name = "do_undo", IN(reminder_id_in, reminder_id), .etag = reminder_tag,
+     .reduce = reminder_undo, .since = UNDO_SINCE},
     {REMINDER_DO_FIRE, OP_COMMAND, .name = "do_fire", .in = reminder_fire_in, .in_size = sizeof(struct reminder_fire),
      .reduce = reminder_fire},
     {FEED_MAKE, OP_PROCEDURE, OP_SECRET | OP_TAGGED, ROLE_USER, 201, "make_feed", METHOD_POST, "/v1/reminders/feed",

@@ -481,6 +481,7 @@ void schedule_rang(struct reminder *r, const struct due_item *item)
         }
     }
     CLEAR(r, finished_ms);
+    CLEAR(r, undo);
     CLEAR(r, snoozed_until);
     CLEAR(r, next_at);
     CLEAR(r, armed_at);
@@ -515,6 +516,7 @@ void schedule_snooze(struct reminder *r, int64_t until_ms)
 {
     CLEAR(r, next_at);
     CLEAR(r, finished_ms);
+    CLEAR(r, undo);
     SET(r, snoozed_until, until_ms);
     SET(r, armed_at, until_ms);
 }
