@@ -28,6 +28,7 @@ struct procedure {
     const void *in;
     void *state;                     /* op->state_size bytes, zeroed */
     struct bytes remote, public_url; /* the client's address; the cluster's own (node/core/public_url.h), or empty */
+    struct bytes user_agent;         /* the request's header, unchecked; or empty */
     const struct own_page *page;     /* NULL: none */
     /* What the step before asked for. */
     enum err err;        /* OK, unless this step catches */

@@ -125,7 +125,7 @@ const struct step delete_user_steps[] = {
 static enum err sessions_answer(struct procedure *p)
 {
     const struct change_state *st = p->state;
-    return sessions_list(procedure_rows(p, id_partition(st->account)), st->account, p->reply);
+    return sessions_list(procedure_rows(p, id_partition(st->account)), st->account, p->caller.session, p->reply);
 }
 
 const struct step user_sessions_steps[] = {

@@ -67,8 +67,11 @@ struct session {
     struct bytes before;         /* digest of the secret that this one was derived from, at exchanged_ms; */
     struct bytes salt;           /* by this. Both are missing before the first exchange */
     struct bytes approvals;      /* the ids of its recently used approvals (new_session.approval) */
+    struct bytes user_agent;     /* of the sign-in */
+    bool current;                /* never stored: it is the caller's own */
 };
 extern const struct field session_fields[];
+enum { USER_AGENT_SINCE = 3 }; /* command version */
 
 /* What signup, login and refresh answer. */
 struct session_out {
@@ -82,7 +85,7 @@ extern const struct field session_out_fields[];
 /* Input of AUTH_NEW_SESSION and, with the account, AUTH_CREATE. */
 struct new_session {
     struct fieldset set;
-    struct bytes family, secret, remote;
+    struct bytes family, secret, remote, user_agent;
     struct bytes password; /* the PHC string that was verified: must still be the account's */
     struct bytes rehashed; /* replaces it */
     struct code_use code;

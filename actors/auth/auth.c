@@ -32,7 +32,7 @@ static enum err sessions_query(struct query_context *ctx, const void *in, struct
 {
     struct id account = ctx->caller.account;
     (void)in;
-    return sessions_list(ctx->rows(ctx, id_partition(account)), account, reply);
+    return sessions_list(ctx->rows(ctx, id_partition(account)), account, ctx->caller.session, reply);
 }
 
 /* A deletion of an account that is lost is over. */

@@ -7,7 +7,7 @@
 /* Replies with the caller's packed account; to an API key without the email address. */
 enum err account_reply_own(struct reply *reply, const struct caller *caller, struct bytes packed) MUST_USE;
 /* Answers with the account's sessions. */
-enum err sessions_list(struct rows *rows, struct id account, struct reply *reply) MUST_USE;
+enum err sessions_list(struct rows *rows, struct id account, struct id current, struct reply *reply) MUST_USE;
 
 /* Signs an access token and makes the operation's answer: the user comes packed. */
 enum err session_answer(struct procedure *p, const struct refresh_token *token, struct bytes account,

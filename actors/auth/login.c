@@ -45,11 +45,26 @@ static struct bytes keep_digest(struct procedure *p, struct digest digest)
     return arena_copy(p->arena, digest_bytes(&digest));
 }
 
+enum { USER_AGENT_BYTES_MAX = 256 };
+
+static struct bytes printable_prefix(struct bytes text, size_t len_max)
+{
+    size_t len = 0;
+    while (len < text.len && len < len_max && text.ptr[len] >= ' ' && text.ptr[len] <= '~') {
+        len++;
+    }
+    return bytes_of(text.ptr, len);
+}
+
 static void fill_new_session(struct procedure *p, const struct refresh_token *token, struct new_session *out)
 {
     FIELD_SET(new_session_fields, out, struct new_session, family, keep_digest(p, refresh_token_family(token)));
     FIELD_SET(new_session_fields, out, struct new_session, secret, keep_digest(p, refresh_token_secret(token)));
     FIELD_SET(new_session_fields, out, struct new_session, remote, p->remote);
+    struct bytes agent = printable_prefix(p->user_agent, USER_AGENT_BYTES_MAX);
+    if (agent.len > 0 && p->known >= USER_AGENT_SINCE) {
+        FIELD_SET(new_session_fields, out, struct new_session, user_agent, agent);
+    }
 }
 
 static void ask_name(struct procedure *p, struct bytes key, uint8_t op)

@@ -19,18 +19,22 @@ const struct field session_fields[] = {FIELD_ID(1, session, id, FIELD_REQUIRED),
                                        FIELD_BLOB(8, session, salt, DERIVED_BYTES),
                                        FIELD_INT(9, session, exchanged_ms, 0, INT64_MAX, FIELD_HIDDEN),
                                        {FIELD_AT(TYPE_BYTES, 10, session, approvals, FIELD_HIDDEN), .since = 2},
+                                       {FIELD_AT(TYPE_STRING, 11, session, user_agent, 0), .since = USER_AGENT_SINCE},
+                                       {FIELD_AT(TYPE_BOOL, 12, session, current, 0), .since = USER_AGENT_SINCE},
                                        FIELDS_NAMED("SignedIn")};
 
-const struct field new_session_fields[] = {FIELD_BLOB(1, new_session, family, 0),
-                                           FIELD_BLOB(2, new_session, secret, 0),
-                                           FIELD_STRING(3, new_session, remote, 0, 0, 0),
-                                           FIELD_STRING(4, new_session, password, 0, 0, 0),
-                                           FIELD_STRING(5, new_session, rehashed, 0, 0, 0),
-                                           FIELD_OBJECT(6, new_session, code, code_use_fields, 0),
-                                           FIELD_ID(7, new_session, identity, 0),
-                                           {FIELD_AT(TYPE_ID, 8, new_session, approver, 0), .since = 2},
-                                           {FIELD_AT(TYPE_ID, 9, new_session, approval, 0), .since = 2},
-                                           FIELDS_END};
+const struct field new_session_fields[] = {
+    FIELD_BLOB(1, new_session, family, 0),
+    FIELD_BLOB(2, new_session, secret, 0),
+    FIELD_STRING(3, new_session, remote, 0, 0, 0),
+    FIELD_STRING(4, new_session, password, 0, 0, 0),
+    FIELD_STRING(5, new_session, rehashed, 0, 0, 0),
+    FIELD_OBJECT(6, new_session, code, code_use_fields, 0),
+    FIELD_ID(7, new_session, identity, 0),
+    {FIELD_AT(TYPE_ID, 8, new_session, approver, 0), .since = 2},
+    {FIELD_AT(TYPE_ID, 9, new_session, approval, 0), .since = 2},
+    {FIELD_AT(TYPE_STRING, 10, new_session, user_agent, 0), .since = USER_AGENT_SINCE},
+    FIELDS_END};
 
 const struct field auth_rotate_fields[] = {
     FIELD_ID(1, auth_rotate, session, 0),
@@ -110,14 +114,22 @@ static enum err end_sessions(struct command_context *ctx, struct id account, str
     return OK;
 }
 
-enum err sessions_list(struct rows *rows, struct id account, struct reply *reply)
+enum err sessions_list(struct rows *rows, struct id account, struct id current, struct reply *reply)
 {
     struct walk walk = walk_of(rows, TABLE_SESSION, id_bytes(&account));
     struct bytes key, value;
     enum err err;
     reply->fields = session_fields;
     while ((err = walk_next(&walk, &key, &value)) == OK) {
-        reply_item(reply, session_fields, value);
+        struct session session = {0};
+        struct buf packed = {0};
+        TRY(field_unpack(session_fields, value, &session));
+        if (id_eq(session.id, current)) {
+            FIELD_SET(session_fields, &session, struct session, current, true);
+        }
+        field_pack(&packed, session_fields, &session);
+        reply_item(reply, session_fields, buf_bytes(&packed));
+        buf_free(&packed);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -161,6 +173,9 @@ enum err session_put_new(struct command_context *ctx, struct id account, const s
     FIELD_SET(session_fields, &session, struct session, remote, in->remote);
     FIELD_SET(session_fields, &session, struct session, family, in->family);
     FIELD_SET(session_fields, &session, struct session, secret, in->secret);
+    if (FIELD_HAS(new_session_fields, in, struct new_session, user_agent)) {
+        FIELD_SET(session_fields, &session, struct session, user_agent, in->user_agent);
+    }
     *out = session.id;
     return store(ctx, account, &session);
 }

@@ -2,6 +2,7 @@
 
 #include "actors/auth/auth.h"
 #include "actors/mail/inner.h"
+#include "actors/mail/trial.h"
 #include "actors/shared/page.h"
 #include "node/base/limits.h"
 
@@ -46,6 +47,9 @@ static const struct op ops[] = {
     {MAIL_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_ADMIN, 200, "list_mails", METHOD_GET, "/v1/mails",
      "List pending and failed emails with their errors, newest first", IN(list_fields, list_in), .out = mail_fields,
      .query = list_query},
+    {MAIL_TRIAL, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "send_test_mail", METHOD_POST, "/v1/mails/test",
+     "Send a test email from this node", IN(mail_trial_in_fields, mail_trial_in), .out = mail_trial_out_fields,
+     .state_size = sizeof(struct mail_post), .steps = mail_trial_steps},
     {MAIL_PUT, OP_COMMAND, .name = "put", IN(mail_ask_fields, mail_ask), .reduce = mail_put_reduce},
     {MAIL_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "settle", IN(mail_settle_fields, mail_settle),
      .reduce = mail_settle_reduce},

@@ -29,6 +29,7 @@ struct mail_sender {
 /* A mail to one address. */
 struct mail_post {
     struct bytes to, text; /* the text has its headers, and CRLF at the ends of its lines */
+    int64_t timeout_ms;    /* of each procedure_mail; then the procedure ends with ERR_TIMEOUT. 0: only SMTP's own */
     bool begun;            /* set by procedure_mail */
     bool waits;            /* out: the mail server waits for the text */
     enum mail_end end;     /* out, when it waits no more; and why, if it has not taken the mail */

@@ -36,7 +36,7 @@ void mail_ask(struct procedure *p, struct id account, enum mail_type type);
 #define LIMIT_MAIL_DOWN_MOST_MS 30000LL           /* further ones double, up to this */
 
 /* Operation tags: in logs for ever. */
-enum mail_op { MAIL_LIST = 1, MAIL_PUT = 32, MAIL_SETTLE, MAIL_SEND };
+enum mail_op { MAIL_LIST = 1, MAIL_TRIAL, MAIL_PUT = 32, MAIL_SETTLE, MAIL_SEND };
 
 enum mail_status { MAIL_WAITING, MAIL_SENDING, MAIL_GIVEN_UP };
 

@@ -18,6 +18,7 @@
 #include "node/admin/metrics_page.h"
 #include "node/admin/readiness.h"
 #include "node/admin/scrub_page.h"
+#include "node/admin/settings_page.h"
 #include "node/admin/traffic.h"
 #include "node/api/html.h"
 #include "node/api/node_urls.h"
@@ -173,8 +174,10 @@ const struct page_route page_routes[] = {
      "Start a scrub pass on this node, unless one is under way", NULL, "start_scrub", .out = scrub_fields,
      .success = 202},
     {"/v1/cluster/traffic", METHOD_GET, ROLE_ADMIN, traffic_page,
-     "Get each node's throughput, latency and errors for the last hour", NULL, "get_traffic", .in = traffic_in_fields,
-     .out = traffic_out_fields},
+     "Get each node's throughput, latency and errors for the last hour, day or week", NULL, "get_traffic",
+     .in = traffic_in_fields, .out = traffic_out_fields},
+    {"/v1/cluster/settings", METHOD_GET, ROLE_ADMIN, settings_page, "Get the settings that are in force on this node",
+     NULL, "get_settings", .out = settings_fields},
     {"/v1/cluster/clock", METHOD_GET, ROLE_ADMIN, clock_page, "Get the cluster's date and each node's clock skew", NULL,
      "get_clock", .out = clock_out_fields},
     {"/v1/cluster/clock", METHOD_POST, ROLE_ADMIN, clock_set_page, "Set the cluster's date from the nodes' wall clocks",

@@ -1,5 +1,13 @@
 #include "node/admin/samples.h"
 
+#include <sys/param.h>
+
+int64_t sample_step_ms(enum sample_range range)
+{
+    static const int64_t steps_ms[RANGES] = {SAMPLE_MS, 4 * 60000, 30 * 60000};
+    return steps_ms[range];
+}
+
 static uint32_t at_most(uint64_t value)
 {
     return value > UINT32_MAX ? UINT32_MAX : (uint32_t)value;
@@ -35,7 +43,20 @@ struct sample sample_between(uint32_t number, const struct metrics_total *before
 
 void samples_put(struct samples *samples, const struct sample *sample)
 {
-    samples->ring[sample->number % SAMPLES] = *sample;
+    uint32_t number = (uint32_t)((int64_t)sample->number * SAMPLE_MS / sample_step_ms(samples->range));
+    struct sample *sum = &samples->ring[number % SAMPLES];
+    const struct sample before = *sum;
+    uint64_t requests = (uint64_t)before.requests + sample->requests;
+    *sum = *sample;
+    sum->number = number;
+    if (samples->range == RANGE_HOUR || before.number != number || requests == 0) {
+        return;
+    }
+    double total_us = (double)before.half_us * before.requests + (double)sample->half_us * sample->requests;
+    sum->half_us = (uint32_t)(total_us / (double)requests);
+    sum->most_us = MAX(before.most_us, sample->most_us);
+    sum->requests = at_most(requests);
+    sum->failed = at_most((uint64_t)before.failed + sample->failed);
 }
 
 bool samples_fill(struct samples *samples, struct bytes packed)
@@ -46,8 +67,9 @@ bool samples_fill(struct samples *samples, struct bytes packed)
     }
     for (size_t at = 0; at < packed.len; at += sizeof sample) {
         memcpy(&sample, packed.ptr + at, sizeof sample);
-        if (samples->ring[sample.number % SAMPLES].number == 0) {
-            samples_put(samples, &sample);
+        struct sample *known = &samples->ring[sample.number % SAMPLES];
+        if (known->number < sample.number || (known->number == sample.number && known->requests < sample.requests)) {
+            *known = sample;
         }
     }
     return true;
@@ -55,10 +77,11 @@ bool samples_fill(struct samples *samples, struct bytes packed)
 
 void samples_since(const struct samples *samples, int64_t since_ms, int64_t now_ms, struct buf *out)
 {
-    uint32_t now = (uint32_t)(now_ms / SAMPLE_MS);
+    int64_t step_ms = sample_step_ms(samples->range);
+    uint32_t now = (uint32_t)(now_ms / step_ms);
     for (uint32_t number = now - SAMPLES + 1; number != now + 1; number++) {
         const struct sample *sample = &samples->ring[number % SAMPLES];
-        if (sample->number == number && (int64_t)number * SAMPLE_MS >= since_ms) {
+        if (sample->number == number && (int64_t)number * step_ms >= since_ms) {
             buf_add(out, sample, sizeof *sample);
         }
     }

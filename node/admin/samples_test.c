@@ -59,9 +59,27 @@ static void test_an_hour_is_kept_and_what_others_remember_fills_gaps(void **stat
     buf_free(&out);
 }
 
+static void test_a_day_sums_its_samples(void **state)
+{
+    struct samples day = {.range = RANGE_DAY};
+    struct buf out = {0};
+    uint32_t first = NOW / 24 * 24;
+    (void)state;
+    samples_put(&day, &(struct sample){first, 10, 1, 100, 9000});
+    samples_put(&day, &(struct sample){first + 23, 30, 2, 500, 700, .accounts = 7});
+    put(&day, first + 24, 5);
+    assert_int_equal(count(&day, 0, first + 24 * (SAMPLES - 1), &out), 2);
+    assert_memory_equal(out.ptr, (&(struct sample){first / 24, 40, 3, 400, 9000}),
+                        offsetof(struct sample, has_records));
+    assert_int_equal(((const struct sample *)(const void *)out.ptr)->accounts, 7);
+    assert_int_equal(count(&day, 0, first + 24 * SAMPLES, &out), 1);
+    buf_free(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_sample_says_how_fast_requests_were),
+                                       cmocka_unit_test(test_a_day_sums_its_samples),
                                        cmocka_unit_test(test_an_hour_is_kept_and_what_others_remember_fills_gaps)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,7 +20,7 @@ enum { REACHED_MS = 2000 };
 struct known_node {
     struct id id;
     int64_t heard_ms; /* boot clock */
-    struct samples samples;
+    struct samples samples[RANGES];
 };
 
 struct traffic {
@@ -75,6 +75,9 @@ static struct known_node *place_of(struct traffic *traffic, struct id id, int64_
             place = traffic->nodes[i].heard_ms < place->heard_ms ? &traffic->nodes[i] : place;
         }
         *place = (struct known_node){.id = id};
+        for (unsigned range = 0; range < RANGES; range++) {
+            place->samples[range].range = (enum sample_range)range;
+        }
     }
     place->heard_ms = now_ms;
     return place;
@@ -84,18 +87,17 @@ static struct known_node *place_of(struct traffic *traffic, struct id id, int64_
 
 /* PEER_TRAFFIC; it is sent as a struct traffic_body. */
 struct word {
-    struct id node;       /* of whom this is told */
-    struct bytes samples; /* struct sample, one behind another */
-    bool asks;            /* for all that the other one remembers */
-    bool live;            /* the sample has just ended */
+    struct id node;               /* of whom this is told */
+    struct bytes samples[RANGES]; /* struct sample, one behind another */
+    bool asks;                    /* for all that the other one remembers */
+    bool live;                    /* the sample has just ended */
 };
 
-static void tell(struct node_worker *worker, uint64_t to, struct word word)
+static struct bytes pack_items(struct bytes samples, struct buf *items)
 {
-    struct buf items = {0}, body = {0};
     struct sample sample;
-    for (size_t at = 0; at < word.samples.len; at += sizeof sample) {
-        memcpy(&sample, word.samples.ptr + at, sizeof sample);
+    for (size_t at = 0; at < samples.len; at += sizeof sample) {
+        memcpy(&sample, samples.ptr + at, sizeof sample);
         struct traffic_item item = {.set = body_all(traffic_item_fields),
                                     .number = sample.number,
                                     .requests = sample.requests,
@@ -106,23 +108,32 @@ static void tell(struct node_worker *worker, uint64_t to, struct word word)
                                     .accounts = (int64_t)sample.accounts,
                                     .chat_messages = (int64_t)sample.chat_messages,
                                     .follows = (int64_t)sample.follows};
-        field_objects_add(&items, traffic_item_fields, &item);
+        field_objects_add(items, traffic_item_fields, &item);
     }
-    struct traffic_body message = {
-        .node = word.node, .samples = buf_bytes(&items), .asks = word.asks, .live = word.live};
+    return buf_bytes(items);
+}
+
+static void tell(struct node_worker *worker, uint64_t to, struct word word)
+{
+    struct buf items[RANGES] = {0}, body = {0};
+    struct traffic_body message = {.node = word.node,
+                                   .samples = pack_items(word.samples[RANGE_HOUR], &items[RANGE_HOUR]),
+                                   .asks = word.asks,
+                                   .live = word.live,
+                                   .day = pack_items(word.samples[RANGE_DAY], &items[RANGE_DAY]),
+                                   .week = pack_items(word.samples[RANGE_WEEK], &items[RANGE_WEEK])};
     body_pack(&body, traffic_body_fields, &message);
     (void)peers_send(worker, to, PEER_TRAFFIC, buf_bytes(&body));
     buf_free(&body);
-    buf_free(&items);
+    for (unsigned range = 0; range < RANGES; range++) {
+        buf_free(&items[range]);
+    }
 }
 
-/* out->samples points into `room`. */
-static enum err unpack_word(struct bytes body, struct sample room[SAMPLES], struct word *out)
+static enum err unpack_items(struct bytes items, struct sample room[SAMPLES], struct bytes *out)
 {
-    struct traffic_body message = {0};
     size_t len = 0;
-    TRY(body_unpack(traffic_body_fields, body, &message));
-    for (struct bytes packed; len < SAMPLES && field_objects_next(&message.samples, &packed);) {
+    for (struct bytes packed; len < SAMPLES && field_objects_next(&items, &packed);) {
         struct traffic_item item = {0};
         TRY(body_unpack(traffic_item_fields, packed, &item));
         room[len++] = (struct sample){.number = (uint32_t)item.number,
@@ -135,8 +146,26 @@ static enum err unpack_word(struct bytes body, struct sample room[SAMPLES], stru
                                       .chat_messages = (uint64_t)item.chat_messages,
                                       .follows = (uint64_t)item.follows};
     }
-    *out = (struct word){message.node, bytes_of(room, len * sizeof *room), message.asks, message.live};
+    *out = bytes_of(room, len * sizeof *room);
     return OK;
+}
+
+/* out->samples point into `room`. */
+static enum err unpack_word(struct bytes body, struct sample room[RANGES][SAMPLES], struct word *out)
+{
+    struct traffic_body message = {0};
+    TRY(body_unpack(traffic_body_fields, body, &message));
+    *out = (struct word){.node = message.node, .asks = message.asks, .live = message.live};
+    TRY(unpack_items(message.samples, room[RANGE_HOUR], &out->samples[RANGE_HOUR]));
+    TRY(unpack_items(message.day, room[RANGE_DAY], &out->samples[RANGE_DAY]));
+    return unpack_items(message.week, room[RANGE_WEEK], &out->samples[RANGE_WEEK]);
+}
+
+static void put_sample(struct known_node *place, const struct sample *sample)
+{
+    for (unsigned range = 0; range < RANGES; range++) {
+        samples_put(&place->samples[range], sample);
+    }
 }
 
 static void tell_all(struct node_worker *worker, const struct sample *sample)
@@ -145,7 +174,7 @@ static void tell_all(struct node_worker *worker, const struct sample *sample)
     size_t len = peers_list_up(worker, up);
     for (size_t i = 0; i < len; i++) {
         tell(worker, up[i],
-             (struct word){.node = worker->node->id, .samples = bytes_of(sample, sizeof *sample), .live = true});
+             (struct word){.node = worker->node->id, .samples = {bytes_of(sample, sizeof *sample)}, .live = true});
     }
 }
 
@@ -176,18 +205,21 @@ static void answer(struct node_worker *worker, uint64_t to)
     struct traffic *traffic = traffic_of(worker->node);
     int64_t now_ms = stamp_now(worker->node).wall_ms;
     for (unsigned i = 0; i < LIMIT_PEERS; i++) {
-        struct buf samples = {0};
-        struct id id = {{0}};
+        struct buf samples[RANGES] = {0};
+        struct word word = {0};
         CHECK(pthread_mutex_lock(&traffic->mutex) == 0);
-        if (i < traffic->len) {
-            id = traffic->nodes[i].id;
-            samples_since(&traffic->nodes[i].samples, 0, now_ms, &samples);
+        for (unsigned range = 0; range < RANGES && i < traffic->len; range++) {
+            word.node = traffic->nodes[i].id;
+            samples_since(&traffic->nodes[i].samples[range], 0, now_ms, &samples[range]);
+            word.samples[range] = buf_bytes(&samples[range]);
         }
         CHECK(pthread_mutex_unlock(&traffic->mutex) == 0);
-        if (samples.len > 0) {
-            tell(worker, to, (struct word){.node = id, .samples = buf_bytes(&samples)});
+        if (!id_is_none(word.node)) {
+            tell(worker, to, word);
         }
-        buf_free(&samples);
+        for (unsigned range = 0; range < RANGES; range++) {
+            buf_free(&samples[range]);
+        }
     }
 }
 
@@ -195,7 +227,7 @@ static void traffic_on_word(struct node_worker *worker, const struct link_hello 
 {
     struct traffic *traffic = traffic_of(worker->node);
     struct word word = {0};
-    struct sample sample, room[SAMPLES];
+    struct sample sample, room[RANGES][SAMPLES];
     if (unpack_word(body, room, &word) != OK || id_is_none(word.node)) {
         return;
     }
@@ -205,11 +237,13 @@ static void traffic_on_word(struct node_worker *worker, const struct link_hello 
     }
     CHECK(pthread_mutex_lock(&traffic->mutex) == 0);
     struct known_node *place = place_of(traffic, word.node, clock_boot_ms(worker->node->clock));
-    if (word.live && word.samples.len == sizeof sample) {
-        memcpy(&sample, word.samples.ptr, sizeof sample);
-        samples_put(&place->samples, &sample);
+    if (word.live && word.samples[RANGE_HOUR].len == sizeof sample) {
+        memcpy(&sample, word.samples[RANGE_HOUR].ptr, sizeof sample);
+        put_sample(place, &sample);
     } else {
-        (void)samples_fill(&place->samples, word.samples);
+        for (unsigned range = 0; range < RANGES; range++) {
+            (void)samples_fill(&place->samples[range], word.samples[range]);
+        }
     }
     CHECK(pthread_mutex_unlock(&traffic->mutex) == 0);
 }
@@ -243,7 +277,7 @@ static void traffic_tend(struct node_worker *worker)
         struct sample sample = sample_between(traffic->number, &traffic->before, &now);
         count_records(node, &sample);
         CHECK(pthread_mutex_lock(&traffic->mutex) == 0);
-        samples_put(&place_of(traffic, node->id, clock_boot_ms(node->clock))->samples, &sample);
+        put_sample(place_of(traffic, node->id, clock_boot_ms(node->clock)), &sample);
         CHECK(pthread_mutex_unlock(&traffic->mutex) == 0);
         traffic->before = now;
         tell_all(worker, &sample);
@@ -256,8 +290,11 @@ static void traffic_tend(struct node_worker *worker)
 struct traffic_in {
     struct fieldset set;
     int64_t since;
+    int range;
 };
-const struct field traffic_in_fields[] = {FIELD_TIME(1, traffic_in, since, FIELD_QUERY), FIELDS_END};
+static const char *const ranges[] = {"hour", "day", "week", NULL};
+const struct field traffic_in_fields[] = {FIELD_TIME(1, traffic_in, since, FIELD_QUERY),
+                                          FIELD_ENUM(2, traffic_in, range, ranges, FIELD_QUERY), FIELDS_END};
 
 struct sample_out {
     struct fieldset set;
@@ -297,13 +334,13 @@ const struct field traffic_out_fields[] = {
     FIELD_OBJECTS(2, traffic_out, nodes, node_traffic_fields, struct node_traffic, 0, LIMIT_PEERS, FIELD_REQUIRED),
     FIELDS_NAMED("Traffic")};
 
-static void add_samples(struct bytes samples, struct buf *out)
+static void add_samples(struct bytes samples, int64_t step_ms, struct buf *out)
 {
     struct sample sample;
     for (size_t at = 0; at < samples.len; at += sizeof sample) {
         memcpy(&sample, samples.ptr + at, sizeof sample);
         struct sample_out one = {.set.has = field_bit(7) - 1,
-                                 .at = (int64_t)sample.number * SAMPLE_MS,
+                                 .at = (int64_t)sample.number * step_ms,
                                  .requests = sample.requests,
                                  .failed = sample.failed,
                                  .half_us = sample.half_us,
@@ -320,7 +357,7 @@ static void add_samples(struct bytes samples, struct buf *out)
 }
 
 /* Nothing, if nothing was heard of the node. */
-static void add_node(struct node *node, uint64_t replica, int64_t since_ms, struct buf *nodes)
+static void add_node(struct node *node, uint64_t replica, const struct traffic_in *in, struct buf *nodes)
 {
     const struct traffic *traffic = traffic_of(node);
     struct node_traffic out = {.set.has = field_bit(2) - 1};
@@ -329,12 +366,12 @@ static void add_node(struct node *node, uint64_t replica, int64_t since_ms, stru
     for (unsigned i = 0; i < traffic->len; i++) {
         if (replica_of(traffic->nodes[i].id) == replica) {
             out.id = traffic->nodes[i].id;
-            samples_since(&traffic->nodes[i].samples, since_ms, stamp_now(node).wall_ms, &samples);
+            samples_since(&traffic->nodes[i].samples[in->range], in->since, stamp_now(node).wall_ms, &samples);
         }
     }
     CHECK(pthread_mutex_unlock(&traffic_of(node)->mutex) == 0);
     if (!id_is_none(out.id)) {
-        add_samples(buf_bytes(&samples), &list);
+        add_samples(buf_bytes(&samples), sample_step_ms((enum sample_range)in->range), &list);
         out.samples = buf_bytes(&list);
         field_objects_add(nodes, node_traffic_fields, &out);
     }
@@ -353,9 +390,11 @@ int traffic_page(struct node *node, const struct http_request *request, struct p
     }
     members_seen(node->members, &members);
     for (unsigned i = 0; i < members.len; i++) {
-        add_node(node, members.list[i].replica, in.since, &nodes);
+        add_node(node, members.list[i].replica, &in, &nodes);
     }
-    struct traffic_out answer = {.set.has = field_bit(2) - 1, .sample_ms = SAMPLE_MS, .nodes = buf_bytes(&nodes)};
+    struct traffic_out answer = {.set.has = field_bit(2) - 1,
+                                 .sample_ms = sample_step_ms((enum sample_range)in.range),
+                                 .nodes = buf_bytes(&nodes)};
     page_answer(out, traffic_out_fields, &answer);
     buf_free(&nodes);
     return 200;

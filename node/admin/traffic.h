@@ -1,4 +1,4 @@
-/* How many requests each node answered in the last hour, how fast, and how many failed: GET /v1/cluster/traffic. The
+/* How many requests each node answered in the last week, how fast, and how many failed: GET /v1/cluster/traffic. The
  * nodes keep this in memory and tell each other, so any of them knows it of all, also of one that is gone. A node that
  * starts asks another one for what it remembers. */
 #ifndef BELFRY_TRAFFIC_H

@@ -425,6 +425,9 @@ static enum flow_next request_submit(struct flow *flow)
     call->in = request->in;
     call->sent = request->sent;
     call->remote = bytes_str(request->client.text);
+    if (route->op->type == OP_PROCEDURE && id_is_none(request->caller.account)) { /* it may sign in */
+        call->user_agent = arena_copy(&request->arena, http_header(request->http, "user-agent"));
+    }
     bool own = route->op->type == OP_PROCEDURE && request->facade == NULL &&
                browser_page(request->worker, request->http, &request->page);
     call->page = own ? &request->page : NULL;

@@ -23,7 +23,8 @@ enum {
     FIRST_MS = 10000,
     LOCK_MS_MIN = 60000, /* a node may hold the directory's lock for an interval, and at least so long */
     AGAIN_MS_MIN = 500,
-    AGAIN_MS_MAX = 600000
+    AGAIN_MS_MAX = 600000,
+    LISTED_MAX = 50 /* the newest backups, in the API */
 };
 
 /* One run of something, and how it ended. */
@@ -58,6 +59,7 @@ struct backups {
     int64_t drilled_ms; /* the end of the last good drill */
     uint64_t bytes;     /* of the last backup */
     size_t foreign;     /* backups in the catalog that are not known to be this cluster's */
+    struct buf listed;  /* of struct stored_out, for field_objects_next */
 };
 
 static struct backup_where where(const struct backups *backups)
@@ -93,6 +95,44 @@ static void report_foreign(struct backups *backups, const struct backup_entry *e
     }
 }
 
+struct stored_out {
+    struct fieldset set;
+    struct bytes name;
+    int64_t bytes;
+    bool manual, partial;
+    int64_t made_at;
+};
+static const struct field stored_fields[] = {FIELD_STRING(1, stored_out, name, 0, 0, FIELD_REQUIRED),
+                                             FIELD_INT(2, stored_out, bytes, 0, INT64_MAX, FIELD_REQUIRED),
+                                             FIELD_BOOL(3, stored_out, manual, FIELD_REQUIRED),
+                                             FIELD_BOOL(4, stored_out, partial, FIELD_REQUIRED),
+                                             FIELD_TIME(5, stored_out, made_at, 0),
+                                             FIELDS_NAMED("StoredBackup")};
+
+/* Lists this cluster's backups for other threads, newest first. Of those that it manages, only `keep` are left. */
+static void publish_catalog(struct backups *backups, size_t keep)
+{
+    size_t managed = 0, listed = 0;
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    backups->listed.len = 0;
+    for (size_t i = backups->catalog.len; i > 0 && listed < LISTED_MAX; i--) {
+        const struct backup_entry *entry = &backups->catalog.entries[i - 1];
+        if (!id_eq(entry->label.cluster, backups->node->cluster_id) ||
+            (backup_is_managed_by(entry, backups->node->cluster_id) && managed++ >= keep)) {
+            continue;
+        }
+        struct stored_out out = {.set.has = field_bit(entry->label.made_ms > 0 ? 5 : 4) - 1,
+                                 .name = bytes_str(entry->name),
+                                 .bytes = (int64_t)entry->bytes,
+                                 .manual = entry->label.is_manual,
+                                 .partial = entry->label.is_partial,
+                                 .made_at = entry->label.made_ms};
+        field_objects_add(&backups->listed, stored_fields, &out);
+        listed++;
+    }
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+}
+
 static enum err read_catalog(struct backups *backups, struct backup_place *place, char *out_why)
 {
     uint8_t key[KEY_FILE_BYTES];
@@ -110,6 +150,7 @@ static enum err read_catalog(struct backups *backups, struct backup_place *place
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     backups->foreign = foreign;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    publish_catalog(backups, SIZE_MAX);
     return OK;
 }
 
@@ -160,6 +201,7 @@ static uint64_t tidy(struct backups *backups, const char *made, bool good, size_
         err = good ? read_catalog(backups, place, why) : OK;
         if (err == OK && good) {
             err = backup_catalog_prune(&backups->catalog, place, backups->node->cluster_id, keep, made, why);
+            publish_catalog(backups, err == OK ? keep : SIZE_MAX);
         }
         enum err tidied = backup_place_tidy(place, made, why); /* also without the permission to delete objects */
         err = err == OK ? tidied : err;
@@ -417,6 +459,7 @@ static void backups_free(struct backups *backups)
     backup_process_close(&backups->process);
     backup_catalog_close(&backups->catalog);
     buf_free(&backups->reported);
+    buf_free(&backups->listed);
     free(backups);
 }
 
@@ -454,13 +497,16 @@ struct backups_out {
     bool running;
     struct run_out last, drill;
     int64_t newest_at, foreign_backups;
+    struct bytes stored;
 };
-const struct field backups_fields[] = {FIELD_BOOL(1, backups_out, running, FIELD_REQUIRED),
-                                       FIELD_OBJECT(2, backups_out, last, last_fields, FIELD_REQUIRED | FIELD_NULLABLE),
-                                       FIELD_TIME(3, backups_out, newest_at, 0),
-                                       FIELD_OBJECT(4, backups_out, drill, drill_fields, 0),
-                                       FIELD_INT(5, backups_out, foreign_backups, 0, INT64_MAX, 0),
-                                       FIELDS_NAMED("Backups")};
+const struct field backups_fields[] = {
+    FIELD_BOOL(1, backups_out, running, FIELD_REQUIRED),
+    FIELD_OBJECT(2, backups_out, last, last_fields, FIELD_REQUIRED | FIELD_NULLABLE),
+    FIELD_TIME(3, backups_out, newest_at, 0),
+    FIELD_OBJECT(4, backups_out, drill, drill_fields, 0),
+    FIELD_INT(5, backups_out, foreign_backups, 0, INT64_MAX, 0),
+    FIELD_OBJECTS(6, backups_out, stored, stored_fields, struct stored_out, 0, LISTED_MAX, 0),
+    FIELDS_NAMED("Backups")};
 
 /* `required`: how many fields of its table are always there. */
 static struct run_out say(const struct run *run, unsigned required)
@@ -498,6 +544,9 @@ void backups_pack(struct backups *backups, struct buf *out)
     if (backups->foreign > 0) {
         answer.foreign_backups = (int64_t)backups->foreign;
         answer.set.has |= field_bit(4);
+    }
+    if (backups->listed.len > 0) {
+        FIELD_SET(backups_fields, &answer, struct backups_out, stored, buf_bytes(&backups->listed));
     }
     field_pack(out, backups_fields, &answer);
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);

@@ -16,6 +16,7 @@
 #include "node/base/text.h"
 #include "node/base/text_file.h"
 #include "node/base/url_secrets.h"
+#include "node/core/config_list.h"
 #include "node/core/config_text.h"
 #include "node/core/public_url.h"
 #include "node/core/rate_policies.h"
@@ -913,6 +914,34 @@ void config_print(const struct config *config, struct buf *out)
             for (unsigned at = 0; at < config->listen_len; at++) {
                 print_text(&flags[i], config->listen[at], out);
             }
+        }
+    }
+}
+
+void config_list(const struct config *config, void (*visit)(void *data, const struct config_item *item), void *data)
+{
+    for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
+        const struct flag *flag = &flags[i];
+        const char *value = (const char *)config + flag->offset;
+        struct config_item item = {.name = flag->name, .help = flag->help, .is_reloadable = is_live(flag)};
+        char text[24];
+        if (flag->successor != NULL || (flag->type == FLAG_SWITCH && !*(const bool *)value)) {
+            continue;
+        }
+        if (flag->type == FLAG_NUMBER) {
+            int64_t number = *(const int64_t *)(const void *)value;
+            (void)snprintf(text, sizeof text, "%lld", (long long)number);
+            item.is_default = number == flag->number;
+            value = text;
+        } else if (flag->type == FLAG_SWITCH) {
+            value = "true";
+        }
+        for (unsigned at = 0; at < (flag->type == FLAG_LIST ? config->listen_len : 1); at++) {
+            item.value = bytes_str(flag->type == FLAG_LIST ? config->listen[at] : value);
+            if (flag->text != NULL) {
+                item.is_default = bytes_is(item.value, flag->text);
+            }
+            visit(data, &item);
         }
     }
 }

@@ -774,6 +774,7 @@ static void service_operate(struct procedure *procedure, const struct kind *kind
     inner->arena = call->arena;
     inner->in = in;
     inner->remote = call->remote;
+    inner->user_agent = call->user_agent;
     inner->request_text = call->request_text;
     inner->trace = call->trace;
     inner->tracestate = call->tracestate;
@@ -976,6 +977,7 @@ void call_start(struct call *call)
                                          .in = call->in,
                                          .state = call->state,
                                          .remote = call->remote,
+                                         .user_agent = call->user_agent,
                                          .page = call->page,
                                          .conditional = preconditions_any(&call->sent),
                                          .reply = &call->reply,

@@ -40,7 +40,7 @@ struct call {
     struct caller caller;
     struct arena *arena;
     const void *in;
-    struct bytes remote;
+    struct bytes remote, user_agent;
     const struct own_page *page;      /* NULL: none */
     struct bytes request_text;        /* for the audit */
     const char *facade;               /* whose client asks; NULL: one of /v1 */

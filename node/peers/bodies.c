@@ -38,10 +38,21 @@ const struct field traffic_item_fields[] = {COUNT(1, traffic_item, number, UINT3
                                             FIELD_INT(8, traffic_item, chat_messages, 0, INT64_MAX, 0),
                                             FIELD_INT(9, traffic_item, follows, 0, INT64_MAX, 0),
                                             FIELDS_END};
+/* The same tags. A released message gains no required field, not even inside an optional one. */
+static const struct field later_item_fields[] = {
+    FIELD_INT(1, traffic_item, number, 0, UINT32_MAX, 0),  FIELD_INT(2, traffic_item, requests, 0, UINT32_MAX, 0),
+    FIELD_INT(3, traffic_item, failed, 0, UINT32_MAX, 0),  FIELD_INT(4, traffic_item, p50_us, 0, UINT32_MAX, 0),
+    FIELD_INT(5, traffic_item, p99_us, 0, UINT32_MAX, 0),  FIELD_BOOL(6, traffic_item, has_records, 0),
+    FIELD_INT(7, traffic_item, accounts, 0, INT64_MAX, 0), FIELD_INT(8, traffic_item, chat_messages, 0, INT64_MAX, 0),
+    FIELD_INT(9, traffic_item, follows, 0, INT64_MAX, 0),  FIELDS_END};
 const struct field traffic_body_fields[] = {
     ID(1, traffic_body, node),
     FIELD_OBJECTS(2, traffic_body, samples, traffic_item_fields, struct traffic_item, 0, 0, FIELD_REQUIRED),
-    FLAG(3, traffic_body, asks), FLAG(4, traffic_body, live), FIELDS_END};
+    FLAG(3, traffic_body, asks),
+    FLAG(4, traffic_body, live),
+    FIELD_OBJECTS(5, traffic_body, day, later_item_fields, struct traffic_item, 0, 0, 0),
+    FIELD_OBJECTS(6, traffic_body, week, later_item_fields, struct traffic_item, 0, 0, 0),
+    FIELDS_END};
 
 #define CALL_PLACE                                                                                                 \
     ID(1, call_body, channel), ID(2, call_body, account), BITS(3, call_body, replica), BITS(4, call_body, socket), \

@@ -49,6 +49,7 @@ struct traffic_body {
     struct id node;
     struct bytes samples; /* of struct traffic_item */
     bool asks, live;
+    struct bytes day, week; /* as `samples`, with longer steps; since protocol 3 */
 };
 struct traffic_item {
     struct fieldset set;

@@ -143,7 +143,7 @@ static void serve_mail(struct call *call, void *request)
     post->begun = true;
     if (mailing != NULL) {
         mailing->waits = true;
-        call_await(call, 0);
+        call_await(call, post->timeout_ms);
     }
 }
 

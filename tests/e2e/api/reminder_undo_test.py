@@ -83,7 +83,7 @@ def test_search_ignores_order_and_accents(node):
         create(ada, title=title, content=content)
     for query, titles in {"reunion": "CR", "RÉUNION": "CR", "bill visa": "P", "isa  bil": "P", "oeillet réu": "R",
                           "d'equipe": "R", '"visa bill"': "P", '"bill visa"': "", "bill tax": "", "c++": "C", "l++": "",
-                          "a " * 99: "PR"}.items():
+                          "a " * 15 + "visa bill": "P", "a " * 15 + "bill visa": ""}.items():
         assert "".join(one["title"][0] for one in ada.items("/reminders?q=" + quote(query))) == titles, query
 
 
