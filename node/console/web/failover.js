@@ -46,7 +46,9 @@ export async function learnNodes() {
   if (others.length === 0) return
   failover.look = look
   // Modules come from the page's own node only.
-  for (const name of ["quick", "markdown", "ringing", "notifications"]) import(`./${name}.js`).catch(() => {})
+  for (const name of ["quick", "reminder_editor", "markdown", "ringing", "notifications"]) {
+    import(`./${name}.js`).catch(() => {})
+  }
 }
 
 export function Elsewhere() {

@@ -4,6 +4,7 @@ import { call } from "./api.js"
 import { dueInWords, dueOf, zone } from "./dates.js"
 import { Icon } from "./icons.js"
 import { complain, tell } from "./parts.js"
+import { createReminder } from "./reminder_writes.js"
 import { go } from "./route.js"
 import { placeOfMessage, title } from "./talks.js"
 import { plain } from "./text.js"
@@ -14,8 +15,9 @@ const SHOWN = 8, MESSAGES = 4
 const PAUSE_MS = 250 // in typing, before messages are searched
 
 async function remind(text) {
-  const { reminderFrom, understand } = await import("./quick.js"), reminder = await call("POST", "/reminders", reminderFrom(text))
-  tell(understand(text).unclear ? say("savedWithoutDate") : say("reminderMade", { title: reminder.title }) + (reminder.due_at ? " · " + dueInWords(dueOf(reminder)) : ""))
+  const { bodyOf, understand } = await import("./quick.js"), reminder = understand(text)
+  createReminder(bodyOf(reminder), text)
+  tell(reminder.unclear || reminder.offer ? say("savedWithoutDate") : say("reminderMade", { title: reminder.title }) + (reminder.due_at ? " · " + dueInWords(dueOf(reminder)) : ""))
 }
 
 /** [[icon, text, act], …]. Messages come last, because they come late. */

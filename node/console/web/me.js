@@ -11,6 +11,7 @@ import { Field, Name, Waiting, complain, tell, useEmailDelivery, useLoaded, useS
 import { PictureField } from "./picture_field.js"
 import { to } from "./route.js"
 import { AppPasswords, Proof, SecondFactor } from "./second_factor.js"
+import { SessionName } from "./session_name.js"
 import { explain, explainField, language, say, speak } from "./words.js"
 
 const LANGUAGES = { en: "English", fr: "Français" }
@@ -81,8 +82,8 @@ function Sessions() {
   const end = session => call("DELETE", "/auth/sessions/" + session.id).then(load, complain)
   return html`<section class="card"><h2>${say("sessions")}</h2>
     ${!sessions ? html`<${Waiting} />` : html`<ul class="sessions">${sessions.map(session => html`<li key=${session.id}>
-      <span>${session.remote}</span><time datetime=${session.used_at} title=${inFull(new Date(session.used_at))}>${say("lastUsed", { when: past(new Date(session.used_at)) })}</time>
-      <button type="button" class="second" onClick=${() => end(session)}>${say("end")}</button></li>`)}</ul>`}
+      <${SessionName} session=${session} /><time datetime=${session.used_at} title=${inFull(new Date(session.used_at))}>${say("lastUsed", { when: past(new Date(session.used_at)) })}</time>
+      ${!session.current && html`<button type="button" class="second" onClick=${() => end(session)}>${say("end")}</button>`}</li>`)}</ul>`}
     <p class="buttons"><button type="button" onClick=${() => signOut(false)}>${say("signOut")}</button>
       <button type="button" class="second" onClick=${() => signOut(true)}>${say("signOutEverywhere")}</button></p></section>`
 }

@@ -5,6 +5,7 @@ import { dueInWords, later as daysLater, zone } from "./dates.js"
 import { DialogForm, openDialog } from "./dialog.js"
 import { later } from "./later.js"
 import { Face, Name, Waiting, tell } from "./parts.js"
+import { createReminder } from "./reminder_writes.js"
 import { plain } from "./text.js"
 import { allOf } from "./unread.js"
 import { explain, say } from "./words.js"
@@ -58,7 +59,7 @@ function titleOf(message) {
 export function remindOf(message, link) {
   const act = async ({ when }) => {
     const at = TIMES[when]()
-    await call("POST", "/reminders", { title: titleOf(message), content: link, due_at: at, time_zone: zone })
+    createReminder({ title: titleOf(message), content: link, due_at: at.toISOString(), time_zone: zone })
     tell(say("reminderSet", { when: dueInWords({ at }) }))
   }
   const choices = Object.keys(TIMES).map(name => html`<label class="choice">

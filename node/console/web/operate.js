@@ -11,6 +11,7 @@ import { Communities, Invitations } from "./operate_lists.js"
 import { Load } from "./operate_load.js"
 import { Logs } from "./operate_logs.js"
 import { Queues } from "./operate_queues.js"
+import { NodeSettings } from "./operate_settings.js"
 import { to } from "./route.js"
 import { store } from "./store.js"
 import { say } from "./words.js"
@@ -24,6 +25,7 @@ const VIEWS = [
   ["invitations", "signupInvitations", Invitations],
   ["communities", "spaces", Communities],
   ["logs", "logs", Logs],
+  ["settings", "settings", NodeSettings],
   ["drill", "drill", Drill],
 ]
 const LOOK_MS = 15000

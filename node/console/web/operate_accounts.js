@@ -6,6 +6,7 @@ import { inFull, past } from "./dates.js"
 import { EventRoute } from "./operate_event_route.js"
 import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useSubmit } from "./parts.js"
 import { go, to } from "./route.js"
+import { SessionName } from "./session_name.js"
 import { explain, explainField, say } from "./words.js"
 
 const PAGE = 50, PAUSE_MS = 250
@@ -21,7 +22,7 @@ function Sessions({ account }) {
   useEffect(() => { load() }, [])
   const end = () => call("DELETE", path).then(load, complain)
   return html`<h2>${say("signedInAt")}</h2>${!sessions ? html`<${Waiting} />` : sessions.length === 0 ? html`<p class="hint">${say("nowhere")}</p>` : html`
-    <ul class="sessions">${sessions.map(one => html`<li key=${one.id}><span>${one.remote}</span><time title=${inFull(new Date(one.used_at))}>${say("lastUsed", { when: past(new Date(one.used_at)) })}</time></li>`)}</ul>
+    <ul class="sessions">${sessions.map(one => html`<li key=${one.id}><${SessionName} session=${one} /><time title=${inFull(new Date(one.used_at))}>${say("lastUsed", { when: past(new Date(one.used_at)) })}</time></li>`)}</ul>
     <button type="button" class="second" onClick=${end}>${say("signOutEverywhere")}</button>`}`
 }
 

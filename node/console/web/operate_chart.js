@@ -1,9 +1,9 @@
-/* Lines over the last hour, drawn as SVG: one for each node. */
+/* Lines over time, drawn as SVG: one for each node. */
 import { html, useState } from "./preact.js"
-import { timeInWords } from "./dates.js"
+import { dueInWords, timeInWords } from "./dates.js"
 import { count } from "./operate_parts.js"
 
-const WIDTH = 600, HEIGHT = 120
+const WIDTH = 600, HEIGHT = 120, HALF_DAY_MS = 43200000
 
 /** The next number that begins with 1, 2 or 5. */
 function above(value) {
@@ -25,6 +25,7 @@ function path(points, x, y, stepMs) {
 /** lines: for each node [[milliseconds, value], …], oldest first. sum: what the nodes make together at a moment. href: where to look further. */
 export function Chart({ title, href, lines, from, to, stepMs, now, sum, format = count }) {
   const [at, setAt] = useState(null)
+  const label = time => to - from > HALF_DAY_MS ? dueInWords({ at: new Date(time) }) : timeInWords(new Date(time))
   const x = time => (time - from) / (to - from) * WIDTH
   const most = above(Math.max(1, ...lines.flat().map(([, value]) => value))), y = value => HEIGHT - value / most * (HEIGHT - 4) - 2
   const point = event => {
@@ -33,7 +34,7 @@ export function Chart({ title, href, lines, from, to, stepMs, now, sum, format =
   }
   const there = at && lines.flatMap(points => points.filter(([time]) => Math.abs(time - at) < stepMs / 2).map(([, value]) => value))
   return html`<figure class="chart">
-    <figcaption>${href ? html`<a href=${href}>${title}</a>` : html`<span>${title}</span>`} <strong>${there?.length ? html`<small>${timeInWords(new Date(at))}</small> ${format(sum(there))}` : now}</strong></figcaption>
+    <figcaption>${href ? html`<a href=${href}>${title}</a>` : html`<span>${title}</span>`} <strong>${there?.length ? html`<small>${label(at)}</small> ${format(sum(there))}` : now}</strong></figcaption>
     <div onPointerMove=${point} onPointerLeave=${() => setAt(null)}>
       <svg viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none" role="img" aria-label=${title + ": " + now}>
         <path class="grid" d="M0 2H${WIDTH}M0 ${HEIGHT / 2}H${WIDTH}M0 ${HEIGHT - 2}H${WIDTH}" />
@@ -41,6 +42,6 @@ export function Chart({ title, href, lines, from, to, stepMs, now, sum, format =
         ${there?.length > 0 && html`<path class="cursor" d="M${x(at)} 0V${HEIGHT}" />`}
       </svg><small class="top">${format(most)}</small>
     </div>
-    <p class="axis"><small>${timeInWords(new Date(from))}</small><small>${timeInWords(new Date(to))}</small></p>
+    <p class="axis"><small>${label(from)}</small><small>${label(to)}</small></p>
   </figure>`
 }

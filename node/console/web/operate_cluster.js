@@ -1,19 +1,18 @@
 /* The cluster at a glance: what is wrong, its nodes, how busy they were, what waits and what failed. */
-import { html, useEffect, useRef, useState } from "./preact.js"
+import { html, useEffect, useState } from "./preact.js"
 import { call } from "./api.js"
 import { inFull, past } from "./dates.js"
-import { Chart } from "./operate_chart.js"
 import { Layout, hasLayout } from "./operate_layout.js"
 import { Lines, bySort } from "./operate_logs.js"
 import { Dot, Table, bytes, count, nameOf, span, useFresh } from "./operate_parts.js"
 import { Backlogs } from "./operate_queues.js"
-import { Records } from "./operate_records.js"
+import { Traffic } from "./operate_traffic.js"
 import { Empty, Menu, Waiting, complain, tell } from "./parts.js"
 import { to } from "./route.js"
 import { Text } from "./text.js"
 import { explain, locale, say } from "./words.js"
 
-const HOUR_MS = 3600000, LEAST_MS = 300000, LOOK_MS = 5000, SAMPLE_MS = 10000
+const LOOK_MS = 5000, BACKUPS_SHOWN = 5
 
 // ---- nodes ----
 
@@ -55,52 +54,6 @@ function Nodes({ nodes, again, isLaidOut }) {
     ${nodes.map((node, n) => html`<${Node} key=${node.id} node=${node} n=${n} ahead=${ahead(node.id)} again=${again} isLaidOut=${isLaidOut} />`)}<//>`
 }
 
-// ---- the last hour ----
-
-/** By node: its samples of the last hour, by their time. Only new ones are asked for. */
-function useTraffic() {
-  const known = useRef(new Map()), [, drawn] = useState(0)
-  useEffect(() => {
-    let newest = "", left = false
-    const ask = async () => {
-      const { nodes } = await call("GET", "/cluster/traffic" + (newest && "?since=" + encodeURIComponent(newest)))
-      const since = Date.now() - HOUR_MS
-      for (const { id, samples } of nodes) {
-        const all = known.current.get(id) ?? new Map()
-        for (const sample of samples) all.set(Date.parse(sample.at), sample)
-        for (const at of all.keys()) if (at < since) all.delete(at)
-        known.current.set(id, all)
-        newest = samples.reduce((last, { at }) => at > last ? at : last, newest)
-      }
-      if (!left) drawn(Date.now())
-    }
-    ask().catch(complain)
-    const timer = setInterval(() => document.hidden || ask().catch(() => {}), SAMPLE_MS)
-    return () => {
-      left = true
-      clearInterval(timer)
-    }
-  }, [])
-  return known.current
-}
-
-const total = values => values.reduce((sum, value) => sum + value, 0)
-
-function Traffic({ nodes }) {
-  const known = useTraffic(), end = Date.now(), first = Math.min(...[...known.values()].flatMap(samples => [...samples.keys()]))
-  const from = Math.max(end - HOUR_MS, Math.min(first, end - LEAST_MS)) // a cluster that has just begun fills the drawing, too
-  const lines = value => nodes.map(({ id }) => [...known.get(id) ?? []].sort(([a], [b]) => a - b).map(([at, sample]) => [at, value(sample)]))
-  const last = lines => lines.map(points => points.at(-1)).filter(point => point && end - point[0] < 3 * SAMPLE_MS).map(([, value]) => value)
-  const rates = lines(sample => sample.requests * 1000 / SAMPLE_MS), slowest = lines(sample => sample.most_us / 1000), failed = lines(sample => sample.failed)
-  const failures = total(failed.flat().map(([, value]) => value)), most = values => Math.max(0, ...values)
-  const chart = { from, to: end, stepMs: SAMPLE_MS }
-  return html`<div class="charts">
-    <${Chart} ...${chart} title=${say("rate")} lines=${rates} sum=${total} now=${count(total(last(rates)))} />
-    <${Chart} ...${chart} title=${say("latency")} href=${to("operate", "logs", "duration_ms>=1000")} lines=${slowest} sum=${most} format=${span} now=${span(most(last(slowest)))} />
-    <${Chart} ...${chart} title=${say("failures")} href=${to("operate", "logs", "status>=500")} lines=${failed} sum=${total} now=${count(failures)} />
-  </div><${Records} known=${known} chart=${chart} />`
-}
-
 // ---- what else an operator wants to know ----
 
 function Failures() {
@@ -120,10 +73,16 @@ function Backup() {
     const timer = setTimeout(() => ask("GET"), 1000)
     return () => clearTimeout(timer)
   }, [state])
-  const last = state?.last
+  const last = state?.last, stored = state?.stored ?? [], [showsAll, setShowsAll] = useState(false)
+  const line = ({ name, made_at, bytes: size, manual, partial }) => html`<li key=${name}><p title=${name}>
+    ${made_at ? html`<time>${inFull(new Date(made_at))}</time>` : html`<bdi>${name}</bdi>`} · ${bytes(size)}
+    ${manual && html` <span class="badge">${say(partial ? "backupPartial" : "backupManual")}</span>`}</p></li>`
   return state && html`<section class="card backup"><h2>${say("backup")}</h2>
-    <p>${state.running ? say("backupRuns")
-      : !last ? say("noBackupYet") : last.ok ? say("lastBackup", { when: past(new Date(last.finished_at)), size: bytes(last.bytes) }) : html`<span class="error">${say("backupFailed")} <bdi>${last.detail}</bdi></span>`}</p>
+    ${state.running ? html`<p>${say("backupRuns")}</p>`
+      : last && !last.ok ? html`<p class="error">${say("backupFailed")} <bdi>${last.detail}</bdi></p>`
+        : stored.length === 0 && html`<p>${last ? say("lastBackup", { when: past(new Date(last.finished_at)), size: bytes(last.bytes) }) : say("noBackupYet")}</p>`}
+    <ul class="lines">${stored.slice(0, showsAll ? undefined : BACKUPS_SHOWN).map(line)}</ul>
+    ${!showsAll && stored.length > BACKUPS_SHOWN && html`<p><button type="button" class="quiet wide" onClick=${() => setShowsAll(true)}>${say("showAll")}</button></p>`}
     <button type="button" class="second" disabled=${state.running} onClick=${() => ask("POST")}>${say("backUp")}</button></section>`
 }
 

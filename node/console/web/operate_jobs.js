@@ -3,7 +3,7 @@ import { html, useRef, useState } from "./preact.js"
 import { call } from "./api.js"
 import { inFull, past } from "./dates.js"
 import { Chart } from "./operate_chart.js"
-import { asText, getExact } from "./operate_message.js"
+import { Format, asText, getExact } from "./operate_message.js"
 import { Table, count, span } from "./operate_parts.js"
 import { Name, Refusal } from "./operate_topic.js"
 import { Field, complain, tell, useSubmit } from "./parts.js"
@@ -116,7 +116,8 @@ export function NewGroup({ pathOf, again }) {
 }
 
 const Detail = ({ name, value }) =>
-  value !== undefined && html`<li><p>${say(name)}</p><pre dir="auto">${asText(value)}</pre></li>`
+  value !== undefined &&
+  html`<li><p>${say(name)} <${Format} of=${{ body: value }} /></p><pre dir="auto">${asText(value)}</pre></li>`
 
 export function FindJob({ path }) {
   const [job, setJob] = useState(null)

@@ -1,4 +1,4 @@
-/* The cluster's users, chat messages and follows over the last hour. */
+/* The cluster's users, chat messages and follows over time. */
 import { html } from "./preact.js"
 import { Chart } from "./operate_chart.js"
 import { count } from "./operate_parts.js"

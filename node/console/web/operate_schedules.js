@@ -1,10 +1,10 @@
 /* Lists a topic's schedules, and creates, edits, pauses and deletes them. */
 import { html, useEffect, useState } from "./preact.js"
-import { Problem, call } from "./api.js"
+import { call } from "./api.js"
 import { dueInWords, inFull, zone } from "./dates.js"
 import { confirmFirst } from "./dialog.js"
 import { LOOK_MS } from "./operate_jobs.js"
-import { asText, getExact, keepDigits } from "./operate_message.js"
+import { FORMATS, asText, checkDigits, contentOf, formatOf, getExact, invalid } from "./operate_message.js"
 import { count, span, useFresh } from "./operate_parts.js"
 import { Name, Refusal, pathOf } from "./operate_topic.js"
 import { Field, complain, tell, useSubmit } from "./parts.js"
@@ -17,25 +17,12 @@ const EXAMPLES = { cron: "30 2 * * *", every_ms: "60", recurrence: "FREQ=WEEKLY;
 const NEW = { cron: "", time_zone: zone, message: { body: "" } }
 
 const pathTo = (topic, name) => `${pathOf(topic)}/schedules/${encodeURIComponent(name)}`
-const invalid = (name, text) => new Problem({ detail: say(text), errors: [{ pointer: "/" + name, detail: say(text) }] })
 
 /** A PUT replaces all settings, so send them all. */
 async function put(path, schedule) {
-  if (!JSON.rawJSON && /[[:,]-?[\d.]{16}|\de\+/.test(JSON.stringify([schedule.message.body]))) {
-    throw invalid("message/body", "wouldRound")
-  }
+  checkDigits(schedule.message.body)
   const names = [...TIMINGS, ...OPTIONS, "message", "paused"]
   await call("PUT", path, Object.fromEntries(names.map(name => [name, schedule[name]])))
-}
-
-const formatOf = ({ body, encoding }) => (encoding === "base64" ? "base64" : typeof body === "string" ? "text" : "json")
-
-function bodyOf({ body, format }) {
-  try {
-    return format === "json" ? JSON.parse(body, keepDigits) : body
-  } catch {
-    throw invalid("message/body", "notJson")
-  }
 }
 
 /** `stored` with the form's fields. What the form does not have, such as headers, stays. */
@@ -44,7 +31,7 @@ function withFields(stored, fields) {
     message = { ...stored.message, key: key || undefined }
   const shown = asText(message.body).replace(/\r\n?/g, "\n") // a textarea changes line ends
   if (fields.body !== shown || format !== formatOf(message)) {
-    Object.assign(message, { body: bodyOf(fields), encoding: format === "base64" ? format : undefined })
+    Object.assign(message, contentOf(fields))
   }
   return {
     ...Object.fromEntries(OPTIONS.map(name => [name, fields[name].trim() || undefined])),
@@ -71,7 +58,7 @@ function ScheduleForm({ schedule: current, save, cancel }) {
     recurrence: { defaultValue: schedule.recurrence, as: "textarea", rows: 2 },
   }[kind]
   const kinds = TIMINGS.map(name => [name, say("timing_" + name)]),
-    formats = ["text", "json", "base64"].map(name => [name, say("format_" + name)]),
+    formats = FORMATS.map(name => [name, say("format_" + name)]),
     overlaps = ["allow", "skip"].map(name => [name, say("overlap_" + name)]),
     missed = ["all", "once", "skip"].map(name => [name, say("missed_" + name)]),
     placeholder = "2030-01-31T09:00:00Z"

@@ -1,7 +1,8 @@
 /* Managing a topic: making one, its settings and permissions, a test message, and the webhooks of its groups. */
-import { html, useEffect, useState } from "./preact.js"
+import { html, useEffect, useRef, useState } from "./preact.js"
 import { Problem, call, random } from "./api.js"
 import { past } from "./dates.js"
+import { FORMATS, checkDigits, contentOf } from "./operate_message.js"
 import { Field, Share, Waiting, complain, tell, useSubmit } from "./parts.js"
 import { explain, explainField, say } from "./words.js"
 
@@ -99,20 +100,32 @@ export function Settings({ topic: current, again, gone }) {
 }
 
 export function Publish({ topic, published }) {
-  const [busy, problem, submit] = useSubmit(async ({ body, key, unique_id }, form) => {
+  const isChosen = useRef(false)
+  const guess = ({ target: { form, value } }) => {
+    if (!isChosen.current) form.elements.format.value = /^\s*[[{]/.test(value) ? "json" : "text"
+  }
+  const [busy, problem, submit] = useSubmit(async ({ key, unique_id, ...fields }, form) => {
+    const content = contentOf(fields)
+    if (fields.format === "json") checkDigits(content.body)
     const { ids } = await call("POST", pathOf(topic) + "/messages", {
-      messages: [{ body, ...(unique_id ? { unique_id } : { dedup_id: random() }), ...(key && { key }) }],
+      messages: [{ ...content, ...(unique_id ? { unique_id } : { dedup_id: random() }), ...(key && { key }) }],
     })
     form.reset()
+    isChosen.current = false
     tell(say("publishedAs", { id: ids[0] }))
     published()
   })
   return html`<details class="publish"><summary>${say("testMessage")}</summary><form onSubmit=${submit}>
     <${Field} as="textarea" name="body" rows="3" required label=${say("messageBody")} hint=${say("testMessageHint")}
-      spellcheck=${false} />
-    <div class="row"><${Name} name="key" label=${say("keyIfWanted")} />
+      spellcheck=${false} onInput=${guess} error=${explainField(problem, "message/body")} />
+    <div class="row"><${Field} as="select" name="format" label=${say("bodyFormat")}
+        onChange=${() => (isChosen.current = true)}>${FORMATS.map(
+          name => html`<option value=${name}>${say("format_" + name)}</option>`,
+        )}<//>
+      <${Name} name="key" label=${say("keyIfWanted")} />
       <${Name} name="unique_id" label=${say("uniqueIdIfWanted")} /></div>
-    <${Refusal} problem=${problem} /><button disabled=${busy}>${say("publish")}</button></form></details>`
+    <${Refusal} problem=${problem} fields=${["message/body"]} />
+    <button disabled=${busy}>${say("publish")}</button></form></details>`
 }
 
 /** The webhook of a group. Without `group`: makes one, and with it the group. */

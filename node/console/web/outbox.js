@@ -20,7 +20,7 @@ export const isFull = store(false)
 /** By kind: {send(entry, options of call): the response, or undefined if the entry stays; repeatMs: for how long a
  * repeat does no harm; discarded?(entry)}. Entries of other kinds are requests: {method?, path, body, headers?}. */
 export const kinds = {}
-const request = {
+export const request = {
   repeatMs: KEY_MS,
   send: ({ id, key = id, method = "POST", path, body, headers }, options) =>
     call(method, path, body, { ...(method === "POST" && { "Idempotency-Key": key }), ...headers }, options),

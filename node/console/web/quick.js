@@ -15,7 +15,12 @@ const leading = pattern => words(pattern, "(?<=^|[\\s(,])", " *$"),
 const QUOTED = /"[^"]*"|“[^”]*”|«[^»]*»|„[^“]*“/g
 const NAMES =
   /\b(?:black|good|cyber|easter|ash|palm|shrove|super) [a-z]+day\b|\b(?:vendredi|jeudi) saint\b|\bmardi gras\b|\bthé/gi
-const LEAD = leading("(?:due )?(?:on the|on|at|by the|by|around)|due|@|the|le|à|vers|d'ici")
+/* Ordinals that count no days: "Dad's 70th", "the 2nd floor". */
+const COUNTS =
+  /(?<=(?:['’]s|\b(?:my|our|his|her|their)) )\d+(?:st|nd|rd|th)\b|\b\d+(?:st|nd|rd|th)(?= (?:birthday|bday|anniversary|floor|grade)\b)/gi
+const LEAD = leading(
+  "(?:due )?(?:on the|on|at|by the|by|before the|before|no later than|around)|due|@|the|le|à|vers|(?:d'ici|avant|au plus tard)(?: le)?",
+)
 const UNTIL = leading("(?:until|till|through|ending(?: on)?)(?: the)?|jusqu'(?:à|a|au)")
 const FROM = leading("(?:starting|beginning)(?: on| from| at)?(?: the)?|from|(?:à|a) partir d[eu]")
 /* A weak piece may stand before these words, and not behind those. */
@@ -25,12 +30,16 @@ const CONNECTS = following("$|[.;:!?)–-]|with|about|to|for|at|in|on|re|avec|po
 const BEFORE = leading(
   "before|after|since|until|till|through|from|to|for|of|past|between|and|or|not|except|last|next|this|other|early|" +
     "late|" +
-    "de|avant|apres|depuis|jusqu'(?:à|au)|pour|entre|et|ou|pas|sauf|dernier|prochain|\\d+(?:st|nd|rd|th)|[-–/+]|(?:a|" +
+    "de|avant(?: le)?|before the|apres(?: le)?|after the|depuis|jusqu'(?:à|au)|pour|entre|et|ou|pas|sauf|dernier|prochain|\\d+(?:st|nd|rd|th)|[-–/+]|(?:a|" +
       "\\d+|two|three) (?:day|week|month|fortnight)s?",
 )
+/* "Two days before Friday" is not Friday. */
+const OFFSET = leading(`(?:minute|min|hour|hr|day|week|weekend|month|heure|jour|semaine|${PART}|${DAY})s?|mois|not|pas|\\d+ ?[hmd]`)
+/* "tom 8pm" may be tomorrow, or someone's name. */
+const CLIPPED_DAY = /\bto[md],? +§|§,? +to[md]\b/
 const AFTER = following(
   "\\d+\\w*|[-–/+] ?\\d+|(?:at|à|a|and|et|or|ou|to|until|from|de|on|the|on the|in|dans|vers|around|by|before|after|" +
-    "avant|apres) (?:\\d+\\w*|half|a half|quarter|demie?|quart|two|three|four|five|six|seven|eight|nine|ten|eleven|" +
+    "avant|apres|between|entre) (?:\\d+\\w*|half|a half|quarter|demie?|quart|two|three|four|five|six|seven|eight|nine|ten|eleven|" +
     "twelve|twenty)|" +
     "or|ou|ago|after|before|early|late|week|thirty|fifteen|forty|[ap]\\.?m|moins|dernier|suivant|en (?:huit|quinze|" +
       "fin|debut|milieu)|tot|tard|(?:at |around |by |before |after |à |au |vers )?(?:lunch(?:time)?|dinner|dawn|dusk|" +
@@ -66,6 +75,7 @@ const VAGUE_TIMES = words(
 /* Words that name a schedule even where no piece counts. */
 const SCHEDULES = words(
   "(?:once|twice|times) (?:a |an |per )(?:hour|day|week|month|year)|(?:twice|times) (?:dai|week|month)ly|fois par|" +
+    "(?:in|dans) (?:\\p{L}+[ -]){1,3}(?:minutes|hours|days|weeks|months|heures|jours|semaines|mois)(?= *$)|" +
     "(?:dai|night|week|month|year)ly (?:except|unless|until|till|during|after|before)|next (?:year|weekend)|" +
     `(?:end|start|beginning|middle) of (?:the |this |next )?(?:day|week|month|year|${MONTH})|` +
     `(?:in|en|until|before|early|mid|late|next|fin|debut|mi)[ -]${MONTH}|by (?!jan\\b)${MONTH}`,
@@ -93,9 +103,15 @@ const simplified = text =>
   text
     .replace(QUOTED, all => "¤".repeat(all.length))
     .replace(NAMES, all => "¤".repeat(all.length))
+    .replace(COUNTS, all => "¤".repeat(all.length))
     .replace(/\s/g, " ")
     .replaceAll("’", "'")
     .replace(/[áâçèéêëîïôùûü]/gi, letter => letter.normalize("NFD")[0])
+
+function leadOf(before, earlier) {
+  const lead = LEAD.exec(before)
+  return lead && /^(?:before|avant)/i.test(lead[1]) && OFFSET.test(earlier + before.slice(0, lead.index)) ? null : lead
+}
 
 /** The pieces in their order, each with the preposition before it. */
 function piecesOf(text, now) {
@@ -108,7 +124,7 @@ function piecesOf(text, now) {
       isDay = has(piece, DAY_FIELDS)
     const role = isSeries && isDay && (UNTIL.test(before) ? "until" : FROM.test(before) && "from")
     const starts = (isSeries && piece.time && FROM.exec(before)) || (piece.literal && leading("de").exec(before))
-    const lead = role ? (role === "until" ? UNTIL : FROM).exec(before) : starts || LEAD.exec(before),
+    const lead = role ? (role === "until" ? UNTIL : FROM).exec(before) : starts || leadOf(before, text.slice(0, edge)),
       own = /^(?:on|at|from|les) /i.test(text.slice(piece.start))
     const isArticle = /^(?:the|le)$/i.test(lead?.[1]),
       isHabit = isArticle && piece.weekday !== undefined // "le lundi", "the Friday club"
@@ -154,6 +170,18 @@ function counts(piece, i, pieces, text) {
   )
 }
 
+/** Whether a weak piece is worth an offer: it names a day in words, and is no part of a name like "the Friday club". */
+function mayCount(piece, text) {
+  const words = text.slice(piece.start, piece.end)
+  return (
+    piece.weak &&
+    !/\b(?:may|mars)\b/i.test(words) &&
+    (piece.weekday !== undefined ? /[a-z]{5}/i.test(words) : Boolean(piece.day) && !piece.bare && !piece.alone) &&
+    !NOUN.test(text.slice(0, piece.start)) &&
+    !/^ \p{Lu}\p{Ll}+ \p{Lu}/u.test(text.slice(piece.end))
+  )
+}
+
 /** Whether the title has words that belong to the schedule. rest: the text with § for the pieces that count. */
 function isPartial(found, rest, others) {
   const isSeries = found.every || found.recurs,
@@ -163,9 +191,9 @@ function isPartial(found, rest, others) {
   if (
     REPEATS.test(rest) ||
     TIMES.test(rest) ||
-    (!found.time && !found.at && VAGUE_TIMES.test(rest)) ||
+    (!found.time && !found.at && VAGUE_TIMES.test(found.part === "morning" ? rest.replace(/first thing/i, "") : rest)) ||
     (isSeries && LIMITS.test(rest)) ||
-    ((isSeries || !hasDay) && (DAYS.test(rest) || SHORT_DAY.test(rest) || hasMisspeltDay(rest)))
+    ((isSeries || !hasDay) && (DAYS.test(rest) || SHORT_DAY.test(rest) || CLIPPED_DAY.test(rest) || hasMisspeltDay(rest)))
   )
     return true
   return others.some(one =>
@@ -179,24 +207,23 @@ function isPartial(found, rest, others) {
 
 /** {title, due_at?, recurrence?} as /v1 takes them, with spans: [{start, end}, …] of the words that make the schedule.
  * alert: {at, isPast}, for a day without a time.
- * unclear: the text seems to name a schedule, but not all of it is understood. */
-export function understand(typed, now = new Date()) {
+ * unclear: the text seems to name a schedule, but not all of it is understood.
+ * offer: what it means with `isEager`, which takes a weekday or a date amid other words ("Thursday downtown"). */
+export function understand(typed, now = new Date(), isEager = false) {
   const quoted = typed.match(QUOTED)?.[0] === typed.trim() && typed.trim().slice(1, -1).trim()
   if (quoted) return { title: quoted }
   const text = simplified(typed),
     all = piecesOf(text, now),
-    pieces = all.filter((one, i) => counts(one, i, all, text))
+    pieces = all.filter((one, i) => counts(one, i, all, text) || (isEager && mayCount(one, text)))
   const isWord = one => /^(?:mon|sun|sat|wed)$/i.test(text.slice(one.start, one.end)) // "mon père"
+  const offer = !isEager && all.some(one => !pieces.includes(one) && mayCount(one, text)) && understand(typed, now, true)
+  const undated = unclear => ({ title: typed.trim(), unclear, ...(offer.due_at && { offer }) })
   const title = without(typed, pieces, "\0")
     .replace(/\(\0[\0\s,]*\)|[\s,]*\0+(?:\.$)?/g, "")
     .replace(/\s+/g, " ")
     .replace(/^[\s,;:–-]+|[\s,;:–-]+$/g, "")
-  if (pieces.length === 0 || !title)
-    // "tomorrow" alone is a title
-    return {
-      title: typed.trim(),
-      unclear: pieces.length === 0 && ((REPEATS.test(text) && /\d/.test(text)) || SCHEDULES.test(text)),
-    }
+  if (pieces.length === 0) return undated((REPEATS.test(text) && /\d/.test(text)) || SCHEDULES.test(text))
+  if (!title) return undated(false) // "tomorrow" alone is a title
   const found = merged(withRoles(pieces, now))
   const isHabit = found && pieces.some(one => one.isHabit) && !has(found, ["every", "day", "monthday", "week"])
   const whole =
@@ -208,19 +235,21 @@ export function understand(typed, now = new Date()) {
       all.filter(one => !pieces.includes(one) && !isWord(one)),
     ) &&
     schedule(found, title, now)
-  if (!whole) return { title: typed.trim(), unclear: true }
+  if (!whole) return undated(true)
   const rings = new Date(new Date(whole.first).setHours(DAY_RINGS_HOUR))
   return {
     title,
     due_at: whole.timed ? whole.first.toISOString() : isoDay(whole.first),
     ...(whole.rule && { recurrence: whole.rule }),
+    ...(whole.rule && found.zone && { time_zone: found.zone }),
     ...(!whole.timed && { alert: { at: rings, isPast: rings <= now } }),
     spans: pieces.map(({ start, end }) => ({ start, end })),
   }
 }
 
-/** The body for POST /reminders. */
-export function reminderFrom(text) {
-  const { title, due_at, recurrence } = understand(text)
-  return { title, ...(due_at && { due_at, time_zone: zone }), ...(recurrence && { recurrence }) }
-}
+/** The body for POST /reminders, from what understand() returns. */
+export const bodyOf = ({ title, due_at, recurrence, time_zone = zone }) => ({
+  title,
+  ...(due_at && { due_at, time_zone }),
+  ...(recurrence && { recurrence }),
+})

@@ -1,10 +1,11 @@
 /* The field for a new reminder. It marks the words that quick.js takes for the schedule; a click turns them back into
  * text. */
 import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
-import { call } from "./api.js"
 import { dueInWords, dueOf, isOverdue, repeatInWords, timeInWords } from "./dates.js"
+import { draftOf, saveDraft } from "./drafts.js"
 import { Icon } from "./icons.js"
 import { complain, tell } from "./parts.js"
+import { createReminder } from "./reminder_writes.js"
 import { store } from "./store.js"
 import { say } from "./words.js"
 
@@ -17,12 +18,19 @@ const loadParser = () =>
     () => null,
   )
 
+/** The series' own time of an occurrence that was moved or snoozed, as dueOf() gives it. */
+function usualTimeOf({ recurrence, due_at, occurrence_at, snoozed_until }) {
+  if (!recurrence || !(occurrence_at || snoozed_until)) return null
+  return dueOf({ due_at: (occurrence_at ?? due_at).slice(0, due_at.length) }) // a day has no time
+}
+
 export function When({ reminder }) {
-  const due = dueOf(reminder)
+  const due = dueOf(reminder), usual = usualTimeOf(reminder)
   return html`
     ${due && html`<span class=${isOverdue(due) && !reminder.completed ? "overdue" : ""}><${Icon} name="clock" />
       ${dueInWords(due)}</span>`}
-    ${reminder.recurrence && html`<span><${Icon} name="repeat" />${repeatInWords(reminder.recurrence)}</span>`}`
+    ${reminder.recurrence && html`<span><${Icon} name="repeat" />${repeatInWords(reminder.recurrence)}</span>`}
+    ${usual && html`<span>${say("movedFrom", { when: dueInWords(usual) })}</span>`}`
 }
 
 function Understood({ found, keepAsText }) {
@@ -41,17 +49,28 @@ const marked = (text, spans = []) => [
   text.slice(spans.at(-1)?.end ?? 0),
 ]
 
-export function QuickEntry({ put }) {
-  const [text, setText] = useState(""),
+export function QuickEntry() {
+  const [text, setShown] = useState(() => draftOf("reminder")),
     [isText, setIsText] = useState(false),
+    [takesOffer, setTakesOffer] = useState(false),
     field = useRef(),
     marks = useRef()
-  const module = parser.use(),
-    found = !isText && module ? module.understand(text) : {}
-  const type = ({ target: { value } }) => {
-    loadParser()
-    setText(value)
-    if (!value) setIsText(false)
+  const read = (quick, typed) => {
+    const all = quick && !isText ? quick.understand(typed) : { title: typed.trim() }
+    return (takesOffer && all.offer) || all
+  }
+  const found = read(parser.use(), text)
+  const setText = value => {
+    setShown(value)
+    saveDraft("reminder", value)
+    if (value) return
+    setIsText(false)
+    setTakesOffer(false)
+  }
+  useEffect(() => void (text && loadParser()), [Boolean(text)])
+  const takeOffer = () => {
+    setTakesOffer(true)
+    field.current.focus()
   }
   const keepAsText = () => {
     setIsText(true)
@@ -62,14 +81,16 @@ export function QuickEntry({ put }) {
     const typed = field.current.value
     if (!typed.trim()) return field.current.focus()
     setText("")
-    setIsText(false)
+    saveDraft("reminder", typed) // until the outbox has it: the parser may still be loading
     try {
       const quick = isText ? null : await loadParser()
       if (!isText && !quick) throw new Error(say("unloaded"))
-      put(await call("POST", "/reminders", quick ? quick.reminderFrom(typed) : { title: typed.trim() }))
-      if (quick?.understand(typed).unclear) tell(say("savedWithoutDate"))
+      const understood = read(quick, typed)
+      createReminder(quick ? quick.bodyOf(understood) : understood, typed)
+      if (draftOf("reminder") === typed) saveDraft("reminder", "")
+      if (understood.unclear || understood.offer) tell(say("savedWithoutDate"))
     } catch (problem) {
-      setText(now => now || typed)
+      setShown(now => now || typed)
       setIsText(isText)
       complain(problem)
     }
@@ -82,7 +103,8 @@ export function QuickEntry({ put }) {
     if (!matchMedia("(pointer: coarse)").matches) field.current.focus()
   }, []) // on phones the keyboard would hide the list
   return html`<form class="quick" onSubmit=${add}>
-    <input ref=${field} value=${text} onInput=${type} onScroll=${follow} aria-label=${say("newReminder")}
+    <input ref=${field} value=${text} onInput=${event => setText(event.target.value)}
+      onScroll=${follow} aria-label=${say("newReminder")}
       placeholder=${say("newReminderExample")} maxlength="200" autocomplete="off" enterkeyhint="done"
         aria-describedby="understood" />
     <div class="marks" ref=${marks} aria-hidden="true"><div>${found.spans && marked(text, found.spans)}</div></div>
@@ -92,7 +114,10 @@ export function QuickEntry({ put }) {
         ? html`<${Understood} found=${found} keepAsText=${keepAsText} />`
         : isText
           ? html`<button type="button" class="when" onClick=${() => setIsText(false)}>${say("findDate")}</button>`
-          : found.unclear && html`<span class="overdue">${say("dateUnclear")}</span>`
+          : found.offer
+            ? html`<button type="button" class="when" name="offer" onClick=${takeOffer}>
+                ${say("offerDate", { when: dueInWords(dueOf(found.offer)) })}</button>`
+            : found.unclear && html`<span class="overdue">${say("dateUnclear")}</span>`
     }</p>
   </form>`
 }

@@ -3,11 +3,12 @@
  *
  * A piece is {start, end} and what it means: day (a Date), weekday (0 is Sunday), monthday (-1: the last), week and
  * month
- * (0: this one, 1: the next), time ({hour, minute, sure}), part (of the day), at (a moment), or a field of
+ * (0: this one, 1: the next), time ({hour, minute, sure}), part (of the day), at (a moment), zone, or a field of
  * quick_repeats.js.
  * A `weak` piece may be ordinary words; a `doubtful` one has no single meaning. */
 import { en, fr } from "./chrono.js"
 import { later, midnight } from "./dates.js"
+import { ZONE, zoneOf } from "./quick_zones.js"
 import { locale } from "./words.js"
 
 const WEEKDAYS = [
@@ -84,6 +85,15 @@ const fraction = words =>
 const nextDate = (now, month, day) =>
   [0, 1].map(ahead => new Date(now.getFullYear() + ahead, month, day)).find(date => date >= midnight(now))
 const holiday = (now, month, day) => ({ day: nextDate(now, month, day), weak: true, alone: true })
+const halfOf = (hour, minute, half) =>
+  hour > 12 ? { doubtful: true } : clock((hour % 12) + (/p/i.test(half) ? 12 : 0), minute, true)
+
+/** The start of "between 11 and 1pm". Without a half of the day of its own, it is the last such time before the end. */
+function rangeStart(hour, minute, half, endHour, endHalf) {
+  if (half || !endHalf || hour > 12) return half ? halfOf(hour, minute, half) : clock(hour, minute, false)
+  return halfOf(hour, minute, /p/i.test(endHalf) === hour % 12 <= endHour % 12 ? "p" : "a")
+}
+const RANGE_END = `${HOUR}(?:[:.](\\d\\d))?(?: ?([ap])\\.?m\\.?)?`
 const FRACTION = "( et demie?| et quart| moins le quart| moins \\d\\d?| ?\\d\\d)?"
 
 const IDIOMS = table([
@@ -138,6 +148,32 @@ const IDIOMS = table([
   ],
   ["dans une demie?[- ]heure", now => inMinutes(now, 30)],
   ["dans un quart d'heure|in a quarter of an hour", now => inMinutes(now, 15)],
+  [
+    `between ${RANGE_END} (?:and|&) ${RANGE_END}`,
+    (now, hour, minute, half, endHour, endMinute, endHalf) => ({
+      ...rangeStart(numberOf(hour), Number(minute ?? 0), half, numberOf(endHour), endHalf),
+      isRange: true,
+      weak: !half && !endHalf,
+      bare: true,
+      alone: !half && !endHalf && !minute && !endMinute, // a number between 2 and 4
+    }),
+  ],
+  [
+    "entre (\\d{1,2}) ?(?:h(?:eures)? ?(\\d\\d)?)? et \\d{1,2} ?h(?:eures| ?\\d\\d)?",
+    (now, hour, minute) => ({ ...clock(Number(hour), Number(minute ?? 0), false), literal: true, isRange: true }),
+  ],
+  ["(\\d{1,2}):(\\d\\d)([ap])", (now, hour, minute, half) => halfOf(Number(hour), Number(minute), half)],
+  // "6p" needs the word before it: "seat 4a" is no time.
+  [`(?<=\\b(?:at|${DAY}|today|tomorrow) )(\\d{1,2})([ap])`, (now, hour, half) => halfOf(Number(hour), 0, half)],
+  ["eod|cob|(?:the )?end of (?:the |business )?day|close of business", () => ({ ...clock(17, 0, true), weak: true })],
+  ["eow|(?:the )?end of (?:the |this )?week", now => ({ day: later(now, (12 - now.getDay()) % 7), weak: true })],
+  ["eom", () => ({ monthday: -1, weak: true })],
+  ["tmw|tomo|tmrrw|2mor+ow?|2moro", now => ({ day: later(now, 1) })],
+  [
+    `(?<=(?:\\d|\\d ?[ap]\\.?m\\.?|\\d[aph]|noon|midnight) )(${ZONE})`,
+    (now, words) => zoneOf(words) && { zone: zoneOf(words), weak: true, bare: true },
+  ],
+  ["dans quinze jours", now => ({ day: later(now, 15) })],
   ["dans un an", now => ({ day: monthsLater(now, 12) })],
   ["(?:12 )?noon|midday", () => ({ ...clock(12, 0, true), weak: true })],
   [`midi${FRACTION}`, (now, more) => clock(12, fraction(more), true)],

@@ -76,6 +76,7 @@ const PHRASES = table([
   [`(?:once (?:a|per)|une fois par) (${UNIT})`, (now, unit) => everyUnit(rowOf(unit))],
   [`une? (${UNIT}) sur (${NUMBER})`, (now, unit, count) => everyUnit(rowOf(unit), numberOf(count))],
   [`(${ADVERBS.join("|")})`, (now, word) => ({ ...everyUnit(which(ADVERBS, word)), weak: true })],
+  ["nightly", () => ({ ...every("DAILY"), part: "night", weak: true })],
   ["everyday", () => ({ ...every("DAILY"), weak: true })],
   [`${EVERY} (${PART})s?`, (now, name) => ({ ...every("DAILY"), part: partOf(name) })],
   [
@@ -108,13 +109,18 @@ const PHRASES = table([
         : { doubtful: true },
   ], // or every other?
   [
-    `(?:on )?(?:the |le )?(${ORDINAL}) (${DAY})(?:( ${OF_MONTHS})| ${OF_MONTH})?`,
-    (now, ordinal, day, monthly) => ({ ...(monthly && every("MONTHLY")), ...nthDay(ordinal, day) }),
+    `(?:on )?(?:the |le )?(${ORDINAL}) (${DAY})( ${OF_MONTHS}| ${OF_MONTH})?`,
+    (now, ordinal, day, monthly) => ({ ...(monthly && { recurs: true }), ...nthDay(ordinal, day) }),
   ],
   [
     `(?:on )?(?:the |le )?(?:(last day|end|dernier jour|fin)|first(?: day)?|premier(?: jour)?|(\\d{1,2})(?:st|nd|rd|` +
       `th|er)?) ${OF_MONTHS}`,
     (now, last, day) => ({ ...every("MONTHLY"), monthday: last ? -1 : Number(day ?? 1) }),
+  ],
+  [
+    `${EVERY} (?:(last(?: day)?|end|derniers? jours?|fins?)|first(?: day)?|` +
+      `premiers?(?: jours?)?|start|beginning|debuts?) (?:${OF_MONTH}|de mois)`,
+    (now, last) => ({ ...every("MONTHLY"), monthday: last ? -1 : 1 }),
   ],
   [
     "(?:on )?the last day(?: of the month)?|le dernier jour(?: du mois)?",
@@ -160,7 +166,7 @@ const ALLOWED = {
 /** {unit, interval, days, nth, monthday}; null if its parts contradict each other. */
 function pattern(found) {
   const given = { ...found, days: found.days ?? (found.weekday === undefined ? undefined : [found.weekday]) }
-  let { unit, interval } = found.every ?? { unit: "WEEKLY", interval: 1 }
+  let { unit, interval } = found.every ?? { unit: found.nth ? "MONTHLY" : "WEEKLY", interval: 1 }
   if (unit === "DAILY" && interval === 1 && (found.days || found.except)) unit = "WEEKLY"
   if (["days", "nth", "monthday", "except"].some(field => given[field] && !ALLOWED[unit].includes(field))) return null
   if (

@@ -2,6 +2,7 @@
 import { later, midnight } from "./dates.js"
 import { lastDay } from "./quick_pieces.js"
 import { series } from "./quick_repeats.js"
+import { clockIn, momentIn } from "./quick_zones.js"
 
 /* Titles that tell which 8 o'clock is meant. */
 const EVENING = /\b(?:dinner|supper|party|drinks|concert|movie|cinema)\b/i
@@ -16,6 +17,7 @@ const FIELDS = [
   "time",
   "part",
   "at",
+  "zone",
   "every",
   "days",
   "nth",
@@ -92,8 +94,14 @@ function hoursOf({ time: { hour, sure }, part, literal }, title) {
 
 /** {first, timed, rule?}; null: the pieces make no schedule. */
 export function schedule(found, title, now) {
+  if (!found.zone) return localSchedule(found, title, now)
+  const there = found.time && !found.until && !found.lasts && localSchedule(found, title, clockIn(found.zone, now))
+  return there ? { ...there, first: momentIn(found.zone, there.first) } : null
+}
+
+function localSchedule(found, title, now) {
   const isSeries = found.every || found.recurs,
-    usual = { morning: 9, afternoon: isSeries ? 15 : null, evening: 20, night: 20 }[found.part]
+    usual = { morning: 9, afternoon: 15, evening: 19, night: 20 }[found.part]
   const hours = found.time ? hoursOf(found, title) : usual ? [usual] : null
   if (hours?.length === 0) return null
   const at = (day, hour) => new Date(day.getFullYear(), day.getMonth(), day.getDate(), hour, found.time?.minute ?? 0)

@@ -1,29 +1,47 @@
-import { html, useEffect, useRef } from "./preact.js"
-import { dayFrom, dueOf, isoDay, isoTime, monthlyOn, repeatInWords, zone } from "./dates.js"
+import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
+import { Problem } from "./api.js"
+import { repeatInWords } from "./dates.js"
+import { openDialog } from "./dialog.js"
+import { entryOf, update } from "./outbox.js"
 import { Field, useSubmit } from "./parts.js"
+import { changesOf, fieldsOf } from "./reminder_changes.js"
+import { changeReminder, outcomeOf } from "./reminder_writes.js"
 import { explain, explainField, say } from "./words.js"
+import "./reminder_words.js"
 
 const RULES = ["FREQ=DAILY", "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR", "FREQ=WEEKLY", "FREQ=WEEKLY;INTERVAL=2", "FREQ=MONTHLY", "FREQ=YEARLY"]
 
-/** For the fields: {day: "2030-01-31", time: "09:00" or ""}, and back. */
-const toFields = due => ({ day: due ? isoDay(due.at) : "", time: due && !due.allDay ? isoTime(due.at) : "" })
-const fromFields = ({ day, time }) => !day ? null : time ? new Date(day + "T" + time).toISOString() : day
-
-/** What the user has changed, as PATCH takes it. */
-function changes(reminder, { title, content, day, time, recurrence, assignee }) {
-  const before = toFields(dueOf({ ...reminder, snoozed_until: undefined })), changed = {}
-  if (title !== reminder.title) changed.title = title
-  if (content !== reminder.content) changed.content = content
-  if (day !== before.day || time !== before.time) Object.assign(changed, { due_at: fromFields({ day, time }), time_zone: day ? zone : null })
-  if (recurrence !== (reminder.recurrence ?? "")) changed.recurrence = recurrence || null
-  if (changed.recurrence === "FREQ=MONTHLY") changed.recurrence += monthlyOn(dayFrom(day).getDate())
-  if (assignee.trim() !== (reminder.assignee ?? "")) changed.assignee = assignee.trim().replace(/^@/, "") || null
-  return changed
+/** Calls chosen() when the dialog closes, with the body to send, or without if the user cancels. */
+function WhichOccurrences({ one, all, count, chosen, close }) {
+  const choice = useRef()
+  useLayoutEffect(() => () => chosen(choice.current), [])
+  const button = (name, body, text) => html`<button type="button" name=${name}
+    onClick=${() => { choice.current = body; close() }}>${text}</button>`
+  return html`<p>${say(one ? "whichOccurrences" : "onlyWholeSeries")}</p>
+    ${count > 1 && html`<p class="hint">${say("countRestarts", { n: count })}</p>`}
+    <p class="buttons">${one && button("one", one, say("thisOccurrence"))}${button("all", all, say("allOccurrences"))}
+      <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p>`
 }
 
-export function Editor({ reminder, save, close }) {
-  const [busy, problem, submit] = useSubmit(fields => save(changes(reminder, fields)))
-  const form = useRef(), { day, time } = toFields(dueOf({ ...reminder, snoozed_until: undefined }))
+async function bodyOf(reminder, fields) {
+  const { one, all, asks } = changesOf(reminder, fields), count = /COUNT=(\d+)/.exec(reminder.recurrence)?.[1]
+  return asks ? new Promise(chosen => openDialog(say("changeSeries"), WhichOccurrences, { one, all, count, chosen })) : all
+}
+
+export function View({ reminder: current, close }) {
+  const [reminder] = useState(current) // what the fields began with: others' changes since are not undone
+  const [busy, problem, submit] = useSubmit(async (fields, { elements }) => {
+    if (elements.day.validity.badInput || elements.time.validity.badInput) throw new Problem({ detail: say("incompleteDate") })
+    const body = await bodyOf(reminder, fields)
+    if (!body) return
+    if (Object.keys(body).length > 0) {
+      const entry = changeReminder(reminder, "PATCH", "", body, {}) // the row must not move yet: that closes the editor
+      await outcomeOf(entry)
+      if (entryOf(entry.id)) update(entry.id, { expected: { ...body, ..."due_at" in body && { snoozed_until: null } } })
+    }
+    close()
+  })
+  const form = useRef(), { day, time } = fieldsOf(reminder)
   const rules = reminder.recurrence && !RULES.includes(reminder.recurrence) ? [reminder.recurrence, ...RULES] : RULES
   useEffect(() => form.current.elements.title.focus(), [])
   const key = event => event.key === "Escape" && close()

@@ -2,17 +2,21 @@ import { html, useEffect, useRef, useState } from "./preact.js"
 import { call, user } from "./api.js"
 import { dueInWords, dueOf, isOverdue, later, midnight, timeInWords, zone } from "./dates.js"
 import { Icon } from "./icons.js"
+import { later as onDemand } from "./later.js"
 import { listen } from "./live.js"
+import { onSent } from "./outbox.js"
 import { Empty, Menu, Waiting, complain, tell } from "./parts.js"
 import { QuickEntry, When } from "./quick_entry.js"
-import { Editor } from "./reminder_editor.js"
+import { Links, contains, isOnlyMessageLink, marked } from "./reminder_text.js"
+import { changeReminder, deleteReminder, finishReminder, undoFinish, useWithUnsent } from "./reminder_writes.js"
 import { Offer } from "./ring.js"
 import { say } from "./words.js"
 
+const Editor = onDemand(() => import("./reminder_editor.js"))
 const SNOOZES = [
   ["in10Minutes", now => new Date(now.getTime() + 600000)],
   ["in1Hour", now => new Date(now.getTime() + 3600000)],
-  ["tomorrowMorning", now => new Date(midnight(later(now, 1)).getTime() + 9 * 3600000)],
+  ["tomorrowMorning", now => new Date(midnight(later(now, 1)).setHours(9))],
   ["inAWeek", now => later(now, 7)],
 ]
 const SEARCH_PAUSE_MS = 250
@@ -23,7 +27,6 @@ const byDue = (a, b) => (dueOf(a)?.at ?? Infinity) - (dueOf(b)?.at ?? Infinity) 
 const created = new Set()
 /** Whether someone else has assigned it. Then the user can only finish, snooze and decline it. */
 const isAssigned = one => Boolean(one.assignee) && one.created_by !== user.get().username && !created.has(one.id)
-const contains = (one, words) => (one.title + "\n" + one.content).toLowerCase().includes(words.toLowerCase())
 
 /** A new map of these entries, after the changes. */
 function changed(entries, changes) {
@@ -32,7 +35,7 @@ function changed(entries, changes) {
   return map
 }
 
-/** The open reminders, or those that are done, with these words, as they change: [by id, put, drop, more]. */
+/** The open reminders, or those that are done, with these words, as they change: [list, more]. */
 function useReminders(completed, words) {
   const [all, setAll] = useState(null), cursors = useRef({})
   const meanwhile = useRef(null) // the changes since the list was asked for: its answer may be older than they are
@@ -41,6 +44,7 @@ function useReminders(completed, words) {
     setAll(now => changed(now, [how]))
   }
   const put = one => change(map => map.set(one.id, one)), drop = id => change(map => map.delete(id))
+  const update = one => change(map => contains(one, words) || map.get(one.id)?.title === one.title ? map.set(one.id, one) : map.delete(one.id))
   const page = async scope => {
     const after = cursors.current[scope] ? "&cursor=" + encodeURIComponent(cursors.current[scope]) : ""
     const known = cursors.current, which = (completed && !words ? "" : "&sort=due") + (words && "&q=" + encodeURIComponent(words))
@@ -64,84 +68,75 @@ function useReminders(completed, words) {
     const hear = (event, one) => {
       clearTimeout(event === "stream.gap" && asked)
       if (event === "stream.gap") asked = setTimeout(load, 50) // both streams may say so
-      else if (event.startsWith("reminder.")) GONE.includes(event) || one.completed !== completed || !contains(one, words) ? drop(one.id) : put(one)
+      else if (event.startsWith("reminder.")) GONE.includes(event) || one.completed !== completed ? drop(one.id) : update(one)
     }
-    const stops = [listen("events", hear), listen("reminders/new", hear)]
+    const sent = (entry, one) => entry.kind === "reminder" && (one ? hear("reminder.changed", one) : entry.expected.isGone && drop(entry.reminder))
+    const stops = [listen("events", hear), listen("reminders/new", hear), onSent(sent)]
     return () => {
       clearTimeout(asked)
       stops.forEach(stop => stop())
     }
   }, [words])
-  return [all, put, drop, more]
+  const shown = useWithUnsent(all).filter(one => one.completed === completed && (!one.isNew || contains(one, words)))
+  return [(all || shown.length > 0) && shown, more]
 }
 
-function useActions(reminder, put, drop) {
-  const path = "/reminders/" + reminder.id
-  const change = async fields => put(await call("PATCH", path, fields))
-  const takeBack = () => change(reminder.recurrence ? { due_at: reminder.due_at, whole_series: true } : { completed: false }).catch(complain)
-  return {
-    change,
-    async finish() {
-      drop(reminder.id)
-      try {
-        const now = await call("PATCH", path, { completed: true })
-        if (!now.completed) put(now)
-        tell(now.completed ? say("done") : say("doneNext", { when: dueInWords(dueOf(now)) }), reminder.recurrence && isAssigned(reminder) ? null : takeBack)
-      } catch (problem) {
-        put(reminder)
-        complain(problem)
-      }
-    },
-    async remove() {
-      drop(reminder.id)
-      try {
-        await call("DELETE", path)
-        tell(say("deleted"), () => call("POST", "/reminders", reminder).then(put, complain))
-      } catch (problem) {
-        put(reminder)
-        complain(problem)
-      }
-    },
-    decline: () => call("POST", path + "/decline").then(() => {
-      drop(reminder.id)
-      tell(say("declinedReminder"))
-    }, complain),
-    async putOff(until) {
-      try {
-        const fields = { until: until.toISOString() }
-        put(await (reminder.due_at ? call("POST", path + "/snooze", fields) : call("PATCH", path, { due_at: fields.until, time_zone: zone })))
-      } catch (problem) {
-        complain(problem)
-      }
-    },
+/** Runs an action. It fails only if the outbox is full. */
+const attempt = act => () => {
+  try {
+    act()
+  } catch (problem) {
+    complain(problem)
   }
 }
 
-function Reminder({ reminder, put, drop }) {
-  const [editing, setEditing] = useState(false), act = useActions(reminder, put, drop), assigned = isAssigned(reminder)
-  if (editing && !assigned) {
-    const save = async fields => {
-      await act.change(fields)
-      setEditing(false)
-    }
-    return html`<li class="editing"><${Editor} reminder=${reminder} save=${save} close=${() => setEditing(false)} /></li>`
-  }
+function finish(reminder) {
+  const entry = finishReminder(reminder, !isAssigned(reminder))
+  const stop = onSent(({ id }, now) => id === entry.id && !now.completed && tell(say("doneNext", { when: dueInWords(dueOf(now)) }), undo))
+  const undo = attempt(() => {
+    stop()
+    undoFinish(reminder)
+  })
+  tell(say("done"), undo, stop)
+}
+
+function decline(reminder) {
+  changeReminder(reminder, "POST", "/decline", undefined, { isGone: true })
+  tell(say("declinedReminder"))
+}
+
+const putOff = (reminder, until) => reminder.due_at
+  ? changeReminder(reminder, "POST", "/snooze", { until }, { snoozed_until: until })
+  : changeReminder(reminder, "PATCH", "", { due_at: until, time_zone: zone })
+
+function Summary({ reminder, words, assigned }) {
+  const { title, content, assignee, created_by, isUnsent } = reminder
+  return html`<span class="title" dir="auto">${marked(title, words)}</span>
+    ${content && !isOnlyMessageLink(content) && html`<span class="note" dir="auto">${marked(content, words)}</span>`}
+    <span class="when"><${When} reminder=${reminder} />
+      ${assignee && html`<span><${Icon} name="person" />${say(assigned ? "assignedBy" : "assignedTo")} <bdi>${assigned ? created_by : assignee}</bdi></span>`}
+      ${isUnsent && html`<span class="not-saved">${say("notSavedYet")}</span>`}</span>`
+}
+
+function Reminder({ reminder, words }) {
+  const [editing, setEditing] = useState(false), assigned = isAssigned(reminder)
+  const summary = html`<${Summary} reminder=${reminder} words=${words} assigned=${assigned} />`
+  if (reminder.isNew) return html`<li><div class="new-reminder">${summary}</div></li>`
+  if (editing && !assigned) return html`<li class="editing"><${Editor} reminder=${reminder} close=${() => setEditing(false)} /></li>`
   const puts = SNOOZES.map(([name, when]) => {
     const until = when(new Date())
-    return [name === "in10Minutes" || name === "in1Hour" ? say(name) : say(name) + " " + timeInWords(until), () => act.putOff(until)]
+    return [name === "in10Minutes" || name === "in1Hour" ? say(name) : say(name) + " " + timeInWords(until),
+      attempt(() => putOff(reminder, when(new Date()).toISOString()))]
   })
+  const tick = () => reminder.completed ? changeReminder(reminder, "PATCH", "", { completed: false }) : finish(reminder)
   return html`<li>
     <button type="button" class="tick" role="checkbox" aria-checked=${String(reminder.completed)} aria-label=${say("finish", { title: reminder.title })}
-      onClick=${reminder.completed ? () => act.change({ completed: false }).then(() => drop(reminder.id), complain) : act.finish}><${Icon} name="check" /></button>
-    <button type="button" class="what" aria-expanded=${assigned ? String(editing) : null} onClick=${() => setEditing(!editing)}>
-      <span class="title" dir="auto">${reminder.title}</span>
-      ${reminder.content && html`<span class="note" dir="auto">${reminder.content}</span>`}
-      <span class="when"><${When} reminder=${reminder} />
-        ${reminder.assignee && html`<span><${Icon} name="person" />${say(assigned ? "assignedBy" : "assignedTo")} <bdi>${assigned ? reminder.created_by : reminder.assignee}</bdi></span>`}</span>
-    </button>
-    ${assigned && html`<button type="button" name="decline" class="second" onClick=${act.decline}>${say("declineReminder")}</button>`}
+      onClick=${attempt(tick)}><${Icon} name="check" /></button>
+    <div class="summary"><button type="button" class="what" aria-expanded=${assigned ? String(editing) : null} onClick=${() => setEditing(!editing)}>
+      ${summary}</button><${Links} note=${reminder.content} /></div>
+    ${assigned && html`<button type="button" name="decline" class="second" onClick=${attempt(() => decline(reminder))}>${say("declineReminder")}</button>`}
     ${!reminder.completed && (reminder.due_at || !assigned) && html`<${Menu} label=${say("putOff")} icon="clock" actions=${puts} />`}
-    ${!assigned && html`<${Menu} label=${say("more")} icon="more" actions=${[[say("edit"), () => setEditing(true)], [say("delete"), act.remove]]} />`}
+    ${!assigned && html`<${Menu} label=${say("more")} icon="more" actions=${[[say("edit"), () => setEditing(true)], [say("delete"), () => deleteReminder(reminder)]]} />`}
   </li>`
 }
 
@@ -167,34 +162,33 @@ function useMinutes() {
 }
 
 function Done({ words }) {
-  const [all, put, drop, more] = useReminders(true, words)
+  const [all, more] = useReminders(true, words)
   if (!all) return html`<${Waiting} />`
-  return html`<ul class="reminders done">${[...all.values()].map(one => html`<${Reminder} key=${one.id} reminder=${one} put=${put} drop=${drop} />`)}</ul>
-    ${all.size === 0 && html`<p class="hint">${say(words ? "nothingFound" : "nothingDone")}</p>`}
+  return html`<ul class="reminders done">${all.map(one => html`<${Reminder} key=${one.id} reminder=${one} words=${words} />`)}</ul>
+    ${all.length === 0 && html`<p class="hint">${say(words ? "nothingFound" : "nothingDone")}</p>`}
     ${more && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
 }
 
 export function Reminders() {
   const [words, setWords] = useState(""), typing = useRef(0), [showDone, setShowDone] = useState(false)
-  const [all, put, drop, more] = useReminders(false, words)
+  const [list, more] = useReminders(false, words)
   const search = ({ target }) => {
     clearTimeout(typing.current)
     typing.current = setTimeout(() => setWords(target.value.trim()), SEARCH_PAUSE_MS)
   }
   useMinutes()
-  const list = all && [...all.values()]
   return html`<div class="column">
     <div class="heading" role="search"><h1>${say("reminders")}</h1>
       <input type="search" aria-label=${say("searchReminders")} placeholder=${say("search")} maxlength="100" onInput=${search} /></div>
-    <${QuickEntry} put=${put} />
+    <${QuickEntry} />
     ${!list ? html`<${Waiting} />` : list.length === 0 && (words ? html`<${Empty} title=${say("nothingFound")} />`
       : html`<${Empty} title=${say("noReminders")}><p>${say("noRemindersNext")}</p><//>`)}
     ${list && groups(list).map(([name, members]) => html`<section key=${name} aria-labelledby=${"group-" + name}>
       <h2 id=${"group-" + name} class=${name}>${say(name)}</h2>
-      <ul class="reminders">${members.map(one => html`<${Reminder} key=${one.id} reminder=${one} put=${put} drop=${drop} />`)}</ul>
+      <ul class="reminders">${members.map(one => html`<${Reminder} key=${one.id} reminder=${one} words=${words} />`)}</ul>
     </section>`)}
     ${more && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}
-    ${list?.some(one => one.due_at) && html`<${Offer} text=${say("mayRing")} />`}
+    ${list && list.some(one => one.due_at) && html`<${Offer} text=${say("mayRing")} />`}
     <p><button type="button" class="quiet wide" aria-expanded=${String(showDone)} onClick=${() => setShowDone(!showDone)}>
       ${say(showDone ? "hideDone" : "showDone")}</button></p>
     ${showDone && html`<${Done} words=${words} />`}

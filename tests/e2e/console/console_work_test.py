@@ -82,7 +82,7 @@ class OneNode(Work):
         page.type(".quick input", "Pills every day at 8am and 8pm")
         page.sees("Schedule not understood")
         page.press("Enter")
-        page.wait("document.querySelectorAll('.reminders li').length == 3")
+        page.wait("document.querySelectorAll('.reminders .what').length == 3")
         self.assertEqual([(one["title"], "due_at" in one, one.get("recurrence"))
                           for one in api().get("/v1/reminders").json["items"]],
                          [("Pills every day at 8am and 8pm", False, None), ("Read The Day After Tomorrow", False, None),

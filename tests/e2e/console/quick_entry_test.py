@@ -26,27 +26,28 @@ def read_phrases(path):
         if line.startswith("@"):
             now = line[2:]
         elif line and not line.startswith("#"):
-            text, title, due, rule = [*re.sub(r"^[!?] ", "", line).split(" | "), None, None, None][:4]
-            phrases.append((text, now, (title or text, due, rule and "FREQ=" + rule), line.startswith("!")))
+            text, title, due, rule = [*re.sub(r"^[!?~] ", "", line).split(" | "), None, None, None][:4]
+            phrases.append((text, now, (title or text, due, rule and "FREQ=" + rule), line[0] in "!~"))
     return phrases
 
 
-def understand(folder, texts, locale="en-GB"):
+def understand(folder, texts, locale="en-GB", zone=ZONE):
     done = subprocess.run(["node", HERE / "quick_entry.mjs", folder, locale], input=json.dumps(texts), text=True,
-                          env={**os.environ, "TZ": ZONE.key}, stdout=subprocess.PIPE, check=True, timeout=120)
+                          env={**os.environ, "TZ": zone.key}, stdout=subprocess.PIPE, check=True, timeout=120)
     return json.loads(done.stdout)
 
 
-def local(due):
+def local(due, zone=ZONE):
     if not due or "T" not in due:
         return due
-    return datetime.fromisoformat(due.replace("Z", "+00:00")).astimezone(ZONE).strftime("%Y-%m-%dT%H:%M")
+    return datetime.fromisoformat(due.replace("Z", "+00:00")).astimezone(zone).strftime("%Y-%m-%dT%H:%M")
 
 
 def grade(folder, phrases):
     """(wrong, missed): lines that got another schedule or title than their label, and lines that got none."""
     wrong, missed = [], []
     for (text, _, label, required), found in zip(phrases, understand(folder, [one[:2] for one in phrases])):
+        found = found["offer"] if text in OFFERED else found
         got = (found["title"], local(found.get("due_at")), found.get("recurrence"))
         if got != label:
             (missed if got == (text, None, None) and not required else wrong).append((text, got))
@@ -75,6 +76,7 @@ def modules(node, tmp_path_factory):
 
 
 PHRASES = read_phrases(HERE / "quick_phrases.txt")
+OFFERED = re.findall(r"^~ (.*?) \|", (HERE / "quick_phrases.txt").read_text(), re.MULTILINE)
 
 
 def test_no_phrase_gets_a_wrong_schedule_and_nine_in_ten_are_understood(modules):
@@ -82,6 +84,36 @@ def test_no_phrase_gets_a_wrong_schedule_and_nine_in_ten_are_understood(modules)
     scheduled = [text for text, _, (_, due, _), _ in PHRASES if due]
     assert wrong == []
     assert len(scheduled) > 200 and len(missed) <= len(scheduled) / 10, missed
+
+
+def occurrences(found, zone):
+    """A schedule as quick_unseen_phrases.txt writes it."""
+    if "due_at" not in found:
+        return "none"
+    first = datetime.fromisoformat(local(found["due_at"], zone))
+    rule = rrulestr(found.get("recurrence", "FREQ=DAILY;COUNT=1"), dtstart=first)
+    return ", ".join(one.strftime("%Y-%m-%d %H:%M" if "T" in found["due_at"] else "%Y-%m-%d") for one in rule[:3])
+
+
+def test_no_phrase_of_the_second_set_gets_a_wrong_schedule_or_none_in_silence(modules):
+    zone, grades = ZoneInfo("America/New_York"), {"right": [], "warned": [], "silent": [], "wrong": []}
+    lines = [line.split(" | ") for line in (HERE / "quick_unseen_phrases.txt").read_text().splitlines()
+             if line and not line.startswith("#")]
+    for locale in sorted({line[0] for line in lines}):
+        own = [line for line in lines if line[0] == locale]
+        results = understand(modules, [(text, "2027-03-10T14:05") for _, text, _ in own], locale, zone)
+        for (_, text, label), found in zip(own, results):
+            got = occurrences(found, zone)
+            undated = "warned" if found.get("unclear") or "offer" in found else "silent"
+            grades["right" if got in label.split(" or ") else undated if got == "none" else "wrong"].append((text, got))
+    print({grade: len(found) for grade, found in grades.items()}, grades["warned"])
+    assert (grades["wrong"], grades["silent"]) == ([], [])
+    assert len(lines) == 60 and len(grades["right"]) >= 54, grades["warned"]
+
+
+def test_a_series_keeps_the_zone_that_it_names(modules):
+    found, = understand(modules, [("sync every Monday at 9am ET", "2030-06-05T14:00")])
+    assert (found["due_at"], found["time_zone"]) == ("2030-06-10T13:00:00.000Z", "America/New_York")
 
 
 def test_it_says_which_words_it_took_and_when_it_understood_a_part(modules):

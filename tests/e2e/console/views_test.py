@@ -77,7 +77,7 @@ class Views(Looks):
         self.reach(page, ".quick input")
         page.call("Input.insertText", text="Feed the cat")
         page.press("Enter")
-        page.wait("document.querySelector('.reminders li')")
+        page.wait("document.querySelector('.reminders .menu')")
         self.reach(page, ".reminders .menu button")
         page.press("Enter")
         page.press("ArrowDown")

@@ -194,6 +194,8 @@ export interface components {
       /** Format: date-time */
       used_at: string;
       remote: string;
+      user_agent?: string;
+      current?: boolean;
     };
     SignedInPage: {
       items: components["schemas"]["SignedIn"][];
@@ -366,6 +368,7 @@ export interface components {
       drill?: components["schemas"]["BackupDrill"];
       /** Format: int64 */
       foreign_backups?: number;
+      stored?: components["schemas"]["StoredBackup"][];
     };
     Backup: {
       file: string;
@@ -388,6 +391,15 @@ export interface components {
       /** Format: date-time */
       finished_at: string;
       detail?: string;
+    };
+    StoredBackup: {
+      name: string;
+      /** Format: int64 */
+      bytes: number;
+      manual: boolean;
+      partial: boolean;
+      /** Format: date-time */
+      made_at?: string;
     };
     ChatPipeline: {
       stages: components["schemas"]["ChatStage"][];
@@ -513,6 +525,18 @@ export interface components {
       corrupt: number;
       /** Format: int64 */
       repaired: number;
+    };
+    NodeSettings: {
+      /** Format: uuid */
+      node: string;
+      settings: components["schemas"]["Setting"][];
+    };
+    Setting: {
+      name: string;
+      value: string;
+      description: string;
+      is_default: boolean;
+      reloadable: boolean;
     };
     Space: {
       /** Format: uuid */
@@ -783,6 +807,14 @@ export interface components {
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
     };
+    NewTestMail: {
+      /** @description At most 254 bytes in UTF-8 */
+      to: string;
+    };
+    TestMail: {
+      accepted: boolean;
+      failure?: string;
+    };
     NodeUrls: {
       urls: string[];
     };
@@ -844,6 +876,7 @@ export interface components {
       readonly updated_at?: unknown;
       readonly snoozed_until?: unknown;
       readonly fired_at?: unknown;
+      readonly occurrence_at?: unknown;
     };
     Reminder: {
       /** Format: uuid */
@@ -867,6 +900,8 @@ export interface components {
       snoozed_until?: string;
       /** Format: date-time */
       fired_at?: string;
+      /** Format: date-time */
+      occurrence_at?: string;
     };
     ReminderPage: {
       items: components["schemas"]["Reminder"][];
@@ -1855,6 +1890,7 @@ export interface components {
       readonly updated_at?: unknown;
       readonly snoozed_until?: unknown;
       readonly fired_at?: unknown;
+      readonly occurrence_at?: unknown;
     };
     ReminderPatch: {
       title?: string;
@@ -4606,6 +4642,37 @@ export interface operations {
       };
     };
   };
+  getSettings: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "node": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "settings": [
+           *     {
+           *       "name": "backup-keep",
+           *       "value": "14",
+           *       "description": "how many backups to keep",
+           *       "is_default": false,
+           *       "reloadable": true
+           *     }
+           *     ]
+           *   }
+           */
+          "application/json": components["schemas"]["NodeSettings"];
+        };
+      };
+    };
+  };
   listAllSpaces: {
     parameters: {
       query?: {
@@ -4701,6 +4768,8 @@ export interface operations {
       query?: {
         /** @example 2030-01-30T09:00:00.000Z */
         since?: string;
+        /** @description `hour` (the default) has a sample for each 10 seconds, `day` for each 4 minutes, and `week` for each 30 minutes. A longer sample has the highest p99 and the mean p50 of its 10-second samples */
+        range?: "hour" | "day" | "week";
       };
       header?: never;
       path?: never;
@@ -5155,6 +5224,41 @@ export interface operations {
       };
     };
   };
+  sendTestMail: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description A retry with the same key returns the first response and has no second effect */
+        "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+      };
+      path?: never;
+      cookie?: never;
+    };
+    requestBody: {
+      content: {
+        /**
+         * @example {
+         *     "to": "ada@example.org"
+         *   }
+         */
+        "application/json": components["schemas"]["NewTestMail"];
+      };
+    };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "accepted": false,
+           *     "failure": "the mail server answered: 550 No such user"
+           *   }
+           */
+          "application/json": components["schemas"]["TestMail"];
+        };
+      };
+    };
+  };
   getNodeUrls: {
     parameters: {
       query?: never;
@@ -5389,7 +5493,7 @@ export interface operations {
         /** @description The `next_cursor` of the previous page */
         cursor?: string;
         /**
-         * @description Text in the title or content, in any case
+         * @description Words that must all occur in the title or content, ignoring case and accents. Quote a phrase
          * @example tomato
          */
         q?: string;
@@ -9021,6 +9125,47 @@ export interface operations {
         };
       };
     };
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "title": "Water the tomatoes",
+           *     "content": "",
+           *     "due_at": "2030-01-31T09:00:00.000Z",
+           *     "public": false,
+           *     "status": "todo",
+           *     "completed": false,
+           *     "created_by": "ada",
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "updated_at": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
+          "application/json": components["schemas"]["Reminder"];
+        };
+      };
+    };
+  };
+  undoReminderCompletion: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+        /** @description A retry with the same key returns the first response and has no second effect */
+        "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+      };
+      path: {
+        /** @example 0194b705-46f8-8005-8000-00087c12e93f */
+        id: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
     responses: {
       /** @description OK */
       200: {

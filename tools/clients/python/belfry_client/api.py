@@ -140,6 +140,8 @@ SignedIn = TypedDict('SignedIn', {
     'created_at': 'str',
     'used_at': 'str',
     'remote': 'str',
+    'user_agent': NotRequired['str'],
+    'current': NotRequired['bool'],
 })
 SignedInPage = TypedDict('SignedInPage', {
     'items': 'list[SignedIn]',
@@ -261,6 +263,7 @@ Backups = TypedDict('Backups', {
     'newest_at': NotRequired['str'],
     'drill': NotRequired['BackupDrill'],
     'foreign_backups': NotRequired['int'],
+    'stored': NotRequired['list[StoredBackup]'],
 })
 Backup = TypedDict('Backup', {
     'file': 'str',
@@ -277,6 +280,13 @@ BackupDrill = TypedDict('BackupDrill', {
     'started_at': 'str',
     'finished_at': 'str',
     'detail': NotRequired['str'],
+})
+StoredBackup = TypedDict('StoredBackup', {
+    'name': 'str',
+    'bytes': 'int',
+    'manual': 'bool',
+    'partial': 'bool',
+    'made_at': NotRequired['str'],
 })
 ChatPipeline = TypedDict('ChatPipeline', {
     'stages': 'list[ChatStage]',
@@ -367,6 +377,17 @@ ScrubPass = TypedDict('ScrubPass', {
     'files': 'int',
     'corrupt': 'int',
     'repaired': 'int',
+})
+NodeSettings = TypedDict('NodeSettings', {
+    'node': 'str',
+    'settings': 'list[Setting]',
+})
+Setting = TypedDict('Setting', {
+    'name': 'str',
+    'value': 'str',
+    'description': 'str',
+    'is_default': 'bool',
+    'reloadable': 'bool',
 })
 Space = TypedDict('Space', {
     'id': 'str',
@@ -536,6 +557,13 @@ MailPage = TypedDict('MailPage', {
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
 })
+NewTestMail = TypedDict('NewTestMail', {
+    'to': 'str',
+})
+TestMail = TypedDict('TestMail', {
+    'accepted': 'bool',
+    'failure': NotRequired['str'],
+})
 NodeUrls = TypedDict('NodeUrls', {
     'urls': 'list[str]',
 })
@@ -581,6 +609,7 @@ NewReminder = TypedDict('NewReminder', {
     'updated_at': NotRequired['Any'],
     'snoozed_until': NotRequired['Any'],
     'fired_at': NotRequired['Any'],
+    'occurrence_at': NotRequired['Any'],
 })
 Reminder = TypedDict('Reminder', {
     'id': 'str',
@@ -598,6 +627,7 @@ Reminder = TypedDict('Reminder', {
     'recurrence': NotRequired['str'],
     'snoozed_until': NotRequired['str'],
     'fired_at': NotRequired['str'],
+    'occurrence_at': NotRequired['str'],
 })
 ReminderPage = TypedDict('ReminderPage', {
     'items': 'list[Reminder]',
@@ -1053,6 +1083,7 @@ WholeReminder = TypedDict('WholeReminder', {
     'updated_at': NotRequired['Any'],
     'snoozed_until': NotRequired['Any'],
     'fired_at': NotRequired['Any'],
+    'occurrence_at': NotRequired['Any'],
 })
 ReminderPatch = TypedDict('ReminderPatch', {
     'title': NotRequired['str'],
@@ -2541,6 +2572,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'list_backlogs': ('GET', '/v1/cluster/queues', 'safe', None, True),
     'get_scrub': ('GET', '/v1/cluster/scrub', 'safe', None, True),
     'start_scrub': ('POST', '/v1/cluster/scrub', 'once', None, True),
+    'get_settings': ('GET', '/v1/cluster/settings', 'safe', None, True),
     'list_all_spaces': ('GET', '/v1/cluster/spaces', 'safe', None, True),
     'get_storage_usage': ('GET', '/v1/cluster/storage', 'safe', None, True),
     'get_traffic': ('GET', '/v1/cluster/traffic', 'safe', None, True),
@@ -2554,6 +2586,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'list_received_invitations': ('GET', '/v1/invitations', 'safe', None, True),
     'search_logs': ('GET', '/v1/logs', 'safe', None, False),
     'list_mails': ('GET', '/v1/mails', 'safe', None, True),
+    'send_test_mail': ('POST', '/v1/mails/test', 'key', 'application/json', True),
     'get_node_urls': ('GET', '/v1/nodes', 'safe', None, True),
     'suggest_people': ('GET', '/v1/people', 'safe', None, True),
     'get_push_key': ('GET', '/v1/push/key', 'safe', None, True),
@@ -2662,6 +2695,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'decline_reminder': ('POST', '/v1/reminders/{id}/decline', 'key', None, False),
     'dismiss_reminder': ('POST', '/v1/reminders/{id}/dismiss', 'key', None, False),
     'snooze_reminder': ('POST', '/v1/reminders/{id}/snooze', 'key', 'application/json', True),
+    'undo_reminder_completion': ('POST', '/v1/reminders/{id}/undo', 'key', None, True),
     'get_space': ('GET', '/v1/spaces/{id}', 'safe', None, True),
     'patch_space': ('PATCH', '/v1/spaces/{id}', 'safe', 'application/json', True),
     'delete_space': ('DELETE', '/v1/spaces/{id}', 'delete', None, False),
@@ -2972,6 +3006,10 @@ class Api:
         'Start a scrub pass on this node, unless one is under way (POST /v1/cluster/scrub)'
         return cast('Scrub', self._call('start_scrub', {}, None, headers))
 
+    def get_settings(self, *, headers: Mapping[str, str] | None = None) -> NodeSettings:
+        'Get the settings that are in force on this node (GET /v1/cluster/settings)'
+        return cast('NodeSettings', self._call('get_settings', {}, None, headers))
+
     def list_all_spaces(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SpacePage:
         'List all communities, newest first (GET /v1/cluster/spaces)'
         return cast('SpacePage', self._call('list_all_spaces', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -2980,9 +3018,9 @@ class Api:
         'List the accounts that store the most (GET /v1/cluster/storage)'
         return cast('StorageUsage', self._call('get_storage_usage', {'limit': limit, 'user': user, 'consistency': consistency}, None, headers))
 
-    def get_traffic(self, *, since: str | None = None, headers: Mapping[str, str] | None = None) -> Traffic:
-        "Get each node's throughput, latency and errors for the last hour (GET /v1/cluster/traffic)"
-        return cast('Traffic', self._call('get_traffic', {'since': since}, None, headers))
+    def get_traffic(self, *, since: str | None = None, range: Literal['hour', 'day', 'week'] | None = None, headers: Mapping[str, str] | None = None) -> Traffic:
+        "Get each node's throughput, latency and errors for the last hour, day or week (GET /v1/cluster/traffic)"
+        return cast('Traffic', self._call('get_traffic', {'since': since, 'range': range}, None, headers))
 
     def hold_upgrade(self, *, headers: Mapping[str, str] | None = None) -> None:
         'Hold the upgrade: use no feature that the previous release lacks (POST /v1/cluster/upgrade/hold)'
@@ -3023,6 +3061,10 @@ class Api:
     def list_mails(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MailPage:
         'List pending and failed emails with their errors, newest first (GET /v1/mails)'
         return cast('MailPage', self._call('list_mails', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
+    def send_test_mail(self, body: NewTestMail, *, headers: Mapping[str, str] | None = None) -> TestMail:
+        'Send a test email from this node (POST /v1/mails/test)'
+        return cast('TestMail', self._call('send_test_mail', {}, body, headers))
 
     def get_node_urls(self, *, headers: Mapping[str, str] | None = None) -> NodeUrls:
         "Get the public URLs of the cluster's nodes (GET /v1/nodes)"
@@ -3455,6 +3497,10 @@ class Api:
     def snooze_reminder(self, id: str, body: SnoozeReminderBody | None = None, *, headers: Mapping[str, str] | None = None) -> Reminder:
         'Snooze a reminder (POST /v1/reminders/{id}/snooze)'
         return cast('Reminder', self._call('snooze_reminder', {'id': id}, body, headers))
+
+    def undo_reminder_completion(self, id: str, *, headers: Mapping[str, str] | None = None) -> Reminder:
+        'Undo the last completion of a reminder (POST /v1/reminders/{id}/undo)'
+        return cast('Reminder', self._call('undo_reminder_completion', {'id': id}, None, headers))
 
     def get_space(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Space:
         'Get a community that you belong to, or a public one (GET /v1/spaces/{id})'
@@ -4358,6 +4404,10 @@ class AsyncApi:
         'Start a scrub pass on this node, unless one is under way (POST /v1/cluster/scrub)'
         return cast('Scrub', await self._call('start_scrub', {}, None, headers))
 
+    async def get_settings(self, *, headers: Mapping[str, str] | None = None) -> NodeSettings:
+        'Get the settings that are in force on this node (GET /v1/cluster/settings)'
+        return cast('NodeSettings', await self._call('get_settings', {}, None, headers))
+
     async def list_all_spaces(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SpacePage:
         'List all communities, newest first (GET /v1/cluster/spaces)'
         return cast('SpacePage', await self._call('list_all_spaces', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -4366,9 +4416,9 @@ class AsyncApi:
         'List the accounts that store the most (GET /v1/cluster/storage)'
         return cast('StorageUsage', await self._call('get_storage_usage', {'limit': limit, 'user': user, 'consistency': consistency}, None, headers))
 
-    async def get_traffic(self, *, since: str | None = None, headers: Mapping[str, str] | None = None) -> Traffic:
-        "Get each node's throughput, latency and errors for the last hour (GET /v1/cluster/traffic)"
-        return cast('Traffic', await self._call('get_traffic', {'since': since}, None, headers))
+    async def get_traffic(self, *, since: str | None = None, range: Literal['hour', 'day', 'week'] | None = None, headers: Mapping[str, str] | None = None) -> Traffic:
+        "Get each node's throughput, latency and errors for the last hour, day or week (GET /v1/cluster/traffic)"
+        return cast('Traffic', await self._call('get_traffic', {'since': since, 'range': range}, None, headers))
 
     async def hold_upgrade(self, *, headers: Mapping[str, str] | None = None) -> None:
         'Hold the upgrade: use no feature that the previous release lacks (POST /v1/cluster/upgrade/hold)'
@@ -4409,6 +4459,10 @@ class AsyncApi:
     async def list_mails(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MailPage:
         'List pending and failed emails with their errors, newest first (GET /v1/mails)'
         return cast('MailPage', await self._call('list_mails', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
+    async def send_test_mail(self, body: NewTestMail, *, headers: Mapping[str, str] | None = None) -> TestMail:
+        'Send a test email from this node (POST /v1/mails/test)'
+        return cast('TestMail', await self._call('send_test_mail', {}, body, headers))
 
     async def get_node_urls(self, *, headers: Mapping[str, str] | None = None) -> NodeUrls:
         "Get the public URLs of the cluster's nodes (GET /v1/nodes)"
@@ -4841,6 +4895,10 @@ class AsyncApi:
     async def snooze_reminder(self, id: str, body: SnoozeReminderBody | None = None, *, headers: Mapping[str, str] | None = None) -> Reminder:
         'Snooze a reminder (POST /v1/reminders/{id}/snooze)'
         return cast('Reminder', await self._call('snooze_reminder', {'id': id}, body, headers))
+
+    async def undo_reminder_completion(self, id: str, *, headers: Mapping[str, str] | None = None) -> Reminder:
+        'Undo the last completion of a reminder (POST /v1/reminders/{id}/undo)'
+        return cast('Reminder', await self._call('undo_reminder_completion', {'id': id}, None, headers))
 
     async def get_space(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Space:
         'Get a community that you belong to, or a public one (GET /v1/spaces/{id})'
