@@ -128,7 +128,7 @@ class OneNode(Work):
         self.look(page, "reminder-assigned")
         page.click(".reminders [name=decline]")
         self.shows(page, ".reminders .title", [])
-        self.assertEqual(api().get("/v1/reminders?scope=assigned").json["items"], [])
+        wait_until("it is declined", lambda: api().get("/v1/reminders?scope=assigned").json["items"] == [])
 
     def test_an_owner_who_is_no_administrator_manages_a_topic(self):
         self.expect_errors("status of (404 .*/webhook|412)")
