@@ -36,7 +36,7 @@ struct statuses;
 struct streams;
 struct watches;
 
-enum { SPARE_REQUESTS = 64, NODE_MODULES_MAX = 96 };
+enum { SPARE_REQUESTS = 64, NODE_MODULES_MAX = 128 };
 
 /* How a listener handles its requests (node/api/hosts.h). */
 struct http_listener {
