@@ -1,6 +1,7 @@
-"""Link previews, the chat pipeline and scripts in groups, in a real browser."""
+"""Link previews, webhooks' markup, the chat pipeline and scripts in groups, in a real browser."""
 import contextlib
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 
@@ -79,3 +80,19 @@ def test_a_link_has_a_preview_of_text_and_a_proxied_image(server, site, tab):
     ada.call("PATCH", f"/channels/{channel}/messages/{message}", {"text": site.add("<title>Edited</title>")})
     page.has(".link-preview", "Edited")
     page.lacks(".link-preview img")
+
+
+def test_a_slack_message_is_drawn_as_slack_draws_it(server, tab):
+    ada = User(server, "ada")
+    space, channel = ada.community()
+    address = urlsplit(ada.call("POST", f"/channels/{channel}/webhooks", {"name": "ci"})["address"]).path
+    text = "*bold* ~gone~ pkg/__main__.py 2*3 [a](b) ```ValueError: boom\n  at x``` after"
+    attachment = {"title": "[FIRING] Disk ", "title_link": "http://127.0.0.1/a b", "text": text}
+    assert server.client().post(address + "/slack", {"attachments": [attachment]}).status == 200
+    page = tab(ada, f"spaces/{space}/{channel}")
+    page.has(".message pre")
+    assert page.texts(".message .text :is(strong, s, pre)") == [
+        "[FIRING] Disk", "bold", "gone", "ValueError: boom\n  at x"]
+    assert page.js("document.querySelector('.message .text a').href") == "http://127.0.0.1/a%20b"
+    page.has(".message .text p", "gone pkg/__main__.py 2*3 [a](b)")
+    page.has(".message .text p", "after")
