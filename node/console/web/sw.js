@@ -146,7 +146,11 @@ addEventListener("fetch", event => {
   }
 })
 
-addEventListener("install", () => self.skipWaiting())
+addEventListener("install", event => {
+  // API calls must not wait for this worker: Chromium drops those that a closing page has sent with keepalive.
+  event.addRoutes?.({ condition: { urlPattern: "/v1/*" }, source: "network" })
+  self.skipWaiting()
+})
 addEventListener("activate", event => event.waitUntil(self.clients.claim()))
 addEventListener("push", event => event.waitUntil(receive(event.data.json())))
 addEventListener("message", event => event.waitUntil(show(event.data)))
