@@ -206,7 +206,7 @@ class Accounts(NodeTest):
         other = self.node.login("grace")
         sessions = self.expect(grace.get("/v1/auth/sessions"), 200).json["items"]
         self.assertEqual(len(sessions), 2)
-        self.assertEqual(sorted(sessions[0]), ["created_at", "id", "remote", "used_at"])
+        self.assertEqual(sorted(sessions[0].keys() - {"current"}), ["created_at", "id", "remote", "used_at"])
         self.expect(grace.post("/v1/auth/logout"), 204)
         self.expect(grace.get("/v1/users/me"), 401, "unauthorized")
         self.expect(self.node.client().post("/v1/auth/refresh", {"refresh_token": grace.refresh_token}), 401)
