@@ -2,7 +2,8 @@
 import { store } from "./store.js"
 
 /** Who is signed in; null: nobody. */
-export const user = store(null)
+const signedIn = store(null)
+export const user = { ...signedIn, set: next => (!next || hasSession()) && signedIn.set(next) } // a late response must not undo a sign-out
 /** False while calls find no node that can answer. They are made again until one does. */
 export const reached = store(true)
 
@@ -105,7 +106,7 @@ async function patiently(work, mayRepeat = problem => problem.retryable && probl
 export const LEFT = "belfry.left"
 /** In localStorage: the user whose drafts and outbox this browser has. Only the id outlasts an expired session. */
 const OWNER = "belfry.user"
-let renewing = null
+let renewing = null, endings = 0
 
 export const owner = () => JSON.parse(localStorage.getItem(OWNER))
 function setOwner(fields) {
@@ -129,7 +130,9 @@ export const until = () => Number(new RegExp(UNTIL + "=(\\d+)").exec(document.co
 const remember = (ms, seconds) => { document.cookie = `${UNTIL}=${ms}; Path=/; SameSite=Strict; Max-Age=${seconds}` }
 
 function keep(refresh_token) {
+  const before = endings
   renewing ??= patiently(() => send("POST", "/auth/cookie", refresh_token && { refresh_token }, {}, { timeoutMs: READ_MS })).then(session => {
+    if (endings !== before && !refresh_token) return // a sign-out revokes the token first, so a renewal can slip in before the session ends
     remember(Date.now() + session.expires_in * 1000, MONTH_S)
     identify(session.user)
   }, problem => {
@@ -147,6 +150,7 @@ export function forget() {
 
 /** Nobody is signed in here any more. */
 function endSession() {
+  endings++
   remember(0, 0)
   setOwner(owner() && { id: owner().id })
   verified.set(false)

@@ -50,7 +50,7 @@ export function SecondFactor() {
   const [state, setState] = useState(undefined), [step, setStep] = useState(null), [shown, setShown] = useState(null)
   const load = async () => {
     user.set(await call("GET", "/users/me"))
-    setState(user.get().second_factor ? await call("GET", PATH) : null)
+    setState(user.get()?.second_factor ? await call("GET", PATH) : null)
   }
   useEffect(() => { load().catch(complain) }, [])
   const close = () => {

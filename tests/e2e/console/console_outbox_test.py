@@ -390,6 +390,25 @@ def test_the_outbox_outlasts_an_expired_session_but_no_sign_out_or_other_user(ta
     assert [one["text"] for one in messages(bob, chat)] == ["kept"]
 
 
+def test_responses_that_overlap_the_sign_out_do_not_bring_the_user_back(tab, ada):
+    page = tab(ada, "me")
+    assert page.js(MODULE % "api" + """.then(async ({leave, renew, user}) => {
+        const real = fetch, profile = user.get()
+        window.fetch = async (url, options) => {
+            const response = await real(url, options)
+            if (url.endsWith("/auth/cookie")) await leave()
+            return response
+        }
+        document.cookie = "belfry_until=1; Path=/"
+        const renewing = renew()
+        document.cookie = `belfry_until=${Date.now() + 600000}; Path=/`
+        await renewing
+        user.set(profile) // as the account's view does when its request ends
+        return user.get()
+    })""") is None
+    assert ada.id not in page.js("JSON.stringify(localStorage)")
+
+
 def test_arrow_up_edits_the_last_message_also_while_it_waits(tab, ada, bob):
     chat = ada.chat(bob)
     page = tab(ada, "talks/" + chat)
@@ -515,6 +534,8 @@ def test_chats_show_and_find_full_names_and_nicknames(tab, ada, bob):
     page.wait(f"{FIELD} === '@{bob.name} '")
     open_channel(page, f"spaces/{space}/{channel}")
     page.has(".by", "Bobby")
+    page.keys("@Élu")
+    page.has("[role=option]", "Bobby")
 
 
 @pytest.mark.soak
