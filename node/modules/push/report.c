@@ -77,7 +77,7 @@ void push_report_write(struct push_report *report, struct buf *out)
     for (size_t vendor = 0; vendor < PUSH_VENDORS; vendor++) {
         for (size_t status = 0; status < PUSH_STATUSES; status++) {
             unsigned long long count = atomic_load(&report->responses[vendor][status]);
-            if (count > 0) {
+            if (count > 0 || status == status_index(200)) { /* successes have a series from the start */
                 buf_printf(out, "belfry_push_responses_total{service=\"%s\",status=\"%s\"} %llu\n",
                            push_vendor_names[vendor], statuses[status], count);
             }
