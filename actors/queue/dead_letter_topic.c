@@ -116,7 +116,7 @@ static enum err send_copy(struct queue *queue, struct queue_group *group, uint64
     struct bytes error;
     TRY(queue_message_load(queue, number, &message));
     TRY(last_error_find(queue->rows, queue->tid, group->gid, number, &error));
-    TRY(message_metadata_read(&message, &metadata));
+    message_metadata_read(&message, &metadata);
     if (queue->topic.keep_metadata || metadata.origin_topic.len > 0) {
         METADATA_SET(&metadata, origin_topic, queue->name);
         if (id_is_none(metadata.origin_uid)) {

@@ -50,9 +50,7 @@ static void add_metadata(struct buf *out, const struct queue_message *message)
 {
     struct message_metadata metadata;
     struct message_attribute attribute;
-    if (message_metadata_read(message, &metadata) != OK) {
-        return;
-    }
+    message_metadata_read(message, &metadata);
     if (metadata.attributes.len > 0) {
         json_out_open(out, "attributes", '[');
         while (message_attribute_next(&metadata.attributes, &attribute)) {

@@ -160,7 +160,7 @@ static enum err send_one(struct queue *queue, struct queue_group *group, struct 
     struct queue_message message;
     struct message_metadata metadata;
     TRY(queue_message_load(queue, taken.number, &message));
-    TRY(message_metadata_read(&message, &metadata));
+    message_metadata_read(&message, &metadata);
     const struct dead_letter_topic target = {move->owner, move->to.len > 0 ? move->to : metadata.origin_topic};
     if (target.name.len == 0) {
         fail(move, MOVE_UNKNOWN_ORIGIN);
@@ -224,7 +224,7 @@ enum err message_move_run(struct queue *queue, int64_t at)
 enum err message_move_arrive(struct command_context *ctx, struct queue_message *message)
 {
     struct message_metadata metadata;
-    TRY(message_metadata_read(message, &metadata));
+    message_metadata_read(message, &metadata);
     FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_topic);
     FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_uid);
     message->headers = message_headers_with(message->headers, &metadata, ctx->arena);

@@ -152,11 +152,13 @@ static struct bytes behind_map(struct bytes headers)
     return map.entries == 0 ? map.left : BYTES_NONE;
 }
 
-enum err message_metadata_read(const struct queue_message *message, struct message_metadata *out)
+void message_metadata_read(const struct queue_message *message, struct message_metadata *out)
 {
     struct bytes packed = behind_map(message->headers);
     *out = (struct message_metadata){0};
-    return packed.len == 0 ? OK : field_unpack(message_metadata_fields, packed, out);
+    if (packed.len > 0 && field_unpack(message_metadata_fields, packed, out) != OK) {
+        *out = (struct message_metadata){0};
+    }
 }
 
 struct bytes message_headers_with(struct bytes headers, const struct message_metadata *metadata, struct arena *arena)

@@ -37,8 +37,9 @@ struct message_metadata {
 extern const struct field message_metadata_fields[];
 #define METADATA_SET(ptr, member, value) FIELD_SET(message_metadata_fields, ptr, struct message_metadata, member, value)
 
-/* Borrows from the message. All is zero if it has none. Errors: ERR_CORRUPT. */
-enum err message_metadata_read(const struct queue_message *message, struct message_metadata *out) MUST_USE;
+/* Borrows from the message. All is zero if it has none, or none that can be read: reducers take any bytes as headers.
+ */
+void message_metadata_read(const struct queue_message *message, struct message_metadata *out);
 /* The map of `headers`, followed by this metadata in place of any other. Arena memory, or `headers` itself. */
 struct bytes message_headers_with(struct bytes headers, const struct message_metadata *metadata, struct arena *arena);
 

@@ -384,7 +384,7 @@ static enum err resolve(struct procedure *p, struct bytes name, const struct que
 static enum err merge_headers(struct procedure *p, const struct ack_one *ack, struct queue_message *message)
 {
     struct message_metadata metadata;
-    TRY(message_metadata_read(message, &metadata));
+    message_metadata_read(message, &metadata);
     static const struct field any = {.max = LIMIT_QUEUE_MESSAGE_HEADERS, .flags = FIELD_TEXT};
     struct field_map_draft draft = {0};
     struct field_map first = field_map_of(ack->headers), second = field_map_of(message->headers);

@@ -520,7 +520,7 @@ static enum err write_received(struct procedure *p, const struct delivered *one,
     struct message_metadata metadata;
     uint8_t room[96];
     struct buf receipt = {room, 0, sizeof room}; /* it never grows */
-    TRY(message_metadata_read(&one->message, &metadata));
+    message_metadata_read(&one->message, &metadata);
     TRY(receiving->len < ARRAY_LEN(receiving->receipts) ? OK : ERR_INTERNAL);
     if (receiving->len == 0) {
         sqs_open(w, "Messages", '[');
