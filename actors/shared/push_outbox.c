@@ -89,17 +89,53 @@ enum err push_next(struct walk *outbox, struct id *out_id, struct push_notificat
     return field_unpack(push_notification_fields, packed, out);
 }
 
-static enum err enqueue(struct rows *rows, struct bytes key, struct id id, const struct push_notification *notification)
+/* Finds the waiting notification of that reminder. Errors: ERR_NOT_FOUND. */
+static enum err find_reminder(struct rows *rows, struct bytes key, struct id reminder, struct id *out)
 {
+    struct walk outbox = walk_of(rows, TABLE_PUSH_OUTBOX, key);
+    struct push_notification waiting;
+    do {
+        TRY(push_next(&outbox, out, &waiting));
+    } while (waiting.type != PUSH_REMINDER || !id_eq(waiting.about, reminder));
+    return OK;
+}
+
+/* Finds the notification that a full queue drops: the oldest that is no reminder, or else the oldest. */
+static enum err find_dispensable(const struct command_context *ctx, struct bytes key, struct id *out)
+{
+    struct walk outbox = walk_of(ctx->rows, TABLE_PUSH_OUTBOX, key);
+    struct push_notification waiting;
+    TRY(push_next(&outbox, out, &waiting));
+    struct id id = *out;
+    while (ctx->known >= PUSH_NOTIFY_SINCE && waiting.type == PUSH_REMINDER) {
+        enum err err = push_next(&outbox, &id, &waiting);
+        if (err != OK) {
+            return unless_missing(err);
+        }
+    }
+    *out = id;
+    return OK;
+}
+
+/* A reminder that fires again replaces its waiting notification, which would say the same. */
+static enum err enqueue(struct command_context *ctx, struct bytes key, struct id id,
+                        const struct push_notification *notification)
+{
+    struct rows *rows = ctx->rows;
     uint8_t room[OUTBOX_KEY_BYTES];
     struct push_queue queue;
+    struct id displaced;
+    enum err found = ERR_NOT_FOUND;
     TRY(unless_missing(push_queue_find(rows, key, &queue)));
-    if (queue.waiting >= LIMIT_PUSH_WAITING) {
-        struct walk outbox = walk_of(rows, TABLE_PUSH_OUTBOX, key);
-        struct push_notification oldest;
-        struct id oldest_id;
-        TRY(push_next(&outbox, &oldest_id, &oldest));
-        TRY(rows_del(rows, TABLE_PUSH_OUTBOX, outbox_key(key, oldest_id, room)));
+    if (ctx->known >= PUSH_NOTIFY_SINCE && notification->type == PUSH_REMINDER) {
+        found = find_reminder(rows, key, notification->about, &displaced);
+    }
+    if (found == ERR_NOT_FOUND && queue.waiting >= LIMIT_PUSH_WAITING) {
+        found = find_dispensable(ctx, key, &displaced);
+    }
+    TRY(unless_missing(found));
+    if (found == OK) {
+        TRY(rows_del(rows, TABLE_PUSH_OUTBOX, outbox_key(key, displaced, room)));
         queue.waiting--;
     }
     QUEUE_SET(&queue, waiting, queue.waiting + 1);
@@ -117,7 +153,7 @@ enum err push_put(struct command_context *ctx, struct id account, const struct p
         if (id_is_none(id)) { /* only now: without a subscription, the command makes the ids that it always made */
             id = context_new_id(ctx);
         }
-        TRY(enqueue(ctx->rows, walk_key(&walk), id, notification));
+        TRY(enqueue(ctx, walk_key(&walk), id, notification));
     }
     return unless_missing(err);
 }

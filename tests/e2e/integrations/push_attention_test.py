@@ -12,6 +12,7 @@ from ws import Socket
 
 QUIET = "/users/me/do-not-disturb"
 VIEW = 0x40
+WAITING = 256  # notifications of one subscription
 
 node = node_fixture(*FLAGS)
 
@@ -123,6 +124,20 @@ def test_ordinary_messages_are_pushed_to_those_who_chose_all(node, devices):
     assert owner.service.posts == gone.service.posts == []
 
 
+def test_a_full_outbox_drops_messages_before_a_reminder(node, devices):
+    ada, bob = devices(), devices()
+    talk = chat(bob, ada)
+    pause(ada)
+    for _ in range(WAITING):
+        read = bob.say(talk, "chatter")
+    ada.call("PUT", f"/channels/{talk}/read", {"message": read["id"]})
+    bob.say(talk, "last")
+    settle(node)
+    advance(node, hours=1)
+    ada.bodies_until("last")
+    assert [post.json["title"] for post in ada.service.posts] == ["pause", "pause", bob.name]
+
+
 def test_a_timed_mute_returns_to_the_level_before(node, devices):
     owner, ada = devices(), devices()
     space, channel = owner.community(ada)
@@ -228,6 +243,19 @@ def test_do_not_disturb_may_allow_reminders_and_can_be_ended(node, devices):
     ada.call("PUT", QUIET, {"enabled": False})
     bob.say(talk, "heard")
     assert ada.bodies_until("heard") == [None, "heard"]
+
+
+def test_a_reminder_that_repeats_during_do_not_disturb_is_pushed_once(node, devices):
+    ada = devices()
+    ada.call("PUT", QUIET, {"enabled": True})
+    ada.remind("water", in_s=60, recurrence="FREQ=HOURLY")
+    for _ in range(3):
+        advance(node, hours=1)
+        settle(node)
+    ada.call("PUT", QUIET, {"enabled": False})
+    ada.remind("last")
+    ada.wait_for("last")
+    assert [post.json["title"] for post in ada.service.posts] == ["water", "last"]
 
 
 def test_a_reminder_in_its_last_second_still_has_a_ttl(node, devices):
