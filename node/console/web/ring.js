@@ -50,16 +50,17 @@ export function Offer({ text }) {
 
 /** The account's do-not-disturb setting. */
 export const quiet = store({})
-const LONGEST_TIMER_MS = 2 ** 31 - 1, OVERDUE_MS = 10000 // this clock may be ahead of the cluster's
+const QUIET_CHECK_MS = 3000
 let quietEnds = 0
 
+/** No event announces the end, and timers stand still while the computer sleeps. So this watches the date, and from
+ * then on asks until the cluster agrees. */
 function setQuiet(setting) {
-  clearTimeout(quietEnds)
+  clearInterval(quietEnds)
   quiet.set(setting)
-  const leftMs = new Date(setting.until) - Date.now()
-  if (setting.until) quietEnds = setTimeout(loadQuiet, leftMs > 0 ? Math.min(leftMs + 1000, LONGEST_TIMER_MS) : OVERDUE_MS)
+  if (setting.until) quietEnds = setInterval(() => Date.parse(setting.until) <= Date.now() && loadQuiet(), QUIET_CHECK_MS)
 }
-const loadQuiet = () => call("GET", "/users/me/do-not-disturb").then(setQuiet, () => {}) // a new connection loads it again
+const loadQuiet = () => call("GET", "/users/me/do-not-disturb").then(setQuiet, () => {})
 const isSilenced = type => quiet.get().enabled && !(type === "reminder" && quiet.get().allow_reminders)
 
 function show(note) {

@@ -1,7 +1,7 @@
 """Badges and toasts for requests, do-not-disturb, and timed mutes, in Chromium."""
 import contextlib
 import time
-from datetime import datetime
+from datetime import datetime, timezone
 
 import pytest
 from console_users import Tab, User
@@ -74,6 +74,22 @@ def test_do_not_disturb_is_set_for_a_time_and_keeps_badges_but_no_toasts(node, p
     page.push("Resume notifications")
     page.lacks("nav .moon")
     assert not ada.call("GET", QUIET)["enabled"]
+
+
+def test_do_not_disturb_ends_while_the_computer_sleeps(node, page, ada):
+    """The date moves on during sleep, and the page's timers do not. No event announces the end."""
+    until_s = int(time.time()) + 600
+    ada.call("PUT", QUIET, {"enabled": True, "until": datetime.fromtimestamp(until_s, timezone.utc).isoformat()})
+    page.has("nav .moon")
+    page.js("""sleptMs => {
+        const {fetch} = window, {now} = Date, off = {enabled: false, allow_reminders: false}
+        window.fetch = (url, ...rest) => String(url).endsWith("do-not-disturb") ? Promise.resolve(Response.json(off))
+            : fetch(url, ...rest)
+        Date.now = () => now() + sleptMs
+    }""", 601000)
+    page.lacks("nav .moon")
+    ada.call("PUT", QUIET, {"enabled": False})
+    page.reload()
 
 
 def test_a_community_and_a_channel_are_muted_for_a_time(node, page, ada):
