@@ -134,6 +134,7 @@ def test_a_full_outbox_drops_messages_before_a_reminder(node, devices):
     bob.say(talk, "last")
     settle(node)
     advance(node, hours=1)
+    settle(node)
     ada.bodies_until("last")
     assert [post.json["title"] for post in ada.service.posts] == ["pause", "pause", bob.name]
 
