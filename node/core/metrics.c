@@ -135,13 +135,13 @@ void metrics_took(struct metrics *metrics, enum metrics_time what, int64_t ns)
     histogram_add(&metrics->times[what], ns < 0 ? 0 : ns);
 }
 
-static void add_latencies(const struct latencies *latencies, struct metrics_total *out)
+static void add_latencies(const struct latencies *latencies, bool can_fail, struct metrics_total *out)
 {
     for (unsigned c = 0; c < CLASSES && latencies != NULL; c++) {
         for (unsigned b = 0; b <= HISTOGRAM_BOUNDS; b++) {
             uint64_t count = load(&latencies->by_class[c].buckets[b]);
             out->buckets[b] += count;
-            out->failed += c == 5 ? count : 0;
+            out->failed += can_fail && c == 5 ? count : 0;
         }
     }
 }
@@ -150,8 +150,9 @@ void metrics_add_up(const struct metrics *metrics, struct metrics_total *out)
 {
     *out = (struct metrics_total){0};
     for (unsigned r = 0; r < metrics->routes; r++) {
+        bool can_fail = strcmp(metrics->path(metrics->router, r), "/readyz") != 0; /* its 503 is a correct answer */
         for (unsigned m = 0; m < METHODS; m++) {
-            add_latencies(atomic_load(&metrics->route[r].latencies[m]), out);
+            add_latencies(atomic_load(&metrics->route[r].latencies[m]), can_fail, out);
         }
     }
 }
