@@ -28,7 +28,7 @@ struct local_cluster {
     const struct line *line;
     const char *dir;
     unsigned len, port, sqs_port; /* sqs_port 0: none */
-    bool detach, interrupted;
+    bool detach, interrupted, is_new;
     sigset_t signals;
     char key_file[PATH_MAX];
     struct local_node nodes[NODES_MAX];
@@ -90,7 +90,8 @@ static bool read_options(struct local_cluster *cluster)
         return false;
     }
     unsigned existing = find_nodes(cluster);
-    cluster->len = existing > 0 ? existing : 3;
+    cluster->is_new = existing == 0;
+    cluster->len = cluster->is_new ? 3 : existing;
     cluster->port = 8080;
     if (!read_number(options[OPTION_NODES], "--nodes", NODES_MAX, &cluster->len) ||
         !read_number(options[OPTION_PORT], "--port", UINT16_MAX + 1 - PEER_PORT_OFFSET - NODES_MAX, &cluster->port) ||
@@ -107,6 +108,15 @@ static bool read_options(struct local_cluster *cluster)
 
 /* ---- start ---- */
 
+static bool create_directory(const char *path)
+{
+    if (mkdir(path, 0700) != 0 && errno != EEXIST) {
+        (void)fprintf(stderr, "belfry: cannot create %s: %s\n", path, strerror(errno));
+        return false;
+    }
+    return true;
+}
+
 static bool prepare_directory(struct local_cluster *cluster)
 {
     char identity[PATH_MAX];
@@ -115,9 +125,14 @@ static bool prepare_directory(struct local_cluster *cluster)
         (void)fprintf(stderr, "belfry: %s is one node's data directory: use belfry serve for it\n", cluster->dir);
         return false;
     }
-    if (mkdir(cluster->dir, 0700) != 0 && errno != EEXIST) {
-        (void)fprintf(stderr, "belfry: cannot create %s: %s\n", cluster->dir, strerror(errno));
+    if (!create_directory(cluster->dir)) {
         return false;
+    }
+    /* The next run counts these, so a first start that fails must not leave only some. */
+    for (unsigned i = 0; cluster->is_new && i < cluster->len; i++) {
+        if (!create_directory(cluster->nodes[i].data)) {
+            return false;
+        }
     }
     (void)snprintf(cluster->key_file, sizeof cluster->key_file, "%s/cluster.key", cluster->dir);
     enum err err = key_file_create(cluster->key_file);

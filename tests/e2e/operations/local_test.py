@@ -16,7 +16,7 @@ from certificates import Certificates
 from harness import Client, Endpoint, ports, settings, wait
 from harness.cli import belfry, fails, succeeds
 from harness.client import expect
-from rig.real.attached import holder
+from rig.real.attached import Invocation, holder
 from rig.real.system import SetupError
 
 pytestmark = pytest.mark.release
@@ -109,6 +109,7 @@ def test_a_port_in_use_is_named_and_no_node_stays(local, offset):
         errors = fails(*local.words, "--detach", "--", *CHEAP)
     assert f"node {offset % 1000 + 1} did not start" in errors and f":{local.port + offset}" in errors
     assert local.pids() == {}
+    assert all((local.folder / f"node{number}").is_dir() for number in (1, 2, 3)), "the next run counts these"
 
 
 def test_wrong_input_is_explained(local, node):
@@ -118,6 +119,18 @@ def test_wrong_input_is_explained(local, node):
     assert "--no-such-setting" in fails(*local.words, "--", "--no-such-setting")
     assert "one node's data directory" in fails("local", "--data", node.data)
     assert "No such file or directory" in fails("local", "--data", local.folder / "no/such")
+
+
+def test_the_drill_restarts_a_node_as_its_own_user(folder):
+    log = folder / "log"
+    with log.open("w") as errors, subprocess.Popen(
+            ["sh", "-c", "echo $(id -u) $(id -G) >&2; read line"], stdin=subprocess.PIPE, stderr=errors, cwd="/",
+            user=65534, group=65533, extra_groups=[65532]) as process:
+        wait("it runs", log.read_text)
+        invocation = Invocation(process.pid)
+    invocation.start()
+    wait("it has run again", lambda: log.read_text().count("\n") == 2)
+    assert log.read_text() == "65534 65533 65532\n" * 2
 
 
 def check_report(output):

@@ -46,11 +46,17 @@ class Invocation:
         self.environment = dict(word.split("=", 1) for word in words("environ") if "=" in word)
         log = os.readlink(f"/proc/{pid}/fd/2")
         self.log = log if os.path.isfile(log) else os.devnull
+        status = Path(f"/proc/{pid}/status").read_text()
+        self.ids = {name: [int(word) for word in numbers.split()]
+                    for name, numbers in re.findall(r"^(Uid|Gid|Groups):(.*)", status, re.M)}
 
     def start(self) -> None:
+        """As the same user: under root, a node would write files that its owner cannot open."""
+        groups = self.ids["Groups"] if os.geteuid() == 0 else None  # only root may set them
         with open(self.log, "ab") as log:
             subprocess.Popen(self.arguments, env=self.environment, cwd=self.folder, stdin=subprocess.DEVNULL,
-                             stdout=log, stderr=log, start_new_session=True)
+                             stdout=log, stderr=log, start_new_session=True,
+                             user=self.ids["Uid"][0], group=self.ids["Gid"][0], extra_groups=groups)
 
 
 class AttachedNode(Endpoint):
