@@ -12,8 +12,8 @@ const struct field api_key_fields[] = {FIELD_ID(1, api_key, id, FIELD_REQUIRED),
                                        FIELD_TIME(6, api_key, used_at, 0),
                                        FIELD_BLOB(7, api_key, digest, DIGEST_BYTES),
                                        FIELD_INT(8, api_key, until_ms, 0, INT64_MAX, FIELD_HIDDEN),
-                                       FIELD_BOOL(9, api_key, signing, 0),
-                                       FIELD_BLOB(10, api_key, signing_secret, 0),
+                                       {FIELD_AT(TYPE_BOOL, 9, api_key, signing, 0), .since = 3},
+                                       {FIELD_AT(TYPE_BYTES, 10, api_key, signing_secret, FIELD_HIDDEN), .since = 3},
                                        FIELDS_NAMED("ApiKey")};
 const struct field api_key_command_fields[] = {
     FIELD_ID(1, api_key_command, account, 0),
