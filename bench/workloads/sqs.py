@@ -15,7 +15,7 @@ BATCH, TIMEOUT_S = 10, 600
 
 
 def add_flags(add: AddFlag) -> None:
-    add("--messages", type=positive, default=100_000, metavar="N", help="in each round (%(default)s)")
+    add("--messages", type=positive, default=50_000, metavar="N", help="in each round (%(default)s)")
 
 
 class Facade(Servers):
@@ -58,4 +58,4 @@ def by_ten(trial: Trial) -> Figures:
     yield "CPU per message, SQS over /v1 with the ack in the receive", sqs / together
 
 
-ROWS = [Row("by_ten", by_ten, rounds=3)]
+ROWS = [Row("by_ten", by_ten, rounds=3, seconds=0)]
