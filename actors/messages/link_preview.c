@@ -42,20 +42,26 @@ static struct bytes trim_link(struct bytes link)
     return bytes_of(link.ptr, len);
 }
 
+/* Of a URL that ends the label of a link, the link's target. */
+static struct bytes skip_label(struct bytes span)
+{
+    const uint8_t *mark = memmem(span.ptr, span.len, "](", strlen("]("));
+    size_t from = mark == NULL ? 0 : (size_t)(mark - span.ptr) + strlen("](");
+    return bytes_of(span.ptr + from, span.len - from);
+}
+
+/* No span is read twice, since any user chooses the text. */
 struct bytes link_preview_url(struct bytes text)
 {
     for (size_t at = 0; at < text.len;) {
         size_t end = mention_skip_verbatim(text, at);
-        if (end == at || markdown_url_end(text, at) == at || (at > 0 && text.ptr[at - 1] == '<')) {
-            at = end > at ? end : at + 1;
-            continue;
-        }
-        const uint8_t *target = memmem(text.ptr + at, end - at, "](", strlen("]("));
-        if (target == NULL) {
-            struct bytes link = trim_link(bytes_of(text.ptr + at, end - at));
+        struct bytes span = bytes_of(text.ptr + at, end - at);
+        bool is_link = markdown_url_end(span, 0) > 0 && (at == 0 || text.ptr[at - 1] != '<');
+        if (is_link && markdown_url_end(skip_label(span), 0) > 0) {
+            struct bytes link = trim_link(skip_label(span));
             return link.len <= PAGE_URL_CHARS && !text_has_controls(link) ? link : BYTES_NONE;
         }
-        at = (size_t)(target - text.ptr); /* it is only the label of a link */
+        at = end > at ? end : at + 1;
     }
     return BYTES_NONE;
 }
@@ -82,8 +88,10 @@ static enum err fetch_page(struct procedure *p)
     struct id bucket = p->caller.account;
     TRY(message_find_shown(procedure_rows(p, id_partition(in->id)), p->arena, &p->caller, in->id, in->message, &access,
                            &message));
-    st->page.url = id_is_none(message.webhook) ? link_preview_url(message.text) : BYTES_NONE;
-    if (st->page.url.len > 0 && procedure_fetches_links(p)) {
+    if (id_is_none(message.webhook) && procedure_fetches_links(p)) {
+        st->page.url = link_preview_url(message.text);
+    }
+    if (st->page.url.len > 0) {
         bucket.b[0] ^= 0xff; /* not that of the account's other limits */
         TRY(procedure_limit(p, bucket, &rate));
         procedure_fetch_link(p, &st->page);

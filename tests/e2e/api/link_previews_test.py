@@ -83,7 +83,9 @@ def test_titles(ada, site, title):
 @pytest.mark.parametrize("text, end", (
     ("(URL)", ""), ("**URL**!", ""), ("[label](URL), and http://127.0.0.2/", ""), ("URL_(a)?", "_(a)"),
     ("[http://127.0.0.2/](URL)", ""), ("`http://127.0.0.2/` URL", ""), ("`URL`", None), ("```\nURL\n```", None),
-    ("> URL", None), ("<URL>", None), ("ftp://127.0.0.1/", None), ("no link", None)))
+    ("> URL", None), ("<URL>", None), ("ftp://127.0.0.1/", None), ("no link", None),
+    ("[http://127.0.0.2/](ftp://127.0.0.1/) URL", ""),
+    pytest.param("http://127.0.0.2/](" * 800 + " URL", None, id="many labels")))
 def test_which_link(ada, site, text, end):
     url = site.add("<title>Title</title>")
     site.pages[urlsplit(url).path + (end or "")] = site.pages[urlsplit(url).path]
