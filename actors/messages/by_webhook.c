@@ -42,16 +42,16 @@ static enum webhook_dialect dialect_of_address(const struct op *op)
 static enum err take_payload(const struct op *op, const struct webhook_payload *payload, struct arena *arena,
                              struct by_webhook_in *in, struct field_errors *errors)
 {
-    if (payload->nonce.len > LIMIT_NONCE_BYTES || text_has_controls(payload->nonce)) {
-        field_errors_add(errors, arena, "/nonce", "too_long",
-                         "A nonce has at most 64 bytes, and no control characters");
-        return ERR_INVALID_FIELDS;
-    }
     in->nonce = payload->nonce;
     in->dialect = payload->dialect;
     in->text = payload->text;
     if (op->tag == MESSAGES_BY_WEBHOOK && in->text.len > 0) { /* where it is a required member */
         FIELD_SET(op->in, in, struct by_webhook_in, text, payload->text);
+    }
+    if (in->nonce.len > LIMIT_NONCE_BYTES || text_has_controls(in->nonce)) {
+        field_errors_add(errors, arena, "/nonce", in->nonce.len > LIMIT_NONCE_BYTES ? "too_long" : "control_characters",
+                         "A nonce has at most 64 bytes, and no control characters");
+        return ERR_INVALID_FIELDS;
     }
     return OK;
 }

@@ -26,6 +26,11 @@ static const char *body_detail(struct request *request)
     router_match(router_of(node_of(request)), NULL, http->method, http->path, &match);
     const struct op *op = match.route == NULL ? NULL : match.route->op;
     unsigned limit = op != NULL && op->body_max != 0 ? op->body_max : LIMIT_BODY_BYTES;
+    if (op != NULL && op->decode_body != NULL && limit > LIMIT_BODY_BYTES) { /* the rest is for a form's files */
+        return format_detail(request,
+                             "The request body is too large: at most %u bytes (%g MiB), of which %d bytes may be JSON",
+                             limit, limit / (1024.0 * 1024.0), LIMIT_BODY_BYTES);
+    }
     if (request->match.route != NULL && http->body.len <= limit) { /* the body fits, but not the command made of it */
         return format_detail(request, "The request is too large: its encoded command may have at most %d bytes",
                              LIMIT_COALESCED_ITEM_BYTES);

@@ -77,7 +77,8 @@ void webhook_mention(struct webhook_writer *writer, struct bytes user, struct by
     bool was_muted = writer->out.is_muted;
     writer->out.is_muted = writer->mutes_mentions;
     for (size_t i = 0; i < json_array_size(writer->users) && i < USERS_MAX; i++) {
-        if (bytes_eq(bytes_str(json_string_value(json_array_get(writer->users, i))), user)) {
+        const json_t *allowed = json_array_get(writer->users, i);
+        if (json_is_string(allowed) && bytes_eq(webhook_text(writer, allowed), user)) {
             writer->out.is_muted = false;
         }
     }
@@ -389,9 +390,9 @@ static void add_slack_code(struct webhook_writer *writer, struct bytes code)
 void webhook_slack_text(struct webhook_writer *writer, struct bytes text, enum slack_format format)
 {
     writer->out.is_muted = writer->mutes_names || format == SLACK_PLAIN;
-    if (format == SLACK_PLAIN) {
+    if (format == SLACK_PLAIN && writer->is_exact) {
         markdown_literal(&writer->out, webhook_slack_unescape(writer, text));
-    } else if (format == SLACK_CONTROL) {
+    } else if (format != SLACK_MRKDWN) {
         add_slack_spans(writer, text, "");
     } else {
         add_blocks(writer, text, add_slack_line, add_slack_code);

@@ -19,8 +19,9 @@ static enum webhook_dialect guess_dialect(const json_t *payload, bool is_form)
     if (!is_form && json_object_size(payload) == native) {
         return WEBHOOK_NATIVE;
     }
-    bool is_discord =
-        has(payload, "content") || has(payload, "embeds") || has(payload, "components") || has(payload, "poll");
+    bool has_slack_parts = has(payload, "blocks") || has(payload, "attachments");
+    bool is_discord = has(payload, "content") || has(payload, "embeds") ||
+                      (!has_slack_parts && (has(payload, "components") || has(payload, "poll")));
     return is_discord && !has(payload, "text") ? WEBHOOK_DISCORD : WEBHOOK_SLACK;
 }
 

@@ -264,6 +264,26 @@ static void add_fields(struct webhook_writer *writer, const json_t *fields)
     }
 }
 
+/* Whether the blocks have more than buttons and images, which replace no summary at the plain address. */
+static bool has_prose(const json_t *blocks)
+{
+    for (size_t i = 0; i < json_array_size(blocks); i++) {
+        const json_t *block = json_array_get(blocks, i);
+        if (json_object_get(block, "text") != NULL || json_object_get(block, "fields") != NULL ||
+            is_type(block, "context") || is_type(block, "rich_text")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool attachment_has_prose(struct webhook_writer *writer, const json_t *attachment)
+{
+    return MEMBER(attachment, "pretext").len + MEMBER(attachment, "title").len + MEMBER(attachment, "text").len > 0 ||
+           json_array_size(json_object_get(attachment, "fields")) > 0 ||
+           has_prose(json_object_get(attachment, "blocks"));
+}
+
 static void add_attachment(struct webhook_writer *writer, const json_t *attachment)
 {
     markdown_line(&writer->out);
@@ -275,7 +295,7 @@ static void add_attachment(struct webhook_writer *writer, const json_t *attachme
     add_line(writer, MEMBER(attachment, "text"), SLACK_MRKDWN);
     add_fields(writer, json_object_get(attachment, "fields"));
     add_block(writer, json_object_get(attachment, "blocks"), 0);
-    if (writer->out.text.len == start) {
+    if (writer->out.text.len == start || (!writer->is_exact && !attachment_has_prose(writer, attachment))) {
         add_line(writer, MEMBER(attachment, "fallback"), SLACK_CONTROL);
     }
     add_block(writer, json_object_get(attachment, "actions"), 0);
@@ -286,15 +306,21 @@ static void add_attachment(struct webhook_writer *writer, const json_t *attachme
 
 void webhook_slack_payload(struct webhook_writer *writer, const json_t *payload)
 {
-    const json_t *attachments = json_object_get(payload, "attachments");
+    const json_t *attachments = json_object_get(payload, "attachments"), *blocks = json_object_get(payload, "blocks");
+    bool text_leads = !writer->is_exact && !has_prose(blocks);
     struct bytes parse = MEMBER(payload, "parse");
     bool links_names = is_flag(writer, payload, "link_names", true) || bytes_is(parse, "full");
     writer->mutes_names =
         !links_names && (writer->is_exact || is_flag(writer, payload, "link_names", false) || bytes_is(parse, "none"));
-    add_block(writer, json_object_get(payload, "blocks"), 0);
+    if (!text_leads) {
+        add_block(writer, blocks, 0);
+    }
     if (writer->out.text.len == 0) { /* beside blocks, it is only their summary */
         add_line(writer, MEMBER(payload, "text"),
                  is_flag(writer, payload, "mrkdwn", false) ? SLACK_CONTROL : SLACK_MRKDWN);
+    }
+    if (text_leads) {
+        add_block(writer, blocks, 0);
     }
     /* Slack also takes an attachment's members in the message itself. */
     add_line(writer, MEMBER(payload, "pretext"), SLACK_MRKDWN);

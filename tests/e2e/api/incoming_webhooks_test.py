@@ -249,6 +249,33 @@ def test_the_plain_address_keeps_markdown(webhook):
     assert webhook.text("", {"text": f"*a* <{URL}|b>"}) == f"*a* <{URL}|b>"
 
 
+RETRY = [{"type": "actions", "elements": [{"type": "button", "text": plain("Retry")}]}]
+
+
+@pytest.mark.parametrize("payload, text", (
+    ({"text": "failed", "blocks": RETRY}, "failed\nRetry"),
+    ({"text": "failed", "blocks": [{"type": "image", "title": plain("graph"), "image_url": URL}]}, "failed\ngraph"),
+    ({"text": "summary", **section("failed")}, "failed"),
+    ({"attachments": [{"fallback": "down", "author_name": "ci"}]}, "ci\ndown"),
+    ({"attachments": [{"fallback": "summary", "title": "down"}]}, "**down**"),
+    ({"attachments": [{"text": "down"}], "components": []}, "down"),
+    (section(f"**a** <{URL}|b>", type="plain_text"), f"**a** [b]({URL})"),
+))
+def test_the_plain_address_loses_nothing_that_release_0_2_0_stored(webhook, payload, text):
+    assert webhook.text("", payload) == text
+
+
+@pytest.mark.parametrize("nonce, code", (("n" * 65, "too_long"), ("a\nb", "control_characters")))
+def test_a_bad_nonce_is_the_only_error(webhook, nonce, code):
+    errors = webhook.send("", {"content": "a", "nonce": nonce}).json["errors"]
+    assert [(error["pointer"], error["code"]) for error in errors] == [("/nonce", code)]
+
+
+@pytest.mark.parametrize("suffix", ("", "/slack", "/discord"))
+def test_too_much_json_is_told_its_limit(webhook, suffix):
+    assert "1048576 bytes" in webhook.send(suffix, {"text": "a" * (1 << 20)}).json["detail"]
+
+
 @pytest.mark.parametrize("suffix, pointer", (("/slack", "/text"), ("/discord", "/content")))
 def test_refusals(webhook, suffix, pointer):
     assert webhook.send(suffix, {"username": "ci"}).json["errors"][0]["pointer"] == pointer
