@@ -8,6 +8,7 @@
 #include "actors/queue/renumber.h"
 #include "actors/queue/routing_slip.h"
 #include "actors/queue/webhook.h"
+#include "actors/shared/chat_pipeline.h"
 #include "actors/shared/quota.h"
 #include "actors/shared/topic_schedules.h"
 #include "node/base/limits.h"
@@ -140,6 +141,21 @@ static enum err is_in_quota(struct command_context *ctx, const struct put_topic 
     return wanted <= in->quota - used ? OK : ERR_LIMIT_REACHED;
 }
 
+/* Chat messages that are under way go to whatever topic has the name, whose owner could read and rewrite them. */
+static enum err may_take_name(struct command_context *ctx)
+{
+    struct chat_pipeline pipeline;
+    if (ctx->known < 3 || ctx->caller.role == ROLE_ADMIN) {
+        return OK;
+    }
+    TRY(chat_pipeline_load(ctx->rows, ctx->arena, &pipeline));
+    if (chat_pipeline_names(&pipeline, ctx->key)) {
+        return context_limit(ctx, ERR_FORBIDDEN,
+                             "The chat pipeline has used this name, so only an administrator can create the topic");
+    }
+    return OK;
+}
+
 /* At the home partition of a topic, who made it decides. At its other partitions the home's settings come, with the
  * time at which it was made there: what is left there of another topic of that name goes. */
 enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -154,6 +170,7 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
     enum err err = queue_open(&queue, ctx, ctx->key);
     if (err == ERR_NOT_FOUND && in->how != PUT_CHANGE) {
         if (!from_home) {
+            TRY(may_take_name(ctx));
             topic_choose_payer(ctx, NULL, !id_is_none(in->owner), &topic);
         }
         TRY(is_in_quota(ctx, in, &topic));

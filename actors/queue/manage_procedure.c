@@ -327,7 +327,7 @@ static enum err put_sent(struct procedure *p)
 {
     struct client *st = p->state;
     if (p->err == ERR_FORBIDDEN) {
-        return client_refuse(p, USE_MANAGE);
+        return p->answer.code != NULL ? p->err : client_refuse(p, USE_MANAGE); /* the reducer may have said why */
     }
     if (p->err == ERR_NOT_FOUND && st->may_not_create) {
         return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,

@@ -104,7 +104,6 @@ enum err route_drain_reduce(struct command_context *ctx, const void *in, struct 
 
 /* ---- chat_stages.c ---- */
 
-#define CHAT_DELIVERY_TOPIC BYTES_LIT("chat-pipeline.delivery")
 #define CHAT_GROUP BYTES_LIT("chat")
 
 struct chat_topic {

@@ -36,6 +36,17 @@ bool chat_pipeline_is_active(const struct chat_pipeline *pipeline)
     return chat_stage_next(&stages, &first) && !first.is_removed;
 }
 
+bool chat_pipeline_names(const struct chat_pipeline *pipeline, struct bytes topic)
+{
+    struct chat_stage stage;
+    for (struct bytes stages = pipeline->stages; chat_stage_next(&stages, &stage);) {
+        if (bytes_eq(topic, stage.topic) || bytes_eq(topic, CHAT_DELIVERY_TOPIC)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void chat_pipeline_submit(struct procedure *p, const struct chat_submission *message)
 {
     const struct kind *routing = kind_find(KIND_ROUTING);

@@ -8,6 +8,7 @@
 /* Of that kind; never reused. */
 enum { KIND_ROUTING = 46, TABLE_CHAT_PIPELINE = 207, ROUTING_SUBMIT_CHAT = 16 };
 #define CHAT_PIPELINE_KEY BYTES_LIT("chat")
+#define CHAT_DELIVERY_TOPIC BYTES_LIT("chat-pipeline.delivery")
 #define LIMIT_CHAT_STAGES_KEPT 64 /* with the removed ones: the oldest of those is no longer emptied */
 
 /* TABLE_CHAT_PIPELINE. Each data partition has a copy; the one with the higher version has the active stages. */
@@ -27,6 +28,8 @@ extern const struct field chat_pipeline_fields[], chat_stage_fields[];
 /* Without a row the pipeline is empty. Arena memory. */
 enum err chat_pipeline_load(struct rows *rows, struct arena *arena, struct chat_pipeline *out) MUST_USE;
 bool chat_pipeline_is_active(const struct chat_pipeline *pipeline);
+/* Whether a message's routing slip may name the topic: it is the last one, or an active or removed stage. */
+bool chat_pipeline_names(const struct chat_pipeline *pipeline, struct bytes topic);
 /* Takes the first stage off the list. */
 bool chat_stage_next(struct bytes *stages, struct chat_stage *out) MUST_USE;
 

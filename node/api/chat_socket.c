@@ -43,12 +43,16 @@ static void frame_free(struct frame *frame)
 
 static void start_next(struct chat_socket *socket);
 
-/* Nothing is answered: the product's client asks for nothing. */
+/* The product's client expects no response. It gets one only if the chat pipeline refuses its message. */
 static void on_answered(struct inner_request *inner, const struct http_reply *reply)
 {
     struct frame *frame = container_of(inner, struct frame, inner);
     struct chat_socket *socket = frame->socket;
-    (void)reply;
+    if (reply->status == (int)err_status(ERR_TOPIC_FULL)) {
+        websocket_send(socket->websocket,
+                       BYTES_LIT("{\"error\":\"The message was not sent: the pipeline is full\",\"$type\":\"Error\"}"),
+                       true);
+    }
     frame_free(frame);
     start_next(socket);
 }

@@ -208,20 +208,32 @@ def test_what_cannot_be_delivered_blocks_nothing(node, root, pair):
     assert len(bob.items(f"/channels/{channel}/messages")) == 1
 
 
-def test_a_full_stage_refuses(root, pair):
+def test_a_full_stage_refuses(chat, root, pair):
     amy, bob = pair
     root.call(201, "PUT", "/topics/small", {"retain_acked": False, "max_messages": 1})
     root.call(200, "PUT", PIPELINE, {"topics": ["small"]})
     amy.send("one", bob)
     amy.send("two", bob, status=409)
+    with contextlib.closing(ws.Socket(chat[1][1], "/ws", headers=["Sec-WebSocket-Protocol: " + amy.token])) as socket:
+        socket.say(**{"$type": "SendMessage", "message": "three", "destinationUsers": [bob.number]})
+        heard = wait("the refusal", lambda: (event := socket.hear())["$type"] != "Ping" and event)
+    assert heard == {"error": "The message was not sent: the pipeline is full", "$type": "Error"}
 
 
-def test_a_user_who_takes_a_topics_name_reads_and_forges_nothing(root, pair):
+def test_a_user_cannot_take_a_name_that_messages_are_bound_for(root, pair):
+    root.call(200, "PUT", PIPELINE, {"topics": ["first", "gone"]})
+    root.call(200, "PUT", PIPELINE, {"topics": ["first"]})
+    for topic in "/topics/gone", DELIVERY:
+        root.call(204, "DELETE", topic)
+        assert "chat pipeline" in pair[0].call(403, "PUT", topic, {})["detail"]
+
+
+def test_a_user_who_is_given_a_topic_reads_and_forges_nothing(root, pair):
     amy, bob = pair
     root.call(200, "PUT", PIPELINE, {"topics": ["taken"]})
     for topic in "/topics/taken", DELIVERY:
         root.call(204, "DELETE", topic)
-        bob.call(201, "PUT", topic, {"retain_acked": False})
+        root.call(201, "PUT", topic, {"retain_acked": False, "owner": bob.name})
         forged = {"key": f"{amy.id}/{amy.talk(bob)}", "body": {"messageBody": "forged"}}
         bob.call(201, "POST", topic + "/messages", {"messages": [forged]})
         wait("each node knows", lambda: amy.client.get("/v1" + topic).status in (403, 404))
