@@ -10,7 +10,7 @@
 #include "node/base/when.h"
 #include "node/base/words.h"
 
-enum { HOUR_MS = 3600 * 1000, DAY_MS = 24 * HOUR_MS, SHORTEST_DATE_BYTES = 8 /* 1/1/2026 */ };
+enum { HOUR_MS = 3600 * 1000, DAY_MS = 24 * HOUR_MS };
 
 bool search_filter_is_set(const struct search_filter *filter)
 {
@@ -19,14 +19,24 @@ bool search_filter_is_set(const struct search_filter *filter)
 
 /* ---- parsing ---- */
 
+static bool is_day_or_month(size_t digits)
+{
+    return digits == 1 || digits == 2;
+}
+
+/* Three numbers, of which the first or the last is a year. Addresses, versions and phone numbers stay words. */
 static bool looks_like_date(struct bytes value)
 {
+    size_t digits[3] = {0}, last = 0;
     for (size_t i = 0; i < value.len; i++) {
-        if (strchr("0123456789-./", value.ptr[i]) == NULL) {
+        if (value.ptr[i] >= '0' && value.ptr[i] <= '9') {
+            digits[last]++;
+        } else if (strchr("-./", value.ptr[i]) == NULL || ++last == ARRAY_LEN(digits)) {
             return false;
         }
     }
-    return value.len >= SHORTEST_DATE_BYTES;
+    return is_day_or_month(digits[1]) &&
+           ((digits[0] == 4 && is_day_or_month(digits[2])) || (is_day_or_month(digits[0]) && digits[2] == 4));
 }
 
 /* after: and before: leave out the day itself. */

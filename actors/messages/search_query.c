@@ -3,7 +3,9 @@
 
 #include <sys/param.h>
 
+#include "actors/spaces/record.h"
 #include "node/base/text.h"
+#include "node/base/walk.h"
 #include "node/base/words.h"
 
 /* ---- parsing ---- */
@@ -199,7 +201,41 @@ static void hash_tags(struct id space, struct buf *out)
     words_hash_wanted(bytes_of(text + WORD_AT, WORD_BYTES), out);
 }
 
-static enum err find_renamed(struct arena *arena, struct id space, struct search_scope *scope)
+static bool has_any_word(struct bytes name, struct bytes words)
+{
+    struct buf folded = {0};
+    struct bytes word;
+    bool has = false;
+    words_fold(name, &folded);
+    while (!has && words_next(&words, &word)) {
+        has = words_contain(buf_bytes(&folded), bytes_of(word.ptr - 1, word.len + 2));
+    }
+    buf_free(&folded);
+    return has;
+}
+
+/* *out: a word of the query is in the name of a channel that the caller may view. Only then are tags looked for,
+ * because their hash also leads to every other text with an id. */
+static enum err may_name_tag(struct query_context *ctx, struct id space, const struct search_scope *scope, bool *out)
+{
+    struct walk walk = walk_of(scope->rows, TABLE_SPACE_CHANNEL, id_bytes(&space));
+    struct bytes id, value;
+    enum err err = OK;
+    *out = false;
+    while (!*out && (err = walk_next(&walk, &id, &value)) == OK) {
+        struct channel channel = {0};
+        struct channel_access access;
+        err = record_load(scope->rows, NULL, TABLE_CHANNEL, id, channel_fields, &channel);
+        if (err == OK && has_any_word(channel.name, scope->query->words)) {
+            err = channel_access(scope->rows, channel.id, &ctx->caller, &access);
+            *out = err == OK;
+        }
+        TRY(none_is_ok(err));
+    }
+    return none_is_ok(err);
+}
+
+static enum err find_renamed(struct arena *arena, struct id space, bool with_tags, struct search_scope *scope)
 {
     struct named_member renamed[LIMIT_SEARCH_NAMES * LIMIT_SEARCH_NAMES], found[LIMIT_SEARCH_NAMES];
     struct buf hashes = {0};
@@ -220,7 +256,9 @@ static enum err find_renamed(struct arena *arena, struct id space, struct search
         }
         scope->renamed = kept;
     }
-    hash_tags(space, &hashes);
+    if (with_tags) {
+        hash_tags(space, &hashes);
+    }
     scope->other_hashes = keep(arena, &hashes);
     return OK;
 }
@@ -229,9 +267,11 @@ enum err search_scope_open(struct query_context *ctx, const struct search_query 
                            struct search_scope *out)
 {
     struct buf hashes = {0};
+    bool with_tags;
     *out = (struct search_scope){.query = query, .rows = ctx->rows(ctx, id_partition(space)), .author = query->from_me};
     TRY(query->from.len > 0 && id_is_none(out->author) ? find_author(ctx->arena, space, out) : OK);
-    TRY(find_renamed(ctx->arena, space, out));
+    TRY(may_name_tag(ctx, space, out, &with_tags));
+    TRY(find_renamed(ctx->arena, space, with_tags, out));
     if (!id_is_none(out->author)) {
         search_hash_author(out->author, &hashes);
     } else if (query->from.len > 0) {

@@ -71,6 +71,27 @@ def test_wrong_dates_and_zones_are_named(team):
     assert found(amy, "after:lunch before:5") == []
 
 
+def test_numbers_that_are_no_dates_stay_words(team):
+    amy, _, garden = team
+    for term in "on:192.168.1.10", "on:555-123-4567", "before:1.20.3.4", "after:12345678":
+        amy.say(garden.general, term)
+        assert found(amy, term) == [term]
+
+
+def test_other_texts_with_ids_do_not_shorten_a_page():
+    with contextlib.closing(Node("--partitions", "1")) as node:
+        amy, ben = User(node.start()), User(node)
+        garden = Community(amy, ben)
+        garden.channel("needles", private=True)  # nor does a page's length tell of a hidden name
+        oldest = amy.say(garden.general, "needle")
+        for _ in range(60):  # more text than one page reads
+            last = amy.say(garden.general, garden.id + " x" * 7000)
+        amy.call(200, "PATCH", path_of(last), {"text": "an edit starts the indexing"})
+        wait("the messages are indexed", lambda: node.holder.metric("belfry_records", kind="search_blocks") >= 15)
+        for below in "", garden.path, "/channels/" + garden.general:
+            assert [one["id"] for one in ben.get(below + "/search?q=needle")["items"]] == [oldest["id"]], below
+
+
 def test_days_and_tags_in_indexed_messages():
     with contextlib.closing(Node("--partitions", "1")) as node:
         amy, ben = User(node.start()), User(node)
