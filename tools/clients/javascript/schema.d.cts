@@ -12531,7 +12531,7 @@ export interface operations {
             result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
           }[];
           late?: boolean;
-        } & (unknown | unknown);
+        };
       };
     };
     responses: {
