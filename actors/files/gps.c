@@ -12,7 +12,8 @@ enum { EVIDENCE = 4, BEFORE = -1, BEHIND = -2 };
 struct scan {
     uint8_t *ptr;
     int64_t len, offset;
-    bool is_cut; /* the present candidate goes on behind the part */
+    bool is_cut;          /* the present candidate goes on behind the part */
+    int64_t entries_read; /* of Exif directories */
 };
 
 /* A byte, BEFORE or BEHIND. */
@@ -101,6 +102,14 @@ static void erase_directory(const struct tiff *tiff, int64_t at)
     }
 }
 
+/* Real directories do not overlap, so all their entries fit in the part. A crafted file could otherwise make the scan
+ * read ENTRIES_MAX entries for every ten of its bytes. */
+static bool may_read_entry(struct scan *scan)
+{
+    enum { SPARE = 8 * ENTRIES_MAX }; /* for bytes that look like a header by chance */
+    return scan->entries_read++ < SPARE + scan->len / ENTRY_BYTES;
+}
+
 static void erase_exif(struct scan *scan, int64_t at)
 {
     struct tiff tiff = {scan, at, HAS(scan, at, "II*\0")};
@@ -112,9 +121,12 @@ static void erase_exif(struct scan *scan, int64_t at)
         return; /* no header, or one that a repeat would not help */
     }
     int64_t entries = read_tiff(&tiff, at + first, 2);
-    for (int64_t i = 0; i < entries && entries <= ENTRIES_MAX; i++) {
+    for (int64_t i = 0; i < entries && entries <= ENTRIES_MAX && may_read_entry(scan); i++) {
         int64_t entry = at + first + 2 + i * ENTRY_BYTES;
         int64_t offset = read_tiff(&tiff, entry + 8, 4);
+        if (offset == BEHIND) {
+            return;
+        }
         if (read_tiff(&tiff, entry, 2) == TAG_GPS_DIRECTORY && read_tiff(&tiff, entry + 4, 4) == 1 && offset > 0) {
             erase_directory(&tiff, at + offset);
             return;
@@ -311,7 +323,7 @@ static int64_t erase_chunk(struct scan *scan, int64_t at)
     if (!is_metadata || peek(scan, end + 3) < 0) {
         return at + 1;
     }
-    struct scan chunk = {scan->ptr + data, end - data, 0, false};
+    struct scan chunk = {.ptr = scan->ptr + data, .len = end - data};
     if (is_exif) {
         erase_exif(&chunk, HAS(&chunk, 0, "Exif\0\0") ? 6 : 0);
     } else {
@@ -401,7 +413,7 @@ size_t gps_erase(enum gps_format format, struct gps_part part)
 {
     static const bool begins[256] = {['I'] = true, ['M'] = true, [':'] = true, [0] = true,   [2] = true,
                                      ['+'] = true, ['-'] = true, ['l'] = true, ['t'] = true, ['g'] = true};
-    struct scan scan = {part.ptr, (int64_t)part.len, (int64_t)part.offset, false};
+    struct scan scan = {.ptr = part.ptr, .len = (int64_t)part.len, .offset = (int64_t)part.offset};
     int64_t evidence = format == GPS_PNG ? EVIDENCE - 1 : EVIDENCE; /* a chunk's length cannot be guessed */
     int64_t at = part.offset > 0 ? 1 - evidence : 0;
     while (format != GPS_OTHER && at < scan.len) {

@@ -79,6 +79,21 @@ static void test_positions_are_erased_wherever_the_file_is_cut(void **state)
     }
 }
 
+static void test_a_part_that_is_all_exif_loses_every_position(void **state)
+{
+    enum { COPIES = 10000 };
+    struct buf part = {0}, erased = {0};
+    (void)state;
+    for (int i = 0; i < COPIES; i++) {
+        buf_add_lit(&part, EXIF);
+        buf_add_lit(&erased, EXIF_ERASED);
+    }
+    assert_int_equal(gps_erase(GPS_MEDIA, (struct gps_part){part.ptr, part.len, 0, true}), erased.len);
+    assert_memory_equal(part.ptr, erased.ptr, erased.len);
+    buf_free(&part);
+    buf_free(&erased);
+}
+
 static void test_formats_are_known_by_their_first_bytes(void **state)
 {
     (void)state;
@@ -95,6 +110,7 @@ static void test_formats_are_known_by_their_first_bytes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_positions_are_erased_wherever_the_file_is_cut),
+                                       cmocka_unit_test(test_a_part_that_is_all_exif_loses_every_position),
                                        cmocka_unit_test(test_formats_are_known_by_their_first_bytes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
