@@ -1,6 +1,5 @@
 /* Finds the schedule in what somebody types for a new reminder: "call Mum tomorrow at 18:00", in English and French.
- * The
- * rest is the title. A schedule counts only if all of it is understood. It needs chrono-node: load this module on
+ * The rest is the title. A schedule counts only if all of it is understood. It needs chrono-node: load this module on
  * demand. */
 import { isoDay, zone } from "./dates.js"
 import { DAY, MONTH, PART, daysAndTimes, without } from "./quick_pieces.js"
@@ -45,7 +44,8 @@ const AFTER = following(
       "fin|debut|milieu)|tot|tard|(?:at |around |by |before |after |à |au |vers )?(?:lunch(?:time)?|dinner|dawn|dusk|" +
       "sunrise|sunset|bedtime)(?= *$)|" +
     `(?:and|et)(?: the| in the| at| le)? ${PART}s?|${MONTH} \\d+|(?:in|of|en) ${MONTH}|` +
-    "utc|gmt|[ecmp][sd]?t|ces?t|bst|ist|jst|\\p{L}+ time|heure de",
+    "\\(?(?:utc|gmt|[ecmp][sd]?t|[ce]es?t|(?:a[ecwk]?|nz)[sd]t|[bhijk]st|sast|sgt|hkt|pkt|pht|brt|msk|\\p{L}+ time|" +
+    "heure de)|(?:central|mountain|atlantic)(?= *$)",
 )
 /* What the title of a schedule cannot have, of one without a day, and of a series. */
 const REPEATS = words(
@@ -78,6 +78,7 @@ const SCHEDULES = words(
     "(?:in|dans) (?:\\p{L}+[ -]){1,3}(?:minutes|hours|days|weeks|months|heures|jours|semaines|mois)(?= *$)|" +
     "(?:dai|night|week|month|year)ly (?:except|unless|until|till|during|after|before)|next (?:year|weekend)|" +
     `(?:end|start|beginning|middle) of (?:the |this |next )?(?:day|week|month|year|${MONTH})|` +
+    "(?:by|before|after|until|avant|apres) (?:christmas|xmas|easter|thanksgiving|halloween|noel|paques)(?= *$)|" +
     `(?:in|en|until|before|early|mid|late|next|fin|debut|mi)[ -]${MONTH}|by (?!jan\\b)${MONTH}`,
 )
 const DAY_RINGS_HOUR = 9 // when a reminder without a time rings (docs/reference/reminders.md)
@@ -159,8 +160,9 @@ function counts(piece, i, pieces, text) {
   if (/^\w+day$/i.test(text.slice(0, piece.end)) && pieces.slice(1).every(one => one.time) && pieces[1]?.led)
     return true // Sunday call Mum at 6pm
   if (right && (!pieces[i + 1].part || counts(pieces[i + 1], i + 1, pieces, text))) return true
+  const isNoun = piece.zone && /^[cmp]t$/i.test(text.slice(piece.start, piece.end)) // tomorrow 3pm CT scan
   // tomorrow at 8 call Bob
-  const opens = left && without(before, pieces.slice(0, i)).trim() === "" && !/^ \p{Lu}/u.test(after)
+  const opens = left && !isNoun && without(before, pieces.slice(0, i)).trim() === "" && !/^ \p{Lu}/u.test(after)
   return (
     CONNECTS.test(after) ||
     /^\s*[,.;:!?)]/.test(after) ||

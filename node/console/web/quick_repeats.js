@@ -203,6 +203,8 @@ function endOf({ count, lasts, until }, { unit, interval, days }, first, timed) 
   if ([count, lasts, until].filter(Boolean).length > 1) return null
   if (count || (lasts?.unit === unit && interval === 1 && !(days?.length > 1)))
     return ";COUNT=" + (count ?? lasts.interval)
+  const hours = unit === "HOURLY" && { HOURLY: 1, DAILY: 24, WEEKLY: 168 }[lasts?.unit]
+  if (hours) return ";COUNT=" + Math.ceil((hours * lasts.interval) / interval)
   const last = lasts ? lastOf(first, lasts) : until
   if (!last) return ""
   if (!(midnight(last) >= midnight(first))) return null
