@@ -68,11 +68,12 @@ async function exchange(path, init, signal, timeoutMs) {
   }
 }
 
-async function send(method, path, body, headers = {}, { signal, reviver, keepalive, timeoutMs = method === "GET" ? READ_MS : WRITE_MS } = {}) {
+async function send(method, path, body, headers = {}, { signal, reviver, keepalive, onHeaders, timeoutMs = method === "GET" ? READ_MS : WRITE_MS } = {}) {
   const raw = body instanceof Blob
   if (body !== undefined && !raw) headers["Content-Type"] = "application/json"
   keepalive ??= method === "PUT" && !raw && document.hidden // the tab may be closing, and stores its read mark
   const [answer, text] = await exchange(path, { method, headers, keepalive, body: raw || body === undefined ? body : JSON.stringify(body) }, signal, timeoutMs)
+  onHeaders?.(answer.headers)
   if (answer.status === 204) return null
   const content = parse(answer, text, reviver)
   if (answer.ok && content) return content
@@ -200,7 +201,7 @@ addEventListener("storage", ({ key }) => {
 
 // ---- calls ----
 
-/** One call of /v1 for the user. Throws a Problem. mayRepeat(problem) replaces the rule for retries. Other options: signal, timeoutMs, keepalive, reviver. */
+/** One call of /v1 for the user. Throws a Problem. mayRepeat(problem) replaces the rule for retries. Other options: signal, timeoutMs, keepalive, reviver, onHeaders. */
 export const call = (method, path, ...more) => method === "GET" ? offline.read(path, request(method, path, ...more)) : request(method, path, ...more)
 
 async function request(method, path, body, headers, { mayRepeat, ...options } = {}) {

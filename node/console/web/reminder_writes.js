@@ -8,10 +8,23 @@ import { say } from "./words.js"
 
 const SKEW_MS = 60000
 
+const occurrenceOf = ({ occurrence_at, due_at }) => Date.parse(occurrence_at ?? due_at)
+
+/** Sends the entry only while its occurrence is the open one. */
+async function sendIfOpen(entry, options) {
+  let tag
+  const onHeaders = headers => { tag = headers.get("ETag")?.replace(/^W\//, "") } // a proxy may make it weak
+  const found = await call("GET", entry.path, undefined, {}, { ...options, onHeaders })
+  if (occurrenceOf(found) !== entry.occurrence) return found
+  return request.send({ ...entry, headers: tag && { "If-Match": tag } }, options).catch(problem => {
+    throw problem.status === 412 ? Object.assign(problem, { retryable: true }) : problem
+  })
+}
+
 kinds.reminder = {
   ...request,
   send: (entry, options) =>
-    request.send(entry, options).catch(problem => {
+    (entry.occurrence ? sendIfOpen : request.send)(entry, options).catch(problem => {
       if (entry.method === "DELETE" && problem.status === 404) return null
       if (problem.code !== "upgrading") throw problem
       if (entry.older) return request.send(entry.older, options) // what release 0.2.0 can do
@@ -29,9 +42,11 @@ export const changeReminder = (reminder, method, action, body, expected = body, 
   write([body?.title ?? reminder.title, body?.content].filter(Boolean).join("\n"),
     { method, path: pathOf(reminder) + action, body, reminder: reminder.id, expected, ...more })
 
-/** The creator names the occurrence of a series, so that a late or repeated request never finishes another one. */
+/** A late or repeated request must never finish another occurrence of a series. The creator names it by due_at, which
+ * an assignee may not send. */
 export const finishReminder = (reminder, isOwn) => changeReminder(reminder, "PATCH", "",
-  { completed: true, ...reminder.recurrence && isOwn && { due_at: reminder.due_at } })
+  { completed: true, ...reminder.recurrence && isOwn && { due_at: reminder.due_at } }, undefined,
+  reminder.recurrence && !isOwn && { occurrence: occurrenceOf(reminder) })
 
 export const undoFinish = reminder => changeReminder(reminder, "POST", "/undo", undefined, { completed: false },
   !reminder.recurrence && { older: { method: "PATCH", path: pathOf(reminder), body: { completed: false } } })

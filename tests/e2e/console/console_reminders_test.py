@@ -115,6 +115,36 @@ def test_editing_a_series_asks_and_undo_restores_it(server, tab):
     wait("it is deleted", lambda: ada.request("GET", path).status == 404)
 
 
+def test_an_assignees_late_tick_finishes_no_other_occurrence(server, tab):
+    ada, bob = User(server, "ada"), User(server, "bob")
+    path = create(ada, {**PILLS, "assignee": bob.name})
+    page = tab(bob)
+    page.has(".what", "Pills")
+    page.call("Network.enable")
+    page.call("Network.setBlockedURLs", urls=["*/v1" + path])
+    page.push("", ".tick")
+    page.lacks(".what")
+    ada.call("PATCH", path, {"due_at": "2099-01-09T08:00:00Z", "whole_series": True})
+    page.call("Network.setBlockedURLs", urls=[])
+    page.has(".what", "Pills")
+    page.lacks(".not-saved")
+    assert ada.call("GET", path)["due_at"] == "2099-01-09T08:00:00.000Z"
+    for day in (10, 11):  # the second is no repeat of the first
+        page.push("", ".tick")
+        page.has(".news", f"Next: January {day}, 2099 8:00")
+
+
+def test_links_in_the_ringing_bar_fit_a_phone(server, tab):
+    ada = User(server, "ada")
+    path = create(ada, {**PILLS, "content": " ".join(f"https://{letter * 40}.example.org/" for letter in "abc")})
+    ada.call("POST", path + "/snooze", {"for_ms": 1000})
+    page = tab(ada)
+    page.has(".ringing .links a")
+    look(page, "ringing-links", ".ringing")
+    page.look(width=390, height=800)
+    assert page.js("(part => part.scrollWidth - part.clientWidth)(document.querySelector('.ringing > div'))") == 0
+
+
 def test_what_the_editor_sends(server, tab):
     page, now = tab(User(server, "ada")), "2030-06-07T12:00Z"  # a Friday
 
