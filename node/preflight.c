@@ -109,24 +109,21 @@ static void check_format(struct flight *flight)
 /* The state is a file that is mapped into memory. It takes addresses, not memory. */
 static void check_address_space(struct flight *flight)
 {
-    static const char remedy[] = "ulimit -v unlimited (systemd: LimitAS=infinity), or a kernel with 48-bit addresses";
-    char path[PATH_MAX];
+    char path[PATH_MAX], why[256];
     struct stat file;
     unsigned long long map = map_size_bytes();
     (void)snprintf(path, sizeof path, "%s/state/data.mdb", flight->config->data);
-    if (map == 0) {
-        config_refuse(flight->config, flight->refused, "data",
-                      "its state needs at least %llu GiB of address space, more than this process is allowed: %s",
-                      MAP_SIZE_SHARES * MAP_SIZE_MIN_BYTES >> 30, remedy);
+    if (!map_size_is_available(why, sizeof why)) {
+        config_refuse(flight->config, flight->refused, "data", "%s", why);
     } else if (map < LIMIT_MAP_BYTES && stat(path, &file) == 0 && (uint64_t)file.st_size > map) {
         config_refuse(flight->config, flight->refused, "data",
                       "its state file is larger than the %llu GiB that this process has address space for: %s",
-                      map >> 30, remedy);
+                      map >> 30, MAP_SIZE_REMEDY);
     } else if (map < LIMIT_MAP_BYTES) {
         config_refuse(flight->config, flight->warnings, "data",
                       "this process has little address space, so new data is refused from %llu MiB of state on; for "
                       "more: %s",
-                      (unsigned long long)map_size_quota(map, 0) >> 20, remedy);
+                      (unsigned long long)map_size_quota(map, 0) >> 20, MAP_SIZE_REMEDY);
     }
 }
 

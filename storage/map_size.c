@@ -2,6 +2,7 @@
 #include "storage/map_size.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <sys/mman.h>
 
 #include "node/base/check.h"
@@ -41,6 +42,17 @@ uint64_t map_size_bytes(void)
 {
     CHECK(pthread_once(&chosen_once, choose) == 0);
     return chosen_bytes;
+}
+
+bool map_size_is_available(char *out_why, size_t cap)
+{
+    if (map_size_bytes() > 0) {
+        return true;
+    }
+    (void)snprintf(out_why, cap,
+                   "the state needs at least %llu GiB of address space, more than this process is allowed: %s",
+                   MAP_SIZE_SHARES * MAP_SIZE_MIN_BYTES >> 30, MAP_SIZE_REMEDY);
+    return false;
 }
 
 uint64_t map_size_quota(uint64_t map_bytes, uint64_t configured_bytes)

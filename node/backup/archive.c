@@ -434,6 +434,9 @@ static int backup(const struct archive_node *node, const struct backup_where *wh
     if (!is_usable(data, job.identity.partitions + 1, &killed)) {
         return archive_fail("the system crashed, or the checkpoint is corrupt: start the node first", ERR_CONFLICT);
     }
+    if (!map_size_is_available(why, sizeof why)) {
+        return archive_fail(why, ERR_IO);
+    }
     disk_path(data, "state", state_dir);
     disk_path(data, "files", job.files);
     struct state_options options = {

@@ -440,7 +440,12 @@ static int restore(const struct backup_where *where, const char *key_file, const
     if (restore.conversion.why[0] != 0) {
         return archive_fail(restore.conversion.why, err);
     }
-    if (err == ERR_DISK_FULL) {
+    if (err == ERR_DISK_FULL && map_size_bytes() < LIMIT_MAP_BYTES) { /* a full map is the same error */
+        (void)snprintf(restore.why, sizeof restore.why,
+                       "not enough disk space in %.200s, or the state is larger than the %llu GiB that this process "
+                       "has address space for: %s",
+                       data, (unsigned long long)map_size_bytes() >> 30, MAP_SIZE_REMEDY);
+    } else if (err == ERR_DISK_FULL) {
         (void)snprintf(why, sizeof why, "not enough disk space in %.200s", data);
     }
     return err == OK ? 0 : archive_fail(restore.why[0] != 0 ? restore.why : why, err);

@@ -12,6 +12,7 @@
 #include "node/crypto/key_file.h"
 #include "node/data/migrate.h"
 #include "node/data/repair.h"
+#include "storage/map_size.h"
 #include "storage/page_size.h"
 
 /* ---- answers ---- */
@@ -302,7 +303,7 @@ int operator_backup(struct line *line)
 static bool can_create_state(void)
 {
     char why[256];
-    bool can = page_size_is_supported(why, sizeof why);
+    bool can = page_size_is_supported(why, sizeof why) && map_size_is_available(why, sizeof why);
     if (!can) {
         (void)fprintf(stderr, "belfry: %s\n", why);
     }

@@ -71,6 +71,18 @@ def test_a_state_that_is_larger_than_the_map_is_refused(tmp_path):
     assert "larger than the 4 GiB that this process has address space for: ulimit -v" in done.stdout + done.stderr
 
 
+def test_backup_and_restore_work_with_a_small_map_and_name_the_limit_without_one(node, tmp_path):
+    small, none = (["prlimit", f"--as={gib << 30}"] for gib in (24, 8))
+    node.signup("ada")
+    belfry("secret", tmp_path / "key", status=0)
+    backup = ["backup", tmp_path / "backup", "--key-file", tmp_path / "key", "--data", node.data]
+    restore = ["restore", tmp_path / "backup", "--key-file", tmp_path / "key", "--data", tmp_path / "restored"]
+    for command in (backup, restore):
+        assert "needs at least 12 GiB of address space" in belfry(*command, prefix=none, status=1).stderr
+        belfry(*command, prefix=small, status=0)
+    belfry("verify", "--data", tmp_path / "restored", status=0)
+
+
 def run_deps(folder, stubs, **environment):
     """Runs tools/deps with only the programs of a bare system, and these shell scripts."""
     for name in ("bash", "cat", "sort", "awk", "mkdir", "rm"):
