@@ -78,7 +78,8 @@ function leaf(token, words, inLink) {
 function isLiteral(tokens, from, to) {
   const { tag, markup } = tokens[from], text = i => tokens[i]?.type === "text" ? tokens[i].content : ""
   if (!["em", "strong", "s"].includes(tag)) return false
-  return /[a-z\d/\\]$/i.test(text(from - 1)) || /^[./\\]\w/.test(text(to + 1)) ||
+  return /[a-z\d/\\]\**$/i.test(text(from - 1)) || /^[./\\]\w/.test(text(to + 1)) ||
+    (text(from + 1).startsWith("/") && text(to - 1).endsWith("/")) ||
     (markup === "__" && to === from + 2 && /^\w+$/.test(text(from + 1)))
 }
 
@@ -102,9 +103,10 @@ function tree(tokens, words) {
 /** The elements of a text. words(text) draws what has no markup. isGenerated: a program has written it, so all of
  * Markdown's escapes apply. */
 export function draw(text, words, isGenerated) {
-  const tokens = parser.parse(text, { isGenerated })
-  // An empty code block, or "-" and ">" with nothing behind them, stay as typed.
-  const isLost = token => token.type === "fence" && !token.content
+  const tokens = parser.parse(text, { isGenerated }), lines = text.split(/\r\n?|\n/)
+  // An empty code block, "-" and ">" with nothing behind them, and ">= 5", ">5" or ">:(" stay as typed.
+  const isLost = token => token.type === "fence" ? !token.content
+    : token.type === "blockquote_open" && /^\s*>[=:\d]/.test(lines[token.map[0]])
   return tokens.some(token => token.content) && !tokens.some(isLost) && tokens.every(token => token.level < DEEPEST - 1)
     ? tree(tokens, words)
     : words(text)

@@ -40,10 +40,12 @@ MARKDOWN = [
     ("[x](javascript:alert(1)) [y](data:text/html,a) [z](/v1)",
      "<p>[x](javascript:alert(1)) [y](data:text/html,a) [z](/v1)</p>"),
     *((text, f"<p>{text}</p>") for text in (
+        "**/node_modules/**", "f***ing sh*t",
         r"\\nas\team\_drafts\.env", "pkg/__main__.py", "__init__", r"C:\_old\*.*", r"^\d+\.\d+$", r"¯\_(ツ)_/¯",
         "src/*.c and lib/*.h", "x**2 + y**2", "_notes_.txt", "if a_b:\n    c", "one\\\ntwo", r"dir\_drafts")),
     (r"\*a\* \_\_b\_\_ \@ada **and/or** __two words__",
      "<p>*a* __b__ @ada <strong>and/or</strong> <strong>two words</strong></p>"),
+    *((">" + rest, "&gt;" + rest) for rest in ("= 5", "5 items", ":(")),
     ("3. yes\n7. no\n8. maybe", '<ol start="3"><li>yes</li><li value="7">no</li><li>maybe</li></ol>'),
     ("2) b", '<ol start="2"><li style="list-style: outside &quot;2) &quot;;">b</li></ol>'),
     ("```see this\nline\n```", "<pre><code>see this\nline</code></pre>"),
