@@ -19,7 +19,7 @@ const READ_MS = 15000, WRITE_MS = 90000, BODY_MS = 120000
 const SLOW_MS = 3000 // after so long, other nodes are tried
 const PATIENCE_MS = 20000, FIRST_WAIT_MS = 150, LONGEST_WAIT_MS = 2000
 const EARLY_MS = 60000 // so long before its end the session is renewed
-// A cookie beside those of the session, which this page can read: it says when they end. Without it nobody is signed in here.
+// A cookie beside those of the session, which this page can read: it says when they end, and whose they are. Without it nobody is signed in here.
 const UNTIL = "belfry_until", MONTH_S = 30 * 86400
 
 export class Problem extends Error {
@@ -120,7 +120,7 @@ function setOwner(fields) {
 user.hear(() => setOwner(user.get()))
 
 /** The id of the only account whose data may stay in this browser. "": nobody's may; null: it is not known yet. */
-export const keeper = () => owner()?.id ?? user.get()?.id ?? (hasSession() ? null : "")
+export const keeper = () => holder() ?? owner()?.id ?? user.get()?.id ?? (hasSession() ? null : "")
 
 function identify(found) {
   if (!verified.get() || user.get()?.id !== found.id) user.set(found)
@@ -128,13 +128,15 @@ function identify(found) {
 }
 
 export const until = () => Number(new RegExp(UNTIL + "=(\\d+)").exec(document.cookie)?.[1] ?? 0)
-const remember = (ms, seconds) => { document.cookie = `${UNTIL}=${ms}; Path=/; SameSite=Strict; Max-Age=${seconds}` }
+/** The id of the account that the cookies belong to, if it is known. */
+const holder = () => new RegExp(UNTIL + "=\\d+\\.([\\w-]+)").exec(document.cookie)?.[1]
+const remember = (value, seconds) => { document.cookie = `${UNTIL}=${value}; Path=/; SameSite=Strict; Max-Age=${seconds}` }
 
 function keep(refresh_token) {
   const before = endings
   renewing ??= patiently(() => send("POST", "/auth/cookie", refresh_token && { refresh_token }, {}, { timeoutMs: READ_MS })).then(session => {
     if (endings !== before && !refresh_token) return // a sign-out revokes the token first, so a renewal can slip in before the session ends
-    remember(Date.now() + session.expires_in * 1000, MONTH_S)
+    remember(`${Date.now() + session.expires_in * 1000}.${session.user.id}`, MONTH_S)
     identify(session.user)
   }, problem => {
     if (problem.status === 401) endSession()
@@ -162,12 +164,22 @@ function endSession() {
 /** Renews the session if it ends soon. Tabs share it, and each sees when another one has done it. */
 export const renew = () => hasSession() && Date.now() > until() - EARLY_MS ? keep() : null
 
+/** As renew(), but throws if the cookies are another account's by now. The ports of a host share their cookies, but
+ * not their storage, so no event tells this page of a sign-in at another node. */
+async function renewAs(account) {
+  const isOther = () => account && (holder() ?? account) !== account
+  await (isOther() ? keep() : renew())
+  if (!isOther()) return
+  location.reload()
+  throw new Problem({ status: 401, code: "other_account", detail: "Another user has signed in." })
+}
+
 /** False: nobody is signed in here, and no node need be asked. */
 export const hasSession = () => until() > 0
 
 /** At the start of the page: who is signed in? While no node responds, it is whoever was. */
 export async function resume() {
-  const stop = reached.hear(() => !reached.get() && !user.get() && owner()?.username && user.set(owner()))
+  const stop = reached.hear(() => !reached.get() && !user.get() && owner()?.username && owner().id === keeper() && user.set(owner()))
   try {
     while (hasSession() && !verified.get()) { // endSession() ends it, too
       try {
@@ -205,9 +217,9 @@ addEventListener("storage", ({ key }) => {
 export const call = (method, path, ...more) => method === "GET" ? offline.read(path, request(method, path, ...more)) : request(method, path, ...more)
 
 async function request(method, path, body, headers, { mayRepeat, ...options } = {}) {
-  const key = method === "POST" ? { "Idempotency-Key": random() } : {}
+  const key = method === "POST" ? { "Idempotency-Key": random() } : {}, account = user.get()?.id
   const once = async () => {
-    await renew()
+    await renewAs(account)
     return send(method, path, body, { ...key, ...headers }, options)
   }
   try {

@@ -13,7 +13,8 @@ const UNWRITTEN = "outbox."
 const KEY_MS = 23 * 3600000 // the server remembers an idempotency key for a day
 
 /** Oldest first: {id, kind, lane, label, created_at, size?, problem?: why it was refused, needs?: ids of entries that
- * must have their `response` first and go with it, amends?: the id of an entry with which it is discarded}. */
+ * must have their `response` first and go with it, amends?: the id of an entry that it waits for, and is
+ * discarded with}. */
 export const outbox = store([])
 /** Whether an entry has found no room since one last left. */
 export const isFull = store(false)
@@ -108,7 +109,8 @@ const isOpen = entry => entry && !entry.problem && !entry.response
 
 /** The lane's first entry, if it can go now. It never goes with the cookies of another account. */
 function nextIn(lane) {
-  const entry = outbox.get().find(one => one.lane === lane && isOpen(one)), account = user.get()?.id
+  const entry = outbox.get().find(one => one.lane === lane && isOpen(one) && !entryOf(one.amends))
+  const account = user.get()?.id
   const maySend = account && verified.get() && (owner()?.id ?? account) === account
   return maySend && !entry?.needs?.some(id => isOpen(entryOf(id))) ? entry : null
 }

@@ -57,7 +57,8 @@ const isEditOf = (entry, { id, nonce, author_id }) => entry.kind === "edit" &&
 /** Also for a message that waits. Throws a Problem. */
 export function editMessage(message, text) {
   const refused = outbox.get().filter(entry => entry.problem && isEditOf(entry, message))
-  enqueueIn(message.channel, { kind: "edit", label: text, message: message.id, amends: message.nonce })
+  const target = message.id ? { message: message.id } : { amends: message.nonce }
+  enqueueIn(message.channel, { kind: "edit", label: text, ...target })
   if (refused.length > 0) remove(refused.map(entry => entry.id))
 }
 

@@ -307,6 +307,27 @@ def test_a_refused_message_is_edited_or_discarded(tab, ada, bob):
     page.has("dialog", "Everything has been sent.")
 
 
+def test_the_edit_of_a_refused_message_waits_for_it(tab, ada, bob):
+    chat, notes = ada.chat(bob), ada.chat(ada)
+    page = tab(ada, "talks/" + chat)
+    page.has(".empty", "No messages yet.")
+    page.js(HOLD, "/messages")
+    foreign = {"id": ada.write(notes, "in another chat"), "author": ada.name, "text": "in another chat"}
+    page.js("(...all) => " + MODULE % "sending" + ".then(({sendMessage}) => sendMessage(...all))", chat, "yes", foreign)
+    page.has(".message.waits")
+    page.wait("document.activeElement.matches('.composer textarea')")
+    page.press("ArrowUp")
+    page.wait("document.activeElement.matches('.change textarea')")
+    page.keys("!")
+    page.press("Enter")
+    page.send("later")
+    page.js("release()")
+    arrive(ada, chat, ["later"])
+    page.push("Edit", ".refused button")
+    page.wait(FIELD + " === 'yes!'")
+    page.lacks(".unsent")
+
+
 @pytest.mark.soak
 def test_the_outbox_is_bounded_and_asks_before_an_unsafe_repeat(tab, ada):
     page = tab(ada, "talks/" + ada.chat(ada))
@@ -383,11 +404,28 @@ def test_the_outbox_outlasts_an_expired_session_but_no_sign_out_or_other_user(ta
     page.go("me")
     page.push("Sign out")
     page.has("dialog", "1 item has not been sent.")
+    page.check()
     page.submit()
     page.has(".door form")
     wait("nothing is left", lambda: page.js(STORED) == [])
     assert bob.id not in page.js("JSON.stringify(localStorage)")
     assert [one["text"] for one in messages(bob, chat)] == ["kept"]
+
+
+def test_what_waits_is_not_sent_for_a_user_who_has_signed_in_at_another_port(tab, site, ada, bob):
+    """The ports of a host share their cookies, but not their storage."""
+    chat = ada.chat(bob)
+    page = tab(ada, "talks/" + chat)
+    page.has(".empty", "No messages yet.")
+    site.cut()
+    page.send("not for bob to send")
+    page.has(".message.waits")
+    tab(bob, "reminders", site.node.port)
+    page.call("Page.bringToFront")
+    page.arrive(site.mend, "the page loads again, for bob")
+    page.has(".empty", "No messages yet.")
+    assert [(one["author"], one["text"]) for one in messages(bob, chat)] == []
+    assert ada.id not in json.dumps(page.js(STORED))
 
 
 def test_responses_that_overlap_the_sign_out_do_not_bring_the_user_back(tab, ada):

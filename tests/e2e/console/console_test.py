@@ -143,7 +143,7 @@ class Console(BrowserTest):
         page.wait("document.querySelectorAll('.reminders li').length == 1")
         page.open(self.address(1))  # the session is the cluster's
         page.sees("Water the plants")
-        self.assertRegex(page.js("document.cookie"), r"^belfry_until=\d+$")  # no script reads the tokens
+        self.assertRegex(page.js("document.cookie"), r"^belfry_until=\d+\.[0-9a-f-]{36}$")  # no script reads the tokens
         self.go(page, "me")
         self.push(page, "Sign out")
         page.sees("Username or email")
