@@ -1731,7 +1731,7 @@ JobState = TypedDict('JobState', {
     'progress': NotRequired['Any'],
     'result': NotRequired['Any'],
 })
-AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValue______________________________ | AccountEventValue_______________________________ | AccountEventValue________________________________'
+AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValueInvitationReceived | AccountEventValueInvitationEnded | AccountEventValueDoNotDisturbChanged'
 ReminderEvent: TypeAlias = 'ReminderEventValue | ReminderEventValue_'
 PresenceEvent: TypeAlias = 'PresenceEventValue | PresenceEventValue_ | PresenceEventValue__'
 QueueEvent: TypeAlias = 'QueueEventValue | QueueEventValue_'
@@ -2134,103 +2134,108 @@ AccountEventValue______ = TypedDict('AccountEventValue______', {
     'data': 'Contact',
 })
 AccountEventValue_______ = TypedDict('AccountEventValue_______', {
-    'event': "Literal['invitation.received']",
-    'id': NotRequired['str'],
-    'data': 'ReceivedInvitation',
-})
-AccountEventValue________ = TypedDict('AccountEventValue________', {
-    'event': "Literal['invitation.ended']",
-    'id': NotRequired['str'],
-    'data': 'AccountEventValue________Data',
-})
-AccountEventValue________Data = TypedDict('AccountEventValue________Data', {
-    'id': 'str',
-    'space': 'str',
-})
-AccountEventValue_________ = TypedDict('AccountEventValue_________', {
     'event': "Literal['friend.added']",
     'id': NotRequired['str'],
     'data': 'Contact',
 })
-AccountEventValue__________ = TypedDict('AccountEventValue__________', {
+AccountEventValue________ = TypedDict('AccountEventValue________', {
     'event': "Literal['friend.removed']",
     'id': NotRequired['str'],
     'data': 'Talker',
 })
-AccountEventValue___________ = TypedDict('AccountEventValue___________', {
-    'event': "Literal['do_not_disturb.changed']",
-    'id': NotRequired['str'],
-    'data': 'DoNotDisturb',
-})
-AccountEventValue____________ = TypedDict('AccountEventValue____________', {
+AccountEventValue_________ = TypedDict('AccountEventValue_________', {
     'event': "Literal['message.created']",
     'id': NotRequired['str'],
     'data': 'ChannelMessage',
 })
-AccountEventValue_____________ = TypedDict('AccountEventValue_____________', {
+AccountEventValue__________ = TypedDict('AccountEventValue__________', {
     'event': "Literal['message.changed']",
     'id': NotRequired['str'],
     'data': 'ChannelMessage',
 })
-AccountEventValue______________ = TypedDict('AccountEventValue______________', {
+AccountEventValue___________ = TypedDict('AccountEventValue___________', {
     'event': "Literal['message.deleted']",
     'id': NotRequired['str'],
-    'data': 'AccountEventValue______________Data',
+    'data': 'AccountEventValue___________Data',
 })
-AccountEventValue______________Data = TypedDict('AccountEventValue______________Data', {
+AccountEventValue___________Data = TypedDict('AccountEventValue___________Data', {
     'id': 'str',
     'channel': 'str',
 })
-AccountEventValue_______________ = TypedDict('AccountEventValue_______________', {
+AccountEventValue____________ = TypedDict('AccountEventValue____________', {
     'event': "Literal['message.direct']",
     'id': NotRequired['str'],
     'data': 'Any',
 })
-AccountEventValue________________ = TypedDict('AccountEventValue________________', {
+AccountEventValue_____________ = TypedDict('AccountEventValue_____________', {
     'event': "Literal['message.mentioned']",
     'id': NotRequired['str'],
     'data': 'Any',
 })
-AccountEventValue_________________ = TypedDict('AccountEventValue_________________', {
+AccountEventValue______________ = TypedDict('AccountEventValue______________', {
     'event': "Literal['channel.read']",
     'id': NotRequired['str'],
     'data': 'UnreadChannel',
 })
-AccountEventValue__________________ = TypedDict('AccountEventValue__________________', {
+AccountEventValue_______________ = TypedDict('AccountEventValue_______________', {
     'event': "Literal['channel.created']",
     'id': NotRequired['str'],
     'data': 'Channel',
 })
-AccountEventValue___________________ = TypedDict('AccountEventValue___________________', {
+AccountEventValue________________ = TypedDict('AccountEventValue________________', {
     'event': "Literal['channel.changed']",
     'id': NotRequired['str'],
     'data': 'Channel',
 })
-AccountEventValue____________________ = TypedDict('AccountEventValue____________________', {
+AccountEventValue_________________ = TypedDict('AccountEventValue_________________', {
     'event': "Literal['channel.shown']",
     'id': NotRequired['str'],
     'data': 'Channel',
 })
-AccountEventValue_____________________ = TypedDict('AccountEventValue_____________________', {
+AccountEventValue__________________ = TypedDict('AccountEventValue__________________', {
     'event': "Literal['channel.hidden']",
+    'id': NotRequired['str'],
+    'data': 'AccountEventValue__________________Data',
+})
+AccountEventValue__________________Data = TypedDict('AccountEventValue__________________Data', {
+    'id': 'str',
+    'space': 'str',
+})
+AccountEventValue___________________ = TypedDict('AccountEventValue___________________', {
+    'event': "Literal['channel.deleted']",
+    'id': NotRequired['str'],
+    'data': 'AccountEventValue___________________Data',
+})
+AccountEventValue___________________Data = TypedDict('AccountEventValue___________________Data', {
+    'id': 'str',
+    'space': 'str',
+})
+AccountEventValue____________________ = TypedDict('AccountEventValue____________________', {
+    'event': "Literal['conversation.created']",
+    'id': NotRequired['str'],
+    'data': 'AccountEventValue____________________Data',
+})
+AccountEventValue____________________Data = TypedDict('AccountEventValue____________________Data', {
+    'id': 'str',
+})
+AccountEventValue_____________________ = TypedDict('AccountEventValue_____________________', {
+    'event': "Literal['conversation.changed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue_____________________Data',
 })
 AccountEventValue_____________________Data = TypedDict('AccountEventValue_____________________Data', {
     'id': 'str',
-    'space': 'str',
 })
 AccountEventValue______________________ = TypedDict('AccountEventValue______________________', {
-    'event': "Literal['channel.deleted']",
+    'event': "Literal['conversation.removed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue______________________Data',
 })
 AccountEventValue______________________Data = TypedDict('AccountEventValue______________________Data', {
     'id': 'str',
-    'space': 'str',
 })
 AccountEventValue_______________________ = TypedDict('AccountEventValue_______________________', {
-    'event': "Literal['conversation.created']",
+    'event': "Literal['space.joined']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue_______________________Data',
 })
@@ -2238,7 +2243,7 @@ AccountEventValue_______________________Data = TypedDict('AccountEventValue_____
     'id': 'str',
 })
 AccountEventValue________________________ = TypedDict('AccountEventValue________________________', {
-    'event': "Literal['conversation.changed']",
+    'event': "Literal['space.changed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue________________________Data',
 })
@@ -2246,7 +2251,7 @@ AccountEventValue________________________Data = TypedDict('AccountEventValue____
     'id': 'str',
 })
 AccountEventValue_________________________ = TypedDict('AccountEventValue_________________________', {
-    'event': "Literal['conversation.removed']",
+    'event': "Literal['space.roles_changed']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue_________________________Data',
 })
@@ -2254,58 +2259,53 @@ AccountEventValue_________________________Data = TypedDict('AccountEventValue___
     'id': 'str',
 })
 AccountEventValue__________________________ = TypedDict('AccountEventValue__________________________', {
-    'event': "Literal['space.joined']",
+    'event': "Literal['space.left']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue__________________________Data',
 })
 AccountEventValue__________________________Data = TypedDict('AccountEventValue__________________________Data', {
     'id': 'str',
+    'reason': "Literal['left', 'removed', 'banned', 'deleted']",
 })
 AccountEventValue___________________________ = TypedDict('AccountEventValue___________________________', {
-    'event': "Literal['space.changed']",
+    'event': "Literal['stream.gap']",
     'id': NotRequired['str'],
     'data': 'AccountEventValue___________________________Data',
 })
 AccountEventValue___________________________Data = TypedDict('AccountEventValue___________________________Data', {
-    'id': 'str',
-})
-AccountEventValue____________________________ = TypedDict('AccountEventValue____________________________', {
-    'event': "Literal['space.roles_changed']",
-    'id': NotRequired['str'],
-    'data': 'AccountEventValue____________________________Data',
-})
-AccountEventValue____________________________Data = TypedDict('AccountEventValue____________________________Data', {
-    'id': 'str',
-})
-AccountEventValue_____________________________ = TypedDict('AccountEventValue_____________________________', {
-    'event': "Literal['space.left']",
-    'id': NotRequired['str'],
-    'data': 'AccountEventValue_____________________________Data',
-})
-AccountEventValue_____________________________Data = TypedDict('AccountEventValue_____________________________Data', {
-    'id': 'str',
-    'reason': "Literal['left', 'removed', 'banned', 'deleted']",
-})
-AccountEventValue______________________________ = TypedDict('AccountEventValue______________________________', {
-    'event': "Literal['stream.gap']",
-    'id': NotRequired['str'],
-    'data': 'AccountEventValue______________________________Data',
-})
-AccountEventValue______________________________Data = TypedDict('AccountEventValue______________________________Data', {
     'reason': 'str',
 })
-AccountEventValue_______________________________ = TypedDict('AccountEventValue_______________________________', {
+AccountEventValue____________________________ = TypedDict('AccountEventValue____________________________', {
     'event': "Literal['stream.position']",
     'id': NotRequired['str'],
     'data': 'dict[str, Any]',
 })
-AccountEventValue________________________________ = TypedDict('AccountEventValue________________________________', {
+AccountEventValue_____________________________ = TypedDict('AccountEventValue_____________________________', {
     'event': "Literal['stream.end']",
     'id': NotRequired['str'],
-    'data': 'AccountEventValue________________________________Data',
+    'data': 'AccountEventValue_____________________________Data',
 })
-AccountEventValue________________________________Data = TypedDict('AccountEventValue________________________________Data', {
+AccountEventValue_____________________________Data = TypedDict('AccountEventValue_____________________________Data', {
     'reason': 'str',
+})
+AccountEventValueInvitationReceived = TypedDict('AccountEventValueInvitationReceived', {
+    'event': "Literal['invitation.received']",
+    'id': NotRequired['str'],
+    'data': 'ReceivedInvitation',
+})
+AccountEventValueInvitationEnded = TypedDict('AccountEventValueInvitationEnded', {
+    'event': "Literal['invitation.ended']",
+    'id': NotRequired['str'],
+    'data': 'AccountEventValueInvitationEndedData',
+})
+AccountEventValueInvitationEndedData = TypedDict('AccountEventValueInvitationEndedData', {
+    'id': 'str',
+    'space': 'str',
+})
+AccountEventValueDoNotDisturbChanged = TypedDict('AccountEventValueDoNotDisturbChanged', {
+    'event': "Literal['do_not_disturb.changed']",
+    'id': NotRequired['str'],
+    'data': 'DoNotDisturb',
 })
 ReminderEventValue = TypedDict('ReminderEventValue', {
     'event': "Literal['reminder.created']",
