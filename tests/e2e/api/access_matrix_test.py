@@ -109,9 +109,11 @@ class Scene(contextlib.ExitStack):
         self.sign_outs.append(lambda: self.here.client(session["access_token"]).post("/v1/auth/logout"))
         return session
 
-    def phone(self, client):
+    def phone(self, client, only_type=None):
         service = self.keep(PushService(self.bob.get("/push/key")["public_key"], lambda: now_ms(self.cluster) / 1000))
         expect(client.post("/v1/push/subscriptions", service.subscription()), 201)
+        if only_type:
+            return lambda: str([one for one in service.received() if one["type"] == only_type]).encode()
         return posted(service)
 
     def webhook(self, user, path):
@@ -406,8 +408,10 @@ def auto_reply(s):
 
 @access("assigned reminder, at its assignee", ACCOUNT | CONSENT)
 def assignment(s):
+    """The assignments themselves are pushed at once, before any change."""
+    fired = s.phone(s.cy.client, only_type="reminder")
     s.schedule(assignee=s.cy.name)
-    return delivers(lambda word: None, s.cys_phone, "due")
+    return delivers(lambda word: None, fired, "due")
 
 
 @access("key's direct message, at its recipient", KEY | CONSENT)
