@@ -33,6 +33,7 @@ struct sqs_state {
     struct sqs_settings *settings;
     struct bytes *names, cursor;
     unsigned rounds;
+    bool walks_scopes;
     struct sqs_counts {
         int64_t visible, not_visible, delayed;
     } counts;

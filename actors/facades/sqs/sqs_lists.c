@@ -1,11 +1,14 @@
-/* ListQueues and ListDeadLetterSourceQueues: pages of the caller's topics, filtered. */
+/* ListQueues and ListDeadLetterSourceQueues: pages of the caller's topics, filtered. For a key whose scopes name its
+ * queues, those names are looked up one by one, so that no NextToken shows or tests another name. */
 #include <sys/param.h>
 
 #include "actors/facades/sqs/inner.h"
 #include "actors/queue/dead_letter_topic.h"
+#include "actors/system/api_key_scopes.h"
 #include "node/base/text.h"
 
 enum { RESULTS_MAX = 1000, PAGES_MAX = 100, TOKEN_BYTES = 256 };
+_Static_assert((int)LIMIT_SCOPES < (int)PAGES_MAX, "one request can look up all names of a key");
 
 static bool lists_sources(const struct sqs_state *st)
 {
@@ -17,6 +20,41 @@ static size_t results_max(const struct sqs_state *st)
     return st->request->max_results.is_given ? (size_t)st->request->max_results.value : RESULTS_MAX;
 }
 
+static struct bytes wanted_prefix(const struct sqs_state *st)
+{
+    return lists_sources(st) ? BYTES_NONE : st->request->prefix;
+}
+
+/* The first name in the key's scopes that sorts after the cursor; empty if there is none. */
+static enum err next_scoped_name(struct procedure *p, struct bytes *out)
+{
+    const struct sqs_state *st = p->state;
+    const struct bytes prefix = wanted_prefix(st);
+    struct bytes first = BYTES_NONE;
+    struct scopes scopes;
+    TRY(scopes_of_key(procedure_rows(p, 0), &p->caller, &scopes));
+    for (size_t i = 0; i < scopes.len; i++) {
+        const struct bytes name = scopes.list[i].name;
+        if (scopes.list[i].area == SCOPE_TOPICS && sqs_is_queue_name(name) && bytes_start_with(name, prefix) &&
+            bytes_cmp(name, st->cursor) > 0 && (first.len == 0 || bytes_cmp(name, first) < 0)) {
+            first = name;
+        }
+    }
+    *out = arena_copy(p->arena, first);
+    return OK;
+}
+
+/* If the topic exists, it is the first whose name begins with its own. */
+static void ask_for_name(struct procedure *p, struct bytes name)
+{
+    struct sqs_state *st = p->state;
+    struct list_topics *in = arena_zalloc(p->arena, sizeof *in);
+    st->cursor = name;
+    FIELD_SET(list_topics_fields, in, struct list_topics, limit, 1);
+    FIELD_SET(list_topics_fields, in, struct list_topics, prefix, name);
+    sqs_operate(p, QUEUE_LIST, in);
+}
+
 /* A page is never longer than what is still wanted, so its cursor can be the NextToken. */
 static void ask_for_page(struct procedure *p)
 {
@@ -26,11 +64,35 @@ static void ask_for_page(struct procedure *p)
     if (st->cursor.len > 0) {
         FIELD_SET(list_topics_fields, in, struct list_topics, cursor, st->cursor);
     }
-    if (!lists_sources(st) && st->request->prefix.len > 0) {
-        FIELD_SET(list_topics_fields, in, struct list_topics, prefix,
-                  facade_cut(st->request->prefix, LIMIT_TOPIC_BYTES));
+    if (wanted_prefix(st).len > 0) {
+        FIELD_SET(list_topics_fields, in, struct list_topics, prefix, facade_cut(wanted_prefix(st), LIMIT_TOPIC_BYTES));
     }
     sqs_operate(p, QUEUE_LIST, in);
+}
+
+/* Asks for more if there is more and it is wanted, and then runs the step `taking`; else the step after that. */
+static enum err ask_for_more(struct procedure *p, bool has_more, unsigned taking)
+{
+    struct sqs_state *st = p->state;
+    struct bytes name = BYTES_NONE;
+    if (st->walks_scopes) {
+        TRY(next_scoped_name(p, &name));
+        has_more = name.len > 0;
+    }
+    if (!has_more) {
+        st->cursor = BYTES_NONE;
+    }
+    if (!has_more || st->len == results_max(st) || st->rounds++ == PAGES_MAX) {
+        procedure_goto(p, taking + 1);
+        return OK;
+    }
+    if (st->walks_scopes) {
+        ask_for_name(p, name);
+    } else {
+        ask_for_page(p);
+    }
+    procedure_goto(p, taking);
+    return OK;
 }
 
 static enum err first_page(struct procedure *p)
@@ -44,15 +106,16 @@ static enum err first_page(struct procedure *p)
         return sqs_refuse(p, SQS_INVALID_PARAMETER, "The value for parameter NextToken is invalid.");
     }
     st->names = arena_alloc(p->arena, results_max(st) * sizeof *st->names);
-    ask_for_page(p);
-    return OK;
+    st->walks_scopes = !sqs_has_scope(p, BYTES_NONE, st->in->route->variant);
+    return ask_for_more(p, true, p->next);
 }
 
 static enum err is_listed(struct procedure *p, const struct topic_out *topic, bool *out)
 {
     const struct sqs_state *st = p->state;
     struct dead_letter_topic target;
-    *out = sqs_is_queue_name(topic->name) && sqs_has_scope(p, topic->name, st->in->route->variant);
+    *out = sqs_is_queue_name(topic->name) && sqs_has_scope(p, topic->name, st->in->route->variant) &&
+           (!st->walks_scopes || bytes_eq(topic->name, st->cursor));
     if (!*out || !lists_sources(st)) {
         return OK;
     }
@@ -75,15 +138,12 @@ static enum err take_page(struct procedure *p)
             st->names[st->len++] = arena_copy(p->arena, topic.name);
         }
     }
-    st->cursor = arena_copy(p->arena, buf_bytes(&p->answer.cursor));
-    if (st->cursor.len > 0 && st->len < results_max(st) && ++st->rounds < PAGES_MAX) {
-        ask_for_page(p);
-        procedure_goto(p, p->next - 1);
+    if (!st->walks_scopes) {
+        st->cursor = arena_copy(p->arena, buf_bytes(&p->answer.cursor));
     }
-    return OK;
+    return ask_for_more(p, st->cursor.len > 0, p->next - 1);
 }
 
-/* A key's cursor may name a topic that its scopes do not cover, but no more than the name. */
 static enum err list_respond(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
@@ -95,7 +155,7 @@ static enum err list_respond(struct procedure *p)
         }
         sqs_close(w, ']');
     }
-    if (st->cursor.len > 0 && (st->request->max_results.is_given || st->rounds == PAGES_MAX)) {
+    if (st->cursor.len > 0 && (st->request->max_results.is_given || st->rounds > PAGES_MAX)) {
         struct buf token = {0};
         text_base64url_add(&token, st->cursor);
         sqs_word(w, "NextToken", buf_bytes(&token));

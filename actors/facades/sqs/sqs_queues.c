@@ -129,13 +129,14 @@ static enum err create_look(struct procedure *p)
     if (err != OK) {
         return err == ERR_NOT_FOUND ? create_topic(p) : err;
     }
-    if (!sqs_may_use(p, &st->client.topic)) {
+    const bool is_owner = client_may(p, USE_MANAGE) == OK;
+    /* Also if it is shared: the caller would take it for their own, and its owner would read their messages. */
+    if (!sqs_may_use(p, &st->client.topic) || (!is_owner && !id_is_none(st->client.topic.owner))) {
         return sqs_refuse(
             p, SQS_QUEUE_EXISTS,
             "Another account has a queue with this name, and names are unique in the cluster: choose another.");
     }
     TRY(describe(p, &queue));
-    const bool is_owner = client_may(p, USE_MANAGE) == OK;
     const bool lacks_target = is_owner && wanted->dead_letter_queue.len > 0 && queue.dead_letter_queue.len == 0;
     if (lacks_target) {
         queue.dead_letter_queue = wanted->dead_letter_queue;

@@ -1,4 +1,5 @@
 """The SQS facade beyond its service model: signatures, accounts and scopes, bad input, retries, and real boto3s."""
+import base64
 import contextlib
 import json
 import os
@@ -218,6 +219,8 @@ def test_another_accounts_queue_is_refused_until_it_is_shared(cluster, ada):
         expect(ada.v1.patch(ada.topic, lists), 200)
         settle(cluster)
         assert allowed(bob.sqs, ada, bob.url) == actions | LOOKS
+        with refused("QueueAlreadyExists", text="Another account"):  # else Bob would take it for his own
+            bob.sqs.create_queue(QueueName=ada.name)
 
 
 def test_scopes(cluster):
@@ -239,6 +242,24 @@ def test_scopes(cluster):
                                     Attributes={"RedrivePolicy": json.dumps({"deadLetterTargetArn": arn})})
     with refused("AccessDenied", 403, "scope"):
         client.start_message_move_task(SourceArn=arn + "-other", DestinationArn=arn)
+
+
+def test_a_key_for_some_queues_learns_no_other_names_from_pages(cluster):
+    ada = Account(cluster)
+    own = [ada.name + suffix for suffix in ("", "-a", "-z")]
+    for name in *own[1:], *(f"{ada.name}-hidden{n}" for n in range(101)):  # more than one request looks at
+        expect(ada.v1.put("/v1/topics/" + name, {}), 201)
+    client = ada.scoped(*(f"topics:read:{name}" for name in (own[2], ada.name + "-hid", *own[:2])))
+
+    def names(page):
+        return [url.rpartition("/")[2] for url in page.get("QueueUrls", [])]
+    pages = list(client.get_paginator("list_queues").paginate(PaginationConfig={"PageSize": 1}))
+    assert not any(b"hidden" in base64.urlsafe_b64decode(page.get("NextToken", "") + "==") for page in pages)
+    assert list(map(names, pages)) == [[name] for name in own]
+    assert names(client.list_queues(QueueNamePrefix=ada.name + "-")) == own[1:]
+    for guess in "-hidden0", "-hidden999":  # only the first exists
+        token = base64.urlsafe_b64encode((ada.name + guess).encode()).decode().rstrip("=")
+        assert names(client.list_queues(NextToken=token)) == own[2:]
 
 
 # ---- the wire ----
