@@ -116,6 +116,17 @@ def test_a_late_ack_finishes_a_message_that_nobody_holds(node, ada):
     assert topic.receive() == []
 
 
+def test_a_late_ack_needs_a_receipt_that_held_the_message(ada):
+    topic = Topic(ada)
+    topic.publish("old")
+    stale = topic.take()
+    expect(ada.delete(topic.path), 204)
+    topic = Topic(ada, topic.name)
+    topic.publish("new")
+    topic.settle("nack", topic.take(), delay_ms=0)
+    assert topic.settle("ack", stale, late=True) == "gone" and topic.take()["body"] == "new"
+
+
 def test_topics_are_listed_by_prefix(ada):
     names = [Topic(ada, name).name for name in ("pre", "pre-a", "pre-b", "pre-c", "prf", "pra")]
     assert [topic["name"] for topic in ada.items("/v1/topics?prefix=pre-&limit=2")] == names[1:4]

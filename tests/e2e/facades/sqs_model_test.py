@@ -10,6 +10,7 @@ import json
 import re
 import struct
 import uuid
+from datetime import datetime, timezone
 
 import pytest
 
@@ -301,6 +302,17 @@ def permissions(a):
         queue.add_permission(Label="l", AWSAccountIds=["111122223333"], Actions=["SendMessage"])
     with refused("UnsupportedOperation"):
         queue.remove_permission(Label="l")
+
+
+@scenario
+def a_key_that_expires_while_it_is_in_use(a):
+    expires_at = datetime.fromtimestamp(now_ms(a.node) // 1000 + 600, timezone.utc).isoformat()
+    key = sqs.signing_key(a.node.signup(f"sqs{next(sqs.numbers)}"), expires_at=expires_at)
+    client = sqs.client(a.node.sqs_port, key, a.format, lambda: now_ms(a.node) / 1000)
+    client.list_queues()
+    a.passes(601)
+    with refused("InvalidClientTokenId", 403):
+        client.list_queues()
 
 
 # ---- messages ----
