@@ -96,7 +96,8 @@ class Scene(contextlib.ExitStack):
         self.bob.call(200, "PATCH", f"{self.garden.path}/roles/{self.garden.id}", {"rights": SEND})
         self.role = self.garden.role(self.ada, self.cy, rights=VIEW | INVITE | MANAGE_WEBHOOKS, history=True)
         self.channel, self.conversation = self.garden.general, self.bob.talk(self.ada)
-        self.cys_phone = self.phone(self.cy.client)
+        self.cys_service = self.push_service(self.cy.client)
+        self.cys_phone = posted(self.cys_service)
         settle(cluster)
         mail, = wait("the verification email", lambda: cluster.smtp.messages(self.email))
         self.ada.call(204, "POST", "/auth/email", {"token": re.search(r"#email=([\w-]+)", mail.get_content())[1]})
@@ -109,12 +110,10 @@ class Scene(contextlib.ExitStack):
         self.sign_outs.append(lambda: self.here.client(session["access_token"]).post("/v1/auth/logout"))
         return session
 
-    def phone(self, client, only_type=None):
+    def push_service(self, client):
         service = self.keep(PushService(self.bob.get("/push/key")["public_key"], lambda: now_ms(self.cluster) / 1000))
         expect(client.post("/v1/push/subscriptions", service.subscription()), 201)
-        if only_type:
-            return lambda: str([one for one in service.received() if one["type"] == only_type]).encode()
-        return posted(service)
+        return service
 
     def webhook(self, user, path):
         server = self.keep(Receiver())
@@ -310,12 +309,12 @@ def call(s):
 
 @access("push of a direct message", SESSION)
 def push(s):
-    return delivers(s.writer(s.conversation), s.phone(s.here.client(s.token)), "push")
+    return delivers(s.writer(s.conversation), posted(s.push_service(s.here.client(s.token))), "push")
 
 
 @access("push of a mention", SESSION | CHANNEL)
 def push_of_mention(s):
-    phone = s.phone(s.here.client(s.new_session()["access_token"]))
+    phone = posted(s.push_service(s.here.client(s.new_session()["access_token"])))
     return delivers(s.writer(s.channel, f"@{s.ada.name} "), phone, "pushed mention")
 
 
@@ -409,7 +408,8 @@ def auto_reply(s):
 @access("assigned reminder, at its assignee", ACCOUNT | CONSENT)
 def assignment(s):
     """The assignments themselves are pushed at once, before any change."""
-    fired = s.phone(s.cy.client, only_type="reminder")
+    def fired():
+        return str([one for one in s.cys_service.received() if one["type"] == "reminder"]).encode()
     s.schedule(assignee=s.cy.name)
     return delivers(lambda word: None, fired, "due")
 
