@@ -54,6 +54,15 @@ def leave_free(node, mib):
     wait("the node sees that the disk is full", lambda: "[-] disk" in node.probe("/readyz")[1])
 
 
+def deleted_bytes(node):
+    """The space that is in use, but not by a file with a name."""
+    disk, named = os.statvfs(node.data), 0
+    for path in glob.glob(node.data + "/**", recursive=True):
+        with contextlib.suppress(FileNotFoundError):
+            named += os.lstat(path).st_blocks * 512
+    return (disk.f_blocks - disk.f_bfree) * disk.f_frsize - named
+
+
 def log_in(node):
     response = node.client().post("/v1/auth/login", LOGIN)
     assert response.status == 200, response.text
@@ -84,6 +93,7 @@ def fill(node, user, free_mib=18):
                     and node.metric("belfry_log_segments") == 1 and "next.tmp" not in os.listdir(node.data + "/log"))
     leave_free(node, 30)
     wait("the pool of segments is emptied", lambda: not glob.glob(node.data + "/log/*.free"))
+    wait("their space is free", lambda: deleted_bytes(node) < MIB)  # a file loses its name before its space
     leave_free(node, free_mib)
 
 
