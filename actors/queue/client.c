@@ -16,6 +16,10 @@ static enum err load_settings(struct procedure *p)
     struct bytes packed;
     TRY(rows_get(procedure_rows(p, st->home), TABLE_TOPIC, topic_name(p), &packed));
     TRY(field_unpack(topic_fields, arena_copy(p->arena, packed), &st->topic));
+    if (st->is_meant != NULL && !st->is_meant(p)) {
+        st->topic = (struct topic){0};
+        return ERR_NOT_FOUND;
+    }
     st->shards = (unsigned)st->topic.partitions;
     return st->shards >= 1 && st->shards <= p->partitions ? OK : ERR_CORRUPT;
 }

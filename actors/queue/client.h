@@ -196,8 +196,10 @@ struct client {
     bool has_accepted;       /* the request has accepted the topic, which this replica may not show yet */
     bool accepts;            /* a facade's request that publishes or consumes, and so accepts a given topic */
     const struct step *then; /* of a facade: these steps follow a publish or a receive, in place of its response */
-    bool has_asked;          /* a receive has sent a command */
-    bool may_not_create;     /* a PUT is sent as PUT_CHANGE */
+    /* Of a facade: whether the request means `topic`. If not, the topic counts as missing. NULL: its name suffices. */
+    bool (*is_meant)(const struct procedure *p);
+    bool has_asked;      /* a receive has sent a command */
+    bool may_not_create; /* a PUT is sent as PUT_CHANGE */
     struct dead_ask dead;
     struct queue_group_ask ask;
     struct left_ask left_ask;

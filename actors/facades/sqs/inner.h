@@ -24,6 +24,7 @@ struct sqs_state {
     const struct facade_in *in;
     const struct sqs_request *request;
     struct receive_in queue; /* the input of the queue's steps: at least topic and group */
+    struct bytes account;    /* the queue's owner, as the request names it */
     /* Of sqs_messages.c. A single message is a batch of one. */
     const struct sqs_entry *entries;
     size_t len;
@@ -45,7 +46,9 @@ struct sqs_state {
 enum err sqs_begin(struct procedure *p) MUST_USE;
 /* Makes this the request's queue, if the key's scopes allow the action on it. */
 enum err sqs_choose_queue(struct procedure *p, struct bytes name) MUST_USE;
-/* The first step of an action with a QueueUrl: both of these. */
+/* From now on only two queues exist for the request: the caller's own, and one whose owner has this id. */
+void sqs_choose_account(struct procedure *p, struct bytes account);
+/* The first step of an action with a QueueUrl: all of these. */
 enum err sqs_begin_with_queue(struct procedure *p);
 /* The step after client_find_fresh: the caller must be one of the queue's users. */
 enum err sqs_found(struct procedure *p);
@@ -58,6 +61,8 @@ static inline void sqs_operate(struct procedure *p, enum queue_op op, const void
 
 /* Whether the key has all scopes of a route's variant for the queue, or with SQS_ANY_SCOPE one of them. */
 bool sqs_has_scope(struct procedure *p, struct bytes name, int variant);
+/* A topic that was given to the caller is not their own until they accept it: its giver has chosen who may read it. */
+bool sqs_is_own(const struct procedure *p, const struct topic *topic);
 bool sqs_may_use(const struct procedure *p, const struct topic *topic);
 enum err sqs_missing(struct procedure *p, const char *parameter) MUST_USE;
 /* A number that was not sent passes. */
@@ -69,7 +74,7 @@ bool sqs_is_queue_name(struct bytes name);
 bool sqs_is_fifo(struct bytes name);
 /* These return arena memory. */
 struct bytes sqs_format(struct procedure *p, const char *format, ...) PRINTF_LIKE(2, 3);
-struct bytes sqs_url(struct procedure *p, struct bytes name);
+struct bytes sqs_url(struct procedure *p, struct id owner, struct bytes name);
 struct bytes sqs_arn(struct procedure *p, struct bytes name);
 /* The queue's name, or nothing if this is not the ARN of a queue. */
 struct bytes sqs_arn_name(struct bytes arn);

@@ -4,7 +4,7 @@
 #include "actors/facades/sqs/inner.h"
 #include "actors/system/api_key_scopes.h"
 
-/* Names are unique in the cluster, so the account in a URL or an ARN means nothing. */
+/* Names are unique in the cluster, so the account in an ARN means nothing. */
 #define ACCOUNT "000000000000"
 #define FIFO_SUFFIX ".fifo"
 enum { NAME_CHARS = 80 };
@@ -47,13 +47,15 @@ struct bytes sqs_format(struct procedure *p, const char *format, ...)
     return bytes_of(text, len);
 }
 
-struct bytes sqs_url(struct procedure *p, struct bytes name)
+struct bytes sqs_url(struct procedure *p, struct id owner, struct bytes name)
 {
     const struct facade_request *request = ((const struct sqs_state *)p->state)->in->request;
     const struct bytes host = facade_cut(request->headers[SQS_HOST], 300);
     bool is_secure = request->secure || bytes_is(request->headers[SQS_FORWARDED_PROTO], "https");
-    return sqs_format(p, "http%s://%.*s/" ACCOUNT "/%.*s", is_secure ? "s" : "", (int)host.len,
-                      host.ptr == NULL ? "" : (const char *)host.ptr, SQS_QUOTE(name));
+    char account[ID_TEXT_BYTES];
+    id_format(owner, account);
+    return sqs_format(p, "http%s://%.*s/%.*s/%.*s", is_secure ? "s" : "", (int)host.len,
+                      host.ptr == NULL ? "" : (const char *)host.ptr, ID_TEXT_BYTES, account, SQS_QUOTE(name));
 }
 
 struct bytes sqs_arn(struct procedure *p, struct bytes name)
@@ -157,6 +159,38 @@ enum err sqs_choose_queue(struct procedure *p, struct bytes name)
     return OK;
 }
 
+bool sqs_is_own(const struct procedure *p, const struct topic *topic)
+{
+    return id_eq(topic->owner, p->caller.account) && !topic->is_given;
+}
+
+static bool is_of_account(const struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    char owner[ID_TEXT_BYTES];
+    if (sqs_is_own(p, &st->client.topic)) {
+        return true;
+    }
+    id_format(st->client.topic.owner, owner);
+    return bytes_eq(st->account, bytes_of(owner, sizeof owner));
+}
+
+void sqs_choose_account(struct procedure *p, struct bytes account)
+{
+    struct sqs_state *st = p->state;
+    st->account = account;
+    st->client.is_meant = is_of_account;
+}
+
+/* Removes the last segment of a path, with the slash before it, and returns it. */
+static struct bytes cut_last_segment(struct bytes *path)
+{
+    const uint8_t *slash = memrchr(path->ptr, '/', path->len), *end = path->ptr + path->len;
+    const uint8_t *start = slash == NULL ? path->ptr : slash + 1;
+    path->len = slash == NULL ? 0 : (size_t)(slash - path->ptr);
+    return bytes_of(start, (size_t)(end - start));
+}
+
 /* Older clients of the query format post to the queue's URL, and send no QueueUrl. */
 enum err sqs_begin_with_queue(struct procedure *p)
 {
@@ -168,10 +202,14 @@ enum err sqs_begin_with_queue(struct procedure *p)
         TRY(url.len > 1 ? OK : sqs_missing(p, "QueueUrl"));
     }
     url.len -= url.len > 0 && url.ptr[url.len - 1] == '/';
-    const uint8_t *slash = memrchr(url.ptr, '/', url.len);
-    struct bytes name = slash == NULL ? url : bytes_of(slash + 1, (size_t)(url.ptr + url.len - slash - 1));
+    struct bytes rest = url;
+    const struct bytes name = cut_last_segment(&rest), account = cut_last_segment(&rest);
     if (!sqs_is_queue_name(name)) {
         return sqs_refuse(p, SQS_INVALID_ADDRESS, "The address %.*s is not the URL of a queue.", SQS_QUOTE(url));
+    }
+    const bool is_host = bytes_is(rest, "http:/") || bytes_is(rest, "https:/");
+    if (account.len > 0 && !is_host) {
+        sqs_choose_account(p, account);
     }
     return sqs_choose_queue(p, name);
 }

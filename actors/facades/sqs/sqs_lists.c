@@ -25,6 +25,13 @@ static struct bytes wanted_prefix(const struct sqs_state *st)
     return lists_sources(st) ? BYTES_NONE : st->request->prefix;
 }
 
+/* A list has the queues of one account. Clients take those of ListQueues for their own. */
+static struct id listed_owner(const struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    return lists_sources(st) ? st->client.topic.owner : p->caller.account;
+}
+
 /* The first name in the key's scopes that sorts after the cursor; empty if there is none. */
 static enum err next_scoped_name(struct procedure *p, struct bytes *out)
 {
@@ -114,7 +121,9 @@ static enum err is_listed(struct procedure *p, const struct topic_out *topic, bo
 {
     const struct sqs_state *st = p->state;
     struct dead_letter_topic target;
-    *out = sqs_is_queue_name(topic->name) && sqs_has_scope(p, topic->name, st->in->route->variant) &&
+    const bool is_given = FIELD_HAS(topic_out_fields, topic, struct topic_out, accepted) && !topic->accepted;
+    *out = id_eq(topic->owner, listed_owner(p)) && !is_given && sqs_is_queue_name(topic->name) &&
+           sqs_has_scope(p, topic->name, st->in->route->variant) &&
            (!st->walks_scopes || bytes_eq(topic->name, st->cursor));
     if (!*out || !lists_sources(st)) {
         return OK;
@@ -151,7 +160,7 @@ static enum err list_respond(struct procedure *p)
     if (st->len > 0 || lists_sources(st)) {
         sqs_open(w, lists_sources(st) ? "queueUrls" : "QueueUrls", '[');
         for (size_t i = 0; i < st->len; i++) {
-            sqs_text(w, w.is_xml ? "QueueUrl" : NULL, sqs_url(p, st->names[i]));
+            sqs_text(w, w.is_xml ? "QueueUrl" : NULL, sqs_url(p, listed_owner(p), st->names[i]));
         }
         sqs_close(w, ']');
     }

@@ -55,7 +55,7 @@ static enum err check_dead_letter_queue(struct procedure *p)
     }
     enum err err = topic_find(procedure_rows(p, partition_of_name(name, p->partitions)), name, &target);
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    if (err == ERR_NOT_FOUND || !id_eq(target.owner, p->caller.account)) {
+    if (err == ERR_NOT_FOUND || !sqs_is_own(p, &target)) {
         reason = "Dead letter target does not exist";
     } else if (bytes_eq(name, st->queue.topic)) {
         reason = "A queue cannot be its own dead-letter queue";
@@ -72,7 +72,7 @@ static enum err check_dead_letter_queue(struct procedure *p)
 static enum err respond_with_url(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
-    sqs_text(sqs_response_begin(p->reply, st->in), "QueueUrl", sqs_url(p, st->queue.topic));
+    sqs_text(sqs_response_begin(p->reply, st->in), "QueueUrl", sqs_url(p, st->client.topic.owner, st->queue.topic));
     sqs_response_end(p->reply, st->in);
     return procedure_done(p);
 }
@@ -129,15 +129,14 @@ static enum err create_look(struct procedure *p)
     if (err != OK) {
         return err == ERR_NOT_FOUND ? create_topic(p) : err;
     }
-    const bool is_owner = client_may(p, USE_MANAGE) == OK;
     /* Also if it is shared: the caller would take it for their own, and its owner would read their messages. */
-    if (!sqs_may_use(p, &st->client.topic) || (!is_owner && !id_is_none(st->client.topic.owner))) {
+    if (!sqs_is_own(p, &st->client.topic)) {
         return sqs_refuse(
             p, SQS_QUEUE_EXISTS,
             "Another account has a queue with this name, and names are unique in the cluster: choose another.");
     }
     TRY(describe(p, &queue));
-    const bool lacks_target = is_owner && wanted->dead_letter_queue.len > 0 && queue.dead_letter_queue.len == 0;
+    const bool lacks_target = wanted->dead_letter_queue.len > 0 && queue.dead_letter_queue.len == 0;
     if (lacks_target) {
         queue.dead_letter_queue = wanted->dead_letter_queue;
     }
@@ -147,7 +146,7 @@ static enum err create_look(struct procedure *p)
                           "A queue already exists with the same name and a different value for attribute %s",
                           attribute);
     }
-    if (lacks_target || (is_owner && st->rounds > 0)) {
+    if (lacks_target || st->rounds > 0) {
         TRY(check_dead_letter_queue(p));
         put_group(p);
     }
@@ -165,6 +164,7 @@ static enum err url_begin(struct procedure *p)
     TRY(sqs_begin(p));
     TRY(st->request->queue_name.ptr != NULL ? sqs_choose_queue(p, st->request->queue_name)
                                             : sqs_missing(p, "QueueName"));
+    sqs_choose_account(p, st->request->queue_owner);
     return client_find_fresh(p);
 }
 

@@ -64,6 +64,7 @@ static const struct member request_members[] = {
           SQS_LIST_MAX),
     TEXTS(LIST, "MessageAttributeNames", "MessageAttributeName", sqs_request, message_attribute_names, SQS_LIST_MAX),
     SCALAR(TEXT, "QueueName", sqs_request, queue_name),
+    SCALAR(TEXT, "QueueOwnerAWSAccountId", sqs_request, queue_owner),
     SCALAR(TEXT, "QueueNamePrefix", sqs_request, prefix),
     SCALAR(TEXT, "NextToken", sqs_request, next_token),
     SCALAR(NUMBER, "MaxResults", sqs_request, max_results),

@@ -491,7 +491,8 @@ def beanstalkd(s):
 
 def receiving(s, key, topic, **more):
     signer = Signer(key, lambda: now_ms(s.cluster) / 1000)
-    return Request(s.ports["sqs"], signer, "ReceiveMessage", {"QueueUrl": topic, **more})
+    url = topic.replace("/topics/", f"/{s.bob.id}/")
+    return Request(s.ports["sqs"], signer, "ReceiveMessage", {"QueueUrl": url, **more})
 
 
 @access("`sqs` signature", KEY | TOPIC)

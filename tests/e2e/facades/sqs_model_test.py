@@ -175,8 +175,10 @@ def creating_and_deleting(a):
     with refused("NonExistentQueue"):
         a.get_queue_url(QueueName=name)
     url = a.create_queue(QueueName=name, tags={"team": "a&b"})["QueueUrl"]
-    assert url == f"http://127.0.0.1:{a.node.sqs_port}/000000000000/{name}"
+    owner = a.v1.get("/v1/users/me").json["id"]
+    assert url == f"http://127.0.0.1:{a.node.sqs_port}/{owner}/{name}"
     assert a.get_queue_url(QueueName=name)["QueueUrl"] == url
+    assert a.get_queue_url(QueueName=name, QueueOwnerAWSAccountId=owner)["QueueUrl"] == url
     assert a.list_queue_tags(QueueUrl=url)["Tags"] == {"team": "a&b"}
     found = a.get_queue_attributes(QueueUrl=url, AttributeNames=["All"])["Attributes"]
     assert abs(int(found.pop("CreatedTimestamp")) - now_ms(a.node) / 1000) < 300 and found.pop("LastModifiedTimestamp")

@@ -7,6 +7,7 @@ import re
 import socket
 import subprocess
 import time
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -223,6 +224,37 @@ def test_another_accounts_queue_is_refused_until_it_is_shared(cluster, ada):
             bob.sqs.create_queue(QueueName=ada.name)
 
 
+@pytest.mark.parametrize("how", ["shared", "given", "abandoned"])
+def test_a_name_alone_finds_no_strangers_queue(cluster, how):
+    eve, bob = Account(cluster), Account(cluster)
+    owner = {"shared": eve.v1.user["id"], "given": bob.v1.user["id"], "abandoned": str(uuid.UUID(int=0))}[how]
+    expect(eve.v1.patch(eve.topic, {"publish": [bob.name], "consume": ["*"]}), 200)
+    if how == "given":
+        expect(eve.v1.patch(eve.topic, {"owner": bob.name}), 200)
+    if how == "abandoned":
+        expect(eve.v1.delete("/v1/users/me"), 204)
+    settle(cluster)
+    assert bob.sqs.list_queues()["QueueUrls"] == [bob.url]
+    with refused("QueueAlreadyExists"):
+        bob.sqs.create_queue(QueueName=eve.name)
+    for account in {}, {"QueueOwnerAWSAccountId": "000000000000"}:
+        with refused("NonExistentQueue"):
+            bob.sqs.get_queue_url(QueueName=eve.name, **account)
+    origin = f"http://127.0.0.1:{bob.port}"
+    for action, more in ((bob.sqs.send_message, {"MessageBody": "secret"}), (bob.sqs.receive_message, {}),
+                         (bob.sqs.get_queue_attributes, {})):
+        with refused("NonExistentQueue"):
+            action(QueueUrl=f"{origin}/000000000000/{eve.name}", **more)
+    url = bob.sqs.get_queue_url(QueueName=eve.name, QueueOwnerAWSAccountId=owner)["QueueUrl"]
+    assert url == f"{origin}/{owner}/{eve.name}"
+    for each in url, f"{origin}/{eve.name}":
+        bob.sqs.send_message(QueueUrl=each, MessageBody="meant")
+    received = bob.sqs.receive_message(QueueUrl=url, MaxNumberOfMessages=10)["Messages"]
+    assert [message["Body"] for message in received] == ["meant"] * 2
+    settle(cluster)
+    assert (url in bob.sqs.list_queues()["QueueUrls"]) == (how == "given"), "a receive accepts a given queue"
+
+
 def test_scopes(cluster):
     ada = Account(cluster)
     other = ada.sqs.create_queue(QueueName=ada.name + "-other")["QueueUrl"]
@@ -293,7 +325,7 @@ def test_a_url_has_the_host_and_scheme_that_the_client_used(cluster):
     ada = Account(cluster)
     headers = {"Host": "queue.example", "X-Forwarded-Proto": "https"}
     url = ada.request("GetQueueUrl", {"QueueName": ada.name}, headers=headers).send().json["QueueUrl"]
-    assert url == "https://queue.example/000000000000/" + ada.name
+    assert url == f"https://queue.example/{ada.v1.user['id']}/{ada.name}"
     ada.sqs.send_message(QueueUrl=url, MessageBody="x")
     assert ada.bodies() == ["x"]
 
