@@ -19,9 +19,17 @@ static enum err find_own(const struct channel *channel, struct id account, struc
     return OK;
 }
 
-/* Anybody may be admitted, so that moderators can share a private channel. Other changes need a higher role. */
+/* Whether the member, who reads the channel from reads_ms on, only keeps that when the channel becomes private. */
+static bool keeps_view(const struct override_in *in, const struct override *before, int64_t reads_ms)
+{
+    return in->allow == (before->allow | RIGHT_VIEW) && in->deny == before->deny && reads_ms != INT64_MAX &&
+           (!in->history || reads_ms == 0);
+}
+
+/* As for a role, the member must rank below `who`. The exceptions open nothing that is closed to the member: they let
+ * moderators make a channel private without locking out themselves and their peers, and leave it. */
 enum err member_override_check(struct command_context *ctx, const struct standing *who, const struct channel *channel,
-                               const struct override_in *in, int64_t *out_ms)
+                               const struct override_in *in, bool is_new, int64_t *out_ms)
 {
     struct standing target;
     struct override before;
@@ -36,16 +44,17 @@ enum err member_override_check(struct command_context *ctx, const struct standin
         return OK; /* the denials of a former member */
     }
     TRY(err);
-    bool only_grants = in->deny == before.deny && (before.allow & ~in->allow) == 0;
-    if (!only_grants && target.position >= who->position && !id_eq(in->role, who->member.id)) {
-        return context_limit(ctx, ERR_FORBIDDEN,
-                             "This member's highest role is not below yours: ask somebody with a higher role");
-    }
     TRY(standing_in(ctx->rows, &target, channel, &rights, out_ms));
     if (rights == 0) {
         *out_ms = INT64_MAX;
     }
-    return OK;
+    bool is_below = target.position < who->position || who->member.owner;
+    bool gives_up = id_eq(in->role, who->member.id) && in->deny == before.deny && (in->allow & ~before.allow) == 0;
+    if (is_below || gives_up || (is_new ? in->deny == 0 : keeps_view(in, &before, *out_ms))) {
+        return OK;
+    }
+    return context_limit(ctx, ERR_FORBIDDEN,
+                         "This member's highest role is not below yours: ask somebody with a higher role");
 }
 
 enum err member_overrides_note(struct rows *rows, struct id space, struct id account)

@@ -10,9 +10,10 @@
 enum { MEMBER_OVERRIDES_SINCE = 3 }; /* command version */
 
 /* Checks that `who` may give the account `in->role` this override. *out_ms is the time from which that account reads
- * the channel now, or INT64_MAX. Errors: ERR_NOT_FOUND, it is no member; ERR_FORBIDDEN. */
+ * the channel now, or INT64_MAX. `is_new`: the channel is being created. Errors: ERR_NOT_FOUND, it is no member;
+ * ERR_FORBIDDEN. */
 enum err member_override_check(struct command_context *ctx, const struct standing *who, const struct channel *channel,
-                               const struct override_in *in, int64_t *out_ms) MUST_USE;
+                               const struct override_in *in, bool is_new, int64_t *out_ms) MUST_USE;
 /* The member goes. Call it after member_erase. */
 enum err member_overrides_leave(struct command_context *ctx, struct id space, struct id account) MUST_USE;
 /* The account is deleted. */

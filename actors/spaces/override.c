@@ -207,14 +207,14 @@ struct target {
 
 /* Errors: ERR_NOT_FOUND, the id is of no role and no member; ERR_FORBIDDEN. */
 static enum err find_target(struct command_context *ctx, const struct standing *who, const struct channel *channel,
-                            const struct override_in *in, struct target *out)
+                            const struct override_in *in, bool is_new, struct target *out)
 {
     struct id_pair key = id_pair(who->space, in->role);
     *out = (struct target){0};
     enum err err = record_load(ctx->rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &out->role);
     if (err == ERR_NOT_FOUND) {
         out->is_member = true;
-        return member_override_check(ctx, who, channel, in, &out->member_ms);
+        return member_override_check(ctx, who, channel, in, is_new, &out->member_ms);
     }
     TRY(err);
     return out->role.position < who->position ? OK : ERR_FORBIDDEN;
@@ -262,7 +262,7 @@ enum err override_put(struct command_context *ctx, const void *raw, struct reply
     struct before before = {.others_len = 0};
     unsigned rights;
     TRY(channel_manage(ctx, in->id, &who, &channel, &rights));
-    TRY(find_target(ctx, &who, &channel, in, &target));
+    TRY(find_target(ctx, &who, &channel, in, false, &target));
     TRY(check_words(in, reply));
     TRY(guard_folder_command(ctx, in));
     enum err err = say(ctx, in, &target, rights, &before, &channel);
@@ -289,7 +289,7 @@ static enum err add_initial(struct command_context *ctx, const struct standing *
 {
     struct target target;
     struct before before = {.others_len = 0};
-    enum err err = find_target(ctx, who, channel, in, &target);
+    enum err err = find_target(ctx, who, channel, in, true, &target);
     if (err == ERR_NOT_FOUND || target.is_member != in->member) {
         return reply_invalid(reply, "/overrides", "not_a_role",
                              "An override must name a role of this community or, with \"member\": true, a member");

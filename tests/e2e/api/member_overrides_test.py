@@ -95,6 +95,25 @@ def test_a_moderator_creates_a_channel_for_peers(server, team):
     assert amy.invalid("POST", garden.path + "/channels", body) == ("/overrides", "not_a_role")
 
 
+def test_a_moderator_opens_nothing_to_themselves_or_a_peer(server, team):
+    amy, ben, cat, garden, board = team
+    moderators, dan = garden.role(ben, cat, rights=MANAGE_CHANNELS), User(server)
+    dan.call(200, "POST", garden.path + "/join")
+    amy.say(board, "earlier")
+    override(amy, board, ben, allow=VIEW)
+    override(ben, board, cat, 403, allow=VIEW)
+    amy.call(200, "PUT", f"/channels/{board}/overrides/{moderators}", {"allow": VIEW})
+    amy.call(204, "DELETE", f"/channels/{board}/overrides/{ben.id}")
+    for user in ben, cat:
+        override(ben, board, user, 403, allow=VIEW, history=True)
+        override(ben, board, user, 403, allow=VIEW | MANAGE_CHANNELS)  # it would outlast the role
+        override(ben, board, user, allow=VIEW)
+        assert "earlier" not in user.texts(board)
+        override(ben, garden.general, user, allow=VIEW, history=True)  # none is hidden
+    override(ben, board, dan, allow=VIEW)
+    ben.call(204, "DELETE", f"/channels/{board}/overrides/{ben.id}")
+
+
 def test_a_denial_wins_and_nobody_lifts_their_own(team):
     amy, ben, _, garden, _ = team
     muted = garden.role(ben, rights=MANAGE_CHANNELS)
