@@ -43,18 +43,34 @@ static void frame_free(struct frame *frame)
 
 static void start_next(struct chat_socket *socket);
 
-/* The product's client expects no response. It gets one only if the chat pipeline refuses its message. */
+/* Why a valid message was lost, or NULL. After a 5xx it may have reached some of its recipients, or all. */
+static const char *loss_of(int status)
+{
+    if (status == (int)err_status(ERR_TOPIC_FULL)) {
+        return "The message was not sent: the pipeline is full";
+    }
+    if (status == (int)err_status(ERR_RATE_LIMITED)) {
+        return "The message was not sent: too many requests, try again later";
+    }
+    return status >= 500 ? "The message may not have been sent: the server is unavailable, try again later" : NULL;
+}
+
+/* The product's client expects no response. It gets one only if its message is lost. */
 static void on_answered(struct inner_request *inner, const struct http_reply *reply)
 {
     struct frame *frame = container_of(inner, struct frame, inner);
     struct chat_socket *socket = frame->socket;
-    if (reply->status == (int)err_status(ERR_TOPIC_FULL)) {
-        websocket_send(socket->websocket,
-                       BYTES_LIT("{\"error\":\"The message was not sent: the pipeline is full\",\"$type\":\"Error\"}"),
-                       true);
+    const char *loss = loss_of(reply->status);
+    if (loss != NULL) {
+        struct buf error = {0};
+        buf_printf(&error, "{\"error\":\"%s\",\"$type\":\"Error\"}", loss);
+        websocket_send(socket->websocket, buf_bytes(&error), true);
+        buf_free(&error);
     }
     frame_free(frame);
-    start_next(socket);
+    if (loss == NULL || conn_flush(websocket_conn(socket->websocket))) { /* a failed flush frees the socket */
+        start_next(socket);
+    }
 }
 
 static void start_next(struct chat_socket *socket)

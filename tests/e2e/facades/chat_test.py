@@ -1,10 +1,11 @@
 """The facade of the chat with user scripts: its protocol as its web client speaks it."""
+import contextlib
 import json
 import time
 
 import ws
 from belfry import SLOW
-from facade import FacadeTest, claims
+from facade import FacadeTest, claims, facade_cluster, until_no_majority
 
 
 class ChatTest(FacadeTest):
@@ -80,3 +81,28 @@ class Chat(ChatTest):
     def test_a_bad_token(self):
         refused = self.socket("nothing")
         self.assertEqual(refused.hear(), {"message": "Failed to authenticate user, please try again"})
+
+
+class LostMessages(ChatTest):
+    flags = ("--partitions", "1", "--limits", "write=3/3600")
+
+    def test_a_rate_limit_is_reported(self):
+        (ann, _), (_, bob_id) = self.enter("ann"), self.enter("bob")
+        with contextlib.closing(self.socket(ann)) as talks:
+            for _ in range(4):
+                self.send(talks, "hello", bob_id)
+            self.assertEqual(self.hears(talks), {
+                "error": "The message was not sent: too many requests, try again later", "$type": "Error"})
+
+    def test_an_outage_is_reported(self):
+        cluster, (self.facade_port, *_) = facade_cluster("chat", 3, "--partitions", "1", "--workers", "1")
+        self.addCleanup(cluster.close)
+        (ann, ann_id), (bob, bob_id) = self.enter("ann"), self.enter("bob")
+        with contextlib.closing(self.socket(ann)) as talks, contextlib.closing(self.socket(bob)) as answers:
+            self.send(answers, "hello", ann_id)
+            self.assertEqual(self.hears(talks)["msg"], "hello")
+            for i in 1, 2:
+                cluster.kill(i)
+            until_no_majority(lambda: self.product().get("/users", headers={"dm874_jwt": ann}))
+            self.send(talks, "lost", bob_id)
+            self.assertIn("may not have been sent", self.hears(talks)["error"])
