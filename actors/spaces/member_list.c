@@ -119,10 +119,11 @@ struct member_page {
     struct reply *reply;
 };
 
-/* *out has no names if the account is being deleted, or is not fetched yet. */
+/* *out has no names if the account is being deleted, is not fetched yet, or its partition is down. */
 static enum err load_account(struct query_context *ctx, struct id id, struct account *out)
 {
-    enum err err = account_find(ctx->rows(ctx, id_partition(id)), id, out);
+    struct rows *rows = ctx->rows(ctx, id_partition(id));
+    enum err err = rows == NULL ? ERR_NOT_FOUND : account_find(rows, id, out);
     if (err == ERR_NOT_FOUND) {
         *out = (struct account){0};
         return OK;
@@ -307,6 +308,9 @@ enum err member_list_query(struct query_context *ctx, const void *raw, struct re
                                .left = in->limit > 0 ? (size_t)in->limit : LIMIT_PAGE_DEFAULT,
                                .rows_left = LIMIT_SCAN_ROWS,
                                .reply = reply};
+    if (page.rows == NULL) { /* the community's own partition is down */
+        return ERR_NO_QUORUM;
+    }
     TRY(read_cursor(ctx->arena, in->cursor, in->id, &after));
     TRY(standing_check(page.rows, NULL, in->id, &ctx->caller, 0, &who));
     reply->fields = member_out_fields;

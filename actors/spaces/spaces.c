@@ -95,7 +95,7 @@ static const struct op ops[] = {
      "Leave a community or a group conversation", ASK, .steps = member_leave_steps},
     {MEMBER_LIST, OP_QUERY, OP_PAGE, ROLE_USER, 200, "list_members", METHOD_GET, "/v1/spaces/{id}/members",
      "List members by username; q filters by username or nickname prefix", IN(list_members_fields, list_members_in),
-     .out = member_out_fields, .address = member_list_address, .query = member_list_query},
+     .out = member_out_fields, .address = member_list_address, .query = member_list_query, .tolerates_outages = true},
     {MEMBER_PATCH, OP_PROCEDURE, OP_MERGE_PATCH, ROLE_USER, 200, "patch_member", METHOD_PATCH,
      "/v1/spaces/{id}/members/{member}", "Change a member's nickname", PATCH_MEMBER, .steps = member_patch_steps},
     {MEMBER_REMOVE, OP_PROCEDURE, 0, ROLE_USER, 204, "remove_member", METHOD_DELETE, "/v1/spaces/{id}/members/{member}",

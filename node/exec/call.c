@@ -309,7 +309,7 @@ static void start_query(struct call *call)
     call->read.last = node->data_partitions;
     if ((call->op->flags & OP_ALL_PARTITIONS) == 0) {
         err = call->op->address(&call->caller, call->in, call->arena, node->data_partitions, &address);
-        if (call->op->tolerates_outages) {
+        if (call->op->tolerates_outages && call->op->type == OP_STREAM) {
             call->read.required = address.partition;
         } else if (address.partition != PROCEDURE_ALL_PARTITIONS) {
             call->read.first = call->read.last = address.partition;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "node/exec/leaderless.h"
 #include "node/exec/query.h"
 #include "node/exec/query_input.h"
 #include "node/remote/views.h"
@@ -80,9 +81,13 @@ struct reader_context {
 static struct rows *context_rows(struct query_context *ctx, unsigned partition)
 {
     const struct reader_context *ours = container_of(ctx, struct reader_context, ctx);
-    CHECK(query_may_read(ctx, ours->query->ask.first, ours->query->ask.last, partition));
-    struct views *views = ours->query->ask.views;
-    struct rows *remote = views == NULL ? NULL : views_rows(views, partition);
+    const struct long_ask *ask = &ours->query->ask;
+    CHECK(query_may_read(ctx, ask->first, ask->last, partition));
+    if (ask->op->tolerates_outages &&
+        query_skips_partition(node_worker_of(ask->worker)->node, ask->op, ask->first, ask->last, partition)) {
+        return NULL;
+    }
+    struct rows *remote = ask->views == NULL ? NULL : views_rows(ask->views, partition);
     return remote != NULL ? remote : &ours->partitions[partition].rows;
 }
 

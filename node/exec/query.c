@@ -6,11 +6,13 @@
 #include "node/base/memo.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
+#include "node/exec/leaderless.h"
 #include "node/time/stamp.h"
 
 struct worker_context {
     struct query_context ctx;
     struct node_worker *worker;
+    const struct op *op;
     unsigned first, last;
     struct remote_rows remote;
 };
@@ -19,18 +21,22 @@ static struct rows *context_rows(struct query_context *ctx, unsigned partition)
 {
     const struct worker_context *ours = container_of(ctx, struct worker_context, ctx);
     CHECK(query_may_read(ctx, ours->first, ours->last, partition));
+    if (query_skips_partition(ours->worker->node, ours->op, ours->first, ours->last, partition)) {
+        return NULL;
+    }
     struct rows *remote = ours->remote.find(ours->remote.data, partition);
     return remote != NULL ? remote : snapshot_rows(ours->worker, partition);
 }
 
-static struct worker_context context_of(struct node_worker *worker, const struct caller *caller, struct arena *arena,
-                                        unsigned first, unsigned last, struct remote_rows remote)
+static struct worker_context context_of(struct node_worker *worker, const struct op *op, const struct caller *caller,
+                                        struct arena *arena, unsigned first, unsigned last, struct remote_rows remote)
 {
     const struct node *node = worker->node;
     struct stamp now = stamp_now(node);
     return (struct worker_context){
         {arena, *caller, now.now_ms, now.wall_ms, node->data_partitions, context_rows, NULL, upgrade_version(node)},
         worker,
+        op,
         first,
         last,
         remote};
@@ -39,7 +45,7 @@ static struct worker_context context_of(struct node_worker *worker, const struct
 enum err query_run(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,
                    struct arena *arena, unsigned first, unsigned last, struct remote_rows remote, struct reply *reply)
 {
-    struct worker_context ctx = context_of(worker, caller, arena, first, last, remote);
+    struct worker_context ctx = context_of(worker, op, caller, arena, first, last, remote);
     TRY(snapshot_renew(worker));
     return op->query(&ctx.ctx, in, reply);
 }
@@ -48,7 +54,7 @@ enum err query_stream(struct node_worker *worker, const struct op *op, const str
                       struct arena *arena, uint64_t *cursor, struct stream_memory *memory, struct remote_rows remote,
                       size_t room, struct buf *out)
 {
-    struct worker_context ctx = context_of(worker, caller, arena, 0, worker->node->data_partitions, remote);
+    struct worker_context ctx = context_of(worker, op, caller, arena, 0, worker->node->data_partitions, remote);
     if (memory->memo->of != worker->reader_seq || memory->memo->held > LIMIT_MEMO_BYTES) {
         memo_clear(memory->memo);
         memory->memo->of = worker->reader_seq;

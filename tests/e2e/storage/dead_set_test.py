@@ -96,7 +96,10 @@ def in_the_lost_time(w):
     w.gus = sets.signup(sets.username("gus", lost), kept)
     w.unseen = sets.signup(sets.username("unseen", lost), lost)
     w.fays_key = ok(w.fay.post("/v1/api-keys", {"name": "fay"}))
-    ok(w.fay.post(community_in(kept, w.ada, "kept") + "/join"))
+    w.kept_club = community_in(kept, w.ada, "kept")
+    ok(w.fay.post(w.kept_club + "/join"))
+    for user in w.ada, w.fay:
+        ok(user.patch("/v1/users/me", {"first_name": "Named"}))
     w.hals_name, w.bobs_name = sets.username("hal-renamed", lost), sets.username("bob-renamed", kept)
     ok(w.hal.put("/v1/users/me/username", {"username": w.hals_name}))
     ok(w.bob.put("/v1/users/me/username", {"username": w.bobs_name}))
@@ -220,6 +223,18 @@ def test_a_reserve_does_without_a_watched_tube_that_is_down(outage):
         assert connection.put(b"job")[0] == "INSERTED"
         assert connection.say("reserve-with-timeout 0")[-1] == b"job"
         assert connection.say("reserve-with-timeout 0") == ["TIMED_OUT"]
+
+
+def test_a_member_list_lacks_only_the_names_that_are_down(outage):
+    w = outage
+
+    def names(query=""):
+        members = ok(w.ada.get(f"{w.kept_club}/members?names=true{query}"))["items"]
+        return {member["id"]: member.get("first_name") for member in members}
+
+    assert names() == {id_of(w.ada): "Named", id_of(w.fay): None}
+    assert names("&q=named") == {id_of(w.ada): "Named"}
+    expect(w.ada.get(w.club + "/members?names=true"), 503)
 
 
 def test_a_password_reset_that_must_wait_holds_up_no_other(outage):
