@@ -131,6 +131,27 @@ static struct curl_slist *lines_of(struct http_post *post)
     return lines;
 }
 
+/* Appends part of a URL as browsers send it. */
+static void add_escaped(struct buf *out, struct bytes part)
+{
+    for (size_t at = 0; at < part.len; at++) {
+        uint8_t c = part.ptr[at];
+        buf_printf(out, c <= ' ' || c >= 0x80 ? "%%%02X" : "%c", c);
+    }
+}
+
+/* libcurl encodes a host and a path that are not ASCII, but sends a query as it is. */
+static void set_document_url(CURL *handle, const char *url)
+{
+    struct buf escaped = {0};
+    size_t query = strcspn(url, "?");
+    buf_add(&escaped, url, query);
+    add_escaped(&escaped, bytes_str(url + query));
+    buf_add_char(&escaped, 0);
+    (void)curl_easy_setopt(handle, CURLOPT_URL, (const char *)escaped.ptr);
+    buf_free(&escaped);
+}
+
 static void begin(struct http_client *client, struct http_post *post)
 {
     CURL *handle = curl_easy_init();
@@ -147,6 +168,9 @@ static void begin(struct http_client *client, struct http_post *post)
                                                                 .ctx = post,
                                                                 .connect_ms = LIMIT_POST_CONNECT_MS,
                                                                 .whole_ms = is_get ? post->get_ms : LIMIT_POST_MS});
+    if (is_get) {
+        set_document_url(handle, (const char *)post->url.ptr);
+    }
     (void)curl_easy_setopt(handle, CURLOPT_PRIVATE, post);
     CHECK(curl_easy_setopt(handle, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK);
     (void)curl_easy_setopt(handle, CURLOPT_OPENSOCKETDATA, post);
@@ -391,10 +415,7 @@ void http_url_resolve(const char *base, struct bytes reference, struct buf *out)
     struct buf text = {0};
     char *resolved = NULL;
     CHECK(url != NULL);
-    for (size_t at = 0; at < reference.len; at++) { /* as browsers do */
-        uint8_t c = reference.ptr[at];
-        buf_printf(&text, c <= ' ' || c >= 0x80 ? "%%%02X" : "%c", c);
-    }
+    add_escaped(&text, reference);
     buf_add_char(&text, 0);
     if (curl_url_set(url, CURLUPART_URL, base, 0) == CURLUE_OK &&
         curl_url_set(url, CURLUPART_URL, (const char *)text.ptr, 0) == CURLUE_OK &&

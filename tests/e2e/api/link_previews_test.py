@@ -60,6 +60,13 @@ def test_open_graph_with_a_relative_image_after_a_redirect(ada, site):
     assert (site.requests.count("/short"), site.requests.count("/pages/a%20b.gif")) == (1, 1)
 
 
+def test_a_query_is_sent_percent_encoded(ada, site):
+    page = site.pages[urlsplit(site.add("<title>Found</title>")).path]
+    site.pages["/find?q=%E6%97%A5%C3%A9&r=%20"] = page
+    url = site.origin + "/find?q=日é&r=%20"
+    assert preview(ada, url).items() >= {"status": "ok", "url": url, "title": "Found"}.items()
+
+
 PAGES = {
     "plain": ("<title>plain</title>", {}),
     "card": ('<title>no</title><meta name="twitter:title" content="card">', {}),
