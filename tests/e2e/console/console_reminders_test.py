@@ -134,6 +134,29 @@ def test_an_assignees_late_tick_finishes_no_other_occurrence(server, tab):
         page.has(".news", f"Next: January {day}, 2099 8:00")
 
 
+def test_an_assignees_tick_whose_response_is_lost_finishes_one_occurrence(server, tab):
+    ada, bob = User(server, "ada"), User(server, "bob")
+    path = create(ada, {**PILLS, "assignee": bob.name})
+    page = tab(bob)
+    page.has(".what", "Pills")
+    page.js("""(() => {
+        const real = fetch
+        window.statuses = []
+        window.fetch = async (url, options) => {
+            const response = await real(url, options)
+            if (options.method === "PATCH" && statuses.push(response.status) === 1) throw new TypeError("lost")
+            return response
+        }
+    })()""")
+    page.push("", ".tick")
+    page.wait("statuses.length > 1")
+    page.has(".what", "Pills")
+    page.lacks(".not-saved")
+    statuses = page.js("statuses")
+    assert statuses[0] == 200 and set(statuses[1:]) == {412}, "If-Match stops a repeat, however late it is"
+    assert ada.call("GET", path)["due_at"] == "2099-01-06T08:00:00.000Z"
+
+
 def test_links_in_the_ringing_bar_fit_a_phone(server, tab):
     ada = User(server, "ada")
     path = create(ada, {**PILLS, "content": " ".join(f"https://{letter * 40}.example.org/" for letter in "abc")})
