@@ -10,6 +10,7 @@
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
+#include "storage/map_size.h"
 
 enum { WEEK_S = 7 * 86400 };
 
@@ -30,7 +31,6 @@ static const struct cure faults[] = {
     {"cluster", "This node is fenced because another cluster has precedence: stop it, and start it with an empty data "
                 "directory to join that cluster."},
     {"disk", "The disk is nearly full: free some space. Writes resume automatically."},
-    {"quota", "--state-quota-mib is reached: delete data, or raise the quota."},
     {0}};
 /* What may come from nodes that are missing, or passes. */
 static const struct cure states[] = {
@@ -168,6 +168,17 @@ static bool say_first(const struct cure *cures, const struct readiness *found, s
     return cures->check != NULL;
 }
 
+static bool say_state_full(const struct node *node, const struct readiness *found, struct buf *out)
+{
+    if (!fails(found, "quota")) {
+        return false;
+    }
+    buf_add_str(out, readiness_map_limits_state(node)
+                         ? "The state fills this process's address space: delete data, or use " MAP_SIZE_REMEDY "."
+                         : "--state-quota-mib is reached: delete data, or raise the quota.");
+    return true;
+}
+
 bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
@@ -177,7 +188,7 @@ bool advice_write(struct node *node, struct buf *out)
         return true;
     }
     readiness_now(node, &found);
-    return say_first(faults, &found, out) ||
+    return say_first(faults, &found, out) || say_state_full(node, &found, out) ||
            say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
            member_health_advise(node, out) || say_first(states, &found, out) || say_leaderless(node, out) ||
            say_files(node, out) || say_unlinked(node, out) || say_soon(node, out) || say_lost_files(node, out);

@@ -11,6 +11,7 @@
 #include "node/partition/holding.h"
 #include "node/peers/peers.h"
 #include "node/peers/runs.h"
+#include "storage/map_size.h"
 
 /* A node that joins a small cluster is about to get every partition, and is not ready before that, within bounds. */
 static bool awaits_replicas(const struct node *node)
@@ -83,6 +84,12 @@ static void check_leaders(struct node *node, struct readiness *out)
     readiness_add(out, led && (partition_is_in_contact(node) || is_lagging), "leaders", why);
 }
 
+bool readiness_map_limits_state(const struct node *node)
+{
+    uint64_t configured = (uint64_t)node->config.state_quota_mib << 20;
+    return map_size_quota(map_size_bytes(), configured) != configured;
+}
+
 /* Checks the threads of log and state. */
 static void check_storage(struct node *node, struct readiness *out)
 {
@@ -97,7 +104,9 @@ static void check_storage(struct node *node, struct readiness *out)
     readiness_add(out, !node_disk_is_low(node), "disk",
                   "disk_full: new data is refused until space is freed; writes resume automatically");
     readiness_add(out, !atomic_load(&node->state_full), "quota",
-                  "disk_full: --state-quota-mib is reached, new data is refused");
+                  readiness_map_limits_state(node)
+                      ? "disk_full: the state fills this process's address space, new data is refused"
+                      : "disk_full: --state-quota-mib is reached, new data is refused");
     readiness_add(out, !durable_failed(node->durable), "durable points",
                   "a checkpoint failed to sync the state: check the disk and restart the node");
 }

@@ -9,6 +9,9 @@ bool readiness_is_led(struct node *node);
 /* Whether this node has applied everything that is committed, except what is just on its way. */
 bool readiness_has_applied(struct node *node);
 
+/* Whether the state's limit comes from a small address space, and not from --state-quota-mib. */
+bool readiness_map_limits_state(const struct node *node);
+
 void readiness_now(struct node *node, struct readiness *out);
 /* Writes the checks as lines of text: those that fail, with the damage, or with `verbose` all. Returns the number of
  * checks that fail. */

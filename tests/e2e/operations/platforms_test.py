@@ -1,4 +1,5 @@
 """Unusual machines: another page size, little address space, and a system on which tools/deps cannot install."""
+import contextlib
 import os
 import re
 import shutil
@@ -6,6 +7,7 @@ import subprocess
 
 import pytest
 
+from harness import wait
 from harness.cli import belfry, operate
 from harness.client import expect
 from harness.node import Node
@@ -59,6 +61,29 @@ def test_with_little_address_space_a_node_takes_a_smaller_map(limit_gib, quota_g
         ada = node.login("ada")
         expect(ada.post("/v1/reminders", {"title": "milk"}), 201)
         assert {item["title"] for item in expect(ada.get("/v1/reminders"), 200)["items"]} == {"tea", "milk"}
+    finally:
+        node.close()
+
+
+def test_a_full_map_is_not_blamed_on_the_quota():
+    last_page_at, pages = 136, (3600 << 20) // 4096  # in each of LMDB's two meta pages
+    node = Node("--partitions", "2")
+    try:
+        node.start().stop()
+        with open(os.path.join(node.data, "state/data.mdb"), "r+b") as sparse:
+            sparse.truncate(pages * 4096)
+            for page in 0, 1:
+                os.pwrite(sparse.fileno(), (pages - 1).to_bytes(8, "little"), page * 4096 + last_page_at)
+        node.prefix = ["prlimit", f"--as={24 << 30}"]
+        node.listen = f"127.0.0.1:{node.port}"
+        node.launch()
+
+        def checks():
+            with contextlib.suppress(ConnectionError), contextlib.closing(node.client()) as client:
+                text = client.get("/readyz").text
+                return "[-] quota" in text and text
+        for text in wait("the state is full", checks), belfry("status", "--data", node.data).stdout:
+            assert "address space" in text and "--state-quota-mib" not in text
     finally:
         node.close()
 
