@@ -5,6 +5,7 @@
 
 #include "node/base/text.h"
 #include "node/base/url_secrets.h"
+#include "node/codec/otlp_response.h"
 #include "node/core/config_list.h"
 
 struct setting_out {
@@ -37,8 +38,13 @@ struct settings_list {
 static void add_item(void *data, const struct config_item *item)
 {
     struct buf value = {0};
-    buf_add(&value, item->value.ptr, text_utf8_prefix(item->value));
-    url_hide_secrets(&value, 0);
+    struct bytes text = bytes_of(item->value.ptr, text_utf8_prefix(item->value));
+    if (strcmp(item->name, "otlp-url") == 0) {
+        url_add_without_tokens(&value, text, OTLP_TRACES_PATH);
+    } else {
+        buf_add_bytes(&value, text);
+        url_hide_secrets(&value, 0);
+    }
     struct setting_out out = {.set.has = field_bit(5) - 1,
                               .name = bytes_str(item->name),
                               .value = buf_bytes(&value),

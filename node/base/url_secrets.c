@@ -86,6 +86,21 @@ void url_add_without_secrets(struct buf *out, struct bytes url)
     }
 }
 
+void url_add_without_tokens(struct buf *out, struct bytes url, const char *usual_path)
+{
+    struct buf clean = {0};
+    url_add_without_secrets(&clean, url);
+    if (clean.len > 0) {
+        size_t scheme = scheme_len(buf_bytes(&clean));
+        size_t origin = scheme + find_any(skip(buf_bytes(&clean), scheme), "/?#");
+        struct bytes rest = skip(buf_bytes(&clean), origin), path = bytes_of(rest.ptr, find_any(rest, "?#"));
+        buf_add(out, clean.ptr, origin);
+        buf_add_bytes(out, path.len <= 1 || bytes_is(path, usual_path) ? path : BYTES_LIT("/" URL_HIDDEN));
+        buf_add_str(out, path.len < rest.len ? "?" URL_HIDDEN : "");
+    }
+    buf_free(&clean);
+}
+
 /* The length of the quoted value at the start of `rest`, which follows the opening quote; 0: it has no end in its line.
  * A password may contain quotes, so the closing one is the first that no part of a word follows. */
 static size_t quoted_len(struct bytes rest)

@@ -27,4 +27,7 @@ struct otlp_outcome otlp_judge(unsigned status, struct bytes body, unsigned span
 /* The pause after so many failures in a row, the first being 1: exponential with jitter, and at least Retry-After. */
 int64_t otlp_pause_ms(unsigned failures, int64_t retry_after_s, uint64_t random);
 
+/* Where collectors usually take traces. */
+#define OTLP_TRACES_PATH "/v1/traces"
+
 #endif

@@ -216,7 +216,7 @@ static void log_outcome(struct node *node, enum otlp_verdict verdict, unsigned s
     }
     tracer->verdict = verdict;
     tracer->status = status;
-    url_add_without_secrets(&url, bytes_str(node->config.otlp_url));
+    url_add_without_tokens(&url, bytes_str(node->config.otlp_url), OTLP_TRACES_PATH);
     log_text(node->log, verdict == OTLP_ACCEPTED ? LOG_INFO : LOG_WARN, messages[verdict], "%.*s %s", (int)url.len,
              (const char *)url.ptr, why);
     buf_free(&url);

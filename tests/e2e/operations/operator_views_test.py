@@ -13,9 +13,11 @@ from shared_fixtures import node_fixture
 node = node_fixture("--partitions", "2")
 
 
-def test_settings_follow_a_reload_and_hide_credentials(tmp_path):
+@pytest.mark.parametrize("rest, shown", [("/v1/traces?key=hunter2&hunter2", "/v1/traces?***"),
+                                         ("/hunter2/v1/traces", "/***")])
+def test_settings_follow_a_reload_and_hide_credentials(tmp_path, rest, shown):
     config = tmp_path / "belfry.conf"
-    config.write_text("backup-keep = 3\notlp-url = http://user:hunter2@127.0.0.1:1/v1/traces?key=hunter2\n")
+    config.write_text(f"backup-keep = 3\notlp-url = http://user:hunter2@127.0.0.1:1{rest}\n")
     with contextlib.closing(Node("--partitions", "2", "--config", str(config))) as node:
         admin = administrator(node.start())
 
@@ -27,7 +29,7 @@ def test_settings_follow_a_reload_and_hide_credentials(tmp_path):
 
         assert [settings()[name] for name in ("backup-keep", "partitions", "signup", "otlp-url")] == [
             ("3", False, True), ("2", False, False), ("open", True, True),
-            ("http://***@127.0.0.1:1/v1/traces?key=***", False, False)]
+            ("http://***@127.0.0.1:1" + shown, False, False)]
         config.write_text("backup-keep = 4\n")
         node.send_signal(signal.SIGHUP)
         wait("the reload shows", lambda: settings()["backup-keep"][0] == "4")
