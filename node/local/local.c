@@ -106,6 +106,26 @@ static bool read_options(struct local_cluster *cluster)
     return true;
 }
 
+/* While a node runs, its ports decide those of all nodes, whatever the options say. */
+static void adopt_running_ports(struct local_cluster *cluster)
+{
+    for (unsigned i = 0; i < cluster->len; i++) {
+        unsigned port, sqs_port;
+        if (!local_node_ports(&cluster->nodes[i], &port, &sqs_port) || port <= i) {
+            continue;
+        }
+        port -= i;
+        sqs_port = sqs_port > i ? sqs_port - i : 0;
+        if (port != cluster->port || (cluster->sqs_port != 0 && sqs_port != cluster->sqs_port)) {
+            (void)fputs("belfry: the running nodes keep their ports: stop them all to change --port or --sqs-port\n",
+                        stderr);
+        }
+        cluster->port = port;
+        cluster->sqs_port = sqs_port;
+        return;
+    }
+}
+
 /* ---- start ---- */
 
 static bool create_directory(const char *path)
@@ -375,6 +395,7 @@ int local_command(struct line *line)
     }
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     block_signals(&cluster.signals);
+    adopt_running_ports(&cluster);
     set_defaults(&cluster);
     if (!start_missing(&cluster)) {
         stop_nodes(&cluster, false);

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -78,6 +79,31 @@ pid_t local_node_pid(const struct local_node *node)
         (void)close(fd);
     }
     return listener.pid;
+}
+
+bool local_node_ports(const struct local_node *node, unsigned *out_port, unsigned *out_sqs_port)
+{
+    static const char host[] = "localhost:";
+    char path[64], *word = NULL, *end;
+    size_t cap = 0;
+    bool is_listen = false;
+    *out_port = *out_sqs_port = 0;
+    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)local_node_pid(node));
+    FILE *words = fopen(path, "re");
+    if (words == NULL) {
+        return false;
+    }
+    /* The user's own flags come after --peer-listen. */
+    while (getdelim(&word, &cap, 0, words) > 0 && strcmp(word, "--peer-listen") != 0) {
+        if (is_listen && strncmp(word, host, strlen(host)) == 0) {
+            unsigned port = (unsigned)strtoul(word + strlen(host), &end, 10);
+            *(*end == 0 ? out_port : out_sqs_port) = port;
+        }
+        is_listen = strcmp(word, "--listen") == 0;
+    }
+    free(word);
+    (void)fclose(words);
+    return *out_port != 0;
 }
 
 bool local_node_has_stopped(struct local_node *node)

@@ -103,6 +103,17 @@ def test_it_survives_a_kill_stops_at_ctrl_c_and_keeps_its_data(local):
     wait("no node outlives the command", lambda: not local.pids())
 
 
+def test_running_nodes_keep_their_ports(local):
+    succeeds(*local.words, "--detach", "--", *CHEAP)
+    os.kill(local.pids()[1], signal.SIGKILL)
+    wait("node 1 has ended", lambda: 1 not in local.pids())
+    done = belfry(*local.words[:-1], ports.free_range(3, 1000), "--detach", "--", *CHEAP, status=0)
+    assert "keep their ports" in done.stderr
+    for i in range(3):
+        assert f"node {i + 1}: http://localhost:{local.port + i} " in done.stdout
+        assert Client(local.port + i).get("/livez").status == 200
+
+
 @pytest.mark.parametrize("offset", [1, 1002])
 def test_a_port_in_use_is_named_and_no_node_stays(local, offset):
     with socket.create_server(("127.0.0.1", local.port + offset)):
