@@ -4,11 +4,14 @@
  * so the last one stays. Of contacts the pairs know, which may be in any partition; there a later name has a later
  * time. */
 #include "actors/auth/auth.h"
+#include "actors/events/limits.h"
 #include "actors/events/relay.h"
 #include "actors/people/inner.h"
 #include "node/base/walk.h"
 
 enum { STEP = 100 };
+/* A step sends STEP parcels and one that begins the next step, and a command may take a whole batch of steps. */
+_Static_assert((STEP + 1) * LIMIT_RELAY_BATCH <= RELAY_SENDS, "the steps of one command can all send");
 
 struct renamed {
     struct fieldset set;
