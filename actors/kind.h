@@ -93,7 +93,8 @@ struct op {
     /* OP_STREAM without steps: it is asked again after so much time, too, and whenever it is asked, other streams go
      * first (node/api/streams.h). 0: commits alone wake it. */
     uint16_t every_ms;
-    /* OP_STREAM without steps: it reads all partitions, but opens if only that of its address is available. */
+    /* OP_STREAM without steps: it reads all partitions, but opens if only that of its address is available.
+     * OP_QUERY: it reads all partitions, and gets NULL rows for those that are down (node/exec/leaderless.h). */
     bool tolerates_outages;
     uint32_t body_max; /* bytes, LIMIT_BODY_BYTES_MIN to LIMIT_BODY_BYTES_MAX: 413; 0: LIMIT_BODY_BYTES */
     uint8_t since;     /* command version (versions.h); 0: 1. Of an alarm's procedure: it waits until then */
