@@ -447,15 +447,15 @@ class Memory(NodeTest):
         """Streams share what they read until the next commit, and there may be none for long."""
         amy = self.node.signup("amy")
         begin = self.expect(amy.get("/v1/channels/%s/messages" % amy.user["id"]), 200).json["position"]
-        for n in range(800):
+        for n in range(1600):
             self.expect(amy.post("/v1/users/me/posts", {"text": "%d " % n + "x" * 16000}), 201)
         before = self.node.anonymous_kib() >> 10
         stream = Stream(self.node.port, amy.token, "?channels=%s.%s" % (amy.user["id"], begin))
         self.addCleanup(stream.close)
-        for n in range(800):
+        for n in range(1600):
             self.assertTrue(stream.next().data["text"].startswith("%d " % n))
         if not SANITIZER:  # sanitizers keep what was freed
-            self.assertLess((self.node.anonymous_kib() >> 10) - before, 8)  # MB, of 13
+            self.assertLess((self.node.anonymous_kib() >> 10) - before, 16)  # MB, of 26
 
 
 class ManyPartitions(NodeTest):
