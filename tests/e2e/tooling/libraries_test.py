@@ -77,3 +77,8 @@ def test_an_archive_with_another_digest_is_not_bundled(tmp_path):
 def test_a_failed_download_names_the_ways_out(tmp_path):
     output = bundle_with_npm(tmp_path, "exit 1")
     assert "npm pack htm@3.1.1" in output and f"{tmp_path}/downloads" in output and "-DBELFRY_CONSOLE=OFF" in output
+
+
+def test_a_build_without_the_console_embeds_no_file(tmp_path):
+    subprocess.run([ROOT / "node/console/embed", tmp_path / "files.c"], check=True)
+    assert "console_files[] = {\n    {0}};" in (tmp_path / "files.c").read_text()
