@@ -12,10 +12,10 @@
 #define BELFRY_DRILL_DIR "../share/belfry/drill"
 #endif
 
-/* In an installation, or else in the checkout whose build directory has the binary. */
+/* In an installation, or else in a build directory. */
 static bool find_program(const char *binary, char out[PATH_MAX])
 {
-    static const char *const places[] = {BELFRY_DRILL_DIR, "../tools/lib"};
+    static const char *const places[] = {BELFRY_DRILL_DIR, "drill-files"};
     const char *slash = strrchr(binary, '/');
     for (size_t i = 0; slash != NULL && i < ARRAY_LEN(places); i++) {
         (void)snprintf(out, PATH_MAX, "%.*s/%s/belfry_drill.py", (int)(slash - binary), binary, places[i]);
