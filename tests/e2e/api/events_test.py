@@ -225,8 +225,11 @@ class Streams(NodeTest):
         self.open(kim)
         self.expect(kim.get("/v1/events"), 429)
 
-    @pytest.mark.asan
+    @pytest.mark.soak
     @pytest.mark.release  # only that build can show what memory stays behind
+    def test_2000_at_random_leave_no_memory_behind(self):
+        self.test_2000_at_random()
+
     def test_2000_at_random(self):
         chance = random.Random(1)
         clients = [self.node.signup("many%d" % i) for i in range(2000 // STREAMS_EACH)]
