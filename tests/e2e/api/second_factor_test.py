@@ -13,7 +13,6 @@ from belfry import Client, Node, NodeTest, wait_until
 from cluster import Cluster, ClusterTest
 from facade import Product
 from harness import free_ports
-from power_journal import SHIM
 from wall_clock import YEAR, can_lie
 
 GUESSES = int(os.environ.get("GUESSES", "300"))
@@ -266,7 +265,6 @@ class Secret(FactorTest, unittest.TestCase):
             self.expect(login(node, name, code=app.code()), 200)
 
 
-@unittest.skipUnless(os.path.exists(SHIM), "the shim that lies about the time is in the release build")
 class Clocks(FactorTest, unittest.TestCase):
     """A wall clock that jumps: codes go by the cluster's date, which does not follow it."""
     expect = NodeTest.expect

@@ -6,17 +6,15 @@ import random
 import re
 import shutil
 import socket
-import sysconfig
 import tempfile
 import threading
 import time
 
 from belfry import SLOW, Node
 from cluster import ClusterTest
-from harness import free_ports
+from harness import free_ports, preload
 from harness.cli import belfry, succeeds
 
-FAKETIME = "/usr/lib/%s/faketime/libfaketime.so.1" % sysconfig.get_config_var("MULTIARCH")  # of the package faketime
 
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
 SMALL_LOG = ("--log-segment-mib", "4", "--log-keep-mib", "0", "--durable-interval-ms", "200")
@@ -147,7 +145,8 @@ class Heal(ClusterTest):
         cluster = self.cluster(3)
         user = cluster.signup(0, "tick")
         cluster.kill(2)
-        cluster.nodes[2].prefix = ["env", "LD_PRELOAD=" + FAKETIME, "FAKETIME=+10m", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
+        cluster.nodes[2].prefix = ["env", "LD_PRELOAD=" + preload.faketime(), "FAKETIME=+10m",
+                                   "FAKETIME_DONT_FAKE_MONOTONIC=1"]
         cluster.launch(2)
         due = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 300))
         reminder = self.expect(user.post("/v1/reminders", {"title": "in five minutes", "due_at": due}), 201).json["id"]

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from harness import wait
+from harness import preload, wait
 from harness.cli import belfry, operate
 from harness.client import expect
 from harness.node import Node
@@ -32,7 +32,7 @@ def large_pages(tmp_path_factory):
     shim = tmp_path_factory.mktemp("shim") / "sysconf.so"
     subprocess.run(["gcc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-xc", "-", "-o", shim], input=SYSCONF.encode(),
                    check=True)
-    return {**os.environ, "LD_PRELOAD": str(shim)}
+    return {**os.environ, "LD_PRELOAD": preload.checked(shim)}
 
 
 @pytest.mark.parametrize("command", [SERVE, [*SERVE, "--check-config"], ["restore", "backup", "--key-file", "key"],

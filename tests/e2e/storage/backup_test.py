@@ -17,6 +17,7 @@ import unittest
 from backups import hashes
 from belfry import BINARY, Node, NodeTest, SLOW, fill_log
 from events import Stream
+from harness import preload
 from harness.cli import belfry, succeeds
 from restored_rows import check_restored_rows
 
@@ -253,7 +254,7 @@ class Backup(NodeTest):
         for i in range(30):
             user.post("/v1/reminders", {"title": "t%d" % i})
         printed = hashes(succeeds("backup", file, "--data", self.node.data, "--key-file", self.key))
-        shim = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "power_shim.so")
+        shim = preload.library("power_shim")
         for step in range(1, 120):
             node = Node()
             self.addCleanup(node.close)

@@ -9,7 +9,7 @@ import shutil
 import power_journal
 import pytest
 
-from harness import Cluster, Node, wait
+from harness import Cluster, Node, preload, wait
 from harness.cli import belfry, succeeds
 
 FLAGS = ("--partitions", "2", "--log-segment-mib", "4")
@@ -109,7 +109,8 @@ def test_a_stopped_node_compacts_when_it_starts(node):
 
 
 def shim(node, **settings):
-    settings |= {"LD_PRELOAD": power_journal.SHIM, "POWER_DIR": node.data, "POWER_JOURNAL": node.dir + "/journal"}
+    settings |= {"LD_PRELOAD": preload.library("power_shim"), "POWER_DIR": node.data,
+                 "POWER_JOURNAL": node.dir + "/journal"}
     return ["env", *(f"{name}={value}" for name, value in settings.items())]
 
 

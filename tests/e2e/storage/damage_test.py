@@ -7,8 +7,8 @@ import struct
 import time
 
 from belfry import Node, NodeTest, SLOW, wait_until
+from harness import preload
 from harness.cli import belfry
-from power_journal import SHIM
 
 PAGE = 4096
 BRANCH, LEAF = 1, 2
@@ -17,7 +17,7 @@ ENTRY, HARD_STATE = 4, 2
 
 def run(*args, kill_at=None):
     """kill_at: the process ends before that sync or change of a directory (not in sanitizer builds)."""
-    env = dict(os.environ, LD_PRELOAD=SHIM, POWER_KILL_AT=str(kill_at)) if kill_at else None
+    env = dict(os.environ, LD_PRELOAD=preload.library("power_shim"), POWER_KILL_AT=str(kill_at)) if kill_at else None
     return belfry(*args, env=env)
 
 

@@ -6,7 +6,7 @@ import time
 import unittest
 
 from belfry import Node, NodeTest, SLOW, fill_log, wait_until
-from power_journal import SHIM
+from harness import preload
 
 SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]
 
@@ -206,7 +206,8 @@ class Failing(NodeTest):
 
     def start_with_shim(self):
         node = self.node
-        node.prefix = ["env", "LD_PRELOAD=" + SHIM, "POWER_DIR=" + node.data, "POWER_JOURNAL=" + node.dir + "/journal", "POWER_FAULT=" + self.fault]
+        node.prefix = ["env", "LD_PRELOAD=" + preload.library("power_shim"), "POWER_DIR=" + node.data,
+                       "POWER_JOURNAL=" + node.dir + "/journal", "POWER_FAULT=" + self.fault]
         try:
             node.start()
         finally:

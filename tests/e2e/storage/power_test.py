@@ -18,9 +18,9 @@ import traceback
 import unittest
 
 from belfry import Node
-from harness import wait
+from harness import preload, wait
 from harness.cli import belfry
-from power_journal import CREATE, DIR_SYNC_END, MKDIR, RENAME, SHIM, SYNC_BEGIN, SYNC_END, UNLINK, WRITE, Disk, journal
+from power_journal import CREATE, DIR_SYNC_END, MKDIR, RENAME, SYNC_BEGIN, SYNC_END, UNLINK, WRITE, Disk, journal
 
 IMAGES = int(os.environ.get("IMAGES", "60"))
 # Without what is kept for other replicas the log is dropped, and its files are recycled, while it is recorded.
@@ -40,7 +40,7 @@ class Recording:
         self.lock = threading.Lock()
 
     def start(self):
-        os.environ["LD_PRELOAD"] = SHIM
+        os.environ["LD_PRELOAD"] = preload.library("power_shim")
         try:
             self.node.start()
         finally:

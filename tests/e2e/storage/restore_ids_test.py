@@ -3,20 +3,18 @@ import contextlib
 import datetime
 import json
 import socket
-import sysconfig
 import time
 
 import beanstalkd_clients
 import pytest
 from events import Stream
-from harness import Node, free_ports, settings, wait
+from harness import Node, free_ports, preload, settings, wait
 from harness.cli import succeeds
 from harness.client import ok
 from shared_fixtures import closing_fixture
 from webhook_receiver import LOOPBACK, Receiver
 
 pytestmark = pytest.mark.release
-FAKETIME = f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}/faketime/libfaketime.so.1"
 TOPIC = "/v1/topics/orders"
 
 
@@ -240,7 +238,8 @@ def test_a_restore_a_day_later_changes_no_timestamp(site, receiver):
     wait("the webhook is disabled", lambda: site.call("GET", "/v1/users/me/webhook").get("disabled_at"))
     file = site.back_up()
     before = timestamps(len(receiver.requests) + 1)
-    site.restore(file, prefix=["env", "LD_PRELOAD=" + FAKETIME, "FAKETIME=+1d", "FAKETIME_DONT_FAKE_MONOTONIC=1"])
+    site.restore(file, prefix=["env", "LD_PRELOAD=" + preload.faketime(), "FAKETIME=+1d",
+                               "FAKETIME_DONT_FAKE_MONOTONIC=1"])
     wait("it is tomorrow", lambda: is_tomorrow(site.call("POST", "/v1/reminders", {"title": "t"})["created_at"]))
     assert timestamps(len(receiver.requests) + 1) == pytest.approx(before, abs=60)  # dates slew by milliseconds
     site.call("POST", TOPIC + "/groups/new/receive", {})

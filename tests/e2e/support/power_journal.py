@@ -3,9 +3,6 @@ import os
 import shutil
 import struct
 
-from belfry import BINARY
-
-SHIM = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "power_shim.so")
 CREATE, WRITE, SYNC_BEGIN, SYNC_END, DIR_SYNC_BEGIN, DIR_SYNC_END, RENAME, UNLINK, MKDIR, TRUNCATE = range(1, 11)
 ZEROS, SECTOR, HARD_STATE = 1, 512, 2
 

@@ -3,9 +3,8 @@ import os
 import struct
 import tempfile
 
-from belfry import BINARY
+from harness import preload
 
-SHIM = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "wall_shim.so")
 S, HOUR, DAY, YEAR = 1000, 3600 * 1000, 24 * 3600 * 1000, 365 * 24 * 3600 * 1000
 
 
@@ -17,6 +16,6 @@ def can_lie(node):
         with open(path, "r+b" if os.path.exists(path) else "wb") as f:
             f.write(struct.pack("<q", int(ms)))
     jump(0)
-    node.prefix = ["env", "LD_PRELOAD=" + SHIM, "WALL_FILE=" + path]
+    node.prefix = ["env", "LD_PRELOAD=" + preload.library("wall_shim"), "WALL_FILE=" + path]
     node.jump = jump
     return node

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from belfry import BINARY
+from harness import preload
 from rig.simulation.scenarios import SCENARIOS
 
 pytestmark = [pytest.mark.release, pytest.mark.simulated]
@@ -57,7 +58,7 @@ print(*events)
 
 def test_a_thread_can_wait_for_another_in_pthread_once(tmp_path):
     """Two workers of a node do that when both start libuv's thread pool."""
-    environment = {"LD_PRELOAD": str(Path(BINARY).with_name("simulation_shim.so")), "PYTHONPATH": ROOT / "tools/lib"}
+    environment = {"LD_PRELOAD": preload.library("simulation_shim"), "PYTHONPATH": ROOT / "tools/lib"}
     done = subprocess.run([sys.executable, "-c", TWO_CALLERS_OF_ONCE], cwd=tmp_path, env=environment, text=True,
                           stdout=subprocess.PIPE, timeout=60)
     assert done.stdout == "initialized returned returned\n"

@@ -13,20 +13,17 @@ import os
 import re
 import shutil
 import socket
-import sysconfig
 import tarfile
 from pathlib import Path
 
 import pytest
 
 from belfry import SLOW
-from harness import Client, Cluster, Node, free_ports, wait
+from harness import Client, Cluster, Node, free_ports, preload, wait
 from harness.cli import belfry, succeeds
 from harness.client import ok
-from power_journal import SHIM
 
 FIXTURES = Path(__file__).resolve().parents[2] / "fixtures" / "first-layout"
-FAKETIME = f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}/faketime/libfaketime.so.1"
 SINGLE, CLUSTER = (json.loads((FIXTURES / name).read_text()) for name in ("single.json", "cluster.json"))
 FACADES = ("tasks", "remindme", "beanstalkd")
 MESSAGE_HEAD_GROWTH = 16  # bytes; a topic's `bytes` counts them
@@ -301,7 +298,7 @@ def test_directory_migrates(stopped_node, fixture):
 @pytest.mark.release
 def test_directory_migrates_twenty_years_later(stopped_node):
     later = datetime.timedelta(days=20 * 365)
-    clock = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"+{later.days}d", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+    clock = {"LD_PRELOAD": preload.faketime(), "FAKETIME": f"+{later.days}d", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
              "NO_FAKE_STAT": "1"}
     assert belfry("migrate", "--data", unpack("stopped", stopped_node.data), env=os.environ | clock).returncode == 0
     stopped_node.prefix = ["env", *(f"{name}={value}" for name, value in clock.items())]
@@ -343,7 +340,7 @@ def test_migration_killed_at_each_step(stopped_node, tmp_path, key):
     states = set()
     for step in itertools.count(1):
         shutil.copytree(original, data)
-        env = os.environ | {"LD_PRELOAD": SHIM, "POWER_KILL_AT": str(step)}
+        env = os.environ | {"LD_PRELOAD": preload.library("power_shim"), "POWER_KILL_AT": str(step)}
         status = belfry("migrate", "--data", data, env=env).returncode
         if status == 0:
             break
@@ -399,7 +396,7 @@ def test_corrupt_directory_is_refused(tmp_path):
 def test_full_disk_leaves_the_original(tmp_path):
     data = unpack("stopped", tmp_path / "data")
     (tmp_path / "fault").write_text("write migration/log 28")
-    check_migration_refused(data, "needs free space", LD_PRELOAD=SHIM, POWER_DIR=str(data),
+    check_migration_refused(data, "needs free space", LD_PRELOAD=preload.library("power_shim"), POWER_DIR=str(data),
                             POWER_JOURNAL=str(tmp_path / "journal"), POWER_FAULT=str(tmp_path / "fault"))
 
 

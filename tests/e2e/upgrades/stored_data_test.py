@@ -13,8 +13,9 @@ from pathlib import Path
 
 import pytest
 
-from belfry import BINARY, Node, wait_until
+from belfry import Node, wait_until
 from events import Stream
+from harness import preload
 from harness.cli import belfry, operate
 from make_sharded import settled_layout, sharded_cluster, write_round
 from releases import READERS, all_fixtures, fixture_folders, read_directory
@@ -179,7 +180,7 @@ def test_it_opens_thirty_years_later(fixture, unpacked):
     """Shows today that these tests do not depend on the date."""
     wall = Path(unpacked.dir, "wall")
     wall.write_bytes(struct.pack("<q", 30 * YEAR_S * 1000))
-    shim = os.path.join(os.path.dirname(os.path.abspath(BINARY)), "wall_shim.so")
+    shim = preload.library("wall_shim")
     unpacked.prefix = ["env", "LD_PRELOAD=" + shim, f"WALL_FILE={wall}"]
     check_node(unpacked, fixture, years_later=30)
 

@@ -13,7 +13,7 @@ from rig.real.disk import MIB, RealDisk
 from rig.lab import Lab
 from rig.machine import COMMAND_TIMEOUT_S, PEER_PORT, Machine
 from rig.real.system import ENDS_WITH_PARENT, run
-from harness import settings
+from harness import preload, settings
 
 PYTHON = (sys.executable, "-I", "-S")
 
@@ -40,7 +40,8 @@ class RealMachine(Machine):
         here = [*ENDS_WITH_PARENT, "setsid", *network.attach(self.name, self.host)]  # Ctrl-C is for the drill
         gate = [*PYTHON, sync_gate.__file__, str(disk.gate)] if lab.equipment.has_sync_gates else []
         self.prefix = [*here, *gate,
-                       "env", f"LD_PRELOAD={lab.wall_shim or ''}", f"WALL_FILE={self.wall}", f"BELFRY_ZONE={zone}"]
+                       "env", "LD_PRELOAD=" + (preload.checked(lab.wall_shim) if lab.wall_shim else ""),
+                       f"WALL_FILE={self.wall}", f"BELFRY_ZONE={zone}"]
         if lab.equipment.has_relays:
             self.own_flags += ["--peer-listen", f"127.0.0.1:{PEER_PORT}", "--advertise", self.peer_listen]
             lab.relays.append(subprocess.Popen([*here, *PYTHON, relay.__file__, lab.delay, self.host, str(PEER_PORT)]))

@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NoReturn
 
+from harness import preload
 from rig import terminal
 from rig.scenarios.mishaps import MISHAPS
 from rig.simulation import overlap
@@ -138,7 +139,7 @@ class Search:
 
 def run_pytest(options: argparse.Namespace) -> NoReturn:
     """tests/e2e/support/simulated_mode.py does the rest. Timeouts need no stretching in virtual time."""
-    environment = {**os.environ, "LD_PRELOAD": str(options.library.resolve()), "PYTHONHASHSEED": "0",
+    environment = {**os.environ, "LD_PRELOAD": preload.checked(options.library), "PYTHONHASHSEED": "0",
                    "BELFRY": os.path.abspath(options.binary), "BELFRY_SLOW": "1", "SEED": str(options.seed)}
     os.execve(sys.executable, [sys.executable, "-m", "pytest", *options.pytest], environment)
 
