@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from belfry import BINARY
-from referencing import errors, pages
+from reference_pages import errors, pages
 
 pytestmark = pytest.mark.release
 

@@ -6,8 +6,8 @@ from pathlib import Path
 from interface.commands import OPTION, TIMEOUT_S, help_text
 from interface.server import running
 from interface.session import Session, metric_facts
-from referencing.errors import errors_page
-from referencing.prose import code_block, item, page, quoted, sentence
+from reference_pages.errors import errors_page
+from reference_pages.prose import code_block, item, page, quoted, sentence
 
 
 def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
