@@ -16,6 +16,10 @@ NEW = os.environ.get("BELFRY_NEXT", OLD + "_next")
 PAUSES = ("no_quorum", "overloaded", "shutting_down")  # how long leaders are missed is tools/drill's to judge
 
 
+def own_release():
+    return succeeds("version").split()[1]
+
+
 def launch(node, binary):
     node.binary = binary
     node.launch()
@@ -125,7 +129,8 @@ class Upgrade(ClusterTest):
         self.change(cluster, 1, NEW)
         # One that is lost counts with what it was.
         cluster.kill(2)
-        cluster.wait("the lost one is named", lambda: self.node_id(nodes[2]) + " (0.3.0-dev, unreachable: belfry remove it if it is permanently lost)" in
+        release = own_release()
+        cluster.wait("the lost one is named", lambda: self.node_id(nodes[2]) + f" ({release}, unreachable: belfry remove it if it is permanently lost)" in
                      self.upgrading(cluster, 0, client))
         self.assertEqual(cluster.at(0, client).get("/v1/next").code, "upgrading")
         self.operator(nodes[0], "upgrade", "hold")
@@ -201,7 +206,7 @@ class Upgrade(ClusterTest):
         pid = node.process.pid
         shutil.copy(NEW, new)
         os.rename(new, binary)  # as packages do it
-        self.assertIn(" 0.3.0-dev\n", self.operator(node, "nodes"))
+        self.assertIn(f" {own_release()}\n", self.operator(node, "nodes"))
         self.assertIn("is restarted", self.operator(node, "restart", "127.0.0.1"))
         self.assertIn(" 9.0.0\n", self.operator(node, "nodes"))
         self.assertEqual((node.process.poll(), node.process.pid), (None, pid))
