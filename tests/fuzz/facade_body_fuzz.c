@@ -212,12 +212,15 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind, uint8_t 
 
 static void service_password(struct procedure *procedure, struct password_job *job, bool verify)
 {
-    CHECK(job->password.len <= LIMIT_PASSWORD_BYTES);
+    if (job->password.len > LIMIT_PASSWORD_BYTES) { /* as node/modules/hashing/compute.c refuses it */
+        world_of(procedure)->waiting = true;
+        world_of(procedure)->err = ERR_LIMIT_REACHED;
+        return;
+    }
     job->matches = verify && strcmp(job->phc, "phc") == 0 && job->password.len % 2 == 0;
     if (!verify) {
         memcpy(job->phc, "made", 5);
     }
-    (void)procedure;
 }
 
 static void service_random(struct procedure *procedure, void *to, size_t len)

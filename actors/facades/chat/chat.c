@@ -49,6 +49,9 @@ static void fail(const struct facade_failure *why, struct reply *reply)
         say(reply, "error", BYTES_LIT("Username already exists"), "Error");
     } else if (why->err == ERR_INVALID_FIELDS && why->detail != NULL) {
         say(reply, "error", bytes_str(why->detail), "Error");
+    } else if (why->err == ERR_LIMIT_REACHED && why->detail != NULL) {
+        say(reply, "error", bytes_str(why->detail), "Error");
+        reply->status = (uint16_t)err_status(why->err);
     } else {
         facade_text(reply, reply->status, "text/plain; charset=utf-8", reply->status < 500 ? err_title(why->err) : "");
     }

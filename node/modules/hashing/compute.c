@@ -507,6 +507,11 @@ static void serve_password(struct call *call, struct password_job *job, bool ver
     if (!call_is_met(call)) {
         return;
     }
+    if (job->password.len > LIMIT_PASSWORD_BYTES) {
+        call->refused = reply_limit(&call->reply, call->arena, ERR_LIMIT_REACHED,
+                                    "A password can have at most %d bytes", LIMIT_PASSWORD_BYTES);
+        return;
+    }
     struct password_call *asked = arena_alloc(call->arena, sizeof *asked);
     *asked = (struct password_call){.call = call, .job = job, .guesses = verify && call->worker->bounds_guesses};
     if (asked->guesses) {

@@ -55,6 +55,12 @@ class Chat(ChatTest):
         self.assertIn([ann, "ann"], users.json)
         self.assertEqual(self.product().get("/users").status, 401)
 
+    def test_the_longest_password(self):
+        refused = self.product().post("/register", {"username": "a", "password": "x" * 1025})
+        self.assertEqual((refused.status, refused.json), (422, {"error": "A password can have at most 1024 bytes", "$type": "Error"}))
+        for path in ("/register", "/login"):
+            self.assertEqual(self.call(path, {"username": "a", "password": "x" * 1024})["$type"], "Success")
+
     def test_messages_reach_every_session(self):
         (cat, cat_id), (dan, dan_id), (eva, eva_id) = (self.enter(name) for name in ("cat", "dan", "eva"))
         talks, hears, again, too = self.socket(cat), self.socket(dan), self.socket(dan), self.socket(eva)
