@@ -52,6 +52,10 @@ static enum err subscribe_read(struct procedure *p)
     } else if (bytes_start_with(st->text, BYTES_LIT("notifications/"))) {
         bool own = cut_id(st->text, "notifications/users/", "", &st->at) && id_eq(st->at, p->caller.account);
         return own ? OK : ERR_BAD_REQUEST;
+    } else if (bytes_start_with(st->text, BYTES_LIT("channels/"))) {
+        /* An unknown name has no events. It must not reach `parse`, which would take its tail for add_place's. */
+        p->reply->status = 204;
+        return procedure_done(p);
     }
     return OK;
 }
@@ -107,7 +111,7 @@ static bool parse(const void *raw, struct subscription *out)
     out->position = bytes_cut(&rest, ' ');
     out->client = bytes_cut(&rest, ' ');
     out->mark = rest;
-    return names_channel(out->name, &out->channel);
+    return names_channel(out->name, &out->channel) && out->position.len == POSITION_CHARS;
 }
 
 static bool watches(const void *raw, size_t n, struct id *out)
@@ -185,7 +189,6 @@ static enum err hear(struct query_context *ctx, const void *raw, uint64_t *curso
     }
     id_format(subscription.channel, channel);
     channel[ID_TEXT_BYTES] = '.';
-    CHECK(subscription.position.len == POSITION_CHARS);
     memcpy(channel + ID_TEXT_BYTES + 1, subscription.position.ptr, POSITION_CHARS);
     struct live_in live = {.channels = bytes_of(channel, ID_TEXT_BYTES + 1 + POSITION_CHARS)};
     enum err err = message_live_stream(ctx, &live, cursor, room, &events);

@@ -668,6 +668,17 @@ class Streams(FacadeTest):
         self.expect(owner.write(channels["after"], "@$" + hedy.me), 201)
         self.assertEqual(json.loads(hedy.events.hear(notes)["event"])["payload"]["channelName"], "after")
 
+    def test_a_name_with_a_tail_is_unknown(self):
+        joan = self.person("joan")
+        server = self.expect(joan.send("POST", "/servers", name="Tails", description="", visibility="public"), 201).json["id"]
+        unheard, heard = (self.expect(joan.post("/servers/%s/channels" % server, {"name": name, "type": 0}), 201).json["id"] for name in "ab")
+        joan.listen("unknown", *("channels/%s/messages %s" % (unheard, "A" * length) for length in range(24)))
+        joan.listen("channels/00000000-0000-8fff-8000-000000000000/messages ", "channels/%s/messages" % heard)
+        for channel in (unheard, heard):
+            self.expect(joan.write(channel, "hello"), 201)
+        self.assertEqual(joan.events.hear("channels/%s/messages" % heard)["action"], "create")
+        self.assertEqual(joan.events.kept, [])
+
     def test_a_broken_stream_comes_back_soon(self):
         """But not at once: the client gives up after five attempts. The number is random."""
         for _ in range(8):
