@@ -1,6 +1,7 @@
 /* Encodes and decodes the arguments of probes. */
 #include "actors/hint.h"
 
+#include "node/base/empty_rows.h"
 #include "node/base/walk.h"
 
 static const struct field hint_fields[] = {FIELD_ID(1, hint, id, 0),
@@ -49,36 +50,17 @@ enum err hint_unpack(struct bytes packed, struct hint *out)
     return out->table >= 0 && out->table <= UINT8_MAX && out->limit >= 0 && out->limit <= INT32_MAX ? OK : ERR_CORRUPT;
 }
 
-static enum err get_nothing(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
-{
-    (void)rows;
-    (void)table;
-    (void)key;
-    (void)out;
-    return ERR_NOT_FOUND;
-}
-
-static enum err seek_nothing(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out_key,
-                             struct bytes *out_value)
-{
-    (void)out_key;
-    return get_nothing(rows, table, key, out_value);
-}
-
-static const struct rows_ops empty_ops = {.get = get_nothing, .seek_ge = seek_nothing, .seek_lt = seek_nothing};
-
 static struct rows *probe_rows(struct query_context *ctx, unsigned partition)
 {
     struct probe_context *context = container_of(ctx, struct probe_context, ctx);
-    return partition == context->probe->partition ? context->probe->rows : &context->empty;
+    return partition == context->probe->partition ? context->probe->rows : empty_rows();
 }
 
 struct query_context *probe_context(struct probe_context *out, const struct probe *probe)
 {
     *out = (struct probe_context){
         .ctx = {.arena = probe->arena, .now_ms = probe->now_ms, .partitions = probe->partitions, .rows = probe_rows},
-        .probe = probe,
-        .empty = {&empty_ops}};
+        .probe = probe};
     return &out->ctx;
 }
 

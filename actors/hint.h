@@ -60,7 +60,6 @@ enum err hint_unpack(struct bytes packed, struct hint *out) MUST_USE;
 struct probe_context {
     struct query_context ctx;
     const struct probe *probe;
-    struct rows empty;
 };
 struct query_context *probe_context(struct probe_context *out, const struct probe *probe);
 

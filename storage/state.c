@@ -1,3 +1,4 @@
+#include "node/base/empty_rows.h"
 #include "storage/key_order.h"
 #include "storage/partition_metadata.h"
 #include "storage/state_inner.h"
@@ -437,13 +438,14 @@ void state_reader_reset(struct state_reader *reader)
 
 struct rows *state_reader_rows(struct state_reader *reader, unsigned partition)
 {
-    CHECK(reader->open && partition < reader->state->options.partitions);
-    return &reader->owner.views[partition].rows;
+    CHECK(reader->open);
+    return LIKELY(partition < reader->state->options.partitions) ? &reader->owner.views[partition].rows : empty_rows();
 }
 
 enum err state_reader_partition(struct state_reader *reader, unsigned partition, struct state_partition *out)
 {
     struct bytes value = BYTES_NONE;
+    TRY(partition < reader->state->options.partitions ? OK : ERR_NOT_FOUND);
     enum err found =
         rows_get(state_reader_rows(reader, partition), ROW_TABLE_METADATA, BYTES_LIT(metadata_key), &value);
     return unpack_metadata(found, value, out);

@@ -77,10 +77,16 @@ enum err state_told(const struct view *view, enum err err)
     return err;
 }
 
+/* No row has a longer key: a get or a delete returns ERR_NOT_FOUND, and a seek or a put ERR_BAD_REQUEST. */
+static bool key_fits(struct bytes key)
+{
+    return LIKELY(key.len <= ROW_KEY_MAX - ROW_PREFIX_BYTES);
+}
+
 static enum err view_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
 {
     struct view *view = view_of(rows);
-    if (key.len > ROW_KEY_MAX - ROW_PREFIX_BYTES) {
+    if (!key_fits(key)) {
         return ERR_NOT_FOUND;
     }
     return state_told(view, state_get_row(view->owner->txn, view->owner->dbi, view->prefix, table, key, out));
@@ -102,7 +108,7 @@ static enum err writer_get(struct rows *rows, uint8_t table, struct bytes key, s
     MDB_cursor *cursor;
     uint8_t raw_key[ROW_KEY_MAX];
     uint64_t sum;
-    if (key.len > ROW_KEY_MAX - ROW_PREFIX_BYTES) {
+    if (!key_fits(key)) {
         return ERR_NOT_FOUND;
     }
     TRY(state_cursor_of(view->owner, &cursor));
@@ -163,6 +169,7 @@ static enum err view_seek(struct view *view, uint8_t table, struct bytes key, bo
 {
     MDB_cursor *cursor;
     uint8_t raw_key[ROW_KEY_MAX];
+    TRY(key_fits(key) ? OK : ERR_BAD_REQUEST);
     TRY(state_cursor_of(view->owner, &cursor));
     MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key}, v;
     TRY(state_told(view, state_err_of(seek(cursor, back, &k, &v))));
@@ -261,6 +268,7 @@ static enum err view_put(struct rows *rows, uint8_t table, struct bytes key, str
     uint8_t raw_key[ROW_KEY_MAX];
     uint64_t sum;
     CHECK(table != ROW_TABLE_METADATA && table < STATE_TABLES);
+    TRY(key_fits(key) ? OK : ERR_BAD_REQUEST);
     TRY(state_cursor_of(view->owner, &cursor));
     MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key};
     MDB_val v = seal(view, k, value, &sum), old = v;
@@ -280,6 +288,7 @@ static enum err view_del(struct rows *rows, uint8_t table, struct bytes key)
     struct view *view = view_of(rows);
     MDB_cursor *cursor;
     uint8_t raw_key[ROW_KEY_MAX];
+    TRY(key_fits(key) ? OK : ERR_NOT_FOUND);
     TRY(state_cursor_of(view->owner, &cursor));
     MDB_val k = {row_key(raw_key, view->prefix, table, key), raw_key}, v;
     TRY(state_told(view, state_err_of(mdb_cursor_get(cursor, &k, &v, MDB_SET_KEY))));
@@ -297,7 +306,7 @@ static enum err reader_find(struct rows *rows, uint8_t table, struct bytes key, 
     uint8_t raw_key[ROW_KEY_MAX];
     struct overlay_row row;
     uint64_t sum;
-    if (owner->overlay == NULL || key.len > ROW_KEY_MAX - ROW_PREFIX_BYTES ||
+    if (owner->overlay == NULL || !key_fits(key) ||
         !overlay_get(owner->overlay, owner->step, bytes_of(raw_key, row_key(raw_key, view->prefix, table, key)),
                      &row)) {
         return view_get(rows, table, key, out);
@@ -311,6 +320,7 @@ static enum err reader_seek(struct view *view, uint8_t table, struct bytes key, 
 {
     const struct view_owner *owner = view->owner;
     uint8_t raw_key[ROW_KEY_MAX];
+    TRY(key_fits(key) ? OK : ERR_BAD_REQUEST);
     struct bytes from = bytes_of(raw_key, row_key(raw_key, view->prefix, table, key));
     struct overlay_row row;
     MDB_val k = val_of(from), v;

@@ -34,7 +34,7 @@ static enum err seek(struct page *page, struct page_source *source, struct id be
     struct bytes key, value;
     uint8_t bound[LIMIT_KEY_BYTES];
     size_t len = source->prefix.len;
-    CHECK(len + sizeof before.b <= sizeof bound);
+    TRY(len + sizeof before.b <= sizeof bound ? OK : ERR_BAD_REQUEST);
     memcpy(bound, len > 0 ? source->prefix.ptr : bound, len);
     memcpy(bound + len, before.b, sizeof before.b);
     struct rows *rows = page->ctx->rows(page->ctx, source->partition);

@@ -1,10 +1,13 @@
 #include "node/base/walk.h"
 
+/* The partition and the table take three bytes of a stored key. A longer prefix or start is not copied: only its length
+ * is kept, and walk_next returns the error. */
+enum { USABLE_KEY_BYTES = LIMIT_KEY_BYTES - 3 };
+
 struct walk walk_of(struct rows *rows, uint8_t table, struct bytes prefix)
 {
     struct walk walk = {.rows = rows, .prefix = prefix.len, .len = prefix.len, .table = table};
-    CHECK(prefix.len <= LIMIT_KEY_BYTES);
-    if (prefix.len > 0) {
+    if (prefix.len > 0 && prefix.len <= USABLE_KEY_BYTES) {
         memcpy(walk.from, prefix.ptr, prefix.len);
     }
     return walk;
@@ -12,14 +15,19 @@ struct walk walk_of(struct rows *rows, uint8_t table, struct bytes prefix)
 
 void walk_begin(struct walk *walk, struct bytes from)
 {
-    CHECK(walk->len == walk->prefix && walk->prefix + from.len <= LIMIT_KEY_BYTES);
-    memcpy(walk->from + walk->prefix, from.ptr, from.len);
+    CHECK(walk->len == walk->prefix);
     walk->len = walk->prefix + from.len;
+    if (from.len > 0 && walk->len <= USABLE_KEY_BYTES) {
+        memcpy(walk->from + walk->prefix, from.ptr, from.len);
+    }
 }
 
 enum err walk_next(struct walk *walk, struct bytes *out_rest, struct bytes *out_value)
 {
     struct bytes key;
+    if (UNLIKELY(walk->len > USABLE_KEY_BYTES)) {
+        return walk->prefix > USABLE_KEY_BYTES ? ERR_NOT_FOUND : ERR_INVALID_CURSOR;
+    }
     TRY(rows_seek_ge(walk->rows, walk->table, bytes_of(walk->from, walk->len), &key, out_value));
     if (!bytes_start_with(key, bytes_of(walk->from, walk->prefix))) {
         return ERR_NOT_FOUND;

@@ -17,7 +17,7 @@ struct walk walk_of(struct rows *rows, uint8_t table, struct bytes prefix);
 /* Skips the keys that come before prefix | from. */
 void walk_begin(struct walk *walk, struct bytes from);
 /* Returns the next row: the part of its key behind the prefix (a copy, good until the next call), and its value.
- * Errors: ERR_NOT_FOUND at the end. */
+ * Errors: ERR_NOT_FOUND at the end; ERR_INVALID_CURSOR if the position is too long for a key. */
 enum err walk_next(struct walk *walk, struct bytes *out_rest, struct bytes *out_value) MUST_USE;
 /* The whole key of that row; also good until the next call. */
 struct bytes walk_key(const struct walk *walk);

@@ -300,6 +300,12 @@ static enum err refusal(const struct call *call)
     return whole ? OK : ERR_QUARANTINED;
 }
 
+/* A partition's number often comes from an id that a client sent. */
+static enum err check_partition(const struct call *call, unsigned partition)
+{
+    return partition < call->worker->node->partitions_len ? OK : ERR_NOT_FOUND;
+}
+
 static void start_query(struct call *call)
 {
     struct node *node = call->worker->node;
@@ -314,6 +320,9 @@ static void start_query(struct call *call)
         } else if (address.partition != PROCEDURE_ALL_PARTITIONS) {
             call->read.first = call->read.last = address.partition;
         }
+    }
+    if (err == OK && address.partition != PROCEDURE_ALL_PARTITIONS) {
+        err = check_partition(call, address.partition);
     }
     err = err == OK ? refusal(call) : err;
     if (err != OK) {
@@ -399,6 +408,13 @@ static bool may_write(struct call *call)
     return call->refused == OK && call_is_met(call);
 }
 
+static bool is_addressable(struct call *call, struct address address)
+{
+    call->refused =
+        address.key.len > LIMIT_ACTOR_KEY_BYTES ? ERR_BAD_REQUEST : check_partition(call, address.partition);
+    return call->refused == OK;
+}
+
 enum sent_as { AS_PART, AS_MAIN, AS_CHECK };
 
 static void send_command(struct call *call, uint8_t kind, uint8_t op, struct address address, const void *in,
@@ -412,7 +428,8 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
                               .session = caller->session,
                               .role = (int64_t)caller->role};
     CHECK(call->submission == NULL);
-    if (call_has_missed(call) || !is_known(call, kind_op(kind_find(kind), op), in) || !may_write(call)) {
+    if (call_has_missed(call) || !is_addressable(call, address) || !is_known(call, kind_op(kind_find(kind), op), in) ||
+        !may_write(call)) {
         return;
     }
     if (as != AS_PART) {
@@ -473,7 +490,7 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8
     struct call *call = call_of(procedure);
     const struct op *op = kind_op(kind_find(kind_id), op_tag);
     struct coalescer_key key = {address.partition, kind_id, op_tag, address.key};
-    if (call_has_missed(call)) {
+    if (call_has_missed(call) || !is_addressable(call, address)) {
         return;
     }
     if ((call->op->flags & OP_DELIVERS) != 0 && atomic_load(&call->worker->node->is_lagging)) {
@@ -481,8 +498,7 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8
         return;
     }
     call->coalesced_partition = address.partition;
-    CHECK(op != NULL && op->type == OP_COMMAND && op->in == coalesced_fields && !call->coalescing &&
-          address.partition < call->worker->node->partitions_len);
+    CHECK(op != NULL && op->type == OP_COMMAND && op->in == coalesced_fields && !call->coalescing);
     call->coalesced = (struct coalesced_ask){.caller = procedure->caller,
                                              .item = item,
                                              .weight = usage_item_size(kind_id, op_tag, item),
@@ -697,7 +713,10 @@ static void service_applied(struct procedure *procedure, unsigned partition, uin
     if (call_has_missed(call)) {
         return;
     }
-    CHECK(all || partition < call->worker->node->partitions_len);
+    if (!all && check_partition(call, partition) != OK) {
+        call->refused = ERR_NOT_FOUND;
+        return;
+    }
     call->read.first = all ? 1 : partition;
     call->read.last = all ? call->worker->node->data_partitions : partition;
     call->read.index = index; /* 0 comes from an older node that does not send it: then the read must be fresh */

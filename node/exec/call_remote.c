@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "node/base/empty_rows.h"
 #include "node/core/snapshot.h"
 #include "node/exec/query_input.h"
 #include "node/partition/partition.h"
@@ -94,6 +95,9 @@ static struct views *existing_views(const struct call *call)
 struct rows *call_rows(void *data, unsigned partition)
 {
     struct call *call = data;
+    if (UNLIKELY(partition >= call->worker->node->partitions_len)) {
+        return empty_rows();
+    }
     bool is_local =
         !call->may_be_remote || (existing_views(call) == NULL && !views_are_needed(call->worker->node, partition));
     struct rows *remote = is_local ? NULL : views_rows(views_of(call), partition);

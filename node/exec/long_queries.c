@@ -82,7 +82,9 @@ static struct rows *context_rows(struct query_context *ctx, unsigned partition)
 {
     const struct reader_context *ours = container_of(ctx, struct reader_context, ctx);
     const struct long_ask *ask = &ours->query->ask;
-    CHECK(query_may_read(ctx, ask->first, ask->last, partition));
+    if (UNLIKELY(!query_may_read(ctx, ask->first, ask->last, partition))) {
+        return query_refused_rows(ctx, partition);
+    }
     if (ask->op->tolerates_outages &&
         query_skips_partition(node_worker_of(ask->worker)->node, ask->op, ask->first, ask->last, partition)) {
         return NULL;

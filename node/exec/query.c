@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "actors/messages/activity_lanes.h"
+#include "node/base/empty_rows.h"
 #include "node/base/memo.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
@@ -17,10 +18,17 @@ struct worker_context {
     struct remote_rows remote;
 };
 
+struct rows *query_refused_rows(const struct query_context *ctx, unsigned partition)
+{
+    return partition == 0 || partition > ctx->partitions ? empty_rows() : unreadable_rows();
+}
+
 static struct rows *context_rows(struct query_context *ctx, unsigned partition)
 {
     const struct worker_context *ours = container_of(ctx, struct worker_context, ctx);
-    CHECK(query_may_read(ctx, ours->first, ours->last, partition));
+    if (UNLIKELY(!query_may_read(ctx, ours->first, ours->last, partition))) {
+        return query_refused_rows(ctx, partition);
+    }
     if (query_skips_partition(ours->worker->node, ours->op, ours->first, ours->last, partition)) {
         return NULL;
     }

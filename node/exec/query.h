@@ -32,4 +32,8 @@ static inline bool query_may_read(const struct query_context *ctx, unsigned firs
     return own || (partition >= first && partition <= last);
 }
 
+/* The rows of a partition that the query may not read. An id from a client can name any number: where that is no data
+ * partition, nothing is found. Any other such read is a bug, and fails the query. */
+struct rows *query_refused_rows(const struct query_context *ctx, unsigned partition);
+
 #endif

@@ -2,6 +2,7 @@
 #include "node/remote/view_answer.h"
 
 #include "actors/probes.h"
+#include "node/base/empty_rows.h"
 #include "node/base/map.h"
 #include "node/base/read_budget.h"
 #include "node/remote/query_wire.h"
@@ -162,34 +163,15 @@ static void answer_seek(struct recorder *recorder, const struct question *questi
     }
 }
 
-static enum err no_get(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
-{
-    (void)rows;
-    (void)table;
-    (void)key;
-    (void)out;
-    return ERR_NOT_FOUND;
-}
-
-static enum err no_seek(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out_key,
-                        struct bytes *out_value)
-{
-    (void)out_value;
-    return no_get(rows, table, key, out_key);
-}
-
-static const struct rows_ops empty_ops = {.get = no_get, .seek_ge = no_seek, .seek_lt = no_seek};
-
 struct probing_context {
     struct query_context ctx;
     struct recorder *recorder;
-    struct rows empty;
 };
 
 static struct rows *probing_rows(struct query_context *ctx, unsigned partition)
 {
     struct probing_context *ours = container_of(ctx, struct probing_context, ctx);
-    return partition == ours->recorder->source->partition ? &ours->recorder->rows : &ours->empty;
+    return partition == ours->recorder->source->partition ? &ours->recorder->rows : empty_rows();
 }
 
 static void answer_query(struct recorder *recorder, struct bytes packed)
@@ -200,8 +182,7 @@ static void answer_query(struct recorder *recorder, struct bytes packed)
     if (query_unpack(packed, &recorder->arena, &query)) {
         struct probing_context ours = {
             {&recorder->arena, query.caller, source->now_ms, source->wall_ms, source->partitions, probing_rows, NULL},
-            recorder,
-            {&empty_ops}};
+            recorder};
         enum err err = query.op->query(&ours.ctx, query.in, &reply);
         (void)err; /* only the reads count */
         reply_close(&reply);

@@ -172,7 +172,10 @@ static void note_miss(struct source *source)
 static enum err look_up(struct rows *rows, struct question question, struct bytes *out_key, struct bytes *out_value)
 {
     struct source *source = container_of(rows, struct source, rows);
-    if (question.data.len > ROW_KEY_MAX - ROW_PREFIX_BYTES || question.of >= STATE_TABLES || !read_budget_admit()) {
+    if (question.data.len > ROW_KEY_MAX - ROW_PREFIX_BYTES) {
+        return question.type == QUESTION_GET ? ERR_NOT_FOUND : ERR_BAD_REQUEST; /* as local rows do */
+    }
+    if (question.of >= STATE_TABLES || !read_budget_admit()) {
         return ERR_NOT_FOUND;
     }
     if (source->cache_key == 0) {

@@ -133,6 +133,12 @@ class Waits(unittest.TestCase):
             answer = self.good(cluster.wait("it has caught up", lambda: self.answered(self.wait(clients[2], one, 0, 0))))
             self.assertEqual((answer["seen"], answer["bytes"]), (6, 3 * 2**20 - 1))
 
+    def test_an_unknown_partition(self):
+        """The kind does not check its ids, so the node must."""
+        with contextlib.closing(Node("--partitions", "1")) as node, contextlib.closing(node.start().signup("ada")) as client:
+            for tally in (tally_id(2), tally_id(0xfff)):
+                self.assertEqual((self.add(client, tally).status, self.wait(client, tally, 0, 0).status), (404, 404))
+
     def test_one_node(self):
         node = Node("--partitions", "4", "--workers", "2")
         self.addCleanup(node.close)
