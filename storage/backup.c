@@ -1,8 +1,6 @@
 #include "storage/backup.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -276,63 +274,6 @@ enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct
     }
     buf_free(&writer.plain);
     free(writer.seen);
-    return err;
-}
-
-static enum err write_file(const char *path, const uint8_t *key, struct state *state, struct backup_manifest *manifest)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
-    enum err err = file == NULL ? err_of_errno() : backup_send(file, key, state, manifest);
-    if (err == OK && fdatasync(fileno(file)) != 0) {
-        err = err_of_errno();
-    }
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    return err;
-}
-
-static enum err sync_directory_of(const char *path)
-{
-    char parent[PATH_MAX];
-    (void)snprintf(parent, sizeof parent, "%s", path);
-    char *slash = strrchr(parent, '/');
-    if (slash == NULL) {
-        (void)snprintf(parent, sizeof parent, ".");
-    } else {
-        slash[slash == parent] = 0;
-    }
-    return disk_posix()->sync_dir(disk_posix(), parent);
-}
-
-enum err backup_write(const char *path, const uint8_t *key, struct state *state, struct backup_manifest *manifest,
-                      char *out_why, size_t why_cap)
-{
-    char temporary[PATH_MAX];
-    struct backup_sink nothing = {0};
-    struct backup_manifest again = {0};
-    if (access(path, F_OK) == 0) {
-        (void)snprintf(out_why, why_cap, "the file %.200s exists", path);
-        return ERR_CONFLICT;
-    }
-    (void)snprintf(temporary, sizeof temporary, "%.4000s.tmp", path);
-    (void)snprintf(out_why, why_cap, "the file %.200s cannot be written", temporary);
-    enum err err = write_file(temporary, key, state, manifest);
-    if (err == ERR_CORRUPT) {
-        (void)snprintf(out_why, why_cap, "the state is corrupt: no backup was made");
-    }
-    if (err == OK) {
-        err = backup_read(temporary, key, &nothing, &again, out_why, why_cap);
-        free(again.books);
-    }
-    if (err == OK && (rename(temporary, path) != 0 || sync_directory_of(path) != OK)) {
-        (void)snprintf(out_why, why_cap, "the file %.200s cannot be renamed into place", path);
-        err = ERR_IO;
-    }
-    if (err != OK) {
-        (void)unlink(temporary);
-    }
     return err;
 }
 

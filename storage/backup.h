@@ -59,15 +59,9 @@ static inline bool backup_lacks(const struct backup_manifest *manifest, unsigned
     return manifest->is_partial && manifest->books[partition].applied_index == 0;
 }
 
-/* Writes what the state holds now to a new file, reads it back, and only then gives it its name. On an
- * error why says more, and nothing is left. ERR_CONFLICT (the file exists), ERR_IO, ERR_DISK_FULL,
+/* Writes what the state holds now to a file, which stays open. It is compared with the counts and set hashes of the
+ * state while it is written. On an error the caller must give up what was written. Errors: ERR_IO, ERR_DISK_FULL,
  * ERR_CORRUPT (the state is damaged: no backup is made of it). */
-enum err backup_write(const char *path, const uint8_t *key, struct state *state, struct backup_manifest *manifest,
-                      char *out_why, size_t why_cap) MUST_USE;
-
-/* Writes the same to a file that cannot be read back, for example a connection. It is compared with the counts and set
- * hashes of the state while it is written. The file stays open. On an error the caller must give up what was written.
- * Errors: as above, but for ERR_CONFLICT. */
 enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct backup_manifest *manifest) MUST_USE;
 
 struct backup_sink {

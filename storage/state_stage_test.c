@@ -717,7 +717,10 @@ static void test_a_backup_holds_what_is_live(void **unused)
     fill(state_stage_rows(state, 5), "staged", 9);
     assert_int_equal(state_commit(state), OK);
     struct backup_manifest manifest = {.partitions = PARTITIONS}, read = {0};
-    assert_int_equal(backup_write(path, key, state, &manifest, why, sizeof why), OK);
+    FILE *file = fopen(path, "we");
+    assert_non_null(file);
+    assert_int_equal(backup_send(file, key, state, &manifest), OK);
+    assert_int_equal(fclose(file), 0);
     for (int p = 0; p < PARTITIONS; p++) {
         model_rows_init(&rows[p]);
     }
