@@ -209,19 +209,50 @@ static void test_recovery_waits_for_the_backlog_unless_the_node_is_needed(void *
     assert_false(bench.judge.is_lagging);
 }
 
+static void test_a_stall_ends_with_the_next_window_and_its_lag_after_two_limits(void **state)
+{
+    struct bench bench = bench_new();
+    (void)state;
+    assert_int_equal(stall(&bench, HEALTH_LOG_STALLED, LIMIT_MS), HEALTH_UNHEALTHY);
+    (void)run(&bench, 2 * LIMIT_MS - TICK_MS);
+    assert_true(bench.judge.is_lagging);
+    (void)run(&bench, TICK_MS);
+    assert_false(bench.judge.is_lagging);
+    assert_int_equal(run(&bench, FORGOTTEN_MS - bench.now_ms), HEALTH_UNHEALTHY);
+    assert_int_equal(run(&bench, TICK_MS), HEALTH_RECOVERING);
+}
+
+static void test_a_fault_is_a_relapse_for_one_minute(void **state)
+{
+    const int64_t probations_ms[] = {1000, 4000, 16000, 30000, 1000};
+    struct bench bench = bench_new();
+    (void)state;
+    for (size_t i = 0; i < sizeof probations_ms / sizeof *probations_ms; i++) {
+        int64_t healthy_ms = probations_ms[i] == 1000 ? 60000 : 60000 - TICK_MS;
+        (void)run(&bench, healthy_ms - TICK_MS);
+        bench.sample.has_file_error = true;
+        assert_int_equal(run(&bench, TICK_MS), HEALTH_UNHEALTHY);
+        bench.sample.has_file_error = false;
+        assert_int_equal(recovery_ms(&bench), probations_ms[i]);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_thread_has_its_limit),
-                                       cmocka_unit_test(test_a_single_node_is_never_excluded),
-                                       cmocka_unit_test(test_a_stall_counts_only_against_a_faster_majority),
-                                       cmocka_unit_test(test_an_earlier_shared_stall_does_not_count_in_the_next),
-                                       cmocka_unit_test(test_disks_that_fill_up_together_exclude_no_node),
-                                       cmocka_unit_test(test_a_silent_peer_changes_no_verdict),
-                                       cmocka_unit_test(test_with_a_peer_down_only_a_node_that_can_vote_yields),
-                                       cmocka_unit_test(test_failed_storage_yields_to_any_peer),
-                                       cmocka_unit_test(test_a_write_error_yields_only_to_a_healthy_majority),
-                                       cmocka_unit_test(test_slow_syncs_do_not_flap),
-                                       cmocka_unit_test(test_each_relapse_lengthens_the_probation),
-                                       cmocka_unit_test(test_recovery_waits_for_the_backlog_unless_the_node_is_needed)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_each_thread_has_its_limit),
+        cmocka_unit_test(test_a_single_node_is_never_excluded),
+        cmocka_unit_test(test_a_stall_counts_only_against_a_faster_majority),
+        cmocka_unit_test(test_an_earlier_shared_stall_does_not_count_in_the_next),
+        cmocka_unit_test(test_disks_that_fill_up_together_exclude_no_node),
+        cmocka_unit_test(test_a_silent_peer_changes_no_verdict),
+        cmocka_unit_test(test_with_a_peer_down_only_a_node_that_can_vote_yields),
+        cmocka_unit_test(test_failed_storage_yields_to_any_peer),
+        cmocka_unit_test(test_a_write_error_yields_only_to_a_healthy_majority),
+        cmocka_unit_test(test_slow_syncs_do_not_flap),
+        cmocka_unit_test(test_each_relapse_lengthens_the_probation),
+        cmocka_unit_test(test_recovery_waits_for_the_backlog_unless_the_node_is_needed),
+        cmocka_unit_test(test_a_stall_ends_with_the_next_window_and_its_lag_after_two_limits),
+        cmocka_unit_test(test_a_fault_is_a_relapse_for_one_minute)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,6 +85,17 @@ def test_a_stalled_worker_makes_the_other_workers_hand_over(three):
     wait("the node is ready again", victim.is_ready, 60)
 
 
+def test_a_stalled_upload_is_measured_until_it_ends(three):
+    token = three.nodes[0].signup("ada").token
+    settle(three)
+    victim = next(node for node in three.nodes if not node.leads())
+    peer = next(node for node in three.nodes if node is not victim)
+    with stalled(victim, "SYNC"):
+        peer.client(token).post("/v1/files", b"on two disks", raw=True)
+        wait("the stall is measured", lambda: victim.metric("belfry_stall_seconds", thread="files") >= 0.5)
+    wait("the stall has ended", lambda: victim.metric("belfry_stall_seconds", thread="files") == 0)
+
+
 def wait_handed_over(victim, peers, reason):
     wait("/readyz names the fault", lambda: f"[-] health: {reason}: " in victim.probe("/readyz")[1])
     wait("a peer leads", lambda: any(1 in peer.leads() for peer in peers), 30)
