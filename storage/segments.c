@@ -627,6 +627,7 @@ static enum err open_newest(struct segments *log, const struct segment_scan *sca
     if (scan->files_len == 0) {
         return roll(log, 0);
     }
+    TRY(disk->sync_dir(disk, log->dir)); /* the last run may have been killed between a segment's rename and its sync */
     segment_path(log->dir, log->newest, path);
     TRY(disk->open(disk, path, false, &log->file));
     TRY(sync_last_batch(log, scan));

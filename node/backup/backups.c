@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 
 #include "node/backup/backup_catalog.h"
 #include "node/backup/backup_drill.h"
@@ -16,6 +15,7 @@
 #include "node/crypto/key_file.h"
 #include "node/loop/job_pool.h"
 #include "node/partition/partition.h"
+#include "storage/disk_names.h"
 
 enum {
     LATE_MS = 5000,
@@ -365,7 +365,7 @@ static bool lock_directory(struct backups *backups, int64_t hold_ms_max)
     if (backup_is_remote(backups->dir)) {
         return true;
     }
-    (void)mkdir(backups->dir, 0750);
+    (void)disk_create_dir(backups->dir);
     int64_t stale_ms = clock_wall_ms(clock_system()) - MAX(hold_ms_max, LOCK_MS_MIN);
     if (backup_lock_try(&backups->lock, backups->dir, backups->node->cluster_id, stale_ms)) {
         return true;

@@ -21,6 +21,7 @@
 #include "node/crypto/key_file.h"
 #include "node/data/volume.h"
 #include "node/migrate/first_layout.h"
+#include "storage/disk_names.h"
 #include "storage/durable.h"
 #include "storage/file_bytes.h"
 #include "storage/map_size.h"
@@ -284,7 +285,7 @@ static enum err make_directory(struct restore *restore)
 {
     struct disk *disk = disk_posix();
     (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be created", restore->data);
-    TRY(disk->make_dir(disk, restore->data));
+    TRY(disk_create_dir(restore->data));
     TRY(disk_replace(disk, restore->data, RESTORE_MARK, BYTES_NONE));
     wipe(restore->data);
     disk_path(restore->data, "files", restore->files);

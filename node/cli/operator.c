@@ -12,6 +12,7 @@
 #include "node/crypto/key_file.h"
 #include "node/data/migrate.h"
 #include "node/data/repair.h"
+#include "storage/disk_names.h"
 #include "storage/map_size.h"
 #include "storage/page_size.h"
 
@@ -329,6 +330,9 @@ int operator_restore(struct line *line)
 int operator_secret(struct line *line)
 {
     enum err err = key_file_create(line->words[0]);
+    if (err == OK) {
+        err = disk_sync_parent(line->words[0]);
+    }
     if (err != OK) {
         (void)fprintf(stderr, "belfry: %s %s\n", line->words[0], err == ERR_CONFLICT ? "exists" : "cannot be written");
     }

@@ -19,6 +19,7 @@
 #include "node/cli/operator_json.h"
 #include "node/codec/json_parse.h"
 #include "node/outbound/json_members.h"
+#include "storage/disk_names.h"
 
 enum {
     PART_BYTES = 1 << 20,        /* of a file, in a line and in a request */
@@ -152,7 +153,7 @@ int operator_space_export(struct line *line)
         return fail("%s: %s", name, strerror(errno));
     }
     int end = export_pages(line, out);
-    bool written = fflush(out) == 0 && ferror(out) == 0 && fsync(fd) == 0;
+    bool written = fflush(out) == 0 && ferror(out) == 0 && fsync(fd) == 0 && disk_sync_parent(name) == OK;
     if ((fclose(out) != 0 || !written) && end == END_GOOD) {
         end = fail("%s cannot be written: %s", name, strerror(errno));
     }

@@ -11,6 +11,7 @@
 #include "node/membership/cluster_join.h"
 #include "node/membership/precedence.h"
 #include "node/peers/peers.h"
+#include "storage/disk_names.h"
 
 /* Who asks whether a node runs holds the lock for a moment (data_is_written). */
 static bool take_lock(int fd)
@@ -28,11 +29,10 @@ static bool take_lock(int fd)
 enum err directory_lock(const struct node *node, int *out_fd, char *why, size_t why_cap)
 {
     char path[PATH_MAX];
-    struct disk *disk = disk_posix();
     enum err format = format_check(node->config.data, why, why_cap);
     TRY(format == ERR_CONFLICT ? format : OK); /* a newer layout: nothing is changed there */
     (void)snprintf(why, why_cap, "the data directory %s cannot be created or used", node->config.data);
-    TRY(disk->make_dir(disk, node->config.data));
+    TRY(disk_create_dir(node->config.data));
     disk_path(node->config.data, "lock", path);
     *out_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
     if (*out_fd < 0) {

@@ -11,6 +11,7 @@
 #include "node/base/executable.h"
 #include "node/core/sealed.h"
 #include "node/peers/peers.h"
+#include "storage/disk_names.h"
 
 enum { ASK_MS = 4000, CHECK_MS = 20 };
 
@@ -98,7 +99,7 @@ bool rejoin_is_possible(const struct config *config, struct log *log, const stru
     return asking.found;
 }
 
-/* The identity goes last, so that an interrupted move is done again. */
+/* The identity goes last, so that an interrupted move is done again. A sync after each keeps that order on the disk. */
 static const char *const names[] = {"state",    "log", "durable",       "running", "promise",
                                     "gave-way", "run", "loss-accepted", "identity"};
 
@@ -110,9 +111,9 @@ enum err rejoin_discard(const char *data)
         if (unlink(path) != 0 && errno != ENOENT) {
             TRY(errno == EISDIR ? disk_remove_dir(data, names[i]) : ERR_IO);
         }
+        TRY(disk_posix()->sync_dir(disk_posix(), data));
     }
-    struct disk *disk = disk_posix();
-    return disk->sync_dir(disk, data);
+    return OK;
 }
 
 enum err rejoin_set_aside(const char *data, int64_t now_ms)
@@ -120,16 +121,17 @@ enum err rejoin_set_aside(const char *data, int64_t now_ms)
     struct disk *disk = disk_posix();
     char aside[PATH_MAX - 64], from[PATH_MAX], to[PATH_MAX];
     (void)snprintf(aside, sizeof aside, "%s/damaged-%lld", data, (long long)now_ms);
-    TRY(disk->make_dir(disk, aside));
+    TRY(disk_create_dir(aside));
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         disk_path(data, names[i], from);
         disk_path(aside, names[i], to);
         if (rename(from, to) != 0 && errno != ENOENT) {
             return ERR_IO;
         }
+        TRY(disk->sync_dir(disk, aside));
+        TRY(disk->sync_dir(disk, data));
     }
-    TRY(disk->sync_dir(disk, aside));
-    return disk->sync_dir(disk, data);
+    return OK;
 }
 
 void rejoin_restart(void)

@@ -8,6 +8,7 @@
 
 #include "node/base/map.h"
 #include "node/membership/health.h"
+#include "storage/disk_names.h"
 #include "storage/file_bytes.h"
 
 enum { THREADS = HEALTH_FILE_QUEUES }; /* they mostly wait for syncs, which a file system can combine */
@@ -147,7 +148,7 @@ static enum err file_jobs_open(struct node *node, char *why, size_t why_cap)
     for (int i = 0; i < THREADS; i++) {
         jobs->queues[i] = job_queue_new(node->jobs, &(struct job_kind){.name = "files", .threads = 1});
     }
-    return disk_posix()->make_dir(disk_posix(), jobs->dir);
+    return disk_create_dir(jobs->dir);
 }
 
 static void file_jobs_stop(struct node *node)
