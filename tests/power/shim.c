@@ -2,9 +2,12 @@
  * the files below POWER_DIR, into the journal POWER_JOURNAL; and fails what POWER_FAULT says.
  *
  * A record: op (1), inode (8), offset (8), length (4), flags (4), length of the path (4), path, data.
- * A sync is two records, since it covers what was written before it began.
+ * A sync is two records, since it covers what was written before it began. The offset of both is the file's size,
+ * which shows the writes of stdio: a preloaded library cannot intercept those. The flags hold the thread's id.
  * POWER_FAULT is a file "CALL PART ERRNO": calls of that name on paths that contain PART fail.
- * POWER_KILL_AT=N ends the process before its N-th sync or change of a directory. */
+ * POWER_KILL_AT=N ends the process before its N-th sync or change of a directory.
+ * POWER_METADATA=1 adds the records from LINK on, which the tests of earlier releases cannot read.
+ * POWER_CORRUPT=1 flips a bit in each backup that is synced before it has its final name. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -22,8 +25,22 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum op { CREATE = 1, WRITE, SYNC_BEGIN, SYNC_END, DIR_SYNC_BEGIN, DIR_SYNC_END, RENAME, UNLINK, MKDIR, TRUNCATE };
-enum { ZEROS = 1 };
+enum op {
+    CREATE = 1,
+    WRITE,
+    SYNC_BEGIN,
+    SYNC_END,
+    DIR_SYNC_BEGIN,
+    DIR_SYNC_END,
+    RENAME,
+    UNLINK,
+    MKDIR,
+    TRUNCATE,
+    LINK,
+    RMDIR,
+    CHOWN
+};
+enum { ZEROS = 1, THREAD_SHIFT = 8 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static int journal = -1;
@@ -69,8 +86,11 @@ static bool is_zero(const uint8_t *data, size_t len)
 
 static void note(enum op op, uint64_t inode, uint64_t at, const void *data, size_t len, const char *path)
 {
+    if (op >= LINK && getenv("POWER_METADATA") == NULL) {
+        return;
+    }
     uint8_t head[29];
-    uint32_t flags = data != NULL && is_zero(data, len) ? ZEROS : 0,
+    uint32_t flags = (data != NULL && is_zero(data, len) ? ZEROS : 0) | (uint32_t)gettid() << THREAD_SHIFT,
              path_len = path == NULL ? 0 : (uint32_t)strlen(path);
     uint32_t len32 = (uint32_t)len;
     head[0] = (uint8_t)op;
@@ -81,7 +101,7 @@ static void note(enum op op, uint64_t inode, uint64_t at, const void *data, size
     memcpy(head + 25, &path_len, 4);
     struct iovec parts[3] = {{head, sizeof head},
                              {(void *)(uintptr_t)path, path_len},
-                             {(void *)(uintptr_t)data, flags == ZEROS || data == NULL ? 0 : len}};
+                             {(void *)(uintptr_t)data, (flags & ZEROS) != 0 || data == NULL ? 0 : len}};
     size_t want = parts[0].iov_len + parts[1].iov_len + parts[2].iov_len;
     if (REAL(writev)(journal, parts, 3) != (ssize_t)want) {
         abort();
@@ -266,6 +286,16 @@ int ftruncate(int fd, off_t size)
 
 /* ---- syncing: nothing need be waited for, the journal is the disk ---- */
 
+static void corrupt(int fd, off_t at)
+{
+    uint8_t byte = 0;
+    bool has_read = pread(fd, &byte, 1, at) == 1;
+    byte ^= 1;
+    if (!has_read || REAL(pwrite)(fd, &byte, 1, at) != 1) {
+        abort();
+    }
+}
+
 static int sync_any(int fd, int (*call)(int))
 {
     char path[PATH_MAX];
@@ -276,16 +306,22 @@ static int sync_any(int fd, int (*call)(int))
         return call(fd);
     }
     int number = fault("sync", path);
+    if (number == 0 && S_ISDIR(st.st_mode)) {
+        number = fault("sync_dir", path);
+    }
     if (number != 0) {
         errno = number;
         return -1;
     }
     bool directory = S_ISDIR(st.st_mode);
+    if (getenv("POWER_CORRUPT") != NULL && !directory && (st.st_nlink == 0 || strstr(path, "unfinished") != NULL)) {
+        corrupt(fd, st.st_size / 2);
+    }
     enter();
-    note(directory ? DIR_SYNC_BEGIN : SYNC_BEGIN, inode, 0, NULL, 0, path);
+    note(directory ? DIR_SYNC_BEGIN : SYNC_BEGIN, inode, (uint64_t)st.st_size, NULL, 0, path);
     leave();
     enter();
-    note(directory ? DIR_SYNC_END : SYNC_END, inode, 0, NULL, 0, path);
+    note(directory ? DIR_SYNC_END : SYNC_END, inode, (uint64_t)st.st_size, NULL, 0, path);
     leave();
     return 0;
 }
@@ -352,6 +388,57 @@ int mkdir(const char *path, mode_t mode)
     int rc = REAL(mkdir)(path, mode);
     if (rc == 0 && below_dir(path, full)) {
         note(MKDIR, 0, 0, NULL, 0, full);
+    }
+    leave();
+    return rc;
+}
+
+/* ---- with POWER_METADATA ---- */
+
+/* Records that a file has got its final name, if the call that returned `rc` has succeeded. */
+static int linked(int rc, const char *path)
+{
+    char full[PATH_MAX];
+    struct stat st;
+    enter();
+    if (rc == 0 && below_dir(path, full) && stat(path, &st) == 0) {
+        note(LINK, st.st_ino, (uint64_t)st.st_size, NULL, 0, full);
+    }
+    leave();
+    return rc;
+}
+
+int linkat(int from_dir, const char *from, int to_dir, const char *to, int flags)
+{
+    return linked(REAL(linkat)(from_dir, from, to_dir, to, flags), to);
+}
+
+/* Takes the place of linkat where the file system has no O_TMPFILE. */
+int renameat2(int from_dir, const char *from, int to_dir, const char *to, unsigned flags)
+{
+    return linked(REAL(renameat2)(from_dir, from, to_dir, to, flags), to);
+}
+
+int rmdir(const char *path)
+{
+    char full[PATH_MAX];
+    enter();
+    int rc = REAL(rmdir)(path);
+    if (rc == 0 && below_dir(path, full)) {
+        note(RMDIR, 0, 0, NULL, 0, full);
+    }
+    leave();
+    return rc;
+}
+
+int fchown(int fd, uid_t owner, gid_t group)
+{
+    char path[PATH_MAX];
+    uint64_t inode;
+    enter();
+    int rc = REAL(fchown)(fd, owner, group);
+    if (rc == 0 && watched(fd, path, &inode)) {
+        note(CHOWN, inode, 0, NULL, 0, path);
     }
     leave();
     return rc;

@@ -2,9 +2,13 @@
 import os
 import shutil
 import struct
+from collections.abc import Iterator
+from typing import NamedTuple
 
 CREATE, WRITE, SYNC_BEGIN, SYNC_END, DIR_SYNC_BEGIN, DIR_SYNC_END, RENAME, UNLINK, MKDIR, TRUNCATE = range(1, 11)
 ZEROS, SECTOR, HARD_STATE = 1, 512, 2
+LINK, RMDIR, CHOWN = range(11, 14)  # only with POWER_METADATA
+THREAD_SHIFT = 8
 
 
 def hard_states(data, at):
@@ -142,14 +146,25 @@ class Disk:
                 f.truncate(len(content))
 
 
-def journal(path):
-    """(end, op, inode, at, data, path) of every record."""
+class Record(NamedTuple):
+    end: int  # its end in the journal
+    op: int
+    inode: int
+    at: int
+    data: bytes
+    path: str
+    thread: int
+
+
+def records(path: str) -> Iterator[Record]:
     with open(path, "rb") as f:
-        while True:
-            head = f.read(29)
-            if len(head) < 29:
-                return
+        while len(head := f.read(29)) == 29:
             op, inode, at, length, flags, path_len = struct.unpack("<BQQIII", head)
             name = f.read(path_len).decode()
             data = bytes(length) if flags & ZEROS else f.read(length)
-            yield f.tell(), op, inode, at, data, name
+            yield Record(f.tell(), op, inode, at, data, name, flags >> THREAD_SHIFT)
+
+
+def journal(path):
+    """(end, op, inode, at, data, path) of every record."""
+    return (record[:-1] for record in records(path))
