@@ -192,7 +192,7 @@ def test_a_restored_directory_opens(folder):
     with contextlib.closing(Node()) as node, tarfile.open(folder / "files.tar.xz") as archive:
         archive.extractall(node.dir)
         directory = read_directory(Path(node.data))
-        assert any(last > applied + 4 for last, applied in zip(directory.last_entries[1:], directory.checkpoint[1:]))
+        assert sum(directory.last_entries[1:]) - sum(directory.checkpoint[1:]) >= 7  # in whichever partitions
         assert operate(node, "verify").startswith("whole\n")
         operate(node.start("--secret-file", node.dir + "/cluster.key"), "clock", "set")
         ada = resume_sessions(node, recorded)["ada"]
