@@ -10,6 +10,12 @@ class ListError(Exception):
     """A list does not fit the release."""
 
 
+def suite_files(tree: Path) -> dict[str, Path]:
+    """Maps each suite to its path below tests/e2e. Since 0.3.0, suites are in a folder for each subject."""
+    folder = tree / "tests/e2e"
+    return {path.name.removesuffix("_test.py"): path.relative_to(folder) for path in folder.rglob("*_test.py")}
+
+
 @dataclass
 class Difference:
     """An entry of differences.toml. README.md explains the fields."""
@@ -25,7 +31,8 @@ class Difference:
         return {test.partition("::")[0] for test in self.tests}
 
     def apply(self, tree: Path) -> None:
-        path = tree / (self.file or f"tests/e2e/{self.tests[0].partition('::')[0]}_test.py")
+        suite = self.tests[0].partition("::")[0]
+        path = tree / (self.file or Path("tests/e2e", suite_files(tree).get(suite, f"{suite}_test.py")))
         text = path.read_text() if path.is_file() else ""
         for old, new in self.edits:
             if old not in text:

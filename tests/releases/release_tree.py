@@ -1,5 +1,6 @@
 """A checkout of a release, and pytest sessions on edited copies of it."""
 import os
+import shlex
 import shutil
 import subprocess
 import time
@@ -8,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from xml.etree import ElementTree
 
-from differences import Difference
+from differences import Difference, suite_files
 from releases import COMMITS, ROOT, release_binary
 
 HERE = Path(__file__).resolve().parent
@@ -32,18 +33,13 @@ class Result:
     def read_junit(self, report: Path) -> None:
         """A skip counts as a failure."""
         for case in ElementTree.parse(report).iter("testcase"):
-            module, *classes = case.attrib["classname"].split(".")
-            test = "::".join([module.removesuffix("_test"), *classes, case.attrib["name"]])
+            module, _, classes = (case.attrib["classname"] + ".").partition("_test.")
+            test = f"{module.rpartition('.')[2]}::{classes.replace('.', '::')}{case.attrib['name']}"
             problems = [child.get("message", "") for child in case if child.tag in ("failure", "error", "skipped")]
             if problems:
                 self.failed[test] = " ".join(problems[0].split())[:300]
             else:
                 self.passed.add(test)
-
-
-def pytest_id(selector: str) -> str:
-    suite, separator, rest = selector.partition("::")
-    return f"{suite}_test.py{separator}{rest}"
 
 
 def replace(target: Path, source: Path) -> None:
@@ -65,17 +61,24 @@ class ReleaseTree:
             release_binary(earlier)
 
         # Tests have no network, so they get the third-party programs that today's tools/deps has installed.
-        replace(self.checkout / "tools/deps", ROOT / "tools/deps")
+        (self.checkout / "tools/deps").write_text(f'#!/bin/sh\nexec {shlex.quote(str(ROOT))}/tools/deps "$@"\n')
         node_modules = Path(subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip())
         self.environment = {**DEFAULTS, **os.environ, **ENVIRONMENT, "BELFRY": str(binary),
                             "BELFRY_FAILURE_LOGS": str(work / "nodes"), "BEANSTALKD_CLIENTS": str(node_modules.parent)}
         if release == "0.1.0":
             replace(self.checkout / "tests/e2e/conftest.py", HERE / "conftest_0_1_0.py")
+        if release == "0.2.0":  # today's tools/clients imports the harness from there
+            replace(self.checkout / "tools/lib", ROOT / "tools/lib")
+        self.files = suite_files(self.checkout)
+
+    def pytest_id(self, selector: str) -> str:
+        suite, separator, rest = selector.partition("::")
+        return f"{self.files.get(suite, suite)}{separator}{rest}"
 
     def suites(self) -> list[str]:
         """All that are not left out, the slowest first."""
-        found = {path.name.removesuffix("_test.py") for path in self.checkout.glob("tests/e2e/*_test.py")}
-        return [suite for suite in dict.fromkeys(SLOWEST + sorted(found)) if suite in found and suite not in LEFT_OUT]
+        found = self.files.keys() - LEFT_OUT
+        return [suite for suite in dict.fromkeys(SLOWEST + sorted(found)) if suite in found]
 
     def copy(self, name: str, differences: list[Difference], todays: list[str]) -> Path:
         """Returns a copy with these edits, and with today's version of the paths in `todays`."""
@@ -95,8 +98,8 @@ class ReleaseTree:
                    "-p", "no:cacheprovider", "--rootdir=tests/e2e",
                    f"--timeout={TEST_TIMEOUT_S if patient else IMPATIENT_TIMEOUT_S}",
                    f"--junitxml={report}", "-m", "not soak and not speed",
-                   *(f"--deselect={pytest_id(selector)}" for selector in LEFT_OUT if "::" in selector),
-                   *(f"tests/e2e/{pytest_id(selector)}" for selector in selectors)]
+                   *(f"--deselect={self.pytest_id(selector)}" for selector in LEFT_OUT if "::" in selector),
+                   *(f"tests/e2e/{self.pytest_id(selector)}" for selector in selectors)]
         with open(self.work / f"{name}.txt", "wb") as output:
             status = subprocess.run(command, cwd=tree, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
                                     env=self.environment | ({} if patient else {"BELFRY_SLOW": "1"})).returncode
