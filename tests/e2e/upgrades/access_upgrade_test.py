@@ -10,7 +10,7 @@ from harness.hooks import settle
 from releases import release_binary
 from strict_receivers import Server
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("history")]
 
 
 class Receiver(Server):

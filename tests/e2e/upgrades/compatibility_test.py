@@ -168,8 +168,12 @@ def test_version_names_release_commit_and_format(node):
     printed = belfry("version").stdout
     match = re.fullmatch(rf"belfry {re.escape(release)} \(commit (\w+)(-dirty)?, format {data_format}\)\n", printed)
     assert match, printed
-    if (ROOT / ".git").exists():
-        assert subprocess.run(["git", "-C", ROOT, "cat-file", "-e", match[1] + "^{commit}"]).returncode == 0
-    else:
+    if not (ROOT / ".git").exists():
         assert match[1] == "unknown"
     assert belfry("--version").stdout == printed
+
+
+@pytest.mark.needs("history")
+def test_version_names_a_commit_of_this_repository():
+    commit = re.search(r"commit (\w+)", belfry("version").stdout)[1]
+    assert subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit + "^{commit}"]).returncode == 0

@@ -42,6 +42,7 @@ def files(node):
 
 
 @pytest.mark.release
+@pytest.mark.needs("history")
 def test_the_format_rises_only_when_a_rollback_is_no_longer_possible(node, monkeypatch):
     monkeypatch.setattr(harness_client, "observers", [])  # responses of the release need not fit today's description
     data, release, titles = Path(node.data), release_binary("0.2.0"), {}

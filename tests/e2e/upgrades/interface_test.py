@@ -14,11 +14,13 @@ from harness.settings import ROOT
 from interface.clients import client_facts
 from interface.extract import extract
 from interface.facts import Fact, breaks, dumps, loads
+from releases import COMMITS
 
 pytestmark = pytest.mark.release
+extracts = pytest.mark.needs("gdb", "npm")
 
 LISTS = ROOT / "tests/fixtures/interface"
-RELEASES = sorted({"173472af", "0.1.0", "0.2.0"} | {path.stem for path in LISTS.glob("*.txt")})
+RELEASES = sorted({"173472af", *COMMITS} | {path.stem for path in LISTS.glob("*.txt")})
 
 JSON_BODIES = {
     r"\w+ /v1/topics/\S+: response\S*\.body type null is new":
@@ -69,6 +71,7 @@ def today():
     return extract(Path(BINARY), ROOT)
 
 
+@extracts
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_released_interface_still_works(release, today):
     found = breaks(released(release), today)
@@ -83,10 +86,12 @@ def test_every_release_in_the_changelog_has_a_list():
     assert dated and set(dated) <= set(RELEASES)
 
 
+@extracts
 def test_a_list_reads_back_as_written(today):
     assert loads(dumps(today)) == today
 
 
+@extracts
 @pytest.mark.parametrize("fact", [
     Fact("command serve", "flag --backup-keep"),
     Fact("command topics peek", "flag --from"),
@@ -103,6 +108,7 @@ def test_a_removal_is_named(fact, today):
     assert breaks(today, today - {fact}) == [f"{fact} is missing"]
 
 
+@extracts
 def test_changes_in_the_source_of_the_clients_are_named(node, today, tmp_path):
     clients = shutil.copytree(ROOT / "tools/clients", tmp_path / "clients")
     for file, old, new in (("python/belfry_client/client.py", "def reply(", "def respond("),

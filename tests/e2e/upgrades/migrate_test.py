@@ -295,6 +295,7 @@ def test_directory_migrates(stopped_node, fixture):
     check_single_node(stopped_node)
 
 
+@pytest.mark.needs("faketime")
 @pytest.mark.release
 def test_directory_migrates_twenty_years_later(stopped_node):
     later = datetime.timedelta(days=20 * 365)

@@ -7,6 +7,8 @@ import select
 import socket
 import threading
 
+import pytest
+
 from beep import ORIGIN, Beep
 from belfry import wait_until
 from calls import channel_at
@@ -17,6 +19,7 @@ from harness.cli import succeeds
 from releases import release_binary
 from ws import Socket
 
+pytestmark = pytest.mark.needs("history")
 PASSWORD = "Secret!123"
 
 

@@ -18,10 +18,10 @@ from make_sharded import settled_layout
 from presence_listener import Listener
 from releases import release_binary
 from replay import Replay
-from scenario import Scenario
+from scenario import Scenario, features
 from ws import Socket
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("history")]
 UNAVAILABLE = ("no_quorum", "overloaded", "shutting_down")
 
 
@@ -74,6 +74,13 @@ class Writer(threading.Thread):
 
 def items(client, path):
     return client.items(path + "?limit=100")
+
+
+def run_version_3(scenario):
+    """Without the requests that need flags of their own."""
+    for feature in features():
+        if feature.__package__ == "version3" and not hasattr(feature, "FLAGS"):
+            feature.run(scenario)
 
 
 class UpgradeTest(unittest.TestCase):
@@ -236,9 +243,19 @@ class RollingUpgrade(UpgradeTest):
     def test_from_0_2_0(self):
         self.upgrade_three_nodes("0.2.0", 2, Scenario.run, Scenario.run_version_2)
 
+    def test_from_0_3_0(self):
+        self.upgrade_three_nodes("0.3.0", 3, Scenario.run, Scenario.run_version_2, run_version_3)
+
     def test_a_sharded_cluster_from_0_2_0(self):
+        self.upgrade_six_nodes("0.2.0")
+
+    @pytest.mark.soak
+    def test_a_sharded_cluster_from_0_3_0(self):
+        self.upgrade_six_nodes("0.3.0")
+
+    def upgrade_six_nodes(self, release):
         """No node holds all partitions, so each release serves remote reads, files and events to the other."""
-        self.start("0.2.0", 6, "--partitions", "4", "--workers", "1", "--replace-after-s", "3600")
+        self.start(release, 6, "--partitions", "4", "--workers", "1", "--replace-after-s", "3600")
         layout = settled_layout(self.cluster)
         self.start_writers()
         self.restart(0, BINARY)
