@@ -3,6 +3,7 @@
 #include "node/codec/webhook_markup.h"
 
 #include "node/base/text.h"
+#include "node/codec/webhook_emphasis.h"
 
 #define FENCE "```"
 
@@ -131,7 +132,9 @@ static void add_blocks(struct webhook_writer *writer, struct bytes text, line_fn
         struct bytes prose = slice(text, 0, close < text.len ? open : text.len);
         while (prose.len > 0) {
             struct bytes line = bytes_cut(&prose, '\n');
-            if (quote_start == SIZE_MAX && (strip(&line, ">>>") || strip(&line, "&gt;&gt;&gt;"))) {
+            bool is_conflict_marker = has_at(line, 0, ">>>>") || has_at(line, 0, "&gt;&gt;&gt;&gt;");
+            if (quote_start == SIZE_MAX && !is_conflict_marker &&
+                (strip(&line, ">>>") || strip(&line, "&gt;&gt;&gt;"))) {
                 quote_start = writer->out.text.len;
                 line = bytes_trim(line);
             }
@@ -264,18 +267,37 @@ static void add_slack_command(struct webhook_writer *writer, struct bytes comman
     markdown_link(&writer->out, start, webhook_slack_unescape(writer, command));
 }
 
-/* Adds what is written in <…>, which ends before `next`. */
+/* Whether a name follows the sign. In SQL, <@ and <#> are operators. */
+static bool strip_sign(struct bytes *target, const char *sign)
+{
+    return byte_at(*target, strlen(sign)) > ' ' && byte_at(*target, strlen(sign)) != '\'' && strip(target, sign);
+}
+
+/* Unlike <!DOCTYPE html>. */
+static bool is_slack_command(struct bytes target)
+{
+    static const char *const names[] = {"!here", "!channel", "!everyone", "!group", "!subteam", "!date"};
+    struct bytes name = bytes_cut(&target, '^');
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (bytes_is_nocase(name, names[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds what is written in <…>, which ends before `next`. A template without its URL leaves <|label>. */
 static void add_slack_control(struct webhook_writer *writer, struct bytes span, struct bytes next)
 {
     struct bytes label = slice(span, 1, span.len - 1), target = bytes_cut(&label, '|');
-    if (strip(&target, "@")) {
+    if (strip_sign(&target, "@")) {
         (void)strip(&label, "@");
         webhook_mention(writer, label.len > 0 ? label : target, next);
-    } else if (strip(&target, "!")) {
-        add_slack_command(writer, target, label);
-    } else if (strip(&target, "#")) {
+    } else if (is_slack_command(target)) {
+        add_slack_command(writer, slice(target, 1, target.len), label);
+    } else if (strip_sign(&target, "#")) {
         add_muted(writer, "#", label.len > 0 ? label : target);
-    } else if (has_scheme(target) || label.len > 0) {
+    } else if (has_scheme(bytes_trim(target)) || (target.len == 0 && byte_at(label, 0) > ' ')) {
         add_slack_link(writer, target, label, next);
     } else {
         add_slack_words(writer, span);
@@ -304,27 +326,23 @@ static struct bytes slack_code(struct webhook_writer *writer, struct bytes code)
     return webhook_slack_unescape(writer, copy);
 }
 
-/* The end of the emphasis whose mark stands at `at`, or `at`. */
+/* The end of the emphasis that opens at `at`, or `at`. The next such mark outside a word must close it, so no part of
+ * the line is searched twice for one mark. */
 static size_t emphasis_end(struct bytes line, size_t at)
 {
-    uint8_t mark = line.ptr[at];
-    for (size_t end = at + 2; end < line.len; end++) {
-        size_t span = span_end(line, end - 1);
-        if (span > end) {
-            end = span;
+    for (size_t end = at + 1; end < line.len;) {
+        if (line.ptr[end] == line.ptr[at]) {
+            if (webhook_emphasis_closes(line, end)) {
+                return webhook_emphasis_is_pattern(line, at, end) ? at : end + 1;
+            }
+            if (!markdown_is_word(line, end - 1) || !markdown_is_word(line, end + 1)) {
+                return at;
+            }
         }
-        if (byte_at(line, end) == mark && line.ptr[end - 1] != mark && byte_at(line, end + 1) != mark &&
-            !markdown_is_word(line, end + 1)) {
-            return end + 1;
-        }
+        size_t span = span_end(line, end);
+        end = span > end ? span : end + 1;
     }
     return at;
-}
-
-static bool opens_emphasis(struct bytes line, size_t at)
-{
-    uint8_t mark = line.ptr[at], after = byte_at(line, at + 1);
-    return !markdown_is_word(line, at - 1) && byte_at(line, at - 1) != mark && after != mark && after > ' ';
 }
 
 static void remove_mark(char *marks, uint8_t mark)
@@ -336,18 +354,14 @@ static void remove_mark(char *marks, uint8_t mark)
 /* `marks` are those that have a meaning here. An emphasis takes its own away, which bounds the recursion. */
 static void add_slack_spans(struct webhook_writer *writer, struct bytes text, const char *marks)
 {
-    char open[sizeof "*_~`"], inner[sizeof open];
+    char inner[sizeof "*_~`"];
     size_t done = 0;
-    memcpy(open, marks, strlen(marks) + 1);
     for (size_t at = 0; at < text.len;) {
         uint8_t c = text.ptr[at];
-        bool is_mark = c != 0 && strchr(open, c) != NULL;
+        bool is_mark = c != 0 && strchr(marks, c) != NULL;
         size_t end = c == '<' || is_mark ? span_end(text, at) : at;
-        if (is_mark && c != '`' && opens_emphasis(text, at)) {
+        if (is_mark && c != '`' && webhook_emphasis_opens(text, at, writer->is_exact)) {
             end = emphasis_end(text, at);
-            if (end == at) {
-                remove_mark(open, c);
-            }
         }
         if (end == at) {
             end = markdown_url_end(text, at);
@@ -361,7 +375,7 @@ static void add_slack_spans(struct webhook_writer *writer, struct bytes text, co
         } else if (c == '`') {
             markdown_code(&writer->out, slack_code(writer, slice(text, at + 1, end - 1)));
         } else {
-            memcpy(inner, open, sizeof open);
+            memcpy(inner, marks, strlen(marks) + 1);
             remove_mark(inner, c);
             add_slack_spans(writer, slice(text, at + 1, end - 1), inner);
             markdown_style(&writer->out, start, c == '*' ? "**" : (c == '~' ? "~~" : "_"));
@@ -401,20 +415,30 @@ void webhook_slack_text(struct webhook_writer *writer, struct bytes text, enum s
 
 /* ---- Discord, whose text is Markdown apart from fences and what is written in <…> ---- */
 
+/* Whether the part after this many colons is a number, unlike in <a:Body> of XML. */
+static bool has_number(struct bytes inner, size_t colons)
+{
+    uint64_t number;
+    for (size_t i = 0; i < colons; i++) {
+        (void)bytes_cut(&inner, ':');
+    }
+    return text_parse_u64(bytes_cut(&inner, ':'), &number);
+}
+
 static void add_discord_control(struct webhook_writer *writer, struct bytes span, struct bytes next)
 {
     struct bytes inner = slice(span, 1, span.len - 1);
     if (strip(&inner, "@&")) {
         add_muted(writer, "@", inner);
-    } else if (strip(&inner, "@!") || strip(&inner, "@")) {
+    } else if (strip(&inner, "@!") || strip_sign(&inner, "@")) {
         webhook_mention(writer, inner, next);
-    } else if (has_at(inner, 0, "t:") && (byte_at(inner, 2) >= '0' && byte_at(inner, 2) <= '9')) {
+    } else if (has_at(inner, 0, "t:") && has_number(inner, 1)) {
         (void)bytes_cut(&inner, ':');
         add_time(writer, bytes_cut(&inner, ':'));
-    } else if (strip(&inner, "a:") || strip(&inner, ":")) { /* a custom emoji */
+    } else if (has_number(inner, 2) && (strip(&inner, "a:") || strip(&inner, ":"))) { /* a custom emoji */
         add_muted(writer, ":", bytes_cut(&inner, ':'));
         buf_add_char(&writer->out.text, ':');
-    } else if (has_at(inner, 0, "/") && find(inner, 0, ":") < inner.len) { /* a command */
+    } else if (has_at(inner, 0, "/") && has_number(inner, 1)) { /* a command */
         add_muted(writer, "", bytes_cut(&inner, ':'));
     } else {
         markdown_add(&writer->out, span);

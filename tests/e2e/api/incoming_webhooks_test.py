@@ -1,6 +1,7 @@
 """What Slack's and Discord's incoming webhooks take arrives with all its text and links, and notifies nobody whom the
 sender excluded."""
 import json
+import re
 from urllib.parse import urlencode, urlsplit
 
 import pytest
@@ -62,7 +63,7 @@ URL = "https://example.org/a"
 MRKDWN = {
     "<https://ci.example.org/7|Build 7> failed: a &amp; b": "[Build 7](https://ci.example.org/7) failed: a & b",
     "*bold* _italic_ ~gone~ `a*b*` *_both_*": "**bold** _italic_ ~~gone~~ `a*b*` **_both_**",
-    "*Env: *prod, *Node: * a": r"**Env: \*prod, \*Node:**  a",
+    "*Env: *prod, *Node: * a": r"\*Env: \*prod, \*Node: * a",
     "2*3*4 snake_case __init__ [a](b)": r"2\*3\*4 snake_case \_\_init\_\_ [a]\(b)",
     "```ValueError: boom\n  at &lt;x&gt;``` then": "```\nValueError: boom\n  at <x>\n```\nthen",
     "see ```boom\nmore```": "see \n```\nboom\nmore\n```",
@@ -81,6 +82,66 @@ MRKDWN = {
 @pytest.mark.parametrize("text", MRKDWN, ids=range(len(MRKDWN)))
 def test_mrkdwn(webhook, text):
     assert webhook.text("/slack", {"text": text}) == MRKDWN[text]
+
+
+COMMANDS = r"""rm *.log *.tmp
+cp ~/a ~/b
+cron */5 * * * * failed
+*/15 */2 * * 1-5 rm /tmp/sess*
+0 0 * * * tar czf ~/b.tgz ~/docs/* && rm ~/docs/*~
+OnCalendar=*-*-* 04:00:00
+rm *.log core*
+rm *~ .*~ *.sw?
+ls */*.c */*/*.h *.* *test*.py */test*
+mv logs/*.gz old/*.gz /var/*/cache/*
+cp *_test.go *_mock.go pkg/*
+ls app-*-prod-* test_*_slow_* {*.c,*.h} /tmp/*cache*
+eslint **/*.js src/**/*.ts
+find . -name '*.o' -o -name "*.a" -o -path '*/build/*'
+PATH=~/bin:~/go/bin rsync ~ada/x host:~/y
+cp ~ada/x ~
+git diff HEAD~2 HEAD~ took ~5 min (~300 s)
+case $1 in *.c) echo "$*";; *) echo ${a[*]} ${f##*/} ${f%.*};; esac
+sed 's/.*foo.*/x/; s/[a-z]*-[0-9]*//' \*a\*
+*nginx*|*caddy*) [[ $a == *"$b"* || $a == *" -x "* || $a == *[!0-9]* ]]
+sed 's/a: *\([0-9]*\)//; s/ *b.*$//'
+curl -H 'Accept: */*' -d '{"publish":["*"],"consume":["*"]}'
+GET logs-*,metrics-* for *.example.org,*.example.com
+LISTEN *:22 *:* and *:80 0.0.0.0:*
+sort <in.txt | uniq >out.txt 2>&1
+cat <in.txt|wc -l >n
+usage: service <start|stop> <name>
+SELECT count(*), sum(a*b), (a+b)*(c+d)*(e) FROM t HAVING count(*) > 1
+SELECT a.*, b.* FROM a, b /* all */ /*+ INDEX(a) */ /*x*/
+SELECT *, 2 * 3 FROM t WHERE a ~* 'x' AND b !~* 'y' AND c LIKE '_a %_'
+SELECT 1 WHERE a < 1 || b > 2 AND c <> 3 AND d <@ e AND f @> g ORDER BY h <#> i
+GRANT ALL ON *.* TO ada; GRANT ALL ON db.* TO bob
+up{job=~"a.*",env!~"b.*",zone=~"c"}
+int main(int *argc, char **argv, void *(*f)(void *))
+def f(*args, _a, _ , **kwargs)
+<!DOCTYPE html> <!-- note --> <# note #> <a:Body></a:Body> <t:1st>
+>>>>>>> main
+the last line"""
+
+
+@pytest.mark.parametrize("suffix, member", (("", "text"), ("/slack", "text"), ("", "content")))
+def test_commands_keep_their_characters(webhook, suffix, member):
+    text = webhook.text(suffix, {"username": "ci", member: COMMANDS})
+    shown = re.sub(r"\\([\\*_~(>])", r"\1", text) if suffix else text
+    assert shown.splitlines() == COMMANDS.splitlines()
+
+
+@pytest.mark.parametrize("suffix", ("", "/slack"))
+def test_prose_keeps_its_emphasis(webhook, suffix):
+    text = ("*Env:* prod, *Done.* *Yes!* (*a b*), *+5%* *[FIRING:1]* *:fire: hot* *été* *完了* *#12*. *$5* ~old~ "
+            'env=*prod* [ci]*failed* *3*/*5* *GET /users* *`a`* *"b"* _*c*_ *~d~* *e*: *v1.2*-rc')
+    assert webhook.text(suffix, {"username": "ci", "text": text}) == text.replace("*", "**").replace("~", "~~")
+
+
+def test_emphasis_beside_patterns(webhook):
+    payload = {"username": "ci", "text": "rm *tmp *failed* for '*a*'"}
+    assert webhook.text("", payload) == "rm *tmp **failed** for '*a*'"
+    assert webhook.text("/slack", payload) == r"rm \*tmp **failed** for '**a**'"
 
 
 def plain(text):
@@ -221,7 +282,7 @@ def test_openapi_describes_both_addresses(webhook):
     assert webhook.tool.post(webhook.path + "/discord?wait=true", {"content": "a"}).json["text"] == "a"
 
 
-@pytest.mark.parametrize("unit", ("*a ", "<", "<a|*", "`", "```", "_*~a", "&", "\\", ">>>\n"))
+@pytest.mark.parametrize("unit", ("*a ", "(*a", "<", "<a|*", "`", "```", "_*~a", "&", "\\", ">>>\n"))
 def test_unclosed_markup_of_the_largest_size_is_read(webhook, unit):
     """A search that began anew at each mark would take hours."""
     text = unit * (900_000 // len(json.dumps(unit)[1:-1]))
