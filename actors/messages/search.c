@@ -354,6 +354,10 @@ static enum err search_in(struct query_context *ctx, const struct search_in *in,
         err = search_query_parse(ctx, in, false, &search.query, reply);
         err = err == OK ? add(&search, in->id) : err;
     }
+    if (err == OK && search.query.filter.has_too_many_in) {
+        _Static_assert(LIMIT_SEARCH_IN == 8, "the detail names it");
+        err = reply_invalid(reply, "?q", "too_many", "A query can name at most 8 channels");
+    }
     if (err == OK && search.len > LIMIT_SEARCH_CHANNELS) {
         err = reply_limit(reply, ctx->arena, ERR_LIMIT_REACHED,
                           "A search can cover at most %d channels and conversations: search one community instead",

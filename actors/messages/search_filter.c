@@ -19,36 +19,13 @@ bool search_filter_is_set(const struct search_filter *filter)
 
 /* ---- parsing ---- */
 
-static bool is_day_or_month(size_t digits)
-{
-    return digits == 1 || digits == 2;
-}
-
-/* Three numbers, of which the first or the last is a year. Addresses, versions and phone numbers stay words. */
-static bool looks_like_date(struct bytes value)
-{
-    size_t digits[3] = {0}, last = 0;
-    for (size_t i = 0; i < value.len; i++) {
-        if (value.ptr[i] >= '0' && value.ptr[i] <= '9') {
-            digits[last]++;
-        } else if (strchr("-./", value.ptr[i]) == NULL || ++last == ARRAY_LEN(digits)) {
-            return false;
-        }
-    }
-    return is_day_or_month(digits[1]) &&
-           ((digits[0] == 4 && is_day_or_month(digits[2])) || (is_day_or_month(digits[0]) && digits[2] == 4));
-}
-
 /* after: and before: leave out the day itself. */
-static enum err add_day(struct search_filter *filter, struct bytes name, struct bytes value, struct reply *reply)
+static enum err add_day(struct search_filter *filter, struct bytes name, struct bytes value)
 {
     bool is_after = bytes_is_nocase(name, "after"), is_before = bytes_is_nocase(name, "before");
     int64_t day_ms;
-    if ((!is_after && !is_before && !bytes_is_nocase(name, "on")) || !looks_like_date(value)) {
+    if ((!is_after && !is_before && !bytes_is_nocase(name, "on")) || !when_parse_day(value, &day_ms)) {
         return ERR_NOT_FOUND;
-    }
-    if (!when_parse_day(value, &day_ms)) {
-        return reply_invalid(reply, "?q", "not_a_date", "Write an existing date as year, month and day: 2026-01-31");
     }
     if (!is_before) {
         filter->from_ms = MAX(filter->from_ms, is_after ? day_ms + DAY_MS : day_ms);
@@ -71,17 +48,17 @@ static enum err add_content(struct search_filter *filter, struct bytes value)
     return ERR_NOT_FOUND;
 }
 
-enum err search_filter_add(struct search_filter *filter, struct bytes name, struct bytes value, struct reply *reply)
+enum err search_filter_add(struct search_filter *filter, struct bytes name, struct bytes value)
 {
     if (bytes_is_nocase(name, "has")) {
         return add_content(filter, value);
     }
     if (!bytes_is_nocase(name, "in")) {
-        return add_day(filter, name, value, reply);
+        return add_day(filter, name, value);
     }
     if (filter->in_len == LIMIT_SEARCH_IN) {
-        _Static_assert(LIMIT_SEARCH_IN == 8, "the detail names it");
-        return reply_invalid(reply, "?q", "too_many", "A query can name at most 8 channels");
+        filter->has_too_many_in = true;
+        return OK;
     }
     filter->in[filter->in_len++] = value;
     return OK;

@@ -10,6 +10,7 @@ enum { SEARCH_HAS_LINK = 1, SEARCH_HAS_FILE = 2, SEARCH_HAS_IMAGE = 4, LIMIT_SEA
 struct search_filter {
     struct bytes in[LIMIT_SEARCH_IN]; /* channels' names as typed, or tags; any of them matches */
     size_t in_len;
+    bool has_too_many_in;      /* an error only if they name channels */
     int64_t from_ms, until_ms; /* from_ms <= created_at < until_ms */
     unsigned has;
 };
@@ -19,9 +20,8 @@ static inline struct search_filter search_filter_none(void)
 }
 bool search_filter_is_set(const struct search_filter *filter);
 
-/* Adds the filter `name`:`value`. Errors: ERR_NOT_FOUND, there is no such filter; ERR_INVALID_FIELDS. */
-enum err search_filter_add(struct search_filter *filter, struct bytes name, struct bytes value,
-                           struct reply *reply) MUST_USE;
+/* Adds the filter `name`:`value`. Errors: ERR_NOT_FOUND, there is no such filter. */
+enum err search_filter_add(struct search_filter *filter, struct bytes name, struct bytes value) MUST_USE;
 /* Call it once after the last search_filter_add: the days are those of this zone. Errors: ERR_INVALID_FIELDS. */
 enum err search_filter_set_zone(struct search_filter *filter, struct bytes name, struct reply *reply) MUST_USE;
 

@@ -95,7 +95,6 @@ static enum err set_author(struct query_context *ctx, struct bytes name, struct 
 struct parser {
     struct query_context *ctx;
     struct search_query *query;
-    struct reply *reply;
     bool takes_in;
     struct bytes rest;
     struct buf words, quoted;
@@ -114,7 +113,7 @@ static enum err take_filter(struct parser *parser)
         return ERR_NOT_FOUND;
     }
     TRY(is_author ? set_author(parser->ctx, value, parser->query)
-                  : search_filter_add(&parser->query->filter, name, value, parser->reply));
+                  : search_filter_add(&parser->query->filter, name, value));
     parser->rest = after;
     return OK;
 }
@@ -160,7 +159,7 @@ static enum err parse(struct parser *parser)
 enum err search_query_parse(struct query_context *ctx, const struct search_in *in, bool takes_in,
                             struct search_query *out, struct reply *reply)
 {
-    struct parser parser = {.ctx = ctx, .query = out, .reply = reply, .takes_in = takes_in, .rest = in->q};
+    struct parser parser = {.ctx = ctx, .query = out, .takes_in = takes_in, .rest = in->q};
     struct buf hashes = {0};
     *out = (struct search_query){.filter = search_filter_none()};
     enum err err = parse(&parser);

@@ -10,7 +10,6 @@ learn({
   addFriend: ["Add a friend", "Ajouter un ami"],
   noFriends: ["No friends yet.", "Pas encore d’ami."],
   searchWords: ["Type a word or a filter.", "Saisissez un mot ou un filtre."],
-  searchDate: ["Write dates as year, month and day: 2026-01-31.", "Écrivez les dates ainsi : 2026-01-31."],
   invitedBy: ["Invited by {name}", "Invitation de {name}"],
   ownStatus: ["Status", "Statut"],
   biography: ["Biography", "Biographie"],

@@ -28,7 +28,7 @@ const marker = query => {
 
 function explainQuery(problem) {
   const code = problem.errors?.[0].code
-  return code === "no_words" ? say("searchWords") : code === "not_a_date" ? say("searchDate") : explain(problem)
+  return code === "no_words" ? say("searchWords") : explain(problem)
 }
 
 /** query: of a search. address(message): where it is in its channel. */

@@ -63,17 +63,17 @@ def test_phrases(team):
     assert found(ben, '"black ca"') == [] and len(found(ben, '"black cat')) == 4
 
 
-def test_wrong_dates_and_zones_are_named(team):
+def test_a_wrong_zone_and_too_many_channels_are_named(team):
     amy = team[0]
-    for q in "after:2026-02-30", "before:31/01/2026", "on:2026-1-1":
-        assert amy.invalid("GET", "/search?q=" + q) == ("?q", "not_a_date"), q
+    assert amy.invalid("GET", "/search?q=" + quote("in:general " * 9)) == ("?q", "too_many")
     assert amy.invalid("GET", "/search?q=on:2026-01-01&time_zone=Mars/Base") == ("?time_zone", "unknown_zone")
     assert found(amy, "after:lunch before:5") == []
 
 
-def test_numbers_that_are_no_dates_stay_words(team):
+def test_what_is_no_filter_stays_words(team):
     amy, _, garden = team
-    for term in "on:192.168.1.10", "on:555-123-4567", "before:1.20.3.4", "after:12345678":
+    for term in ("on:192.168.1.10", "on:555-123-4567", "before:1.20.3.4", "after:12345678", "after:2026-13-01",
+                 "after:2026-02-30", "before:31/01/2026", "on:2026-1-1", " ".join(f"in:eth{n}" for n in range(9))):
         amy.say(garden.general, term)
         assert found(amy, term) == [term]
 

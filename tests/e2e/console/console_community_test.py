@@ -139,8 +139,6 @@ def test_tags_and_search_results(tab, ada, bob):
     page.has(".posts .day", "#general · Garden")
     assert page.texts(".posts mark") == ["Réunion"]
     page.check("main")
-    page.go("talks/search/after:2026-02-30")
-    page.has(".empty", "year, month and day")
     cases = {('"cat" from:cat', "[Cat], category"), ("上海 🎉", "我在[上海]东边 [🎉]"), ("a has:link", "[a] link, has an"),
              ("strasse <b>", "[Straße] <[b]>"), ("in:“two words”", "two words")}
     typed = [(query, text.replace("[", "").replace("]", "")) for query, text in cases]
