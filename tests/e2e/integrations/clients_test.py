@@ -304,6 +304,35 @@ def test_each_text_of_a_reply_is_sent_once(app, node, language):
     assert [item["text"] for item in user.get(wall).json["items"]] == ["1", "done", "working", "question"]
 
 
+@each_client
+def test_numbered_replies_are_sent_once_whatever_their_text(app, node, language):
+    user = node.signup(f"counter_{language}")
+    wall = f"/v1/channels/{user.user['id']}/messages"
+    message = user.post(wall, {"text": "question"})
+    assert user.post(wall, {"text": "by 0.2.0", "nonce": "reply-" + message.json["id"]}).status == 201
+    shown = app.run(language, [url(node)], """
+        const [first, restarted] = [1, 2].map(() => new Belfry({ nodes, key, numberedReplies: true }));
+        for (const [run, belfry] of [first, first, restarted].entries()) {
+          const message = JSON.parse(process.env.MESSAGE);
+          if (run === 0) await belfry.reply(message, "x".repeat(20000)).catch(error => show(error.status));
+          for (const text of "abcde") await belfry.reply(message, text + run, { once: "cd".includes(text) });
+        }
+        """, """
+        first, restarted = (Belfry(nodes, key=key, numbered_replies=True) for _ in range(2))
+        for run, belfry in enumerate((first, first, restarted)):
+            message = json.loads(os.environ["MESSAGE"])
+            try:
+                if run == 0:
+                    belfry.reply(message, "x" * 20000)
+            except BelfryError as error:
+                show(error.status)
+            for text in "abcde":
+                belfry.reply(message, f"{text}{run}", once=text in "cd")
+        """, user.token, MESSAGE=message.text)
+    assert shown == [[422]]
+    assert [item["text"] for item in user.get(wall).json["items"]] == ["e0", "c0", "b0", "by 0.2.0", "question"]
+
+
 @each_language
 def test_a_job_whose_handler_did_not_run_is_not_acknowledged(app, node, language):
     user, topic = node.signup(f"lazy_{language}"), f"/v1/topics/lazy_{language}"

@@ -57,6 +57,8 @@ export interface Options extends Omit<Limits, "signal" | "deadlineMs"> {
   leaderHints?: boolean;
   /** Message bodies may be bytes and hold BigInts, in both directions. A value that would change is refused. */
   exactBodies?: boolean;
+  /** `reply` tells the replies to a received message apart by their order, not by their text. */
+  numberedReplies?: boolean;
 }
 
 export interface StreamOptions {

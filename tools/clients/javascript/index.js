@@ -51,6 +51,7 @@ export class Belfry {
   #transport;
   #credentials;
   #queueJson;
+  #replyNumbers; // with numberedReplies: for each received message, the holder of each number
   api = {};
   all = {};
 
@@ -58,6 +59,7 @@ export class Belfry {
     this.#transport = new Transport(options);
     this.#credentials = new Credentials(this.#transport, options);
     this.#queueJson = options.exactBodies ? ExactJson : JSON;
+    if (options.numberedReplies) this.#replyNumbers = new WeakMap();
     for (const [name, operation] of Object.entries(operations)) {
       this.api[name] = async (input, limits) => (await this.send(name, input, limits)).body;
       if (operation.paged) this.all[name] = (input, limits) => this.#items(name, input, limits);
@@ -136,8 +138,18 @@ export class Belfry {
   }
 
   reply(message, text, { once = false, ...limits } = {}) {
-    const body = { text, reply_to: message.id, nonce: `reply-${message.id}` + (once ? "" : `-${fingerprint(text)}`) };
-    return this.api.sendChannelMessage({ id: message.channel, body }, limits);
+    const send = suffix => this.api.sendChannelMessage({
+      id: message.channel, body: { text, reply_to: message.id, nonce: `reply-${message.id}${suffix}` },
+    }, limits);
+    if (!this.#replyNumbers) return send(once ? "" : `-${fingerprint(text)}`);
+    const taken = this.#replyNumbers.get(message) ?? new Map(), holder = once ? "once" : {};
+    let number = 1;
+    while ((taken.get(number) ?? holder) !== holder) number++;
+    this.#replyNumbers.set(message, taken.set(number, holder));
+    return send(number === 1 ? "" : `-${number}`).catch(error => {
+      if (!once) taken.delete(number); // a retry has the same nonce
+      throw error;
+    });
   }
 
   async publish(topic, body, fields = {}, limits = {}) {

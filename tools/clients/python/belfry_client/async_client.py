@@ -9,7 +9,7 @@ from belfry_client.api import AsyncApi, AsyncLists, ChannelMessage, Delivery, Se
 from belfry_client.async_runtime import AsyncRuntime
 from belfry_client.async_worker import AsyncWorker
 from belfry_client.calls import Caller, next_page
-from belfry_client.chat import MessageFilter, reply_to
+from belfry_client.chat import MessageFilter, Replies
 from belfry_client.credentials import Credentials, SessionStore
 from belfry_client.dispatcher import Settings, log_error
 from belfry_client.stream import Event, EventStream
@@ -23,10 +23,11 @@ class AsyncBelfry:
                  password: str | None = None, refresh_token: str | None = None,
                  on_session: Callable[[Session], object] | None = None, session_store: SessionStore | None = None,
                  timeout: float = 10, retry_for: float = 60, discover: bool = True, tls: ssl.SSLContext | None = None,
-                 leader_hints: bool = True, exact_bodies: bool = False) -> None:
+                 leader_hints: bool = True, exact_bodies: bool = False, numbered_replies: bool = False) -> None:
         self._transport = Transport(AsyncRuntime(), nodes, timeout, retry_for, discover, tls, leader_hints)
         self._credentials = Credentials(self._transport, key, login, password, refresh_token, on_session, session_store)
         self._caller = Caller(self._transport, self._credentials, exact_bodies)
+        self.__replies = Replies(numbered_replies)
         self.api = AsyncApi(self._body)
         self.all = AsyncLists(self._items)
 
@@ -86,7 +87,8 @@ class AsyncBelfry:
                     yield event.data
 
     async def reply(self, message: ChannelMessage, text: str, *, once: bool = False) -> ChannelMessage:
-        return await self.api.send_channel_message(message["channel"], reply_to(message, text, once))
+        with self.__replies.sending(message, text, once) as body:
+            return await self.api.send_channel_message(message["channel"], body)
 
     async def publish(self, topic: str, body: Any, **fields: Any) -> str:
         published = await self._body("publish_messages", {"topic": topic}, {"messages": [{**fields, "body": body}]})

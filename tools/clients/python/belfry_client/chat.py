@@ -1,4 +1,8 @@
 """Selects the messages that a bot should see, and makes its replies idempotent."""
+import contextlib
+import itertools
+from collections import OrderedDict
+from collections.abc import Iterator
 from typing import Any
 
 from belfry_client.api import ChannelMessage
@@ -15,9 +19,34 @@ def fingerprint(text: str) -> str:
     return f"{value:x}"
 
 
-def reply_to(message: ChannelMessage, text: str, once: bool) -> Any:
-    nonce = f"reply-{message['id']}" + ("" if once else f"-{fingerprint(text)}")
-    return {"text": text, "reply_to": message["id"], "nonce": nonce}
+class Replies:
+    """Chooses the nonces of replies. Threads share it without a lock: each change is one operation of a dict."""
+
+    def __init__(self, is_numbered: bool) -> None:
+        self._is_numbered = is_numbered
+        # By the identity of the received message, which is kept so that no other object gets that identity.
+        self._numbers: OrderedDict[int, tuple[ChannelMessage, dict[int, object]]] = OrderedDict()
+
+    @contextlib.contextmanager
+    def sending(self, message: ChannelMessage, text: str, once: bool) -> Iterator[Any]:
+        """Yields the request's body. A failed reply frees its number, so that a retry has the same nonce."""
+        def body(suffix: str) -> Any:
+            return {"text": text, "reply_to": message["id"], "nonce": f"reply-{message['id']}{suffix}"}
+
+        if not self._is_numbered:
+            yield body("" if once else f"-{fingerprint(text)}")
+            return
+        _, taken = self._numbers.setdefault(id(message), (message, {}))
+        if len(self._numbers) > RECENT_MESSAGES:
+            self._numbers.popitem(last=False)
+        holder = "once" if once else object()
+        number = next(n for n in itertools.count(1) if taken.setdefault(n, holder) == holder)
+        try:
+            yield body("" if number == 1 else f"-{number}")
+        except BaseException:
+            if not once:
+                del taken[number]
+            raise
 
 
 class MessageFilter:

@@ -8,7 +8,7 @@ from typing import Any
 from belfry_client.api import Api, ChannelMessage, Delivery, Lists, Session
 from belfry_client.blocking_runtime import BlockingRuntime
 from belfry_client.calls import Caller, next_page
-from belfry_client.chat import MessageFilter, reply_to
+from belfry_client.chat import MessageFilter, Replies
 from belfry_client.credentials import Credentials, SessionStore
 from belfry_client.dispatcher import Settings, log_error
 from belfry_client.runtime import finish
@@ -26,16 +26,18 @@ class Belfry:
     discover: False uses only `nodes`.
     leader_hints: False sends no request straight to the node that leads its topic, channel or account.
     exact_bodies: message bodies may be bytes, in both directions. A value that would change is refused.
+    numbered_replies: `reply` tells the replies to a received message apart by their order, not by their text.
     """
 
     def __init__(self, nodes: str | Sequence[str], *, key: str | None = None, login: str | None = None,
                  password: str | None = None, refresh_token: str | None = None,
                  on_session: Callable[[Session], object] | None = None, session_store: SessionStore | None = None,
                  timeout: float = 10, retry_for: float = 60, discover: bool = True, tls: ssl.SSLContext | None = None,
-                 leader_hints: bool = True, exact_bodies: bool = False) -> None:
+                 leader_hints: bool = True, exact_bodies: bool = False, numbered_replies: bool = False) -> None:
         self._transport = Transport(BlockingRuntime(), nodes, timeout, retry_for, discover, tls, leader_hints)
         self._credentials = Credentials(self._transport, key, login, password, refresh_token, on_session, session_store)
         self.__caller = Caller(self._transport, self._credentials, exact_bodies)
+        self.__replies = Replies(numbered_replies)
         self.api = Api(lambda *arguments: self.send(*arguments).body)
         self.all = Lists(self._items)
 
@@ -102,7 +104,8 @@ class Belfry:
 
     def reply(self, message: ChannelMessage, text: str, *, once: bool = False) -> ChannelMessage:
         """Sends each text at most once in reply to a message. Of replies with `once`, only the first is sent."""
-        return self.api.send_channel_message(message["channel"], reply_to(message, text, once))
+        with self.__replies.sending(message, text, once) as body:
+            return self.api.send_channel_message(message["channel"], body)
 
     def publish(self, topic: str, body: Any, **fields: Any) -> str:
         """Publishes one message, and returns its id. `fields` are those of NewMessage, such as delay_ms."""
