@@ -53,6 +53,7 @@ void reload_worker(struct node_worker *worker, const struct config *config)
     CHECK(networks_parse(config->trusted_proxies, &worker->server.proxies, &why));
     CHECK(quotas_parse(config->quotas, &worker->quotas, &why));
     CHECK(topic_creators_parse(config->topic_creators, &worker->quotas.topic_creators));
+    CHECK(topic_creators_parse(config->topic_provisioners, &worker->quotas.topic_provisioners));
     worker->handler.hsts_s = config->hsts_max_age_s;
     CHECK(signup_mode_find(config->signup, &worker->signup));
     worker->bounds_guesses = strcmp(config->limits, "off") != 0;

@@ -13,12 +13,14 @@
 #include "actors/shared/topic_schedules.h"
 #include "node/base/limits.h"
 
-const struct field put_topic_fields[] = {FIELD_BLOB(1, put_topic, topic, LIMIT_BODY_BYTES),
-                                         FIELD_INT(2, put_topic, how, PUT_ANY, PUT_MAKE, 0),
-                                         FIELD_INT(3, put_topic, quota, 0, INT64_MAX, 0),
-                                         {FIELD_AT(TYPE_ID, 4, put_topic, owner, 0), .since = 2},
-                                         {FIELD_AT(TYPE_BYTES, 5, put_topic, tags_before, FIELD_HIDDEN), .since = 3},
-                                         FIELDS_END};
+const struct field put_topic_fields[] = {
+    FIELD_BLOB(1, put_topic, topic, LIMIT_BODY_BYTES),
+    FIELD_INT(2, put_topic, how, PUT_ANY, PUT_MAKE, 0),
+    FIELD_INT(3, put_topic, quota, 0, INT64_MAX, 0),
+    {FIELD_AT(TYPE_ID, 4, put_topic, owner, 0), .since = 2},
+    {FIELD_AT(TYPE_BYTES, 5, put_topic, tags_before, FIELD_HIDDEN), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 6, put_topic, owner_pays, 0), .since = TOPIC_PROVISIONERS_SINCE},
+    FIELDS_END};
 const struct field no_input_fields[] = {FIELDS_END};
 const struct field dead_ask_fields[] = {FIELD_STRING(1, dead_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
                                         FIELD_BLOB(2, dead_ask, ids, LIMIT_BODY_BYTES),
@@ -171,7 +173,7 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
     if (err == ERR_NOT_FOUND && in->how != PUT_CHANGE) {
         if (!from_home) {
             TRY(may_take_name(ctx));
-            topic_choose_payer(ctx, NULL, !id_is_none(in->owner), &topic);
+            topic_choose_payer(ctx, NULL, in, &topic);
         }
         TRY(is_in_quota(ctx, in, &topic));
         return create_topic(ctx, &topic, reply);
@@ -202,7 +204,7 @@ enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct r
     if (!from_home) {
         struct id owner = id_is_none(in->owner) ? queue.topic.owner : in->owner;
         FIELD_SET(topic_fields, &topic, struct topic, owner, owner);
-        topic_choose_payer(ctx, &queue.topic, !id_is_none(in->owner), &topic);
+        topic_choose_payer(ctx, &queue.topic, in, &topic);
         TRY(id_eq(*topic_payer(&topic), *topic_payer(&queue.topic)) ? OK : is_in_quota(ctx, in, &topic));
     }
     return change_topic(ctx, &queue, &topic, reply);

@@ -171,12 +171,13 @@ static enum err restrict_creation(struct procedure *p)
 
 static enum err check_transfer(struct procedure *p)
 {
-    const struct client *st = p->state;
+    struct client *st = p->state;
     struct id receiver = st->topic.owner;
     struct topic before;
     if (p->caller.role == ROLE_ADMIN || id_eq(receiver, p->caller.account)) {
         return OK;
     }
+    TRY(topic_apply_provisioners(p, &st->put));
     enum err err = topic_find(procedure_rows(p, st->home), st->topic.name, &before);
     if (err == ERR_NOT_FOUND) {
         return topic_check_receiver(p, receiver, st->topic.partitions > 1 ? st->topic.partitions : 1);
@@ -199,7 +200,7 @@ static enum err check_shards_and_quota(struct procedure *p)
     if (exists ? topic_allows(&before, &p->caller, USE_MANAGE) : st->put.how != PUT_CHANGE) {
         TRY(client_require_all(p, (unsigned)(exists ? before.partitions : st->topic.partitions)));
     }
-    struct id payer = p->known >= 3 ? p->caller.account : st->topic.owner;
+    struct id payer = p->known >= 3 && !st->put.owner_pays ? p->caller.account : st->topic.owner;
     if (exists && id_eq(*topic_payer(&before), payer) && id_is_none(st->put.owner) &&
         st->topic.partitions <= before.partitions) {
         return OK;

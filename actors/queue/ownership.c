@@ -8,19 +8,37 @@
 
 /* ---- procedures ---- */
 
-enum err topic_check_creator(struct procedure *p)
+/* Errors: ERR_FORBIDDEN. */
+static enum err check_caller_is(struct procedure *p, enum topic_creators allowed)
 {
     struct account account = {0};
     struct id caller = p->caller.account;
-    if (p->quotas == NULL || p->quotas->topic_creators == TOPIC_CREATORS_ALL || p->caller.role == ROLE_ADMIN) {
+    if (allowed == TOPIC_CREATORS_ALL || p->caller.role == ROLE_ADMIN) {
         return OK;
     }
-    if (p->quotas->topic_creators == TOPIC_CREATORS_ADMINS || !id_is_placed(caller, p->partitions)) {
+    if (allowed == TOPIC_CREATORS_ADMINS || !id_is_placed(caller, p->partitions)) {
         return ERR_FORBIDDEN;
     }
     enum err err = account_find(procedure_rows(p, id_partition(caller)), caller, &account);
     TRY(err == ERR_NOT_FOUND ? ERR_FORBIDDEN : err);
     return account.bot ? OK : ERR_FORBIDDEN;
+}
+
+enum err topic_check_creator(struct procedure *p)
+{
+    return p->quotas == NULL ? OK : check_caller_is(p, p->quotas->topic_creators);
+}
+
+enum err topic_apply_provisioners(struct procedure *p, struct put_topic *put)
+{
+    if (p->quotas == NULL || p->known < TOPIC_PROVISIONERS_SINCE) {
+        return OK;
+    }
+    enum err err = check_caller_is(p, p->quotas->topic_provisioners);
+    if (err == OK) {
+        FIELD_SET(put_topic_fields, put, struct put_topic, owner_pays, true);
+    }
+    return err == ERR_FORBIDDEN ? OK : err;
 }
 
 enum err topic_check_receiver(struct procedure *p, struct id receiver, int64_t partitions)
@@ -57,12 +75,13 @@ void topic_set_payer(struct topic *topic, struct id payer)
     }
 }
 
-void topic_choose_payer(const struct command_context *ctx, const struct topic *before, bool names_owner,
+void topic_choose_payer(const struct command_context *ctx, const struct topic *before, const struct put_topic *put,
                         struct topic *topic)
 {
     bool is_admin = ctx->caller.role == ROLE_ADMIN;
     bool returns_to_payer = before != NULL && id_eq(*topic_payer(before), topic->owner);
-    if (ctx->known < 3 || returns_to_payer || (is_admin && (before == NULL || names_owner))) {
+    if (ctx->known < 3 || returns_to_payer || put->owner_pays ||
+        (is_admin && (before == NULL || !id_is_none(put->owner)))) {
         topic_set_payer(topic, topic->owner);
     } else if (is_admin && !id_eq(ctx->caller.account, topic->owner)) {
         topic_set_payer(topic, *topic_payer(before));

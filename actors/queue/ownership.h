@@ -4,6 +4,7 @@
 #define BELFRY_ACTORS_QUEUE_OWNERSHIP_H
 
 #include "actors/queue/group.h"
+#include "actors/queue/queue.h"
 
 /* The id is none if nobody pays. */
 static inline const struct id *topic_payer(const struct topic *topic)
@@ -24,13 +25,15 @@ struct queue_key topic_given_key(struct id giver, struct bytes name);
 
 /* Applies --topic-creators to the caller. Errors: ERR_FORBIDDEN. */
 enum err topic_check_creator(struct procedure *p) MUST_USE;
+/* For a transfer: sets put->owner_pays if the caller is one of --topic-provisioners. */
+enum err topic_apply_provisioners(struct procedure *p, struct put_topic *put) MUST_USE;
 /* Checks that the new owner could accept the topic, and does not block the caller. Needs a read of all partitions.
  * Errors: ERR_LIMIT_REACHED, ERR_FORBIDDEN. */
 enum err topic_check_receiver(struct procedure *p, struct id receiver, int64_t partitions) MUST_USE;
 
 void topic_set_payer(struct topic *topic, struct id payer);
 /* Sets the payer of the settings that the command's caller is about to store. `before` is NULL for a new topic. */
-void topic_choose_payer(const struct command_context *ctx, const struct topic *before, bool names_owner,
+void topic_choose_payer(const struct command_context *ctx, const struct topic *before, const struct put_topic *put,
                         struct topic *topic);
 /* Adds the topic to its payer's count (by = 1), or removes it (-1). */
 enum err topic_count(struct rows *rows, const struct topic *topic, int by) MUST_USE;

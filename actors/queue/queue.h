@@ -194,7 +194,9 @@ struct put_topic {
         quota; /* how many topics the payer may have in this partition, if this one is new to that account (quota.h) */
     struct id owner;          /* the topic passes to this account */
     struct bytes tags_before; /* if given: ERR_CONFLICT unless the topic has these */
+    bool owner_pays;          /* the caller is one of --topic-provisioners */
 };
+enum { TOPIC_PROVISIONERS_SINCE = 4 }; /* command version */
 extern const struct field put_topic_fields[];
 enum err topic_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 enum err put_topic_reduce(struct command_context *ctx, const void *in, struct reply *reply);

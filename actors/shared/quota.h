@@ -33,8 +33,9 @@ enum quota {
 enum topic_creators { TOPIC_CREATORS_ALL, TOPIC_CREATORS_BOTS, TOPIC_CREATORS_ADMINS };
 
 struct quotas {
-    int64_t list[QUOTAS];               /* INT64_MAX: no limit */
-    enum topic_creators topic_creators; /* --topic-creators */
+    int64_t list[QUOTAS];                   /* INT64_MAX: no limit */
+    enum topic_creators topic_creators;     /* --topic-creators */
+    enum topic_creators topic_provisioners; /* --topic-provisioners */
 };
 
 /* Reads all, bots or admins. */

@@ -122,6 +122,10 @@ static const struct flag flags[] = {
             "who can create topics; all: every account, and beanstalkd clients; bots: bots and administrators; admins: "
             "only administrators",
             setting_topic_creators),
+    CHECKED("topic-provisioners", topic_provisioners, "admins",
+            "who can give away topics that count against the new owner's quotas immediately; admins: only "
+            "administrators; bots: bots too; all: every account",
+            setting_topic_creators),
     CHECKED("oidc-issuer", oidc_issuer, "", "URL of an OpenID Connect issuer for single sign-on; default: none",
             setting_issuer),
     TEXT("oidc-client-id", oidc_client_id, "", "ID of this cluster as the issuer's OAuth client"),
@@ -298,10 +302,11 @@ static const struct flag flags[] = {
 _Static_assert(ARRAY_LEN(flags) <= CONFIG_SETTINGS, "each has its place in said");
 
 /* These are read again on SIGHUP (node/reload.h). */
-static const char *const live[] = {"log-level",      "log-file",        "cors-origins",   "mailbox-limit",
-                                   "actor-idle-ms",  "max-connections", "backup-every-s", "backup-keep",
-                                   "verify-backups", "limits",          "quotas",         "trusted-proxies",
-                                   "hsts-max-age-s", "signup",          "topic-creators", "queue-target-ms"};
+static const char *const live[] = {"log-level",         "log-file",        "cors-origins",   "mailbox-limit",
+                                   "actor-idle-ms",     "max-connections", "backup-every-s", "backup-keep",
+                                   "verify-backups",    "limits",          "quotas",         "trusted-proxies",
+                                   "hsts-max-age-s",    "signup",          "topic-creators", "queue-target-ms",
+                                   "topic-provisioners"};
 
 static void *member(struct config *config, const struct flag *flag)
 {

@@ -31,7 +31,7 @@ struct config {
     char balance[CONFIG_TEXT], peer_listen[CONFIG_TEXT], advertise[CONFIG_TEXT], secret_file[CONFIG_PATH];
     char lost_secret[CONFIG_TEXT];
     char join[CONFIG_JOIN]; /* addresses of peers, separated by commas */
-    char topic_creators[CONFIG_TEXT];
+    char topic_creators[CONFIG_TEXT], topic_provisioners[CONFIG_TEXT];
     char signup[CONFIG_TEXT];     /* open, invite or closed */
     char public_url[CONFIG_TEXT]; /* public_url.h */
     char smtp_url[CONFIG_TEXT], smtp_user[CONFIG_TEXT], smtp_password_file[CONFIG_PATH], mail_from[CONFIG_TEXT];

@@ -158,3 +158,22 @@ def test_the_operator_restricts_who_creates_topics(creators, bot_status):
             Topic(root, "default", publish=["*"])
             tube.sendall(put)
             assert replies.readline().startswith(b"INSERTED")
+
+
+@pytest.mark.parametrize("provisioners", ["bots", "all"])
+def test_a_provisioners_topics_count_against_their_owners(provisioners):
+    with contextlib.closing(Node("--partitions", "2", "--quotas", "topics=2", "--topic-provisioners",
+                                 provisioners)) as node:
+        root, ada = administrator(node.start()), node.signup("ada")
+        expect(root.post("/v1/bots", {"username": "backend"}), 201)
+        bot = node.client(expect(root.post("/v1/users/backend/api-keys", {"name": "key"}), 201)["key"])
+        bob, eve, kim = (node.signup(next(names)) for _ in range(3))
+        own = Topic(bot, partitions=2)
+        topics = [give(bot, bob, partitions=2), give(bot, eve)]
+        assert (room(bot), room(bob), room(eve)) == (0, 0, 1)
+        expect(bot.delete(topics[0].path), 403)
+        assert "new owner" in expect(bot.put("/v1/topics/more", {"owner": bob.user["username"]}), 422)["detail"]
+        expect(bot.patch(own.path, {"owner": kim.user["username"]}), 200)
+        assert (room(bot), room(kim)) == (2, 0)
+        give(ada, eve)
+        assert (room(ada), room(eve)) == {"bots": (1, 1), "all": (2, 0)}[provisioners]
