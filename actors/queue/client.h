@@ -218,7 +218,9 @@ struct publish_state {
     uint64_t *ids;
     unsigned shard; /* the one at hand */
     const struct publish_key *key;
-    bool has_stored; /* a shard did not know the key */
+    bool is_canonical;    /* the command is DO_PUBLISH_CANONICAL, */
+    struct digest digest; /* with this (publish_digest.h) */
+    bool has_stored;      /* a shard did not know the key */
 };
 struct settle_state {
     struct client client;

@@ -298,6 +298,25 @@ enum err publish_reduce(struct command_context *ctx, const void *in, struct repl
 
 /* ---- with an Idempotency-Key ---- */
 
+enum { HALF_DIGEST = DIGEST_BYTES / 2 };
+
+/* DO_PUBLISH_CANONICAL keeps half of the digest of the request's bytes, and half of that of its messages. So its row
+ * also answers a retry at a node that has not learned of the upgrade yet. */
+static bool is_same_request(const struct queue *queue, const uint8_t *kept, const struct digest *body)
+{
+    bool first = memcmp(kept, body->b, HALF_DIGEST) == 0;
+    bool second = memcmp(kept + HALF_DIGEST, body->b + HALF_DIGEST, HALF_DIGEST) == 0;
+    return queue->ctx->known >= PUBLISH_CANONICAL_SINCE ? first || second : first && second;
+}
+
+static struct digest key_with(struct digest key, const struct digest *request)
+{
+    for (size_t i = 0; i < sizeof key.b; i++) {
+        key.b[i] ^= request->b[i];
+    }
+    return key;
+}
+
 /* The runs of ids that the key's first request got; empty: there was none. Errors: ERR_IDEMPOTENCY_KEY_REUSE. */
 static enum err find_first_answer(struct queue *queue, const struct publish_once *once, struct bytes *out)
 {
@@ -315,7 +334,7 @@ static enum err find_first_answer(struct queue *queue, const struct publish_once
         return OK;
     }
     *out = bytes_of(value.ptr + head, value.len - head);
-    return memcmp(value.ptr + sizeof row, once->body.b, sizeof once->body) == 0 ? OK : ERR_IDEMPOTENCY_KEY_REUSE;
+    return is_same_request(queue, value.ptr + sizeof row, &once->body) ? OK : ERR_IDEMPOTENCY_KEY_REUSE;
 }
 
 /* Since command version 3 the body is part of the key, so a reused key loses no message. The plain key still finds a
@@ -326,9 +345,7 @@ static enum err find_repeat(struct queue *queue, struct publish_once *once, stru
     if (queue->ctx->known < 3 || (err == OK ? out->len > 0 : err != ERR_IDEMPOTENCY_KEY_REUSE)) {
         return err;
     }
-    for (size_t i = 0; i < sizeof once->key.b; i++) {
-        once->key.b[i] ^= once->body.b[i];
-    }
+    once->key = key_with(once->key, &once->body);
     return find_first_answer(queue, once, out);
 }
 
@@ -357,23 +374,71 @@ static void count_duplicates(struct queue *queue, struct bytes runs)
     queue->changed = true;
 }
 
-static enum err publish_once(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+/* Checks the caller, and takes the head off the item. */
+static enum err take_key_head(struct queue *queue, const struct caller *caller, struct bytes *item, void *head,
+                              size_t size)
 {
-    struct publish_once once;
-    struct bytes first;
     TRY(queue != NULL ? OK : ERR_NOT_FOUND);
     TRY(topic_allows(&queue->topic, caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
-    TRY(item.len > sizeof once ? OK : ERR_BAD_REQUEST);
-    memcpy(&once, item.ptr, sizeof once);
-    TRY(find_repeat(queue, &once, &first));
+    TRY(item->len > size ? OK : ERR_BAD_REQUEST);
+    memcpy(head, item->ptr, size);
+    *item = bytes_of(item->ptr + size, item->len - size);
+    return OK;
+}
+
+/* Repeats the `first` answer. If there is none, publishes, and keeps the answer in these rows. */
+static enum err repeat_or_publish(struct queue *queue, const struct caller *caller, struct bytes item,
+                                  struct bytes first, const struct publish_once *rows, size_t rows_len, struct buf *out)
+{
     buf_add_char(out, (char)(first.len > 0));
     if (first.len > 0) {
         count_duplicates(queue, first);
         buf_add_bytes(out, first);
         return OK;
     }
-    TRY(publish(queue, caller, bytes_of(item.ptr + sizeof once, item.len - sizeof once), out));
-    return keep_answer(queue, &once, bytes_of(out->ptr + 1, out->len - 1));
+    TRY(publish(queue, caller, item, out));
+    for (size_t i = 0; i < rows_len; i++) {
+        TRY(keep_answer(queue, &rows[i], bytes_of(out->ptr + 1, out->len - 1)));
+    }
+    return OK;
+}
+
+static enum err publish_once(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct publish_once once;
+    struct bytes first;
+    TRY(take_key_head(queue, caller, &item, &once, sizeof once));
+    TRY(find_repeat(queue, &once, &first));
+    return repeat_or_publish(queue, caller, item, first, &once, 1, out);
+}
+
+/* A key's first request has one row, at the plain key. A request that reuses the key has two: by its bytes, where
+ * DO_PUBLISH_ONCE reads and writes, and by its messages. */
+static enum err publish_canonical(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct publish_canonical head;
+    struct bytes first = BYTES_NONE;
+    bool is_reused = false;
+    TRY(take_key_head(queue, caller, &item, &head, sizeof head));
+    struct digest key = head.once.key, halves = head.messages;
+    memcpy(halves.b, head.once.body.b, HALF_DIGEST);
+    const struct publish_once rows[] = {
+        {key, halves}, {key_with(key, &head.once.body), halves}, {key_with(key, &head.messages), halves}};
+    for (size_t i = 0; i < ARRAY_LEN(rows) && first.len == 0; i++) {
+        enum err err = find_first_answer(queue, &rows[i], &first);
+        if (err == ERR_IDEMPOTENCY_KEY_REUSE) {
+            is_reused = true;
+            first = BYTES_NONE;
+        } else {
+            TRY(err);
+        }
+    }
+    return repeat_or_publish(queue, caller, item, first, is_reused ? rows + 1 : rows, is_reused ? 2 : 1, out);
+}
+
+enum err publish_canonical_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, publish_canonical, reply);
 }
 
 enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply)

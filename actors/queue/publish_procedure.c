@@ -5,6 +5,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/metadata.h"
 #include "actors/queue/ownership.h"
+#include "actors/queue/publish_digest.h"
 #include "actors/queue/routing_slip.h"
 #include "actors/services/storage_usage.h"
 #include "actors/shared/coalesced.h"
@@ -233,6 +234,9 @@ static enum err encode_message(struct procedure *p, size_t at, const struct queu
     if (UNLIKELY(st->key->use == PUBLISH_KEY_OF_MESSAGES) && head.has_dedup == 0) {
         dedup_by_key(st->key, at, &head);
     }
+    if (st->is_canonical) {
+        publish_digest_add(&st->digest, in, raw);
+    }
     size_t size = sizeof head + queue_message_bytes(&message);
     struct buf item = {.ptr = arena_alloc(p->arena, size), .cap = size}; /* the longest form, so it never grows */
     publish_add(&item, p->known, head, &message);
@@ -241,12 +245,13 @@ static enum err encode_message(struct procedure *p, size_t at, const struct queu
 }
 
 /* A request with an Idempotency-Key goes to the same shards each time, also if they are down: an earlier attempt may
- * have been stored there. */
-static void publish_room(struct procedure *p, size_t count, const struct publish_key *key)
+ * have been stored there. may_vary: a retry can have the same messages in other bytes. */
+static void publish_room(struct procedure *p, size_t count, const struct publish_key *key, bool may_vary)
 {
     struct publish_state *st = p->state;
     st->count = count;
     st->key = key;
+    st->is_canonical = may_vary && key->use == PUBLISH_KEY_OF_REQUEST && p->known >= PUBLISH_CANONICAL_SINCE;
     st->client.first =
         key->use == PUBLISH_KEY_NONE ? client_some_shard(p) : key_read_u32(key->key.b) % st->client.shards;
     st->items = arena_zalloc(p->arena, count * sizeof *st->items);
@@ -262,7 +267,7 @@ static enum err publish_encode(struct procedure *p)
     while (field_objects_next(&rest, &item)) {
         count++;
     }
-    publish_room(p, count, &in->idempotency);
+    publish_room(p, count, &in->idempotency, true);
     rest = in->messages;
     for (size_t at = 0; field_objects_next(&rest, &item); at++) {
         struct queue_message_in message = {0};
@@ -291,7 +296,7 @@ static enum err publish_raw_encode(struct procedure *p)
     RAW_COPY(priority);
     RAW_COPY(dedup_id);
     RAW_COPY(unique_id);
-    publish_room(p, 1, &in->idempotency);
+    publish_room(p, 1, &in->idempotency, field_map_of(in->headers).entries > 1);
     return encode_message(p, 0, &message, true);
 }
 
@@ -300,7 +305,7 @@ enum { PUBLISH_SEND = 2 };
 enum err publish_for_facade(struct procedure *p, const struct queue_message_in *messages, size_t count,
                             const struct publish_key *key)
 {
-    publish_room(p, count, key);
+    publish_room(p, count, key, false); /* an SDK repeats its bytes */
     for (size_t at = 0; at < count; at++) {
         TRY(encode_message(p, at, &messages[at], false));
     }
@@ -337,11 +342,12 @@ static struct bytes join_items(struct procedure *p)
 static struct bytes with_key(struct procedure *p, struct bytes messages)
 {
     const struct publish_state *st = p->state;
-    const struct publish_once once = {st->key->key, st->key->body};
-    uint8_t *item = arena_alloc(p->arena, sizeof once + messages.len);
-    memcpy(item, &once, sizeof once);
-    memcpy(item + sizeof once, messages.ptr, messages.len);
-    return bytes_of(item, sizeof once + messages.len);
+    const struct publish_canonical head = {{st->key->key, st->key->body}, st->digest};
+    size_t head_len = st->is_canonical ? sizeof head : sizeof head.once;
+    uint8_t *item = arena_alloc(p->arena, head_len + messages.len);
+    memcpy(item, &head, head_len);
+    memcpy(item + head_len, messages.ptr, messages.len);
+    return bytes_of(item, head_len + messages.len);
 }
 
 /* To one shard what goes there. */
@@ -359,7 +365,8 @@ static enum err publish_send(struct procedure *p)
     }
     p->payer = st->client.has_accepted ? &p->caller.account : topic_storage_payer(&st->client.topic);
     bool once = st->key->use == PUBLISH_KEY_OF_REQUEST;
-    procedure_coalesce(p, KIND_QUEUE, once ? QUEUE_DO_PUBLISH_ONCE : QUEUE_DO_PUBLISH, client_address(p, st->shard),
+    uint8_t keyed_op = st->is_canonical ? QUEUE_DO_PUBLISH_CANONICAL : QUEUE_DO_PUBLISH_ONCE;
+    procedure_coalesce(p, KIND_QUEUE, once ? keyed_op : QUEUE_DO_PUBLISH, client_address(p, st->shard),
                        once ? with_key(p, all) : all);
     return OK;
 }

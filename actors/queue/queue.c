@@ -425,6 +425,8 @@ static const struct op ops[] = {
      .brings = topic_watch_id},
     {QUEUE_DO_PUBLISH_ONCE, OP_COMMAND, .name = "do_publish_once", IN(coalesced_fields, coalesced),
      .reduce = publish_once_reduce, .brings = topic_watch_id, .since = 2},
+    {QUEUE_DO_PUBLISH_CANONICAL, OP_COMMAND, .name = "do_publish_canonical", IN(coalesced_fields, coalesced),
+     .reduce = publish_canonical_reduce, .brings = topic_watch_id, .since = PUBLISH_CANONICAL_SINCE},
     {QUEUE_DO_CANCEL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_cancel", IN(cancel_ask_fields, cancel_ask),
      .reduce = cancel_reduce, .since = 2},
     {QUEUE_DO_RECEIVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_receive", IN(coalesced_fields, coalesced),

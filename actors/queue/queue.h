@@ -59,6 +59,7 @@ enum queue_op {
     QUEUE_DO_CONTROL,
     QUEUE_DO_PURGE,
     QUEUE_DO_MOVE,
+    QUEUE_DO_PUBLISH_CANONICAL,
     QUEUE_RELEASE = 64,
     QUEUE_FAIL,
     QUEUE_GROUP_PUT,
@@ -85,6 +86,12 @@ struct id_run {
 struct publish_once {
     struct digest key, body;
 };
+/* DO_PUBLISH_CANONICAL: the same with this head, which also has the digest of the decoded messages. */
+struct publish_canonical {
+    struct publish_once once;
+    struct digest messages;
+};
+enum { PUBLISH_CANONICAL_SINCE = 4 }; /* command version */
 /* DO_RECEIVE: this, the consumer's name if any, then the group's name. The answer: struct received. */
 struct receive_ask {
     uint32_t max;
@@ -133,6 +140,7 @@ enum err queue_release_dedup_id(struct queue *queue, uint64_t id) MUST_USE;
 /* The same for all messages so far. */
 enum err queue_release_dedup_ids(struct queue *queue) MUST_USE;
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+enum err publish_canonical_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 /* What the group would get next: nothing is written, but the open group's cursor may come further. Number 0: there is
  * too much to look at. Errors: ERR_NOT_FOUND: nothing. */

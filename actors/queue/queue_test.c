@@ -3723,6 +3723,52 @@ static const struct m_topic large = {.visibility_ms = 1000,
                                      .retain_acked = true};
 static const struct queue_message usual = {.priority = PRIORITY_DEFAULT};
 
+/* Publishes with digests that consist of these bytes. Without `messages`, as a node that knows only version 3. */
+static bool is_replayed(struct world *world, uint8_t key, uint8_t body, uint8_t messages)
+{
+    struct caller caller = caller_of(ADMIN);
+    struct publish_canonical head = {.once.key.b[0] = key};
+    struct buf item = {0}, items = {0};
+    struct reply reply = {0};
+    struct bytes rest, part;
+    enum err err;
+    memset(&head.once.body, body, sizeof head.once.body);
+    memset(&head.messages, messages, sizeof head.messages);
+    buf_add(&item, &head, messages != 0 ? sizeof head : sizeof head.once);
+    publish_add(&item, world->known, (struct publish_head){0}, &usual);
+    coalesced_add(&items, &caller, buf_bytes(&item));
+    uint8_t op = messages != 0 ? QUEUE_DO_PUBLISH_CANONICAL : QUEUE_DO_PUBLISH_ONCE;
+    assert_int_equal(run_coalesced(world, op, RICH, &items, &reply), OK);
+    rest = buf_bytes(&reply.body);
+    assert_true(coalesced_part(&rest, &err, &part));
+    assert_int_equal(err, OK);
+    bool replayed = part.ptr[0] != 0;
+    reply_close(&reply);
+    buf_free(&item);
+    buf_free(&items);
+    return replayed;
+}
+
+static void test_a_retry_is_known_on_both_sides_of_an_upgrade(void **state)
+{
+    (void)state;
+    struct world *world = large_world(&large);
+    for (uint8_t version = 2; version <= PUBLISH_CANONICAL_SINCE; version++) {
+        world->known = version;
+        assert_false(is_replayed(world, version, 'a', 0));
+    }
+    for (uint8_t version = 2; version <= PUBLISH_CANONICAL_SINCE; version++) {
+        assert_true(is_replayed(world, version, 'a', 'A'));
+        assert_false(is_replayed(world, version, 'b', 'B'));
+    }
+    for (uint8_t reuse = 0; reuse < 3; reuse++) {
+        assert_false(is_replayed(world, 1, 'a' + reuse, 'A' + reuse));
+        assert_true(is_replayed(world, 1, 'a' + reuse, 0));
+        assert_true(is_replayed(world, 1, 'x' + reuse, 'A' + reuse));
+    }
+    world_close(world);
+}
+
 /* So many receives of one message each, in one command. Gives how many got one, and what the last one was. */
 static size_t receive_for(struct world *world, uint64_t consumer, size_t len, struct received *out, bool *out_more)
 {
@@ -4570,6 +4616,7 @@ int main(void)
                                        cmocka_unit_test(test_a_crowd_does_not_keep_others_waiting),
                                        cmocka_unit_test(test_a_smaller_topic_comes_down_in_steps),
                                        cmocka_unit_test(test_priorities_are_limited),
+                                       cmocka_unit_test(test_a_retry_is_known_on_both_sides_of_an_upgrade),
                                        cmocka_unit_test(test_numbers_stay_right_behind_holes),
                                        cmocka_unit_test(test_what_is_finished_makes_room_from_behind_what_is_not),
                                        cmocka_unit_test(test_a_sweep_comes_to_its_end),

@@ -12,7 +12,7 @@ unsigned queue_version_needed(const struct field *fields, const void *in);
 struct publish_key {
     enum {
         PUBLISH_KEY_NONE,
-        PUBLISH_KEY_OF_REQUEST, /* DO_PUBLISH_ONCE */
+        PUBLISH_KEY_OF_REQUEST, /* DO_PUBLISH_ONCE or DO_PUBLISH_CANONICAL */
         PUBLISH_KEY_OF_MESSAGES /* a member lacks that command: each message gets a deduplication id from the key */
     } use;
     struct digest key, body; /* the first of path, key and account */

@@ -17,6 +17,7 @@ static const struct {
     size_t size_min;
 } commands[] = {{KIND_QUEUE, QUEUE_DO_PUBLISH, USAGE_TOPICS, 0},
                 {KIND_QUEUE, QUEUE_DO_PUBLISH_ONCE, USAGE_TOPICS, 0},
+                {KIND_QUEUE, QUEUE_DO_PUBLISH_CANONICAL, USAGE_TOPICS, 0},
                 {KIND_SCHEDULES, SCHEDULE_DO_RUN, USAGE_TOPICS, 0},
                 {KIND_MESSAGES, MESSAGES_POST, USAGE_MESSAGES, 0},
                 {KIND_MESSAGES, MESSAGES_DO_CHANGE, USAGE_MESSAGES, SMALL_EDIT_BYTES},
@@ -27,7 +28,10 @@ static const struct {
 size_t usage_item_size(uint8_t kind, uint8_t op, struct bytes item)
 {
     size_t head = op == QUEUE_DO_PUBLISH_ONCE ? sizeof(struct publish_once) : 0;
-    if (kind != KIND_QUEUE || (op != QUEUE_DO_PUBLISH && op != QUEUE_DO_PUBLISH_ONCE) || item.len < head) {
+    if (op == QUEUE_DO_PUBLISH_CANONICAL) {
+        head = sizeof(struct publish_canonical);
+    }
+    if (kind != KIND_QUEUE || (op != QUEUE_DO_PUBLISH && head == 0) || item.len < head) {
         return item.len;
     }
     return head + publish_long_bytes(bytes_of(item.ptr + head, item.len - head));

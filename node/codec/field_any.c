@@ -12,8 +12,7 @@ static bool is_one_of(uint8_t c, const char *all)
     return c != 0 && strchr(all, c) != NULL;
 }
 
-/* Takes a string, a number, a literal or one punctuation mark. The result is empty at the end of the text. */
-static struct bytes take_token(struct bytes *rest)
+struct bytes field_any_take_token(struct bytes *rest)
 {
     const uint8_t *at = rest->ptr, *end = at + rest->len;
     while (at < end && (*at <= ' ' || *at >= 0x80)) { /* white space, or a byte order mark */
@@ -40,7 +39,7 @@ static struct bytes take_node(struct json_source *source)
 {
     struct bytes token;
     do {
-        token = take_token(&source->rest);
+        token = field_any_take_token(&source->rest);
     } while (token.len > 0 && is_one_of(token.ptr[0], "]},:"));
     source->node++;
     return token;
@@ -58,7 +57,7 @@ void field_any_add(struct buf *out, struct json_source *source, size_t node)
     while (token.len > 0) {
         buf_add_bytes(out, token);
         depth += is_one_of(token.ptr[0], "[{") - is_one_of(token.ptr[0], "]}");
-        token = depth > 0 ? take_token(&rest) : BYTES_NONE;
+        token = depth > 0 ? field_any_take_token(&rest) : BYTES_NONE;
     }
 }
 
@@ -115,7 +114,7 @@ struct bytes field_any_mask_numbers(struct bytes text, struct arena *arena)
     static const uint8_t mask[] = {'0', '.', '0'}; /* no wide number is shorter */
     uint8_t *copy = memcpy(arena_alloc(arena, text.len), text.ptr, text.len);
     struct bytes rest = text;
-    for (struct bytes token = take_token(&rest); token.len > 0; token = take_token(&rest)) {
+    for (struct bytes token = field_any_take_token(&rest); token.len > 0; token = field_any_take_token(&rest)) {
         if (is_wide_number(token)) {
             memcpy(memset(copy + (token.ptr - text.ptr), ' ', token.len), mask, sizeof mask);
         }

@@ -33,6 +33,9 @@ bool field_any_is_in(const struct field *fields);
  * FIELD_ANY takes its value from the original, and no other field accepts a fraction. */
 struct bytes field_any_mask_numbers(struct bytes text, struct arena *arena);
 
+/* Takes a string, a number, a literal or one punctuation mark. The result is empty at the end of the text. */
+struct bytes field_any_take_token(struct bytes *rest);
+
 /* A valid JSON text, read forwards. The values and names in it are numbered as the nodes of its json_tree. */
 struct json_source {
     struct bytes rest;
