@@ -58,6 +58,12 @@ static const struct column groups[] = {{"GROUP", "group"},         {"DEPTH", "de
 static const struct column schedules[] = {
     {"SCHEDULE", "name"}, {"CRON", "cron"},           {"EVERY-MS", "every_ms"}, {"NEXT", "next_at"},
     {"LAST", "last_at"},  {"PUBLISHED", "published"}, {"FAILURE", "failure"},   {0}};
+static const struct column paused_webhooks[] = {{"COMMUNITY", "space_name"},
+                                                {"CHANNEL", "channel_name"},
+                                                {"NAME", "name"},
+                                                {"REASON", "paused_reason"},
+                                                {"PATH", "path"},
+                                                {0}};
 static const struct column spaces[] = {{"ID", "id"},
                                        {"NAME", "name"},
                                        {"OWNER", "owner"},
@@ -343,6 +349,10 @@ static const struct command commands[] = {
      "To set its own quotas: belfry api PUT /v1/spaces/ID/quota\n"
      "  '{\"members\":5000,\"channels\":50,\"messages\":1000000,\"file_mib\":20000}'",
      SHOWN, operator_call, .method = "GET", .path = "/v1/spaces/{}/quota", .missing = no_space},
+    {"spaces paused-webhooks", "", "list the incoming webhooks that may not post", "spaces paused-webhooks",
+     "A manager of the channel resumes one in the console, or with a PATCH of {\"take_over\":true} to its path.",
+     LISTED, operator_call, .path = "/v1/cluster/paused-webhooks", .columns = paused_webhooks,
+     .missing = "this node runs an older release"},
     {"spaces export", "ID FILE", "export a community to a file",
      "spaces export 01a3185c-4ffb-0010-0000-8000 garden.space",
      "The file is not encrypted, and contains the messages of all channels, including private ones.", NODE,

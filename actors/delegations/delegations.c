@@ -4,6 +4,7 @@
 
 #include "actors/auth/invite.h"
 #include "actors/auth/limits.h"
+#include "actors/delegations/paused_webhooks.h"
 #include "actors/events/events.h"
 #include "actors/queue/webhook.h"
 #include "actors/reminders/reminders.h"
@@ -280,6 +281,19 @@ static const struct op ops[] = {{.tag = 1,
                                  .in_size = sizeof(struct list_delegations_in),
                                  .out = delegation_fields,
                                  .steps = list_steps},
+                                {.tag = 2,
+                                 .type = OP_PROCEDURE,
+                                 .flags = OP_PAGE,
+                                 .role = ROLE_ADMIN,
+                                 .success = 200,
+                                 .name = "list_paused_webhooks",
+                                 .method = METHOD_GET,
+                                 .path = "/v1/cluster/paused-webhooks",
+                                 .summary = "List the paused incoming webhooks of all communities",
+                                 .in = paused_webhooks_in_fields,
+                                 .in_size = sizeof(struct paused_webhooks_in),
+                                 .out = paused_webhook_fields,
+                                 .steps = paused_webhooks_steps},
                                 {0}};
 
 const struct kind delegations_kind = {.id = KIND_DELEGATIONS, .name = "delegations", .tables = tables, .ops = ops};

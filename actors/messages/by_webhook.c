@@ -4,6 +4,7 @@
 
 #include "actors/auth/delegation.h"
 #include "actors/messages/inner.h"
+#include "actors/services/leaders.h"
 #include "actors/services/rate_limit.h"
 #include "actors/spaces/delegations.h"
 #include "node/base/text.h"
@@ -112,13 +113,16 @@ static enum err admit(struct procedure *p)
     static const struct bucket_rate rate = {LIMIT_WEBHOOK_POSTS, 60 * 1000000000LL};
     const struct by_webhook_in *in = p->in;
     struct by_webhook_state *st = p->state;
-    enum err err = channel_webhook_authorize(p, st->channel, st->creator);
-    if (err == ERR_FORBIDDEN) {
-        return reply_limit(p->reply, p->arena, err,
-                           "The webhook is paused, because its creator may no longer manage this channel's webhooks: "
-                           "create a new one");
+    enum channel_webhook_pause pause;
+    TRY(channel_webhook_find_pause(p, st->channel, st->creator, &pause));
+    if (pause == PAUSE_CREATOR_UNAVAILABLE) {
+        return procedure_refuse_down(p, id_partition(st->creator));
     }
-    TRY(err);
+    if (pause != PAUSE_NONE) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                           "The webhook is paused, because its creator may no longer manage this channel's webhooks: "
+                           "ask a manager to take it over");
+    }
     /* The parts of a long text leave room for mentions, which grow when they are resolved. */
     size_t bytes_max = in->text.len <= (size_t)LIMIT_MESSAGE_BYTES ? LIMIT_MESSAGE_BYTES : LIMIT_WEBHOOK_PART_BYTES;
     st->parts[0] = in->text;

@@ -105,6 +105,7 @@ struct channel_webhook_in {
     struct fieldset set;
     struct id id, webhook; /* of the channel; of the webhook */
     struct bytes name, seed, digest;
+    bool take_over;
 };
 extern const struct field channel_webhook_create_fields[], channel_webhook_patch_fields[], channel_webhook_ask_fields[];
 

@@ -3,6 +3,7 @@
  * key, so an address stays good when the operator changes the cluster's secret. */
 #include "actors/auth/delegation.h"
 #include "actors/auth/limits.h"
+#include "actors/services/leaders.h"
 #include "actors/services/secrets.h"
 #include "actors/spaces/delegations.h"
 #include "actors/spaces/inner.h"
@@ -15,8 +16,12 @@
 const struct field channel_webhook_create_fields[] = {
     WEBHOOK_CHANNEL, WEBHOOK_NAME(FIELD_REQUIRED), FIELD_BLOB(4, channel_webhook_in, seed, DIGEST_BYTES),
     FIELD_BLOB(5, channel_webhook_in, digest, DIGEST_BYTES), FIELDS_NAMED("NewChannelWebhook")};
-const struct field channel_webhook_patch_fields[] = {WEBHOOK_CHANNEL, WEBHOOK_ID, WEBHOOK_NAME(0),
-                                                     FIELDS_NAMED("ChannelWebhookPatch")};
+const struct field channel_webhook_patch_fields[] = {
+    WEBHOOK_CHANNEL,
+    WEBHOOK_ID,
+    WEBHOOK_NAME(0),
+    {FIELD_AT(TYPE_BOOL, 6, channel_webhook_in, take_over, 0), .since = WEBHOOK_TAKE_OVER_SINCE},
+    FIELDS_NAMED("ChannelWebhookPatch")};
 const struct field channel_webhook_ask_fields[] = {WEBHOOK_CHANNEL, WEBHOOK_ID, FIELDS_END};
 
 #define WEBHOOK_SET(row, which, value) FIELD_SET(channel_webhook_fields, row, struct channel_webhook, which, value)
@@ -122,6 +127,18 @@ static enum err find_managed(struct command_context *ctx, const struct channel_w
     return id_eq(out->channel, in->id) ? OK : ERR_NOT_FOUND;
 }
 
+static enum err take_over(struct command_context *ctx, struct channel_webhook *webhook)
+{
+    struct channel_access access;
+    TRY(channel_access(ctx->rows, webhook->channel, &ctx->caller, &access));
+    if (id_is_none(ctx->caller.account) || (access.rights & RIGHT_SEND) == 0) {
+        return context_limit(ctx, ERR_FORBIDDEN,
+                             "Only a user who may send messages in the channel can take over its webhooks");
+    }
+    WEBHOOK_SET(webhook, creator_id, ctx->caller.account);
+    return OK;
+}
+
 enum err channel_webhook_patch(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct channel_webhook_in *in = raw;
@@ -131,6 +148,7 @@ enum err channel_webhook_patch(struct command_context *ctx, const void *raw, str
     if (FIELD_HAS(channel_webhook_patch_fields, in, struct channel_webhook_in, name)) {
         WEBHOOK_SET(&webhook, name, in->name);
     }
+    TRY(in->take_over ? take_over(ctx, &webhook) : OK);
     return store(ctx, space, AUDIT_WEBHOOK_CHANGED, &webhook, reply);
 }
 
@@ -179,15 +197,47 @@ enum err channel_webhook_creator(struct rows *rows, const struct channel_webhook
     return audit_find_creator(rows, space, webhook, out);
 }
 
-enum err channel_webhook_authorize(struct procedure *p, struct id channel, struct id creator)
+static enum err explain_account(struct procedure *p, struct id creator, enum channel_webhook_pause *out)
+{
+    struct account account;
+    enum err err = ERR_NOT_FOUND;
+    if (id_is_placed(creator, p->partitions)) {
+        err = account_find(procedure_rows(p, id_partition(creator)), creator, &account);
+    }
+    *out = err == OK ? PAUSE_CREATOR_DISABLED : PAUSE_CREATOR_DELETED;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err explain_member(struct rows *rows, struct id channel, struct id creator, enum channel_webhook_pause *out)
+{
+    struct id space;
+    struct bytes name;
+    TRY(space_of_channel(rows, channel, &space));
+    enum err err = space_member_name(rows, space, creator, &name);
+    *out = err == OK ? PAUSE_CREATOR_LACKS_PERMISSION : PAUSE_CREATOR_LEFT;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err channel_webhook_find_pause(struct procedure *p, struct id channel, struct id creator,
+                                    enum channel_webhook_pause *out)
 {
     struct caller caller;
     struct id space;
-    enum err err = delegation_caller(p, creator, &caller);
-    if (err == OK && !id_is_none(creator)) {
-        err = check_manager(procedure_rows(p, id_partition(channel)), channel, &caller, &space);
+    *out = PAUSE_NONE;
+    if (id_is_none(creator)) {
+        return OK;
     }
-    return err == ERR_NOT_FOUND ? ERR_FORBIDDEN : err;
+    if (id_is_placed(creator, p->partitions) && procedure_is_down(p, id_partition(creator))) {
+        *out = PAUSE_CREATOR_UNAVAILABLE;
+        return OK;
+    }
+    enum err err = delegation_caller(p, creator, &caller);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? explain_account(p, creator, out) : err;
+    }
+    struct rows *rows = procedure_rows(p, id_partition(channel));
+    err = check_manager(rows, channel, &caller, &space);
+    return err == ERR_NOT_FOUND || err == ERR_FORBIDDEN ? explain_member(rows, channel, creator, out) : err;
 }
 
 static enum err revoke_in(struct command_context *ctx, struct id space, struct bytes channel, struct id account)
@@ -288,7 +338,7 @@ static enum err list_read(struct procedure *p)
 {
     struct address address;
     TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
-    procedure_read(p, address.partition);
+    procedure_read(p, PROCEDURE_ALL_PARTITIONS); /* the creators' accounts can be in any */
     return OK;
 }
 
@@ -307,6 +357,12 @@ static enum err list_answer(struct procedure *p)
         TRY(load_with_creator(rows, NULL, space, rest, &webhook));
         if (space_member_name(rows, space, webhook.creator_id, &value) == OK) {
             WEBHOOK_SET(&webhook, creator, value);
+        }
+        enum channel_webhook_pause pause;
+        TRY(channel_webhook_find_pause(p, channel, webhook.creator_id, &pause));
+        WEBHOOK_SET(&webhook, paused, pause != PAUSE_NONE);
+        if (webhook.paused) {
+            WEBHOOK_SET(&webhook, paused_reason, (int)pause);
         }
         add_address(p, &webhook);
         field_pack(&packed, channel_webhook_fields, &webhook);

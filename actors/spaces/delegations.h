@@ -6,7 +6,8 @@
 
 /* *out is none if release 0.1.0 created the webhook, and the audit log no longer says for whom. */
 enum err channel_webhook_creator(struct rows *rows, const struct channel_webhook *webhook, struct id *out) MUST_USE;
-/* Whether a webhook of this creator may post to the channel now. Errors: ERR_FORBIDDEN. */
-enum err channel_webhook_authorize(struct procedure *p, struct id channel, struct id creator) MUST_USE;
+/* Whether a webhook of this creator may post to the channel now. Needs a read of the partitions of both. */
+enum err channel_webhook_find_pause(struct procedure *p, struct id channel, struct id creator,
+                                    enum channel_webhook_pause *out) MUST_USE;
 
 #endif

@@ -107,6 +107,8 @@ const struct field ban_fields[] = {FIELD_ID(1, ban, id, FIELD_REQUIRED),
                                    FIELD_STRING(3, ban, reason, 0, LIMIT_SPACE_DETAIL_CHARS, FIELD_REQUIRED),
                                    FIELD_TIME(4, ban, created_at, FIELD_REQUIRED), FIELDS_NAMED("Ban")};
 
+const char *const channel_webhook_pauses[] = {"creator_left",    "creator_lacks_permission", "creator_disabled",
+                                              "creator_deleted", "creator_unavailable",      NULL};
 const struct field channel_webhook_fields[] = {
     FIELD_ID(1, channel_webhook, id, FIELD_REQUIRED),
     FIELD_ID(2, channel_webhook, channel, FIELD_REQUIRED),
@@ -118,6 +120,9 @@ const struct field channel_webhook_fields[] = {
     FIELD_BLOB(8, channel_webhook, digest, DIGEST_BYTES),
     {FIELD_AT(TYPE_ID, 9, channel_webhook, creator_id, 0), .since = 2},
     {FIELD_AT(TYPE_STRING, 10, channel_webhook, creator, 0), .max = LIMIT_USERNAME_CHARS, .since = 2},
+    {FIELD_AT(TYPE_BOOL, 11, channel_webhook, paused, 0), .since = WEBHOOK_TAKE_OVER_SINCE},
+    {FIELD_AT(TYPE_ENUM, 12, channel_webhook, paused_reason, 0), .choices = channel_webhook_pauses,
+     .since = WEBHOOK_TAKE_OVER_SINCE},
     FIELDS_NAMED("ChannelWebhook")};
 
 /* In the order of enum space_audit. */

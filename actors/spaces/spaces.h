@@ -180,6 +180,17 @@ enum err space_audit(struct command_context *ctx, struct id space, enum space_au
 
 /* ---- webhooks that post into a channel: whoever has the address of one needs no token ---- */
 
+enum { WEBHOOK_TAKE_OVER_SINCE = 4 }; /* command version */
+/* Why a webhook may not post, in the order of channel_webhook_pauses. */
+enum channel_webhook_pause {
+    PAUSE_CREATOR_LEFT,
+    PAUSE_CREATOR_LACKS_PERMISSION,
+    PAUSE_CREATOR_DISABLED,
+    PAUSE_CREATOR_DELETED,
+    PAUSE_CREATOR_UNAVAILABLE,
+    PAUSE_NONE
+};
+extern const char *const channel_webhook_pauses[];
 struct channel_webhook {
     struct fieldset set;
     struct id id, channel;
@@ -189,7 +200,9 @@ struct channel_webhook {
     struct bytes digest;  /* of the key */
     struct bytes address; /* with the key. Added to answers, not stored */
     struct id creator_id; /* stored from command version 2 on */
-    struct bytes creator; /* the username. Added to lists, not stored */
+    struct bytes creator; /* the username. Added to lists, not stored, as are the next two */
+    bool paused;
+    int paused_reason;
 };
 /* Strings borrow from the row. ERR_NOT_FOUND: there is none, or its channel is gone. */
 enum err channel_webhook_find(struct rows *rows, struct id id, struct channel_webhook *out) MUST_USE;

@@ -102,9 +102,12 @@ export function deleteChannel({ id, name, type }, done) {
   })
 }
 
-function Webhook({ webhook: { name, address, creator }, remove }) {
+function Webhook({ webhook: { name, address, creator, paused, paused_reason }, takeOver, remove }) {
   const url = address && new URL(address, location.origin).href
   return html`<li><div><${Name}>${name}<//>${creator && html` <small>${say("webhookBy", { name: creator })}</small>`}
+      ${paused && html`<p class="error">${say("paused_" + paused_reason)}</p>
+        <p class="hint">${say("takeOverHint")}</p>
+        <p><button type="button" class="second" onClick=${takeOver}>${say("takeOver")}</button></p>`}
       ${url && html`<input readonly value=${url} aria-label=${say("webhookAddress", { name })}
         onFocus=${({ target }) => target.select()} />`}</div>
     ${url && html`<button type="button" class="second" onClick=${() => copy(url)}>${say("copy")}</button>`}
@@ -120,6 +123,7 @@ function Webhooks({ channel }) {
     await again()
   })
   const row = one => html`<${Webhook} key=${one.id} webhook=${one}
+    takeOver=${() => call("PATCH", `${path}/${one.id}`, { take_over: true }).then(again, setRefusal)}
     remove=${() => call("DELETE", `${path}/${one.id}`).then(again, setRefusal)} />`
   return html`<p class="hint">${say("channelWebhooksHint")}</p>
     ${all ? html`<ul class="found webhooks">${all.items.map(row)}</ul>` : !unloaded && html`<${Waiting} />`}

@@ -320,7 +320,7 @@ def list_operations(description):
 SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "listGroups", "listInvitations", "listPins",
          "listSchedules", "listSessions", "listSpaceAudit", "listSpaceRoles", "listUnread", "listUserDelegations",
          "listReceivedInvitations", "listUserSessions", "suggestPeople"}
-EMPTY = {"listApiKeys", "listConsumers", "listNotificationSettings", "listUserApiKeys",
+EMPTY = {"listApiKeys", "listConsumers", "listNotificationSettings", "listPausedWebhooks", "listUserApiKeys",
          "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails",
          "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations"}
 

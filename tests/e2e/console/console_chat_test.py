@@ -229,6 +229,19 @@ def test_lists_follow_what_others_change(tab, ada, bob):
     page.lacks(".composer")
 
 
+def test_an_owner_takes_over_a_paused_webhook(tab, ada, bob):
+    space, channel = ada.community(bob)
+    ada.call("PUT", f"/channels/{channel}/overrides/{bob.id}", {"allow": 0x20})
+    address = bob.call("POST", f"/channels/{channel}/webhooks", {"name": "ci"})["address"]
+    ada.call("DELETE", f"/spaces/{space}/members/{bob.id}")
+    page = tab(ada, f"spaces/{space}/{channel}")
+    page.choose(".pane > header", "Webhooks")
+    page.has(".webhooks .error", "its creator has left")
+    page.push("Take over", "dialog button")
+    page.lacks(".webhooks .error")
+    assert ada.node.client().post(address, {"text": "build done"}).status == 201
+
+
 def test_an_owner_sets_up_channels(tab, ada, bob):
     space, _ = ada.community(bob)
     role = ada.call("POST", f"/spaces/{space}/roles", {"name": "staff"})["id"]

@@ -22,7 +22,7 @@ SUITES = """
     jobs queue_bodies queue_options sqs_model queue_traps receive_ack
     reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     console_keys console_notifications openapi_texts push push_attention schedules
-    group_scripts incoming_webhooks link_previews out_of_bounds
+    group_scripts incoming_webhooks link_previews out_of_bounds paused_webhooks
     tasks tenants text_files user_content views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.

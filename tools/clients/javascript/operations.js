@@ -43,6 +43,7 @@ export const operations = {
   getEventRoute: {"method": "GET", "path": "/v1/cluster/event-route", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   putEventRoute: {"method": "PUT", "path": "/v1/cluster/event-route", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},
   deleteEventRoute: {"method": "DELETE", "path": "/v1/cluster/event-route", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
+  listPausedWebhooks: {"method": "GET", "path": "/v1/cluster/paused-webhooks", "retry": "safe", "sends": null, "returnsJson": true, "paged": true},
   listBacklogs: {"method": "GET", "path": "/v1/cluster/queues", "retry": "safe", "sends": null, "returnsJson": true, "paged": true},
   getScrub: {"method": "GET", "path": "/v1/cluster/scrub", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   startScrub: {"method": "POST", "path": "/v1/cluster/scrub", "retry": "once", "sends": null, "returnsJson": true, "paged": false},

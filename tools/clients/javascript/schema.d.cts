@@ -474,6 +474,25 @@ export interface components {
       readonly published?: unknown;
       readonly dropped?: unknown;
     };
+    PausedWebhook: {
+      path: string;
+      name: string;
+      /** Format: uuid */
+      space: string;
+      space_name: string;
+      channel_name: string;
+      /** Format: uuid */
+      creator_id: string;
+      /** @enum {string} */
+      paused_reason: "creator_left" | "creator_lacks_permission" | "creator_disabled" | "creator_deleted" | "creator_unavailable";
+    };
+    PausedWebhookPage: {
+      items: components["schemas"]["PausedWebhook"][];
+      /** @description Cursor of the next page; null on the last page */
+      next_cursor: string | null;
+      /** @description For messages: subscribe from this cursor to miss no event */
+      position?: string;
+    };
     Backlog: {
       topic: string;
       /** Format: int64 */
@@ -1362,6 +1381,8 @@ export interface components {
       readonly address?: unknown;
       readonly creator_id?: unknown;
       readonly creator?: unknown;
+      readonly paused?: unknown;
+      readonly paused_reason?: unknown;
     };
     ChannelWebhook: {
       /** Format: uuid */
@@ -1377,6 +1398,9 @@ export interface components {
       /** Format: uuid */
       creator_id?: string;
       creator?: string;
+      paused?: boolean;
+      /** @enum {string} */
+      paused_reason?: "creator_left" | "creator_lacks_permission" | "creator_disabled" | "creator_deleted" | "creator_unavailable";
     };
     ChannelWebhookPage: {
       items: components["schemas"]["ChannelWebhook"][];
@@ -2560,6 +2584,7 @@ export interface components {
     };
     ChannelWebhookPatch: {
       name?: string;
+      take_over?: boolean;
     };
     BanPut: {
       reason?: string;
@@ -4530,6 +4555,49 @@ export interface operations {
       /** @description No Content */
       204: {
         content?: never;
+      };
+    };
+  };
+  listPausedWebhooks: {
+    parameters: {
+      query?: {
+        /**
+         * @description The most items in a page
+         * @example 20
+         */
+        limit?: number;
+        /** @description The `next_cursor` of the previous page */
+        cursor?: string;
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "items": [
+           *     {
+           *       "path": "/v1/channels/0194b705-46f8-8005-8000-00067c12e93f/webhooks/0194b705-46f8-8005-8000-00087c12e93f",
+           *       "name": "CI",
+           *       "space": "0194b701-52e0-8005-8000-0003a1c07e55",
+           *       "space_name": "Garden",
+           *       "channel_name": "general",
+           *       "creator_id": "0194b6f3-77a0-800b-8000-00022e8d41b7",
+           *       "paused_reason": "creator_left"
+           *     }
+           *     ],
+           *     "next_cursor": null
+           *   }
+           */
+          "application/json": components["schemas"]["PausedWebhookPage"];
+        };
       };
     };
   };

@@ -345,6 +345,20 @@ NewEventRoute = TypedDict('NewEventRoute', {
     'published': NotRequired['Any'],
     'dropped': NotRequired['Any'],
 })
+PausedWebhook = TypedDict('PausedWebhook', {
+    'path': 'str',
+    'name': 'str',
+    'space': 'str',
+    'space_name': 'str',
+    'channel_name': 'str',
+    'creator_id': 'str',
+    'paused_reason': "Literal['creator_left', 'creator_lacks_permission', 'creator_disabled', 'creator_deleted', 'creator_unavailable']",
+})
+PausedWebhookPage = TypedDict('PausedWebhookPage', {
+    'items': 'list[PausedWebhook]',
+    'next_cursor': 'str | None',
+    'position': NotRequired['str'],
+})
 Backlog = TypedDict('Backlog', {
     'topic': 'str',
     'depth': 'int',
@@ -960,6 +974,8 @@ NewChannelWebhook = TypedDict('NewChannelWebhook', {
     'address': NotRequired['Any'],
     'creator_id': NotRequired['Any'],
     'creator': NotRequired['Any'],
+    'paused': NotRequired['Any'],
+    'paused_reason': NotRequired['Any'],
 })
 ChannelWebhook = TypedDict('ChannelWebhook', {
     'id': 'str',
@@ -970,6 +986,8 @@ ChannelWebhook = TypedDict('ChannelWebhook', {
     'address': NotRequired['str'],
     'creator_id': NotRequired['str'],
     'creator': NotRequired['str'],
+    'paused': NotRequired['bool'],
+    'paused_reason': NotRequired["Literal['creator_left', 'creator_lacks_permission', 'creator_disabled', 'creator_deleted', 'creator_unavailable']"],
 })
 ChannelWebhookPage = TypedDict('ChannelWebhookPage', {
     'items': 'list[ChannelWebhook]',
@@ -1559,6 +1577,7 @@ OverridePut = TypedDict('OverridePut', {
 })
 ChannelWebhookPatch = TypedDict('ChannelWebhookPatch', {
     'name': NotRequired['str'],
+    'take_over': NotRequired['bool'],
 })
 BanPut = TypedDict('BanPut', {
     'reason': NotRequired['str'],
@@ -2569,6 +2588,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_event_route': ('GET', '/v1/cluster/event-route', 'safe', None, True),
     'put_event_route': ('PUT', '/v1/cluster/event-route', 'safe', 'application/json', True),
     'delete_event_route': ('DELETE', '/v1/cluster/event-route', 'delete', None, False),
+    'list_paused_webhooks': ('GET', '/v1/cluster/paused-webhooks', 'safe', None, True),
     'list_backlogs': ('GET', '/v1/cluster/queues', 'safe', None, True),
     'get_scrub': ('GET', '/v1/cluster/scrub', 'safe', None, True),
     'start_scrub': ('POST', '/v1/cluster/scrub', 'once', None, True),
@@ -2993,6 +3013,10 @@ class Api:
     def delete_event_route(self, *, headers: Mapping[str, str] | None = None) -> None:
         'Stop publishing account and reminder events (DELETE /v1/cluster/event-route)'
         self._call('delete_event_route', {}, None, headers)
+
+    def list_paused_webhooks(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> PausedWebhookPage:
+        'List the paused incoming webhooks of all communities (GET /v1/cluster/paused-webhooks)'
+        return cast('PausedWebhookPage', self._call('list_paused_webhooks', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
     def list_backlogs(self, *, topic: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> BacklogPage:
         'List the backlogs of all groups, oldest message first (GET /v1/cluster/queues)'
@@ -3795,7 +3819,7 @@ class Api:
         self._call('delete_channel_override', {'id': id, 'role': role}, None, headers)
 
     def patch_channel_webhook(self, id: str, webhook: str, body: ChannelWebhookPatch | None = None, *, headers: Mapping[str, str] | None = None) -> ChannelWebhook:
-        'Rename a webhook (PATCH /v1/channels/{id}/webhooks/{webhook})'
+        'Rename a webhook, or take it over (PATCH /v1/channels/{id}/webhooks/{webhook})'
         return cast('ChannelWebhook', self._call('patch_channel_webhook', {'id': id, 'webhook': webhook}, body, headers))
 
     def delete_channel_webhook(self, id: str, webhook: str, *, headers: Mapping[str, str] | None = None) -> None:
@@ -4008,6 +4032,10 @@ class Lists:
     def list_sessions(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[SignedIn]:
         'List your sessions (GET /v1/auth/sessions)'
         return cast('Iterator[SignedIn]', self._call('list_sessions', {'consistency': consistency}, None, headers))
+
+    def list_paused_webhooks(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[PausedWebhook]:
+        'List the paused incoming webhooks of all communities (GET /v1/cluster/paused-webhooks)'
+        return cast('Iterator[PausedWebhook]', self._call('list_paused_webhooks', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
     def list_backlogs(self, *, topic: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Backlog]:
         'List the backlogs of all groups, oldest message first (GET /v1/cluster/queues)'
@@ -4391,6 +4419,10 @@ class AsyncApi:
     async def delete_event_route(self, *, headers: Mapping[str, str] | None = None) -> None:
         'Stop publishing account and reminder events (DELETE /v1/cluster/event-route)'
         await self._call('delete_event_route', {}, None, headers)
+
+    async def list_paused_webhooks(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> PausedWebhookPage:
+        'List the paused incoming webhooks of all communities (GET /v1/cluster/paused-webhooks)'
+        return cast('PausedWebhookPage', await self._call('list_paused_webhooks', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
     async def list_backlogs(self, *, topic: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> BacklogPage:
         'List the backlogs of all groups, oldest message first (GET /v1/cluster/queues)'
@@ -5193,7 +5225,7 @@ class AsyncApi:
         await self._call('delete_channel_override', {'id': id, 'role': role}, None, headers)
 
     async def patch_channel_webhook(self, id: str, webhook: str, body: ChannelWebhookPatch | None = None, *, headers: Mapping[str, str] | None = None) -> ChannelWebhook:
-        'Rename a webhook (PATCH /v1/channels/{id}/webhooks/{webhook})'
+        'Rename a webhook, or take it over (PATCH /v1/channels/{id}/webhooks/{webhook})'
         return cast('ChannelWebhook', await self._call('patch_channel_webhook', {'id': id, 'webhook': webhook}, body, headers))
 
     async def delete_channel_webhook(self, id: str, webhook: str, *, headers: Mapping[str, str] | None = None) -> None:
@@ -5406,6 +5438,10 @@ class AsyncLists:
     def list_sessions(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[SignedIn]:
         'List your sessions (GET /v1/auth/sessions)'
         return cast('AsyncIterator[SignedIn]', self._call('list_sessions', {'consistency': consistency}, None, headers))
+
+    def list_paused_webhooks(self, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[PausedWebhook]:
+        'List the paused incoming webhooks of all communities (GET /v1/cluster/paused-webhooks)'
+        return cast('AsyncIterator[PausedWebhook]', self._call('list_paused_webhooks', {'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
     def list_backlogs(self, *, topic: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Backlog]:
         'List the backlogs of all groups, oldest message first (GET /v1/cluster/queues)'
