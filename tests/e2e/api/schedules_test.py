@@ -155,6 +155,18 @@ def test_it_pauses_while_its_account_is_disabled(node, root, topic):
     assert hours(topic, schedule) == [2]
 
 
+def test_it_pauses_when_its_administrator_is_demoted(node, root, topic):
+    schedule = put(topic, by=administrator(node, "deputy"))
+    pass_time(node, hours=1)
+    expect(root().patch("/v1/users/deputy", {"role": "user"}), 200)
+    pass_time(node, hours=2)
+    assert hours(topic, schedule) == [0]
+    assert topic.get("/schedules/s")["failure"].startswith("paused: ")
+    put(topic, 200)
+    pass_time(node, hours=1)
+    assert hours(topic, schedule) == [0, 3]
+
+
 def test_only_the_owner_sees_and_changes_schedules(node, topic):
     put(topic)
     expect(topic.owner.patch(topic.path, {"publish": ["*"], "consume": ["*"]}), 200)
