@@ -13,15 +13,14 @@ import pytest
 from belfry import SLOW
 from harness import Cluster, Node, wait
 from harness.cli import belfry
-from harness.client import Response
 from harness.hooks import hashing_paused
 from harness.ports import free_ports
 from http2 import Connection
+from open_requests import (BODY, SMALL, assert_refused, await_waiting, begin, begin_upload, finish, publisher,
+                           use_up_share)
 
 MIB = 1 << 20
-SMALL = ("--memory-mib", "64", "--workers", "1")  # 6.4 MiB for bodies, of which one account gets half
 PATIENT, IMPATIENT = ("--queue-target-ms", "60000"), ("--queue-target-ms", "10")
-BODY = b"x" * 1_000_000
 
 
 @pytest.fixture
@@ -30,61 +29,14 @@ def start():
         yield lambda *flags: stack.enter_context(contextlib.closing(Node(*flags))).start()
 
 
-def await_waiting(node, queue, count):
-    wait(f"{count} wait in the {queue} queue", lambda: node.metric("belfry_admission_waiting", queue=queue) == count)
-
-
 def await_memory_returned(node):
     for pool in "bodies", "requests", "responses", "replication", "peers":
         wait(f"the pool {pool} is empty", lambda: node.metric("belfry_memory_used_bytes", pool=pool) == 0)
 
 
-def publisher(node, name):
-    client = node.signup(name)
-    assert client.put(f"/v1/topics/{name}", {}).status == 201
-    client.raw_path = f"/v1/topics/{name}/messages/raw"
-    return client
-
-
-def begin(client, method, path, length=0, headers="Content-Type: application/json\r\n"):
-    """Sends the head of a request on a new connection."""
-    sock = socket.socket()
-    sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
-    sock.settimeout(60 * SLOW)
-    sock.connect(("127.0.0.1", client.port))
-    framing = "Transfer-Encoding: chunked" if length is None else f"Content-Length: {length}"
-    sock.sendall(f"{method} {path} HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {client.token}\r\n"
-                 f"{framing}\r\n{headers}\r\n".encode())
-    return sock
-
-
-def finish(sock, body=b""):
-    with sock:
-        if body:
-            sock.sendall(body)
-        response = http.client.HTTPResponse(sock)
-        response.begin()
-        return Response(response.status, response.headers, response.read())
-
-
 def in_parallel(function, items):
     with concurrent.futures.ThreadPoolExecutor(len(items)) as pool:
         return list(pool.map(function, items))
-
-
-def begin_upload(client, headers=""):
-    return begin(client, "POST", client.raw_path, len(BODY), headers)
-
-
-def use_up_share(node, client):
-    slow = [begin_upload(client) for _ in range(3)]
-    wait("three bodies have their memory",
-         lambda: node.metric("belfry_memory_used_bytes", pool="bodies") == 3 * len(BODY))
-    return slow
-
-
-def assert_refused(response):
-    assert (response.status, response.code, response.headers["Retry-After"]) == (503, "overloaded", "1")
 
 
 def test_bodies_wait_for_memory_and_slow_senders_delay_no_other_account(start):
@@ -238,7 +190,9 @@ def test_the_hash_of_a_client_that_has_left_is_dropped(start):
 
 
 @pytest.mark.release
+@pytest.mark.speed
 def test_a_thousand_clients_of_one_account_are_all_served(tmp_path):
+    """They must be served before the timeouts of the node and of ab. promptness_test.py has this in virtual time."""
     (tmp_path / "body").write_text('{"title":"t"}')
     with Cluster(3) as cluster:
         ada = cluster.nodes[0].signup("ada")
