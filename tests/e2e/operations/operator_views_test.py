@@ -74,7 +74,8 @@ def test_a_test_email_reports_what_the_server_says(node):
         assert not refused["accepted"] and "550 No such user" in refused["failure"]
         assert send(admin, "ada@example.org, bob", 422)["errors"][0]["code"] == "not_an_email"
         send(sender.signup("eve"), "ada@example.org", 403)
-        assert [mail["Subject"] for _, _, mail, _ in server.mails] == ["Test email from belfry"]
+        server.wait("eve@example.org")  # a sign-up sends a mail too
+        assert [mail["Subject"] for mail in server.to("ada@example.org")] == ["Test email from belfry"]
 
 
 def test_sessions_name_their_client_and_mark_the_current_one(node):

@@ -46,12 +46,17 @@ def cluster():
         yield cluster
 
 
-def leave_free(node, mib):
-    """Another program takes all space but this much."""
-    disk = os.statvfs(node.data)
-    with open(node.data + "/filler", "ab") as filler:
-        os.posix_fallocate(filler.fileno(), filler.tell(), disk.f_bavail * disk.f_frsize - mib * MIB)
-    wait("the node sees that the disk is full", lambda: "[-] disk" in node.probe("/readyz")[1])
+def leave_free(node, mib, until=lambda: True):
+    """Another program takes all space but this much, also what the node frees meanwhile: a full node deletes its pool
+    of segments within a second, and may then be full no longer."""
+    def is_full():
+        is_done, disk = until(), os.statvfs(node.data)
+        excess = disk.f_bavail * disk.f_frsize - mib * MIB
+        if excess > 0:
+            with open(node.data + "/filler", "ab") as filler:
+                os.posix_fallocate(filler.fileno(), filler.tell(), excess)
+        return is_done and "[-] disk" in node.probe("/readyz")[1]
+    wait("the node sees that the disk is full", is_full)
 
 
 def deleted_bytes(node):
@@ -91,10 +96,8 @@ def fill(node, user, free_mib=18):
     wait("the messages are committed", lambda: node.metric("belfry_state_used_bytes") > 24 * MIB)
     wait_committing(node, "the log is trimmed", lambda: len(glob.glob(node.data + "/log/*.seg")) == 2
                     and node.metric("belfry_log_segments") == 1 and "next.tmp" not in os.listdir(node.data + "/log"))
-    leave_free(node, 30)
-    wait("the pool of segments is emptied", lambda: not glob.glob(node.data + "/log/*.free"))
-    wait("their space is free", lambda: deleted_bytes(node) < MIB)  # a file loses its name before its space
-    leave_free(node, free_mib)
+    leave_free(node, free_mib,  # a file loses its name before its space
+               until=lambda: not glob.glob(node.data + "/log/*.free") and deleted_bytes(node) < MIB)
 
 
 def test_a_deletion_heals_a_full_disk(node):
