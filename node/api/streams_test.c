@@ -4,11 +4,13 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "node/api/stream_hub.h"
 #include "node/api/streams.h"
+#include "node/base/memo.h"
 #include "node/core/damage.h"
 #include "node/core/revocations.h"
 #include "node/core/upgrade.h"
@@ -38,6 +40,8 @@ static struct {
     struct channel channels[CHANNELS];
     int64_t now_ns;
     unsigned reads;
+    struct bytes shared; /* each read of all channels adds this to the memo */
+    size_t memo_bytes_max;
     unsigned port;
     struct client *newest;
 } fixture;
@@ -92,6 +96,10 @@ static enum err channel_read(struct query_context *ctx, const void *in, uint64_t
     int64_t number = ((const struct channel_in *)in)->channel;
     if (number == CHANNELS) {
         fixture.reads++;
+        if (fixture.shared.len > 0) {
+            memo_add(ctx->stream->memo, bytes_of(cursor, sizeof *cursor), fixture.shared);
+            fixture.memo_bytes_max = MAX(fixture.memo_bytes_max, ctx->stream->memo->held);
+        }
         buf_printf(out, "all:%d:%llx ", (int)++*cursor, (unsigned long long)ctx->stream->woken);
         return OK;
     }
@@ -424,6 +432,25 @@ static void test_first_output_is_sent_without_a_source(void **state)
     check_late_output_is_sent(100, "");
 }
 
+/* Streams share what they read until the next commit, and there may be none for long. */
+static void test_what_streams_share_is_bounded_without_a_commit(void **state)
+{
+    (void)state;
+    static uint8_t shared[LIMIT_MEMO_BYTES / 4];
+    int all = client("a");
+    hear(all, "all:1:ffffffffffffffff ");
+    fixture.shared = bytes_of(shared, sizeof shared);
+    for (int n = 2; n < 14; n++) {
+        char text[32];
+        (void)snprintf(text, sizeof text, "all:%d:1 ", n);
+        post_to(&fixture.channels[0]);
+        hear(all, text);
+    }
+    fixture.shared = BYTES_NONE;
+    assert_in_range(fixture.memo_bytes_max, LIMIT_MEMO_BYTES, LIMIT_MEMO_BYTES + sizeof shared);
+    assert_int_equal(close(all), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -433,6 +460,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_first_output_is_sent_although_it_leaves_no_room, begin, end),
         cmocka_unit_test_setup_teardown(test_first_output_is_sent_without_a_source, begin, end),
         cmocka_unit_test_setup_teardown(test_streams_have_a_bounded_part_of_a_turn, begin, end),
+        cmocka_unit_test_setup_teardown(test_what_streams_share_is_bounded_without_a_commit, begin, end),
         cmocka_unit_test_setup_teardown(test_casual_sources_give_way, begin, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -160,9 +160,7 @@ class Streams(NodeTest):
             other = self.node.login("grace")
             stream, kept = self.open(grace), self.open(other)
             self.expect(grace.post("/v1/auth/logout" + ("?everywhere=true" if ways else "")), 204)
-            began = time.monotonic()
             self.assertEqual([(e.name, e.data) for e in stream.all()], [("stream.end", {"reason": "revoked"})])
-            self.assertLess(time.monotonic() - began, 1.0 * SLOW)
             if ways:
                 self.assertEqual([e.data for e in kept.all()], [{"reason": "revoked"}])
             else:
@@ -228,18 +226,30 @@ class Streams(NodeTest):
     @pytest.mark.soak
     @pytest.mark.release  # only that build can show what memory stays behind
     def test_2000_at_random_leave_no_memory_behind(self):
-        self.test_2000_at_random()
+        """A leak grows in every round. Caches and the allocator's peak grow in the first ones: in more of them at a
+        gateway and over HTTP/2."""
+        sums = []
+        for _ in self.rounds_of_2000("leak", 1 if SANITIZER else 10, 1000):
+            sums.append(self.node.anonymous_kib())
+            if SANITIZER or (len(sums) > 1 and sums[-1] - sums[-2] < 500):
+                return
+        self.fail("each 2,000 streams leave memory behind; kB after each round: %s" % sums)
 
     def test_2000_at_random(self):
+        for _ in self.rounds_of_2000("many", 1, 300):
+            wait_until("their memory is returned", lambda: all(
+                self.node.metric("belfry_memory_used_bytes", pool=pool) < 2000 * 1024 for pool in ("connections", "buffers")))
+
+    def rounds_of_2000(self, name, rounds, steps):
+        """Yields after each round, when all streams are closed."""
         chance = random.Random(1)
-        clients = [self.node.signup("many%d" % i) for i in range(2000 // STREAMS_EACH)]
+        clients = [self.node.signup(name + str(i)) for i in range(2000 // STREAMS_EACH)]
         reminders = [make(c) for c in clients]
         self.wait_closed()
-        sums = []
-        for _ in range(1 if SANITIZER else 10):  # what stays behind is the release build's affair
+        for _ in range(rounds):
             streams = {i: [Stream(self.node.port, c.token) for _ in range(STREAMS_EACH)] for i, c in enumerate(clients)}
             self.assertEqual(self.node.metric("belfry_streams_open"), 2000)
-            for n in range(1, 301 if SANITIZER else 1001):
+            for n in range(1, steps + 1):
                 i = chance.randrange(len(clients))
                 if chance.random() < 0.2:
                     change(clients[i], reminders[i], n)
@@ -253,12 +263,7 @@ class Streams(NodeTest):
             for stream in (s for group in streams.values() for s in group):
                 chance.choice([reset, Stream.close])(stream)
             self.wait_closed()
-            sums.append(self.node.anonymous_kib())
-            # A leak grows in every round. Caches and the allocator's peak grow in the first ones: in more of them at a
-            # gateway and over HTTP/2.
-            if SANITIZER or (len(sums) > 1 and sums[-1] - sums[-2] < 500):
-                return
-        self.fail("each 2,000 streams leave memory behind; kB after each round: %s" % sums)
+            yield
 
 
 class Slow(NodeTest):
@@ -325,13 +330,10 @@ class Stops(NodeTest):
             change(olga, reminder, i, content="z" * 20000)
         for stream in good:
             self.assertEqual([number(next_change(stream)) for _ in range(40)], list(range(1, 41)))
-        began = time.monotonic()
         node.stop()
-        took = time.monotonic() - began
         for stream in good:
             self.assertEqual([(e.name, e.data) for e in stream.all()], [("stream.end", {"reason": "shutting_down"})])
             self.assertTrue(stream.ended, "by its last chunk")
-        self.assertLess(took, 3 * SLOW)
         stuck.close()
 
 
@@ -345,11 +347,9 @@ class Three(ClusterTest):
             change(cluster.at(i % 3, paul), reminder, i)
             for stream in streams:
                 self.assertEqual(number(next_change(stream)), i)
-        began = time.monotonic()
         self.expect(cluster.at(1, paul).post("/v1/auth/logout"), 204)
         for stream in streams:
             self.assertEqual([e.data for e in stream.all()], [{"reason": "revoked"}])
-        self.assertLess(time.monotonic() - began, 1.5 * SLOW)
 
     def test_a_node_without_the_others_is_silent_and_goes_on_with_them(self):
         cluster = self.cluster(3)

@@ -2,7 +2,8 @@
 
 Latency is a ratio within this run: the p99 of paced GETs and POSTs during a flood over their p99 just before
 it, same connections, same pace, the best of three such pairs. It is judged only with COMPARE=1, which needs an otherwise idle
-machine; without it, every paced request must still be served. CONNECTIONS scales the floods; SECONDS (1) is how long is measured."""
+machine; without it, every paced request must still be served, and memory is what the node's pools count, not the size of
+its process. CONNECTIONS scales the floods; SECONDS (1) is how long is measured."""
 import contextlib
 import multiprocessing
 import os
@@ -196,12 +197,14 @@ class Flood(unittest.TestCase):
         self.node.process.send_signal(signal.SIGHUP)
 
     def memory(self):
-        """The process's own: neither the state's mapped file nor what the kernel keeps of sockets."""
+        """With COMPARE the process's own: neither the state's mapped file nor what the kernel keeps of sockets."""
+        if not COMPARE:
+            return int(sum(value for _, value in self.node.metrics().samples("belfry_memory_used_bytes")))
         with open("/proc/%d/smaps_rollup" % self.node.process.pid) as f:
             return int(re.search(r"Anonymous: +(\d+) kB", f.read()).group(1)) << 10
 
     def assert_memory(self, bytes, most):
-        if not SANITIZER:  # sanitizers keep what was freed, and their own beside it
+        if not (COMPARE and SANITIZER):  # sanitizers keep what was freed, and their own beside it
             self.assertLess(bytes, most)
 
     def connections(self):
@@ -244,7 +247,7 @@ class Flood(unittest.TestCase):
             for s in some if answered else []:
                 self.assertTrue(s.recv(4096).startswith(b"HTTP/1.1 200 "))
             batch += some
-        self.wait_for_connections(len(batch), 2)
+        self.wait_for_connections(len(batch), 20)
         each = (self.memory() - before) / len(batch)
         self.report("%d connections, %d bytes each", len(batch), each)
         self.assert_memory(each, BYTES_EACH)

@@ -1,4 +1,5 @@
 """The HTTP surface as hostile and old clients see it: raw bytes in, raw bytes out."""
+import contextlib
 import gzip
 import json
 import os
@@ -152,16 +153,25 @@ class Http(NodeTest):
         self.assertEqual(out.count(b"HTTP/1.1 200 OK"), 50)
 
     def test_a_client_that_sends_and_never_reads_costs_bounded_memory(self):
-        before = self.node.anonymous_kib()
+        request, size = b"GET /openapi.json HTTP/1.1\r\nHost: a\r\n\r\n", len(self.node.client().get("/openapi.json").body)
+
+        def served():
+            return self.node.metrics().total("belfry_http_requests_total", route="/openapi.json")
+        before, counts = served(), []
         with socket.create_connection(("127.0.0.1", self.node.port)) as s:
             s.setblocking(False)
-            until, sent = time.monotonic() + 2 * SLOW, 0
-            while time.monotonic() < until:
-                try:
-                    sent += s.send(b"GET /openapi.json HTTP/1.1\r\nHost: a\r\n\r\n" * 1000)
-                except BlockingIOError:
-                    time.sleep(0.01)
-            self.assertLess(self.node.anonymous_kib() - before, 30000 * SLOW, "kB")
+
+            def is_stuck():
+                """Neither side gets on during several turns of the node."""
+                with contextlib.suppress(BlockingIOError):
+                    for _ in range(1000):
+                        s.send(request * 1000)
+                    self.fail("the node takes requests without end")
+                counts.append(served() - before)
+                self.assertLess(counts[-1] * size, 30 << 20, "bytes of responses, in the node and in the sockets")
+                return counts[-1] > 0 and counts[-10:] == counts[-1:] * 10
+            wait_until("the node stops reading", is_stuck)
+            self.assertLess(self.node.metric("belfry_memory_used_bytes", pool="buffers"), 4 << 20)
         self.assertEqual(self.status(OK, closed=False), 200)
 
     def test_the_last_answer_is_whole_however_slowly_it_is_taken(self):

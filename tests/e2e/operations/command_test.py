@@ -177,6 +177,7 @@ class Restart(ClusterTest):
             load.start()
         done = run("restart", "--all", "--data", cluster.nodes[1].data)
         for load in loads:
+            cluster.wait("the load goes on", lambda: load.failed or len(load.made) > 5)
             load.ends = True
             load.join()
         self.assertEqual((done.returncode, done.stdout.count(" is restarted\n"), done.stderr), (0, 3, ""), done.stdout)
@@ -184,7 +185,6 @@ class Restart(ClusterTest):
         self.assertEqual([since for id_, since in before.items() if after[id_] <= since], [])
         self.assertTrue(all(cluster.is_running(i) for i in range(3)), "the processes are the same")
         self.assertEqual([load.failed for load in loads], [[], [], []])
-        self.assertGreater(min(len(load.made) for load in loads), 5)
         self.assertEqual(sorted(r["id"] for r in self.list_all(cluster.at(0, ada))), sorted(id_ for load in loads for id_ in load.made))
         cluster.kill(2)
         self.assertEqual(self.refused(cluster, cluster.nodes[0]), 409)

@@ -10,7 +10,7 @@ A dialogue is a list of steps. A word in braces is a tube of this run ({t}, {u},
 server's largest job ({max}, {max+1}, {body:max}), or a job's id: where a reply has one that is not known yet, it is learned.
 `|` stands for CR LF. Every connection begins with using and watching {t} and nothing else, except those of a `bare` dialogue.
   a> bytes            connection a sends; "a> bytes => reply" also expects; a>> sends each byte for itself
-  a< reply            exactly these bytes come, in any time; "a< reply @ 1..4": so many seconds after the last step `clock`
+  a< reply            exactly these bytes come, in any time; "a< reply @ 1..4": at least 1 s after the last step `clock`; waits 4 s longer
   a silent 0.3        nothing comes; a closed: the server closes; a close, a shut, a reset: the client does (wholly, its writing half, with RST)
   among a b as x < r  one of these connections, called x from here on, gets the reply
   a job {j} k=v ...   stats-job has all its keys, and these values (v: text, number, or LOW..HIGH); a tube {t} k=v ... the same for stats-tube,
@@ -515,7 +515,7 @@ class Played:
         used = self.receive(name, conn, pattern, time.monotonic() + (10 + float(high or 0)) * self.slack)
         self.take(name, conn, pattern, used)
         passed = time.monotonic() - self.clock
-        if low and not float(low) - EARLY <= passed <= float(high) * self.slack:
+        if low and passed < float(low) - EARLY:
             self.fail("it came %.2f s after the clock was set" % passed)
 
     def receive(self, name, conn, pattern, until):

@@ -5,6 +5,7 @@ import time
 
 from belfry import SLOW
 from cluster import ClusterTest
+from harness import wait
 from harness.cli import operate
 from total_queue import Judge, Load, Topic
 
@@ -79,6 +80,7 @@ class TroubleTest(ClusterTest):
         load.start()
         try:
             trouble.run(SECONDS, kinds)
+            wait("enough is acknowledged to judge", lambda: load.count_acked() > 500, 120, 0.1)
             load.stop_publishing()
             time.sleep(3 * SLOW)  # longer than a node tries what it was asked
             load.drain(90 + SECONDS)  # consumers that misbehave fall behind

@@ -280,6 +280,9 @@ class Load:
     def group(self, topic, group):
         return Entry(self, 0).ask_until_good("GET", "%s/groups/%s" % (topic.path, group)).content
 
+    def count_acked(self):
+        return len({(key, s.id) for key, settles in list(self.settles.items()) for s in settles if (s.verb, s.result) == ("ack", "ok")})
+
     def is_drained(self):
         for topic in self.topics:
             if Entry(self, 0).ask_until_good("GET", topic.path).content["delayed"]:

@@ -5,7 +5,6 @@ import os
 import shutil
 import subprocess
 import sys
-import time
 import unittest
 
 from belfry import BINARY, CHEAP, SLOW
@@ -81,14 +80,17 @@ class Drill(unittest.TestCase):
         self.check(done, json.loads(done.stdout), 1)
 
     def test_what_cannot_be_done_is_said_at_once(self):
-        began = time.monotonic()
+        """Before any load."""
+        def accounts():
+            return max(node.metric("belfry_records", kind="accounts") for node in self.cluster.nodes)
+        before = accounts()
         done, _ = self.drill("--fault", "isolate")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("--isolate-command", done.stderr)
         done, _ = self.drill("--nodes", "http://127.0.0.1:1,http://127.0.0.1:2", nodes=False)
         self.assertEqual(done.returncode, 2)
         self.assertIn("--kill-command", done.stderr)
-        self.assertLess(time.monotonic() - began, 10 * SLOW)
+        self.assertLessEqual(accounts(), before)
 
 
 def pid_of(data):

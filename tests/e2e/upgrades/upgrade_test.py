@@ -150,6 +150,7 @@ class Upgrade(ClusterTest):
             cluster.at(0, client).get("/v1/next")))
         self.back(cluster, client)
         for each in load:
+            cluster.wait("the load goes on", lambda: each.failed or len(each.made) > 10)
             each.ends = True
         for each in load:
             each.join()
@@ -182,7 +183,6 @@ class Upgrade(ClusterTest):
         for i, each in enumerate(load):
             self.assertEqual(each.failed, [], "at node %d" % i)
             self.assertTrue(each.refused > 0 or i == 2, "at node %d" % i)  # with the last one's start all is known
-            self.assertGreater(len(each.made), 10)
         made = [title for each in load for title in each.made]
         found = [r["title"] for r in self.list_all(cluster.at(0, client))]
         self.assertEqual(sorted(set(made) - set(found)), [], "lost")
