@@ -5,6 +5,7 @@
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/links.h"
 #include "actors/auth/username.h"
 #include "actors/shared/routed_event.h"
 #include "actors/system/api_key_scopes.h"
@@ -57,7 +58,9 @@ const struct field set_password_fields[] = {
     FIELD_ID(3, set_password, keep, 0), FIELD_BLOB(4, set_password, link, 0), FIELDS_END};
 const struct field account_change_fields[] = {FIELD_ENUM(1, account_change, role, account_roles, 0),
                                               FIELD_BOOL(2, account_change, disabled, 0), FIELDS_END};
-const struct field put_link_fields[] = {FIELD_BLOB(1, put_link, link, 0), FIELDS_END};
+const struct field put_link_fields[] = {FIELD_BLOB(1, put_link, link, 0),
+                                        {FIELD_AT(TYPE_STRING, 2, put_link, recipient, 0), .since = LINKS_END_SINCE},
+                                        FIELDS_END};
 const struct field account_patch_fields[] = {
     FIELD_STRING(1, account_patch, first_name, 0, LIMIT_NAME_CHARS, FIELD_NULLABLE),
     FIELD_STRING(2, account_patch, last_name, 0, LIMIT_NAME_CHARS, FIELD_NULLABLE),
@@ -325,7 +328,8 @@ enum err account_set_password(struct command_context *ctx, const void *raw, stru
     }
     TRY(session_end_all(ctx, account.id, in->keep));
     TRY(app_passwords_erase(ctx->rows, account.id));
-    FIELD_CLEAR(account_fields, &account, struct account, link); /* also one that was not used */
+    FIELD_CLEAR(account_fields, &account, struct account, link); /* in every command version */
+    TRY(links_end(ctx, &account));
     FIELD_SET(account_fields, &account, struct account, password, in->password);
     enum err err = store(ctx, &account, &packed);
     buf_free(&packed);
@@ -367,6 +371,7 @@ enum err account_put_link(struct command_context *ctx, const void *raw, struct r
     struct buf packed = {0};
     (void)reply;
     TRY(load_own(ctx, &account));
+    TRY(links_check_recipient(ctx, in->recipient, account.email));
     FIELD_SET(account_fields, &account, struct account, link, in->link);
     FIELD_SET(account_fields, &account, struct account, link_until_ms, ctx->now_ms + LIMIT_LINK_MS);
     enum err err = store(ctx, &account, &packed);

@@ -18,7 +18,8 @@ struct link_token {
 struct digest link_digest(const struct link_token *link);
 struct put_link {
     struct fieldset set;
-    struct bytes link; /* digest */
+    struct bytes link;      /* digest */
+    struct bytes recipient; /* the address to which it is emailed */
 };
 extern const struct field put_link_fields[];
 enum err account_put_link(struct command_context *ctx, const void *in, struct reply *reply);

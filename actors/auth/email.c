@@ -3,6 +3,7 @@
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/links.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/rate_limit.h"
@@ -80,6 +81,18 @@ enum err email_erase(struct rows *rows, struct id account)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+enum err email_cancel_verification(struct command_context *ctx, struct id account)
+{
+    struct email email;
+    TRY(load(ctx->rows, account, ctx->arena, &email));
+    if (email.link.len == 0 && email.wanted.len == 0) {
+        return OK;
+    }
+    FIELD_CLEAR(email_fields, &email, struct email, link);
+    FIELD_CLEAR(email_fields, &email, struct email, wanted);
+    return store(ctx->rows, TABLE_EMAIL, account, email_fields, &email);
+}
+
 enum err email_note_verified(struct command_context *ctx, struct id id, struct bytes address)
 {
     struct account account;
@@ -132,9 +145,14 @@ enum err email_query(struct query_context *ctx, const void *in, struct reply *re
 
 #define SET(member, value) FIELD_SET(email_fields, email, struct email, member, value)
 
-static enum err want(struct command_context *ctx, const struct email_ask *in, struct id id, struct email *email)
+static enum err want(struct command_context *ctx, const struct email_ask *in, const struct account *account,
+                     struct email *email)
 {
+    struct id id = account->id;
     if (in->email.len > 0) {
+        if (ctx->known >= LINKS_END_SINCE && !bytes_eq(to_verify(account, email), in->email)) {
+            FIELD_CLEAR(email_fields, email, struct email, link); /* it went to another address */
+        }
         SET(wanted, in->email);
     }
     TRY(store(ctx->rows, TABLE_EMAIL, id, email_fields, email));
@@ -150,6 +168,7 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
                     !bytes_eq(to_verify(account, email), in->email))) {
         return ERR_INVALID_LINK;
     }
+    TRY(bytes_eq(account->email, in->email) ? OK : links_end(ctx, account));
     struct email fresh = {0};
     FIELD_SET(email_fields, &fresh, struct email, verified, by_link);
     FIELD_SET(email_fields, &fresh, struct email, reminders, email->reminders);
@@ -173,10 +192,11 @@ enum err email_change(struct command_context *ctx, const void *raw, struct reply
     TRY(load_account(ctx->rows, id, ctx->arena, &account));
     TRY(load(ctx->rows, id, ctx->arena, email));
     switch ((enum email_verb)in->verb) {
-    case EMAIL_WANT: return want(ctx, in, id, email);
+    case EMAIL_WANT: return want(ctx, in, &account, email);
     case EMAIL_SET: return set(ctx, in, &account, email);
     case EMAIL_REMINDERS: SET(reminders, in->reminders); break;
     case EMAIL_LINK:
+        TRY(links_check_recipient(ctx, in->email, to_verify(&account, email)));
         SET(link, in->link);
         SET(link_until_ms, ctx->now_ms + LIMIT_LINK_MS);
         break;
@@ -217,7 +237,7 @@ enum err email_find(struct rows *rows, struct id id, enum mail_type type, struct
     return mail_can_reach(out->address) && !account.disabled ? OK : ERR_NOT_FOUND;
 }
 
-struct bytes email_make_link(struct procedure *p, struct id account, enum mail_type type)
+struct bytes email_make_link(struct procedure *p, struct id account, enum mail_type type, struct bytes recipient)
 {
     struct buf token = {0};
     struct link_token link = {.account = account};
@@ -229,11 +249,15 @@ struct bytes email_make_link(struct procedure *p, struct id account, enum mail_t
     if (type == MAIL_PASSWORD) {
         struct put_link *put = arena_zalloc(p->arena, sizeof *put);
         FIELD_SET(put_link_fields, put, struct put_link, link, kept);
+        if (p->known >= LINKS_END_SINCE) {
+            FIELD_SET(put_link_fields, put, struct put_link, recipient, recipient);
+        }
         procedure_command(p, KIND_AUTH, AUTH_PUT_LINK, address_of_account(owner), put, false);
     } else {
         struct email_ask *ask = arena_zalloc(p->arena, sizeof *ask);
         FIELD_SET(email_ask_fields, ask, struct email_ask, verb, EMAIL_LINK);
         FIELD_SET(email_ask_fields, ask, struct email_ask, link, kept);
+        FIELD_SET(email_ask_fields, ask, struct email_ask, email, recipient);
         procedure_command(p, KIND_AUTH, AUTH_CHANGE_EMAIL, address_of_account(owner), ask, false);
     }
     text_base64url_add(&token, bytes_of(&link, sizeof link));

@@ -36,6 +36,8 @@ extern const struct field email_fields[];
 enum err email_read(struct rows *rows, struct id account, struct arena *arena, struct email *out) MUST_USE;
 /* In reducers. */
 enum err email_erase(struct rows *rows, struct id account) MUST_USE;
+/* Ends the verification link, and forgets a pending address. */
+enum err email_cancel_verification(struct command_context *ctx, struct id account) MUST_USE;
 /* Another product has seen that the address is the account's. Does nothing if the account has another one here. */
 enum err email_note_verified(struct command_context *ctx, struct id account, struct bytes address) MUST_USE;
 enum err email_wants_reminders(struct rows *rows, struct id account, bool *out) MUST_USE;
@@ -51,7 +53,8 @@ enum err email_find(struct rows *rows, struct id account, enum mail_type type, s
                     struct email_to *out) MUST_USE;
 /* Before the next step: the account knows a new link, and no older one is good any more. Returns the link's token, in
  * arena memory. */
-struct bytes email_make_link(struct procedure *p, struct id account, enum mail_type type) MUST_USE;
+struct bytes email_make_link(struct procedure *p, struct id account, enum mail_type type,
+                             struct bytes recipient) MUST_USE;
 
 /* The digits of a MAIL_CODE, good for ten minutes at least; windows_ago 1: those of the ten minutes before. Arena
  * memory. */

@@ -81,7 +81,7 @@ static enum err begin(struct procedure *p)
     if (run->mail.type == MAIL_CODE) {
         run->token = email_code(p, run->mail.account, 0);
     } else if (!reminds) {
-        run->token = email_make_link(p, run->mail.account, (enum mail_type)run->mail.type);
+        run->token = email_make_link(p, run->mail.account, (enum mail_type)run->mail.type, run->to);
     }
     return OK;
 }

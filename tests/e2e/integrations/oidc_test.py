@@ -1,11 +1,13 @@
 """OpenID Connect against a strict issuer that also fails. identity_test.py runs against a real one."""
 import contextlib
 import os
+import re
 import subprocess
 
 import pytest
 
 from harness import Node, wait
+from harness.cli import operate
 from mock_issuer import CLIENT, HANG, REDIRECT, SECRET, Issuer, Key
 
 UNKNOWN = "group membership unknown"
@@ -66,6 +68,15 @@ def email_of(client):
 
 
 # ---- scopes, names and addresses ----
+
+@pytest.mark.parametrize("name, claims, status", [
+    ("kept", {}, 204), ("ended", {"email": "ended@example.org", "email_verified": True}, 401)])
+def test_a_reset_link_ends_if_the_issuer_brings_an_address(site, name, claims, status):
+    username = site.sign_in(name, preferred_username=name).user["username"]
+    token = re.search(r"[\w-]{64}", operate(site.node, "accounts", "password-link", username))[0]
+    site.sign_in(name, **claims)
+    assert site.node.client().post("/v1/auth/password", {"token": token, "new": "correct horse"}).status == status
+
 
 def test_an_issuer_without_usernames_or_groups(site):
     site.issuer.metadata["scopes_supported"] = ["openid", "email", "profile"]
