@@ -77,6 +77,11 @@ enum err standing_load(struct rows *rows, struct arena *arena, struct id space, 
         out->rights = out->member.blocks ? RIGHT_VIEW : DIRECT_RIGHTS;
         return OK;
     }
+    return standing_add_roles(rows, out);
+}
+
+enum err standing_add_roles(struct rows *rows, struct standing *out)
+{
     TRY(add_roles(rows, out));
     TRY(add_restrictions(rows, out));
     if (out->member.owner) {

@@ -1,6 +1,7 @@
 /* Channels of a community, and the folders that group them. */
 #include <stdlib.h>
 
+#include "actors/spaces/grant.h"
 #include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
@@ -211,8 +212,10 @@ static enum err move(struct command_context *ctx, const struct channel_in *in, c
         TRY(see(ctx->rows, ctx->arena, before, who, &old));
         TRY((old.rights & RIGHT_MANAGE_CHANNELS) != 0 ? OK : ERR_FORBIDDEN);
     }
-    return override_move(ctx, channel, rights, id_is_none(before) ? NULL : &old.channel, out ? NULL : &parent.channel,
-                         in->history);
+    TRY(override_move(ctx, channel, rights, id_is_none(before) ? NULL : &old.channel, out ? NULL : &parent.channel,
+                      in->history));
+    struct grant grant = {GRANT_CHANNEL, who->space, .has_history = in->history, .channel = channel};
+    return grant_check(ctx, who, &grant);
 }
 
 enum err channel_patch(struct command_context *ctx, const void *raw, struct reply *reply)

@@ -16,25 +16,10 @@ static enum err is_in_folder(const struct channel *channel, struct id folder, bo
     return OK;
 }
 
-/* *out is all zeros if the channel has no override for the role. */
-static enum err find_override(const struct channel *channel, struct id role, struct override *out)
-{
-    struct bytes rest = channel->overrides, item;
-    while (field_objects_next(&rest, &item)) {
-        *out = (struct override){0};
-        TRY(field_unpack(override_fields, item, out));
-        if (id_eq(out->role, role)) {
-            return OK;
-        }
-    }
-    *out = (struct override){0};
-    return OK;
-}
-
 static enum err has_override(const struct channel *channel, struct id role, bool *out)
 {
     struct override found;
-    TRY(find_override(channel, role, &found));
+    TRY(override_find(channel->overrides, role, &found));
     *out = !id_is_none(found.role);
     return OK;
 }
@@ -42,7 +27,7 @@ static enum err has_override(const struct channel *channel, struct id role, bool
 static enum err is_opened_by(const struct channel *channel, struct id role, bool *out)
 {
     struct override found;
-    TRY(find_override(channel, role, &found));
+    TRY(override_find(channel->overrides, role, &found));
     *out = (found.allow & RIGHT_VIEW) != 0;
     return OK;
 }

@@ -1,5 +1,8 @@
 /* What a channel gives a role beyond its rights in the space, and what it takes; and from when on those read who may
  * view a channel that they could not view before. */
+#include <sys/param.h>
+
+#include "actors/spaces/grant.h"
 #include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/member_override.h"
@@ -181,9 +184,10 @@ static int64_t viewed_from(const struct space_role *everybody, const struct spac
 
 /* Who could view the channel before goes on to read what he could read. Everybody's time is the channel's. */
 static void set_history(struct command_context *ctx, const struct override_in *in, int64_t viewed_ms,
-                        const struct override *before, struct channel *channel, struct override *said)
+                        int64_t history_ms, const struct override *before, struct channel *channel,
+                        struct override *said)
 {
-    int64_t from_ms = in->history ? 0 : viewed_ms == INT64_MAX ? from_now(ctx) : viewed_ms;
+    int64_t from_ms = in->history ? MIN(history_ms, viewed_ms) : viewed_ms == INT64_MAX ? from_now(ctx) : viewed_ms;
     bool allowed = (in->allow & ~before->allow & RIGHT_VIEW) != 0;
     bool denied_no_more = (before->deny & ~in->deny & RIGHT_VIEW) != 0;
     if (id_eq(in->role, channel->space)) {
@@ -194,7 +198,7 @@ static void set_history(struct command_context *ctx, const struct override_in *i
         OVERRIDE_SET(said, from_ms, from_ms);
     }
     if (denied_no_more) {
-        OVERRIDE_SET(said, again_ms, in->history ? 0 : from_now(ctx));
+        OVERRIDE_SET(said, again_ms, in->history ? history_ms : from_now(ctx));
     }
 }
 
@@ -202,7 +206,8 @@ static void set_history(struct command_context *ctx, const struct override_in *i
 struct target {
     bool is_member;
     struct space_role role;
-    int64_t member_ms; /* from when on the member reads the channel now; INT64_MAX: not at all */
+    int64_t member_ms;  /* from when on the member reads the channel now; INT64_MAX: not at all */
+    int64_t history_ms; /* from when on they read with `history` */
 };
 
 /* Errors: ERR_NOT_FOUND, the id is of no role and no member; ERR_FORBIDDEN. */
@@ -220,6 +225,12 @@ static enum err find_target(struct command_context *ctx, const struct standing *
     return out->role.position < who->position ? OK : ERR_FORBIDDEN;
 }
 
+/* The permissions that the request allows anew, or denies no longer. */
+static unsigned gained_by(const struct override_in *in, const struct override *before)
+{
+    return (unsigned)((in->allow & ~before->allow) | (before->deny & ~in->deny));
+}
+
 static enum err say(struct command_context *ctx, const struct override_in *in, const struct target *target,
                     unsigned rights, struct before *before, struct channel *channel)
 {
@@ -228,8 +239,7 @@ static enum err say(struct command_context *ctx, const struct override_in *in, c
     struct id_pair key = id_pair(channel->space, channel->space);
     TRY(read_before(ctx, channel, in->role, before));
     said = before->said;
-    int64_t gained = (in->allow & ~said.allow) | (said.deny & ~in->deny);
-    TRY((gained & ~(int64_t)rights) == 0 ? OK : ERR_FORBIDDEN);
+    TRY((gained_by(in, &said) & ~rights) == 0 ? OK : ERR_FORBIDDEN);
     if (before->others_len >= LIMIT_CHANNEL_OVERRIDES) {
         return context_limit(ctx, ERR_LIMIT_REACHED, "A channel can have at most %d permission overrides",
                              LIMIT_CHANNEL_OVERRIDES);
@@ -244,7 +254,7 @@ static enum err say(struct command_context *ctx, const struct override_in *in, c
     } else {
         viewed_ms = viewed_from(&everybody, &target->role, channel, &before->to_all);
     }
-    set_history(ctx, in, viewed_ms, &before->said, channel, &said);
+    set_history(ctx, in, viewed_ms, target->history_ms, &before->said, channel, &said);
     if (said.allow != 0 || said.deny != 0 || said.again_ms != 0) {
         field_objects_add(&before->others, override_fields, &said);
     }
@@ -265,9 +275,15 @@ enum err override_put(struct command_context *ctx, const void *raw, struct reply
     TRY(find_target(ctx, &who, &channel, in, false, &target));
     TRY(check_words(in, reply));
     TRY(guard_folder_command(ctx, in));
+    TRY(grant_history_from(ctx, &who, &channel, &target.history_ms));
     enum err err = say(ctx, in, &target, rights, &before, &channel);
     buf_free(&before.others);
-    return err == OK ? channel_store(ctx, &channel, &who, AUDIT_CHANNEL_CHANGED, reply) : err;
+    TRY(err);
+    unsigned gained = gained_by(in, &before.said);
+    struct grant grant = {GRANT_CHANNEL, in->role, .permissions = gained,
+                          .has_history = in->history && (gained & RIGHT_VIEW) != 0, .channel = &channel};
+    TRY(grant_check(ctx, &who, &grant));
+    return channel_store(ctx, &channel, &who, AUDIT_CHANNEL_CHANGED, reply);
 }
 
 /* ---- the overrides of a new channel ---- */

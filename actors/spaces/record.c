@@ -169,3 +169,17 @@ enum err record_store(struct rows *rows, uint8_t table, struct bytes key, const 
     buf_free(&packed);
     return err;
 }
+
+enum err override_find(struct bytes overrides, struct id subject, struct override *out)
+{
+    struct bytes item;
+    while (field_objects_next(&overrides, &item)) {
+        *out = (struct override){0};
+        TRY(field_unpack(override_fields, item, out));
+        if (id_eq(out->role, subject)) {
+            return OK;
+        }
+    }
+    *out = (struct override){0};
+    return OK;
+}

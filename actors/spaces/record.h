@@ -120,6 +120,8 @@ struct override {
     bool member;      /* `role` is an account, and the override is that member's own (member_override.h) */
 };
 extern const struct field override_fields[];
+/* *out is all zeros if the list has no override for this role or member. */
+enum err override_find(struct bytes overrides, struct id subject, struct override *out) MUST_USE;
 
 #define SPACE_SET(row, which, value) FIELD_SET(space_fields, row, struct space, which, value)
 #define STATE_SET(row, which, value) FIELD_SET(space_state_fields, row, struct space_state, which, value)
@@ -205,6 +207,8 @@ enum err standing_find(struct rows *rows, struct arena *arena, struct id space, 
 /* The same, also in a community that is closed. */
 enum err standing_load(struct rows *rows, struct arena *arena, struct id space, struct id account,
                        struct standing *out) MUST_USE;
+/* Completes a standing in a community that has only `space` and `member`. */
+enum err standing_add_roles(struct rows *rows, struct standing *out) MUST_USE;
 /* The caller's standing, if he has all these rights. Errors: ERR_NOT_FOUND for who may not know of the space,
  * ERR_FORBIDDEN. */
 enum err standing_check(struct rows *rows, struct arena *arena, struct id space, const struct caller *caller,

@@ -2,6 +2,7 @@
  * or above his own position. */
 #include <stdlib.h>
 
+#include "actors/spaces/grant.h"
 #include "actors/spaces/guard.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/seal.h"
@@ -181,6 +182,7 @@ enum err role_create(struct command_context *ctx, const void *raw, struct reply 
     ROLE_SET(&role, rights, 0);
     ROLE_SET(&role, position, 1);
     TRY(set_all(ctx, in, &who, &role, reply));
+    TRY(grant_check(ctx, &who, &(struct grant){GRANT_DEFINE_ROLE, role.id, .has_history = in->history, .role = &role}));
     STATE_SET(&who.state, roles, who.state.roles + 1);
     reply->location = role.id;
     return store(ctx, &who, &role, AUDIT_ROLE_CREATED, reply);
@@ -203,7 +205,11 @@ enum err role_patch(struct command_context *ctx, const void *raw, struct reply *
     struct standing who;
     struct space_role role;
     TRY(find_below(ctx, in, &who, &role));
+    unsigned view = (unsigned)(in->rights & ~role.rights & RIGHT_VIEW);
     TRY(set_all(ctx, in, &who, &role, reply));
+    struct grant grant = {GRANT_DEFINE_ROLE, role.id, .permissions = view, .has_history = in->history && view != 0,
+                          .role = &role};
+    TRY(grant_check(ctx, &who, &grant));
     return store(ctx, &who, &role, AUDIT_ROLE_CHANGED, reply);
 }
 
@@ -220,6 +226,7 @@ enum err role_delete(struct command_context *ctx, const void *raw, struct reply 
         return context_limit(ctx, ERR_CONFLICT, "The role that all members have cannot be deleted");
     }
     TRY(guard_command(ctx, guard_role_delete, in));
+    TRY(grant_check(ctx, &who, &(struct grant){GRANT_DELETE_ROLE, .subject = role.id}));
     TRY(rows_del(ctx->rows, TABLE_SPACE_ROLE, id_pair_bytes(&key)));
     TRY(spaces_erase_later(ctx->rows, in->id, in->role, ERASE_ROLE));
     STATE_SET(&who.state, roles, who.state.roles - 1);
@@ -258,17 +265,41 @@ static enum hold hold_of(const struct standing *member, struct id role)
     return HOLD_NONE;
 }
 
+static struct member with_hold(struct arena *arena, const struct standing *member, struct id role, enum hold hold)
+{
+    struct member row = member->member;
+    row.roles = list_of(arena, member->roles, member->roles_len, role, hold == HOLD_ROLE);
+    row.restrictions =
+        list_of(arena, member->roles + member->roles_len, member->restrictions_len, role, hold == HOLD_RESTRICTION);
+    return row;
+}
+
+static enum err check_hold(struct command_context *ctx, const struct standing *who, struct standing member,
+                           const struct space_role *role, enum hold hold)
+{
+    if (hold_of(&member, role->id) == hold) {
+        return OK;
+    }
+    TRY(seals_keep_roles(ctx->arena, &member));
+    struct member after = with_hold(ctx->arena, &member, role->id, hold);
+    struct grant grant = {GRANT_REVOKE_ROLE, role->id, .before = &member.member, .after = &after};
+    if (hold == HOLD_ROLE) {
+        grant.type = GRANT_ASSIGN_ROLE;
+        grant.permissions = (unsigned)role->rights & RIGHT_VIEW;
+        grant.has_history = grant.permissions != 0;
+    }
+    return grant_check(ctx, who, &grant);
+}
+
 /* Roles that were deleted go from his row, too. */
 static enum err set_hold(struct rows *rows, struct arena *arena, struct standing *member, struct id role,
                          enum hold hold)
 {
-    struct bytes roles = list_of(arena, member->roles, member->roles_len, role, hold == HOLD_ROLE);
-    struct bytes restrictions =
-        list_of(arena, member->roles + member->roles_len, member->restrictions_len, role, hold == HOLD_RESTRICTION);
-    TRY(roles.len + restrictions.len <= sizeof member->roles ? OK : ERR_LIMIT_REACHED);
+    struct member after = with_hold(arena, member, role, hold);
+    TRY(after.roles.len + after.restrictions.len <= sizeof member->roles ? OK : ERR_LIMIT_REACHED);
     TRY(seals_keep_roles(arena, member));
-    MEMBER_SET(&member->member, restrictions, restrictions);
-    return member_set_roles(rows, member->space, &member->member, roles);
+    MEMBER_SET(&member->member, restrictions, after.restrictions);
+    return member_set_roles(rows, member->space, &member->member, after.roles);
 }
 
 enum err role_give(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -285,6 +316,7 @@ enum err role_give(struct command_context *ctx, const void *raw, struct reply *r
         TRY(member_find_below(ctx, &who, in->member, &target));
     }
     TRY(guard_command(ctx, guard_role_give, in));
+    TRY(check_hold(ctx, &who, target, &role, HOLD_ROLE));
     enum err err = set_hold(ctx->rows, ctx->arena, &target, in->role, HOLD_ROLE);
     if (err == ERR_LIMIT_REACHED) {
         return context_limit(ctx, err, "A member can have at most %d roles", LIMIT_ROLES_OF_MEMBER);
@@ -326,6 +358,7 @@ enum err role_take(struct command_context *ctx, const void *raw, struct reply *r
         TRY(member_find_below(ctx, &who, in->member, &target));
     }
     TRY(hold_of(&target, in->role) != HOLD_NONE ? OK : ERR_NOT_FOUND);
+    TRY(check_hold(ctx, &who, target, &role, left));
     TRY(set_hold(ctx->rows, ctx->arena, &target, in->role, left));
     TRY(announce_member_roles(ctx, in->id, in->member));
     TRY(space_audit(ctx, in->id, AUDIT_ROLE_TAKEN, in->member, role.name));

@@ -2,6 +2,8 @@
  * at everything. He must see, count and find what the model says he may, and nothing else. SEED chooses the operations,
  * RUNS says how many. */
 #include "actors/auth/auth.h"
+#include "actors/messages/messages.h"
+#include "actors/shared/coalesced.h"
 #include "tests/support/spaces_model.h"
 
 /* ---- looking ---- */
@@ -221,6 +223,47 @@ static void test_nobody_sees_or_does_what_he_may_not(void **state)
     free(m);
 }
 
+static void post_as_owner(struct model *m, const struct m_channel *channel)
+{
+    struct message_post post = {0};
+    struct buf packed = {0}, items = {0};
+    struct reply reply = {0};
+    POST_SET(&post, text, BYTES_LIT("text"));
+    POST_SET(&post, author, BYTES_LIT("someone"));
+    field_pack(&packed, message_post_fields, &post);
+    coalesced_add(&items, &(struct caller){.account = m->people[0], .role = ROLE_USER}, buf_bytes(&packed));
+    struct coalesced in = {.set.has = 1, .items = buf_bytes(&items)};
+    assert_int_equal(
+        world_run(&m->world, &messages_kind, MESSAGES_POST, id_bytes(&channel->id), (struct id){{0}}, &in, &reply), OK);
+    reply_close(&reply);
+    buf_free(&packed);
+    buf_free(&items);
+}
+
+/* In short rounds, because random changes soon leave no manager. The model checks each step (m_check_grants). */
+static void test_nobody_grants_more_than_they_have(void **state)
+{
+    (void)state;
+    struct model *m = calloc(1, sizeof *m);
+    uint64_t seed = test_seed(__func__);
+    unsigned excessive = 0;
+    for (int round = 0; round < test_runs(30) || excessive == 0; round++) {
+        assert_true(excessive > 0 || round < 1000);
+        model_open(m, seed * 1000 + (uint64_t)round);
+        model_appoint_managers(m);
+        for (int step = 0; step < 100; step++) {
+            const struct m_channel *channel = &m->spaces[0].channels[step % CHANNELS];
+            if (channel->live && !channel->folder && (step < CHANNELS || chance(m, 8))) {
+                post_as_owner(m, channel);
+            }
+            model_step_grants(m);
+        }
+        excessive += m->excessive;
+        world_close(&m->world);
+    }
+    free(m);
+}
+
 /* Whose account was lost comes with another one. */
 static void bring_back(struct model *m)
 {
@@ -315,6 +358,7 @@ static void test_there_is_a_most_of_members_and_bans(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_nobody_sees_or_does_what_he_may_not),
+                                       cmocka_unit_test(test_nobody_grants_more_than_they_have),
                                        cmocka_unit_test(test_there_is_a_most_of_members_and_bans),
                                        cmocka_unit_test(test_after_damage_the_rest_fits_together)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -49,8 +49,10 @@ struct model {
     struct id people[PEOPLE];
     uint64_t accounts;
     struct m_space spaces[SPACES];
-    bool damaged; /* rows were lost: the model knows nothing any more */
+    bool shares_often; /* every other grant has history */
+    bool damaged;      /* rows were lost: the model knows nothing any more */
     unsigned done[64], refused[64];
+    unsigned excessive; /* grants that were refused for their effect */
 };
 
 /* ---- what the model says (spaces_model.c) ---- */
@@ -78,10 +80,28 @@ void m_forget_history(struct m_space *space, int who);
 /* Whoever sees a channel that he did not see before reads what is written from then on. shared: but not there. */
 void m_follow_history(struct model *m, const struct m_space *shared);
 
+/* ---- nobody grants more than they have (spaces_grants.c) ---- */
+
+struct m_snapshot {
+    unsigned rights[CHANNELS][PEOPLE];
+    unsigned hidden[CHANNELS][PEOPLE]; /* how many messages the user cannot read */
+};
+/* By the stored rows. from_ms is INT64_MAX if the user cannot view the channel. */
+struct channel_access m_access(struct model *m, const struct m_channel *channel, int who);
+unsigned m_messages_before(struct model *m, const struct m_channel *channel, int64_t ms);
+void m_note_access(struct model *m, const struct m_space *space, struct m_snapshot *out);
+bool m_lacks_something(const struct m_space *space, const struct m_snapshot *now, int who);
+/* Call it after the operation, and before the model follows it. */
+void m_check_grants(struct model *m, const struct m_space *space, const struct m_snapshot *before, int op, int giver);
+
 /* ---- doing something at random (spaces_steps.c) ---- */
 
 void model_open(struct model *m, uint64_t seed);
 void model_step(struct model *m);
+/* Fills a new model's first community: all are members, and two are managers. */
+void model_appoint_managers(struct model *m);
+/* The owner or a manager changes permissions there. */
+void model_step_grants(struct model *m);
 /* His account is deleted, and somebody else comes. */
 void model_replace_person(struct model *m, int who);
 /* One step of what erases deleted spaces. */

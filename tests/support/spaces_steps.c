@@ -50,7 +50,8 @@ static unsigned some_rights(struct model *m)
 }
 
 /* Was it done? It must be as the model says; what he may not know of is not found. */
-static bool run(struct model *m, int op, int who, const void *in, bool allowed, bool hidden, struct id *out_id)
+static bool run_checked(struct model *m, int op, int who, const void *in, bool allowed, bool may_exceed, bool hidden,
+                        struct id *out_id)
 {
     struct reply reply = {0};
     enum err err =
@@ -59,6 +60,10 @@ static bool run(struct model *m, int op, int who, const void *in, bool allowed, 
         *out_id = reply.location;
     }
     reply_close(&reply);
+    if (allowed && may_exceed && err == ERR_FORBIDDEN && strstr(m->world.replicas[0].detail, "would grant") != NULL) {
+        m->excessive++;
+        allowed = false;
+    }
     if (!m->damaged && ((err == OK) != allowed || (hidden && err != ERR_NOT_FOUND))) {
         fail_msg("operation %d of %d: %s, allowed: %d, hidden: %d", op, who, err == OK ? "done" : err_code(err),
                  allowed, hidden);
@@ -66,6 +71,26 @@ static bool run(struct model *m, int op, int who, const void *in, bool allowed, 
     m->done[op] += err == OK;
     m->refused[op] += err != OK;
     return err == OK;
+}
+
+static bool run(struct model *m, int op, int who, const void *in, bool allowed, bool hidden, struct id *out_id)
+{
+    return run_checked(m, op, who, in, allowed, false, hidden, out_id);
+}
+
+/* The model does not predict a grant's effect. It checks the effect of those that are carried out, and accepts a
+ * refusal if the giver lacks something. */
+static bool run_grant(struct model *m, const struct m_space *space, int op, int who, const void *in, bool allowed,
+                      bool hidden)
+{
+    struct m_snapshot before;
+    if (m->damaged || !allowed || m_admin(space, who)) {
+        return run(m, op, who, in, allowed, hidden, NULL);
+    }
+    m_note_access(m, space, &before);
+    bool done = run_checked(m, op, who, in, true, m_lacks_something(space, &before, who), hidden, NULL);
+    m_check_grants(m, space, &before, op, who);
+    return done;
 }
 
 static void create_space(struct model *m, struct m_space *space, int who)
@@ -201,7 +226,7 @@ static void move_channel(struct model *m, struct m_space *space, int who, bool *
         return;
     }
     PUT(channel_patch_fields, &in, channel_in, id, channel->id);
-    PUT(channel_patch_fields, &in, channel_in, history, chance(m, 8));
+    PUT(channel_patch_fields, &in, channel_in, history, chance(m, m->shares_often ? 2 : 8));
     if (to == NONE) {
         in.set.null |= field_bit(field_index(channel_patch_fields, offsetof(struct channel_in, parent)));
     } else {
@@ -214,7 +239,7 @@ static void move_channel(struct model *m, struct m_space *space, int who, bool *
         allowed = allowed && (from == NONE || m_may_in(space, &space->channels[from], who, RIGHT_MANAGE_CHANNELS));
         allowed = allowed && (m_gained(space, from, to) & ~rights) == 0;
     }
-    if (run(m, CHANNEL_PATCH, who, &in, allowed, rights == 0, NULL)) {
+    if (run_grant(m, space, CHANNEL_PATCH, who, &in, allowed, rights == 0)) {
         channel->parent = to;
         *out_shared = in.history;
     }
@@ -252,16 +277,17 @@ static void say(struct model *m, struct m_space *space, int who, bool *out_share
     PUT(override_put_fields, &in, override_in, role, space->roles[role].id);
     PUT(override_put_fields, &in, override_in, allow, allow);
     PUT(override_put_fields, &in, override_in, deny, deny);
-    PUT(override_put_fields, &in, override_in, history, chance(m, 8));
+    PUT(override_put_fields, &in, override_in, history, chance(m, m->shares_often ? 2 : 8));
     unsigned rights = m_rights(space, channel, who);
     unsigned gained = (allow & ~channel->allow[role]) | (channel->deny[role] & ~deny);
     bool allowed = (rights & RIGHT_MANAGE_CHANNELS) != 0 && space->roles[role].live &&
                    space->roles[role].position < m_position(space, who) && (gained & ~rights) == 0 &&
                    (allow & deny) == 0 && ((allow | deny) & ~(unsigned)CHANNEL_RIGHTS) == 0;
     allowed = allowed && m_manages_children(space, channel, who);
-    if (run(m, OVERRIDE_PUT, who, &in, allowed, rights == 0, NULL)) {
+    bool has_all = m_admin(space, who) || m_messages_before(m, channel, m_access(m, channel, who).from_ms) == 0;
+    if (run_grant(m, space, OVERRIDE_PUT, who, &in, allowed, rights == 0)) {
         if (role > 0 && (channel->deny[role] & ~deny & RIGHT_VIEW) != 0) {
-            channel->hides[role] = !in.history;
+            channel->hides[role] = !in.history || !has_all;
         }
         channel->allow[role] = allow;
         channel->deny[role] = deny;
@@ -458,12 +484,12 @@ static void patch_role(struct model *m, struct m_space *space, int who, bool *ou
     PUT(role_patch_fields, &in, space_role_in, id, space->id);
     PUT(role_patch_fields, &in, space_role_in, role, role->id);
     PUT(role_patch_fields, &in, space_role_in, rights, rights);
-    PUT(role_patch_fields, &in, space_role_in, history, chance(m, 8));
+    PUT(role_patch_fields, &in, space_role_in, history, chance(m, m->shares_often ? 2 : 8));
     if (slot > 0 && chance(m, 2)) {
         PUT(role_patch_fields, &in, space_role_in, position, 1 + pick(m, 6));
         allowed = allowed && in.position < m_position(space, who);
     }
-    if (run(m, ROLE_PATCH, who, &in, allowed, !m_knows(space, who), NULL)) {
+    if (run_grant(m, space, ROLE_PATCH, who, &in, allowed, !m_knows(space, who))) {
         role->rights = rights;
         role->position = in.position > 0 ? in.position : role->position;
         *out_shared = in.history;
@@ -492,7 +518,7 @@ static void delete_role(struct model *m, struct m_space *space, int who)
     PUT(role_ask_fields, &in, space_role_in, id, space->id);
     PUT(role_ask_fields, &in, space_role_in, role, space->roles[slot].id);
     bool allowed = slot > 0 && m_manages(space, slot, who) && !m_reaches_hidden(space, slot, who, false);
-    if (!chance(m, 6) || !run(m, ROLE_DELETE, who, &in, allowed, !m_knows(space, who), NULL)) {
+    if (!chance(m, 6) || !run_grant(m, space, ROLE_DELETE, who, &in, allowed, !m_knows(space, who))) {
         return;
     }
     space->roles[slot].live = false;
@@ -524,7 +550,7 @@ static void give_or_take(struct model *m, struct m_space *space, int who)
     bool allowed = give ? manages && slot > 0 && (role->rights & ~m_rights(space, NULL, who)) == 0
                         : (has || space->restricted[target][slot]) && there && role->live && (gives_up || manages);
     allowed = allowed && !(give && m_reaches_hidden(space, slot, who, true));
-    if (run(m, give ? ROLE_GIVE : ROLE_TAKE, who, &in, allowed, !m_knows(space, who), NULL)) {
+    if (run_grant(m, space, give ? ROLE_GIVE : ROLE_TAKE, who, &in, allowed, !m_knows(space, who))) {
         space->has[target][slot] = give;
         space->restricted[target][slot] = stays;
         if (manages) { /* by giving up a role nobody gets to read more */
@@ -595,6 +621,49 @@ void model_step(struct model *m)
     if (chance(m, 400)) {
         model_replace_person(m, pick(m, PEOPLE));
         m_follow_history(m, NULL);
+    }
+}
+
+void model_appoint_managers(struct model *m)
+{
+    struct m_space *space = &m->spaces[0];
+    struct m_role *role = &space->roles[1];
+    struct space_role_in create = {0}, give = {0};
+    create_space(m, space, 0);
+    while (!space->public) {
+        patch_space(m, space, 0);
+    }
+    *role = (struct m_role){.live = true, .rights = RIGHT_MANAGE_ROLES | RIGHT_MANAGE_CHANNELS, .position = 7};
+    PUT(role_create_fields, &create, space_role_in, id, space->id);
+    PUT(role_create_fields, &create, space_role_in, name, BYTES_LIT("managers"));
+    PUT(role_create_fields, &create, space_role_in, rights, role->rights);
+    PUT(role_create_fields, &create, space_role_in, position, role->position);
+    (void)run(m, ROLE_CREATE, 0, &create, true, false, &role->id);
+    PUT(role_member_fields, &give, space_role_in, id, space->id);
+    PUT(role_member_fields, &give, space_role_in, role, role->id);
+    for (int who = 1; who < PEOPLE; who++) {
+        join(m, space, who);
+        create_role(m, space, 0);
+        create_channel(m, space, 0);
+        PUT(role_member_fields, &give, space_role_in, member, m->people[who]);
+        space->has[who][1] = who <= 2 && run(m, ROLE_GIVE, 0, &give, true, false, NULL);
+    }
+    m->shares_often = true;
+}
+
+void model_step_grants(struct model *m)
+{
+    struct m_space *space = &m->spaces[0];
+    int who = pick(m, 3);
+    bool shared;
+    switch (pick(m, 10)) {
+    case 0: move_channel(m, space, who, &shared); break;
+    case 1: patch_role(m, space, who, &shared); break;
+    case 2: delete_role(m, space, who); break;
+    case 3:
+    case 4:
+    case 5: give_or_take(m, space, who); break;
+    default: say(m, space, who, &shared);
     }
 }
 

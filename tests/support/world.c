@@ -1,5 +1,7 @@
 #include "tests/support/world.h"
 
+#include <stdio.h>
+
 #include "actors/auth/ask.h"
 #include "actors/events/relay.h"
 #include "actors/versions.h"
@@ -29,6 +31,7 @@ static enum err apply(struct replica *replica, const struct kind *kind, uint8_t 
                                   .known = version_own(),
                                   .seed = seed};
     enum err err = op->reduce(&ctx, in, reply);
+    (void)snprintf(replica->detail, sizeof replica->detail, "%s", ctx.limit_detail != NULL ? ctx.limit_detail : "");
     buf_add_bytes(touched, buf_bytes(&ctx.touched));
     buf_free(&ctx.touched);
     assert_true(err == OK || replica->rows.len == rows_before); /* what failed has written nothing */

@@ -11,6 +11,7 @@
 struct replica {
     struct model_rows rows;
     uint64_t index;
+    char detail[128]; /* why the last command was refused, if it said so */
 };
 
 /* Partition 1, the only one. */

@@ -1,7 +1,8 @@
 """Everything that acts for an account, against everything that ends or narrows access.
 
 The rule: each access needs some grounds, each change takes some away, and the access stops exactly if it loses one.
-Changes are made at node 0, and accesses are tried at the others.
+Changes are made at node 0, and accesses are tried at the others. access_links_test.py has the matrix of reset and
+verification links, and access_grants_test.py that of grants.
 """
 import contextlib
 import datetime
