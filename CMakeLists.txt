@@ -19,7 +19,7 @@ if(NOT DEFINED CMAKE_INSTALL_RPATH_USE_LINK_PATH) # the installed binary finds s
   set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON)
 endif()
 
-option(BELFRY_WERROR "Treat compiler warnings as errors" OFF)
+option(BELFRY_WERROR "Treat compiler warnings as errors" "$ENV{BELFRY_WERROR}")
 set(BELFRY_WARNINGS -Wall -Wextra -Wconversion -Wshadow $<$<BOOL:${BELFRY_WERROR}>:-Werror> -Wno-missing-field-initializers)
 
 # -DBELFRY_SANITIZE=address, fuzz or thread: see CMakePresets.json.
@@ -117,6 +117,7 @@ endif()
 
 include(CTest) # the option BUILD_TESTING
 if(BUILD_TESTING)
+  add_custom_target(unit_tests) # all that ctest runs
   set(hint ", which -DBUILD_TESTING=OFF does not need")
   belfry_library(CMOCKA cmocka.h cmocka SHARED HINT ${hint})
   belfry_library(ICAL libical/ical.h libical SHARED HINT ${hint}) # *_ical_test.c compare our iCalendar reader with it

@@ -17,13 +17,14 @@ import belfry  # noqa: E402
 import gateway_mode  # noqa: E402
 import harness.node  # noqa: E402
 import http2_mode  # noqa: E402
+import needs  # noqa: E402
 import simulated_mode  # noqa: E402
 from markers import MARKERS, SLOWEST  # noqa: E402
 
 BUILD = belfry.SANITIZER or "release"
 FAILURE_LOGS = Path(os.environ.get("BELFRY_FAILURE_LOGS") or Path(belfry.BINARY).resolve().parent / "failed-tests")
 DISK_TMP = tempfile.gettempdir()
-MEMORY_TMP = os.environ.get("BELFRY_MEMORY_TMP", DISK_TMP)  # tools/lib/testing/isolate mounts it
+MEMORY_TMP = os.environ.get("BELFRY_MEMORY_TMP", DISK_TMP)  # tools/test provides it
 FUNCTIONAL_ELECTION_TIMEOUT_MS = 2000
 
 MODES = [mode for mode in (gateway_mode, http2_mode, simulated_mode) if mode.ENABLED]
@@ -86,6 +87,7 @@ def pytest_collection_modifyitems(config, items):
     for item in items:
         if is_simulated(item):
             item.add_marker("simulated")
+            item.add_marker(pytest.mark.needs("simulation"))
         if not item.get_closest_marker("release"):
             item.add_marker("asan")
         if hasattr(config, "workerinput"):  # under xdist: a group runs on one worker, in order
@@ -109,6 +111,12 @@ def pytest_configure(config):
         raise pytest.UsageError("simulated tests cannot have xdist workers: run HALF=1 and HALF=2 side by side")
     if "HALF" in os.environ:
         config.pluginmanager.register(Half())
+
+
+def pytest_report_collectionfinish(config, items):
+    """tools/test shows these lines."""
+    short = [item for item in items if not item.get_closest_marker("soak") and not item.get_closest_marker("speed")]
+    return ["left out: " + line for line in needs.summary(short)] if config.option.collectonly else []
 
 
 def pytest_report_header():
@@ -203,7 +211,8 @@ def keep_logs(item):
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
 def pytest_runtest_makereport(item, call):
     report = (yield).get_result()
-    is_own_mode = simulated_mode.ENABLED if item.get_closest_marker("simulated") else item.get_closest_marker(BUILD)
+    is_own_build = item.get_closest_marker(BUILD) or (BUILD == "release" and not needs.of(item))
+    is_own_mode = simulated_mode.ENABLED if item.get_closest_marker("simulated") else is_own_build
     if report.skipped and is_own_mode:  # a test may skip only on a build that is not its own
         report.outcome, report.longrepr = "failed", f"unexpected skip: {report.longrepr[-1]}"
     if report.failed:

@@ -206,6 +206,7 @@ def test_an_import_leaves_out_an_assignee_who_refuses(node):
         assert user.get("/v1/reminders?scope=assigned").json["items"] == []
 
 
+@pytest.mark.needs("history")
 def test_a_block_of_an_earlier_release_ends_a_series():
     with contextlib.closing(Node("--partitions", "2", binary=release_binary("0.2.0"))) as node:
         amy, bob = User(node.start()), User(node)

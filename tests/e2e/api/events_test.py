@@ -15,6 +15,7 @@ from belfry import Node, NodeTest, SANITIZER, SLOW, wait_until
 from cluster import ClusterTest
 from events import Ended, Stream, reset
 
+pytestmark = pytest.mark.needs("time")
 with contextlib.suppress(ValueError, OSError):
     resource.setrlimit(resource.RLIMIT_NOFILE, (10000, 10000))
 CUTS = int(os.environ.get("CUTS", "15"))

@@ -18,9 +18,12 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from belfry import Node, SANITIZER, SLOW
 from ws import TEXT, Socket
 
+pytestmark = pytest.mark.needs("slowhttptest")
 with contextlib.suppress(ValueError, OSError):  # as many as 20,000 connections want, where we may
     resource.setrlimit(resource.RLIMIT_NOFILE, (25000, 25000))
 FILES = resource.getrlimit(resource.RLIMIT_NOFILE)[1]

@@ -129,6 +129,7 @@ def test_curl(site, connection, certificates, tmp_path, listener):
             events.kill()
 
 
+@pytest.mark.needs("h2load")
 @pytest.mark.parametrize("listener, protocol", [("tls", "h2"), ("plain", "h2c")])
 def test_h2load(site, tmp_path, listener, protocol):
     h2load = ["h2load", "-H", "Authorization: Bearer " + site.token]
@@ -140,6 +141,7 @@ def test_h2load(site, tmp_path, listener, protocol):
     assert "status codes: 100 2xx" in writes, writes
 
 
+@pytest.mark.needs("node")
 @pytest.mark.parametrize("listener", ["tls", "plain"])
 def test_node(site, certificates, listener):
     script = os.path.join(os.path.dirname(__file__), "http2_client.mjs")
@@ -172,6 +174,7 @@ WORK = """async (token) => {
 }"""
 
 
+@pytest.mark.needs("browser")
 def test_ten_tabs_with_event_streams(site):
     """Over HTTP/1.1 the seventh tab would never load."""
     with contextlib.closing(Browser("--ignore-certificate-errors", "--process-per-site")) as browser:

@@ -466,6 +466,7 @@ def test_who_may_send_each_request(node, ada, bob):
     assert "topics:write" in refused["detail"]
 
 
+@pytest.mark.needs("history")
 @pytest.mark.release
 def test_beside_release_0_2_0_only_the_consumers_name_is_accepted():
     with harness.Cluster(3, "--partitions", "2", start=False) as cluster:

@@ -105,6 +105,7 @@ def test_an_observer_sees_statistics_and_nothing_else(node):
     ada.call(422, "POST", "/api-keys", {"name": "key", "scopes": ["channels:observe"]})
 
 
+@pytest.mark.needs("history")
 @pytest.mark.failover
 def test_no_observer_is_created_while_a_node_would_refuse_it():
     with Cluster(2, "--partitions", "1", "--workers", "1", start=False) as cluster:

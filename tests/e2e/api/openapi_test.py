@@ -7,6 +7,8 @@ import shutil
 import subprocess
 import tempfile
 
+import pytest
+
 import openapi
 from belfry import NodeTest
 
@@ -125,6 +127,7 @@ def call(method, path, operation, document):
     return "  await client.%s(%s, { %s });" % (method.upper(), json.dumps(path), ", ".join(options))
 
 
+@pytest.mark.needs("node", "npm")
 class Clients(NodeTest):
     @classmethod
     def setUpClass(cls):

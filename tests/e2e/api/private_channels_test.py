@@ -263,6 +263,7 @@ def test_beep_protects_hidden_channels_too(garden, beep):
 
 # ---- during an upgrade ----
 
+@pytest.mark.needs("history")
 def test_a_new_node_fails_safe_beside_release_0_1_0():
     release = release_binary("0.1.0")
     with Cluster(3, "--partitions", "2", start=False) as cluster:

@@ -323,6 +323,7 @@ def test_a_socket_resumes_after_a_message_lists_position(node, ada):
         assert socket.event()["data"]["text"] == "after"
 
 
+@pytest.mark.needs("history")
 @pytest.mark.release
 def test_beside_release_0_1_0_old_requests_work_and_new_ones_wait():
     with Cluster(3, "--partitions", "2", start=False) as cluster:

@@ -187,6 +187,7 @@ def test_a_refused_request_acknowledges_nothing(node, ada):
     assert topic.counts() == (0, 1)
 
 
+@pytest.mark.needs("history")
 @pytest.mark.release
 def test_beside_release_0_1_0_it_is_refused():
     with Cluster(3, "--partitions", "2", start=False) as cluster:

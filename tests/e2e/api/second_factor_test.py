@@ -5,6 +5,7 @@ import re
 import threading
 import time
 import unittest
+from email.utils import parsedate_to_datetime
 import urllib.parse
 
 from accounts import PASSWORD, administrator, login, sent_by
@@ -278,6 +279,8 @@ class Clocks(FactorTest, unittest.TestCase):
         self.expect(login(node, "ada", code=used), 200)
         for jump in (YEAR, -YEAR):
             node.jump(jump)
+            wait_until("the Date header shows the wrong clock", lambda: abs(
+                parsedate_to_datetime(node.client().get("/livez").headers["Date"]).timestamp() - time.time() - jump / 1000) < 3600)
             self.expect(login(node, "ada", code=used), 401, "invalid_code")
             self.expect(login(node, "ada", code=app.at((int(time.time()) + jump // 1000) // 30)), 401, "invalid_code")
             fresh, _ = self.enrol(node.signup("ben%d" % (jump > 0)))

@@ -166,6 +166,7 @@ def test_the_default_claims_and_their_discovery(node):
     assert found["id_token_signing_alg_values_supported"] == ["EdDSA"]
 
 
+@pytest.mark.needs("node", "npm")
 @pytest.mark.release
 def test_the_guides_verifiers_check_signature_issuer_and_audience(tmp_path):
     for code, name in re.findall(r"^```\w+\n((?:#|//) (verify\.\w+)\n.*?)^```",
@@ -205,6 +206,7 @@ def test_a_bad_claim_is_refused(flag, value):
     assert done.returncode != 0 and f"{flag}: '{value}' is not one name or URL" in done.stdout + done.stderr
 
 
+@pytest.mark.needs("history")
 @pytest.mark.failover
 def test_nothing_new_is_used_while_a_node_of_0_2_0_is_a_member():
     with Cluster(2, *SMALL, start=False) as cluster:

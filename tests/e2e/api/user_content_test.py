@@ -53,6 +53,7 @@ def read_tags(content):
             {name: tags[name] for name in tags.keys() - located if not name.startswith("XMP")})
 
 
+@pytest.mark.needs("exiftool")
 @pytest.mark.parametrize("name", ("exif.heic", "exif.avif", "exif.png", "exif.webp", "exif.tiff", "exif.jpg",
                                   "keys.mov", "xyz.mp4", "loci.3gp", "magick.png", "magick.webp", "magick.tiff",
                                   "converted.avif", "tagged.gif", "tagged.jp2", "tagged.psd", "drone.webp",
@@ -78,6 +79,7 @@ def test_jpeg_xl_loses_its_compressed_metadata(ada):
     assert erased == 2
 
 
+@pytest.mark.needs("exiftool")
 def test_quicktime_without_a_brand_and_bigtiff_lose_their_position(ada):
     video = (MEDIA / "keys.mov").read_bytes()
     files = [video[:4] + b"wide" + video[8:]]
@@ -101,6 +103,7 @@ def test_an_hdr_jpeg_becomes_its_plain_image(ada):
     assert upload(ada, photo[:2] + hdr + photo[2:] + photo)[1] == upload(ada, photo)[1]
 
 
+@pytest.mark.needs("exiftool")
 def test_a_profile_picture_loses_its_position(ada):
     expect(ada.post("/v1/files?picture=profile", (MEDIA / "exif.png").read_bytes(), raw=True), 201)
     assert read_tags(expect(ada.get(f"/v1/pictures/{ada.user['id']}/profile"), 200).body)[0] == {}
@@ -110,6 +113,7 @@ def chunk(kind, data):
     return struct.pack(">I", len(data)) + kind + data + struct.pack(">I", zlib.crc32(kind + data))
 
 
+@pytest.mark.needs("exiftool")
 def test_a_position_is_erased_across_parts(ada):
     video, image = (MEDIA / "keys.mov").read_bytes(), (MEDIA / "exif.png").read_bytes()
     head, room = struct.unpack(">I", video[:4])[0], 2 * PART - video.index(b"+48.85") - 9

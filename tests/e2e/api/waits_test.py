@@ -11,10 +11,13 @@ import time
 import unittest
 import uuid
 
+import pytest
+
 import belfry
 from belfry import Node, SANITIZER, SLOW
 from cluster import Cluster
 
+pytestmark = pytest.mark.needs("time")
 with contextlib.suppress(ValueError, OSError):
     resource.setrlimit(resource.RLIMIT_NOFILE, (10000, 10000))
 WAITERS = int(os.environ.get("WAITERS", "300"))

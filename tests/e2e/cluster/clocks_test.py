@@ -10,13 +10,17 @@ import threading
 import time
 import unittest
 
-from belfry import BINARY, SLOW, Node, wait_until
+import pytest
+
+from belfry import SANITIZER, SLOW, Node, wait_until
 from cluster import Cluster, ClusterTest
 from events import Stream
 from harness.cli import belfry, succeeds
 from queue_trouble import SECONDS, SEED, Trouble, TroubleTest
 from total_queue import millis
 from wall_clock import DAY, HOUR, S, YEAR, can_lie
+
+pytestmark = pytest.mark.needs("time")
 
 
 def date(in_ms):
@@ -29,7 +33,7 @@ def receive(client, topic, wait_ms=0, **more):
     return answer.json["messages"]
 
 
-@unittest.skipIf("asan" in BINARY or "tsan" in BINARY, "the shim cannot be preloaded there; the release build runs it")
+@unittest.skipIf(SANITIZER, "the shim cannot be preloaded there; the release build runs it")
 class Jumps(ClusterTest):
     @classmethod
     def setUpClass(cls):
@@ -106,7 +110,7 @@ class Jumps(ClusterTest):
         self.shared.wait("the date is right", lambda: "wall clock" not in self.shared.get(0, "/readyz?verbose")[1])
 
 
-@unittest.skipIf("asan" in BINARY or "tsan" in BINARY, "the shim cannot be preloaded there; the release build runs it")
+@unittest.skipIf(SANITIZER, "the shim cannot be preloaded there; the release build runs it")
 class Alone(ClusterTest):
     def test_a_single_node(self):
         node = can_lie(Node())
@@ -230,7 +234,7 @@ class Ringing:
                 self.late[event.data["id"]].append(time.time() - millis(event.data["due_at"]) / 1000)
 
 
-@unittest.skipIf("asan" in BINARY or "tsan" in BINARY, "the shim cannot be preloaded there; the release build runs it")
+@unittest.skipIf(SANITIZER, "the shim cannot be preloaded there; the release build runs it")
 class UnderLoad(TroubleTest):
     def lying_cluster(self):
         print("seed", SEED, flush=True)

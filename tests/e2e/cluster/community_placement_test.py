@@ -40,6 +40,7 @@ def test_one_creator_uses_all_partitions():
         assert administrator(node).items("/v1/cluster/spaces") == []
 
 
+@pytest.mark.needs("history")
 @pytest.mark.release
 def test_a_retry_across_the_upgrade():
     with Cluster(3, *FLAGS, start=False) as cluster:

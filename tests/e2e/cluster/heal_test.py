@@ -10,6 +10,8 @@ import tempfile
 import threading
 import time
 
+import pytest
+
 from belfry import SLOW, Node
 from cluster import ClusterTest
 from harness import free_ports, preload
@@ -141,6 +143,7 @@ class Heal(ClusterTest):
         cluster.wait("it leads again", lambda: cluster.leads(1))
         cluster.wait_ready(1)
 
+    @pytest.mark.needs("faketime")
     def test_node_whose_clock_is_off_leads_as_any_other(self):
         cluster = self.cluster(3)
         user = cluster.signup(0, "tick")

@@ -163,6 +163,7 @@ def test_a_new_disk_is_not_ready_before_the_spare_has_taken_its_place():
         assert [len(members.intersection(partition["voters"])) for partition in view["partitions"][1:]] == [3] * 4
 
 
+@pytest.mark.needs("history")
 @pytest.mark.release
 def test_an_upgraded_cluster_keeps_all_copies_until_an_administrator_changes_that(monkeypatch):
     release = release_binary("0.1.0")

@@ -5,6 +5,8 @@ import re
 import subprocess
 import tempfile
 
+import pytest
+
 from accounts import administrator
 from authenticator import FactorTest
 from belfry import raw, wait_until
@@ -15,6 +17,7 @@ from harness.cli import succeeds
 from other_site import Elsewhere
 from web_site import Site
 
+pytestmark = pytest.mark.needs("browser")
 PICTURE = bytes.fromhex("47494638396101000100800000000000ffffff21f90401000000002c00000000010001000002024401003b")
 REFUSED = r"the server responded with a status of 40[134]"
 

@@ -8,7 +8,7 @@ from console_users import Tab, User
 from harness.browser import Browser
 from shared_fixtures import closing_fixture, node_fixture
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("browser")]
 
 QUIET = "/users/me/do-not-disturb"
 HOUR_MS = "3600000"

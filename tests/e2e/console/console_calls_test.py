@@ -2,11 +2,14 @@
 runs this. presence_test.py has the protocol."""
 import json
 
+import pytest
+
 from accessibility import Looks
 from calls import FLOWS, VOICE, Caller, channel_at
 from harness.browser import TIMEOUT_S
 from village import Village, calling_browser
 
+pytestmark = pytest.mark.needs("browser")
 LINKS = "[...voice.links.get().values()].map(({link}) => link)"
 SENT = "[...voice.links.get().values()][0].connection.getSenders().map(({track}) => track && [track.label, track.enabled, track.readyState]).slice(0, 2)"
 

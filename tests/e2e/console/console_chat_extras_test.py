@@ -12,7 +12,7 @@ from harness.cli import operate
 from shared_fixtures import closing_fixture, node_fixture
 from web_site import Site
 
-pytestmark = [pytest.mark.release, pytest.mark.heavy]
+pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
 server = node_fixture("--partitions", "2", "--link-previews", "--link-preview-allow", "127.0.0.1")
 site = closing_fixture(Site)

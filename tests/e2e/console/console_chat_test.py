@@ -10,7 +10,7 @@ from harness import wait
 from harness.browser import Browser
 from shared_fixtures import closing_fixture, node_fixture
 
-pytestmark = [pytest.mark.release, pytest.mark.heavy]
+pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
 # A WebSocket is refused if it reconnects between the end of its session and the response to the sign-out.
 REFUSED = "status of 4|WebSocket connection .*(Authentication failed|response code: 401)"

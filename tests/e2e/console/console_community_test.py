@@ -7,7 +7,7 @@ from console_users import Tab, User
 from harness.browser import Browser
 from shared_fixtures import closing_fixture, node_fixture
 
-pytestmark = [pytest.mark.release, pytest.mark.heavy]
+pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
 CHOOSE_BANNER = """async size => {
     const canvas = Object.assign(document.createElement("canvas"), size), files = new DataTransfer()

@@ -11,7 +11,7 @@ from harness.browser import Browser
 from harness.cli import operate
 from shared_fixtures import closing_fixture, node_fixture
 
-pytestmark = [pytest.mark.release, pytest.mark.heavy]
+pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
 server = node_fixture("--partitions", "2")
 browser = closing_fixture(Browser)

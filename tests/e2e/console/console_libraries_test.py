@@ -3,7 +3,7 @@ import pytest
 
 from browser import BrowserTest
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("browser")]
 
 ID = "00000000-0000-7000-8000-000000000001"
 LOAD = "name => import(document.querySelector('script').src.replace('main', name))"

@@ -10,7 +10,7 @@ from harness.browser import Browser
 from harness.cli import operate
 from shared_fixtures import closing_fixture
 
-pytestmark = [pytest.mark.release, pytest.mark.heavy]
+pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
 KIB = 1024
 # Records each part of an upload, and applies the next fault to it: a proxy's status, or what the link does.

@@ -16,7 +16,7 @@ from harness.browser import Browser
 from push_service import PushService
 from shared_fixtures import node_fixture
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("browser", "npm")]
 names = (f"user{number}" for number in itertools.count())
 
 PUSH_MANAGER = """if (window.PushManager) {

@@ -3,12 +3,15 @@ import os
 import shutil
 import tempfile
 
+import pytest
+
 from belfry import Node
 from browser import BrowserTest
 from disk_faults import break_checkpoints
 from harness import free_ports
 from harness.cli import succeeds
 
+pytestmark = pytest.mark.needs("browser")
 HOSTILE = "<img src=x onerror=window.ran=1>\u202egnp"
 VIEWS = ("operate", "operate/queues", "operate/accounts", "operate/logs", "operate/drill")
 

@@ -12,7 +12,7 @@ from harness.browser import Browser
 from shared_fixtures import closing_fixture
 from slow_link import SlowLink
 
-pytestmark = [pytest.mark.release, pytest.mark.heavy]
+pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
 EXPECTED = "status of (4|50[34])|WebSocket connection|net::ERR_"
 MODULE = "import(document.querySelector('script').src.replace('main', '%s'))"

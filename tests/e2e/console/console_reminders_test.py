@@ -11,7 +11,7 @@ from harness.cli import succeeds
 from mail_server import MailServer
 from shared_fixtures import closing_fixture
 
-pytestmark = [pytest.mark.release, pytest.mark.heavy]
+pytestmark = [pytest.mark.release, pytest.mark.heavy, pytest.mark.needs("browser")]
 
 PILLS = {"title": "Pills", "due_at": "2099-01-05T08:00:00.000Z", "recurrence": "FREQ=DAILY", "time_zone": "UTC"}
 MODULE = "import(document.querySelector('script').src.replace('main', '%s'))"

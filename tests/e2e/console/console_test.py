@@ -6,6 +6,8 @@ import json
 import re
 import time
 
+import pytest
+
 from authenticator import App
 from belfry import Node, SLOW, raw, wait_until
 from browser import BrowserTest
@@ -13,6 +15,7 @@ from cluster import Cluster
 from harness.cli import succeeds
 from other_site import Elsewhere
 
+pytestmark = pytest.mark.needs("browser")
 VIEWS = ("reminders", "talks", "home", "home/*", "spaces", "me")
 LONG = "w" * 10000
 HOSTILE = "<img src=x onerror=window.ran=1>"  # a good username, too

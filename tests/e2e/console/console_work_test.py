@@ -12,6 +12,8 @@ from cluster import Cluster
 from harness.cli import succeeds
 from village import GO, Village
 
+pytestmark = pytest.mark.needs("browser")
+
 
 class Work(Looks):
     def enter(self, node, name):

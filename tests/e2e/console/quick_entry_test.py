@@ -13,7 +13,7 @@ from dateutil.rrule import rrulestr
 from belfry import Node
 from harness.hooks import advance, now_ms, settle
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("node")]
 
 HERE = Path(__file__).parent
 ZONE = ZoneInfo("Europe/Paris")

@@ -7,11 +7,14 @@ import json
 import os
 import subprocess
 
+import pytest
+
 import openapi
 from accessibility import Looks
 from belfry import BINARY
 from village import PASSWORD, Village
 
+pytestmark = pytest.mark.needs("browser")
 # A title that no quoting may change.
 TITLE = "it's \"$HOME\" `id` \\n {a} <b>é</b> 🍅"
 

@@ -10,6 +10,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 import beanstalkd_clients
 import beanstalkd_dialogues
 from beanstalk_connection import Beanstalk
@@ -23,6 +25,7 @@ ROUNDS = int(os.environ.get("ROUNDS", "3"))
 class SameWords(FacadeTest):
     facade = "beanstalkd"
 
+    @pytest.mark.needs("beanstalkd")
     @unittest.skipIf(SANITIZER or os.environ.get("DIALOGUES") == "0" or not shutil.which("beanstalkd"), "of the release build alone")
     def test_the_dialogues_are_those_of_beanstalkd(self):
         with beanstalkd_dialogues.Beanstalkd() as real:
@@ -172,6 +175,7 @@ class ThreeNodes(OfCluster):
         for port in self.ports[:1 if SANITIZER else 3]:
             beanstalkd_dialogues.run(("127.0.0.1", port), slack=2 * SLOW, replicated=True)
 
+    @pytest.mark.needs("node", "npm")
     @unittest.skipIf(SANITIZER, "of the release build alone")
     def test_client_libraries_run_as_they_are(self):
         self.assertGreater(beanstalkd_clients.run(("127.0.0.1", self.ports[1]), slack=2), 70)

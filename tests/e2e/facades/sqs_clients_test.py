@@ -44,7 +44,8 @@ def cluster(tmp_path):
         assert text.count("127.0.0.1") == 4 and "10.0.0" not in text
         (tmp_path / "haproxy.cfg").write_text(text)
         key, made.done = sqs.new_key(made.nodes[0]), tmp_path / "done"
-        made.env, made.sqs = sqs.environment(port, key) | {"DONE": str(made.done)}, sqs.client(port, key, attempts=10)
+        made.env = sqs.environment(port, key) | {"DONE": str(made.done)}
+        made.sqs = sqs.client(port, key, attempts=10, newest=True)
         made.done.touch()
         with running("/usr/sbin/haproxy", "-db", "-f", tmp_path / "haproxy.cfg"):
             wait("HAProxy passes requests on", lambda: Endpoint("127.0.0.1", port).probe("/")[0] == 403)

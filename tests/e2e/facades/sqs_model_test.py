@@ -22,6 +22,7 @@ from harness.hooks import advance, now_ms, settle
 from harness.settings import ROOT
 from sqs import refused
 
+pytestmark = pytest.mark.needs("conda")
 ARN = f"arn:aws:sqs:{sqs.REGION}:000000000000:"
 SCENARIOS = {}
 covered = {wire_format: set() for wire_format in sqs.FORMATS}
@@ -71,8 +72,14 @@ def names_of_call(action, request=..., response=...):
         yield from names(operation["output"]["shape"], action + ".Result", response)
 
 
-ERRORS = {name for name, shape in sqs.model()["shapes"].items() if shape.get("exception")}
-LEGACY = {shape["error"]["code"]: name for name, shape in sqs.last_query_model()["shapes"].items() if "error" in shape}
+@functools.cache
+def error_names():
+    return {name for name, shape in sqs.model()["shapes"].items() if shape.get("exception")}
+
+
+@functools.cache
+def legacy_errors():
+    return {shape["error"]["code"]: name for name, shape in sqs.system_model()["shapes"].items() if "error" in shape}
 
 
 class Account:
@@ -81,7 +88,7 @@ class Account:
     def __init__(self, node, wire_format):
         self.node, self.format, self.key = node, wire_format, sqs.new_key(node)
         self.v1 = node.client(self.key["key"])
-        self.client = sqs.client(node.sqs_port, self.key, wire_format, lambda: now_ms(node) / 1000)
+        self.client = sqs.client(node.sqs_port, self.key, wire_format, lambda: now_ms(node) / 1000, newest=True)
         self.client.meta.events.register("provide-client-params",
                                          lambda params, context, **_: context.update(sent=params))
         self.client.meta.events.register("after-call", self.record)
@@ -91,8 +98,8 @@ class Account:
         if http_response.status_code == 200:
             covered[self.format].update(names_of_call(model.name, context["sent"], parsed))
             return
-        name = LEGACY.get(parsed["Error"]["Code"], parsed["Error"]["Code"])
-        if self.format == "json" and name in ERRORS:
+        name = legacy_errors().get(parsed["Error"]["Code"], parsed["Error"]["Code"])
+        if self.format == "json" and name in error_names():
             assert json.loads(http_response.content)["__type"] == "com.amazonaws.sqs#" + name
         covered[self.format].add(name)
 
@@ -310,7 +317,7 @@ def permissions(a):
 def a_key_that_expires_while_it_is_in_use(a):
     expires_at = datetime.fromtimestamp(now_ms(a.node) // 1000 + 600, timezone.utc).isoformat()
     key = sqs.signing_key(a.node.signup(f"sqs{next(sqs.numbers)}"), expires_at=expires_at)
-    client = sqs.client(a.node.sqs_port, key, a.format, lambda: now_ms(a.node) / 1000)
+    client = sqs.client(a.node.sqs_port, key, a.format, lambda: now_ms(a.node) / 1000, newest=True)
     client.list_queues()
     a.passes(601)
     with refused("InvalidClientTokenId", 403):
@@ -598,7 +605,7 @@ def test_scenario(node, wire_format, name):
 def test_all_of_the_model_is_covered_or_a_listed_difference(node, wire_format):
     for name in SCENARIOS:
         run(node, wire_format, name)
-    everything = ERRORS.union(*map(names_of_call, sqs.model()["operations"]))
+    everything = error_names().union(*map(names_of_call, sqs.model()["operations"]))
     table = (ROOT / "docs/reference/facade-sqs.md").read_text().split("### Not supported")[1].split("\n#")[0]
     listed = {name for cell in re.findall(r"^\| (.*?) \|", table, re.M) for name in re.findall(r"`([\w.]+)`", cell)}
 

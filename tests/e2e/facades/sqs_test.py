@@ -58,7 +58,7 @@ class Account:
         return [message["Body"] for message in messages]
 
 
-@pytest.fixture(params=sqs.FORMATS)
+@pytest.fixture(params=["json", pytest.param("query", marks=pytest.mark.needs("conda"))])
 def ada(cluster, request):
     return Account(cluster, request.param)
 
@@ -371,11 +371,12 @@ def test_concurrent_creations_and_tags(cluster):
 
 # ---- real clients ----
 
-@pytest.mark.parametrize("wire_format", sqs.FORMATS)
-def test_boto3(cluster, wire_format):
-    python = sqs.installed("--boto3") / "bin/python" if wire_format == "json" else "/usr/bin/python3"
+@pytest.mark.parametrize("source", ["system", pytest.param("newest", marks=pytest.mark.needs("conda"))])
+def test_boto3(cluster, source):
+    python = sqs.installed("--boto3") / "bin/python" if source == "newest" else "/usr/bin/python3"
+    wire_format = "json" if source == "newest" else sqs.system_model()["metadata"]["protocol"]
     env = sqs.environment(cluster.ports[2], sqs.new_key(cluster.nodes[0]))
-    program = [python, ROOT / "tests/e2e/support/sqs_boto3.py", "boto3-" + wire_format]
+    program = [python, ROOT / "tests/e2e/support/sqs_boto3.py", "boto3-" + source]
     assert subprocess.check_output(program, env=env, text=True, timeout=60 * SLOW) == wire_format + "\n"
 
 

@@ -7,6 +7,8 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
 from belfry import SLOW
 from facade import FacadeTest, Product, claims, ended, facade_cluster, until_no_majority
 from harness.hooks import advance, hashing_paused, now_ms, settle
@@ -481,6 +483,7 @@ class Edges(TasksTest):
             ids.add(json.loads(text)["user"]["_id"])
         self.assertEqual(len(ids), 20)
 
+    @pytest.mark.needs("ab")
     def test_ab_itself(self):
         with tempfile.NamedTemporaryFile("w", suffix=".json") as credentials:
             json.dump({"username": "admin", "email": "ab2@b", "password": "1234"}, credentials)

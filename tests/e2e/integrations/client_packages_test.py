@@ -8,7 +8,7 @@ import pytest
 from clients_support import INSTALL_CLONE, ROOT, App, environment, shell
 from harness import settings
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("node", "pip")]
 LEFTOVERS = shutil.ignore_patterns("__pycache__", "build", "*.egg-info")
 
 

@@ -15,7 +15,7 @@ from harness.browser import Browser
 from harness.cli import operate
 from shared_fixtures import node_fixture
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("node", "npm", "browser", "history")]
 each_language = pytest.mark.parametrize("language", EXTENSIONS)
 each_client = pytest.mark.parametrize("language", CLIENTS)
 SMALL = ("--partitions", "2", "--workers", "1")

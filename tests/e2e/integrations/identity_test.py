@@ -10,9 +10,12 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+import pytest
+
 from belfry import NodeTest, SLOW, wait_until
 from harness import free_ports
 
+pytestmark = pytest.mark.needs("browser", "node", "npm", "slapd")
 HERE = os.path.dirname(os.path.abspath(__file__))
 PUBLIC = "http://127.0.0.1:8080"
 

@@ -12,6 +12,8 @@ from mock_directory import SEARCHER, SEARCHER_PASSWORD, MockDirectory
 from releases import release_binary
 from slapd import GROUPS, PEOPLE, TOP, Slapd, sign_in, try_sign_in
 
+pytestmark = pytest.mark.needs("history", "root", "slapd")
+
 
 @pytest.fixture(scope="module")
 def slapd(tmp_path_factory):

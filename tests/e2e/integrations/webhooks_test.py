@@ -6,6 +6,8 @@ import os
 import threading
 import time
 
+import pytest
+
 from belfry import Node, NodeTest, wait_until
 from certificates import AUTHORITIES, Certificates
 from cluster import ClusterTest
@@ -328,6 +330,7 @@ class Addresses(WebhookTest):
         wait_until("%s fails" % url, lambda: "failure" in self.owner.get(self.hook).json, 40)
         return self.owner.get(self.hook).json["failure"]
 
+    @pytest.mark.needs("root")
     def test_other_addresses_of_the_inner_network_are_refused(self):
         receiver = self.receiver()
         self.made = 201

@@ -14,7 +14,7 @@ from harness.hooks import advance
 from releases import release_binary
 from shared_fixtures import node_fixture
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("node", "history")]
 SMALL = ("--partitions", "1", "--workers", "1")
 PAGE = {"Content-Type": "text/html"}
 numbers = itertools.count()

@@ -13,7 +13,7 @@ from belfry import BINARY, Node, wait_until
 from harness.cli import succeeds
 from harness.processes import children
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("root", "systemd-analyze")]
 
 UNIT = pathlib.Path(__file__).parents[3] / "tools/packaging/debian/belfry.service"
 # Arguments: the allowed system calls as JSON, then the command. Other calls fail with EPERM.

@@ -14,10 +14,13 @@ import time
 import unittest
 import http.client
 
+import pytest
+
 from belfry import BINARY, SLOW
 from harness import wait
 from hosts import Hosts
 
+pytestmark = pytest.mark.needs("root")
 HERE = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", ".."))
 SYSTEMCTL = r"""#!/bin/sh
 # Does with belfry's unit what systemd would do. systemd itself does not run in a test.

@@ -20,7 +20,7 @@ from hosts import Hosts
 from kubelet import Kubelet, manifest
 from recipes import run
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("root")]
 
 FILE = b"a file" * 1000
 STATEFUL_SET = manifest("kubernetes.yaml")["StatefulSet"]

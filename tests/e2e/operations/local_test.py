@@ -150,6 +150,7 @@ def check_report(output):
     assert report["lost"] == report["duplicated"] == report["stale"] == []
 
 
+@pytest.mark.needs("cmake")
 @pytest.mark.failover
 def test_the_installed_drill_runs_on_nodes_of_its_own(folder):
     subprocess.run(["cmake", "--install", os.path.dirname(settings.BINARY), "--prefix", folder / "prefix"], check=True)

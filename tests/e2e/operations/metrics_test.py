@@ -8,6 +8,8 @@ import tempfile
 import time
 import unittest
 
+import pytest
+
 from belfry import Node
 from cluster import ClusterTest
 from harness.cli import belfry, succeeds
@@ -47,9 +49,11 @@ class Metrics(unittest.TestCase):
         self.assertEqual((check.returncode, check.stderr), (0, ""), check.stdout)
         return check.stdout
 
+    @pytest.mark.needs("promtool")
     def test_promtool_finds_nothing(self):
         self.assertEqual(self.run_promtool("check", "metrics", input=self.text), "")
 
+    @pytest.mark.needs("promtool")
     def test_alerts(self):
         self.run_promtool("check", "rules", MONITORING + "/belfry.rules.yml")
         self.run_promtool("test", "rules", "belfry.test.yml", cwd=MONITORING)

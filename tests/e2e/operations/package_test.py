@@ -12,10 +12,13 @@ import subprocess
 import tempfile
 import unittest
 
+import pytest
+
 import yaml
 
 from belfry import BINARY, SLOW
 
+pytestmark = pytest.mark.needs("history", "npm", "man")
 HERE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
 UNIT = "lib/systemd/system/belfry.service"
 

@@ -35,6 +35,7 @@ def large_pages(tmp_path_factory):
     return {**os.environ, "LD_PRELOAD": preload.checked(shim)}
 
 
+@pytest.mark.needs("gcc")
 @pytest.mark.parametrize("command", [SERVE, [*SERVE, "--check-config"], ["restore", "backup", "--key-file", "key"],
                                      ["recover", "--accept-loss"], ["migrate"]],
                          ids=["serve", "check-config", "restore", "recover", "migrate"])
@@ -120,7 +121,7 @@ def run_deps(folder, stubs, **environment):
 
 
 # Every change to the system goes through this sudo, which makes none.
-APT = {"id": "echo 1000", "sudo": '[ "$1" != tee ] || cat >/dev/null; [ "$1 $2" != "apt-get install" ]',
+APT = {"id": "echo 1000", "sudo": '[ "$1" != tee ] || cat >/dev/null; case "$*" in *" install "*) exit 1; esac',
        "dpkg-query": "exit 1", "apt-get": "echo mirror noble main Packages"}
 
 

@@ -54,4 +54,4 @@ def test_clang_with_shared_libraries_passes_the_contributors_check(tmp_path):
     output = run(tmp_path, CLANG + tour() + '"${USER[@]}" ' + check)
     print(output)
     assert "=> /srv/raft/lib/libraft.so" in output and "liblmdb.so" in output and "libsodium.so" in output
-    assert tour_output() in output and output.endswith("steps: 4 passed, 0 failed\n")
+    assert tour_output() in output and "steps: 5 passed, 0 failed\n" in output

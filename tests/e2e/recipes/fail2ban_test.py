@@ -7,7 +7,7 @@ from harness import wait
 from harness.ports import free_ports
 from recipes import PACKAGING, run
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("root")]
 
 
 def test_only_guesses_match_and_a_username_cannot_name_another_address(node, tmp_path):

@@ -15,12 +15,13 @@ from proxies import names_of
 from recipes import PACKAGING, adapted, run, running
 from webhook_receiver import LOOPBACK, Receiver
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("promtool")]
 
 MONITORING = PACKAGING / "monitoring"
 PANELS = json.loads((MONITORING / "dashboard.json").read_text())["panels"]
 
 
+@pytest.mark.needs("promtool")
 def test_the_configurations_are_valid():
     run("promtool", "check", "config", MONITORING / "prometheus.yml")
     run("amtool", "check-config", MONITORING / "alertmanager.yml")

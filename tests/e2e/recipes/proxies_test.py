@@ -23,7 +23,7 @@ from recipes import run
 from releases import release_binary
 from shared_fixtures import cluster_fixture
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("root", "nginx", "caddy", "haproxy")]
 
 FLAGS = ("--workers", "1", "--partitions", "2", "--trusted-proxies", "127.0.0.1")
 cluster = cluster_fixture(*FLAGS)

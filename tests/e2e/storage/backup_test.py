@@ -15,7 +15,7 @@ import time
 import unittest
 
 from backups import hashes
-from belfry import BINARY, Node, NodeTest, SLOW, fill_log
+from belfry import BINARY, SANITIZER, Node, NodeTest, SLOW, fill_log
 from events import Stream
 from harness import preload
 from harness.cli import belfry, succeeds
@@ -247,7 +247,7 @@ class Backup(NodeTest):
         os.chmod(other, 0o644)
         self.assertIn("readable by others", belfry("verify", file, "--key-file", other).stderr)
 
-    @unittest.skipIf("asan" in BINARY or "tsan" in BINARY, "the shim cannot be preloaded there; the release build runs it")
+    @unittest.skipIf(SANITIZER, "the shim cannot be preloaded there; the release build runs it")
     def test_a_restore_cut_short(self):
         file = self.node.dir + "/whole"
         user = self.node.signup("cutter")

@@ -6,10 +6,13 @@ import shutil
 import struct
 import time
 
+import pytest
+
 from belfry import Node, NodeTest, SLOW, wait_until
 from harness import preload
 from harness.cli import belfry
 
+pytestmark = pytest.mark.needs("time")
 PAGE = 4096
 BRANCH, LEAF = 1, 2
 ENTRY, HARD_STATE = 4, 2

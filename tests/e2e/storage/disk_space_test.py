@@ -10,7 +10,7 @@ import pytest
 from harness import Cluster, Node, wait
 from harness.cli import belfry
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("root")]
 
 MIB = 1 << 20
 SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]

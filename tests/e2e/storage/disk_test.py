@@ -5,6 +5,8 @@ import subprocess
 import time
 import unittest
 
+import pytest
+
 from belfry import Node, NodeTest, SLOW, fill_log, wait_until
 from harness import preload
 
@@ -19,6 +21,7 @@ def wait_to_write(node, post, after="the disk was full"):
         raise AssertionError("%s\n%s" % (vain, node.client().get("/readyz").text)) from None
 
 
+@pytest.mark.needs("root")
 class Full(NodeTest):
     flags = ("--log-segment-mib", "4", "--disk-reserve-mib", "6", "--durable-interval-ms", "100")
 

@@ -215,6 +215,7 @@ def test_a_lost_channel_position_gets_a_gap(site):
     assert site.stream(query, resumed.id).next().name == "message.created"
 
 
+@pytest.mark.needs("faketime")
 def test_a_restore_a_day_later_changes_no_timestamp(site, receiver):
     def timestamps(attempts):
         site.call("PUT", "/v1/users/me/webhook", {"url": receiver.url})

@@ -14,6 +14,8 @@ import tempfile
 import threading
 import unittest
 
+import pytest
+
 from accounts import administrator
 from backups import hashes
 from belfry import BINARY, Node, NodeTest, SLOW, wait_until
@@ -22,6 +24,7 @@ from harness import free_ports
 from harness.cli import belfry, succeeds
 from harness.settings import ROOT
 
+pytestmark = pytest.mark.needs("conda")
 USER, SECRET = "belfry-test", "a secret/with+signs"
 
 

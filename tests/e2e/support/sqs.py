@@ -1,4 +1,4 @@
-"""Clients of the SQS facade: botocore with the newest service model in either format, and signed requests by hand."""
+"""Clients of the SQS facade: botocore in either format, and signed requests by hand."""
 import contextlib
 import copy
 import datetime
@@ -57,18 +57,27 @@ def new_key(node: Node) -> Any:
 # ---- the service model ----
 
 @functools.cache
-def last_query_model() -> Any:
-    return json.loads((Path(botocore.__file__).parent / "data/sqs/2012-11-05/service-2.json").read_text())
+def system_model() -> Any:
+    """Debian 12 has the last model of the query format, and Debian 13 one of JSON."""
+    return botocore.session.Session().get_component("data_loader").load_service_model("sqs", "service-2")
+
+
+def system_json_model() -> Any:
+    """The system's model without the query format's names on the wire, which JSON does not use."""
+    made = json.loads(json.dumps(system_model()),
+                      object_hook=lambda members: {key: members[key] for key in members if key != "locationName"})
+    made["metadata"].update(protocol="json", jsonVersion="1.0", targetPrefix="AmazonSQS", awsQueryCompatible={})
+    return made
 
 
 @functools.cache
 def model(wire_format: str = "json") -> Any:
-    """AWS now publishes it only for JSON. The names on the wire of the query format come from the last model that had
-    them, and for later additions from the API reference."""
+    """The newest. AWS now publishes it only for JSON. The names on the wire of the query format come from the last
+    model that had them, and for later additions from the API reference."""
     if wire_format == "json":
         path, = installed("--boto3").glob("lib/python3.??/site-packages/botocore/data/sqs/*/service-2.json")
         return json.loads(path.read_text())
-    made, old = copy.deepcopy(model()), last_query_model()
+    made, old = copy.deepcopy(model()), system_model()
     made["metadata"] = old["metadata"]
     for name, shape in made["shapes"].items():
         before = old["shapes"].get(name, {})
@@ -86,12 +95,13 @@ def model(wire_format: str = "json") -> Any:
 
 
 @functools.cache
-def session(wire_format: str) -> Any:
+def session(wire_format: str, newest: bool) -> Any:
+    chosen = model(wire_format) if newest or wire_format == "query" else system_json_model()
     made = botocore.session.Session()
     loader = made.get_component("data_loader")
     load = loader.load_service_model
     loader.load_service_model = lambda name, kind, api_version=None: (
-        model(wire_format) if kind == "service-2" else load(name, kind, api_version))
+        chosen if kind == "service-2" else load(name, kind, api_version))
     return made
 
 
@@ -110,11 +120,13 @@ class Signer(SigV4Auth):  # type: ignore[misc]
         super()._modify_request_before_signing(request)
 
 
-def client(port: int, key: Key, wire_format: str = "json", clock: Clock = time.time, attempts: int = 1) -> Any:
-    """It leaves the checking of parameters to the server."""
+def client(port: int, key: Key, wire_format: str = "json", clock: Clock = time.time, attempts: int = 1,
+           newest: bool = False) -> Any:
+    """It leaves the checking of parameters to the server. The query format and the newest model need "conda"."""
     config = Config(signature_version=botocore.UNSIGNED, parameter_validation=False, proxies={}, read_timeout=30 * SLOW,
                     retries={"total_max_attempts": attempts, "mode": "standard"})
-    made = session(wire_format).create_client("sqs", REGION, endpoint_url=f"http://127.0.0.1:{port}", config=config)
+    made = session(wire_format, newest).create_client("sqs", REGION, endpoint_url=f"http://127.0.0.1:{port}",
+                                                      config=config)
     made.meta.events.register_last("request-created", lambda request, **_: Signer(key, clock).add_auth(request))
     return made
 

@@ -14,7 +14,7 @@ from belfry import BINARY, SLOW
 from rig.scenarios import plan
 from rig.layout import Layout
 
-pytestmark = [pytest.mark.release, pytest.mark.failover]
+pytestmark = [pytest.mark.release, pytest.mark.failover, pytest.mark.needs("root")]
 ROOT = Path(__file__).resolve().parents[3]
 KINDS = {"accounts", "reminders", "queue", "follows", "communities", "messages", "files", "scripts", "webhooks"}
 

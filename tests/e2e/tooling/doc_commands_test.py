@@ -22,7 +22,7 @@ import pytest
 from belfry import BINARY, SLOW
 from harness.settings import ROOT
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("root", "npm")]
 README, GUIDES = ROOT / "README.md", ROOT / "docs/guides"
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```\n", re.M | re.S)
 END_OF_BLOCK = "--- end of block ---\n"

@@ -8,11 +8,14 @@ import subprocess
 import threading
 import unittest
 
+import pytest
+
 from belfry import SLOW
 from cluster import Cluster
 from harness.browser import Browser
 from harness.settings import ROOT
 
+pytestmark = pytest.mark.needs("browser", "npm")
 WAIT_S = 60 * SLOW
 
 

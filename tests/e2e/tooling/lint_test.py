@@ -6,6 +6,7 @@ import subprocess
 import pytest
 from harness.settings import ROOT
 
+pytestmark = pytest.mark.needs("history")
 BASELINE = "a8fdf882"
 TOOL = ["tools/lint", "tools/lint-docs", "tools/deps", ".clang-format", ".clang-tidy", ".eslint.config.cjs", ".flake8",
         ".mypy.ini"]
@@ -253,3 +254,12 @@ def test_lint_checks_markdown(repo):
     repo.write("docs/page.md", "[a](gone.md)\n")
     status, output = repo.run("tools/lint", "docs/page.md")
     assert status == 1 and "docs/page.md:1: broken link gone.md" in output, output
+
+
+def test_a_file_that_passed_is_checked_again_when_a_header_of_its_header_changes(repo):
+    repo.write("node/inner.h", "#define DIVISOR 2\n")
+    repo.write("node/outer.h", '#include "node/inner.h"\n')
+    repo.write("node/half.c", '#include "node/outer.h"\n\nint half(int number)\n{\n    return number / DIVISOR;\n}\n')
+    repo.assert_passes()
+    repo.write("node/inner.h", "#define DIVISOR 0\n")
+    repo.assert_fails("clang-tidy", "node/half.c")

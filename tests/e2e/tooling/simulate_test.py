@@ -12,7 +12,7 @@ from belfry import BINARY
 from harness import preload
 from rig.simulation.scenarios import SCENARIOS
 
-pytestmark = [pytest.mark.release, pytest.mark.simulated]
+pytestmark = [pytest.mark.release, pytest.mark.simulated, pytest.mark.needs("simulation")]
 ROOT = Path(__file__).resolve().parents[3]
 
 

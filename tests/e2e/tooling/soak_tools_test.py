@@ -8,7 +8,8 @@ import pytest
 from belfry import BINARY
 from releases import COMMITS, ROOT
 
-pytestmark = [pytest.mark.release, pytest.mark.disk]  # the runner's own namespaces would hide this worker's tmpfs
+pytestmark = [pytest.mark.release, pytest.mark.disk,  # the runner's own namespaces would hide this worker's tmpfs
+              pytest.mark.needs("root", "history")]
 TEST = "conflict_texts::test_a_conflict_names_its_cause"
 
 

@@ -1,4 +1,5 @@
 """Plans and runs the linters' commands. Their rules are in the dotfiles at the repository's root."""
+import contextlib
 import dataclasses
 import os
 import pathlib
@@ -6,7 +7,7 @@ import re
 import shutil
 import subprocess
 
-from linting import LintError, files
+from linting import LintError, files, passed
 
 NAMES = ("clang-format", "clang-tidy", "flake8", "mypy", "eslint", "shellcheck")
 CACHE = "build-lint"
@@ -19,6 +20,7 @@ class Job:
     command: list[str]
     paths: list[str]
     env: dict[str, str] = dataclasses.field(default_factory=dict)
+    stamp: pathlib.Path | None = None  # exists once the job has passed with these inputs
 
 
 def require_installed() -> None:
@@ -33,7 +35,8 @@ def clang_jobs(all_c: list[str], new_c: list[str]) -> list[Job]:
     """A header is a translation unit of its own. No build is needed: .clang-tidy has the compiler's flags."""
     batches = [all_c[start:start + FORMAT_BATCH_FILES] for start in range(0, len(all_c), FORMAT_BATCH_FILES)]
     return [*(Job("clang-format", ["clang-format", "--dry-run", "--Werror", *batch], batch) for batch in batches),
-            *(Job("clang-tidy", ["clang-tidy", "--quiet", path, "--"], [path]) for path in new_c)]
+            *(Job("clang-tidy", ["clang-tidy", "--quiet", path, "--"], [path], stamp=passed.stamp(path))
+              for path in new_c)]
 
 
 def module_names(path: str) -> list[str]:
@@ -101,9 +104,15 @@ def plan(selected: list[str], exempt: set[str]) -> list[Job]:
 
 def run(job: Job) -> str:
     """Returns the linter's findings, or an empty string if it passed."""
+    if job.stamp and job.stamp.exists():
+        return ""
     done = subprocess.run(job.command, env=os.environ | job.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, errors="replace")
     if done.returncode == 0:
+        if job.stamp:
+            with contextlib.suppress(OSError):  # without a writable cache, each run checks all
+                job.stamp.parent.mkdir(parents=True, exist_ok=True)
+                job.stamp.touch()
         return ""
     output = re.sub(r"(?m)^\d+ warnings? generated\.\n", "", done.stdout)  # clang counts suppressed ones, too
     return output.strip() or f"{job.linter} exited with status {done.returncode}"

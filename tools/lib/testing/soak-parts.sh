@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # The parts of tools/soak. At the default size each must end within ten minutes on two cores: split one that does not.
+# Only those that install or build from nothing and then run tools/test take longer.
 # shellcheck disable=SC2034,SC2154 # tools/soak reads the tables, and sets minutes
 
 PARTS=()
@@ -20,6 +21,10 @@ NODE=release:belfry,belfry_hooks,power_shim,wall_shim
 
 part release-0.1.0 "$NODE alone" "release_tests 0.1.0" "the tests of release 0.1.0 against this build"
 part release-0.2.0 "$NODE alone" "release_tests 0.2.0" "the tests of release 0.2.0 against this build and its clients"
+part release-0.3.0 "$NODE alone" "release_tests 0.3.0" "the tests of release 0.3.0 against this build and its clients"
+for debian in 12 13; do
+    part "fresh-$debian" "tree:bare-$debian alone" "fresh $debian" "tools/up, the tour and tools/test on a new Debian $debian"
+done
 part simulator release:group_sim simulator "random runs of a Raft group in virtual time"
 part simulate release:belfry,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
 part simulate-scripts release:belfry,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
@@ -43,7 +48,7 @@ part tarball "$NODE tree:bare-12 tree:bare-13 tree:python-12 tree:python-13" "so
 part source-install tree:libraries "soak_tests source_builds::test_without_root_npm_or_a_home_directorys_files" \
     "a build and an install without root, npm and the console"
 part clang-shared alone "soak_tests source_builds::test_clang_with_shared_libraries_passes_the_contributors_check" \
-    "clang, shared libraries under a prefix, and tools/check --no-root"
+    "clang, shared libraries under a prefix, and tools/test --no-root"
 part containerfile tree:bare-12 containerfile "the Containerfile's steps, without a container engine"
 part arm64 "tree:arm64 alone" "soak_tests arm64" "a cross-build: the unit tests and the tour under QEMU"
 part install "$NODE jmeter" "soak_tests doc_commands" "the docs' commands from a fresh install"
@@ -74,6 +79,9 @@ part chaos-impaired "$NODE alone" impaired "the time bounds with sick disks and 
 part planted "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bug_is_found" "the chaos drill finds planted bugs"
 part planted-sharded "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bug_is_found_in_a_sharded_cluster" \
     "the same in sharded clusters"
+
+mapfile -t RELEASE_PARTS < <(printf '%s\n' "${PARTS[@]}" |
+    grep -xE '(release|fresh|tsan)-.*|simulate-scripts|sqs|tarball|debian13')
 
 # ---- helpers ----
 
@@ -113,6 +121,10 @@ release_tests() {
 
 containerfile() {
     step containerfile as_root "${PYTEST[@]}" tests/e2e/operations/containerfile_test.py
+}
+
+fresh() {
+    step "fresh Debian $1" as_root "${PYTEST[@]}" tests/e2e/operations/fresh_machine_test.py -k "debian_$1"
 }
 
 simulator() {
@@ -214,7 +226,7 @@ long_tests() {
     local files suites
     mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py | grep -v /recipes/ |
         grep -vE '/(chaos|simulate|loads|systemd|debian13|sqs_clients|doc_commands|turn)_test' |
-        grep -vE '/(tarball|source_builds|containerfile|arm64)_test')
+        grep -vE '/(tarball|source_builds|containerfile|fresh_machine|arm64)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")
     step "long tests $1" e2e release 3 "soak and not speed" "${suites[@]}"
 }

@@ -1,9 +1,10 @@
 # shellcheck shell=bash
-# What tools/check, tools/test and tools/soak share: builds, pytest sessions, and one summary. Source it in the root.
+# What tools/test and tools/soak share: builds, pytest sessions, and one summary. Source it in the root.
 
-CORES=$(nproc)
-LOGS=$(mktemp -d "${TMPDIR:-/tmp}/belfry-test-XXXXXX")
-touch "$LOGS/passed" "$LOGS/failed"
+CORES=$(env -u OMP_NUM_THREADS -u OMP_THREAD_LIMIT nproc)
+LOGS=$(mktemp -d /tmp/belfry-test-XXXXXX)
+touch "$LOGS"/{passed,failed,counts,scratch}
+export LC_ALL=C.UTF-8 # times are read and printed with a decimal point
 export BELFRY_FAILURE_LOGS=$LOGS/nodes
 declare -A FOLDERS=([release]=build [asan]=build-asan [tsan]=build-tsan)
 PLUGINS=(-p xdist.plugin -p pytest_timeout)
@@ -17,17 +18,50 @@ stop_tree() {
     [ "$1" -eq $$ ] || kill -KILL "$1" 2>/dev/null || true
     for child in $children; do stop_tree "$child"; done
 }
-trap 'stop_tree $$; exit 130' INT TERM
+trap 'stop_tree $$; remove_scratch; exit 130' INT TERM HUP
+
+# Ends the nodes that tests have left in the folders that $LOGS/scratch lists, and deletes these.
+remove_scratch() {
+    local folder
+    while read -r folder; do
+        pkill -KILL -f -- "$folder/" || true
+        chmod -R u+rwX "$folder" 2>/dev/null || true
+        rm -rf "$folder" || true
+    done <"$LOGS/scratch"
+}
+
+# show_progress NAME LOG: until its input ends, prints how far make, ninja, ctest or pytest has come.
+show_progress() {
+    local began=$SECONDS progress
+    while read -r -t 30 || [ $? -gt 128 ]; do
+        progress=$(sed -nE 's,^\[([0-9]+/[0-9]+)\].*|.*\[ *([0-9]+%)\].*|^ *([0-9]+/[0-9]+) Test .*,\1\2\3,p' "$2" | tail -n 1)
+        printf '   ... %5d s  %s%s\n' $((SECONDS - began)) "$1" "${progress:+: $progress}"
+    done
+}
+
+# count_tests LOG: prints how many tests of pytest, or programs of ctest, have passed and how many have failed.
+count_tests() {
+    awk '/^[0-9]+% tests passed, / { passed = $NF - $4; failed = $4 }
+        /^=+ .*[0-9] (passed|failed|error).* in [0-9.]+s/ {
+            passed = failed = 0
+            for (i = 2; i <= NF; i++) { if ($i ~ /^passed/) passed = $(i - 1); if ($i ~ /^(failed|error)/) failed += $(i - 1) }
+        }
+        END { if (passed + failed) printf "%d passed, %d failed\n", passed, failed }' "$1"
+}
 
 # step NAME COMMAND...: prints the outcome, wall time and CPU time; after a failure also the output and the command.
 step() {
-    local name=$1 log=$LOGS/${1// /-}.txt TIMEFORMAT='%R %U %S' outcome=passed wall user system
+    local name=$1 log=$LOGS/${1// /-}.txt TIMEFORMAT='%R %U %S' outcome=passed wall user system counts running
     shift
-    { time "$@" </dev/null >"$log" 2>&1; } 2>"$log.time" || outcome=failed
+    printf '   ... %5d s  %s\n' 0 "$name"
+    exec {running}> >(show_progress "$name" "$log")
+    { time "$@" </dev/null >"$log" 2>&1; } 2>"$log.time" {running}>&- || outcome=failed
+    exec {running}>&-
     read -r wall user system < <(tail -n 1 "$log.time")
     echo "$name" >>"$LOGS/$outcome"
+    counts=$(count_tests "$log" | tee -a "$LOGS/counts")
     printf '%s %5.0f s, %4.0f s of CPU  %s%s\n' "$outcome" "$wall" "$(awk "BEGIN { print $user + $system }")" "$name" \
-        "$(sed -nE 's/^=* *([0-9]+ (passed|failed).*) in [0-9.]+s.*/: \1/p' "$log")"
+        "${counts:+: $counts}"
     if [ $outcome = failed ]; then
         tail -n 150 "$log" | cut -c1-400 | sed 's/^/    /'
         echo "    command: $*"
@@ -35,15 +69,17 @@ step() {
     fi
 }
 
-# build PRESET TARGET...
+# build PRESET TARGET...: the release build keeps its flags, so nothing that tools/up has built is compiled again.
 build() {
-    local preset=$1 folder=build-$1
-    shift
-    [ "$preset" != release ] || folder=build
+    local folder=build-$1 options=(--preset "$1")
+    [ "$1" != release ] || folder=build options=(-S . -B build -DBUILD_TESTING=ON)
+    cmake "${options[@]}" >/dev/null && cmake --build "$folder" -j "$CORES" --target "${@:2}"
+}
+
+# The same, and a new build directory uses Ninja and ccache.
+cached_build() {
     # CCACHE_DEPEND: on a miss ccache does not run the preprocessor first, which would be a sixth of the build.
-    local -x CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=$PWD CCACHE_DEPEND=1
-    [ -e "$folder/CMakeCache.txt" ] || local -x CMAKE_GENERATOR=Ninja
-    cmake --preset "$preset" >/dev/null && cmake --build "$folder" -j "$CORES" --target "$@"
+    CMAKE_GENERATOR=Ninja CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=$PWD CCACHE_DEPEND=1 build "$@"
 }
 
 # Finds errors in suites and markers, and compiles the suites once for all workers.
@@ -62,7 +98,7 @@ e2e() {
     local -A slow=([release]=2 [asan]=4 [tsan]=5)
     BELFRY=$PWD/${FOLDERS[$build]}/belfry BELFRY_SLOW=${BELFRY_SLOW:-${slow[$build]}} \
         "${PYTEST[@]}" --durations=20 --dist loadgroup \
-        --tx "$workers*popen//python=$PWD/tools/lib/testing/isolate" -m "$markers" "${paths[@]:-tests/e2e}"
+        --tx "$workers*popen//python=tools/lib/testing/isolate" -m "$markers" "${paths[@]:-tests/e2e}"
 }
 
 # simulated BUILD MARKERS: the same in virtual time, which needs no namespaces and no stretched timeouts.
@@ -77,8 +113,10 @@ require_success() {
 
 # Prints the summary and exits. The logs stay only after a failure.
 finish() {
-    local passed failed
+    local passed failed counts
     wait
+    remove_scratch
+    counts=$(awk '{ passed += $1; failed += $3 } END { if (NR) print passed " passed, " failed " failed" }' "$LOGS/counts")
     passed=$(wc -l <"$LOGS/passed") failed=$(wc -l <"$LOGS/failed")
     times >"$LOGS/times"
     awk -v wall=$SECONDS -F '[ms ]+' '{ cpu += 60 * ($1 + $3) + $2 + $4 }
@@ -91,5 +129,6 @@ finish() {
         echo "logs: $LOGS"
     fi
     echo "steps: $passed passed, $failed failed"
+    [ -z "$counts" ] || echo "tests: $counts"
     exit $((failed > 0))
 }

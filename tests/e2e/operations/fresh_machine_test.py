@@ -1,0 +1,62 @@
+"""The README's commands on a new machine: as a user with sudo, from an archive, without git or micromamba.
+
+They install packages from the machine's apt mirror and npm registry, so this suite runs outside
+tools/lib/testing/isolate, and needs the README's ports to be free.
+"""
+import re
+import shlex
+
+import pytest
+
+from debian_trees import blocks, run, tour_output
+
+pytestmark = [pytest.mark.release, pytest.mark.soak, pytest.mark.needs("root", "history"), pytest.mark.timeout(7200)]
+
+MACHINE = r"""
+mount -t tmpfs -o "size=$shm" tmpfs root/dev/shm
+cp /etc/resolv.conf /etc/hosts root/etc/
+"${AS_ROOT[@]}" sh -ec 'apt-get update; apt-get install -y sudo; useradd -m -u 1000 ada' >&2
+echo 'ada ALL=(ALL) NOPASSWD: ALL' >root/etc/sudoers.d/ada
+cp /etc/ssl/certs/ca-certificates.crt root/home/ada/registry.pem
+printf 'registry=%s\ncafile=/home/ada/registry.pem\n' "$(npm config get registry)" >root/home/ada/.npmrc
+mkdir "root/home/ada/$folder"
+git -C "$ROOT" archive HEAD | tar -xC "root/home/ada/$folder"
+chown -R 1000:1000 root/home/ada
+services() { find root/etc -path '*/systemd/*.wants/*' -o -path '*/rc?.d/S*' -o -path '*/init.d/*' | sort; }
+services >services-before
+"${restricted[@]}" chroot --userspec=1000:1000 root env -i -C "/home/ada/$folder" HOME=/home/ada PATH=/usr/bin \
+    bash -eo pipefail -c "$commands" | tee output
+services | diff services-before - >&2
+"""
+# Each of these would fail tests if it reached them.
+SETTINGS = ("BELFRY_SIGNUP=closed BELFRY=/none AT_GATEWAY=1 SEED=x PYTEST_ADDOPTS=--none AWS_PROFILE=none "
+            "TZ=Asia/Kathmandu https_proxy=http://127.0.0.1:1 ALL_PROXY=http://127.0.0.1:1")
+
+
+def follow_readme(folder, debian, variables, before=""):
+    """tools/test runs beside the tour's cluster, which must still have its data afterwards."""
+    commands = "\n".join([
+        'test -z "$(command -v git micromamba cc python3)"', before, "tools/up",
+        *blocks("README.md", "A five-minute tour"), "touch built",
+        f"(umask 077; ulimit -S -n 1024; {SETTINGS} tools/test)",
+        "echo compiled again: $(find build/belfry build/*/*.a -newer built ! -name '*support*')",
+        "curl -fsS $api/reminders -H \"$auth\" | jq '.items[].title'", "tools/down --wipe >/dev/null",
+        "echo left running: $(pgrep -a -r RSDT belfry)", "tools/test --full 2>&1 || echo refused"])
+    output = run(folder, f"tree bare-{debian} root; {variables}; commands={shlex.quote(commands)}" + MACHINE,
+                 f"bare-{debian}", network=True)
+    assert tour_output() in output and "need Chromium" in output
+    assert re.search(r'^tests: \d{4} passed, 0 failed\ncompiled again:\n"buy milk"\nleft running:\n', output, re.M)
+    lacks = output.partition("The full tier needs")[2]
+    assert "micromamba" in lacks and "git clone" in lacks and lacks.endswith("refused\n")
+    return lacks
+
+
+def test_debian_12(tmp_path):
+    assert "Debian 12" not in follow_readme(tmp_path, 12, "folder=belfry shm=50% restricted=()")
+
+
+def test_debian_13_in_an_unprivileged_container(tmp_path):
+    """The kernel allows no user namespace inside a chroot, and every other kind needs CAP_SYS_ADMIN."""
+    variables = "folder='my belfry' shm=64m restricted=(setpriv --bounding-set -sys_admin,-net_admin,-sys_nice)"
+    lacks = follow_readme(tmp_path, 13, variables, "if unshare --user true || sudo unshare --net true; then exit 1; fi")
+    assert "Debian 12" in lacks and "/dev/shm" in lacks and "namespaces" in lacks

@@ -1,0 +1,100 @@
+"""tools/test, tools/deps and tools/up on a user's machine. The soak parts fresh-12 and fresh-13 run them whole."""
+import os
+import shutil
+import socket
+import subprocess
+import tempfile
+from pathlib import Path
+
+import pytest
+
+from harness import ports, preload, settings
+from harness.settings import ROOT
+
+pytestmark = [pytest.mark.release, pytest.mark.disk]  # /dev/shm may forbid code, and one test hides it
+SOURCES = "source tools/lib/testing/environment.sh; source tools/lib/testing/steps.sh\n"
+
+
+def bash(script, *prefix, cwd=ROOT, **variables):
+    done = subprocess.run([*prefix, "bash", "-euo", "pipefail", "-c", script], cwd=cwd, capture_output=True, text=True,
+                          env=os.environ | {"PATH": "/usr/bin:/bin"} | variables, timeout=60 * settings.SLOW)
+    return done.returncode, done.stdout + done.stderr
+
+
+@pytest.fixture
+def archive():
+    """A tree without history, in a path with a space."""
+    with tempfile.TemporaryDirectory(prefix="my belfry") as folder:
+        shutil.copytree(ROOT / "tools/lib/testing", Path(folder, "tools/lib/testing"))
+        for name in ("test", "check", "up", "rules", "release-binary"):
+            Path(folder, "tools", name).symlink_to(ROOT / "tools" / name)
+        yield Path(folder)
+
+
+def test_the_users_settings_and_programs_do_not_reach_a_test():
+    status, output = bash(SOURCES + "umask 077; clear_environment\n"
+                          "portable sh -c 'env; umask; ! command -v cmake'; finish",
+                          BELFRY_SIGNUP="mine", http_proxy="mine", PYTEST_ADDOPTS="mine", TZ="mine", HOME="mine")
+    assert status == 0 and "=mine" not in output and "TZ=UTC\n" in output and "\n0022\n" in output, output
+
+
+def test_the_summary_counts_the_tests_of_all_steps():
+    status, output = bash(SOURCES + """trap 'rm -r "$LOGS"' EXIT
+        step ctest echo '100% tests passed, 0 tests failed out of 7' &
+        step pytest sh -c 'echo "=== 2 failed, 30 passed, 4 warnings, 1 error in 61.20s (0:01:01) ==="; false'
+        finish""")
+    assert status == 1 and output.endswith("steps: 1 passed, 1 failed\ntests: 37 passed, 3 failed\n"), output
+
+
+@pytest.mark.needs("root")
+def test_the_full_tier_names_all_that_it_lacks_before_it_installs(archive):
+    status, output = bash("""mount -t tmpfs -o size=64m tmpfs /dev/shm; mount --bind /dev/null /etc/os-release
+                             setpriv --bounding-set -sys_admin tools/check --full""", "unshare", "--mount", cwd=archive)
+    assert status == 1 and "tools/deps" not in output
+    for lack in ("Debian 12", "full history", "/dev/shm", "namespaces"):
+        assert lack in output
+
+
+def test_rules_says_that_it_needs_a_clone(archive):
+    status, output = bash("tools/rules", cwd=archive)
+    assert status == 1 and "git clone" in output and "Traceback" not in output
+
+
+@pytest.mark.needs("root")
+def test_deps_asks_nothing_under_sudo_and_leaves_no_service_enabled(tmp_path):
+    stubs = {"id": "echo 1000", "sudo": 'exec env -i PATH="$PATH" "$@"',
+             "dpkg-query": '[ "$4" != jq ] && echo install ok installed 0.22.1-1',
+             "apt-get": """[ "$1" = install ] || exit 0
+                [ "$DEBIAN_FRONTEND" = noninteractive ] && [ -e /usr/sbin/policy-rc.d ] || exit 1
+                ln -s /none /etc/systemd/system/a.wants/new.service; ln -s /none /etc/rc2.d/S01new"""}
+    for name, script in stubs.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / name).chmod(0o755)
+    status, output = bash("""folders=(/etc/systemd/system /etc/rc2.d /usr/sbin)
+        for folder in "${folders[@]}"; do mount -t tmpfs tmpfs $folder; done
+        mkdir /etc/systemd/system/a.wants; touch /etc/systemd/system/a.wants/old.service /etc/rc2.d/S01old
+        tools/deps >/dev/null; find "${folders[@]}" ! -type d -printf '%f '""", "unshare", "--mount",
+                          PATH=f"{tmp_path}:/usr/bin")
+    assert (status, set(output.split())) == (0, {"old.service", "S01old", "K01new"})
+
+
+@pytest.mark.parametrize("offset", [0, 1000])
+def test_up_names_its_own_variable_for_a_port_in_use(archive, offset):
+    (archive / "build").mkdir()
+    (archive / "build/belfry").symlink_to(os.path.abspath(settings.BINARY))
+    for stub in ("deps", "cmake"):
+        (archive / "tools" / stub).symlink_to("/bin/true")
+    port = ports.free_range(1, 1000)
+    with socket.create_server(("127.0.0.1", port + offset)):
+        status, output = bash('PATH=tools:$PATH tools/up 1', cwd=archive, BELFRY_PORT=str(port))
+    assert status == 1 and f":{port + offset}" in output and "BELFRY_PORT=" in output, output
+    assert "-listen" not in output
+
+
+def test_a_library_is_preloaded_from_a_path_with_a_space_or_the_test_fails(archive):
+    copy = Path(shutil.copy(preload.library("wall_shim"), archive))
+    assert str(copy) in bash("cat /proc/self/maps", LD_PRELOAD=preload.checked(copy))[1]
+    (archive / "broken.so").write_text("no library")
+    for name in ("broken.so", "missing.so"):
+        with pytest.raises(FileNotFoundError, match="cannot preload"):
+            preload.checked(archive / name)

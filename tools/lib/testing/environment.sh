@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# Keeps the user's settings away from the tests.
+
+# All that a test of the default tier finds on PATH. So a test that does not declare a need fails on every machine.
+PORTABLE_PROGRAMS=(sh bash env python3 cat cp dirname ls mkdir mv rm sleep true false timeout nice head tail grep sed
+    awk tar gzip prlimit taskset setsid setpriv ps pgrep curl jq openssl oathtool)
+SYSTEM_PATH=/usr/bin:/usr/sbin:/bin:/sbin
+
+# Keeps only the variables that say where programs, libraries and caches are.
+clear_environment() {
+    local name
+    for name in $(compgen -e); do
+        case $name in
+        PATH | HOME | PWD | LD_LIBRARY_PATH | XDG_CACHE_HOME | CCACHE_DIR) ;;
+        *) export -n "${name?}" ;;
+        esac
+    done
+    export LANG=C.UTF-8 TZ=UTC PYTHONNOUSERSITE=1 PYTEST_DISABLE_PLUGIN_AUTOLOAD BELFRY_FAILURE_LOGS
+    umask 022
+    ulimit -S -n hard
+}
+
+# portable COMMAND...: runs it with an empty home, with only those programs, and with its data in memory if that fits.
+portable() (
+    local program found memory=$LOGS
+    if [ -w /dev/shm ] && [ "$(df --output=avail -k /dev/shm | tail -n 1)" -ge $((4 << 20)) ]; then memory=/dev/shm; fi
+    memory=$(mktemp -d "$memory/belfry-XXXXXX")
+    mkdir "$LOGS"/{bin,home,tmp}
+    printf '%s\n' "$memory" "$LOGS"/{bin,home,tmp} >>"$LOGS/scratch"
+    for program in "${PORTABLE_PROGRAMS[@]}"; do
+        found=$(PATH=$SYSTEM_PATH:$PATH type -P "$program") || { echo "the tests need the program $program"; exit 1; }
+        ln -s "$found" "$LOGS/bin/"
+    done
+    env --default-signal -u XDG_CACHE_HOME PATH="$LOGS/bin" HOME="$LOGS/home" TMPDIR="$LOGS/tmp" \
+        BELFRY_MEMORY_TMP="$memory" "$@"
+)
