@@ -10,6 +10,7 @@ from harness import Cluster, Node, wait
 from harness import client as harness_client
 from releases import release_binary
 
+pytestmark = pytest.mark.needs("root", "history")
 ZONES = "/usr/share/zoneinfo"
 
 

@@ -45,6 +45,7 @@ def wait_until_claims_are_at_most(node, limit):
 
 
 # A download waits for its turn for ten seconds, in which a sanitizer build on a busy machine cannot send 100 MiB.
+@pytest.mark.needs("time")
 @pytest.mark.parametrize("size", [50_000, pytest.param(MIB + 50_000, marks=pytest.mark.release)])
 def test_a_hundred_downloads_at_once_are_all_whole(pair, entry, size):
     file = upload(entry.client(pair.token), CONTENT[:size])

@@ -7,6 +7,8 @@ import socket
 import threading
 import time
 
+import pytest
+
 from belfry import NodeTest, SLOW, raw, wait_until
 from harness.cli import belfry
 from harness.hooks import settle
@@ -310,6 +312,7 @@ class Files(NodeTest):
             s.close()
 
 
+@pytest.mark.needs("ipv6")
 class Localhost(NodeTest):
     def test_both_address_families(self):
         self.node.stop()

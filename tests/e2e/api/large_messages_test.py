@@ -7,6 +7,7 @@ import pytest
 from harness import Cluster, wait
 from releases import release_binary
 
+pytestmark = pytest.mark.needs("history")
 TOPIC = "/v1/topics/large"
 SIZES = [1, 1900, 2100, 33_000, 65_536, *[200_000] * 10]
 

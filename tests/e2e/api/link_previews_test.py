@@ -12,6 +12,7 @@ from harness import Node, wait
 from shared_fixtures import closing_fixture, node_fixture
 from web_site import Site
 
+pytestmark = pytest.mark.needs("root")
 GIF = b"GIF89a\x01\x00\x01\x00\x00\x00\x00;"
 NONE = {"status": "none"}
 

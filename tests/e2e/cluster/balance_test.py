@@ -11,6 +11,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 import cluster
 from belfry import CHEAP, SLOW, Node, halt, wait_until
 
@@ -262,6 +264,7 @@ class Kills(BalanceTest):
         self.assertEqual(load.failures, [])
 
 
+@pytest.mark.needs("time")
 class Overload(BalanceTest):
     flags = CHEAP  # a busy machine must get through all queues before those who wait there get 504
 

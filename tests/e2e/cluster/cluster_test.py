@@ -16,6 +16,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from belfry import Node, SLOW
 from cluster import ClusterTest
 from harness import free_ports
@@ -79,6 +81,7 @@ class Starts(ClusterTest):
             cluster.wait_ready()
             self.assertEqual(self.expect(cluster.at(i, user).get("/v1/reminders/" + made["id"]), 200).json, made)
 
+    @pytest.mark.needs("ss")
     @unittest.skipIf(shutil.which("ss") is None, "ss (Debian: iproute2) counts the bytes of a connection")
     def test_after_a_node_comes_back_each_speaks_to_each_without_a_detour(self):
         """Two nodes whose messages went by way of the third would lose some when that one dies."""

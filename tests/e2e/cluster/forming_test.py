@@ -6,10 +6,13 @@ import shutil
 import time
 import unittest
 
+import pytest
+
 from belfry import SLOW
 from harness.cli import succeeds
 from hosts import Hosts, ip
 
+pytestmark = pytest.mark.needs("root")
 JOIN = ("--join", "h1:9080,h2:9080,h3:9080")  # as on the first day, and on every node that comes later
 
 

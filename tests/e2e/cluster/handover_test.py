@@ -18,6 +18,7 @@ from harness.hooks import settle
 from harness.records import partition_of
 from releases import release_binary
 
+pytestmark = pytest.mark.needs("history")
 numbers = itertools.count()
 
 

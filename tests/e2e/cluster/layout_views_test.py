@@ -111,6 +111,7 @@ def test_sets_a_spare_and_the_outage_of_one_set():
         cluster.wait("it counts an outage", lambda: any("to" not in outage for outage in own_availability()["outages"]))
 
 
+@pytest.mark.needs("browser")
 @pytest.mark.failover
 @pytest.mark.release
 def test_every_node_shows_the_progress_of_a_move(browser):

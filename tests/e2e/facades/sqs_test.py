@@ -33,15 +33,16 @@ def cluster():
 class Account:
     """With one queue. It is made at node 0, and used at node 1."""
 
-    def __init__(self, cluster, wire_format="json"):
+    def __init__(self, cluster, wire_format="json", newest=False):
+        self.newest = newest
         self.name, self.port, self.format = f"sqs{next(sqs.numbers)}", cluster.ports[1], wire_format
         self.v1 = cluster.signup(0, self.name)
         self.key = sqs.signing_key(self.v1)
-        self.sqs, self.topic = sqs.client(self.port, self.key, wire_format), "/v1/topics/" + self.name
+        self.sqs, self.topic = sqs.client(self.port, self.key, wire_format, newest=newest), "/v1/topics/" + self.name
         self.url = self.sqs.create_queue(QueueName=self.name, Attributes={"VisibilityTimeout": "600"})["QueueUrl"]
 
     def scoped(self, *scopes):
-        return sqs.client(self.port, sqs.signing_key(self.v1, scopes=scopes), self.format)
+        return sqs.client(self.port, sqs.signing_key(self.v1, scopes=scopes), self.format, newest=self.newest)
 
     def request(self, *parts, **options):
         return Request(self.port, Signer(self.key), *parts, **options)
@@ -207,8 +208,9 @@ CONSUMES = {"receive_message", "change_message_visibility", "change_message_visi
             "delete_message_batch", "list_message_move_tasks"}
 
 
+@pytest.mark.needs("conda")
 def test_another_accounts_queue_is_refused_until_it_is_shared(cluster, ada):
-    bob = Account(cluster, ada.format)
+    bob = Account(cluster, ada.format, newest=True)
     assert allowed(bob.sqs, ada, bob.url) == set()
     with refused("NonExistentQueue"):
         bob.sqs.get_queue_url(QueueName=ada.name)
@@ -255,8 +257,9 @@ def test_a_name_alone_finds_no_strangers_queue(cluster, how):
     assert (url in bob.sqs.list_queues()["QueueUrls"]) == (how == "given"), "a receive accepts a given queue"
 
 
+@pytest.mark.needs("conda")
 def test_scopes(cluster):
-    ada = Account(cluster)
+    ada = Account(cluster, newest=True)
     other = ada.sqs.create_queue(QueueName=ada.name + "-other")["QueueUrl"]
     elsewhere = [f"topics:{access}:{ada.name}-other" for access in ("read", "write")]
     for scopes, actions, listed in ((["reminders:read"], set(), []), (elsewhere, set(), [other]),

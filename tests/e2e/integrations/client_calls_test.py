@@ -11,7 +11,7 @@ from harness import Cluster
 from harness.client import ok
 from shared_fixtures import node_fixture
 
-pytestmark = [pytest.mark.release, pytest.mark.parametrize("language", CLIENTS)]
+pytestmark = [pytest.mark.release, pytest.mark.parametrize("language", CLIENTS), pytest.mark.needs("node")]
 node = node_fixture("--partitions", "1", "--workers", "1")
 
 

@@ -9,6 +9,8 @@ import tempfile
 import threading
 import time
 
+import pytest
+
 from accounts import administrator
 from aiosmtpd.smtp import AuthResult
 
@@ -168,6 +170,7 @@ class Mails(NodeTest):
         self.assertEqual(self.listed(gone), [])
 
 
+@pytest.mark.needs("root")
 class Encrypted(NodeTest):
     """Over a network: the password and the mails go to nobody but the server whose name the certificate has."""
 
@@ -216,6 +219,7 @@ class Encrypted(NodeTest):
         self.send(ssl_context=None, auth_require_tls=False)
 
 
+@pytest.mark.needs("time")
 class Failures(ClusterTest):
     def status(self, admin):
         """Of all mails; None while a partition has no leader."""

@@ -11,6 +11,7 @@ from harness.hooks import advance, now_ms, settle
 from shared_fixtures import closing_fixture
 from strict_smtp import DROP, HANG, StrictSmtp
 
+pytestmark = pytest.mark.needs("root")
 ANSWERED = "the mail server answered: "
 
 

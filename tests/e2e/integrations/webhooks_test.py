@@ -205,6 +205,7 @@ class Events(WebhookTest):
         wait_until("all events", lambda: self.titles(receiver) == ["a", "a", "b"], 60)
 
 
+@pytest.mark.needs("root")
 class Tls(WebhookTest):
     @classmethod
     def setUpClass(cls):
@@ -340,6 +341,7 @@ class Addresses(WebhookTest):
             self.assertEqual(self.refused("http://%s:%d/" % (host, receiver.port)), "the server's address is not public", host)
         self.assertEqual(receiver.requests, [])
 
+    @pytest.mark.needs("root")
     def test_a_redirect_leads_nowhere(self):
         inner = self.receiver()
         outer = Receiver(lambda message: (307, {"Location": inner.url}))

@@ -150,12 +150,14 @@ def run_ab(node, workload):
     return done
 
 
+@pytest.mark.needs("ab")
 @pytest.mark.parametrize("workload", ["read", "write", "queue", "chat"])
 def test_the_ab_command_runs_and_removes_its_account(node, workload):
     done = run_ab(node, workload)
     assert done.returncode == 0 and re.search(r"^Complete requests: +50$", done.stdout, re.M), done.stderr
 
 
+@pytest.mark.needs("ab")
 def test_the_ab_command_fails_on_refusals(limited):
     done = run_ab(limited, "read")
     assert done.returncode == 1 and "Non-2xx" in done.stdout and "--limits off" in done.stdout

@@ -132,6 +132,7 @@ def test_wrong_input_is_explained(local, node):
     assert "No such file or directory" in fails("local", "--data", local.folder / "no/such")
 
 
+@pytest.mark.needs("root")
 def test_the_drill_restarts_a_node_as_its_own_user(folder):
     log = folder / "log"
     with log.open("w") as errors, subprocess.Popen(

@@ -24,6 +24,7 @@ def tarball(tmp_path_factory):
     return subprocess.check_output(command, env=os.environ | packager, text=True).strip()
 
 
+@pytest.mark.needs("patchelf")
 def test_it_has_every_library_but_glibc_and_their_licences(tarball, tmp_path):
     subprocess.run(["tar", "-xf", tarball, "-C", tmp_path], check=True)
     (unpacked,) = tmp_path.iterdir()

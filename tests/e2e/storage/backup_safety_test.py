@@ -289,6 +289,7 @@ def test_killed_backup_leaves_nothing(tmp_path, source):
     assert (done.returncode, os.listdir(tmp_path)) == (-signal.SIGXFSZ, [])
 
 
+@pytest.mark.needs("root")
 def test_without_tmpfile_the_next_backup_removes_what_a_killed_one_left(tmp_path, source):
     done = belfry("backup", tmp_path / "a.backup", *source.flags, prefix=WITHOUT_TMPFILE, preexec_fn=die_after_100_kb)
     assert (done.returncode, len(os.listdir(tmp_path))) == (-signal.SIGXFSZ, 1)
@@ -308,6 +309,7 @@ def stalled_at(file):
         yield lambda: wait("the backup stalls", lambda: fcntl.fcntl(leased, fcntl.F_GETLEASE) != fcntl.F_WRLCK)
 
 
+@pytest.mark.needs("root")
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
 def test_without_tmpfile_a_signal_leaves_nothing(tmp_path, source, number):
     command = [*WITHOUT_TMPFILE, BINARY, "backup", tmp_path / "a.backup", *source.flags]
@@ -319,6 +321,7 @@ def test_without_tmpfile_a_signal_leaves_nothing(tmp_path, source, number):
     assert (len(unfinished), backup.returncode, os.listdir(tmp_path)) == (1, -number, [])
 
 
+@pytest.mark.needs("root")
 @pytest.mark.parametrize("prefix", [[], WITHOUT_TMPFILE])
 def test_backup_onto_a_full_disk_leaves_nothing(tmp_path, source, prefix):
     script = 'mount -t tmpfs -o size=64k none "$0" && "$@"; status=$?; ls -A "$0"; exit $status'
@@ -361,6 +364,7 @@ def test_backup_fails_if_standard_output_cannot_hold_it(source):
 
 # ---- volumes ----
 
+@pytest.mark.needs("root")
 def test_restore_onto_a_new_volume_with_a_mount_point_and_the_backup_on_it(source):
     with new_node() as node:
         for name in ("lost+found", "files/lost+found", "state", "log/lost+found", "backups"):
@@ -403,6 +407,7 @@ def assert_starts_and_backs_up(service, source):
     succeeds("backup", "again.backup", "--data", "data", "--key-file", "key", **service.user)
 
 
+@pytest.mark.needs("root")
 @pytest.mark.parametrize("owner, mode", [(SERVICE, 0o700), (0, 0o2775)], ids=["StateDirectory", "fsGroup"])
 def test_root_restores_for_the_volumes_user(service, source, owner, mode):
     os.chown(service.volume, owner, SERVICE)
@@ -412,6 +417,7 @@ def test_root_restores_for_the_volumes_user(service, source, owner, mode):
     assert_starts_and_backs_up(service, source)
 
 
+@pytest.mark.needs("root")
 def test_start_names_wrong_permissions_and_accepts_those_of_fs_group(service, source):
     succeeds("restore", source.backup, "--data", service.volume, "--key-file", source.key)
     os.chown(service.volume, SERVICE, SERVICE)

@@ -206,6 +206,7 @@ def reported(w, kind, *words):
 
 # ---- while the set is down; the simulator's scenarios dead-set-* have the rest ----
 
+@pytest.mark.needs("faketime")
 def test_a_topic_with_several_partitions_goes_on(outage):
     w = outage
     ids = [expect(w.ada.post(w.orders + "/messages", {"messages": [{"body": "outage"}]}), 201)["ids"][0]
@@ -215,6 +216,7 @@ def test_a_topic_with_several_partitions_goes_on(outage):
     assert set(ids) <= set(received)
 
 
+@pytest.mark.needs("faketime")
 def test_a_reserve_does_without_a_watched_tube_that_is_down(outage):
     here, away = (outage.sets.name("tube", partitions) for partitions in (outage.sets.kept, outage.sets.lost))
     with Beanstalk(outage.tube_port) as connection:
@@ -225,6 +227,7 @@ def test_a_reserve_does_without_a_watched_tube_that_is_down(outage):
         assert connection.say("reserve-with-timeout 0") == ["TIMED_OUT"]
 
 
+@pytest.mark.needs("faketime")
 def test_a_member_list_lacks_only_the_names_that_are_down(outage):
     w = outage
 
@@ -237,6 +240,7 @@ def test_a_member_list_lacks_only_the_names_that_are_down(outage):
     expect(w.ada.get(w.club + "/members?names=true"), 503)
 
 
+@pytest.mark.needs("faketime")
 def test_a_password_reset_that_must_wait_holds_up_no_other(outage):
     assert outage.addresses == sorted(outage.addresses)  # the order in which they are served
     for address in outage.addresses:
@@ -246,6 +250,7 @@ def test_a_password_reset_that_must_wait_holds_up_no_other(outage):
 
 # ---- the partial backup ----
 
+@pytest.mark.needs("faketime")
 def test_only_an_explicit_option_makes_a_partial_backup(saved):
     w, lacking = saved, "partitions " + ", ".join(map(str, sorted(saved.sets.lost)))
     assert "PARTIAL" not in w.summary and w.older.name.endswith("-manual.backup")
@@ -255,6 +260,7 @@ def test_only_an_explicit_option_makes_a_partial_backup(saved):
     assert succeeds("verify", w.partial, "--key-file", w.key).startswith("partial\n")
 
 
+@pytest.mark.needs("faketime")
 def test_a_partial_backup_passes_for_no_complete_one(saved, tmp_path):
     w, words = saved, ("--data", saved.sets.node.data, "--partial", "--key-file", saved.key)
     assert "name of a complete backup" in fails("backup", tmp_path / w.older.name.replace("-manual", ""), *words)
@@ -266,6 +272,7 @@ def test_a_partial_backup_passes_for_no_complete_one(saved, tmp_path):
     assert succeeds("verify", w.place, "--key-file", w.key).startswith("whole\n")
 
 
+@pytest.mark.needs("faketime")
 def test_a_restore_refuses_backups_that_do_not_belong_together(saved, tmp_path):
     w, data = saved, tmp_path / "data"
     with contextlib.closing(Node(*FLAGS)) as stranger:
@@ -282,6 +289,7 @@ def test_a_restore_refuses_backups_that_do_not_belong_together(saved, tmp_path):
     belfry("restore", w.partial, "--fill-from", "-", "--data", data, "--key-file", w.key, status=2)
 
 
+@pytest.mark.needs("faketime")
 def test_the_older_backup_may_be_in_a_bucket(saved, tmp_path):
     w, environment = saved, {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "no_proxy": "127.0.0.1"}
     with contextlib.closing(FakeS3()) as server:
@@ -308,6 +316,7 @@ def test_survivors_without_the_system_partition_are_saved_too(saved, tmp_path):
 
 # ---- after the restore ----
 
+@pytest.mark.needs("faketime")
 def test_only_the_lost_partitions_go_back(restored):
     w, bob = restored, restored.node.login(name_of(restored.bob))
     assert re.findall(r"partition (\d+)", w.report.splitlines()[0]) == [str(number) for number in sorted(w.sets.lost)]
@@ -319,6 +328,7 @@ def test_only_the_lost_partitions_go_back(restored):
     assert orders == w.old_orders | within(w.new_orders, w.sets.kept)
 
 
+@pytest.mark.needs("faketime")
 def test_the_lost_partitions_sign_ins_end_and_no_others(restored):
     w = restored
     for user, status in ((w.ada, 200), (w.gus, 200), (w.bob, 401), (w.fay, 401), (w.unseen, 401)):
@@ -327,6 +337,7 @@ def test_the_lost_partitions_sign_ins_end_and_no_others(restored):
     assert reported(w, "access", id_of(w.bob)) and not reported(w, "access", id_of(w.ada))
 
 
+@pytest.mark.needs("faketime")
 def test_keys_that_are_back_are_listed_and_revoked_ones_stay_so(restored):
     w = restored
     assert all(reported(w, "key", key["id"]) for key in (w.kept_key, w.app_password, w.hook))
@@ -335,6 +346,7 @@ def test_keys_that_are_back_are_listed_and_revoked_ones_stay_so(restored):
         expect(w.node.client(key["key"]).get("/v1/topics"), status)
 
 
+@pytest.mark.needs("faketime")
 def test_each_name_leads_to_its_account(restored):
     w = restored
     for name, user in ((name_of(w.gus), w.gus), (w.gus.user["email"], w.gus), (w.hals_name, w.hal),
@@ -346,6 +358,7 @@ def test_each_name_leads_to_its_account(restored):
     assert id_of(w.node.signup(name_of(w.fay))) != id_of(w.fay)
 
 
+@pytest.mark.needs("faketime")
 def test_deleted_accounts_stay_deleted(restored):
     w, bob = restored, restored.node.login(name_of(restored.bob))
     assert all(reported(w, "deleted", id_of(user)) for user in (w.carl, w.dora, w.erin))
@@ -357,6 +370,7 @@ def test_deleted_accounts_stay_deleted(restored):
     assert expect(login(w.node, name_of(w.erin)), 200)["user"]["id"] == id_of(w.new_erin)
 
 
+@pytest.mark.needs("faketime")
 def test_the_partitions_of_each_topic_agree(restored):
     w = restored
     for topic, messages in w.young.items():
@@ -370,6 +384,7 @@ def test_the_partitions_of_each_topic_agree(restored):
     assert not reported(w, "topic", w.orders.rpartition("/")[2])
 
 
+@pytest.mark.needs("faketime")
 def test_nothing_from_the_lost_time_names_something_else(restored):
     w, bob = restored, restored.node.login(name_of(restored.bob))
     topic_ids = publish(w.ada, w.orders, "after")
@@ -383,6 +398,7 @@ def test_nothing_from_the_lost_time_names_something_else(restored):
         assert stream.next().name == "stream.gap"
 
 
+@pytest.mark.needs("faketime")
 def test_a_one_sided_follow_is_reported_and_can_be_ended(restored):
     """Its messages come from an outbox that went back, to an inbox that did not."""
     w, bob, ada = restored, restored.node.login(name_of(restored.bob)), "/v1/users/" + name_of(restored.ada)

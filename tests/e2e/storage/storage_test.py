@@ -4,6 +4,8 @@ import os
 import signal
 import time
 
+import pytest
+
 from belfry import Node, NodeTest, SLOW, raw, wait_until
 from harness import free_ports
 from harness.cli import belfry
@@ -101,6 +103,7 @@ class Operated(NodeTest):
         self.assertNotIn("belfry.sock", os.listdir(self.node.data))
         self.node.start()
 
+    @pytest.mark.needs("root")
     def test_a_start_that_failed_is_no_crash(self):
         other = Node("--secret-file", self.node.dir + "/secret")
         self.addCleanup(other.close)

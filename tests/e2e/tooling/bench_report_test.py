@@ -87,10 +87,10 @@ def test_publishing_says_where_belfry_is_behind_and_keeps_other_blocks():
 @pytest.mark.parametrize("line", [
     "", "ratios", "get writes", "get_through queue sign_ups sign_up_load sockets records starts sizes cold", "nodes",
     "scale --nodes 3,9 --works writes --quota 0.1 --seconds 4",
-    f"scale --nodes 3 --rounds 5 --binary {BINARY} --binary {BINARY}"])
+    "scale --nodes 3 --rounds 5 --binary BINARY --binary BINARY"])
 def test_command_lines_of_releases_are_accepted(line, monkeypatch):
     for name, value in {"SECONDS_EACH": "3", "SHARE": "0.5", "DISK": "3000,125", "NEIGHBOUR": "1"}.items():
         monkeypatch.setenv(name, value)
-    modules, options = command.parse(line.split())
+    modules, options = command.parse([word.replace("BINARY", BINARY) for word in line.split()])
     assert modules and (options.share, options.disk, options.neighbour) == (0.5, [3000, 125], True)
     assert options.seconds == (4 if "--seconds" in line else 3)

@@ -7,6 +7,8 @@ import subprocess
 import sys
 import unittest
 
+import pytest
+
 from belfry import BINARY, CHEAP, SLOW
 from cluster import Cluster
 
@@ -61,6 +63,7 @@ class Drill(unittest.TestCase):
         self.check(done, report, 1)
         self.assertTrue(any(key.startswith("back") for key in report["at_struck_node"]))
 
+    @pytest.mark.needs("root")
     def test_a_round_that_is_given_up_keeps_its_failures(self):
         pids = " ".join(str(pid_of(node.data)) for node in self.cluster.nodes[:2])
         done, report = self.drill("--fault", "stop", "--victim", "1", "--away", "5",
@@ -69,6 +72,7 @@ class Drill(unittest.TestCase):
         self.assertIn("exit status 3", report["trouble"])
         self.assertIn("503 no_quorum", " ".join(report["failures"]))
 
+    @pytest.mark.needs("root")
     def test_a_broken_link_fails_no_request(self):
         if os.geteuid() != 0 or shutil.which("ip") is None:
             self.skipTest("network namespaces need root, and ip")

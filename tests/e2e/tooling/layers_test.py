@@ -4,7 +4,7 @@ import subprocess
 import pytest
 from harness.settings import ROOT
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("cmake")]
 FILES = {
     "CMakeLists.txt": f"""
         cmake_minimum_required(VERSION 3.22)

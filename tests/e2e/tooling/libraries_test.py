@@ -7,7 +7,7 @@ import subprocess
 import pytest
 from harness.settings import ROOT
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("cmake")]
 PROJECT = f"""
     cmake_minimum_required(VERSION 3.22)
     project(libraries C)

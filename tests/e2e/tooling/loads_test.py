@@ -8,7 +8,7 @@ import pytest
 from belfry import BINARY
 from harness.settings import ROOT
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 
 
 @pytest.fixture

@@ -12,6 +12,7 @@ pytestmark = pytest.mark.release
 FOLDER = Path(__file__).resolve().parents[3] / "docs/reference"
 
 
+@pytest.mark.needs("gdb")
 def test_the_generated_pages_are_current():
     stale = [line for name, text in pages.generate(Path(BINARY).resolve()).items()
              for line in difflib.unified_diff((FOLDER / name).read_text("utf-8").splitlines(), text.splitlines(),
