@@ -58,7 +58,7 @@ class Webhooks(Community):
         self.assertEqual(self.expect(self.post(webhook, "once more", nonce="1"), 201).json, made)
         self.assertEqual(self.listed(self.bob, self.path + "/messages"), [made])
         self.assertEqual(self.inbox(self.bob), [made["id"]])
-        self.assertEqual(self.listed(self.amy, self.path + "/webhooks"), [{**webhook, "creator": "amy"}])  # the address can be seen again
+        self.assertEqual(self.listed(self.amy, self.path + "/webhooks"), [{**webhook, "creator": "amy", "paused": False}])  # the address can be seen again
         key = webhook["address"].split("/")[-1]
         for path in (self.path + "/messages", "/v1/spaces/%s/audit" % self.space):
             self.assertNotIn(key, self.amy.get(path).text)
@@ -80,7 +80,7 @@ class Webhooks(Community):
             self.expect(client.patch("%s/webhooks/%s" % (self.path, webhook["id"]), {"name": "x"}), status)
             self.expect(client.delete("%s/webhooks/%s" % (self.path, webhook["id"])), status)
         self.expect(self.amy.put("%s/overrides/%s" % (self.path, self.space), {"allow": MANAGE_WEBHOOKS}), 200)
-        self.assertEqual(self.listed(self.bob, self.path + "/webhooks"), [{**webhook, "creator": "amy"}])
+        self.assertEqual(self.listed(self.bob, self.path + "/webhooks"), [{**webhook, "creator": "amy", "paused": False}])
         self.expect(self.bob.get("/v1/channels/%s/webhooks" % other), 403)
         self.expect(self.amy.delete("/v1/channels/%s/webhooks/%s" % (other, webhook["id"])), 404)  # it is not of that channel
         self.expect(self.amy.post("/v1/channels/%s/webhooks" % self.amy.user["id"], {"name": "x"}), 403)  # her wall

@@ -167,7 +167,7 @@ def test_beep_makes_a_server_private(garden, beep):
 HARMLESS = set("""
     address author author_id automatic bytes channel created_at created_by delayed deleted disabled disabled_at dropped
     delivery incomplete removed stages
-    accepted bot creator creator_id session
+    accepted bot creator creator_id session paused paused_reason
     biography channels invitee invitee_id moved started_at total
     acked active_at busy_id busy_key dead_letters delivered depth died expired group in_flight oldest_age_ms oldest_at
     oldest_id parked paused_until redelivered waiting last_at last_id next_at skipped problem status

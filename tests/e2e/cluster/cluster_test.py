@@ -299,7 +299,7 @@ class Secret(ClusterTest):
         user = cluster.signup(0, "stays")
         space = user.post("/v1/spaces", {"name": "s"}).json["id"]
         hooks = "/v1/channels/%s/webhooks" % user.post("/v1/spaces/%s/channels" % space, {"name": "c"}).json["id"]
-        webhook = self.expect(user.post(hooks, {"name": "builds"}), 201).json | {"creator": "stays"}  # as lists show it
+        webhook = self.expect(user.post(hooks, {"name": "builds"}), 201).json | {"creator": "stays", "paused": False}  # as lists show it
 
         def statuses():
             self.expect(cluster.nodes[0].client().post(webhook["address"], {"text": "x"}), 201)  # whatever the secret is
