@@ -193,7 +193,11 @@ def test_a_push_shows_and_its_actions_work_with_no_page_open(node, user, worker)
     worker.shows(["friend", "Lunch at Mo? *a* 2*3*4", []])
     assert worker.js("registration.getNotifications().then(([one]) => one.data.address)") == "#/talks/" + chat
     worker.js("registration.getNotifications().then(([one]) => one.close())")
-    assert worker.js("caches.keys()") == []
+    # A page that was open for a few seconds has stored the console's own files. Nothing of the user's is stored.
+    cached = worker.js("""caches.keys()
+        .then(names => Promise.all(names.map(name => caches.open(name).then(cache => cache.keys()))))
+        .then(requests => requests.flat().map(request => new URL(request.url).pathname))""")
+    assert [path for path in cached if path not in ("/", "/favicon.ico") and not path.startswith("/console/")] == []
 
 
 def test_requests_and_channel_messages_show_and_an_older_push_replaces_no_newer_one(user, worker):

@@ -60,7 +60,8 @@ ADVICE = {
 
 def entry(status: str, code: str, retryable: str, title: str, detail: str) -> str:
     if not detail and code not in ADVICE:
-        raise RuntimeError(f"nothing says what to do about the error {code}: add it to tools/lib/reference_pages/errors.py")
+        raise RuntimeError(f"nothing says what to do about the error {code}: "
+                           "add it to tools/lib/reference_pages/errors.py")
     texts = [detail] if detail.startswith(title) else [title, detail]
     words = [*(sentence(quoted(text)) for text in texts if text), ADVICE.get(code, "")]
     return item(f"**{status} `{code}`**{' (retryable)' if retryable == '1' else ''}: {' '.join(words)}")
