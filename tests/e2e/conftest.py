@@ -1,5 +1,6 @@
 """How pytest runs the end-to-end suites: markers, each test's environment, skips, and the logs of failed tests."""
 import contextlib
+import gc
 import os
 import random
 import re
@@ -30,6 +31,8 @@ FUNCTIONAL_ELECTION_TIMEOUT_MS = 2000
 MODES = [mode for mode in (gateway_mode, http2_mode, simulated_mode) if mode.ENABLED]
 for enabled in MODES:
     enabled.install()  # before any suite imports Node or Cluster
+if not simulated_mode.ENABLED:
+    harness.settings.MAX_POLL_INTERVAL = 0.1
 
 
 # ---- markers ----
@@ -111,6 +114,15 @@ def pytest_configure(config):
         raise pytest.UsageError("simulated tests cannot have xdist workers: run HALF=1 and HALF=2 side by side")
     if "HALF" in os.environ:
         config.pluginmanager.register(Half())
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_collection():
+    """What is collected lives until the end, so the garbage collector need not scan it."""
+    gc.disable()
+    yield
+    gc.freeze()
+    gc.enable()
 
 
 def pytest_report_collectionfinish(config, items):

@@ -7,6 +7,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from belfry import Node, NodeTest, SLOW, wait_until
 
 
@@ -107,6 +109,7 @@ class AllCores(NodeTest):
             t.join()
 
 
+@pytest.mark.needs("time")
 class BusyMachine(unittest.TestCase):
     def test_a_login_a_stop_and_a_start_beside_a_program_that_never_rests(self):
         """Whoever only gets what that leaves of the core needs minutes for such a hash; a login has 30 seconds."""

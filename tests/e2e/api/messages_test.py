@@ -496,6 +496,7 @@ class Listener:
         return event.data["text"], event.id
 
 
+@pytest.mark.needs("time")
 class ThreeNodes(ClusterTest):
     def test_who_may_know_no_more_hears_no_more(self):
         """Thrown out, the channel made private, a role taken away: the next message comes to nobody else's streams."""

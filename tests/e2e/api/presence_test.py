@@ -7,6 +7,8 @@ import os
 import tempfile
 import time
 
+import pytest
+
 from belfry import SLOW, wait_until
 from calls import Caller, channel_at
 from cluster import Cluster, ClusterTest
@@ -59,6 +61,7 @@ class Presence(ClusterTest):
         self.expect(self.bob.put("/v1/friends/ada"), 204)
         wait_until("both are friends", lambda: all(c.get("/v1/friends?state=friend").json["items"] for c in (self.ada, self.bob)))
 
+    @pytest.mark.needs("time")
     def test_friends_alone_see_it(self):
         ada, bob, cy = map(self.whose, (self.ada, self.bob, self.cy))
         listener = self.listen(1, self.bob, users=[ada, bob, cy, ada[:-4] + "0000"])
@@ -230,6 +233,7 @@ class Presence(ClusterTest):
         callers[6].sees(names[0], *names[2:])
 
 
+@pytest.mark.needs("time")
 class Killed(ClusterTest):
     def test_nobody_stays(self):
         """A killed node cannot say that its people are gone."""

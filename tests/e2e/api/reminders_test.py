@@ -5,6 +5,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from belfry import NodeTest, SLOW
 from cluster import Cluster
 from events import Stream
@@ -458,6 +460,7 @@ class Rings(NodeTest):
         self.assertEqual(sorted(e["id"] for e in fired_events(self.node.port, self.amy.token, 50, ids)), sorted(ids))
 
 
+@pytest.mark.needs("time")
 class Storm(unittest.TestCase):
     """Reminders that are due while leaders are killed: each rings once, none early."""
 

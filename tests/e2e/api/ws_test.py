@@ -8,6 +8,8 @@ import subprocess
 import time
 import unittest
 
+import pytest
+
 import websockets
 from accounts import administrator
 
@@ -401,6 +403,7 @@ class Sockets(NodeTest):
         self.assertEqual(client.call("PATCH", made, {"title": "y"})["status"], 200)
         self.assertEqual(client.event()["data"]["title"], "y")
 
+    @pytest.mark.needs("time")
     def test_silence(self):
         """A client without a token is closed; one with a token is asked whether it is there."""
         client, stranger = self.open(self.node.signup("jo")), self.open()

@@ -15,6 +15,7 @@ from harness.cli import operate
 from harness.hooks import advance
 from harness.records import partition_of, upload
 
+pytestmark = pytest.mark.needs("time")
 MIB = 1 << 20
 SMALL = ("--partitions", "2", "--workers", "1")
 

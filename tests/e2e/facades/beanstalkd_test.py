@@ -170,6 +170,7 @@ class OfCluster(unittest.TestCase):
         cls.cluster.close()
 
 
+@pytest.mark.needs("time")
 class ThreeNodes(OfCluster):
     def test_any_node_says_the_same(self):
         for port in self.ports[:1 if SANITIZER else 3]:

@@ -11,6 +11,8 @@ import time
 import unittest
 import urllib.parse
 
+import pytest
+
 from belfry import Node, NodeTest, SLOW
 from facade import Product, ended, facade_cluster
 from harness import free_ports
@@ -391,6 +393,7 @@ class Leaders(threading.Thread):
         return any(begin <= until and end >= since for since, until in self.changes)
 
 
+@pytest.mark.needs("time")
 class Load(unittest.TestCase):
     def test_while_a_node_is_killed(self):
         """Only what meets a change of leaders may fail, and whatever was answered is there in the end."""

@@ -1,6 +1,8 @@
 """An account that only an identity provider can open gets no password by email."""
 import contextlib
 
+import pytest
+
 from accounts import administrator
 from harness import Node, wait
 from harness.hooks import settle
@@ -8,6 +10,7 @@ from slapd import PEOPLE, Slapd, sign_in
 from strict_smtp import StrictSmtp
 
 
+@pytest.mark.needs("slapd")
 def test_only_an_administrator_gives_a_directory_account_a_password(tmp_path):
     def emails_after_a_request():
         assert node.client().post("/v1/auth/forgot", {"email": "ada@example.org"}).status == 204

@@ -102,6 +102,7 @@ def test_what_is_read_deleted_or_hidden_while_it_waits_is_not_pushed(node, devic
     assert bodies_until(ada, "last") == ["refused", "last"] and len(ada.service.posts) == 2
 
 
+@pytest.mark.needs("time")
 @pytest.mark.release
 def test_everyone_reaches_more_subscribers_than_one_step_takes():
     with contextlib.closing(Node(*FLAGS, "--partitions", "1")) as node, \

@@ -9,6 +9,8 @@ import select
 import socket
 import threading
 
+import pytest
+
 from accounts import administrator
 from belfry import SLOW, Node, NodeTest, wait_until
 from harness.cli import belfry
@@ -117,6 +119,7 @@ class Breaking:
         self.thread.join()
 
 
+@pytest.mark.needs("time")
 class Moves(TenantsTest):
     """Ada's community goes from `node` to `target`. There ben is called benedict, and dan is somebody else."""
 

@@ -12,6 +12,7 @@ from fake_s3 import FakeS3
 from harness import Cluster, wait
 from harness.cli import belfry, fails, succeeds
 
+pytestmark = pytest.mark.needs("time")
 MIB = 1 << 20
 CONTENT = "x" * 60_000
 REMINDERS = 12  # their rows fill several messages between the nodes

@@ -20,7 +20,7 @@ from fake_s3 import FakeS3
 from harness import Cluster, Node, settings, wait
 from harness.cli import belfry, fails, succeeds
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.needs("time")]
 
 BINARY = os.path.abspath(settings.BINARY)
 SERVICE = 65532  # the user and group of tools/packaging/container/kubernetes.yaml

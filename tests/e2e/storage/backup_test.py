@@ -14,6 +14,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from backups import hashes
 from belfry import BINARY, SANITIZER, Node, NodeTest, SLOW, fill_log
 from events import Stream
@@ -221,6 +223,7 @@ class Backup(NodeTest):
         node.start()  # it has a key of its own by now
         self.expect(node.client(token).get("/v1/reminders"), 200)
 
+    @pytest.mark.needs("time")
     def test_damaged_or_wrong_key_is_refused_before_anything_is_written(self):
         file, other = self.node.dir + "/damaged", self.node.dir + "/otherkey"
         succeeds("backup", file, "--data", self.node.data, "--key-file", self.key)

@@ -10,6 +10,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from belfry import Node, NodeTest, SLOW, fill_log, wait_until
 
 ROUNDS = int(os.environ.get("ROUNDS", "4"))
@@ -110,6 +112,7 @@ class Kill(NodeTest):
                     self.assertEqual(again.status, 201, again.text)
 
 
+@pytest.mark.needs("time")
 class LongLog(unittest.TestCase):
     """A node that has much to apply again. That it stands still for a while makes any machine slow enough."""
     MESSAGES = 20000

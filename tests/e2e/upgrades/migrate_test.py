@@ -325,6 +325,7 @@ def test_other_commands_name_the_release_and_change_nothing(tmp_path, key):
     check_refusals(unpack("stopped", tmp_path / "data"), key)
 
 
+@pytest.mark.needs("time")
 @pytest.mark.release
 def test_migration_killed_at_each_step(stopped_node, tmp_path, key):
     """Each result has the hashes, log positions, identity and secret of an uninterrupted migration."""

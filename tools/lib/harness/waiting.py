@@ -16,7 +16,8 @@ def wait(what: str, condition: Callable[[], T | None], timeout: float = 20, inte
          diagnose: Callable[[], str] | None = None) -> T:
     """Polls until the condition returns a true value, and returns that value. `diagnose` adds to the error."""
     seconds = timeout * settings.SLOW
-    deadline = time.monotonic() + seconds
+    began = time.monotonic()
+    deadline = began + seconds
     while True:
         expired = time.monotonic() > deadline  # read first, so that a stalled caller still gets a last poll
         result = condition()
@@ -25,4 +26,4 @@ def wait(what: str, condition: Callable[[], T | None], timeout: float = 20, inte
         if expired:
             details = "\n" + diagnose() if diagnose else ""
             raise WaitTimeout(f"timed out after {seconds:g} s waiting for: {what}{details}")
-        time.sleep(interval)
+        time.sleep(max(interval, min((time.monotonic() - began) / 10, settings.MAX_POLL_INTERVAL)))
