@@ -23,7 +23,8 @@ enum err file_bytes_write(struct disk *disk, const char *dir, struct id id, uint
     err = disk->write(file, part.ptr, part.len, at);
     err = err == OK ? disk->sync(file) : err;
     disk->close(file);
-    return err == OK && is_new ? disk->sync_dir(disk, dir) : err;
+    /* The write that created the file may have failed before this sync. Every file has a part at 0. */
+    return err == OK && (is_new || at == 0) ? disk->sync_dir(disk, dir) : err;
 }
 
 enum err file_bytes_read(struct disk *disk, const char *dir, struct id id, uint64_t at, size_t len, struct buf *out)

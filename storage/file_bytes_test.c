@@ -32,8 +32,31 @@ static void test_parts_are_read_as_they_were_written(void **state)
     buf_free(&out);
 }
 
+static enum err mocked_sync_dir(struct disk *disk, const char *dir)
+{
+    (void)disk;
+    (void)dir;
+    return mock_type(enum err);
+}
+
+static void test_a_repeated_write_syncs_the_directory(void **state)
+{
+    struct disk disk = *disk_posix();
+    char dir[] = "/tmp/belfry-file-bytes-XXXXXX";
+    struct id id = id_make(1000, 1, 7);
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    disk.sync_dir = mocked_sync_dir;
+    will_return(mocked_sync_dir, ERR_IO);
+    assert_int_equal(file_bytes_write(&disk, dir, id, 0, BYTES_LIT("abc")), ERR_IO);
+    will_return(mocked_sync_dir, OK);
+    assert_int_equal(file_bytes_write(&disk, dir, id, 0, BYTES_LIT("abc")), OK);
+    assert_int_equal(disk_remove_dir("/tmp", dir + sizeof "/tmp"), OK);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_parts_are_read_as_they_were_written)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_parts_are_read_as_they_were_written),
+                                       cmocka_unit_test(test_a_repeated_write_syncs_the_directory)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
