@@ -34,12 +34,14 @@ const struct field email_out_fields[] = {FIELD_STRING(1, email_out, email, 0, 0,
                                          FIELD_BOOL(4, email_out, reminders, FIELD_REQUIRED), FIELDS_NAMED("Email")};
 const struct field patch_email_fields[] = {FIELD_BOOL(1, patch_email_in, reminders, FIELD_REQUIRED),
                                            FIELDS_NAMED("EmailPatch")};
-const struct field email_ask_fields[] = {FIELD_INT(1, email_ask, verb, EMAIL_WANT, EMAIL_REMINDERS, 0),
-                                         FIELD_STRING(2, email_ask, email, 0, 0, 0),
-                                         FIELD_BLOB(3, email_ask, link, 0),
-                                         FIELD_BOOL(4, email_ask, reminders, 0),
-                                         FIELD_BOOL(5, email_ask, verifies, 0),
-                                         FIELDS_END};
+const struct field email_ask_fields[] = {
+    FIELD_INT(1, email_ask, verb, EMAIL_WANT, EMAIL_REMINDERS, 0),
+    FIELD_STRING(2, email_ask, email, 0, 0, 0),
+    FIELD_BLOB(3, email_ask, link, 0),
+    FIELD_BOOL(4, email_ask, reminders, 0),
+    FIELD_BOOL(5, email_ask, verifies, 0),
+    {FIELD_AT(TYPE_BYTES, 6, email_ask, password, FIELD_HIDDEN), .since = LINKS_END_SINCE},
+    FIELDS_END};
 
 /* ---- rows ---- */
 
@@ -190,6 +192,9 @@ enum err email_change(struct command_context *ctx, const void *raw, struct reply
     TRY(ctx->key.len == sizeof id ? OK : ERR_BAD_REQUEST);
     memcpy(id.b, ctx->key.ptr, sizeof id.b);
     TRY(load_account(ctx->rows, id, ctx->arena, &account));
+    if (FIELD_HAS(email_ask_fields, in, struct email_ask, password) && !bytes_eq(account.password, in->password)) {
+        return ERR_INVALID_CREDENTIALS;
+    }
     TRY(load(ctx->rows, id, ctx->arena, email));
     switch ((enum email_verb)in->verb) {
     case EMAIL_WANT: return want(ctx, in, &account, email);
@@ -340,6 +345,9 @@ static enum err put_verify(struct procedure *p)
     TRY(load_account(rows, p->caller.account, p->arena, &account));
     st->old = account.email;
     st->shared.username = account.username;
+    if (p->known >= LINKS_END_SINCE) {
+        ASK(password, account.password);
+    }
     st->shared.job.matches = account.password.len == 0 && !id_is_none(p->caller.session) &&
                              identity_first(rows, account.id, p->arena, &identity) == OK;
     if (st->shared.job.matches) {

@@ -96,7 +96,8 @@ struct email_ask {
     int64_t verb;
     struct bytes email, link;
     bool reminders;
-    bool verifies; /* of EMAIL_SET: a mail is to show that the address is the account's */
+    bool verifies;         /* of EMAIL_SET: a mail is to show that the address is the account's */
+    struct bytes password; /* the hash against which the caller was checked; it must still be the account's */
 };
 struct email_state {
     struct change_state shared; /* first: the steps of inner.h work on it */

@@ -5,6 +5,8 @@ Several cells are faults that other products had: github.com/decred/dcrstakepool
 vanilla/vanilla/issues/2903, natlas/natlas/issues/136, joomla/joomla-cms/pull/22843, owncloud/core/pull/26140 and
 Automattic/newspack-workspace/pull/951.
 """
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
 from account_links import (CHANGES, LINKS, NEW_PASSWORD, Account, administrators_reset_link, command_line_reset_link,
@@ -13,7 +15,7 @@ from account_links import (CHANGES, LINKS, NEW_PASSWORD, Account, administrators
 from chat_users import PASSWORD, User
 from harness import wait
 from harness.client import expect
-from harness.hooks import advance, settle
+from harness.hooks import advance, hashing_paused, settle
 from strict_smtp import HANG
 
 
@@ -46,6 +48,18 @@ def test_a_reset_by_email_cancels_the_pending_address(server):
     assert [account.open(reset), account.open(pending)] == [204, 401]
     email = server.login(account.name, NEW_PASSWORD).get("/v1/users/me/email").json
     assert email == {"email": account.address, "verified": True, "reminders": False}
+
+
+def test_a_request_that_a_reset_overtakes_leaves_no_pending_address(server):
+    account = Account(server)
+    reset, body = emailed_reset_link(account), {"email": "stranger@example.org", "password": PASSWORD}
+    with ThreadPoolExecutor(7) as pool, hashing_paused(server):
+        opened = pool.submit(account.open, reset)
+        wait("the reset is at its hash", lambda: server.metric("belfry_compute_jobs") == 1)
+        asked = [pool.submit(server.client(account.client.token).put, "/v1/users/me/email", body) for _ in range(6)]
+        wait("all have read the old password", lambda: server.metric("belfry_compute_jobs") == 7)
+    assert opened.result() == 204 and {one.result().status for one in asked} <= {204, 401}
+    assert "wanted" not in server.login(account.name, NEW_PASSWORD).get("/v1/users/me/email").json
 
 
 def test_verifying_the_same_address_is_no_change(server):
