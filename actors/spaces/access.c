@@ -227,6 +227,20 @@ enum err standing_in(struct rows *rows, const struct standing *who, const struct
     return seals_apply(channel, who, out_from_ms);
 }
 
+enum err standing_if_admitted(struct rows *rows, const struct standing *who, const struct channel *channel,
+                              unsigned *out_rights)
+{
+    struct passing passing = {who->rights, who->from_ms};
+    struct channel folder = {0};
+    if (!id_is_none(channel->parent)) {
+        TRY(record_load(rows, NULL, TABLE_CHANNEL, id_bytes(&channel->parent), channel_fields, &folder));
+    }
+    TRY(pass(who, &folder, &passing));
+    TRY(pass(who, channel, &passing));
+    *out_rights = (who->rights & RIGHT_ADMINISTRATOR) != 0 ? RIGHTS_ALL : passing.rights;
+    return OK;
+}
+
 enum err standing_reads_from(const struct standing *who, struct bytes path, int64_t *out_ms)
 {
     struct passing passing = {who->rights, who->from_ms};

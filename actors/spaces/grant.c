@@ -103,6 +103,7 @@ enum err grant_history_from(struct command_context *ctx, const struct standing *
 struct risk {
     struct channel channel;
     struct bytes folder_overrides;
+    bool is_visible;         /* to the giver */
     unsigned lacking;        /* permissions */
     int64_t hidden_until_ms; /* 0: no history is at risk */
 };
@@ -154,6 +155,10 @@ static enum err find_offer(const struct grant *grant, const struct risk *risk, s
     struct override to_all;
     *out = (struct offer){grant->permissions, grant->has_history};
     if (grant->channel != NULL) {
+        if (id_eq(grant->channel->id, channel->parent)) { /* what a channel says to everybody overrules its folder */
+            TRY(override_find(channel->overrides, channel->space, &to_all));
+            out->permissions &= ~(unsigned)(to_all.allow | to_all.deny) | RIGHT_VIEW;
+        }
         return OK;
     }
     TRY(override_find(id_is_none(channel->parent) ? channel->overrides : risk->folder_overrides, channel->space,
@@ -188,17 +193,18 @@ static enum err assess(const struct review *review, struct risk *risk)
         return OK;
     }
     TRY(find_reach(review->ctx->rows, review->giver, &risk->channel, &own));
+    risk->is_visible = own.permissions != 0;
     risk->lacking = offer.permissions & ~own.permissions;
-    if (lifts_denials(grant) && own.permissions != 0) {
+    if (lifts_denials(grant) && risk->is_visible) {
         struct reach unrestricted;
         TRY(find_unrestricted(review, &risk->channel, &unrestricted));
         risk->lacking &= ~unrestricted.permissions; /* a role does not mute those who manage it */
     }
-    if (grant->type == GRANT_REVOKE_ROLE && own.permissions == 0) {
+    if (grant->type == GRANT_REVOKE_ROLE && !risk->is_visible) {
         risk->lacking &= RIGHT_VIEW; /* a moderator may unmute a member who is also in private channels */
     }
-    if (grant->type == GRANT_ASSIGN_ROLE && own.permissions != 0) {
-        /* Also if the member cannot view the channel yet: the giver could admit them next. */
+    if (grant->type == GRANT_ASSIGN_ROLE && risk->is_visible) {
+        /* Also if a denial still keeps it from the member. */
         TRY(add_override(grant, risk->channel.overrides, &direct));
         TRY((direct.permissions & risk->lacking) == 0 ? OK : refuse_permission(review));
     }
@@ -249,15 +255,22 @@ static enum err compare_in(struct review *review, const struct risk *risk, const
 {
     const struct channel *changed = review->grant->channel, *channel = &risk->channel;
     struct command_context *ctx = review->ctx;
-    struct reach had, has;
+    const struct channel *next = changed != NULL && id_eq(changed->id, channel->id) ? changed : channel;
+    struct reach had = {0}, has = {0};
     bool reveals;
-    if (++review->comparisons > LIMIT_GRANT_COMPARISONS) {
+    review->comparisons += 1 + (channel->overrides.len + risk->folder_overrides.len) / LIMIT_GRANT_COMPARISON_BYTES;
+    if (review->comparisons > LIMIT_GRANT_COMPARISONS) {
         return context_limit(ctx, ERR_FORBIDDEN,
                              "This would grant access in too many cases to check against yours: ask an administrator");
     }
-    TRY(find_reach(ctx->rows, before, channel, &had));
-    TRY(find_reach(&review->after.rows, after, changed != NULL && id_eq(changed->id, channel->id) ? changed : channel,
-                   &has));
+    if (!risk->is_visible || risk->hidden_until_ms != 0) {
+        TRY(find_reach(ctx->rows, before, channel, &had));
+        TRY(find_reach(&review->after.rows, after, next, &has));
+    }
+    if (risk->is_visible && risk->lacking != 0) { /* the giver could admit a member who cannot view it yet */
+        TRY(standing_if_admitted(ctx->rows, before, channel, &had.permissions));
+        TRY(standing_if_admitted(&review->after.rows, after, next, &has.permissions));
+    }
     if ((has.permissions & ~had.permissions & risk->lacking) != 0) {
         return refuse_permission(review);
     }

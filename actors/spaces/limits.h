@@ -13,10 +13,11 @@
 #define LIMIT_SPACE_CHANNELS 500 /* folders included */
 #define LIMIT_SPACE_ROLES 100
 #define LIMIT_ROLES_OF_MEMBER 32
-#define LIMIT_CHANNEL_OVERRIDES 64    /* roles and members that a channel gives more or less */
-#define LIMIT_SPACE_INVITATIONS 1000  /* that are good */
-#define LIMIT_INVITEE_DAYS 30         /* an invitation for one user expires then, unless it names a time */
-#define LIMIT_GRANT_COMPARISONS 10000 /* combinations of roles times channels that one change is checked in */
+#define LIMIT_CHANNEL_OVERRIDES 64       /* roles and members that a channel gives more or less */
+#define LIMIT_SPACE_INVITATIONS 1000     /* that are good */
+#define LIMIT_INVITEE_DAYS 30            /* an invitation for one user expires then, unless it names a time */
+#define LIMIT_GRANT_COMPARISONS 10000    /* combinations of roles times channels that one change is checked in */
+#define LIMIT_GRANT_COMPARISON_BYTES 256 /* of overrides, which count as one more comparison */
 #define LIMIT_SPACE_BANS 10000
 #define LIMIT_SPACE_AUDIT 5000       /* lines kept; the oldest goes for a new one */
 #define LIMIT_SPACE_DETAIL_CHARS 200 /* of a ban's reason and of a line of the audit */

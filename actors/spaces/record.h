@@ -218,6 +218,9 @@ enum err standing_save(struct command_context *ctx, struct standing *who, bool r
 /* What he may do in a channel of the space; 0: he may not view it. */
 enum err standing_in(struct rows *rows, const struct standing *who, const struct channel *channel, unsigned *out_rights,
                      int64_t *out_from_ms) MUST_USE;
+/* The permissions that a member has in the channel, or would have if they could view it. */
+enum err standing_if_admitted(struct rows *rows, const struct standing *who, const struct channel *channel,
+                              unsigned *out_rights) MUST_USE;
 /* Whether the member may view a channel with these overrides. `path` is a TYPE_OBJECTS of struct channel: its folder,
  * if it has one, and itself. An empty path is no channel. */
 enum err standing_may_view(const struct standing *who, struct bytes path, bool *out) MUST_USE;

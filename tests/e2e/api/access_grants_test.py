@@ -335,14 +335,32 @@ def test_keys_webhooks_transfers_and_new_channels_grant_nothing_more(s):
                       {"name": "new", "overrides": [{"role": s.low, "allow": MANAGE_MESSAGES}]})
 
 
-def test_a_change_with_too_many_cases_needs_an_administrator(s):
+@pytest.mark.parametrize("route", [lambda s, permission: allow(s, s.folder, s.member.id, permission), revoke_role])
+def test_nothing_is_granted_to_a_member_whom_the_manager_could_admit_next(s, route):
+    request = route(s, SEND)
+    s.override(s.general, s.manager.id, deny=SEND)
+    assert s.send("PUT", f"/channels/{s.general}/overrides/{s.member.id}", {"deny": VIEW})
+    assert not s.send(*request)
+
+
+def crowd(s, muted):
+    """100 channels with 41 comparisons each: a newcomer, and the named members of the old and the new overrides."""
     for _ in range(20):
         user = User(s.node)
         user.call(200, "POST", s.path + "/join")
         s.override(s.folder, user.id, allow=VIEW)
-    for _ in range(250):  # 41 comparisons each: a newcomer, and the named members of the old and the new overrides
+    for _ in range(100):
         s.owner.call(201, "POST", s.path + "/channels",
-                     {"name": "read-only", "parent": s.folder, "overrides": [{"role": s.id, "deny": SEND}]})
+                     {"name": "read-only", "parent": s.folder, "overrides": [{"role": muted, "deny": SEND}]})
+
+
+def test_a_change_with_too_many_cases_needs_an_administrator(s):
+    crowd(s, s.managers)
     refusal = s.manager.call(403, "PUT", f"/channels/{s.folder}/overrides/{s.low}", {"allow": SEND})
     assert "too many cases" in refusal["detail"]
     s.override(s.folder, s.low, allow=SEND)
+
+
+def test_channels_that_overrule_their_folder_are_no_cases(s):
+    crowd(s, s.id)
+    assert s.send("PUT", f"/channels/{s.folder}/overrides/{s.low}", {"allow": SEND})
