@@ -311,6 +311,7 @@ class Nodes(StorageTest):
         def behind():
             return max(float(n) for n in re.findall(r"belfry_partition_behind_seconds{.*} (\S+)", cluster.get(i, "/metrics")[1]) or [0])
         cluster.wait("it is late", lambda: behind() > 6)
+        cluster.wait("a backup from before the kill has ended", lambda: not ask("GET")["running"])
         ask("POST")
         last = cluster.wait("a backup", lambda: not (said := ask("GET"))["running"] and said.get("last"))
         self.assertGreater(last["behind_ms"], 5000)
