@@ -215,6 +215,15 @@ def test_restored_cluster_succeeds_its_origin_unless_that_lives_on(place, source
     assert "--cluster ID" in fails("verify", place.path, *keyed)
 
 
+def test_restore_refuses_the_log_of_another_cluster(tmp_path, source):
+    with new_node() as other:
+        other.start().stop()
+        refusal = fails("restore", source.backup, "--data", tmp_path / "data", "--key-file", source.key,
+                        "--with-log", other.data)
+    assert "belongs to another cluster than the backup" in refusal
+    assert os.listdir(tmp_path) == []
+
+
 # ---- a shared directory ----
 
 def test_nodes_that_share_a_directory_make_one_backup_for_each_interval(tmp_path, source):
@@ -248,6 +257,16 @@ def test_status_200_alone_confirms_no_backup(bucket, source, fault):
     vars(bucket.server).update(fault)
     assert "did not confirm" in fails("backup", bucket.path, *source.flags, *bucket.flags)
     assert (bucket.server.objects, bucket.server.uploads) == ({}, {})
+
+
+def test_failed_drill_keeps_the_time_of_the_last_success(tmp_path, source):
+    with backing_up_to(Directory(tmp_path), source) as node:
+        made_name(node.start("--verify-backups", "1", "--disk-reserve-mib", "16"))
+        succeeded_at = wait("a drill succeeds", lambda: node.metric("belfry_backup_drill_last_success_seconds"))
+        Path(node.data, "drill").touch()  # in place of the drill's directory
+        made_name(node)
+        wait("a drill fails", lambda: node.metric("belfry_backup_drill_failed"))
+        assert node.metric("belfry_backup_drill_last_success_seconds") == succeeded_at
 
 
 def test_stored_object_confirms_a_backup_whose_response_was_cut(bucket, source):

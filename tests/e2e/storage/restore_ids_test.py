@@ -12,6 +12,7 @@ from harness import Node, free_ports, preload, settings, wait
 from harness.cli import succeeds
 from harness.client import ok
 from shared_fixtures import closing_fixture
+from wall_clock import DAY, can_lie
 from webhook_receiver import LOOPBACK, Receiver
 
 pytestmark = pytest.mark.release
@@ -165,6 +166,17 @@ def test_the_log_of_the_old_node_keeps_its_ids(site):
     site.restore(file, "--with-log", site.node.data)
     assert site.call("GET", f"{TOPIC}/messages/{logged}")["body"] == "only in the log"
     assert int(site.publish("new").split("-")[1]) > int(logged.split("-")[1]) + 1000000
+
+
+def test_ids_skip_100_for_each_millisecond_of_the_backups_age(site):
+    site.publish("kept")
+    file, node = site.back_up(), can_lie(site.new_node())
+    node.jump(30 * DAY)
+    succeeds("restore", file, "--data", node.data, "--key-file", site.key, prefix=node.prefix)
+    node.jump(0)
+    site.user = node.start().client(site.token)
+    for topic in TOPIC, "/v1/topics/made-after-the-backup":
+        assert int(site.publish("new", topic).split("-")[1]) // (100 * DAY) == 30
 
 
 def write_until(site, write, stream, is_beyond):
