@@ -276,6 +276,21 @@ static void test_each_owner_leaves_memory_for_others(void **state)
     assert_true(memory_claim_fits(&claims[0]));
 }
 
+static void test_only_sleeping_work_returns_its_memory(void **state)
+{
+    const struct admission_work work = {.lane = QUEUE_OF_WRITES, .body_bytes = MIB, .response_bytes = MIB};
+    struct ticket ticket = {0};
+    (void)state;
+    assert_int_equal(admission_enter(&world.admission, &ticket, &work), ADMISSION_GRANTED);
+    admission_park(&ticket);
+    assert_int_equal(memory_pool_used(MEMORY_REQUESTS), 2 * MIB);
+    assert_int_equal(memory_pool_used(MEMORY_RESPONSES), MIB);
+    admission_sleep(&ticket);
+    assert_int_equal(memory_pool_used(MEMORY_REQUESTS), 0);
+    assert_int_equal(memory_pool_used(MEMORY_RESPONSES), 0);
+    admission_end(&ticket);
+}
+
 static void test_flood_slows_accepts_only_while_it_lasts(void **state)
 {
     struct flood flood = {0};
@@ -311,6 +326,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_slow_link_is_no_queue, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_wait_is_endless, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_each_owner_leaves_memory_for_others, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_only_sleeping_work_returns_its_memory, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_flood_slows_accepts_only_while_it_lasts, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

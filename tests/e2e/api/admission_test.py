@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from accounts import administrator
 from frozen import FreezableNode
 from harness.hooks import settle
 from http2 import Connection
@@ -82,6 +83,19 @@ def test_settling_and_reading_do_not_wait_behind_publishes(node):
                 assert topic.owner.get(path).status == 200
             await_waiting(node, "write", 2)
         assert statuses(accepted) == {201} and finish(invalid).status == 422
+
+
+def test_administration_does_not_wait_behind_publishes(node):
+    root = administrator(node)
+    topic = Topic(root)
+    settle(node)
+    with node.frozen():
+        with writes_held(node):
+            accepted = publish(topic, WINDOW + 1)
+            await_waiting(node, "write", 1)  # the operation is exempt, not the account
+            assert root.post("/v1/users", {}).status == 422
+            await_waiting(node, "write", 1)
+        assert statuses(accepted) == {201}
 
 
 @pytest.mark.parametrize("delay_ms, for_ms, stands", [(2 * TARGET_MS, 2 * TARGET_MS, True),
