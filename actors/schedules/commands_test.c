@@ -1,4 +1,4 @@
-/* A run that was planned for an earlier version of its schedule does nothing. */
+/* A run that was planned for an earlier version of its schedule does nothing. A blocked run is retried later. */
 #include "actors/queue/queue.h"
 #include "actors/schedules/inner.h"
 #include "tests/support/world.h"
@@ -141,10 +141,25 @@ static void test_a_run_from_before_a_change_publishes_nothing(void **state)
     expect_published_after(plan_run(), 1);
 }
 
+static void test_a_blocked_run_is_retried_after_ten_seconds(void **state)
+{
+    (void)state;
+    struct schedule_run run = {0};
+    FIELD_SET(schedule_run_fields, &run, struct schedule_run, key, key_of(&fixture.key));
+    FIELD_SET(schedule_run_fields, &run, struct schedule_run, version, stored().version);
+    FIELD_SET(schedule_run_fields, &run, struct schedule_run, next_at, HOUR_MS);
+    FIELD_SET(schedule_run_fields, &run, struct schedule_run, failure, BYTES_LIT("waiting: the disk is full"));
+    apply(&schedules_kind, SCHEDULE_DO_POSTPONE, &run);
+    assert_int_equal(schedules_next_due(stored_rows()), test_wall(fixture.world.now) + 10000);
+    expect_published_after(plan_run(), 1);
+    assert_int_equal(schedules_next_due(stored_rows()), test_wall(fixture.world.now));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_run_that_two_leaders_send_publishes_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_blocked_run_is_retried_after_ten_seconds, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_run_from_before_a_change_publishes_nothing, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

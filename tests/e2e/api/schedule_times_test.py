@@ -77,6 +77,20 @@ def test_intervals_and_recurrences_count_from_starts_at(topic):
     assert "next_at" not in put(topic, cron="@daily", ends_at=start.isoformat()).json
 
 
+@pytest.mark.parametrize("timing, change", [
+    ({"cron": "0 9 * * *"}, {"cron": "0 10 * * *"}),
+    ({"cron": "0 9 * * *"}, {"time_zone": "Asia/Tokyo"}),
+    ({"cron": "0 9 * * *"}, {"starts_at": "2091-01-01T00:00:00Z"}),
+    ({"cron": "0 9 * * *"}, {"ends_at": "2090-01-01T08:00:00Z"}),
+    ({"every_ms": 86_400_000, "starts_at": "2020-01-01T00:00:00Z"}, {"every_ms": 86_400_001}),
+    ({"recurrence": "FREQ=YEARLY", "starts_at": "2020-01-01T00:00:00Z"}, {"recurrence": "FREQ=YEARLY;COUNT=1"}),
+])
+def test_a_change_of_one_timing_field_moves_the_next_occurrence(topic, timing, change):
+    timing = {"starts_at": "2090-01-01T00:00:00Z"} | timing
+    before = put(topic, **timing).json["next_at"]
+    assert expect(put(topic, **timing | change), 200).get("next_at") != before
+
+
 @pytest.mark.parametrize("cron, words", [
     ("* * * *", "five fields"), ("0 0 0 * * * 2030", "five fields"), ("@reboot", "five fields"), (" ", "five fields"),
     ("60 * * * * *", "The second"), ("60 * * * *", "The minute"), ("*/0 * * * *", "The minute"),
