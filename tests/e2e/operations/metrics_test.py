@@ -30,7 +30,7 @@ class Metrics(unittest.TestCase):
             f.write(made.read())
         cls.node = Node("--backup-dir", cls.dir.name, "--backup-key-file", key, "--tls-cert-file", certificate)
         cls.node.listen += ",tls=off"
-        cls.node.start()
+        cls.node.start("--disk-reserve-mib", "16")
         user = cls.node.signup("m")
         user.post("/v1/reminders", {"title": "t"})
         user.get("/v1/reminders")
@@ -72,6 +72,9 @@ class Metrics(unittest.TestCase):
         for line in ("belfry_ready 1", 'belfry_check{check="leaders"} 1', "belfry_members 1", "belfry_members_missing 0"):
             self.assertIn("\n%s\n" % line, self.text)
         self.assertRegex(self.text, r"\nbelfry_certificate_end_seconds \d{10}\n")
+
+    def test_the_disk_reserve_is_in_bytes(self):
+        self.assertEqual(self.node.metric("belfry_disk_reserve_bytes"), 16 << 20)
 
     def test_only_the_largest_topics_have_lines_of_their_own(self):
         user = self.node.signup("flood")
