@@ -3,6 +3,7 @@
 #include "tests/support/test.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -199,19 +200,30 @@ static void say(int fd, const char *text)
     assert_int_equal(send(fd, text, strlen(text), MSG_NOSIGNAL), strlen(text));
 }
 
+/* libuv 1.45 and later use io_uring. The end of the previous test's ring interrupts this thread, as a signal would. */
+static size_t receive(int fd, char *out, size_t len)
+{
+    size_t got = 0;
+    for (ssize_t n = -1; got < len && n != 0; got += n > 0 ? (size_t)n : 0) {
+        n = recv(fd, out + got, len - got, 0);
+        assert_true(n >= 0 || errno == EINTR);
+    }
+    return got;
+}
+
 /* The next bytes must be exactly this text. */
 static void hear(int fd, const char *text)
 {
     char got[256] = "";
     assert_true(strlen(text) < sizeof got);
-    assert_int_equal(recv(fd, got, strlen(text), MSG_WAITALL), strlen(text));
+    assert_int_equal(receive(fd, got, strlen(text)), strlen(text));
     assert_string_equal(got, text);
 }
 
 static void hear_end(int fd)
 {
     char more;
-    assert_int_equal(recv(fd, &more, 1, 0), 0);
+    assert_int_equal(receive(fd, &more, 1), 0);
     assert_int_equal(close(fd), 0);
 }
 
@@ -257,7 +269,7 @@ static void test_both_ways(void **state)
     }
     say(fd, "last\n");
     for (int i = 0; i < BIG_LINES; i++) {
-        assert_int_equal(recv(fd, got, BIG, MSG_WAITALL), BIG);
+        assert_int_equal(receive(fd, got, BIG), BIG);
         hear(fd, "big\n");
     }
     hear(fd, "last\n");

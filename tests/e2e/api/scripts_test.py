@@ -7,6 +7,8 @@ import signal
 import threading
 import time
 
+import pytest
+
 from belfry import NodeTest, halt, wait_until
 from cluster import ClusterTest
 
@@ -156,6 +158,7 @@ class Programs(NodeTest):
                 wait_until("they are dead", lambda: not set(runners) & set(self.node.runners()))
         self.assertEqual([text for _, text, _ in self.texts(self.amy, 16)][::-1], [re + "m%d" % i for i in range(8) for re in ("", "re: ")])
 
+    @pytest.mark.needs("time")
     def test_who_wastes_processor_time_keeps_nobody_else_waiting(self):
         def tries(who, source):
             return self.node.client(who.token).post(PROGRAMS + "incoming/try", {"source": source, "text": "hey"})

@@ -124,6 +124,7 @@ class SameWords(FacadeTest):
                 b.say("use fresh%d" % n)
                 self.assertIn(b.say("peek-ready")[-1], (b"z" * 5000, "NOT_FOUND"))
 
+    @pytest.mark.needs("time")
     def test_what_a_connection_may_have_is_bounded(self):
         with Beanstalk(self.facade_port) as b:
             b.socket.sendall(b"".join(b"watch bounded%d\r\n" % n for n in range(1000)))

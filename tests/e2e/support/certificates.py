@@ -17,7 +17,7 @@ class Certificates:
 
     def __init__(self):
         self.dir = tempfile.TemporaryDirectory(prefix="belfry-")
-        self.make("ca", "-x509", "-days", "100", "-subj", "/CN=test")
+        self.make("ca", "-x509", "-days", "100", "-subj", "/CN=test", "-addext", "keyUsage=critical,keyCertSign,cRLSign")
 
     def path(self, name):
         return os.path.join(self.dir.name, name)
