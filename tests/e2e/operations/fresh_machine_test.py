@@ -22,7 +22,10 @@ printf 'registry=%s\ncafile=/home/ada/registry.pem\n' "$(npm config get registry
 mkdir "root/home/ada/$folder"
 git -C "$ROOT" archive HEAD | tar -xC "root/home/ada/$folder"
 chown -R 1000:1000 root/home/ada
-services() { find root/etc -path '*/systemd/*.wants/*' -o -path '*/rc?.d/S*' -o -path '*/init.d/*' | sort; }
+# procps is part of every bootable Debian. Its script applies sysctl.conf, and leaves nothing running.
+services() {
+    find root/etc ! -name '*procps' \( -path '*/systemd/*.wants/*' -o -path '*/rc?.d/S*' -o -path '*/init.d/*' \) | sort
+}
 services >services-before
 "${restricted[@]}" chroot --userspec=1000:1000 root env -i -C "/home/ada/$folder" HOME=/home/ada PATH=/usr/bin \
     bash -eo pipefail -c "$commands" | tee output
@@ -33,11 +36,12 @@ SETTINGS = ("BELFRY_SIGNUP=closed BELFRY=/none AT_GATEWAY=1 SEED=x PYTEST_ADDOPT
             "TZ=Asia/Kathmandu https_proxy=http://127.0.0.1:1 ALL_PROXY=http://127.0.0.1:1")
 
 
-def follow_readme(folder, debian, variables, before=""):
+def follow_readme(folder, debian, variables, before="", busy_loops=0):
     """tools/test runs beside the tour's cluster, which must still have its data afterwards."""
     commands = "\n".join([
         'test -z "$(command -v git micromamba cc python3)"', before, "tools/up",
         *blocks("README.md", "A five-minute tour"), "touch built",
+        *["while :; do :; done >/dev/null 2>&1 &"] * busy_loops,  # they end with the pid namespace
         f"(umask 077; ulimit -S -n 1024; {SETTINGS} tools/test)",
         "echo compiled again: $(find build/belfry build/*/*.a -newer built ! -name '*support*')",
         "curl -fsS $api/reminders -H \"$auth\" | jq '.items[].title'", "tools/down --wipe >/dev/null",
@@ -58,5 +62,6 @@ def test_debian_12(tmp_path):
 def test_debian_13_in_an_unprivileged_container(tmp_path):
     """The kernel allows no user namespace inside a chroot, and every other kind needs CAP_SYS_ADMIN."""
     variables = "folder='my belfry' shm=64m restricted=(setpriv --bounding-set -sys_admin,-net_admin,-sys_nice)"
-    lacks = follow_readme(tmp_path, 13, variables, "if unshare --user true || sudo unshare --net true; then exit 1; fi")
+    lacks = follow_readme(tmp_path, 13, variables, "if unshare --user true || sudo unshare --net true; then exit 1; fi",
+                          busy_loops=2)
     assert "Debian 12" in lacks and "/dev/shm" in lacks and "namespaces" in lacks

@@ -124,7 +124,8 @@ containerfile() {
 }
 
 fresh() {
-    step "fresh Debian $1" as_root "${PYTEST[@]}" tests/e2e/operations/fresh_machine_test.py -k "debian_$1"
+    BELFRY_SLOW=2 step "fresh Debian $1" \
+        as_root "${PYTEST[@]}" tests/e2e/operations/fresh_machine_test.py -k "debian_$1"
 }
 
 simulator() {

@@ -13,12 +13,12 @@ unit_tests() {
 
 run_default_tier() {
     # The end-to-end tests wait much of the time, and the unit tests use what they leave.
-    local workers=$((CORES < 2 ? 4 : 8)) jobs=$(((CORES + 1) / 2))
+    local workers=$((CORES < 2 ? 4 : 8))
     step "end-to-end tests" portable BELFRY="$PWD/build/belfry" BELFRY_SLOW=4 "${PYTEST[@]}" --durations=20 \
         --dist loadgroup -n "$workers" -m "not needs and $SHORT" tests/e2e &
     step "build unit tests" cmake --build build -j "$CORES" --target unit_tests
     if grep -qx "build unit tests" "$LOGS/passed"; then
-        step "unit tests" unit_tests build "$jobs"
+        step "unit tests" unit_tests build "$CORES"
     fi
     wait
 }
