@@ -9,6 +9,7 @@
 #include "node/core/sealed.h"
 #include "node/core/upgrade.h"
 #include "node/data/rejoin.h"
+#include "node/exec/command_costs.h"
 #include "node/exec/wait.h"
 #include "node/exec/watch.h"
 #include "node/membership/members.h"
@@ -40,6 +41,7 @@ static void take_notice(struct partition *partition, const struct notice *notice
 static void carried_out(struct partition *partition, const struct outcome *outcome)
 {
     metrics_command(partition->node->metrics, outcome->kind, outcome->op, outcome->err);
+    command_costs_add(partition->node, partition->number, outcome);
     for (size_t i = 0; i < outcome->notices_len; i++) {
         take_notice(partition, &outcome->notices[i]);
     }

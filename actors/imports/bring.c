@@ -1,4 +1,4 @@
-/* POST /v1/cluster/products/{product}/things: a plan for each thing, then one command for each partition. */
+/* POST /v1/cluster/products/{product}/things: a plan for each thing, then commands for each partition. */
 #include <stdio.h>
 
 #include "actors/imports/inner.h"
@@ -9,6 +9,9 @@ const struct field bring_fields[] = {FIELD_ENUM(1, bring_in, product, product_na
                                      FIELDS_NAMED("Import")};
 
 enum { BRING_BEFORE = 2, BRING_TAKE, BRING_TAKEN, BRING_AFTER }; /* rows of bring_steps */
+enum {
+    TAKE_BYTES = 1024 * 1024
+}; /* a command ends with the record that reaches this, well below LIMIT_COMMAND_BYTES */
 
 static enum err bring_read(struct procedure *p)
 {
@@ -71,7 +74,8 @@ static enum err bring_take(struct procedure *p)
     struct bring_state *st = p->state;
     struct buf moves = {0};
     st->partition = 0;
-    for (size_t i = 0; i < st->len; i++) {
+    for (size_t i = 0; i < st->len && moves.len < TAKE_BYTES; i++) {
+        st->take_end = i + 1;
         st->partition = st->partition == 0 ? st->plans[i].partition : st->partition;
         if (st->partition != 0 && st->plans[i].partition == st->partition) {
             field_objects_add(&moves, import_move_fields, &st->plans[i].move);
@@ -94,7 +98,7 @@ static enum err bring_taken(struct procedure *p)
     struct bring_state *st = p->state;
     struct import_out out = {0};
     TRY(field_unpack(import_out_fields, arena_copy(p->arena, buf_bytes(&p->answer.body)), &out));
-    for (struct plan *plan = st->plans; plan < st->plans + st->len; plan++) {
+    for (struct plan *plan = st->plans; plan < st->plans + st->take_end; plan++) {
         struct thing_result result = {0};
         struct bytes item;
         if (plan->partition != st->partition) {

@@ -130,6 +130,7 @@ struct bring_state {
     int64_t newest_ms; /* in the ids of the new accounts */
     size_t at;         /* the next side command of all plans */
     unsigned partition;
+    size_t take_end; /* the command has the partition's plans before this one */
     struct take_in take;
 };
 /* In a step after all partitions were read; plan->thing is set. A refusal is no error. */

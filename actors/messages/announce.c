@@ -3,6 +3,7 @@
 #include "actors/messages/announce.h"
 
 #include "actors/messages/inner.h"
+#include "actors/shared/budget.h"
 #include "actors/shared/push_channel.h"
 #include "actors/spaces/announce.h"
 #include "actors/spaces/notify.h"
@@ -39,6 +40,7 @@ static enum err announce_mentions(struct command_context *ctx, const struct mess
 {
     struct mentioned mentioned;
     TRY(message_mentioned(message, &mentioned));
+    budget_spend(ctx, 8 * mentioned.len); /* access, index rows and the activity of each */
     for (size_t i = 0; i < mentioned.len; i++) {
         const struct told *row = &mentioned.rows[i];
         if (id_eq(row->who, message->channel) || has_row(known, row)) {

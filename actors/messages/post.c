@@ -288,7 +288,7 @@ enum err message_post_reduce(struct command_context *ctx, const void *in, struct
     TRY(expire_nonces(ctx));
     while (coalesced_next(&rest, &caller, &item)) {
         record.len = 0;
-        enum err err = post_one(ctx, channel, &caller, item, &record);
+        enum err err = budget_is_spent(ctx) ? COALESCED_DEFERRED : post_one(ctx, channel, &caller, item, &record);
         coalesced_answer(reply, err, err == OK ? buf_bytes(&record) : BYTES_NONE);
         count += err == OK;
     }

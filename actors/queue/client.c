@@ -165,10 +165,7 @@ enum err client_refuse(struct procedure *p, enum topic_use use)
 enum err client_refuse_group(struct procedure *p)
 {
     const struct client *st = p->state;
-    return st->topic.retain_acked ? reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
-                                                "A topic can have at most %d groups", LIMIT_QUEUE_GROUPS)
-                                  : reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
-                                                "A topic without retain_acked can have at most 1 group");
+    return reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED, "%s", queue_group_limit_text(&st->topic));
 }
 
 unsigned client_some_shard(struct procedure *p)

@@ -75,6 +75,7 @@ enum err delivery_open(struct queue *queue, uint32_t gid, uint64_t smallest, uin
 {
     struct bytes entries;
     TRY(find_row(queue->rows, queue->tid, gid, smallest, id, out, &entries));
+    budget_spend_bytes(queue->ctx, 3 * entries.len); /* read, copied and written */
     out->entries = delivery_room(queue, out->len);
     memcpy(out->entries, entries.ptr, entries.len);
     return OK;

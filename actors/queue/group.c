@@ -34,6 +34,7 @@ enum err queue_open_tid(struct queue *queue, struct command_context *ctx, uint64
     *queue = (struct queue){0};
     TRY(open_state(queue, ctx, tid));
     TRY(rows_get(ctx->rows, TABLE_TOPIC, queue->name, &packed));
+    budget_spend_bytes(ctx, packed.len);
     return field_unpack(topic_fields, arena_copy(ctx->arena, packed), &queue->topic);
 }
 
@@ -135,6 +136,7 @@ enum err queue_group_load(struct queue *queue, uint32_t gid, struct queue_group 
         }
     }
     TRY(queue_group_find(queue->rows, queue->tid, gid, &state, &name));
+    budget_spend(queue->ctx, 3); /* its name and its row, which may be written too */
     *out = add_group(queue, gid, name);
     (*out)->state = state;
     return OK;
@@ -241,7 +243,7 @@ enum err queue_group_end(struct queue *queue, struct queue_group *group)
 
 /* ---- coalesced commands ---- */
 
-static bool is_refusal(enum err err)
+bool queue_is_refusal(enum err err)
 {
     return err == ERR_FORBIDDEN || err == ERR_LIMIT_REACHED || err == ERR_TOPIC_FULL || err == ERR_BAD_REQUEST ||
            err == ERR_IDEMPOTENCY_KEY_REUSE;
@@ -260,11 +262,18 @@ enum err queue_reduce_joined(struct command_context *ctx, const struct coalesced
     if (opened != OK && opened != ERR_NOT_FOUND) {
         return opened;
     }
+    queue.may_defer = true;
+    if (in->continuation.len > 0) {
+        queue.continuation = bytes_of(in->continuation.ptr + 1, in->continuation.len - 1);
+    }
     while (failed == OK && coalesced_next(&rest, &caller, &item)) {
         part.len = 0;
-        enum err err = one(opened == OK ? &queue : NULL, &caller, item, &part);
-        if (err == OK || opened != OK || is_refusal(err)) {
-            coalesced_answer(reply, err, err == OK ? buf_bytes(&part) : BYTES_NONE);
+        enum err err =
+            budget_is_spent(ctx) ? COALESCED_DEFERRED : one(opened == OK ? &queue : NULL, &caller, item, &part);
+        if (err == OK || err == COALESCED_DEFERRED) {
+            coalesced_answer(reply, err, buf_bytes(&part));
+        } else if (opened != OK || queue_is_refusal(err)) {
+            coalesced_answer(reply, err, BYTES_NONE);
         } else {
             failed = err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* all rows of a topic that is there must be there */
         }

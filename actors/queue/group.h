@@ -97,6 +97,9 @@ struct queue {
     unsigned deliveries, looked;    /* receives of this command */
     struct delivery_entry *entries; /* room for those of the delivery at hand */
     size_t entries_cap;
+    /* Of a coalesced command. */
+    bool may_defer;
+    struct bytes continuation; /* of its only item, without the first byte */
     /* Of message_rows.c. */
     struct message_reader reader;
     struct message_run_draft *draft; /* the newest messages, which have no row yet */
@@ -108,13 +111,15 @@ enum err queue_open_tid(struct queue *queue, struct command_context *ctx, uint64
 /* Writes what changed, and wakes who waits if anything may be there for them. */
 enum err queue_save(struct queue *queue) MUST_USE;
 /* A coalesced command (actors/shared/coalesced.h): does what each of its requests asks of the command's topic, and
- * saves it. `one` appends its part of the answer; what it refuses has written nothing. queue is NULL if there is no
- * such topic.
+ * saves it. `one` appends its part of the answer; what it refuses has written nothing. It may defer
+ * the rest of its work. queue is NULL if there is no such topic.
  */
 enum err queue_reduce_joined(struct command_context *ctx, const struct coalesced *in,
                              enum err (*one)(struct queue *queue, const struct caller *caller, struct bytes item,
                                              struct buf *out),
                              struct reply *reply) MUST_USE;
+/* Whether the error of an item leaves its command intact. */
+bool queue_is_refusal(enum err err);
 
 /* Errors: ERR_NOT_FOUND. */
 enum err queue_group_load(struct queue *queue, uint32_t gid, struct queue_group **out) MUST_USE;
@@ -122,6 +127,9 @@ enum err queue_group_named(struct queue *queue, struct bytes name, struct queue_
 enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
 /* The one of that name; made if it is not there yet. Errors: ERR_LIMIT_REACHED. */
 enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_group **out) MUST_USE;
+bool queue_may_add_group(const struct topic *topic, const struct topic_state *state);
+/* Names the limit that a further group would exceed. */
+const char *queue_group_limit_text(const struct topic *topic);
 enum err queue_all_groups(struct queue *queue) MUST_USE;
 /* All that the group remembers ends; its rows are swept. */
 enum err queue_group_end(struct queue *queue, struct queue_group *group) MUST_USE;
@@ -138,6 +146,16 @@ enum err queue_group_find_gid(struct rows *rows, uint64_t tid, struct bytes name
 static inline unsigned queue_extra_work(const struct command_context *ctx, size_t size)
 {
     return size >= LIMIT_QUEUE_MOVE_BYTES && ctx->known >= 3 ? (unsigned)(size / LIMIT_QUEUE_MOVE_BYTES) : 0;
+}
+/* Spends what it takes to find a message's place in a group. */
+static inline void queue_spend_on_group(struct queue *queue, const struct queue_group *group,
+                                        const struct queue_message *message)
+{
+    const struct queue_group_state *state = &group->state;
+    int lookups = ((message->flags & QUEUE_MESSAGE_OUT_OF_ORDER) != 0) + (message->key_hash != 0) +
+                  (state->ready + state->parked + state->waiting > 0) + (state->dead > 0) + (state->marks > 0) +
+                  (state->note_bytes > 0);
+    budget_spend(queue->ctx, (uint64_t)lookups);
 }
 /* Counts a delayed message that is added (by = 1) or removed (-1). */
 void queue_count_delayed(struct topic_state *state, uint64_t id, size_t size, int by);
@@ -185,6 +203,9 @@ bool queue_message_has_expired(const struct queue *queue, const struct queue_mes
 struct reclaim_goal {
     uint64_t count, bytes;         /* needed */
     uint64_t count_max, bytes_max; /* wanted, if the command has time left */
+    uint64_t budget_start;         /* for budget_is_spent_since */
+    bool ignores_budget;
+    unsigned *looks; /* optional: counts toward LIMIT_RECLAIM_LOOKS over several commands */
 };
 /* Erases, from the oldest on, what all groups are through with, up to the goal. Of the others each is looked at once;
  * it goes when it is through with. */

@@ -243,7 +243,8 @@ static enum err kick_all_delayed(struct queue *queue, struct queue_group *group,
     struct job_delayed *all;
     size_t len;
     TRY(job_all_delayed(queue, group, &all, &len));
-    for (size_t i = 0; i < len && *count < most && queue->moves < LIMIT_QUEUE_DUE_MOVES; i++) {
+    for (size_t i = 0; i < len && *count < most && queue->moves < LIMIT_QUEUE_DUE_MOVES && !budget_is_spent(queue->ctx);
+         i++) {
         TRY(all[i].number != 0 ? kick_waiting(queue, group, all[i].number)
                                : kick_delayed(queue, group, all[i].message, all[i].delay_ms, JOB_EVENT_KICK_DELAYED));
         (*count)++;
@@ -269,7 +270,7 @@ enum err job_first_dead(struct queue *queue, const struct queue_group *group, ui
 
 static enum err kick_dead(struct queue *queue, struct queue_group *group, int64_t most, int64_t *count)
 {
-    for (; *count < most && group->state.dead > 0; (*count)++) {
+    for (; *count < most && group->state.dead > 0 && !budget_is_spent(queue->ctx); (*count)++) {
         uint64_t number;
         TRY(job_first_dead(queue, group, &number));
         TRY(queue_settle_dead(queue, group, DEAD_REDRIVE, number));

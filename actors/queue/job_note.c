@@ -92,6 +92,7 @@ static enum err forget(struct queue *queue, struct queue_group *group, uint64_t 
     }
     group->state.note_bytes -= row.len;
     group->changed = true;
+    budget_spend_bytes(queue->ctx, row.len);
     queue->moves += queue_extra_work(queue->ctx, row.len);
     return rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
 }

@@ -340,7 +340,7 @@ static enum err settle_this(struct queue *queue, struct queue_group *group, cons
 
 static enum err all_dead(struct queue *queue, struct queue_group *group, const struct dead_ask *in, int64_t *out)
 {
-    for (*out = 0; *out < in->max; (*out)++) {
+    for (*out = 0; *out < in->max && !budget_is_spent(queue->ctx); (*out)++) {
         uint64_t number;
         if (queue->ctx->known >= 3 &&
             queue->moves >= LIMIT_QUEUE_DUE_ALONE) { /* large messages: the procedure asks again */

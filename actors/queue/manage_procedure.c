@@ -508,8 +508,10 @@ static enum err dead_send(struct procedure *p, enum dead_verb verb, int64_t most
     return OK;
 }
 
-/* Those that are named and in the partition at hand. */
-static enum err named(struct procedure *p, const struct redrive_in *in, size_t *out_len)
+enum { REDRIVE_IDS_STEP = 64 }; /* in one command: each may name a large message */
+
+/* Sets st->item to those that are named and in the partition at hand. */
+static enum err named(struct procedure *p, const struct redrive_in *in)
 {
     struct client *st = p->state;
     struct bytes *list;
@@ -530,8 +532,7 @@ static enum err named(struct procedure *p, const struct redrive_in *in, size_t *
             buf_add(&numbers, &id, sizeof id);
         }
     }
-    *out_len = numbers.len;
-    DEAD(ids, arena_copy(p->arena, buf_bytes(&numbers)));
+    st->item = arena_copy(p->arena, buf_bytes(&numbers));
     buf_free(&numbers);
     return OK;
 }
@@ -539,11 +540,16 @@ static enum err named(struct procedure *p, const struct redrive_in *in, size_t *
 static enum err redrive_send(struct procedure *p)
 {
     const struct redrive_in *in = p->in;
-    const struct client *st = p->state;
+    struct client *st = p->state;
     bool given = FIELD_HAS(redrive_in_fields, in, struct redrive_in, ids);
     int64_t max = FIELD_HAS(redrive_in_fields, in, struct redrive_in, max) ? in->max : LIMIT_REDRIVE;
     size_t len = 1;
-    TRY(given ? named(p, in, &len) : OK);
+    if (given) {
+        TRY(st->item.len == 0 ? named(p, in) : OK);
+        len = MIN(st->item.len, REDRIVE_IDS_STEP * sizeof(uint64_t));
+        DEAD(ids, bytes_of(st->item.ptr, len));
+        st->item = len < st->item.len ? bytes_of(st->item.ptr + len, st->item.len - len) : BYTES_NONE;
+    }
     /* Of those named, none may be there: how many it has is asked all the same. */
     return dead_send(p, DEAD_REDRIVE, len == 0 ? 0 : given ? LIMIT_QUEUE_DUE_MOVES : max - st->count);
 }
@@ -567,7 +573,7 @@ static enum err dead_sent(struct procedure *p, bool again, int64_t max)
         st->at = (st->tries++ == 0 ? (uint64_t)(done.count + done.left) : st->at) - (uint64_t)done.count;
     }
     /* Those that were there at first: what comes back meanwhile is for another time. */
-    if (again && done.left > 0 && done.count > 0 && st->count < max && (int64_t)st->at > 0) {
+    if (st->item.len > 0 || (again && done.left > 0 && done.count > 0 && st->count < max && (int64_t)st->at > 0)) {
         procedure_goto(p, EACH_SEND);
         return OK;
     }

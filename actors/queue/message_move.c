@@ -181,8 +181,11 @@ static enum err send_batch(struct queue *queue, struct queue_group *group, struc
                            int64_t *out_pause_ms)
 {
     const int64_t batch = move->rate_limit > 0 ? MIN(MAX(move->rate_limit / BATCHES_PER_S, 1), BATCH_MAX) : BATCH_MAX;
+    const uint64_t budget_start = queue->ctx->spent;
     const unsigned work_max = queue->moves + BATCH_WORK;
-    for (int64_t sent = 1; sent <= batch && move->status == MOVE_RUNNING && queue->moves < work_max; sent++) {
+    for (int64_t sent = 1; sent <= batch && move->status == MOVE_RUNNING && queue->moves < work_max &&
+                           !budget_is_spent_since(queue->ctx, budget_start);
+         sent++) {
         struct taken taken;
         bool more;
         enum err err = receive_take(queue, group, &taken, &more);

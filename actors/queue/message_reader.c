@@ -41,11 +41,12 @@ struct found_row {
     struct bytes value;
 };
 
-static enum err find_row(const struct message_reader *reader, uint64_t from, struct found_row *out)
+static enum err find_row(struct message_reader *reader, uint64_t from, struct found_row *out)
 {
     struct queue_key key = queue_message_key(reader->tid, from);
     struct bytes found;
     TRY(queue_seek_ge(reader->rows, TABLE_QUEUE_MESSAGE, &key, sizeof reader->tid, &found, &out->value));
+    reader->bytes_read += out->value.len;
     return message_row_parse(found, &out->number, &out->type);
 }
 
@@ -73,6 +74,7 @@ static enum err load_run(struct message_reader *reader, struct found_row row)
         TRY(run_marks_read(row.value, &reader->marks));
         enum err err = rows_get(reader->rows, TABLE_QUEUE_MESSAGE, key_of(&key), &row.value);
         TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err);
+        reader->bytes_read += row.value.len;
     }
     TRY(message_run_read(keep_row(reader, row.value), &run));
     if (run.first > row.number || row.number - run.first != run.count - 1) {

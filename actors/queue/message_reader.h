@@ -30,6 +30,7 @@ struct message_reader {
     struct arena *arena; /* set it if rows are written between reads: the run is then a copy */
     uint8_t *copy;
     size_t copy_cap;
+    size_t bytes_read;      /* from rows; the owner may reset it */
     struct message_run run; /* count 0: none */
     struct run_marks marks; /* of that run; zeros: it has none */
 };

@@ -87,18 +87,26 @@ static bool is_drafted(const struct queue *queue, uint64_t number)
     return draft != NULL && number >= draft->first && number - draft->first < draft->count;
 }
 
+/* Every read verifies a whole row. One for an erased message reads the next. */
+static enum err spend_on_read(struct queue *queue, enum err err)
+{
+    budget_spend_bytes(queue->ctx, queue->reader.bytes_read);
+    queue->reader.bytes_read = 0;
+    return err;
+}
+
 enum err queue_message_load(struct queue *queue, uint64_t number, struct queue_message *out)
 {
     if (is_drafted(queue, number)) {
         *out = message_run_draft_get(queue->draft, (unsigned)(number - queue->draft->first));
         return OK;
     }
-    return message_reader_get(reader_of(queue), number, out);
+    return spend_on_read(queue, message_reader_get(reader_of(queue), number, out));
 }
 
 enum err queue_message_seek(struct queue *queue, uint64_t from, uint64_t *out_number, struct queue_message *out)
 {
-    enum err err = message_reader_seek(reader_of(queue), from, out_number, out);
+    enum err err = spend_on_read(queue, message_reader_seek(reader_of(queue), from, out_number, out));
     if (err != ERR_NOT_FOUND || queue->draft == NULL || queue->draft->count == 0) {
         return err;
     }

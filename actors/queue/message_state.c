@@ -150,6 +150,7 @@ enum err queue_group_pend(struct queue *queue, struct queue_group *group, uint64
 {
     struct queue_key key = number_key(queue, group, ROW_PENDING, number);
     TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(pending, sizeof *pending)));
+    budget_spend(queue->ctx, 4);
     group->changed = true;
     switch ((enum pending_state)pending->state) {
     case PENDING_READY:
@@ -189,6 +190,7 @@ enum err queue_group_pending(struct queue *queue, struct queue_group *group, uin
 enum err queue_group_unpend(struct queue *queue, struct queue_group *group, uint64_t number,
                             const struct pending *pending)
 {
+    budget_spend(queue->ctx, 4);
     if (parked_run_end(pending) != 0) {
         return parked_run_leave(queue, group, number, pending);
     }

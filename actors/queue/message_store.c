@@ -67,6 +67,7 @@ static enum err forget_priority(struct queue *queue, uint32_t priority)
         enum err err = rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
         TRY(err == ERR_NOT_FOUND ? OK : err);
     }
+    budget_spend(queue->ctx, queue->state.groups);
     queue->state.priorities--;
     return OK;
 }
@@ -265,6 +266,7 @@ static enum err group_lose(struct queue *queue, struct queue_group *group, uint6
     uint64_t *lost = expired ? &group->state.expired : &group->state.dropped;
     bool taken;
     struct pending pending;
+    queue_spend_on_group(queue, group, message);
     TRY(queue_group_has_taken(queue, group, number, message, &taken));
     if (!taken) {
         group->state.passed++;
@@ -325,6 +327,7 @@ static enum err erase_row(struct queue *queue, const struct leaving *leaving)
     queue->state.bytes -= leaving->size;
     queue->changed = true;
     queue->moves += 1 + queue_extra_work(queue->ctx, leaving->size);
+    budget_spend(queue->ctx, leaving->out_of_order || leaving->key_hash != 0 ? 6 : 2);
     TRY(message_rows_erase(queue, leaving->number));
     TRY(queue->state.spans > 0 && leaving->key_hash != 0 ? key_span_forget(queue, leaving->number) : OK);
     TRY(leaving->job ? job_stats_forget(queue, leaving->number) : OK);

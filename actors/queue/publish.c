@@ -52,14 +52,14 @@ static bool is_unique(const struct queue_message *message)
 }
 
 /* The id it was published under within the window; 0: it was not. */
-static enum err find_duplicate(struct queue *queue, const struct publish_head *head,
+static enum err find_duplicate(struct queue *queue, struct unique_cache *cache, const struct publish_head *head,
                                const struct queue_message *message, uint64_t *out)
 {
     struct dedup_row row;
     struct bytes value;
     *out = 0;
     if (is_unique(message)) {
-        return unique_find(queue, head->dedup, out);
+        return unique_find(queue, cache, head->dedup, out);
     }
     if (!dedups(queue, head)) {
         return OK;
@@ -130,8 +130,8 @@ enum err queue_release_dedup_ids(struct queue *queue)
 /* ---- what a request needs of the topic ---- */
 
 struct need {
-    uint64_t count; /* messages; one whose dedup_id comes twice in the request counts twice */
-    uint64_t bytes;
+    struct room_need room; /* a message whose dedup_id comes twice in the request counts twice */
+    struct unique_cache uniques;
     size_t priorities_len;
     uint32_t priorities[LIMIT_PRIORITIES]; /* priorities that the topic has no lane for */
 };
@@ -165,13 +165,15 @@ static enum err count_need(struct queue *queue, struct bytes rest, struct need *
 {
     struct publish_head head;
     struct queue_message message;
-    need->count = need->bytes = need->priorities_len = 0;
+    need->room = (struct room_need){0};
+    need->uniques.len = need->priorities_len = 0;
     while (publish_next(&rest, &head, &message)) {
         uint64_t duplicate;
-        TRY(find_duplicate(queue, &head, &message, &duplicate));
+        TRY(find_duplicate(queue, &need->uniques, &head, &message, &duplicate));
         if (duplicate == 0) { /* what was published already needs no room */
-            need->count++;
-            need->bytes += head.len;
+            need->room.count++;
+            need->room.bytes += head.len;
+            need->room.has_unique_ids |= is_unique(&message);
             TRY(message.lease_s > 0 ? OK : count_priority(queue, need, message.priority)); /* a job's gives way */
         }
     }
@@ -231,10 +233,10 @@ static enum err publish_new(struct queue *queue, const struct caller *caller, co
     return put_delayed(queue, caller, &message);
 }
 
-static enum err publish_one(struct queue *queue, const struct caller *caller, const struct publish_head *head,
-                            const struct queue_message *message, uint64_t *out_id)
+static enum err publish_one(struct queue *queue, struct unique_cache *cache, const struct caller *caller,
+                            const struct publish_head *head, const struct queue_message *message, uint64_t *out_id)
 {
-    TRY(find_duplicate(queue, head, message, out_id));
+    TRY(find_duplicate(queue, cache, head, message, out_id));
     if (*out_id != 0) {
         queue->state.duplicates++;
         queue->changed = true;
@@ -263,6 +265,12 @@ static void add_run(struct id_run *run, uint64_t id, struct buf *out)
     *run = (struct id_run){id, 1};
 }
 
+/* Whether the command only goes on making room for its item, which it lacks. */
+static bool is_room_step(const struct queue *queue, struct bytes item)
+{
+    return item.len == 0 && queue->continuation.len > 0;
+}
+
 /* A request: what may refuse it is looked at first. */
 static enum err publish(struct queue *queue, const struct caller *caller, struct bytes all, struct buf *out)
 {
@@ -275,14 +283,17 @@ static enum err publish(struct queue *queue, const struct caller *caller, struct
     if (!topic_allows(&queue->topic, caller, USE_PUBLISH)) {
         return ERR_FORBIDDEN;
     }
+    if (is_room_step(queue, all)) {
+        return queue_resume_room(queue, out);
+    }
     if (!publish_check(all, queue->ctx->known)) {
         return ERR_BAD_REQUEST;
     }
     TRY(count_need(queue, all, &need));
-    TRY(queue_make_room(queue, need.count, need.bytes));
+    TRY(queue_make_room(queue, need.room, out));
     while (publish_next(&rest, &head, &message)) {
         uint64_t id = 0;
-        TRY(publish_one(queue, caller, &head, &message, &id));
+        TRY(publish_one(queue, &need.uniques, caller, &head, &message, &id));
         add_run(&run, id, out);
     }
     if (run.count > 0) {
@@ -294,6 +305,30 @@ static enum err publish(struct queue *queue, const struct caller *caller, struct
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
     return queue_reduce_joined(ctx, in, publish, reply);
+}
+
+enum err publish_now(struct command_context *ctx, const struct caller *caller, struct bytes item, enum err *out_refusal,
+                     uint64_t *out_id)
+{
+    const struct caller publisher = {.account = caller->account, .role = caller->role};
+    struct queue queue;
+    struct buf runs = {0};
+    struct id_run run = {0};
+    *out_id = 0;
+    *out_refusal = queue_open(&queue, ctx, ctx->key);
+    if (*out_refusal != OK) {
+        return *out_refusal == ERR_NOT_FOUND ? OK : *out_refusal;
+    }
+    *out_refusal = publish(&queue, &publisher, item, &runs);
+    if (runs.len >= sizeof run) {
+        memcpy(&run, runs.ptr, sizeof run);
+    }
+    *out_id = run.first;
+    buf_free(&runs);
+    if (*out_refusal != OK && !queue_is_refusal(*out_refusal)) {
+        return *out_refusal == ERR_NOT_FOUND ? ERR_CORRUPT : *out_refusal; /* a row of the topic is missing */
+    }
+    return queue_save(&queue);
 }
 
 /* ---- with an Idempotency-Key ---- */
@@ -374,12 +409,13 @@ static void count_duplicates(struct queue *queue, struct bytes runs)
     queue->changed = true;
 }
 
-/* Checks the caller, and takes the head off the item. */
+/* Checks the caller, and takes the head off the item. A room step ends here, deferred. */
 static enum err take_key_head(struct queue *queue, const struct caller *caller, struct bytes *item, void *head,
-                              size_t size)
+                              size_t size, struct buf *out)
 {
     TRY(queue != NULL ? OK : ERR_NOT_FOUND);
     TRY(topic_allows(&queue->topic, caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
+    TRY(is_room_step(queue, *item) ? queue_resume_room(queue, out) : OK);
     TRY(item->len > size ? OK : ERR_BAD_REQUEST);
     memcpy(head, item->ptr, size);
     *item = bytes_of(item->ptr + size, item->len - size);
@@ -407,7 +443,7 @@ static enum err publish_once(struct queue *queue, const struct caller *caller, s
 {
     struct publish_once once;
     struct bytes first;
-    TRY(take_key_head(queue, caller, &item, &once, sizeof once));
+    TRY(take_key_head(queue, caller, &item, &once, sizeof once, out));
     TRY(find_repeat(queue, &once, &first));
     return repeat_or_publish(queue, caller, item, first, &once, 1, out);
 }
@@ -419,7 +455,7 @@ static enum err publish_canonical(struct queue *queue, const struct caller *call
     struct publish_canonical head;
     struct bytes first = BYTES_NONE;
     bool is_reused = false;
-    TRY(take_key_head(queue, caller, &item, &head, sizeof head));
+    TRY(take_key_head(queue, caller, &item, &head, sizeof head, out));
     struct digest key = head.once.key, halves = head.messages;
     memcpy(halves.b, head.once.body.b, HALF_DIGEST);
     const struct publish_once rows[] = {

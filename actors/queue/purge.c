@@ -12,7 +12,7 @@ const struct field topic_purged_fields[] = {COUNT, FIELDS_NAMED("TopicPurged")};
 
 static bool has_time(const struct queue *queue)
 {
-    return queue->moves < LIMIT_QUEUE_DUE_MOVES;
+    return queue->moves < LIMIT_QUEUE_DUE_MOVES && !budget_is_spent(queue->ctx);
 }
 
 /* These go first: one that becomes available meanwhile gets a new number, which `last` then covers. */

@@ -14,8 +14,9 @@ struct pick {
     struct queue_group *group;
     struct delivery_entry *entries;
     size_t len, max, bytes;
-    int64_t visibility_ms;       /* -1: as the message says, or the topic */
-    unsigned looked;             /* messages looked at */
+    int64_t visibility_ms; /* -1: as the message says, or the topic */
+    unsigned looked;       /* messages looked at */
+    uint64_t budget_start;
     uint64_t priorities_from;    /* more urgent lanes have nothing for the group */
     struct queue_message placed; /* of the last SOURCE_PLACE candidate, which was read to find it */
     unsigned parked;             /* one after the other, in their places */
@@ -45,7 +46,7 @@ static bool within_bounds(struct pick *pick)
 {
     struct queue *queue = pick->queue;
     pick->more = pick->looked >= LIMIT_PICK_LOOKS || queue->looked >= LIMIT_RECEIVE_LOOKS ||
-                 queue->deliveries >= LIMIT_DELIVERIES_EACH;
+                 queue->deliveries >= LIMIT_DELIVERIES_EACH || budget_is_spent_since(queue->ctx, pick->budget_start);
     pick->looked++;
     queue->looked++;
     return !pick->more;
@@ -100,9 +101,11 @@ static enum err look_at_priorities(struct pick *pick, struct candidate *best)
         key.len = prefix;
         key_u32(&key, (uint32_t)priority);
         enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE, &key, prefix, &found, &value);
-        if (err != OK) {
-            return err == ERR_NOT_FOUND ? OK : err;
+        if (err == ERR_NOT_FOUND) {
+            break;
         }
+        TRY(err);
+        budget_spend(queue->ctx, 3);
         priority = key_read_u32(found.ptr + prefix);
         key.len = prefix;
         key_u32(&key, (uint32_t)priority);
@@ -116,6 +119,7 @@ static enum err look_at_priorities(struct pick *pick, struct candidate *best)
         }
         TRY(err == ERR_NOT_FOUND ? OK : err);
     }
+    pick->priorities_from = UINT64_MAX; /* no lane gains a message during a receive */
     return OK;
 }
 
@@ -239,6 +243,7 @@ static enum err take_fresh(struct pick *pick, const struct candidate *candidate,
     size_t size = queue_message_bytes(message);
     uint64_t key_hash = message->key_hash;
     struct queue_message copy = *message;
+    budget_spend(pick->queue->ctx, key_hash != 0 ? 4 : 0);
     TRY(queue_group_must_wait(pick->queue, pick->group, candidate->number, &copy, &waits));
     if (expired && !waits) { /* else later ones of its key would not know what it waited for */
         weigh(pick, size);
@@ -305,6 +310,7 @@ static enum err take(struct pick *pick, const struct candidate *candidate)
 
 static enum err pick_all(struct pick *pick)
 {
+    pick->budget_start = pick->queue->ctx->spent;
     while (pick->len < pick->max && !pick->full && within_bounds(pick)) {
         struct candidate candidate;
         TRY(next_candidate(pick, &candidate));
@@ -336,13 +342,25 @@ static enum err deliver(struct pick *pick, uint64_t consumer, struct received *o
     return delivery_put_new(queue, pick->group, &delivery);
 }
 
+bool queue_may_add_group(const struct topic *topic, const struct topic_state *state)
+{
+    return state->groups < (topic->retain_acked ? LIMIT_QUEUE_GROUPS : 1U);
+}
+
+const char *queue_group_limit_text(const struct topic *topic)
+{
+    _Static_assert(LIMIT_QUEUE_GROUPS == 100, "the text names it");
+    return topic->retain_acked ? "A topic can have at most 100 groups"
+                               : "A topic without retain_acked can have at most 1 group";
+}
+
 enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_group **out)
 {
     enum err err = queue_group_named(queue, name, out);
     if (err != ERR_NOT_FOUND) {
         return err;
     }
-    if (queue->state.groups >= LIMIT_QUEUE_GROUPS || (!queue->topic.retain_acked && queue->state.groups > 0)) {
+    if (!queue_may_add_group(&queue->topic, &queue->state)) {
         return ERR_LIMIT_REACHED;
     }
     return queue_group_new(queue, name, out);

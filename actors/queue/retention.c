@@ -42,6 +42,7 @@ static enum err claim_of(struct queue *queue, struct queue_group *group, uint64_
 {
     bool taken;
     *out = CLAIM_UNTAKEN;
+    queue_spend_on_group(queue, group, message);
     TRY(queue_group_has_taken(queue, group, number, message, &taken));
     return taken ? claim_of_taken(queue, group, number, out) : OK;
 }
@@ -218,6 +219,7 @@ static enum err expire_pending(struct queue *queue, struct queue_group *group, u
     if (group->state.ready + group->state.waiting == 0) {
         return OK;
     }
+    budget_spend(queue->ctx, 1);
     enum err err = queue_group_pending(queue, group, number, &pending);
     if (err != OK || pending.state == PENDING_PARKED || pending.redriven != 0) {
         return err == ERR_NOT_FOUND ? OK : err;
@@ -329,6 +331,7 @@ static enum err mark_up_to(struct queue *queue, struct queue_group *group, uint6
         TRY(delivery_update(queue, group, &delivery));
         group->flight_id = id + 1;
         *looks += (unsigned)delivery.len;
+        budget_spend(queue->ctx, delivery.len);
     }
     return OK;
 }
@@ -382,12 +385,14 @@ static bool has_met(const struct queue *queue, const struct reclaim_goal *goal, 
 enum err queue_reclaim(struct queue *queue, struct reclaim_goal goal)
 {
     const uint64_t bytes = queue->state.bytes;
-    unsigned looks = 0;
+    const unsigned earlier_looks = goal.looks != NULL ? *goal.looks : 0;
+    unsigned looks = earlier_looks;
     TRY(queue_all_groups(queue));
     begin_anew(queue);
     resume_marking(queue);
     for (uint64_t n = 0; !has_met(queue, &goal, n, bytes - queue->state.bytes) && looks < LIMIT_RECLAIM_LOOKS &&
-                         queue_may_reclaim(queue);) {
+                         queue_may_reclaim(queue) &&
+                         (goal.ignores_budget || !budget_is_spent_since(queue->ctx, goal.budget_start));) {
         bool free;
         enum err err = sweep_one(queue, false, &looks, &free);
         if (err == ERR_NOT_FOUND) {
@@ -398,7 +403,10 @@ enum err queue_reclaim(struct queue *queue, struct reclaim_goal goal)
         TRY(err);
         n += free;
     }
-    queue->moves += looks / LOOKS_A_MOVE;
+    queue->moves += (looks - earlier_looks) / LOOKS_A_MOVE;
+    if (goal.looks != NULL) {
+        *goal.looks = looks;
+    }
     return OK;
 }
 
@@ -427,7 +435,7 @@ enum err queue_erase_finished(struct queue *queue, uint64_t end, bool *out_more)
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
-        *out_more = queue->moves + looks >= LIMIT_QUEUE_DUE_MOVES;
+        *out_more = queue->moves + looks >= LIMIT_QUEUE_DUE_MOVES || budget_is_spent(queue->ctx);
     }
     return OK;
 }

@@ -174,6 +174,7 @@ enum err routing_slip_settle_returned(struct queue *queue, struct queue_group *g
         return ERR_CORRUPT;
     }
     size_t len = value.len - sizeof(struct dead);
+    budget_spend_bytes(queue->ctx, 2 * len);
     if (in->verb == DEAD_REDRIVE && is_full(queue, len)) {
         return ERR_NOT_FOUND; /* it stays where it is, and is asked for again */
     }
@@ -193,7 +194,7 @@ enum err routing_slip_settle_returned(struct queue *queue, struct queue_group *g
 enum err routing_slip_all_returned(struct queue *queue, struct queue_group *group, const struct dead_ask *in,
                                    int64_t *count)
 {
-    for (; *count < in->max && group->state.returned > 0; (*count)++) {
+    for (; *count < in->max && group->state.returned > 0 && !budget_is_spent(queue->ctx); (*count)++) {
         struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_RETURNED);
         struct bytes found, value;
         enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value);
@@ -236,7 +237,7 @@ static enum err take_in(struct command_context *ctx, const struct parcel *parcel
     if (right != ctx->partition && message.key_hash != 0) { /* sent by who did not know how wide it is */
         return send(ctx, right, SLIP, parcel);
     }
-    enum err room = queue_make_room(&queue, 1, parcel->image.len);
+    enum err room = queue_make_room(&queue, (struct room_need){.count = 1, .bytes = parcel->image.len}, NULL);
     if (room == ERR_TOPIC_FULL) {
         TRY(queue_save(&queue));
     }

@@ -1,5 +1,7 @@
 /* DO_RUN_DUE: what is due in a partition: leases that ended, delays that are over, what is too old, what was deleted.
  */
+#include <sys/param.h>
+
 #include "actors/queue/capacity.h"
 #include "actors/queue/client.h"
 #include "actors/queue/dead_letter_topic.h"
@@ -42,6 +44,7 @@ struct due_run {
     struct queue queue; /* of the topic that the rows at hand are about */
     bool open;
     unsigned moves, most; /* until now, and of all; a little more where one thing takes several */
+    uint64_t counted;     /* of ctx->spent: what `moves` includes */
     struct budget {
         uint64_t who;
         unsigned moves, share;
@@ -76,10 +79,21 @@ static void moved(struct due_run *run, unsigned moves)
     run->at_work->moves += moves;
 }
 
+/* Converts what was spent since the last call. A move counts for more if it concerns many groups. */
+static unsigned take_spent_moves(struct due_run *run)
+{
+    enum { UNITS_PER_MOVE = BUDGET_UNITS / LIMIT_QUEUE_DUE_MOVES };
+    uint64_t units = run->ctx->spent - run->counted;
+    run->counted = run->ctx->spent;
+    return run->ctx->known >= BUDGET_SINCE ? (unsigned)(units / UNITS_PER_MOVE) : 0;
+}
+
+/* Reads alone do not count yet, so that the smallest share still gets one move done. */
 static void count(struct due_run *run)
 {
-    if (run->open) {
-        moved(run, run->queue.moves);
+    if (run->open && run->queue.moves > 0) {
+        unsigned spent = take_spent_moves(run);
+        moved(run, MAX(run->queue.moves, spent));
         run->queue.moves = 0;
     }
 }
@@ -214,7 +228,8 @@ static enum err room_is_made(struct due_run *run)
         return shrink(run);
     }
     TRY(queue_room_at(queue, 0));
-    TRY(must(queue_reclaim(queue, (struct reclaim_goal){.count_max = LIMIT_RECLAIM_STEP})));
+    TRY(must(
+        queue_reclaim(queue, (struct reclaim_goal){.count_max = LIMIT_RECLAIM_STEP, .budget_start = run->ctx->spent})));
     queue->moves++;
     return kept > queue->state.retained || !queue_may_reclaim(queue) ? OK : queue_room_at(queue, run->ctx->now_ms);
 }
@@ -392,6 +407,8 @@ static enum err due(struct due_run *run, struct bytes time)
         return sweep(run, time);
     }
     enum err err = due_of_topic(run, time);
+    count(run);
+    moved(run, take_spent_moves(run));
     if (err != ERR_NOT_FOUND) {
         return err;
     }

@@ -196,6 +196,15 @@ static bool is_whole(struct bytes item, unsigned known)
     return rest.len == 0;
 }
 
+/* The results so far become the continuation. */
+static enum err defer_rest(struct buf *results)
+{
+    buf_add_char(results, 0);
+    memmove(results->ptr + 1, results->ptr, results->len - 1);
+    results->ptr[0] = RESUME_WITH_ITEM;
+    return COALESCED_DEFERRED;
+}
+
 enum err settle_item(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
 {
     struct settle_ask ask;
@@ -213,8 +222,18 @@ enum err settle_item(struct queue *queue, const struct caller *caller, struct by
     struct bytes rest = bytes_of(name.ptr + name.len, item.len - sizeof ask - name.len);
     struct settle_one one;
     struct bytes image;
-    while (settle_next(&rest, &one, &image)) {
+    const uint64_t budget_start = queue->ctx->spent;
+    for (size_t i = 0; settle_next(&rest, &one, &image); i++) {
         enum settle_result settled;
+        if (i < queue->continuation.len) {
+            buf_add(out, queue->continuation.ptr + i, 1);
+            continue;
+        }
+        if (budget_is_spent_since(queue->ctx, budget_start)) {
+            TRY(close_delivery(queue, &open));
+            return defer_rest(out);
+        }
+        budget_spend(queue->ctx, 2);
         TRY(settle_one(queue, &ask, name, &one, image, &open, &settled));
         buf_add_char(out, (char)settled);
     }
@@ -250,17 +269,19 @@ enum err left_reduce(struct command_context *ctx, const void *raw, struct reply 
     struct queue_group *group;
     uint64_t smallest, id;
     enum err err = OK;
-    (void)reply;
     TRY(queue_open(&queue, ctx, ctx->key));
     if (!topic_allows(&queue.topic, &ctx->caller, USE_CONSUME)) {
         return ERR_FORBIDDEN;
     }
     TRY(queue_group_named(&queue, in->group, &group));
-    while (queue.moves < LIMIT_QUEUE_DUE_MOVES &&
+    while (queue.moves < LIMIT_QUEUE_DUE_MOVES && !budget_is_spent(ctx) &&
            (err = consumer_first(&queue, group, (uint64_t)in->consumer, &smallest, &id)) == OK) {
         err = take_back(&queue, group, smallest, id);
         TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err);
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
+    if (budget_is_spent(ctx)) {
+        buf_add_char(&reply->body, 1); /* any body asks for the command again */
+    }
     return queue_save(&queue);
 }

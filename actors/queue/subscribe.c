@@ -153,7 +153,7 @@ static enum err left_send(struct procedure *p)
 static enum err left_sent(struct procedure *p)
 {
     struct client *st = p->state;
-    st->shard++;
+    st->shard += p->err != OK || p->answer.body.len == 0; /* else it holds more there */
     procedure_goto(p, LEFT_SEND);
     return OK;
 }

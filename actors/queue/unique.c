@@ -27,17 +27,40 @@ static enum err find_holder(struct queue *queue, const uint8_t digest[UNIQUE_DIG
     return OK;
 }
 
-enum err unique_find(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t *out_id)
+static enum err look_up(struct queue *queue, struct unique_cache *cache, uint64_t id, bool *out_is_unfinished)
 {
+    const uint64_t spent = queue->ctx->spent;
     struct job_found job;
+    for (size_t i = 0; i < cache->len; i++) {
+        if (cache->ids[i] == id) {
+            *out_is_unfinished = cache->is_unfinished[i];
+            return OK;
+        }
+    }
+    TRY(job_find(queue, NULL, id, &job));
+    if (job.state == JOB_DELAYED) {
+        budget_spend_bytes(queue->ctx, queue_message_bytes(&job.message));
+        *out_is_unfinished = true;
+    } else {
+        TRY(queue_is_unfinished(queue, job.number, &job.message, out_is_unfinished));
+    }
+    if (queue->ctx->spent - spent > 1 && cache->len < LIMIT_BATCH) {
+        cache->ids[cache->len] = id;
+        cache->is_unfinished[cache->len++] = *out_is_unfinished;
+    }
+    return OK;
+}
+
+enum err unique_find(struct queue *queue, struct unique_cache *cache, const uint8_t digest[UNIQUE_DIGEST_BYTES],
+                     uint64_t *out_id)
+{
     bool is_unfinished = true;
     *out_id = 0;
     enum err err = find_holder(queue, digest, out_id);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    TRY(job_find(queue, NULL, *out_id, &job));
-    TRY(job.state == JOB_DELAYED ? OK : queue_is_unfinished(queue, job.number, &job.message, &is_unfinished));
+    TRY(look_up(queue, cache, *out_id, &is_unfinished));
     if (!is_unfinished) {
         *out_id = 0;
     }

@@ -46,6 +46,25 @@ static enum err make_room(struct command_context *ctx, uint64_t tid)
     return OK;
 }
 
+enum { WEBHOOK_GROUP_CHECK_SINCE = 4 }; /* command version */
+
+/* The webhook's first receive must be able to create its group. */
+static enum err check_group(struct command_context *ctx, const struct topic *topic, struct bytes group)
+{
+    struct topic_state state;
+    struct bytes name;
+    uint32_t gid;
+    enum err err = queue_group_find_gid(ctx->rows, (uint64_t)topic->tid, group, &gid);
+    if (err != ERR_NOT_FOUND) {
+        return err;
+    }
+    TRY(topic_state_find(ctx->rows, (uint64_t)topic->tid, &state, &name));
+    if (!queue_may_add_group(topic, &state)) {
+        return context_limit(ctx, ERR_LIMIT_REACHED, "%s", queue_group_limit_text(topic));
+    }
+    return OK;
+}
+
 enum err webhook_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct webhook_ask *in = raw;
@@ -57,6 +76,7 @@ enum err webhook_reduce(struct command_context *ctx, const void *raw, struct rep
     TRY(topic_allows(&topic, &ctx->caller, USE_MANAGE) ? OK : ERR_FORBIDDEN);
     if (in->verb == WEBHOOK_PUT && rows_get(ctx->rows, TABLE_QUEUE_WEBHOOK, key_of(&key), &value) == ERR_NOT_FOUND) {
         TRY(make_room(ctx, (uint64_t)in->tid));
+        TRY(ctx->known >= WEBHOOK_GROUP_CHECK_SINCE ? check_group(ctx, &topic, in->group) : OK);
     }
     context_touch(ctx, topic_watch_id(ctx->key)); /* its consumer is to look at it anew */
     return webhook_change(ctx, TABLE_QUEUE_WEBHOOK, key_of(&key), in, reply);

@@ -120,7 +120,7 @@ static enum err left_send(struct procedure *p)
 
 static enum err left_sent(struct procedure *p)
 {
-    run_of(p)->settle.client.shard++;
+    run_of(p)->settle.client.shard += p->err != OK || p->answer.body.len == 0; /* else it holds more there */
     procedure_goto(p, LEFT_LOOK);
     return OK;
 }
@@ -180,9 +180,26 @@ static enum err look(struct procedure *p)
     return OK;
 }
 
+/* Other groups have taken the place of the webhook's. Only the topic's owner can change that, so the webhook says it.
+ */
+static enum err note_group_limit(struct procedure *p)
+{
+    struct webhook_run *run = run_of(p);
+    const char *reason = queue_group_limit_text(&run->settle.client.topic);
+    *run->errand->again_ms = WEBHOOK_LOOK_MS;
+    if (!bytes_is(run->webhook.failure, reason)) {
+        ASK(failure, bytes_str(reason));
+        send_ask(p, WEBHOOK_NOTE);
+    }
+    return procedure_done(p);
+}
+
 static enum err got(struct procedure *p)
 {
     struct client *client = &run_of(p)->settle.client;
+    if (p->err != OK) {
+        return p->err == ERR_LIMIT_REACHED ? note_group_limit(p) : p->err;
+    }
     TRY(p->answer.body.len == sizeof client->received ? OK : ERR_INTERNAL);
     memcpy(&client->received, p->answer.body.ptr, sizeof client->received);
     if (client->received.id != 0) {
@@ -416,7 +433,7 @@ const struct step run_webhook_steps[] = {{"find", find, false},
                                          {"read_account", read_account, false},
                                          {"authorize", authorize, false},
                                          {"look", look, false},
-                                         {"got", got, false},
+                                         {"got", got, true},
                                          {"send", send, false},
                                          {"waited", waited, false},
                                          {"judge", judge, false},

@@ -4,7 +4,6 @@
 #include "actors/reminders/record.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
-#include "actors/shared/coalesced.h"
 #include "actors/shared/steps.h"
 #include "node/base/json_out.h"
 #include "node/base/walk.h"
@@ -152,20 +151,6 @@ static enum err drop_expired(struct command_context *ctx, struct route_backlog *
     return OK;
 }
 
-static enum err publish_item(struct command_context *ctx, struct bytes item, bool *out_is_refused)
-{
-    struct buf items = {0};
-    struct reply reply = {0};
-    enum err refusal = OK;
-    coalesced_add(&items, &(struct caller){.role = ROLE_ADMIN}, item);
-    enum err err = publish_reduce(ctx, &(struct coalesced){.items = buf_bytes(&items)}, &reply);
-    struct bytes parts = buf_bytes(&reply.body), part;
-    *out_is_refused = !coalesced_part(&parts, &refusal, &part) || refusal != OK;
-    reply_close(&reply);
-    buf_free(&items);
-    return err;
-}
-
 static enum err publish_all(struct command_context *ctx, struct bytes messages, struct route_backlog *backlog)
 {
     struct bytes packed, event;
@@ -177,7 +162,10 @@ static enum err publish_all(struct command_context *ctx, struct bytes messages, 
             continue; /* it was dropped meanwhile, or an earlier leader has published it */
         }
         TRY(err);
-        TRY(publish_item(ctx, message.item, &backlog->is_full));
+        enum err refusal;
+        uint64_t id;
+        TRY(publish_now(ctx, &(struct caller){.role = ROLE_ADMIN}, message.item, &refusal, &id));
+        backlog->is_full = refusal != OK;
         if (!backlog->is_full) {
             TRY(route_backlog_remove(ctx->rows, backlog, message.number));
             backlog->published++;

@@ -108,30 +108,14 @@ enum err schedule_delete_reduce(struct command_context *ctx, const void *raw, st
 
 /* ---- runs ---- */
 
-static enum err publish(struct command_context *ctx, struct bytes item, uint64_t *out_id)
-{
-    struct buf items = {0};
-    struct reply reply = {0};
-    struct bytes runs = BYTES_NONE;
-    struct id_run run = {0};
-    coalesced_add(&items, &ctx->caller, item);
-    enum err err = publish_reduce(ctx, &(struct coalesced){.items = buf_bytes(&items)}, &reply);
-    struct bytes parts = buf_bytes(&reply.body);
-    if (err == OK && coalesced_part(&parts, &err, &runs) && runs.len == sizeof run) {
-        memcpy(&run, runs.ptr, sizeof run);
-    }
-    *out_id = run.first;
-    reply_close(&reply);
-    buf_free(&items);
-    return err;
-}
-
 static enum err run_occurrence(struct command_context *ctx, struct topic_schedule *schedule,
                                const struct schedule_occurrence *occurrence)
 {
     uint64_t id, last_id;
     unsigned partition;
-    TRY(publish(ctx, occurrence->item, &id));
+    enum err refusal;
+    TRY(publish_now(ctx, &ctx->caller, occurrence->item, &refusal, &id));
+    TRY(refusal);
     SCHEDULE_SET(schedule, last_at, occurrence->at);
     if (queue_message_id_parse(schedule->last_id, &partition, &last_id) && id <= last_id) {
         schedule->skipped++; /* that earlier message is not finished */

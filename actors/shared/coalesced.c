@@ -4,7 +4,10 @@
 
 enum { ITEM_HEAD_BYTES = 21, PART_HEAD_BYTES = 8 };
 
-const struct field coalesced_fields[] = {FIELD_BLOB(1, coalesced, items, 0), FIELDS_END};
+const struct field coalesced_fields[] = {
+    FIELD_BLOB(1, coalesced, items, 0),
+    {FIELD_AT(TYPE_BYTES, 2, coalesced, continuation, FIELD_HIDDEN), .since = BUDGET_SINCE},
+    FIELDS_END};
 
 static struct bytes behind(struct bytes bytes, size_t len)
 {

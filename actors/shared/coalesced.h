@@ -14,16 +14,26 @@
  *
  * An error that the reducer itself returns goes to every procedure. Items are independent: a refused item must have
  * written nothing. The caller in the command's context is the node (ROLE_ADMIN, no account); each item has its own
- * caller. */
+ * caller.
+ *
+ * A reducer whose budget is spent (budget.h) answers COALESCED_DEFERRED. The node then sends the item again, and its
+ * procedure keeps waiting. If the item has begun, its part is a continuation: an enum coalesced_resume in one byte,
+ * then what the reducer wants to remember. The next command has only this item, and the continuation. A reducer must
+ * make progress with the first item of each command. */
 #ifndef BELFRY_ACTORS_COALESCED_H
 #define BELFRY_ACTORS_COALESCED_H
 
-#include "actors/context.h"
+#include "actors/shared/budget.h"
+
+#define COALESCED_DEFERRED ERR_TIMEOUT
+/* Without the item, its bytes are empty: so a large one does not enter the log with every step. */
+enum coalesced_resume { RESUME_WITH_ITEM, RESUME_WITHOUT_ITEM };
 
 /* Items: account (16), role (1), length (4, little endian), bytes. */
 struct coalesced {
     struct fieldset set;
     struct bytes items;
+    struct bytes continuation;
 };
 extern const struct field coalesced_fields[];
 

@@ -5,6 +5,7 @@
 #include "actors/hint.h"
 #include "actors/spaces/record.h"
 #include "actors/spaces/seal.h"
+#include "node/base/endian.h"
 #include "node/base/walk.h"
 
 enum {
@@ -25,20 +26,62 @@ static void add_role(struct standing *who, const struct space_role *role)
     who->position = role->position > who->position ? role->position : who->position;
 }
 
-static enum err add_roles(struct rows *rows, struct standing *who)
+/* A hash table with linear probing. Members may name any number of deleted roles, so the probes are bounded. */
+enum { ROLE_CACHE_SLOTS = 4 * LIMIT_SPACE_ROLES, ROLE_CACHE_PROBES = 16 };
+struct role_cache {
+    struct cached_role {
+        struct id id; /* none: the slot is free */
+        enum err err;
+        struct space_role role;
+    } slots[ROLE_CACHE_SLOTS];
+};
+
+struct role_cache *role_cache_new(struct arena *arena)
+{
+    return arena_zalloc(arena, sizeof(struct role_cache));
+}
+
+/* Returns the role's slot, a free one, or NULL. */
+static struct cached_role *find_slot(struct role_cache *cache, struct id id)
+{
+    uint64_t hash = (get_be(id.b, 8) ^ get_be(id.b + 8, 8)) * 0x9e3779b97f4a7c15ULL >> 32; /* Fibonacci hashing */
+    for (unsigned i = 0; i < ROLE_CACHE_PROBES; i++) {
+        struct cached_role *slot = &cache->slots[(hash + i) % ROLE_CACHE_SLOTS];
+        if (id_is_none(slot->id) || id_eq(slot->id, id)) {
+            return slot;
+        }
+    }
+    return NULL;
+}
+
+static enum err load_role(struct rows *rows, struct role_cache *cache, struct id space, struct id id,
+                          struct space_role *out)
+{
+    struct cached_role *slot = cache != NULL ? find_slot(cache, id) : NULL;
+    if (slot != NULL && !id_is_none(slot->id)) {
+        *out = slot->role;
+        return slot->err;
+    }
+    struct id_pair key = id_pair(space, id);
+    *out = (struct space_role){0};
+    enum err err = record_load(rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, out);
+    if (slot != NULL) {
+        *slot = (struct cached_role){id, err, *out};
+    }
+    return err;
+}
+
+static enum err add_roles(struct rows *rows, struct role_cache *cache, struct standing *who)
 {
     struct bytes ids = who->member.roles;
-    struct space_role role = {0};
-    struct id_pair key = id_pair(who->space, who->space);
-    TRY(record_load(rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role));
+    struct space_role role;
+    TRY(load_role(rows, cache, who->space, who->space, &role));
     add_role(who, &role);
     for (size_t at = 0; at + sizeof(struct id) <= ids.len && who->roles_len < LIMIT_ROLES_OF_MEMBER;
          at += sizeof(struct id)) {
         struct id id;
         memcpy(id.b, ids.ptr + at, sizeof id.b);
-        key = id_pair(who->space, id);
-        role = (struct space_role){0};
-        enum err err = record_load(rows, NULL, TABLE_SPACE_ROLE, id_pair_bytes(&key), space_role_fields, &role);
+        enum err err = load_role(rows, cache, who->space, id, &role);
         if (err == OK) {
             add_role(who, &role);
             who->roles[who->roles_len++] = id;
@@ -49,16 +92,16 @@ static enum err add_roles(struct rows *rows, struct standing *who)
     return OK;
 }
 
-static enum err add_restrictions(struct rows *rows, struct standing *who)
+static enum err add_restrictions(struct rows *rows, struct role_cache *cache, struct standing *who)
 {
-    struct bytes ids = who->member.restrictions, value;
+    struct bytes ids = who->member.restrictions;
+    struct space_role role;
     for (size_t at = 0;
          at + sizeof(struct id) <= ids.len && who->roles_len + who->restrictions_len < LIMIT_ROLES_OF_MEMBER;
          at += sizeof(struct id)) {
         struct id id;
         memcpy(id.b, ids.ptr + at, sizeof id.b);
-        struct id_pair key = id_pair(who->space, id);
-        enum err err = rows_get(rows, TABLE_SPACE_ROLE, id_pair_bytes(&key), &value);
+        enum err err = load_role(rows, cache, who->space, id, &role);
         TRY(err == ERR_NOT_FOUND ? OK : err);
         if (err == OK) { /* a deleted role denies nothing */
             who->roles[who->roles_len + who->restrictions_len++] = id;
@@ -77,13 +120,13 @@ enum err standing_load(struct rows *rows, struct arena *arena, struct id space, 
         out->rights = out->member.blocks ? RIGHT_VIEW : DIRECT_RIGHTS;
         return OK;
     }
-    return standing_add_roles(rows, out);
+    return standing_add_roles(rows, NULL, out);
 }
 
-enum err standing_add_roles(struct rows *rows, struct standing *out)
+enum err standing_add_roles(struct rows *rows, struct role_cache *cache, struct standing *out)
 {
-    TRY(add_roles(rows, out));
-    TRY(add_restrictions(rows, out));
+    TRY(add_roles(rows, cache, out));
+    TRY(add_restrictions(rows, cache, out));
     if (out->member.owner) {
         out->rights = RIGHTS_ALL;
         out->position = INT64_MAX;

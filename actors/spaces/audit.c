@@ -1,4 +1,5 @@
 /* What moderators did. */
+#include "actors/shared/budget.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/inner.h"
 #include "node/base/limits.h"
@@ -130,6 +131,7 @@ enum err audit_erase_nicknames(struct command_context *ctx, struct id space, con
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct audit_line line = {0};
         TRY(field_unpack(audit_line_fields, value, &line));
+        budget_spend(ctx, 1);
         if (line.action == AUDIT_MEMBER_RENAMED && id_eq(line.target_id, member->id) && line.detail.len > 0) {
             LINE_SET(&line, detail, BYTES_LIT(""));
             TRY(record_store(ctx->rows, TABLE_SPACE_AUDIT, walk_key(&walk), audit_line_fields, &line));

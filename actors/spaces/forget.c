@@ -1,4 +1,5 @@
 /* An account is deleted: it leaves all spaces. Another member inherits what it owned. */
+#include "actors/shared/budget.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/member_override.h"
@@ -129,7 +130,7 @@ static enum err forget_one(struct command_context *ctx, struct id account, unsig
 enum err spaces_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)
 {
     TRY(remember(ctx, account));
-    for (*out_erased = 0; *out_erased < limit; ++*out_erased) {
+    for (*out_erased = 0; *out_erased < limit && !budget_is_spent(ctx); ++*out_erased) {
         enum err err = forget_one(ctx, account, out_erased);
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;

@@ -113,6 +113,7 @@ struct review {
     const struct standing *giver;
     const struct grant *grant;
     struct overlay after;
+    struct role_cache *roles_before, *roles_after;
     struct risk *risks;
     size_t risks_len, comparisons;
 };
@@ -288,8 +289,8 @@ static enum err compare(struct review *review, const struct member *old, const s
 {
     struct standing before = {.space = review->giver->space, .member = *old};
     struct standing after = {.space = review->giver->space, .member = *new};
-    TRY(standing_add_roles(review->ctx->rows, &before));
-    TRY(standing_add_roles(&review->after.rows, &after));
+    TRY(standing_add_roles(review->ctx->rows, review->roles_before, &before));
+    TRY(standing_add_roles(&review->after.rows, review->roles_after, &after));
     if (only != NULL) {
         return compare_in(review, only, &before, &after);
     }
@@ -362,6 +363,9 @@ static bool add_if_new(uint64_t *seen, uint64_t tag)
 
 static uint64_t tag_of_roles(const struct member *member)
 {
+    if (member->roles.len + member->restrictions.len + member->past_roles.len == 0) {
+        return UINT64_MAX; /* most members of a large community: spares two digests, and is no result of tag_of */
+    }
     struct digest held = digest_of(member->roles, member->restrictions);
     return tag_of(digest_bytes(&held), member->past_roles);
 }
@@ -397,6 +401,8 @@ enum err grant_check(struct command_context *ctx, const struct standing *giver, 
     if (review.risks_len == 0) {
         return OK;
     }
+    review.roles_before = role_cache_new(ctx->arena);
+    review.roles_after = role_cache_new(ctx->arena);
     if (grant->after != NULL) {
         return compare(&review, grant->before, grant->after, NULL);
     }

@@ -1,6 +1,7 @@
 /* Checks who may change a member's own override, and ends it when the member goes. */
 #include "actors/spaces/member_override.h"
 
+#include "actors/shared/budget.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -103,6 +104,7 @@ static enum err end_all(struct command_context *ctx, struct id space, struct id 
         struct override own;
         TRY(record_load(ctx->rows, NULL, TABLE_CHANNEL, id, channel_fields, &channel));
         TRY(find_own(&channel, account, &own));
+        budget_spend(ctx, 2 + channel.overrides.len / 128); /* each override is decoded */
         if (!own.member) {
             continue;
         }

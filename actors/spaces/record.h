@@ -207,8 +207,11 @@ enum err standing_find(struct rows *rows, struct arena *arena, struct id space, 
 /* The same, also in a community that is closed. */
 enum err standing_load(struct rows *rows, struct arena *arena, struct id space, struct id account,
                        struct standing *out) MUST_USE;
-/* Completes a standing in a community that has only `space` and `member`. */
-enum err standing_add_roles(struct rows *rows, struct standing *out) MUST_USE;
+/* Keeps the roles of one community that were read, for as long as no row is written. */
+struct role_cache;
+struct role_cache *role_cache_new(struct arena *arena);
+/* Completes a standing in a community that has only `space` and `member`. `cache` may be NULL. */
+enum err standing_add_roles(struct rows *rows, struct role_cache *cache, struct standing *out) MUST_USE;
 /* The caller's standing, if he has all these rights. Errors: ERR_NOT_FOUND for who may not know of the space,
  * ERR_FORBIDDEN. */
 enum err standing_check(struct rows *rows, struct arena *arena, struct id space, const struct caller *caller,

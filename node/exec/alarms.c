@@ -6,6 +6,7 @@
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/exec/call.h"
+#include "node/exec/failure_streaks.h"
 #include "node/exec/read_set.h"
 #include "node/partition/partition.h"
 #include "node/time/clocks.h"
@@ -24,6 +25,7 @@ struct alarm_entry {
     int64_t alone_ms;      /* from then on the alarm has the node for itself; on the boot clock */
     struct alarm_run *run; /* NULL: the alarm does not run */
     bool more;             /* the last run said that more is due */
+    struct failure_streak streak;
 };
 
 struct alarms {
@@ -100,6 +102,8 @@ static void run_done(struct call *call)
     if (call->err != OK) {
         entry->not_before_ms = clock_boot_ms(node->clock) + AGAIN_MS;
         log_text(node->log, LOG_DEBUG, "scheduled task failed", "%s: %s", entry->alarm->name, err_code(call->err));
+        struct background_work work = {entry->kind->name, entry->alarm->name, partition->number};
+        failure_streak_add(node, &entry->streak, work, call->err);
     }
     if (!entry->more) { /* the next due time must come from a snapshot that has this run's changes */
         partition->alarms->after = atomic_load_explicit(&partition->commit, memory_order_acquire);
@@ -228,6 +232,18 @@ static void alarms_tick(struct node_worker *worker)
     }
 }
 
+/* A successful run ends no streak: a relay may reach one partition while it always fails at another. */
+static void expire_streaks(struct node_worker *worker)
+{
+    list_each(link, &worker->partitions)
+    {
+        struct alarms *alarms = container_of(link, struct partition, link)->alarms;
+        for (size_t i = 0; alarms != NULL && i < alarms->len; i++) {
+            failure_streak_expire(worker->node, &alarms->entries[i].streak);
+        }
+    }
+}
+
 /* Gives up the alarms that run on this worker. */
 static void alarms_stop(struct node_worker *worker)
 {
@@ -257,4 +273,8 @@ unsigned alarms_running(const struct node *node)
     return atomic_load(running_of(node));
 }
 
-struct module alarms_module = {.size = sizeof(atomic_uint), .fast_tick = alarms_tick, .ticks_ended = alarms_stop};
+struct module alarms_module = {.size = sizeof(atomic_uint),
+                               .worker_tick = expire_streaks,
+                               .needs_storage = true,
+                               .fast_tick = alarms_tick,
+                               .ticks_ended = alarms_stop};

@@ -484,6 +484,12 @@ static void coalesced_done(struct coalesced_ask *coalesced, enum err err, struct
     run_procedure(call);
 }
 
+/* The deadline is that of one command. */
+static void coalesced_deferred(struct coalesced_ask *coalesced)
+{
+    set_deadline(container_of(coalesced, struct call, coalesced), LIMIT_COMMIT_MS);
+}
+
 static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8_t op_tag, struct address address,
                              struct bytes item)
 {
@@ -503,7 +509,8 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8
                                              .item = item,
                                              .weight = usage_item_size(kind_id, op_tag, item),
                                              .trace = call->trace,
-                                             .done = coalesced_done};
+                                             .done = coalesced_done,
+                                             .deferred = coalesced_deferred};
     if (is_known(call, op, NULL) && may_write(call) &&
         (!storage_is_limited(call->worker->node) ||
          storage_admit(call, address.partition, kind_id, op_tag, &item, call->coalesced.weight))) {

@@ -20,6 +20,9 @@ static void send_coalesced(void *ctx, const struct coalescer_key *key, struct by
     struct command command = {.kind = key->kind, .op = key->op, .key = key->key, .role = ROLE_ADMIN};
     struct coalesced coalesced = {0};
     FIELD_SET(coalesced_fields, &coalesced, struct coalesced, items, items);
+    if (flight->continuation.len > 0) {
+        FIELD_SET(coalesced_fields, &coalesced, struct coalesced, continuation, flight->continuation);
+    }
     struct submission *submission = submission_make(worker, key->partition, &command, &coalesced);
     submission->done = landed;
     submission->data = flight;

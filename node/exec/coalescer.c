@@ -120,20 +120,33 @@ void coalescer_drop(struct coalesced_ask *ask)
 {
     if (ask->waits) {
         leave(ask); /* the coalescer is due, or will be after the next answer */
+        buf_free(&ask->continuation);
     } else if (ask->flight != NULL) {
         ask->flight->asks[ask->place] = NULL;
         ask->flight = NULL;
     }
 }
 
-/* How many of the waiting items go into the next command, and their size. */
+static struct bytes item_to_send(const struct coalesced_ask *ask)
+{
+    return ask->continuation.len > 0 && ask->continuation.ptr[0] == RESUME_WITHOUT_ITEM ? BYTES_NONE : ask->item;
+}
+
+/* How many of the waiting items go into the next command, and their size. One with a continuation goes alone. */
 static size_t count_next(const struct coalescer *coalescer, size_t *out_bytes)
 {
     size_t count = 0, bytes = 0, extra = 0;
     list_each(link, &coalescer->waiting)
     {
         const struct coalesced_ask *ask = container_of(link, struct coalesced_ask, link);
-        bytes += coalesced_size(ask->item);
+        bytes += coalesced_size(item_to_send(ask));
+        if (ask->continuation.len > 0) {
+            if (count > 0) {
+                break;
+            }
+            *out_bytes = bytes;
+            return 1;
+        }
         extra += ask->weight > ask->item.len ? ask->weight - ask->item.len : 0;
         if (count == LIMIT_COALESCED_ITEMS || (count > 0 && bytes + extra > LIMIT_COALESCED_BYTES)) {
             break;
@@ -148,7 +161,7 @@ static void send_next(struct coalescers *coalescers, struct coalescer *coalescer
 {
     size_t bytes = 0, count = count_next(coalescer, &bytes);
     struct flight *flight = mem_zalloc(sizeof *flight + count * sizeof flight->asks[0]);
-    struct buf items = {.ptr = mem_alloc(bytes), .cap = bytes};
+    struct buf items = {.ptr = mem_alloc(bytes), .cap = bytes}, continuation = {0};
     flight->coalescer = coalescer;
     list_add_tail(&coalescers->flights, &flight->link);
     for (; flight->len < count; flight->len++) {
@@ -157,11 +170,15 @@ static void send_next(struct coalescers *coalescers, struct coalescer *coalescer
         ask->flight = flight;
         ask->place = flight->len;
         flight->asks[flight->len] = ask;
-        coalesced_add(&items, &ask->caller, ask->item);
+        coalesced_add(&items, &ask->caller, item_to_send(ask));
+        continuation = ask->continuation;
+        ask->continuation = (struct buf){0};
     }
+    flight->continuation = buf_bytes(&continuation);
     coalescer->flights++;
     coalescers->send(coalescers->ctx, &coalescer->key, buf_bytes(&items), flight);
     buf_free(&items);
+    buf_free(&continuation);
 }
 
 void coalescers_turn_end(struct coalescers *coalescers)
@@ -178,10 +195,25 @@ void coalescers_turn_end(struct coalescers *coalescers)
     }
 }
 
+static void defer(struct coalesced_ask *ask, struct bytes continuation, struct list *deferred)
+{
+    if (continuation.len > 0) {
+        buf_add_bytes(&ask->continuation, continuation);
+    }
+    ask->waits = true;
+    ask->coalescer->waiting_len++;
+    list_add_tail(deferred, &ask->link);
+    if (ask->deferred != NULL) {
+        ask->deferred(ask);
+    }
+}
+
 void coalescer_answered(struct coalescers *coalescers, struct flight *flight, enum err err, struct bytes body,
                         uint64_t index, uint64_t by)
 {
     struct coalescer *coalescer = flight->coalescer;
+    struct list deferred;
+    list_init(&deferred);
     coalescer->flights--;
     set_due(coalescers, coalescer); /* so it lives until the turn's end, whatever is added or dropped below */
     for (size_t i = 0; i < flight->len; i++) {
@@ -191,11 +223,18 @@ void coalescer_answered(struct coalescers *coalescers, struct flight *flight, en
             own = ERR_INTERNAL; /* the reducer gave no answer for this part */
         }
         struct coalesced_ask *ask = flight->asks[i];
-        if (ask != NULL) {
-            ask->flight = NULL;
+        if (ask == NULL) {
+            continue;
+        }
+        ask->flight = NULL;
+        if (err == OK && own == COALESCED_DEFERRED) {
+            defer(ask, part, &deferred);
+        } else {
             ask->done(ask, own, part, index, by);
         }
     }
+    list_splice(&deferred, &coalescer->waiting); /* deferred items keep their order, ahead of newer ones */
+    list_splice(&coalescer->waiting, &deferred);
     list_remove(&flight->link);
     free(flight);
 }

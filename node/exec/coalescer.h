@@ -23,8 +23,11 @@ struct coalesced_ask {
     const struct trace *trace; /* NULL: nobody wants to see it */
     /* Called once with the result. `part` is borrowed. The function may add and drop parts. */
     void (*done)(struct coalesced_ask *ask, enum err err, struct bytes part, uint64_t index, uint64_t by);
+    /* Optional. Called when a command has deferred the item, which will be sent again. */
+    void (*deferred)(struct coalesced_ask *ask);
     /* For coalescer.c only. */
-    struct list link; /* in the coalescer, while the part waits */
+    struct buf continuation; /* while a deferred part waits */
+    struct list link;        /* in the coalescer, while the part waits */
     struct flight *flight;
     size_t place;
     bool waits; /* it is in the coalescer */
@@ -35,6 +38,7 @@ struct coalesced_ask {
 struct flight {
     struct list link;
     struct coalescer *coalescer;
+    struct bytes continuation; /* for the command; valid during coalescer_send */
     size_t len;
     struct coalesced_ask *asks[]; /* in order; NULL: dropped */
 };

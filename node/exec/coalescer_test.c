@@ -11,6 +11,7 @@ struct world {
     struct {
         struct flight *flight;
         struct buf items;
+        size_t continuation_len;
     } sent[SENT_MAX];
     size_t first, len; /* the parts under way */
 };
@@ -34,6 +35,7 @@ static void send_it(void *ctx, const struct coalescer_key *to, struct bytes item
     assert_true(to->partition >= 1 && to->key.len == 5);
     assert_true(world->len < SENT_MAX);
     world->sent[world->len].flight = flight;
+    world->sent[world->len].continuation_len = flight->continuation.len;
     buf_add_bytes(&world->sent[world->len++].items, items);
 }
 
@@ -269,10 +271,57 @@ static void test_random(void **state)
     world_close(&world);
 }
 
+/* Defers all items of the oldest command, the first one with this continuation. */
+static void defer_all(struct world *world, struct bytes continuation)
+{
+    struct flight *flight = world->sent[world->first].flight;
+    struct reply reply = {0};
+    for (size_t i = 0; i < flight->len; i++) {
+        coalesced_answer(&reply, COALESCED_DEFERRED, i == 0 ? continuation : BYTES_NONE);
+    }
+    coalescer_answered(world->coalescers, flight, OK, buf_bytes(&reply.body), 99, 7);
+    buf_free(&world->sent[world->first++].items);
+    reply_close(&reply);
+}
+
+static void test_deferred(void **state)
+{
+    static struct world world;
+    static const uint8_t without_item[] = {RESUME_WITHOUT_ITEM, 5}, with_item[] = {RESUME_WITH_ITEM};
+    struct part parts[4] = {0};
+    (void)state;
+    world_open(&world);
+    for (size_t i = 0; i < 4; i++) {
+        if (i == 3) {
+            coalescers_turn_end(world.coalescers);
+        }
+        assert_int_equal(add(&world, &parts[i], BYTES_LIT("x")), OK);
+    }
+    defer_all(&world, bytes_of(without_item, sizeof without_item));
+    coalescers_turn_end(world.coalescers);
+    assert_int_equal(world.sent[1].items.len, coalesced_size(BYTES_NONE));
+    assert_int_equal(world.sent[1].continuation_len, sizeof without_item);
+    assert_int_equal(world.sent[2].continuation_len, 0);
+    for (size_t i = 0; i < 3; i++) {
+        assert_ptr_equal(world.sent[2].flight->asks[i], &parts[i + 1].ask);
+    }
+    defer_all(&world, bytes_of(with_item, sizeof with_item));
+    defer_all(&world, bytes_of(with_item, sizeof with_item));
+    coalescer_drop(&parts[1].ask);
+    coalescers_turn_end(world.coalescers);
+    assert_int_equal(land(&world, ERR_TIMEOUT), 2); /* the timeout of a whole command defers nothing */
+    assert_int_equal(land(&world, OK), 1);
+    coalescers_turn_end(world.coalescers);
+    for (size_t i = 0; i < 4; i++) {
+        assert_int_equal(parts[i].done, i != 1);
+    }
+    world_close(&world);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_turns), cmocka_unit_test(test_bounds),
-                                       cmocka_unit_test(test_drop), cmocka_unit_test(test_short_answer),
-                                       cmocka_unit_test(test_random)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_turns),    cmocka_unit_test(test_bounds),
+                                       cmocka_unit_test(test_drop),     cmocka_unit_test(test_short_answer),
+                                       cmocka_unit_test(test_deferred), cmocka_unit_test(test_random)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

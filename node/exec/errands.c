@@ -7,6 +7,7 @@
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/exec/call.h"
+#include "node/exec/failure_streaks.h"
 #include "node/partition/partition.h"
 #include "node/time/clocks.h"
 
@@ -23,6 +24,7 @@ struct errand_run {
     struct timer timer;
     struct errand_in in;
     struct errand_memory memory;
+    struct failure_streak streak;
     int64_t again_ms;
     uint64_t hash;
     struct bytes key; /* behind this struct */
@@ -67,6 +69,7 @@ static void drop(struct errand_run *run)
     timers_clear(&run->errands->partition->home->worker.timers, &run->timer);
     call_abandon(&run->call);
     close_run(run);
+    failure_streak_end(run->errands->partition->node, &run->streak);
     map_remove(&run->errands->by_row, run->hash, run);
     list_remove(&run->link);
     free(run);
@@ -90,6 +93,12 @@ static void run_done(struct call *call)
     if (gone || worker->draining || !leads(run->errands->partition)) {
         drop(run); /* if the row is there after all, it is found again */
         return;
+    }
+    if (call->err == OK) {
+        failure_streak_end(worker->node, &run->streak);
+    } else {
+        struct background_work work = {run->kind->name, run->errand->name, run->in.partition};
+        failure_streak_add(worker->node, &run->streak, work, call->err);
     }
     close_run(run);
     worker_timer(&worker->worker, &run->timer, run->again_ms);

@@ -306,7 +306,9 @@ static enum err run_reducer(struct rows *rows, unsigned partitions, uint16_t gro
     if (op->in != NULL) {
         TRY(field_unpack(op->in, command->params, in));
     }
-    struct command_context ctx = {.rows = rows,
+    struct metered_rows meter;
+    metered_rows_init(&meter, rows, &out->cost);
+    struct command_context ctx = {.rows = &meter.rows,
                                   .arena = &out->arena,
                                   .partition = group,
                                   .partitions = partitions,

@@ -12,6 +12,7 @@
 #define BELFRY_APPLY_H
 
 #include "actors/kind.h"
+#include "node/partition/metered_rows.h"
 #include "storage/state_writer.h"
 
 enum { TABLE_CONFIGURATION = 1, TABLE_REQUESTS = 2, TABLE_IDEM = 3, TABLE_IDEM_TIME = 4, TABLE_IDEM_COUNT = 5 };
@@ -26,6 +27,7 @@ struct outcome {
     uint8_t kind, op;
     struct notice notices[NOTICES_MAX]; /* payloads in notice_arena */
     size_t notices_len;
+    struct command_cost cost; /* of the reducer, at this replica */
     struct arena arena;
 };
 void outcome_free(struct outcome *outcome);

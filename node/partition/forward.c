@@ -225,6 +225,10 @@ struct submission *submission_make(struct node_worker *from, unsigned number, st
 
 void forward_submit(struct submission *submission)
 {
+    if (submission->payload.len > LIMIT_COMMAND_BYTES) {
+        submission_answer(submission, ERR_TOO_LARGE, NULL);
+        return;
+    }
     submission->on_answer = submission->done;
     command_raise(submission->payload, upgrade_version(submission->from->node));
     submission->give_up_ms = clock_boot_ms(submission->from->node->clock) + LIMIT_RETRY_MS;
@@ -382,9 +386,9 @@ static void send_answer(struct submission *submission)
 }
 
 /* The command was written for a leader with a newer binary; this node does not lead any more. */
-static void refuse_command(struct node_worker *worker, const struct link_hello *from, int64_t ticket)
+static void refuse_command(struct node_worker *worker, const struct link_hello *from, int64_t ticket, enum err err)
 {
-    struct answer_message answer = {.set.has = field_bit(13) - 1, .ticket = ticket, .err = ERR_NOT_LEADER};
+    struct answer_message answer = {.set.has = field_bit(13) - 1, .ticket = ticket, .err = err};
     struct buf body = {0};
     field_pack(&body, answer_message_fields, &answer);
     (void)peers_send(worker, replica_of(from->node), PEER_ANSWER, buf_bytes(&body));
@@ -396,13 +400,16 @@ void forward_on_command(struct node_worker *worker, const struct link_hello *fro
     struct command_message message = {0};
     struct node *node = worker->node;
     if (field_unpack(command_message_fields, body, &message) != OK || message.partition < 0 ||
-        message.partition >= node->partitions_len || message.key.len > LIMIT_ACTOR_KEY_BYTES ||
-        message.payload.len > LIMIT_COMMAND_BYTES) {
+        message.partition >= node->partitions_len || message.key.len > LIMIT_ACTOR_KEY_BYTES) {
+        return;
+    }
+    if (message.payload.len > LIMIT_COMMAND_BYTES) { /* from an earlier release */
+        refuse_command(worker, from, message.ticket, ERR_TOO_LARGE);
         return;
     }
     if (command_version(message.payload) > version_own()) {
         upgrade_outdated(node, command_version(message.payload), -1, 0);
-        refuse_command(worker, from, message.ticket);
+        refuse_command(worker, from, message.ticket, ERR_NOT_LEADER);
         return;
     }
     if (command_check(message.payload) != OK) {

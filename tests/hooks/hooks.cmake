@@ -8,6 +8,9 @@ foreach(symbol node_start node_stop request_handler stamp_now clocks_open listen
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 
+target_sources(test_hooks PRIVATE hooks/failing_work.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=call_start)
+
 target_sources(test_hooks PRIVATE hooks/freeze.c)
 foreach(symbol clock_system cluster_time_now dates_slew kind_metrics_ready transfer_prepare_request)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})

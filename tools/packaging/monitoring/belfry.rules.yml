@@ -215,6 +215,13 @@ groups:
         annotations:
           summary: "{{ if $labels.topic }}{{ $labels.group }} dead-lettered messages of {{ $labels.topic }}.{{ else }}A group in partition {{ $labels.partition }} dead-lettered messages.{{ end }}"
           description: "belfry topics dead shows them, belfry topics redrive delivers them again."
+      - alert: BelfryBackgroundWorkFailing
+        expr: "belfry_background_work_failing > 0"
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: "Background work on {{ $labels.instance }} has been failing for five minutes."
+          description: "Timers, deliveries or deletions may be stuck. The log names the work and its error: search for 'background work keeps failing'."
       - alert: BelfryPushRefused
         expr: 'increase(belfry_push_refused_total{service!="other"}[30m]) > 0'
         for: 0s

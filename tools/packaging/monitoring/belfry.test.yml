@@ -213,6 +213,15 @@ tests:
           {labels: '{alertname="BelfryPartitionWithoutLeader", cluster="bad"}', value: 1},
           {labels: '{alertname="BelfryUnderReplicated", cluster="bad"}', value: 1},
           {labels: '{alertname="BelfryMovesStalled", cluster="bad"}', value: 1}]}
+  - name: background work keeps failing at one node, and recovers at another
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x20'}
+      - {series: 'belfry_background_work_failing{instance="a"}', values: '1x20'}
+      - {series: 'belfry_background_work_failing{instance="b"}', values: '1x3 0x16'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 6m, exp_samples: [
+          {labels: '{alertname="BelfryBackgroundWorkFailing", instance="a"}', value: 1}]}
   - name: a group's counter appears at 1 in partition 1; partition 2 changes its leader; partition 3 loses a group
     interval: 1m
     input_series:
