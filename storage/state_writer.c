@@ -7,6 +7,7 @@
 
 #include "node/base/cond.h"
 #include "node/base/limits.h"
+#include "node/base/signal_stack.h"
 
 enum { RETRY_MS = 100 };
 
@@ -327,6 +328,7 @@ static void work(struct state_writer *writer)
 static void *writer_main(void *arg)
 {
     (void)pthread_setname_np(pthread_self(), "state");
+    void *signal_stack = signal_stack_new();
     struct state_writer *writer = arg;
     CHECK(pthread_mutex_lock(&writer->mutex) == 0);
     while (!writer->stopping || !is_idle(writer) || writer->is_open) {
@@ -352,6 +354,7 @@ static void *writer_main(void *arg)
     writer->stopped = true;
     CHECK(pthread_cond_broadcast(&writer->pinned) == 0);
     CHECK(pthread_mutex_unlock(&writer->mutex) == 0);
+    signal_stack_free(signal_stack);
     return NULL;
 }
 

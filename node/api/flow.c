@@ -1,8 +1,9 @@
 #include "node/api/flow.h"
 
-void flow_init(struct flow *flow, const struct flow_state *states)
+void flow_init(struct flow *flow, const struct flow_state *states,
+               void (*describe)(const void *flow, struct activity_facts *facts))
 {
-    *flow = (struct flow){.states = states};
+    *flow = (struct flow){.states = states, .describe = describe};
     list_init(&flow->resumed);
 }
 
@@ -15,7 +16,7 @@ static unsigned last_state(const struct flow *flow)
     return last;
 }
 
-void flow_run(struct flow *flow)
+static void run_states(struct flow *flow)
 {
     for (;;) {
         const struct flow_state *state = &flow->states[flow->at];
@@ -27,6 +28,14 @@ void flow_run(struct flow *flow)
         case FLOW_DONE: return; /* the flow may be freed */
         }
     }
+}
+
+void flow_run(struct flow *flow)
+{
+    struct activity activity = {.describe = flow->describe, .subject = flow};
+    activity_enter(&activity);
+    run_states(flow);
+    activity_leave(&activity);
 }
 
 enum flow_next flow_fail(struct flow *flow, enum err err)

@@ -4,6 +4,7 @@
 #ifndef BELFRY_FLOW_H
 #define BELFRY_FLOW_H
 
+#include "node/base/activity.h"
 #include "node/base/err.h"
 #include "node/base/list.h"
 
@@ -18,13 +19,16 @@ struct flow_state {
 
 struct flow {
     const struct flow_state *states;
+    /* As in struct activity, with the flow as its subject. Call activity_forget before the flow is freed. */
+    void (*describe)(const void *flow, struct activity_facts *facts);
     unsigned at;
     bool waiting;
     enum err err; /* the error of the state that failed, or OK */
     struct list resumed;
 };
 
-void flow_init(struct flow *flow, const struct flow_state *states);
+void flow_init(struct flow *flow, const struct flow_state *states,
+               void (*describe)(const void *flow, struct activity_facts *facts));
 /* Runs states until one waits or the last one is done. The flow may be freed then. */
 void flow_run(struct flow *flow);
 /* A state returns this to fail. */

@@ -579,6 +579,17 @@ static const struct flow_state request_states[] = {{"route", request_route},
 
 /* ---- events of the connection ---- */
 
+static void describe(const void *flow, struct activity_facts *facts)
+{
+    const struct request *request = request_of((struct flow *)(uintptr_t)flow);
+    const struct route *route = request->match.route;
+    facts->request_id = bytes_str(request->id);
+    if (route != NULL) {
+        facts->route = route->path;
+        facts->operation = route->op != NULL ? route->op->name : route->page->name;
+    }
+}
+
 static struct request *request_new(struct node_worker *worker, struct conn *base, struct http_request *http)
 {
     struct request *request = worker->spare_len > 0 ? worker->spare[--worker->spare_len] : mem_zalloc(sizeof *request);
@@ -595,7 +606,7 @@ static struct request *request_new(struct node_worker *worker, struct conn *base
     if (UNLIKELY(traceparent.len > 0 || tracer_of(worker->node) != NULL)) {
         request->trace = tracer_begin_request(worker, http, &request->arena, &request->tracestate);
     }
-    flow_init(&request->flow, request_states);
+    flow_init(&request->flow, request_states, describe);
     return request;
 }
 

@@ -188,6 +188,7 @@ static void request_close(struct request *request)
 void request_free(struct request *request)
 {
     struct node_worker *worker = request->worker;
+    activity_forget(&request->flow);
     admission_end(&request->ticket);
     file_answer_free(request->file);
     timers_clear(&worker->worker.timers, &request->contact);

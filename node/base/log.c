@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/base/activity.h"
 #include "node/base/cond.h"
 #include "node/base/json_out.h"
 #include "node/base/last_words.h"
@@ -408,7 +409,7 @@ void log_text(struct log *log, enum log_level level, const char *msg, const char
 
 /* ---- the end by a fault: nothing here allocates or waits ---- */
 
-enum { CALLERS_MAX = 48, LAST_BYTES = 4096 };
+enum { CALLERS_MAX = 48, LAST_BYTES = 4096, FACT_BYTES = 160 };
 
 static void add_escaped(char *to, size_t cap, const char *text)
 {
@@ -437,6 +438,31 @@ static void add_callers(char *to, size_t cap)
     }
 }
 
+static void add_fact(char *to, size_t cap, const char *name, struct bytes value)
+{
+    char text[FACT_BYTES], escaped[FACT_BYTES] = "";
+    size_t at = strlen(to);
+    if (value.len > 0) {
+        (void)snprintf(text, sizeof text, "%.*s", (int)value.len, (const char *)value.ptr);
+        add_escaped(escaped, sizeof escaped, text);
+        (void)snprintf(to + at, cap - at, ",\"%s\":\"%s\"", name, escaped);
+    }
+}
+
+static void add_activity(char *to, size_t cap)
+{
+    struct activity_facts facts = activity_describe();
+    size_t at = strlen(to);
+    if (facts.entry != 0) {
+        (void)snprintf(to + at, cap - at, ",\"partition\":%u,\"entry\":%llu", facts.partition,
+                       (unsigned long long)facts.entry);
+    }
+    add_fact(to, cap, "kind", bytes_str(facts.kind));
+    add_fact(to, cap, "operation", bytes_str(facts.operation));
+    add_fact(to, cap, "route", bytes_str(facts.route));
+    add_fact(to, cap, "request_id", facts.request_id);
+}
+
 static void say_last(const char *why)
 {
     static char line[LAST_BYTES];
@@ -449,10 +475,12 @@ static void say_last(const char *why)
     (void)snprintf(line, sizeof line,
                    "{\"ts\":\"%.*s\",\"level\":\"error\",\"node\":\"%s\",\"msg\":\"%s\",\"detail\":\"", (int)sizeof ts,
                    ts, log->node, "fatal internal error");
-    add_escaped(line, sizeof line - 1200, why);
+    add_escaped(line, sizeof line / 2, why);
     (void)strcat(line, "\",\"stack\":\"");
     add_callers(line, sizeof line - 4);
-    (void)strcat(line, "\"}\n");
+    (void)strcat(line, "\"");
+    add_activity(line, sizeof line - 2);
+    (void)strcat(line, "}\n");
     const struct log_keeper *keeper = log->keeper;
     int fds[] = {log->fd, keeper == NULL ? -1 : keeper->fd};
     bool free = pthread_mutex_trylock(&log->mutex) == 0; /* else the lines of the last moment stay out */
@@ -472,13 +500,13 @@ static void on_fault(int number)
 
 void log_last_words(struct log *log)
 {
-    static const int faults[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE};
+    static const int faults[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT};
     void *first[1];
     (void)backtrace(first, 1); /* it loads a library the first time */
     atomic_store(&speaker, log);
     check_say_last(say_last);
     for (size_t i = 0; i < ARRAY_LEN(faults); i++) {
-        struct sigaction old, ours = {.sa_handler = on_fault, .sa_flags = (int)SA_RESETHAND};
+        struct sigaction old, ours = {.sa_handler = on_fault, .sa_flags = (int)(SA_RESETHAND | SA_ONSTACK)};
         if (sigaction(faults[i], NULL, &old) == 0 && old.sa_handler == SIG_DFL) { /* a sanitizer has its own */
             (void)sigaction(faults[i], &ours, NULL);
         }

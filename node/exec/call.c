@@ -3,6 +3,7 @@
 #include "actors/long_query.h"
 #include "actors/usage/growth.h"
 #include "actors/versions.h"
+#include "node/base/activity.h"
 #include "node/base/trace.h"
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
@@ -29,6 +30,14 @@
 
 static void run_procedure(struct call *call);
 static void run_query(struct call *call);
+
+static void describe(const void *subject, struct activity_facts *facts)
+{
+    const struct call *call = subject;
+    facts->operation = call->op->name;
+    facts->route = call->op->path;
+    facts->request_id = call->request_text;
+}
 
 /* ---- the end ---- */
 
@@ -212,6 +221,7 @@ static bool start_long_query(struct call *call, const struct op *op, const void 
                            .data = call,
                            .load = handover_reader_load(worker->node),
                            .views = views,
+                           .request_id = call->request_text,
                            .missed = call_long_query_missed};
     admission_park(call->ticket);
     call->long_query = long_query_start(long_queries_of(worker->node), &ask);
@@ -253,11 +263,14 @@ static bool try_on_worker(struct call *call)
 {
     struct remote_rows remote = {call_rows, call};
     enum err err;
+    struct activity activity = {.describe = describe, .subject = call};
+    activity_enter(&activity);
     call_query_begin(call);
     if (call->op->type == OP_QUERY) {
         cold_budget_begin(&call->cold);
         err = query_run(call->worker, call->op, &call->caller, call->in, call->arena, call->read.first, call->read.last,
                         remote, &call->reply);
+        activity_leave(&activity);
         if (cold_budget_end(call->worker, &call->cold)) {
             reply_close(&call->reply);
             return false;
@@ -265,6 +278,7 @@ static bool try_on_worker(struct call *call)
     } else {
         err = query_stream_first(call->worker, call->op, &call->caller, call->in, call->arena, &call->cursor,
                                  call->read.stale, remote, &call->reply);
+        activity_leave(&activity);
     }
     if (!call_query_end(call)) {
         finish(call, err);
@@ -905,7 +919,10 @@ static void run_procedure(struct call *call)
             struct stamp now = stamp_now(call->worker->node);
             procedure->now_ms = now.now_ms;
             procedure->wall_ms = now.wall_ms;
+            struct activity activity = {.describe = describe, .subject = call};
+            activity_enter(&activity);
             err = step->run(procedure);
+            activity_leave(&activity);
         }
         if (copied && call_step_end(call, &copy)) {
             return;

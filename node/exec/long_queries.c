@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "node/base/activity.h"
 #include "node/exec/leaderless.h"
 #include "node/exec/query.h"
 #include "node/exec/query_input.h"
@@ -116,10 +117,21 @@ static enum err run(struct state_reader *reader, struct long_query *query)
     return err;
 }
 
+static void describe(const void *subject, struct activity_facts *facts)
+{
+    const struct long_ask *ask = subject;
+    facts->operation = ask->op->name;
+    facts->route = ask->op->path;
+    facts->request_id = ask->request_id;
+}
+
 static void work(struct job *job)
 {
     struct long_query *query = container_of(job, struct long_query, job);
+    struct activity activity = {.describe = describe, .subject = &query->ask};
+    activity_enter(&activity);
     query->err = run(query->queries->readers[job->slot], query);
+    activity_leave(&activity);
 }
 
 static struct long_query *query_at(struct list *link)
@@ -185,6 +197,7 @@ struct long_query *long_query_start(struct long_queries *queries, const struct l
     query->job = (struct job){.worker = ask->worker, .work = work, .done = on_ended};
     query->queries = queries;
     query->ask = *ask;
+    query->ask.request_id = arena_copy(&query->arena, ask->request_id);
     copy_input(query);
     if (!job_submit(queries->queue, &query->job)) {
         views_free(ask->views);

@@ -36,6 +36,7 @@ struct long_ask {
     struct views *views;
     void (*missed)(void *data, const struct op *op, const void *in, struct views *views);
     struct reader_load *load; /* counts the query; may be NULL */
+    struct bytes request_id;  /* for the log line of a fatal error; it is copied */
 };
 
 /* Errors: ERR_IO. */

@@ -1,5 +1,6 @@
 /* The threads of a job pool, and how they choose the next job. One mutex protects a pool and all its queues. */
 #include "node/loop/job_pool.h"
+#include "node/base/signal_stack.h"
 
 #include <stdlib.h>
 
@@ -92,6 +93,7 @@ static void *thread_main(void *arg)
 {
     struct job_pool *pool = arg;
     (void)pthread_setname_np(pthread_self(), "jobs");
+    void *signal_stack = signal_stack_new();
     CHECK(pthread_mutex_lock(&pool->mutex) == 0);
     while (!pool->stopping) {
         if (!run_next(pool)) {
@@ -99,6 +101,7 @@ static void *thread_main(void *arg)
         }
     }
     CHECK(pthread_mutex_unlock(&pool->mutex) == 0);
+    signal_stack_free(signal_stack);
     return NULL;
 }
 

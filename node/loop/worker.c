@@ -1,4 +1,5 @@
 #include "node/loop/worker.h"
+#include "node/base/signal_stack.h"
 
 static bool run_inbox(struct worker *worker)
 {
@@ -99,8 +100,10 @@ void worker_init(struct worker *worker, unsigned index, struct clock *clock, str
 static void *worker_main(void *arg)
 {
     (void)pthread_setname_np(pthread_self(), "worker");
+    void *signal_stack = signal_stack_new();
     struct worker *worker = arg;
     (void)uv_run(&worker->loop, UV_RUN_DEFAULT);
+    signal_stack_free(signal_stack);
     return NULL;
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "cluster/raft_group.h"
+#include "node/base/activity.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
 #include "node/http/etag.h"
@@ -449,6 +450,19 @@ enum err apply_configuration(struct rows *rows, struct bytes *out_encoded, uint6
     return OK;
 }
 
+struct applying {
+    uint16_t group;
+    const struct apply_entry *entry;
+};
+
+static void describe(const void *subject, struct activity_facts *facts)
+{
+    const struct applying *applying = subject;
+    facts->partition = applying->group;
+    facts->entry = applying->entry->index;
+    command_names(applying->entry->payload, &facts->kind, &facts->operation);
+}
+
 enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
 {
     if (entry->kind == ENTRY_CHANGE) {
@@ -458,7 +472,10 @@ enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct appl
         return OK;
     }
     struct outcome *out = mem_zalloc(sizeof *out);
+    struct activity activity = {.describe = describe, .subject = &(struct applying){group, entry}};
+    activity_enter(&activity);
     enum err err = apply_command(state, *(const unsigned *)ctx, group, entry, out);
+    activity_leave(&activity);
     if (err != OK) {
         outcome_free(out);
         return is_storage_failure(err) ? err : ERR_CORRUPT; /* a row that must exist is missing */

@@ -98,6 +98,13 @@ const struct op *command_op(struct bytes payload)
     return kind == NULL ? NULL : kind_op(kind, payload.ptr[2]);
 }
 
+void command_names(struct bytes payload, const char **out_kind, const char **out_operation)
+{
+    const struct op *op = command_op(payload);
+    *out_kind = op == NULL ? "unknown" : kind_find(payload.ptr[1])->name;
+    *out_operation = op == NULL ? "unknown" : op->name;
+}
+
 enum err command_check(struct bytes payload)
 {
     struct command command;

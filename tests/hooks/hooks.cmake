@@ -16,6 +16,11 @@ foreach(symbol clock_system cluster_time_now dates_slew kind_metrics_ready trans
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 
+target_sources(test_hooks PRIVATE hooks/fault.c)
+foreach(symbol kind_op query_run)
+  target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
+endforeach()
+
 target_link_libraries(belfry_waits PRIVATE test_hooks)
 target_link_libraries(belfry_next PRIVATE test_hooks)
 if(BELFRY_SANITIZE) # never shipped

@@ -25,6 +25,9 @@ void settle_forget(const struct http_conn *conn);
 /* Ends all waits, and returns when they no longer need the workers. */
 void settle_stop(void);
 
+/* This thread is about to apply an entry with this payload (fault.c). */
+void fault_arm(struct bytes payload);
+
 static inline void hook_respond(struct http_conn *conn, int status, struct bytes text)
 {
     http_reply(conn, &(struct http_reply){.status = status, .type = BYTES_LIT("text/plain"), .body = text});

@@ -22,6 +22,7 @@ static void stall(const char *variable)
 enum err hooked_apply_entry(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
 {
     stall("STALL_STATE");
+    fault_arm(entry->payload);
     return real_apply_entry(ctx, state, group, entry);
 }
 

@@ -1,0 +1,41 @@
+/* What each thread is working on, for the log line of a fatal error. An activity lives on the thread's stack, and may
+ * be nested in another. Entering one costs a few stores: its subject is read only after a fault. */
+#ifndef BELFRY_ACTIVITY_H
+#define BELFRY_ACTIVITY_H
+
+#include "node/base/bytes.h"
+
+/* NULL, empty or entry 0: not known. */
+struct activity_facts {
+    unsigned partition;
+    uint64_t entry;
+    const char *kind, *operation, *route;
+    struct bytes request_id;
+};
+
+struct activity {
+    /* Adds what the subject knows. It runs in a signal handler, so it must neither allocate nor lock. */
+    void (*describe)(const void *subject, struct activity_facts *facts);
+    const void *subject;
+    struct activity *outer;
+};
+
+extern _Thread_local struct activity *activity_current;
+
+static inline void activity_enter(struct activity *activity)
+{
+    activity->outer = activity_current;
+    activity_current = activity;
+}
+
+static inline void activity_leave(const struct activity *activity)
+{
+    activity_current = activity->outer;
+}
+
+/* Call it before a subject is freed whose activity may not have been left yet. */
+void activity_forget(const void *subject);
+/* Describes the calling thread's activities; an inner one overrides the outer ones. */
+struct activity_facts activity_describe(void);
+
+#endif

@@ -1,0 +1,74 @@
+/* Plants a bug in the command or query that FAULT_OPERATION names. FAULT says what happens when it has run: `check`,
+ * `segv`, `overflow` (of the stack), or `error` (a reducer returns one after its writes). With FAULT_TEXT only commands
+ * that contain this text fail. */
+#include <stdlib.h>
+#include <sys/mman.h>
+
+#include "node/exec/query.h"
+#include "tests/hooks/hooks.h"
+
+HOOK(kind_op);
+HOOK(query_run);
+
+static _Thread_local bool is_armed;
+static _Thread_local const struct op *sound_op;
+
+static bool is_set_to(const char *variable, const char *value)
+{
+    return bytes_is(bytes_str(getenv(variable)), value);
+}
+
+static void recurse(unsigned depth);
+static void (*volatile descend)(unsigned depth) = recurse;
+
+static void recurse(unsigned depth)
+{
+    volatile unsigned kept = depth;
+    descend(depth + 1);
+    CHECK(kept == depth);
+}
+
+static enum err fail(void)
+{
+    if (is_set_to("FAULT", "segv")) {
+        *(volatile char *)mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) = 1;
+    } else if (is_set_to("FAULT", "overflow")) {
+        descend(0);
+    }
+    CHECK(is_set_to("FAULT", "error"));
+    return ERR_CONFLICT;
+}
+
+static enum err reduce_and_fail(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    TRY(sound_op->reduce(ctx, in, reply));
+    return fail();
+}
+
+void fault_arm(struct bytes payload)
+{
+    const char *text = getenv("FAULT_TEXT");
+    is_armed = payload.len > 0 && getenv("FAULT") != NULL &&
+               (text == NULL || memmem(payload.ptr, payload.len, text, strlen(text)) != NULL);
+}
+
+const struct op *hooked_kind_op(const struct kind *kind, uint8_t tag)
+{
+    static _Thread_local struct op faulty;
+    const struct op *op = real_kind_op(kind, tag);
+    if (!is_armed || op == NULL || !is_set_to("FAULT_OPERATION", op->name)) {
+        return op;
+    }
+    sound_op = op;
+    faulty = *op;
+    faulty.reduce = reduce_and_fail;
+    return &faulty;
+}
+
+enum err hooked_query_run(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,
+                          struct arena *arena, unsigned first, unsigned last, struct remote_rows remote,
+                          struct reply *reply)
+{
+    TRY(real_query_run(worker, op, caller, in, arena, first, last, remote, reply));
+    return op->name != NULL && is_set_to("FAULT_OPERATION", op->name) ? fail() : OK;
+}
