@@ -55,6 +55,8 @@ if(BELFRY_SANITIZE)
   add_compile_definitions(BELFRY_TIMES_APART) # node/time/clocks.c: who takes one time for the other is seen in a test
 endif()
 
+add_link_options(LINKER:--build-id) # executable_build_id
+
 # A hundred programs are linked for the tests: mold takes a quarter of the time.
 find_program(MOLD mold)
 if(BELFRY_SANITIZE AND MOLD)

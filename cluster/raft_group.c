@@ -59,8 +59,12 @@ static void hand_over(struct raft_group *group)
     uint64_t commit = raft_commit_index(&group->raft);
     uint64_t upto = commit < group->persisted ? commit : group->persisted;
     while (group->handed < upto) {
-        const struct raft_group_entry *entry = raft_group_entries_find(&group->entries, ++group->handed);
+        const struct raft_group_entry *entry = raft_group_entries_find(&group->entries, group->handed + 1);
         CHECK(entry != NULL);
+        if (group->options.ops->holds != NULL && group->options.ops->holds(group->options.ctx, group, entry)) {
+            return;
+        }
+        group->handed++;
         group->handed_term = entry->term;
         group->options.ops->apply(group->options.ctx, group, entry);
     }

@@ -103,6 +103,9 @@ struct raft_group_ops {
     bool (*has_room)(void *ctx, uint64_t replica, bool is_catching_up);
     /* Optional: the measured round-trip time to that replica; 0: unknown. Timeouts grow with it. */
     unsigned (*round_trip_ms)(void *ctx, uint64_t replica);
+    /* Optional: whether this committed entry must not go to `apply` yet. Later ones wait behind it, while the replica
+     * votes and replicates as before. It is asked again after each step of the engine. */
+    bool (*holds)(void *ctx, struct raft_group *group, const struct raft_group_entry *entry);
 };
 
 struct raft_group_options {

@@ -43,6 +43,7 @@
 #include "node/partition/drop.h"
 #include "node/partition/effects.h"
 #include "node/partition/forward.h"
+#include "node/partition/halt.h"
 #include "node/partition/homes.h"
 #include "node/partition/install_send.h"
 #include "node/partition/turn_log.h"
@@ -374,7 +375,7 @@ static void start_storage(struct node *node)
     process_of(node)->io_pool = job_pool_new();
     node->io_thread = job_queue_new(process_of(node)->io_pool, &(struct job_kind){.name = "background", .threads = 1});
     node->log_writer = log_writer_new(node->segments, node->partitions_len, node->clock, node->config.sync_gap_us);
-    struct state_writer_options options = {node->state, node->clock,    apply_entry,
+    struct state_writer_options options = {node->state, node->clock,    halt_guard_apply,
                                            apply_drop,  listener_shown, &node->data_partitions};
     node->state_writer = state_writer_new(&options);
     node->durable = durable_new(disk_posix(), node->config.data, node->partitions_len, node->config.durable_interval_ms,
@@ -402,12 +403,13 @@ static enum err start_groups(struct node *node, struct recovery *recovery)
     return OK;
 }
 
-static enum err start_writing(struct node *node, struct recovery *recovery)
+static enum err start_writing(struct node *node, struct recovery *recovery, char *why, size_t why_cap)
 {
     start_storage(node);
     /* Take this point before anything is written. Until this run pins a point of its own, the pages of the saved one
      * may be used again. */
     TRY(durable_point(node->durable));
+    TRY(halts_open(node, why, why_cap));
     return start_groups(node, recovery);
 }
 
@@ -483,7 +485,7 @@ static enum err start(struct node *node, struct waiting_room **room, char *why, 
     enum err err = recover(node, *room, &recovery, why, why_cap);
     bool damaged = damage_any(node->damage);
     if (err == OK && !damaged) {
-        err = start_writing(node, &recovery);
+        err = start_writing(node, &recovery, why, why_cap);
     }
     recovery_close(&recovery, damaged || err != OK);
     TRY(err);
@@ -532,7 +534,8 @@ enum err node_start(const struct config *config, struct log *log, struct node **
 
 bool node_is_up(struct node *node)
 {
-    if (!process_of(node)->alone || damage_any(node->damage) || upgrade_is_outdated(node)) {
+    if (!process_of(node)->alone || damage_any(node->damage) || upgrade_is_outdated(node) ||
+        halt_index(&node->partitions[0]) != 0) {
         return true;
     }
     /* Not all checks of /readyz: reads can be served even if, for example, the disk is full. */
@@ -598,7 +601,7 @@ static bool is_quiet(struct node *node)
     }
     for (unsigned p = 0; p < node->partitions_len && !is_stuck(node); p++) {
         uint64_t commit = atomic_load(&node->partitions[p].commit), applied = atomic_load(&node->partitions[p].applied);
-        open += commit > applied ? commit - applied : 0;
+        open += commit > applied && halt_index(&node->partitions[p]) == 0 ? commit - applied : 0;
     }
     return open == 0 && !modules_are_busy(node);
 }

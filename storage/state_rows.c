@@ -294,7 +294,7 @@ static enum err view_del(struct rows *rows, uint8_t table, struct bytes key)
     TRY(state_told(view, state_err_of(mdb_cursor_get(cursor, &k, &v, MDB_SET_KEY))));
     TRY(forget(view, k, v, table));
     add_to_overlay(view, k, BYTES_NONE);
-    return state_err_of(mdb_cursor_del(cursor, 0));
+    return state_told(view, state_err_of(mdb_cursor_del(cursor, 0)));
 }
 
 /* ---- readers: the overlay lies over what LMDB has ---- */

@@ -7,6 +7,7 @@
 #include "node/membership/precedence.h"
 #include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
@@ -179,6 +180,19 @@ static bool say_state_full(const struct node *node, const struct readiness *foun
     return true;
 }
 
+static bool say_halted(const struct node *node, struct buf *out)
+{
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        uint64_t index = halt_index(&node->partitions[p]);
+        if (index != 0) {
+            buf_printf(out, "Partition %u is halted at entry %llu by a bug: see docs/operations/halted-partitions.md.",
+                       p, (unsigned long long)index);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
@@ -188,7 +202,7 @@ bool advice_write(struct node *node, struct buf *out)
         return true;
     }
     readiness_now(node, &found);
-    return say_first(faults, &found, out) || say_state_full(node, &found, out) ||
+    return say_first(faults, &found, out) || say_halted(node, out) || say_state_full(node, &found, out) ||
            say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
            member_health_advise(node, out) || say_first(states, &found, out) || say_leaderless(node, out) ||
            say_files(node, out) || say_unlinked(node, out) || say_soon(node, out) || say_lost_files(node, out);

@@ -8,6 +8,7 @@
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
 #include "node/membership/timekeeper.h"
+#include "node/partition/halt.h"
 #include "node/partition/holding.h"
 #include "node/peers/peers.h"
 #include "node/peers/runs.h"
@@ -73,6 +74,8 @@ static void check_leaders(struct node *node, struct readiness *out)
         why = "no contact with a leader: this node was removed";
     } else if (runs_is_copy(node->runs)) {
         why = "no contact with a leader: peers reject a copied data directory";
+    } else if (halt_index(&node->partitions[0]) != 0) {
+        why = "partition 0 is halted, so no token is accepted";
     } else if (led) { /* the node accepts no token meanwhile */
         why = "waiting for the cluster's latest commit index";
     } else {

@@ -27,6 +27,7 @@
 #include "node/http/gzip.h"
 #include "node/http/http2.h"
 #include "node/http/websocket.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
@@ -364,8 +365,9 @@ static enum flow_next request_contact(struct flow *flow)
     if (!needed || LIKELY(partition_is_in_contact(node_of(request)))) {
         return FLOW_NEXT;
     }
-    if (!hopes_for_contact(request)) {
-        return flow_fail(flow, ERR_NO_QUORUM);
+    const struct partition *system = &node_of(request)->partitions[0];
+    if (halt_stops_reads(system) || !hopes_for_contact(request)) {
+        return flow_fail(flow, halt_or_no_quorum(system));
     }
     admission_park(&request->ticket);
     request->contact.fire = look_for_contact;

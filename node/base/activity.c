@@ -1,6 +1,8 @@
 /* Keeps each thread's stack of activities. */
 #include "node/base/activity.h"
 
+#include <stdatomic.h>
+
 enum { DESCRIBED_MAX = 8 };
 
 _Thread_local struct activity *activity_current;
@@ -29,4 +31,20 @@ struct activity_facts activity_describe(void)
         }
     }
     return facts;
+}
+
+static activity_crash_handler *_Atomic on_crash;
+
+void activity_on_crash(activity_crash_handler *handler)
+{
+    on_crash = handler;
+}
+
+void activity_crashed(void)
+{
+    activity_crash_handler *handler = atomic_exchange(&on_crash, NULL); /* a failed CHECK also raises SIGABRT */
+    if (handler != NULL) {
+        struct activity_facts facts = activity_describe();
+        handler(&facts);
+    }
 }

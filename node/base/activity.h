@@ -8,7 +8,7 @@
 /* NULL, empty or entry 0: not known. */
 struct activity_facts {
     unsigned partition;
-    uint64_t entry;
+    uint64_t entry, term;
     const char *kind, *operation, *route;
     struct bytes request_id;
 };
@@ -37,5 +37,11 @@ static inline void activity_leave(const struct activity *activity)
 void activity_forget(const void *subject);
 /* Describes the calling thread's activities; an inner one overrides the outer ones. */
 struct activity_facts activity_describe(void);
+
+/* Sets the function that activity_crashed calls. It must be async-signal-safe. */
+typedef void activity_crash_handler(const struct activity_facts *facts);
+void activity_on_crash(activity_crash_handler *handler);
+/* A bug on the calling thread is ending the process. */
+void activity_crashed(void);
 
 #endif

@@ -71,7 +71,8 @@
     X(ERR_INVALID_INVITATION, 403, "invalid_invitation", "The invitation is invalid, expired or already used", false)  \
     X(ERR_SPACE_FULL, 409, "space_full", "The community has reached its quota", false)                                 \
     X(ERR_FILE_UNAVAILABLE, 503, "file_unavailable", "No reachable node has a copy of the file", true)                 \
-    X(ERR_FILE_LOST, 410, "file_lost", "No node has a copy of the file any more", false)
+    X(ERR_FILE_LOST, 410, "file_lost", "No node has a copy of the file any more", false)                               \
+    X(ERR_PARTITION_HALTED, 503, "partition_halted", "The partition is halted by an internal error", true)
 
 #define ERR_ENUM(name, status, code, title, retryable) name,
 enum err { OK = 0, ERR_LIST(ERR_ENUM) ERR_COUNT };

@@ -490,10 +490,19 @@ static void say_last(const char *why)
     }
 }
 
+static void on_failed_check(const char *why)
+{
+    activity_crashed();
+    say_last(why);
+}
+
 static void on_fault(int number)
 {
     char why[64] = "signal ";
     (void)strcat(why, sigabbrev_np(number));
+    if (number != SIGBUS) { /* that is a fault of the disk or the memory */
+        activity_crashed();
+    }
     say_last(why);
     (void)raise(number); /* the second time it ends the process */
 }
@@ -504,7 +513,7 @@ void log_last_words(struct log *log)
     void *first[1];
     (void)backtrace(first, 1); /* it loads a library the first time */
     atomic_store(&speaker, log);
-    check_say_last(say_last);
+    check_say_last(on_failed_check);
     for (size_t i = 0; i < ARRAY_LEN(faults); i++) {
         struct sigaction old, ours = {.sa_handler = on_fault, .sa_flags = (int)(SA_RESETHAND | SA_ONSTACK)};
         if (sigaction(faults[i], NULL, &old) == 0 && old.sa_handler == SIG_DFL) { /* a sanitizer has its own */

@@ -8,6 +8,7 @@
 #include "node/exec/call.h"
 #include "node/exec/failure_streaks.h"
 #include "node/exec/read_set.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
@@ -196,7 +197,8 @@ static bool read_due_times(struct partition *partition)
 static void tick(struct partition *partition)
 {
     struct node *node = partition->node;
-    if (partition->number == 0 || !atomic_load_explicit(&partition->leader, memory_order_relaxed)) {
+    if (partition->number == 0 || halt_index(partition) != 0 ||
+        !atomic_load_explicit(&partition->leader, memory_order_relaxed)) {
         if (partition->alarms != NULL) {
             partition->alarms->seen = UINT64_MAX;
         }

@@ -24,6 +24,7 @@
 #include "node/exec/watch.h"
 #include "node/membership/precedence.h"
 #include "node/partition/forward.h"
+#include "node/partition/halt.h"
 #include "node/partition/homes.h"
 #include "node/remote/fetch.h"
 #include "node/time/stamp.h"
@@ -131,7 +132,8 @@ static bool begin_read(struct call *call)
 {
     bool as_it_is = call->local && call->read.index == 0;
     call->read.skips = false;
-    call->read.is_lazy = call->read.first != call->read.last && partitions_any_remote(call->worker->node);
+    call->read.is_lazy = call->read.first != call->read.last &&
+                         (partitions_any_remote(call->worker->node) || halts_any(call->worker->node));
     if (as_it_is || read_begin(&call->read, call->worker, call->arena)) {
         call_remote_after_read(call);
         return true;
@@ -300,12 +302,14 @@ static void start_query_here(struct call *call)
     }
 }
 
-/* If the node has damage: the reason why this read is refused, or OK. */
+/* If the node has damage or the partition is halted: the reason why this read is refused, or OK. */
 static enum err refusal(const struct call *call)
 {
     const struct node *node = call->worker->node;
     if (!damage_any(node->damage)) {
-        return OK;
+        unsigned needed = call->read.required != 0 ? call->read.required : call->read.first;
+        bool needs_one = !call->local && (call->read.required != 0 || call->read.first == call->read.last);
+        return needs_one && halt_stops_reads(&node->partitions[needed]) ? ERR_PARTITION_HALTED : OK;
     }
     bool whole = call->local && node->state != NULL;
     for (unsigned p = call->read.first; p <= call->read.last && whole; p++) {

@@ -6,6 +6,7 @@
 #include "node/base/empty_rows.h"
 #include "node/core/snapshot.h"
 #include "node/exec/query_input.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/remote/fetch.h"
 #include "node/remote/query_wire.h"
@@ -46,7 +47,7 @@ static void on_optional_rows(struct call *call, enum err err)
 static void on_rows(void *data, enum err err)
 {
     struct call *call = data;
-    if (call->read.required != 0 && (err == OK || err == ERR_NO_QUORUM)) {
+    if (call->read.required != 0 && (err == OK || err == ERR_NO_QUORUM || err == ERR_PARTITION_HALTED)) {
         on_optional_rows(call, err);
     } else if (err != OK) {
         call->engine->finish(call, err);
@@ -310,7 +311,7 @@ static void on_query_reply(struct fetch *fetch, const struct fetch_response *res
 {
     struct call *call = container_of(fetch, struct call_remote, fetch)->call;
     if (response == NULL) {
-        call->engine->finish(call, ERR_NO_QUORUM);
+        call->engine->finish(call, halt_or_no_quorum(&call->worker->node->partitions[call->read.first]));
     } else if (response->answer.len == 0) {
         call->engine->start_query_here(call);
     } else {

@@ -8,6 +8,7 @@
 #include "node/core/upgrade.h"
 #include "node/exec/call.h"
 #include "node/exec/failure_streaks.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/time/clocks.h"
 
@@ -77,7 +78,8 @@ static void drop(struct errand_run *run)
 
 static bool leads(const struct partition *partition)
 {
-    return partition->number != 0 && atomic_load_explicit(&partition->leader, memory_order_relaxed);
+    return partition->number != 0 && halt_index(partition) == 0 &&
+           atomic_load_explicit(&partition->leader, memory_order_relaxed);
 }
 
 static void run_done(struct call *call)

@@ -2,6 +2,7 @@
 #include "node/exec/leaderless.h"
 
 #include "node/core/module.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 
 enum { DOWN_TICKS = 15 }; /* of 100 ms: a little less than a request waits for a leader (LIMIT_READ_MS) */
@@ -16,7 +17,8 @@ static atomic_uchar *ticks_of(const struct node *node, unsigned partition)
 
 bool leaderless_now(const struct node *node, unsigned partition)
 {
-    return atomic_load_explicit(&node->partitions[partition].leader_replica, memory_order_relaxed) == 0;
+    return atomic_load_explicit(&node->partitions[partition].leader_replica, memory_order_relaxed) == 0 ||
+           halt_is_down(&node->partitions[partition]);
 }
 
 static void tick(struct node_worker *worker)
@@ -39,8 +41,8 @@ bool leaderless_is_down(const struct node *node, unsigned partition)
 bool query_skips_partition(const struct node *node, const struct op *op, unsigned first, unsigned last,
                            unsigned partition)
 {
-    return op->tolerates_outages && op->type == OP_QUERY && first != last && partitions_any_remote(node) &&
-           leaderless_is_down(node, partition);
+    return op->tolerates_outages && op->type == OP_QUERY && first != last &&
+           (partitions_any_remote(node) || halts_any(node)) && leaderless_is_down(node, partition);
 }
 
 struct module leaderless_module = {

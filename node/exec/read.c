@@ -2,6 +2,7 @@
 
 #include "node/partition/apply_pace.h"
 #include "node/partition/forward.h"
+#include "node/partition/halt.h"
 #include "node/remote/views.h"
 
 /* If this node leads, takes the present commit index. Otherwise asks the leader. */
@@ -51,7 +52,8 @@ static bool is_applied(struct node_worker *worker, unsigned p, struct read_point
 
 static bool is_leaderless(const struct node *node, unsigned partition)
 {
-    return atomic_load_explicit(&node->partitions[partition].leader_replica, memory_order_relaxed) == 0;
+    return atomic_load_explicit(&node->partitions[partition].leader_replica, memory_order_relaxed) == 0 ||
+           halt_stops_reads(&node->partitions[partition]);
 }
 
 uint64_t read_leaderless(const struct node *node)

@@ -12,6 +12,7 @@
 #include "node/membership/members.h"
 #include "node/membership/moves.h"
 #include "node/membership/statuses.h"
+#include "node/partition/halt.h"
 #include "node/partition/install_send.h"
 #include "node/peers/peers.h"
 #include "node/time/clocks.h"
@@ -263,6 +264,18 @@ static enum placement_step next_step(struct look_at *at, struct rows *rows, cons
                                                    : placement_next(&placement, next);
 }
 
+/* A halted leader changes no membership: the members are the only replicas that can have applied the entry. */
+static void tend_halted(struct look_at *at, const struct raft_group_members *members)
+{
+    struct partition *partition = at->partition;
+    uint64_t ahead = partition->halt.ahead;
+    if (raft_group_has_voter(partition->group, ahead) && can_stand_in(at, ahead)) {
+        hand_over(partition, ahead);
+    } else if (atomic_load(&partition->node->draining) || atomic_load(&partition->node->is_excluded)) {
+        hand_over(partition, find_transferee(at, members));
+    }
+}
+
 static void tend_group(struct look_at *at, struct rows *rows)
 {
     struct partition *partition = at->partition;
@@ -272,6 +285,10 @@ static void tend_group(struct look_at *at, struct rows *rows)
         return;
     }
     raft_group_members(partition->group, &current);
+    if (halt_index(partition) != 0) {
+        tend_halted(at, &current);
+        return;
+    }
     if (atomic_load(&node->draining) || atomic_load(&node->is_excluded)) {
         uint64_t to = find_transferee(at, &current);
         hand_over(partition, to);

@@ -460,7 +460,15 @@ static void describe(const void *subject, struct activity_facts *facts)
     const struct applying *applying = subject;
     facts->partition = applying->group;
     facts->entry = applying->entry->index;
+    facts->term = applying->entry->term;
     command_names(applying->entry->payload, &facts->kind, &facts->operation);
+}
+
+_Noreturn void apply_crash(uint16_t group, const struct apply_entry *entry)
+{
+    struct activity activity = {.describe = describe, .subject = &(struct applying){group, entry}};
+    activity_enter(&activity);
+    check_failed("a command finds the rows that it needs, and returns no error after a write", __FILE__, __LINE__);
 }
 
 enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)

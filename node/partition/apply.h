@@ -35,6 +35,8 @@ void outcome_free(struct outcome *outcome);
 /* For struct state_writer_options.apply and .drop. ctx is a const unsigned *: the number of data partitions. */
 enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry);
 void apply_drop(void *ctx, struct apply_entry *entry);
+/* Ends the process, and blames this entry. For ERR_CORRUPT from apply_entry on intact storage. */
+_Noreturn void apply_crash(uint16_t group, const struct apply_entry *entry);
 
 /* Writes the row with the group's configuration. */
 enum err apply_put_configuration(struct rows *rows, uint64_t index, struct bytes encoded) MUST_USE;

@@ -10,6 +10,7 @@
 #include "node/partition/backlog.h"
 #include "node/partition/command.h"
 #include "node/partition/drop.h"
+#include "node/partition/halt.h"
 #include "node/partition/install.h"
 #include "node/partition/install_send.h"
 #include "node/partition/log_loader.h"
@@ -258,8 +259,8 @@ static unsigned round_trip_ms(void *ctx, uint64_t replica)
     return round_trips_ms(((const struct partition *)ctx)->node, replica);
 }
 
-const struct raft_group_ops partition_effects = {on_hard_state, on_append, on_apply, on_role,      on_restart,
-                                                 on_send,       on_load,   has_room, round_trip_ms};
+const struct raft_group_ops partition_effects = {on_hard_state, on_append, on_apply, on_role,       on_restart,
+                                                 on_send,       on_load,   has_room, round_trip_ms, halt_holds};
 
 void effects_close(struct partition *partition)
 {

@@ -89,7 +89,7 @@ struct submission *partition_take_proposal(struct partition *partition, uint64_t
 
 /* The next leader decides whether these commands are carried out. They may be sent to it again, because a command is
  * carried out only once for each request id. */
-static void fail_proposals(struct partition *partition)
+void partition_fail_proposals(struct partition *partition)
 {
     for (size_t i = 0; i < PARTITION_PROPOSALS; i++) {
         struct submission *submission = partition->proposals[i];
@@ -128,7 +128,7 @@ void partition_lead(struct partition *partition, bool leader)
     }
     atomic_store(&partition->leader, leader);
     if (!leader) {
-        fail_proposals(partition);
+        partition_fail_proposals(partition);
     }
 }
 

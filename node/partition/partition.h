@@ -10,6 +10,7 @@
 #include "node/base/trace.h"
 #include "node/core/node.h"
 #include "node/partition/apply.h"
+#include "node/partition/halt_file.h"
 
 struct alarms;
 struct errands;
@@ -31,6 +32,15 @@ struct partition_listener {
     bool (*brings)(struct partition *partition, struct id id, bool busy);
     /* Any thread: a part of the partition is damaged. */
     void (*damaged)(struct node *node);
+};
+
+/* For node/partition/halt.h. */
+struct halt {
+    struct halt_record record;  /* as the start found it */
+    atomic_uint_fast64_t index; /* the replica is halted before this entry; 0: it is not */
+    atomic_bool is_down;        /* the leader is halted, and no replica can take over */
+    atomic_int total;           /* of the system partition only: how often these two are set in all partitions */
+    uint64_t ahead;             /* a member that has applied the entry, if possible a voter; 0: none is known */
 };
 
 struct partition {
@@ -55,7 +65,8 @@ struct partition {
     struct list senders;               /* they send the state to replicas (node/partition/install.h) */
     struct install_receiver *receiver; /* gets the state from the leader; NULL: no install */
     struct holding *holding;           /* whether this node holds it (node/partition/holding.h) */
-    uint64_t mark;                     /* when so many entries are applied, contact_ns becomes mark_ns */
+    struct halt halt;
+    uint64_t mark; /* when so many entries are applied, contact_ns becomes mark_ns */
     int64_t mark_ns;
     uint64_t announced; /* commit index at the end of the last turn (node/partition/commit_notices.h) */
     /* For node/membership/members.h. uneven_ms: this node leads the partition, and since then others lead fewer
@@ -145,6 +156,8 @@ void submission_free(struct submission *submission);
 void submission_answer(struct submission *submission, enum err err, struct outcome *outcome);
 /* Takes the submission that proposed this entry, if somebody here waits for it. */
 struct submission *partition_take_proposal(struct partition *partition, uint64_t index);
+/* Answers all proposed commands with ERR_NOT_LEADER, so that their senders try again. */
+void partition_fail_proposals(struct partition *partition);
 /* The group begins or ends to lead. At the end, proposed commands are answered with ERR_NOT_LEADER. */
 void partition_lead(struct partition *partition, bool leader);
 

@@ -6,6 +6,7 @@
 #include "node/partition/apply_pace.h"
 #include "node/partition/backlog.h"
 #include "node/partition/command.h"
+#include "node/partition/halt.h"
 #include "node/partition/pause.h"
 #include "node/peers/peers.h"
 #include "node/time/clocks.h"
@@ -42,6 +43,9 @@ static enum err refusal(struct node_worker *worker, struct partition *partition,
     enum err err = storage_refusal(node, submission);
     if (err != OK) { /* ERR_NOT_LEADER makes the sender retry, until the successor leads */
         return atomic_load(&node->has_successor) ? ERR_NOT_LEADER : err;
+    }
+    if (halt_index(partition) != 0) {
+        return halt_is_down(partition) ? ERR_PARTITION_HALTED : ERR_NOT_LEADER;
     }
     return raft_group_is_leader(partition->group) && !upgrade_is_outdated(node) ? OK : ERR_NOT_LEADER;
 }
@@ -159,13 +163,14 @@ static void propose(struct partition *partition)
     struct submission *list[LIMIT_APPLY_BATCH];
     struct bytes payloads[LIMIT_APPLY_BATCH];
     uint64_t first;
-    size_t room = raft_group_room(partition->group);
+    bool refuses = partition->stopped || halt_index(partition) != 0;
+    size_t room = refuses ? LIMIT_APPLY_BATCH : raft_group_room(partition->group);
     size_t count = gather(partition, list, room < LIMIT_APPLY_BATCH ? room : LIMIT_APPLY_BATCH);
-    for (size_t i = 0; i < count && partition->stopped; i++) {
+    for (size_t i = 0; i < count && refuses; i++) {
         actor_answered(&partition->home->actors, list[i]->actor, partition->home->worker.now_ms);
         submission_answer(list[i], ERR_NOT_LEADER, NULL);
     }
-    if (count == 0 || partition->stopped) {
+    if (count == 0 || refuses) {
         return;
     }
     struct stamp stamp = stamp_now(node);
@@ -193,6 +198,9 @@ static void propose(struct partition *partition)
 void partition_turn_end(struct partition *partition, struct list *batches)
 {
     bool waits = partition->patience.slot != 0 && !partition->hurries && !partition->home->draining;
+    if (UNLIKELY(halt_index(partition) != 0)) {
+        halt_update(partition);
+    }
     /* A leader that does not know the time yet lets commands wait for a moment. */
     if (!list_empty(&partition->run_queue) && !waits && !pause_is_active(partition) &&
         (!raft_group_is_leader(partition->group) || clocks_are_agreed(partition->node))) {

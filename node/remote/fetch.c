@@ -6,6 +6,7 @@
 #include "node/core/identity.h"
 #include "node/core/metrics.h"
 #include "node/membership/members.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"
@@ -184,7 +185,8 @@ static void fetches_tick(struct node_worker *worker)
         struct fetch *fetch = container_of(link, struct fetch, link);
         bool is_gone = is_target_gone(fetch), is_at_work = fetch->is_long && !is_gone && leader_of(fetch) != 0;
         list_add_tail(&fetches->waiting, link);
-        if (now_ms >= fetch->give_up_ms + (is_at_work ? LIMIT_LONG_QUERY_MS : 0)) {
+        bool is_halted = !fetch->request.stale && halt_is_down(&worker->node->partitions[fetch->request.partition]);
+        if (is_halted || now_ms >= fetch->give_up_ms + (is_at_work ? LIMIT_LONG_QUERY_MS : 0)) {
             fetch_cancel(fetch);
             fetch->done(fetch, NULL);
         } else if (is_gone || is_resend_due(fetch, now_ms)) {

@@ -5,6 +5,7 @@
 
 #include "node/base/map.h"
 #include "node/base/read_budget.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/remote/fetch.h"
 #include "node/remote/view.h"
@@ -289,7 +290,8 @@ static void on_fetched(struct fetch *fetch, const struct fetch_response *respons
 {
     struct source *source = container_of(fetch, struct source, fetch);
     struct views *views = source->views;
-    enum err err = response == NULL ? ERR_NO_QUORUM : take_answer(source, response);
+    const struct partition *partition = &views->worker->node->partitions[fetch->request.partition];
+    enum err err = response == NULL ? halt_or_no_quorum(partition) : take_answer(source, response);
     source->sent.len = source->missing.len = 0; /* whoever has missed meanwhile runs again, and misses again */
     source->is_probing = false;
     map_close(&source->asked);

@@ -1,12 +1,14 @@
 /* Plants a bug in the command or query that FAULT_OPERATION names. FAULT says what happens when it has run: `check`,
  * `segv`, `overflow` (of the stack), or `error` (a reducer returns one after its writes). With FAULT_TEXT only commands
- * that contain this text fail. */
+ * that contain this text fail. Without FAULT the binary has another build id, as a fixed one would. */
 #include <stdlib.h>
 #include <sys/mman.h>
 
+#include "node/base/executable.h"
 #include "node/exec/query.h"
 #include "tests/hooks/hooks.h"
 
+HOOK(executable_build_id);
 HOOK(kind_op);
 HOOK(query_run);
 
@@ -71,4 +73,9 @@ enum err hooked_query_run(struct node_worker *worker, const struct op *op, const
 {
     TRY(real_query_run(worker, op, caller, in, arena, first, last, remote, reply));
     return op->name != NULL && is_set_to("FAULT_OPERATION", op->name) ? fail() : OK;
+}
+
+uint64_t hooked_executable_build_id(void)
+{
+    return real_executable_build_id() ^ (getenv("FAULT") != NULL ? 1U : 0U);
 }

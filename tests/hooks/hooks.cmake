@@ -17,7 +17,7 @@ foreach(symbol clock_system cluster_time_now dates_slew kind_metrics_ready trans
 endforeach()
 
 target_sources(test_hooks PRIVATE hooks/fault.c)
-foreach(symbol kind_op query_run)
+foreach(symbol executable_build_id kind_op query_run)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 

@@ -7,6 +7,7 @@
 #include "node/core/identity.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/peers/messages.h"
 #include "node/remote/fetch.h"
@@ -336,7 +337,8 @@ static bool may_serve(struct node_worker *worker, const struct fetch_request *re
         return false;
     }
     const struct partition *partition = &node->partitions[request->partition];
-    return !partition_is_remote(partition) && (request->stale || atomic_load(&partition->leader));
+    return !partition_is_remote(partition) &&
+           (request->stale || (atomic_load(&partition->leader) && halt_index(partition) == 0));
 }
 
 static void on_fetch(struct node_worker *worker, const struct link_hello *from, struct bytes body)

@@ -13,6 +13,7 @@
 #include "node/modules/files/file_jobs.h"
 #include "node/modules/files/file_losses.h"
 #include "node/modules/files/files.h"
+#include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/time/stamp.h"
 
@@ -296,7 +297,8 @@ static void publish(struct file_rounds *rounds)
         rounds->reported[p] = has_all ? files->searched : 0;
         status.missing += complete ? counts.overdue : counts.missing;
         status.lost += counts.lost;
-        if (complete || has_waited_enough(rounds, p, counts)) {
+        bool is_halted = halt_index(&node->partitions[p]) != 0; /* it cannot catch up, perhaps on any node */
+        if (complete || is_halted || has_waited_enough(rounds, p, counts)) {
             files->is_replaced = false;
         } else if (file_partitions_is_required(rounds->partitions, p)) {
             is_enough = false;

@@ -92,6 +92,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found corrupt data."
           description: "docs/operations/corruption.md."
+      - alert: BelfryPartitionHalted
+        expr: "belfry_partition_halted == 1"
+        for: 0s
+        labels: {severity: page}
+        annotations:
+          summary: "A bug has halted partition {{ $labels.partition }} on {{ $labels.instance }}."
+          description: "docs/operations/halted-partitions.md."
       - alert: BelfryScrubFoundCorruption
         expr: "increase(belfry_scrub_corrupt_total[6h]) > 0"
         for: 0s

@@ -1,0 +1,21 @@
+/* Halted replicas report to all nodes ten times a second. Any thread may read the reports. */
+#ifndef BELFRY_HALT_REPORTS_H
+#define BELFRY_HALT_REPORTS_H
+
+#include "node/partition/partition.h"
+
+struct halt_report {
+    struct fieldset set;
+    int64_t partition;
+    int64_t index; /* the sender is halted before this entry; 0: it has resumed */
+};
+
+/* Also to this node itself. On the home worker. */
+void halt_reports_send(struct partition *partition, struct halt_report *report);
+/* The replica's report, or an empty one if it has sent none lately. */
+struct halt_report halt_reports_find(const struct partition *partition, uint64_t replica);
+/* A member that is up and has applied the entry, if possible a voter; or 0. It goes by the nodes' statuses, which all
+ * releases send. */
+uint64_t halt_reports_find_ahead(const struct partition *partition, uint64_t index);
+
+#endif
