@@ -50,14 +50,19 @@ static void guard_sole_voter_term(struct raft_group *group)
     write_hard_state(group, group->raft.current_term, group->raft.voted_for);
 }
 
+uint64_t raft_group_appliable_index(const struct raft_group *group)
+{
+    uint64_t commit = raft_commit_index(&group->raft);
+    return commit < group->persisted ? commit : group->persisted;
+}
+
 /* Committed entries that are synced here go to apply, in order. Never beyond what is synced. */
-static void hand_over(struct raft_group *group)
+void raft_group_hand_out(struct raft_group *group)
 {
     if (group->installing) {
         return;
     }
-    uint64_t commit = raft_commit_index(&group->raft);
-    uint64_t upto = commit < group->persisted ? commit : group->persisted;
+    uint64_t upto = raft_group_appliable_index(group);
     while (group->handed < upto) {
         const struct raft_group_entry *entry = raft_group_entries_find(&group->entries, group->handed + 1);
         CHECK(entry != NULL);
@@ -204,7 +209,7 @@ int raft_group_step(struct raft_group *group, struct raft_event *event)
     update_role(group);
     raft_group_timeouts_stepped(group);
     raft_group_replicate(group, group->now_ns);
-    hand_over(group);
+    raft_group_hand_out(group);
     return rc;
 }
 
@@ -595,7 +600,7 @@ void raft_group_note_commit(struct raft_group *group, uint64_t term, uint64_t in
         take_commit_notice(group);
         CHECK(settle_membership(group) == 0);
         update_role(group);
-        hand_over(group);
+        raft_group_hand_out(group);
     }
 }
 

@@ -211,6 +211,8 @@ uint64_t raft_group_term(const struct raft_group *group);
 uint64_t raft_group_leader(const struct raft_group *group); /* replica believed to lead; 0: none known */
 uint64_t raft_group_commit_index(const struct raft_group *group);
 uint64_t raft_group_last_index(const struct raft_group *group);
+/* The last entry that is committed, and synced here. */
+uint64_t raft_group_appliable_index(const struct raft_group *group);
 /* Committed as far as this replica has heard: it may lack some of it still. */
 uint64_t raft_group_known_commit(const struct raft_group *group);
 uint64_t raft_group_match_index(const struct raft_group *group, uint64_t replica); /* on the leader; 0 when unknown */

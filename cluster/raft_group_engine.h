@@ -134,6 +134,7 @@ static inline unsigned raft_group_word_ms(unsigned election_ms)
 
 /* raft_group.c: one event, all its effects. Anything but 0 is the engine's error. */
 int raft_group_step(struct raft_group *group, struct raft_event *event);
+void raft_group_hand_out(struct raft_group *group);
 static inline uint64_t raft_group_now_ms(const struct raft_group *group)
 {
     return (uint64_t)group->now_ns / 1000000;

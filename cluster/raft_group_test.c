@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "cluster/raft_group.h"
+#include "cluster/raft_group_held.h"
 
 struct fake {
     struct buf trace; /* what the group asked for, readable */
@@ -356,6 +357,41 @@ static void test_a_new_term_comes_while_a_state_is_installed(void **state)
     follower_close(&follower);
 }
 
+static bool holds_the_second(void *ctx, struct raft_group *group, const struct raft_group_entry *entry)
+{
+    (void)ctx;
+    (void)group;
+    return entry->index == 2;
+}
+
+static void test_a_full_group_takes_a_forced_entry_and_jumps_past_a_held_one(void **state)
+{
+    struct fake fake = {0};
+    struct raft_group_ops ops = fake_ops;
+    struct raft_group_options options = {
+        .replica = 7, .election_ms = 200, .heartbeat_ms = 50, .ops = &ops, .ctx = &fake};
+    struct raft_group_entry first = {1, 1, ENTRY_CHANGE, raft_group_members_encode(&sole)};
+    struct raft_group_start start = {.term = 1, .entries = &first, .entries_len = 1};
+    struct raft_group *group;
+    (void)state;
+    ops.append = fake_apply; /* the fake's log is too short */
+    ops.holds = holds_the_second;
+    assert_int_equal(raft_group_open(&options, &start, MS, &group), OK);
+    raft_group_applied(group, 1);
+    while (raft_group_room(group) > 0) {
+        (void)submit(group, 1);
+    }
+    assert_int_equal(raft_group_submit_forced(group, bytes_of(mem_copy("skip", 4), 4), 1001 * MS), OK);
+    assert_false(raft_group_can_jump(group, 4097));
+    fake.trace.len = 0;
+    raft_group_synced(group, raft_group_writes(group), 1002 * MS);
+    expect_trace(&fake, "");
+    raft_group_jump(group, 4097);
+    expect_trace(&fake, "apply 4098; ");
+    raft_group_close(group);
+    fake_close(&fake);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -368,6 +404,7 @@ int main(void)
         cmocka_unit_test(test_who_defers_stands_for_election_later),
         cmocka_unit_test(test_who_defers_is_not_handed_leadership),
         cmocka_unit_test(test_a_new_term_comes_while_a_state_is_installed),
+        cmocka_unit_test(test_a_full_group_takes_a_forced_entry_and_jumps_past_a_held_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include "node/cli/operator_copies.h"
 #include "node/cli/operator_jobs.h"
 #include "node/cli/operator_keys.h"
+#include "node/cli/operator_partitions.h"
 #include "node/cli/operator_queue_compat.h"
 #include "node/cli/operator_scrub.h"
 #include "node/cli/operator_storage.h"
@@ -47,6 +48,13 @@ static const struct column keys[] = {
     {"ID", "id"}, {"NAME", "name"}, {"SCOPES", "scopes"}, {"EXPIRES", "expires_at"}, {"LAST-USED", "used_at"}, {0}};
 static const struct column invitations[] = {{"ID", "id"},       {"NOTE", "note"},          {"USES", "uses"},
                                             {"OF", "max_uses"}, {"EXPIRES", "expires_at"}, {0}};
+static const struct column faults[] = {{"PARTITION", "partition"},
+                                       {"ENTRY", "entry"},
+                                       {"STATE", "state"},
+                                       {"KIND", "kind"},
+                                       {"OPERATION", "operation"},
+                                       {"ACTOR", "actor"},
+                                       {0}};
 static const struct column topics[] = {{"TOPIC", "name"},      {"PARTITIONS", "partitions"}, {"MESSAGES", "messages"},
                                        {"DELAYED", "delayed"}, {"BYTES", "bytes"},           {"PUBLISHED", "published"},
                                        {"DROPPED", "dropped"}, {"GROUPS", "groups"},         {0}};
@@ -134,6 +142,20 @@ static const struct command commands[] = {
      "Starts a pass, or joins the one under way, and waits for its result. The node keeps serving.\n"
      "  The exit status is 1 if the pass found corruption, even if all of it was repaired.",
      SHOWN, operator_scrub},
+    {"partitions", "", "list a node's halted partitions and blocked operations", "partitions", NULL, SHOWN,
+     operator_call, .method = "GET", .path = "/partitions/faults", .columns = faults,
+     .missing = "this node runs an older release"},
+    {"partitions skip", "PARTITION ENTRY", "skip the log entry at which a partition is halted",
+     "partitions skip 3 1742",
+     "The entry's command fails, and its operation is blocked for its actor. All replicas must be halted there;\n"
+     "  --accept-loss leaves out those that are unreachable. Run it on the machine of a halted node.",
+     ASKED | WITH(ACCEPT_LOSS), operator_partitions_change, .path = "/partitions/skip",
+     .question = "This discards the entry's command permanently."},
+    {"partitions unblock", "PARTITION ENTRY", "lift the block that a skipped entry has left",
+     "partitions unblock 3 1742",
+     "Run it on the machine of a node that holds the partition, once all nodes have a fixed binary.", ASKED,
+     operator_partitions_change, .path = "/partitions/unblock",
+     .question = "Unless the bug is fixed, the operation can crash the nodes again."},
     {"drain", "NODE", "transfer a node's leaderships to the other nodes", "drain h2",
      "Use it before maintenance, for example. The node keeps serving requests. From six nodes on, its\n"
      "  partitions move to other nodes once it has drained for --move-after-s.\n  " NODE_NAMES,

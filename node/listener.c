@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "actors/system/skips.h"
 #include "node/core/metrics.h"
 #include "node/core/module.h"
 #include "node/core/revocations.h"
@@ -89,6 +90,10 @@ void listener_shown(void *ctx, struct state *state, bool committed)
     for (unsigned p = 0; p < node->partitions_len; p++) {
         uint64_t applied = state_is_tombstone(state_partition(state, p)) ? 0 : state_applied_index(state, p);
         atomic_store_explicit(&node->partitions[p].applied, applied, memory_order_release);
+        if (committed) {
+            atomic_store_explicit(&node->partitions[p].halt.blocks, state_partition(state, p)->counts[TABLE_BLOCKS],
+                                  memory_order_relaxed);
+        }
     }
     if (committed) {
         atomic_store_explicit(&node->state_full, state_is_full(state), memory_order_relaxed);

@@ -26,6 +26,7 @@ struct apply_entry {
     uint64_t index, term;
     struct bytes payload; /* borrowed until done */
     void *outcome;        /* what the callback made of it */
+    bool is_skipped;      /* for the callback: a later entry says to skip this one */
 };
 
 struct apply_batch {

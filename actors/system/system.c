@@ -3,6 +3,7 @@
 #include "actors/system/api_keys.h"
 #include "actors/system/layout.h"
 #include "actors/system/members.h"
+#include "actors/system/skips.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
@@ -354,6 +355,10 @@ static const struct op ops[] = {
      .steps = remove_node_steps},
     {SYSTEM_RUN, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "run", .in = run_fields, .in_size = sizeof(struct run_in),
      .reduce = system_run_reduce},
+    {SYSTEM_SKIP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "skip", .in = skipped_entry_fields,
+     .in_size = sizeof(struct skipped_entry), .reduce = system_skip_reduce, .since = SKIP_SINCE},
+    {SYSTEM_UNBLOCK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "unblock", .in = skipped_entry_fields,
+     .in_size = sizeof(struct skipped_entry), .reduce = system_unblock_reduce, .since = SKIP_SINCE},
     SYSTEM_MEMBERS_OPS,
     SYSTEM_API_KEY_OPS,
     {SYSTEM_LAYOUT, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "layout", .in = system_layout_fields,

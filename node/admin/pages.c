@@ -19,6 +19,7 @@
 #include "node/admin/readiness.h"
 #include "node/admin/scrub_page.h"
 #include "node/admin/settings_page.h"
+#include "node/admin/skip_page.h"
 #include "node/admin/traffic.h"
 #include "node/api/html.h"
 #include "node/api/node_urls.h"
@@ -157,6 +158,9 @@ const struct page_route page_routes[] = {
     {"/backup/barrier", METHOD_POST, ROLE_ADMIN, cut_barrier_page, "For `belfry backup`: catch up and commit", NULL},
     {"/backup/pause", METHOD_POST, ROLE_ADMIN, cut_pause_page, "For `belfry backup`: pause writes", NULL},
     {"/backup/relay", METHOD_POST, ROLE_ADMIN, cut_relay_page, "For `belfry backup`: ask other nodes", NULL},
+    {"/partitions/faults", METHOD_GET, ROLE_ADMIN, skip_list_page, "For `belfry partitions`: halts and blocks", NULL},
+    {"/partitions/skip", METHOD_POST, ROLE_ADMIN, skip_entry_page, "For `belfry partitions skip`", NULL},
+    {"/partitions/unblock", METHOD_POST, ROLE_ADMIN, skip_unblock_page, "For `belfry partitions unblock`", NULL},
     {"/v1/cluster", METHOD_GET, ROLE_ADMIN, cluster_page,
      "Get nodes and partitions as this node sees them; ?format=table lists the nodes as text", TEXT, "get_cluster",
      .in = cluster_in_fields, .out = cluster_out_fields},

@@ -11,6 +11,8 @@
 #include "node/data/data_lock.h"
 #include "node/partition/apply.h"
 #include "node/partition/command.h"
+#include "node/partition/halt_file.h"
+#include "node/partition/pending_skips.h"
 #include "storage/map_size.h"
 
 /* No backup can be made from such a directory alone, and its partitions that kept their quorum move on. */
@@ -88,9 +90,10 @@ void log_tail_close(struct log_tail *tail)
 }
 
 static enum err apply_one(struct state *state, uint16_t group, unsigned data_partitions,
-                          const struct raft_group_entry *logged)
+                          const struct raft_group_entry *logged, const struct pending_skips *skips)
 {
     struct apply_entry entry = {logged->kind, logged->index, logged->term, logged->payload, NULL};
+    entry.is_skipped = pending_skips_find(skips, entry.index) != 0;
     TRY(apply_entry(&data_partitions, state, group, &entry));
     outcome_free(entry.outcome);
     struct state_partition *metadata = state_partition_edit(state, group);
@@ -99,7 +102,8 @@ static enum err apply_one(struct state *state, uint16_t group, unsigned data_par
     return OK;
 }
 
-static enum err apply_group(const struct log_tail *tail, struct state *state, uint16_t group)
+static enum err apply_group(const struct log_tail *tail, struct state *state, uint16_t group,
+                            const struct pending_skips *skips)
 {
     const struct raft_group_start *start = &tail->recovery.starts[group];
     uint64_t count = 0;
@@ -108,7 +112,7 @@ static enum err apply_group(const struct log_tail *tail, struct state *state, ui
         if (start->entries[i].index != state_applied_index(state, group) + 1) {
             continue; /* the backup has it */
         }
-        TRY(apply_one(state, group, tail->recovery.partitions - 1, &start->entries[i]));
+        TRY(apply_one(state, group, tail->recovery.partitions - 1, &start->entries[i], skips));
         if (++count % LIMIT_APPLY_BATCH == 0) {
             TRY(state_commit(state));
             TRY(state_begin(state));
@@ -118,6 +122,36 @@ static enum err apply_group(const struct log_tail *tail, struct state *state, ui
         (void)printf("partition %u: %llu more from the log\n", group, (unsigned long long)count);
     }
     return state_commit(state);
+}
+
+/* Refuses a log whose replay would crash this process as it has crashed the node. */
+static enum err check_halt(const struct log_tail *tail, const struct state *state, unsigned partition,
+                           const struct pending_skips *skips, char *why, size_t cap)
+{
+    struct halt_record record;
+    if (halt_file_read(tail->recovery.data, partition, &record) != OK || !halt_record_is_exhausted(&record) ||
+        record.index <= state_applied_index(state, partition) || pending_skips_find(skips, record.index) != 0) {
+        return OK;
+    }
+    (void)snprintf(why, cap,
+                   "partition %u is halted at entry %llu: skip it first, use a fixed binary, or omit --with-log",
+                   partition, (unsigned long long)record.index);
+    return ERR_CONFLICT;
+}
+
+static enum err replay_group(const struct log_tail *tail, struct state *state, uint16_t group, char *why, size_t cap)
+{
+    const struct raft_group_start *start = &tail->recovery.starts[group];
+    struct pending_skips skips = {0};
+    for (size_t i = 0; i < start->entries_len; i++) {
+        pending_skips_note(&skips, &start->entries[i]);
+    }
+    enum err err = check_halt(tail, state, group, &skips, why, cap);
+    if (err == OK) {
+        err = apply_group(tail, state, group, &skips);
+    }
+    pending_skips_close(&skips);
+    return err;
 }
 
 enum err log_tail_apply(const struct log_tail *tail, struct state *state, char *why, size_t cap)
@@ -130,7 +164,7 @@ enum err log_tail_apply(const struct log_tail *tail, struct state *state, char *
                            version_release(), tail->recovery.data);
             return ERR_CONFLICT;
         }
-        TRY(apply_group(tail, state, (uint16_t)p));
+        TRY(replay_group(tail, state, (uint16_t)p, why, cap));
     }
     return OK;
 }

@@ -19,7 +19,7 @@ enum err log_tail_open(struct log_tail *tail, const char *data, const struct bac
                        size_t cap) MUST_USE;
 void log_tail_close(struct log_tail *tail);
 /* Applies the entries that the restored state lacks, commits them, and prints how many they were. Errors: ERR_CONFLICT
- * (a later release wrote them; *why says so), and those of the state. */
+ * (a later release wrote them, or one has halted its partition; *why says so), and those of the state. */
 enum err log_tail_apply(const struct log_tail *tail, struct state *state, char *why, size_t cap) MUST_USE;
 
 #endif

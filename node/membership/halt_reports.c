@@ -14,7 +14,13 @@ enum { PEER_HALT = MODULE_MESSAGE_FIRST + 40, FRESH_MS = 2000 };
 
 static const struct field halt_report_fields[] = {
     FIELD_INT(1, halt_report, partition, 0, ID_PARTITION_MAX, FIELD_REQUIRED),
-    FIELD_INT(2, halt_report, index, 0, INT64_MAX, FIELD_REQUIRED), FIELDS_END};
+    FIELD_INT(2, halt_report, index, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_INT(3, halt_report, donor, INT64_MIN, INT64_MAX, 0),
+    FIELD_BOOL(4, halt_report, may_promise, 0),
+    FIELD_BOOL(5, halt_report, has_promised, 0),
+    FIELD_BOOL(6, halt_report, requests_skip, 0),
+    FIELD_BOOL(7, halt_report, accepts_loss, 0),
+    FIELDS_END};
 
 struct heard_halt {
     uint64_t replica;
@@ -69,6 +75,15 @@ struct halt_report halt_reports_find(const struct partition *partition, uint64_t
     }
     CHECK(pthread_mutex_unlock(&reports->mutex) == 0);
     return report;
+}
+
+bool halt_reports_any(const struct partition *partition)
+{
+    struct halt_reports *reports = module_state(partition->node, &halt_reports_module);
+    CHECK(pthread_mutex_lock(&reports->mutex) == 0);
+    bool has_any = reports->heard[partition->number] != NULL;
+    CHECK(pthread_mutex_unlock(&reports->mutex) == 0);
+    return has_any;
 }
 
 uint64_t halt_reports_find_ahead(const struct partition *partition, uint64_t index)

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "actors/system/skips.h"
+#include "actors/system/system.h"
 #include "cluster/raft_group.h"
 #include "node/base/activity.h"
 #include "node/base/endian.h"
@@ -357,6 +359,35 @@ static enum err refuse_sender(struct full_outbox *guard, uint64_t index, struct 
     return full_outbox_undo(guard);
 }
 
+static struct command_source source_of(const struct command *command)
+{
+    return (struct command_source){.kind = command->kind, .op = command->op, .actor = command->key};
+}
+
+static enum err refuse_blocked(struct outcome *out)
+{
+    out->err = ERR_INTERNAL;
+    out->reply.code = err_code(out->err);
+    out->reply.detail = "This operation is blocked, because it has crashed the server: tell the operator";
+    return OK;
+}
+
+/* Runs none of the code that may have crashed, not even that of deduplication. */
+static enum err skip_command(struct state *state, uint16_t group, const struct apply_entry *entry, struct outcome *out)
+{
+    struct command command = {0};
+    struct state_partition *metadata = state_partition_edit(state, group);
+    bool is_decoded = command_decode(entry->payload, &command) == OK && command_op(entry->payload) != NULL;
+    const struct command_source source = source_of(&command);
+    out->kind = is_decoded ? command.kind : KIND_SYSTEM;
+    out->op = is_decoded ? command.op : SYSTEM_SKIP;
+    if (metadata->version < SKIP_SINCE) {
+        metadata->version = SKIP_SINCE; /* an older binary would ignore the block */
+    }
+    TRY(skips_add(state_rows(state, group), entry->index, is_decoded ? &source : NULL));
+    return refuse_blocked(out);
+}
+
 static enum err run_command(struct state *state, unsigned partitions, uint16_t group, const struct apply_entry *entry,
                             const struct command *command, const struct op *op, struct outcome *out)
 {
@@ -370,6 +401,14 @@ static enum err run_command(struct state *state, unsigned partitions, uint16_t g
         }
     }
     const struct state_partition *metadata = state_partition_edit(state, group);
+    if (UNLIKELY(metadata->counts[TABLE_BLOCKS] > 0)) {
+        const struct command_source source = source_of(command);
+        bool is_blocked;
+        TRY(skips_is_blocked(rows, &source, &is_blocked));
+        if (is_blocked) {
+            return refuse_blocked(out);
+        }
+    }
     uint64_t before = metadata->set_hash;
     struct full_outbox guard;
     full_outbox_init(&guard, rows, &out->arena);
@@ -482,7 +521,8 @@ enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct appl
     struct outcome *out = mem_zalloc(sizeof *out);
     struct activity activity = {.describe = describe, .subject = &(struct applying){group, entry}};
     activity_enter(&activity);
-    enum err err = apply_command(state, *(const unsigned *)ctx, group, entry, out);
+    enum err err = entry->is_skipped ? skip_command(state, group, entry, out)
+                                     : apply_command(state, *(const unsigned *)ctx, group, entry, out);
     activity_leave(&activity);
     if (err != OK) {
         outcome_free(out);

@@ -7,7 +7,8 @@
  *   2 requests       request id -> digest and answer, for LIMIT_REQUEST_WINDOW_MS of the cluster's time
  *   3 idempotency    account and key digest -> body digest and answer, for 24 hours
  *   4 idem_by_time   time | key, to find the rows of table 3 that expire next
- *   5 idem_count     account -> number of its keys */
+ *   5 idem_count     account -> number of its keys
+ *   6 skips, 7 blocks: see actors/system/skips.h */
 #ifndef BELFRY_APPLY_H
 #define BELFRY_APPLY_H
 

@@ -25,8 +25,8 @@ bool backlog_takes_command(const struct partition *partition, const struct submi
 /* A backlog that waits for a commit, and not for this node's disk, may need these very entries. */
 bool backlog_takes_message(const struct partition *partition, const struct raft_group_message *message)
 {
-    if (halt_index(partition) != 0 && halt_is_down(partition)) {
-        return true; /* a halted leader adds no commands, and needs this replica for its majority */
+    if (halt_index(partition) != 0 && (halt_is_down(partition) || partition->receiver != NULL)) {
+        return true; /* a halted leader adds only the skip, and a repair needs the log up to its snapshot */
     }
     return message->entries_len == 0 || partition->entry_bytes < RESERVED_BYTES ||
            !memory_is_full(MEMORY_REPLICATION) || !raft_group_backlog(partition->group).awaits_disk;

@@ -63,6 +63,10 @@ struct stamp command_stamped(struct bytes payload, int64_t *out_order_ms);
 enum err command_check(struct bytes payload) MUST_USE;
 /* The operation of a command that was checked, or made on this node. */
 const struct op *command_op(struct bytes payload);
+static inline bool command_is(struct bytes payload, uint8_t kind, uint8_t op)
+{
+    return payload.len >= COMMAND_HEAD_BYTES && payload.ptr[1] == kind && payload.ptr[2] == op;
+}
 /* The names of the command's kind and operation, or "unknown". */
 void command_names(struct bytes payload, const char **out_kind, const char **out_operation);
 

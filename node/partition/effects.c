@@ -47,6 +47,7 @@ static void on_restart(void *ctx, struct raft_group *group, uint64_t index, uint
     struct partition *partition = ctx;
     struct segment_record record = {
         .type = RECORD_LAST, .group = (uint16_t)partition->number, .index = index, .term = term};
+    pending_skips_close(&partition->halt.skips);
     turn_log_add(partition, &record, raft_group_writes(group));
 }
 
@@ -197,7 +198,9 @@ static void on_apply(void *ctx, struct raft_group *group, const struct raft_grou
         batch->entries = mem_realloc(batch->entries, partition->building_cap * sizeof *batch->entries);
     }
     partition->building_bytes += entry->payload.len;
-    batch->entries[batch->len++] = (struct apply_entry){entry->kind, entry->index, entry->term, entry->payload, NULL};
+    bool is_skipped = UNLIKELY(partition->halt.skips.len > 0) && halt_take_skip(partition, entry);
+    batch->entries[batch->len++] =
+        (struct apply_entry){entry->kind, entry->index, entry->term, entry->payload, NULL, is_skipped};
 }
 
 static void on_role(void *ctx, struct raft_group *group, bool leader)

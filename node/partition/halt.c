@@ -2,11 +2,14 @@
 #include "node/partition/halt.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "actors/system/skips.h"
 #include "cluster/raft_group_position.h"
 #include "node/base/activity.h"
 #include "node/base/executable.h"
 #include "node/core/damage.h"
+#include "node/loop/job_pool.h"
 #include "node/partition/command.h"
 
 /* For the crash handler. */
@@ -32,8 +35,9 @@ static enum err load(struct partition *partition)
     const struct node *node = partition->node;
     struct halt_record *record = &partition->halt.record;
     TRY(halt_file_read(node->config.data, partition->number, record));
-    uint64_t applied = state_partition(node->state, partition->number)->applied_index;
-    if (record->index == 0 || (record->replica == node->replica && record->index > applied)) {
+    const struct state_partition *metadata = state_partition(node->state, partition->number);
+    atomic_store(&partition->halt.blocks, metadata->counts[TABLE_BLOCKS]);
+    if (record->index == 0 || (record->replica == node->replica && record->index > metadata->applied_index)) {
         return OK;
     }
     *record = (struct halt_record){0};
@@ -74,26 +78,36 @@ static void add_to_total(const struct partition *partition, int change)
 static void begin(struct partition *partition, const struct raft_group_entry *entry)
 {
     const char *kind, *operation;
+    bool is_promised = halt_record_names(&partition->halt.record, entry) && partition->halt.record.promised != 0;
     command_names(entry->payload, &kind, &operation);
     if (atomic_exchange(&partition->halt.index, entry->index) == 0) {
         add_to_total(partition, 1);
     }
     log_text(partition->node->log, LOG_ERROR, "partition halted",
-             "partition %u: entry %llu (%s %s) cannot be applied; see docs/operations/halted-partitions.md",
-             partition->number, (unsigned long long)entry->index, kind, operation);
+             "partition %u: entry %llu (%s %s) %s; see docs/operations/halted-partitions.md", partition->number,
+             (unsigned long long)entry->index, kind, operation,
+             is_promised ? "awaits the end of belfry partitions skip" : "cannot be applied");
     partition_fail_proposals(partition);
 }
 
-static bool must_wait(const struct halt *halt, const struct raft_group_entry *entry)
+static bool must_wait(const struct halt *halt, const struct raft_group *group, const struct raft_group_entry *entry)
 {
-    return halt_record_names(&halt->record, entry) && halt_record_is_exhausted(&halt->record);
+    if (halt->is_repairing) {
+        return true;
+    }
+    /* A start must find the skip again, so it has to be synced here too. */
+    uint64_t skip_at = halt->skips.len == 0 ? 0 : pending_skips_find(&halt->skips, entry->index);
+    if (skip_at != 0) {
+        return skip_at > raft_group_appliable_index(group);
+    }
+    return halt->promised == entry->index || (halt_record_names(&halt->record, entry) &&
+                                              (halt->record.promised != 0 || halt_record_is_exhausted(&halt->record)));
 }
 
 bool halt_holds(void *ctx, struct raft_group *group, const struct raft_group_entry *entry)
 {
     struct partition *partition = ctx;
-    (void)group;
-    if (LIKELY(!must_wait(&partition->halt, entry))) {
+    if (LIKELY(!must_wait(&partition->halt, group, entry))) {
         return false;
     }
     if (halt_index(partition) != entry->index) {
@@ -119,4 +133,80 @@ void halt_update(struct partition *partition)
         log_text(partition->node->log, LOG_INFO, "partition resumed", "partition %u: after entry %llu",
                  partition->number, (unsigned long long)index);
     }
+}
+
+/* ---- skipping ---- */
+
+bool halt_take_skip(struct partition *partition, const struct raft_group_entry *entry)
+{
+    pending_skips_trim(&partition->halt.skips, entry->index);
+    if (pending_skips_find(&partition->halt.skips, entry->index) == 0) {
+        return false;
+    }
+    log_text(partition->node->log, LOG_WARN, "entry skipped", "partition %u: entry %llu", partition->number,
+             (unsigned long long)entry->index);
+    return true;
+}
+
+/* A skip cannot be skipped: replicas that replay the log would disagree on the entry that it names. */
+bool halt_may_promise(const struct partition *partition)
+{
+    struct raft_group_entry entry;
+    return atomic_load(&partition->applied) + 1 == halt_index(partition) && partition->receiver == NULL &&
+           raft_group_entries(partition->group, halt_index(partition), 1, &entry) && pending_skips_target(&entry) == 0;
+}
+
+struct promise_job {
+    struct job job;
+    struct partition *partition;
+    struct halt_record record;
+    enum err err;
+};
+
+/* After the checkpoint no earlier entry is replayed, so none can crash and replace the record. */
+static void write_promise(struct job *job)
+{
+    struct promise_job *promise = container_of(job, struct promise_job, job);
+    struct node *node = promise->partition->node;
+    promise->err = durable_point(node->durable);
+    if (promise->err == OK) {
+        promise->err = halt_file_write(node->config.data, promise->partition->number, &promise->record);
+    }
+}
+
+static void promise_written(struct job *job)
+{
+    struct promise_job *promise = container_of(job, struct promise_job, job);
+    struct partition *partition = promise->partition;
+    partition->halt.is_syncing = false;
+    if (promise->err == OK) {
+        partition->halt.promise_synced = promise->record.index;
+    } else {
+        log_text(partition->node->log, LOG_WARN, "cannot store the promise to skip an entry", "partition %u: %s",
+                 partition->number, err_code(promise->err));
+    }
+    free(promise);
+}
+
+void halt_promise(struct partition *partition)
+{
+    struct halt *halt = &partition->halt;
+    struct raft_group_entry entry;
+    if (halt->is_syncing || halt->promise_synced == halt_index(partition)) {
+        return;
+    }
+    CHECK(raft_group_entries(partition->group, halt_index(partition), 1, &entry));
+    struct promise_job *promise = mem_zalloc(sizeof *promise);
+    promise->job = (struct job){.worker = &partition->home->worker, .work = write_promise, .done = promise_written};
+    promise->partition = partition;
+    promise->err = ERR_SHUTTING_DOWN; /* if the job never runs */
+    promise->record =
+        (struct halt_record){.replica = partition->node->replica, .index = entry.index, .term = entry.term};
+    if (halt_record_names(&halt->record, &entry)) {
+        promise->record = halt->record;
+    }
+    promise->record.promised = 1;
+    halt->promised = entry.index;
+    halt->is_syncing = true;
+    CHECK(job_submit(partition->node->io_thread, &promise->job));
 }

@@ -12,6 +12,12 @@ enum err halts_open(struct node *node, char *why, size_t why_cap) MUST_USE;
 enum err halt_guard_apply(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry);
 /* For struct raft_group_ops. */
 bool halt_holds(void *ctx, struct raft_group *group, const struct raft_group_entry *entry);
+/* Whether an entry that halt_holds has let pass is to be skipped. */
+bool halt_take_skip(struct partition *partition, const struct raft_group_entry *entry);
+/* Whether the replica has applied all entries before the one at which it is halted, and that one can be skipped. */
+bool halt_may_promise(const struct partition *partition);
+/* Promises never to apply that entry. Call it until halt.promise_synced names the entry. */
+void halt_promise(struct partition *partition);
 /* Ends the halt once the replica has passed the entry. */
 void halt_update(struct partition *partition);
 /* Publishes whether the leader is halted, with no replica to take over. */

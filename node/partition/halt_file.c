@@ -30,8 +30,9 @@ static struct bytes encode(const struct halt_record *record, char line[LINE_BYTE
 {
     size_t len = (size_t)snprintf(line, LINE_BYTES,
                                   "version=1 replica=%" PRIu64 " entry=%" PRIu64 " term=%" PRIu64 " build=%" PRIu64
-                                  " crashes=%" PRIu64,
-                                  record->replica, record->index, record->term, record->build, record->crashes);
+                                  " crashes=%" PRIu64 " promised=%" PRIu64,
+                                  record->replica, record->index, record->term, record->build, record->crashes,
+                                  record->promised);
     (void)snprintf(line + len, LINE_BYTES - len, " crc32c=%08" PRIx32 "\n", crc32c(0, line, len));
     return bytes_str(line);
 }
@@ -41,7 +42,8 @@ static enum err decode(struct bytes text, struct halt_record *out)
 {
     char line[LINE_BYTES];
     uint64_t version;
-    uint64_t *const numbers[] = {&version, &out->replica, &out->index, &out->term, &out->build, &out->crashes};
+    uint64_t *const numbers[] = {&version,    &out->replica, &out->index,   &out->term,
+                                 &out->build, &out->crashes, &out->promised};
     struct bytes rest = text;
     for (size_t i = 0; i < ARRAY_LEN(numbers); i++) {
         (void)bytes_cut(&rest, '=');

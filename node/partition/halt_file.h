@@ -10,6 +10,7 @@ struct halt_record {
     uint64_t index, term; /* of the entry; index 0: there is no record */
     uint64_t build;       /* executable_build_id */
     uint64_t crashes;     /* of that build */
+    uint64_t promised;    /* 1: no build may apply the entry, because it may be skipped */
 };
 
 static inline bool halt_record_names(const struct halt_record *record, const struct raft_group_entry *entry)

@@ -9,6 +9,9 @@
  * The leader holds the log behind the snapshot (storage/segment_hold.h) until the receiver has caught up, has been out
  * of reach for 20 s, or has taken no entry for ten minutes.
  *
+ * A repair is a snapshot for a halted replica (node/partition/halt.h), from any member that is past the entry. The
+ * receiver's log has the snapshot's entry, so only its state is switched.
+ *
  * All of this runs on the partition's home worker. */
 #ifndef BELFRY_INSTALL_H
 #define BELFRY_INSTALL_H

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 
 #include "actors/versions.h"
+#include "cluster/raft_group_held.h"
 #include "node/loop/job_pool.h"
+#include "node/partition/halt.h"
 #include "node/partition/holding.h"
 #include "node/peers/peers.h"
 
@@ -41,6 +43,11 @@ struct stage_job {
     struct buf rows;
     bool cleared;
 };
+
+static bool is_repair(const struct install_head *head)
+{
+    return head->term == INSTALL_REPAIR_TERM;
+}
 
 static void receiver_free(struct install_receiver *receiver)
 {
@@ -162,6 +169,18 @@ static void take_point(struct job *job)
 
 static void start_point(struct install_receiver *receiver);
 
+static void resume_group(const struct install_receiver *receiver)
+{
+    struct partition *partition = receiver->partition;
+    if (is_repair(&receiver->head)) {
+        partition->halt.is_repairing = false;
+        raft_group_jump(partition->group, receiver->head.metadata.applied_index);
+        partition_publish(partition);
+    } else {
+        raft_group_switched(partition->group, clock_boot_ns(partition->node->clock));
+    }
+}
+
 /* The new state is live and on disk, so the log may forget the entries before it. */
 static void point_taken(struct job *job)
 {
@@ -176,7 +195,7 @@ static void point_taken(struct job *job)
     if (point->err == ERR_DISK_FULL) {
         start_point(receiver); /* the disk has no room; waits for it, like all writes */
     } else if (point->err == OK) {
-        raft_group_switched(partition->group, clock_boot_ns(partition->node->clock));
+        resume_group(receiver);
         receiver->phase = PHASE_TIDIES;
         (void)start_job(receiver, clear_some, some_cleared, BYTES_NONE);
     } /* else the node is read-only, and the next start continues */
@@ -207,15 +226,41 @@ static void switched(struct stage_job *job)
         return;
     }
     partition->holding->is_dropped = false;
-    partition_note_stamp(partition, receiver->head.metadata.now_ms, receiver->head.metadata.order_ms);
+    if (!is_repair(&receiver->head)) { /* else the log has later stamps */
+        partition_note_stamp(partition, receiver->head.metadata.now_ms, receiver->head.metadata.order_ms);
+    }
     log_text(partition->node->log, LOG_INFO, "snapshot installed", "partition %u: as of entry %llu", partition->number,
              (unsigned long long)receiver->head.metadata.applied_index);
     partition->node->listener->replaced(partition);
     start_point(receiver);
 }
 
+static bool is_repair_wanted(const struct partition *partition, const struct install_head *head)
+{
+    return halt_index(partition) != 0 && halt_index(partition) <= head->metadata.applied_index;
+}
+
+/* Waits until the snapshot's entry is committed in this replica's own log. */
+static void try_repair(struct install_receiver *receiver)
+{
+    struct partition *partition = receiver->partition;
+    bool is_wanted = is_repair_wanted(partition, &receiver->head);
+    if (is_wanted && raft_group_can_jump(partition->group, receiver->head.metadata.applied_index)) {
+        partition->halt.is_repairing = true;
+        receiver->phase = PHASE_SWITCHES;
+        (void)start_job(receiver, switch_state, switched, BYTES_NONE);
+    } else if (!is_wanted || clock_boot_ms(partition->node->clock) - receiver->heard_ms > GIVE_UP_MS) {
+        receiver->phase = PHASE_TIDIES;
+        (void)start_job(receiver, clear_some, some_cleared, BYTES_NONE);
+    }
+}
+
 static void try_install(struct install_receiver *receiver)
 {
+    if (is_repair(&receiver->head)) {
+        try_repair(receiver);
+        return;
+    }
     struct partition *partition = receiver->partition;
     const struct install_head *head = &receiver->head;
     struct raft_group_message message = {.type = RAFT_GROUP_INSTALL,
@@ -289,7 +334,8 @@ static void staged(struct stage_job *job)
 static void begin(struct partition *partition, uint64_t from, const struct install_chunk *chunk)
 {
     struct install_head head;
-    if (install_head_unpack(chunk->head, &head) != OK || head.term < raft_group_term(partition->group)) {
+    if (install_head_unpack(chunk->head, &head) != OK ||
+        (!is_repair(&head) && head.term < raft_group_term(partition->group))) {
         return;
     }
     if (head.metadata.version > version_own()) {
@@ -309,6 +355,14 @@ static void begin(struct partition *partition, uint64_t from, const struct insta
     (void)start_job(receiver, clear_some, some_cleared, BYTES_NONE);
 }
 
+/* A repair never interrupts another snapshot. */
+static bool is_needless_repair(const struct partition *partition, const struct install_chunk *chunk)
+{
+    struct install_head head;
+    return install_head_unpack(chunk->head, &head) == OK && is_repair(&head) &&
+           (partition->receiver != NULL || !is_repair_wanted(partition, &head));
+}
+
 void install_take_rows(struct partition *partition, uint64_t from, const struct install_chunk *chunk)
 {
     struct install_receiver *receiver = partition->receiver;
@@ -317,7 +371,9 @@ void install_take_rows(struct partition *partition, uint64_t from, const struct 
     }
     bool same = receiver != NULL && receiver->from == from && receiver->id == (uint64_t)chunk->id;
     if (!same && chunk->number == 0) {
-        if (receiver == NULL) {
+        if (is_needless_repair(partition, chunk)) {
+            say_next(partition, from, (uint64_t)chunk->id, 0);
+        } else if (receiver == NULL) {
             begin(partition, from, chunk);
         } else if (receiver->phase <= PHASE_CHECKED && !receiver->given_up) {
             give_up(receiver); /* the sender has a newer snapshot now, and sends it from the begin */

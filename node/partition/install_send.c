@@ -249,6 +249,14 @@ void install_send(struct partition *partition, const struct raft_group_message *
     }
 }
 
+void install_send_repair(struct partition *partition, uint64_t to, uint64_t index)
+{
+    const struct install_sender *sender = find_sender(partition, to);
+    if (sender == NULL || !is_installing(sender)) {
+        install_send(partition, &(struct raft_group_message){.to = to, .term = INSTALL_REPAIR_TERM, .index = index});
+    }
+}
+
 void install_staged(struct partition *partition, uint64_t from, const struct install_chunk *message)
 {
     struct install_sender *sender = find_sender(partition, from);
@@ -258,6 +266,10 @@ void install_staged(struct partition *partition, uint64_t from, const struct ins
     }
     if (sender->is_sent) {
         sender->is_forgotten = sender->is_forgotten || next == 0;
+        return;
+    }
+    if (sender->term == INSTALL_REPAIR_TERM && (next == 0 || (sender->read_all && next == sender->made))) {
+        sender_free(sender); /* a receiver that stays halted asks again */
         return;
     }
     if (next == 0) { /* the receiver was restarted, and knows nothing of this install */
@@ -346,7 +358,7 @@ void install_tend_senders(struct partition *partition)
         struct install_sender *sender = container_of(link, struct install_sender, link);
         bool leads = raft_group_is_leader(partition->group) && raft_group_term(partition->group) == sender->term;
         next = link->next;
-        if (!leads || !raft_group_has_member(partition->group, sender->to) ||
+        if ((!leads && sender->term != INSTALL_REPAIR_TERM) || !raft_group_has_member(partition->group, sender->to) ||
             (sender->is_sent && !follow_replica(sender, now_ms)) || now_ms - sender->heard_ms > GIVE_UP_MS ||
             pump(sender) != OK) {
             sender_free(sender);

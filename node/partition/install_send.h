@@ -8,6 +8,8 @@
 
 /* The engine wants that replica to get the state. */
 void install_send(struct partition *partition, const struct raft_group_message *message);
+/* That replica is halted before this entry. Does nothing while it is getting a snapshot. */
+void install_send_repair(struct partition *partition, uint64_t to, uint64_t index);
 /* Handles PEER_STAGED. */
 void install_staged(struct partition *partition, uint64_t from, const struct install_chunk *message);
 void install_tend_senders(struct partition *partition);

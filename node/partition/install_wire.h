@@ -33,4 +33,7 @@ void install_row_add(struct buf *rows, uint8_t table, struct bytes key, struct b
 /* Takes the next row off a chunk. Errors: ERR_NOT_FOUND at the end, ERR_CORRUPT. */
 enum err install_row_next(struct bytes *rows, uint8_t *table, struct bytes *key, struct bytes *value) MUST_USE;
 
+/* Marks the head of a repair, since protocol 4. No leader has this term: a group is founded in it. */
+enum { INSTALL_REPAIR_TERM = 1 };
+
 #endif

@@ -26,6 +26,7 @@ void partition_note_stamp(struct partition *partition, int64_t now_ms, int64_t o
 void partition_note_entry(struct partition *partition, const struct raft_group_entry *entry)
 {
     int64_t order_ms, now_ms = command_stamped(entry->payload, &order_ms).now_ms;
+    pending_skips_note(&partition->halt.skips, entry);
     if (entry->kind == ENTRY_COMMAND) {
         partition_note_stamp(partition, now_ms, order_ms);
     }
@@ -230,6 +231,7 @@ void partition_close(struct partition *partition)
         }
     }
     raft_group_close(partition->group);
+    pending_skips_close(&partition->halt.skips);
     free(partition->proposals);
     free(partition->holding);
 }

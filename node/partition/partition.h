@@ -11,6 +11,7 @@
 #include "node/core/node.h"
 #include "node/partition/apply.h"
 #include "node/partition/halt_file.h"
+#include "node/partition/pending_skips.h"
 
 struct alarms;
 struct errands;
@@ -41,6 +42,13 @@ struct halt {
     atomic_bool is_down;        /* the leader is halted, and no replica can take over */
     atomic_int total;           /* of the system partition only: how often these two are set in all partitions */
     uint64_t ahead;             /* a member that has applied the entry, if possible a voter; 0: none is known */
+    struct pending_skips skips;
+    uint64_t promised;           /* the replica will not apply this entry */
+    uint64_t promise_synced;     /* and its file says so */
+    bool is_syncing;             /* the file is being written */
+    bool is_repairing;           /* a snapshot is replacing the state */
+    int64_t repair_due_ms;       /* this node begins to send no further snapshot before then */
+    atomic_uint_fast64_t blocks; /* rows of TABLE_BLOCKS; the state writer publishes it */
 };
 
 struct partition {
@@ -143,7 +151,7 @@ enum err partition_open(struct partition *partition, const struct raft_group_sta
 
 /* Notes the times of the newest command (node/partition/command.h). On the home worker. */
 void partition_note_stamp(struct partition *partition, int64_t now_ms, int64_t order_ms);
-/* The same for a log entry, if that is a command. */
+/* The same for a log entry, if that is a command. It also notes skips. */
 void partition_note_entry(struct partition *partition, const struct raft_group_entry *entry);
 /* Makes the id of a new command. Its time is never older than the newest stamp, whatever the clocks say, because old
  * ids are refused (node/partition/apply.h). */

@@ -1,5 +1,6 @@
 #include "node/partition/propose.h"
 
+#include "cluster/raft_group_held.h"
 #include "node/core/damage.h"
 #include "node/core/upgrade.h"
 #include "node/partition/announcements.h"
@@ -193,6 +194,22 @@ static void propose(struct partition *partition)
             submission_answer(list[i], err, NULL);
         }
     }
+}
+
+enum err partition_propose_forced(struct partition *partition, struct bytes command)
+{
+    struct node *node = partition->node;
+    if (!partition_is_led_here(partition) || !clocks_are_agreed(node)) {
+        return ERR_NOT_LEADER;
+    }
+    struct bytes payload = bytes_of(mem_copy(command.ptr, command.len), command.len);
+    struct stamp stamp = stamp_now(node);
+    stamp.now_ms = next_now(partition, stamp.now_ms);
+    command_stamp(payload, stamp, next_order(partition, stamp.now_ms));
+    command_raise(payload, upgrade_version(node));
+    enum err err = raft_group_submit_forced(partition->group, payload, clock_boot_ns(node->clock));
+    partition_publish(partition);
+    return err;
 }
 
 void partition_turn_end(struct partition *partition, struct list *batches)

@@ -18,5 +18,8 @@ void partition_submit(struct submission *submission);
  * worker at the end of a turn. */
 void partition_turn_end(struct partition *partition, struct list *batches);
 void partition_tick(struct partition *partition);
+/* Proposes a copy of the command although the partition is halted. Nobody gets its outcome. On the home worker. Errors:
+ * ERR_NOT_LEADER. */
+enum err partition_propose_forced(struct partition *partition, struct bytes command);
 
 #endif

@@ -1,16 +1,29 @@
 /* Plants a bug in the command or query that FAULT_OPERATION names. FAULT says what happens when it has run: `check`,
  * `segv`, `overflow` (of the stack), or `error` (a reducer returns one after its writes). With FAULT_TEXT only commands
- * that contain this text fail. Without FAULT the binary has another build id, as a fixed one would. */
+ * that contain this text fail. Without FAULT the binary has another build id, as a fixed one would.
+ *
+ * KILL_AT kills the node at a step of a skip or a repair: `promising`, `promised`, `proposing`, `skipping`, `switching`
+ * or `switched`. */
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 
+#include "actors/system/skips.h"
+#include "cluster/raft_group_held.h"
 #include "node/base/executable.h"
 #include "node/exec/query.h"
+#include "node/partition/halt.h"
+#include "node/partition/propose.h"
 #include "tests/hooks/hooks.h"
 
 HOOK(executable_build_id);
 HOOK(kind_op);
 HOOK(query_run);
+HOOK(halt_file_write);
+HOOK(partition_propose_forced);
+HOOK(skips_add);
+HOOK(state_stage_switch);
+HOOK(raft_group_jump);
 
 static _Thread_local bool is_armed;
 static _Thread_local const struct op *sound_op;
@@ -78,4 +91,46 @@ enum err hooked_query_run(struct node_worker *worker, const struct op *op, const
 uint64_t hooked_executable_build_id(void)
 {
     return real_executable_build_id() ^ (getenv("FAULT") != NULL ? 1U : 0U);
+}
+
+static void kill_at(const char *step)
+{
+    if (is_set_to("KILL_AT", step)) {
+        (void)raise(SIGKILL);
+    }
+}
+
+enum err hooked_halt_file_write(const char *data, unsigned partition, const struct halt_record *record)
+{
+    if (record->promised == 0) {
+        return real_halt_file_write(data, partition, record);
+    }
+    kill_at("promising");
+    TRY(real_halt_file_write(data, partition, record));
+    kill_at("promised");
+    return OK;
+}
+
+enum err hooked_partition_propose_forced(struct partition *partition, struct bytes command)
+{
+    kill_at("proposing");
+    return real_partition_propose_forced(partition, command);
+}
+
+enum err hooked_skips_add(struct rows *rows, uint64_t index, const struct command_source *source)
+{
+    kill_at("skipping");
+    return real_skips_add(rows, index, source);
+}
+
+enum err hooked_state_stage_switch(struct state *state, unsigned partition, const struct state_partition *metadata)
+{
+    kill_at("switching");
+    return real_state_stage_switch(state, partition, metadata);
+}
+
+void hooked_raft_group_jump(struct raft_group *group, uint64_t index)
+{
+    kill_at("switched");
+    real_raft_group_jump(group, index);
 }

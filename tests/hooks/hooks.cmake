@@ -17,7 +17,8 @@ foreach(symbol clock_system cluster_time_now dates_slew kind_metrics_ready trans
 endforeach()
 
 target_sources(test_hooks PRIVATE hooks/fault.c)
-foreach(symbol executable_build_id kind_op query_run)
+foreach(symbol executable_build_id kind_op query_run halt_file_write partition_propose_forced skips_add
+               state_stage_switch raft_group_jump)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})
 endforeach()
 

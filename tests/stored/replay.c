@@ -20,6 +20,7 @@
 #include "node/core/identity.h"
 #include "node/partition/apply.h"
 #include "node/partition/command.h"
+#include "node/partition/pending_skips.h"
 #include "storage/row.h"
 #include "storage/segment_scan.h"
 #include "storage/state_inner.h"
@@ -216,11 +217,24 @@ static void load_log(const char *data, unsigned groups, struct loader *loader)
     segment_scan_close(&scan);
 }
 
+static void mark_skipped(const struct group_log *log)
+{
+    for (size_t i = 0; i < log->len; i++) {
+        const struct apply_entry *entry = &log->entries[i];
+        uint64_t target =
+            pending_skips_target(&(struct raft_group_entry){.kind = entry->kind, .payload = entry->payload});
+        if (target != 0 && target <= i) {
+            log->entries[target - 1].is_skipped = true;
+        }
+    }
+}
+
 /* Does what the state writer does, and stops at the first entry that fails. */
 static void replay_group(struct state *state, unsigned data_partitions, uint16_t group, const struct group_log *log,
                          uint64_t until)
 {
     require(until <= log->len ? OK : ERR_NOT_FOUND, "find all applied entries in the log");
+    mark_skipped(log);
     for (size_t i = 0; i < until; i++) {
         struct apply_entry *entry = &log->entries[i];
         struct state_partition *metadata = state_partition_edit(state, group);

@@ -12,9 +12,10 @@ from types import SimpleNamespace
 import pytest
 
 from backups import make_backup
-from harness import Cluster, Node, preload, wait
+from harness import Cluster, Node, preload, settings, wait
 from harness.cli import fails, succeeds
 from harness.client import expect
+from planted_faults import POISON, attempt, fatal_lines, plant, reminder
 from power_journal import CHOWN, DIR_SYNC_END, LINK, RENAME, UNLINK, WRITE, records
 from sync_order import violations
 
@@ -101,6 +102,20 @@ def test_first_start_upload_and_stop(recorder, node):
     node.stop()
     recorder.check((RENAME, "identity.tmp"), (RENAME, "secret.tmp"), (RENAME, "next.tmp"), (WRITE, "/files/"),
                    (RENAME, "durable.tmp"), (UNLINK, "/running"))
+
+
+def test_the_promise_to_skip_an_entry(recorder, node):
+    node.binary = settings.BINARY + "_hooks"
+    plant(node, "check")
+    attempt(node.start().signup("ada"), "POST", "/v1/reminders", reminder(POISON))
+    wait("the first crash", lambda: not node.is_running())
+    node.launch()
+    wait("the second crash", lambda: not node.is_running())
+    node.prefix = recorder.prefix + node.prefix
+    node.start()
+    succeeds("partitions", "skip", 1, fatal_lines(node)[0]["entry"], "--data", node.data)
+    node.stop()
+    recorder.check((RENAME, r"/halt-1\.tmp$"))
 
 
 def test_recycled_segments(recorder, node):

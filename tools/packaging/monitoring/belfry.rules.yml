@@ -99,6 +99,13 @@ groups:
         annotations:
           summary: "A bug has halted partition {{ $labels.partition }} on {{ $labels.instance }}."
           description: "docs/operations/halted-partitions.md."
+      - alert: BelfryOperationBlocked
+        expr: "max by (namespace, cluster, partition) (belfry_partition_blocks) > 0"
+        for: 0s
+        labels: {severity: warn}
+        annotations:
+          summary: "An operation is blocked in partition {{ $labels.partition }}."
+          description: "A block can stop timers or deliveries, or leave revoked credentials valid. See belfry partitions, and docs/operations/halted-partitions.md."
       - alert: BelfryScrubFoundCorruption
         expr: "increase(belfry_scrub_corrupt_total[6h]) > 0"
         for: 0s

@@ -240,9 +240,12 @@ tests:
     input_series:
       - {series: 'up{job="belfry", instance="a"}', values: '1x20'}
       - {series: 'belfry_partition_halted{instance="a", partition="1"}', values: '0x4 1x4 0x10'}
+      - {series: 'belfry_partition_blocks{instance="a", partition="1"}', values: '0x9 1x4 0x5'}
     promql_expr_test:
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 6m, exp_samples: [
           {labels: '{alertname="BelfryPartitionHalted"}', value: 1}]}
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 12m, exp_samples: [
+          {labels: '{alertname="BelfryOperationBlocked"}', value: 1}]}
       - {expr: 'count(ALERTS)', eval_time: 19m, exp_samples: []}
   - name: probes of a drained node are no errors
     interval: 1m
