@@ -172,7 +172,7 @@ struct kind {
     const struct alarm *alarms;
     /* NULL: none. */
     const struct errand *errands;
-    /* The invariants of a partition's rows; tests run it after every command. NULL: there are none. */
+    /* The invariants of a partition's rows, for tests and `belfry verify --invariants`. NULL: there are none. */
     enum err (*check)(struct rows *rows, struct arena *arena);
     /* Rows of the partition were lost to damage: makes the rest fit together again, so that check holds
      * and no reducer meets half of something. `belfry recover` calls it. NULL: any rows fit. */

@@ -410,7 +410,7 @@ static const struct command commands[] = {
      "restore today.backup --key-file key --data /var/lib/belfry", places,
      WITH(DATA) | WITH(KEY_FILE) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | STORED, operator_restore},
     {"verify", "[FILE]", "check a backup or a stopped node's data for corruption", "verify today.backup --key-file key",
-     places, WITH(DATA) | WITH(KEY_FILE) | WITH(CLUSTER) | STORED, operator_verify},
+     places, WITH(DATA) | WITH(KEY_FILE) | WITH(INVARIANTS) | WITH(CLUSTER) | STORED, operator_verify},
     {"recover", "", "discard corrupt data in --data DIR so that its node starts",
      "recover --data /var/lib/belfry --accept-loss", "Restoring a backup may lose less data.",
      WITH(DATA) | WITH(ACCEPT_LOSS), operator_recover},

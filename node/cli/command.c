@@ -38,6 +38,8 @@ static const struct {
     [OPTION_PRUNE] = {"--prune", NULL, NULL, "delete previously imported records that are no longer in the file"},
     [OPTION_PRUNE_MISSING] = {"--prune-missing", NULL, NULL, "as --prune, but also where the file lacks a whole table"},
     [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the backup's encryption key, created by belfry secret"},
+    [OPTION_INVARIANTS] = {"--invariants", NULL, NULL,
+                           "also check that the rows of a data directory agree with each other"},
     [OPTION_WITH_LOG] = {"--with-log", "DIR", NULL,
                          "also replay later writes from the log in the source node's data directory"},
     [OPTION_PARTIAL] = {"--partial", NULL, NULL, "leave out the partitions that no reachable node holds"},

@@ -285,8 +285,13 @@ int operator_backups(struct line *line)
 int operator_verify(struct line *line)
 {
     struct backup_where where;
+    bool with_invariants = line->options[OPTION_INVARIANTS] != NULL;
     if (line->words_len == 0) {
-        return repair_verify(data_of(line));
+        return repair_verify(data_of(line), with_invariants);
+    }
+    if (with_invariants) {
+        (void)fprintf(stderr, "belfry: --invariants needs a data directory: restore the backup first\n");
+        return END_USAGE;
     }
     return where_of(line, &where) && has_key(line) ? archive_verify(&where, line->options[OPTION_KEY_FILE]) : END_USAGE;
 }

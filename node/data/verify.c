@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "node/data/data_lock.h"
+#include "node/data/invariants.h"
 #include "node/data/repair.h"
 #include "node/data/repair_inner.h"
 #include "node/data/volume.h"
@@ -29,7 +30,21 @@ static void print_partitions(const struct recovery *recovery)
     }
 }
 
-static int verify_here(const char *data)
+/* Returns false, and prints why, if they cannot be checked. */
+static bool check_invariants(const struct recovery *recovery, struct buf *broken)
+{
+    if (!recovery->has_state || recovery->from_log || recovery->status.start == DURABLE_CRASHED) {
+        (void)fprintf(stderr, "belfry: cannot check invariants before the log is replayed: start and stop the node\n");
+        return false;
+    }
+    enum err err = invariants_check(recovery->data, recovery->partitions, broken);
+    if (err != OK) {
+        (void)fprintf(stderr, "belfry: cannot open the state to check invariants: %s\n", err_code(err));
+    }
+    return err == OK;
+}
+
+static int verify_here(const char *data, bool with_invariants)
 {
     struct identity identity;
     struct recovery recovery = {0};
@@ -46,7 +61,11 @@ static int verify_here(const char *data)
     if (repair_read_directory(data, &identity, BELIEVE_THE_RUN, &recovery) != OK) {
         return 2;
     }
-    bool damaged = damage_any(recovery.damage);
+    if (with_invariants && !damage_any(recovery.damage) && !check_invariants(&recovery, &text)) {
+        repair_close_directory(&recovery);
+        return 2;
+    }
+    bool damaged = damage_any(recovery.damage) || text.len > 0;
     (void)printf("%s\n", damaged ? "damaged" : "whole");
     damage_write(recovery.damage, "", &text);
     (void)printf("%.*s", (int)text.len, text.len > 0 ? (const char *)text.ptr : "");
@@ -59,7 +78,7 @@ static int verify_here(const char *data)
     return damaged ? 1 : 0;
 }
 
-int repair_verify(const char *data)
+int repair_verify(const char *data, bool with_invariants)
 {
     int lock = data_lock(data, LOCK_SH), status = 0;
     if (lock < 0) {
@@ -67,7 +86,7 @@ int repair_verify(const char *data)
     }
     pid_t child = fork();
     if (child == 0) {
-        int code = verify_here(data);
+        int code = verify_here(data, with_invariants);
         (void)fflush(stdout);
         _exit(code);
     }

@@ -150,7 +150,7 @@ def check_node(node, fixture, years_later=0):
         assert [message["body"] for message in due] == ["dated"]
     wait_until("the directory has today's format", lambda: Path(node.data, "format").read_text() == f"{max(READERS)}\n")
     node.stop()
-    assert operate(node, "verify").startswith("whole\n")
+    assert operate(node, "verify", "--invariants").startswith("whole\n")
     assert not re.findall(r'.*(?:"level":"error"|damage|is corrupt|a corrupt ).*', node.log_text())
 
 
@@ -159,6 +159,7 @@ def test_the_data_directory_opens(fixture, unpacked):
     directory = read_directory(Path(unpacked.data))
     assert any(last > applied for last, applied in zip(directory.last_entries[1:], directory.checkpoint[1:]))
     assert "last run: system crash" in operate(unpacked, "verify")  # so that tail must be replayed
+    assert "start and stop the node" in belfry("verify", "--data", unpacked.data, "--invariants", status=2).stderr
     check_node(unpacked, fixture)
 
 
@@ -168,6 +169,7 @@ def test_the_backup_opens(fixture, unpacked):
     backup = [node.dir + "/backup", "--key-file", node.dir + "/backup.key"]
     verified = belfry("verify", *backup)
     assert verified.returncode == 0 and "whole" in verified.stdout, verified.stdout + verified.stderr
+    assert "restore the backup first" in belfry("verify", *backup, "--invariants", status=2).stderr
     node.data = node.dir + "/restored"
     operate(node, "restore", *backup)
     check_restored_rows(backup[0], backup[2], node.data)
