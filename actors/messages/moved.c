@@ -6,6 +6,8 @@
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/record.h"
 
+enum { REIMPORT_SINCE = 4 }; /* command version */
+
 /* As the owner of its community sees it; a wall or a conversation, as the author does. */
 static enum err open_channel(struct rows *rows, const struct message *message, struct channel_access *out)
 {
@@ -21,13 +23,28 @@ static enum err open_channel(struct rows *rows, const struct message *message, s
     return channel_access(rows, message->channel, &caller, out);
 }
 
+/* A message that was pruned and is imported again gets its old id. The log must then forget its deletion. */
+static enum err inherit_last_change(struct command_context *ctx, struct message *message)
+{
+    struct message tombstone;
+    struct bytes packed;
+    enum err err = message_find(ctx->rows, message->channel, message->id, &tombstone, &packed);
+    if (err == OK && MESSAGE_HAS(&tombstone, change)) {
+        MESSAGE_SET(message, change, tombstone.change);
+    }
+    return none_is_ok(err);
+}
+
 /* For the log and for search it is a change: what they know of the time of its id may be closed. */
 enum err message_move_in(struct command_context *ctx, const struct message *message)
 {
-    struct message row = *message;
+    struct message before = *message, row = *message;
     struct channel_access access;
     TRY(open_channel(ctx->rows, message, &access));
     TRY(id_is_none(row.author_id) ? OK : member_check_gone(ctx->rows, row.author_id));
+    if (ctx->known >= REIMPORT_SINCE) {
+        TRY(inherit_last_change(ctx, &before));
+    }
     if (access.unheard) {
         MESSAGE_SET(&row, only_author, true);
     }
@@ -37,7 +54,7 @@ enum err message_move_in(struct command_context *ctx, const struct message *mess
     TRY(message_index(ctx->rows, &row, true));
     TRY(access.type == CHANNEL_DIRECT ? direct_index_message(ctx->rows, access.space, row.id) : OK);
     TRY(message_count(ctx->rows, &row, 1));
-    TRY(message_rewrite(ctx, message, &row, false));
+    TRY(message_rewrite(ctx, &before, &row, false));
     return search_edited(ctx, &row);
 }
 
