@@ -36,7 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     struct http_parser *parser = http_parser_new();
     enum http_parse state = HTTP_LIMIT;
     size_t used;
-    fuzz_expand(bytes_of(data, len), LIMIT_HEAD_BYTES, &stream);
+    fuzz_expand(bytes_of(data, len), 2 * LIMIT_HEAD_BYTES, &stream);
     while (stream.len > 0 && (state == HTTP_LIMIT || state == HTTP_CONTINUE)) {
         state = http_parser_feed(parser, buf_bytes(&stream), &http, &used);
         if (state == HTTP_LIMIT) {

@@ -4,6 +4,7 @@
 
 #include "actors/facades/sqs/sqs_request.h"
 #include "actors/facades/sqs/sqs_response.h"
+#include "actors/queue/limits.h"
 #include "actors/queue/metadata.h"
 #include "node/base/text.h"
 #include "tests/fuzz/fuzz.h"
@@ -86,7 +87,7 @@ static void check(struct bytes body, bool is_json)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     struct buf expanded = {0};
-    fuzz_expand(bytes_of(data, len), 1 << 16, &expanded);
+    fuzz_expand(bytes_of(data, len), LIMIT_QUEUE_MESSAGE_BYTES + (1 << 16), &expanded);
     const struct bytes body = bytes_of(mem_copy(expanded.ptr, expanded.len), expanded.len); /* nothing behind its end */
     check(body, true);
     check(body, false);
