@@ -1,7 +1,9 @@
 /* The socket calls, on the simulated network. Machine N has the address 10.77.0.N, and the driver 10.77.0.254. */
+#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -74,6 +76,17 @@ EXPORT int socket(int family, int type, int protocol)
         return fail_with(EAFNOSUPPORT);
     }
     return open_socket(socket_new(family, this_process), flags);
+}
+
+/* The C library's resolver uses real sockets. With SIMULATION_NO_DNS set, only numeric addresses resolve. */
+EXPORT int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints, struct addrinfo **out)
+{
+    if (getenv("SIMULATION_NO_DNS") == NULL) {
+        return REAL(getaddrinfo)(host, service, hints, out);
+    }
+    struct addrinfo numeric = hints != NULL ? *hints : (struct addrinfo){0};
+    numeric.ai_flags |= AI_NUMERICHOST;
+    return REAL(getaddrinfo)(host, service, &numeric, out);
 }
 
 EXPORT int bind(int fd, const struct sockaddr *address, socklen_t len)

@@ -13,6 +13,7 @@ import threading
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any, Protocol
 
 from harness import processes
 
@@ -21,6 +22,20 @@ BINARY, LIBRARY, VERDICT_FILE, REPORT_FILE = "./belfry", "./simulation_shim.so",
 TRACE_FILE = "trace.log"  # the library fills it if it exists
 POLL_S = 0.5
 STUCK_S = 180
+
+
+class Launchable(Protocol):
+    """A job whose driver, a Python program, writes a Verdict to VERDICT_FILE."""
+
+    @property
+    def seed(self) -> int: ...
+
+    @property
+    def binary(self) -> str: ...
+
+    def python_arguments(self) -> list[str]: ...
+
+    def variables(self) -> dict[str, str]: ...
 
 
 @dataclass(frozen=True)
@@ -38,6 +53,12 @@ class Job:
         options = (f"--{name}={value}" for name, value in dataclasses.asdict(self).items() if value is not None)
         return shlex.join(["tools/simulate", *options])
 
+    def python_arguments(self) -> list[str]:
+        return ["-BSu", "-m", "rig.simulation.driver", json.dumps(dataclasses.asdict(self))]
+
+    def variables(self) -> dict[str, str]:
+        return {"BELFRY_PLANTED_BUG": self.plant} if self.plant else {}
+
 
 @dataclass
 class Verdict:
@@ -45,13 +66,13 @@ class Verdict:
     failure: str | None
     figures: dict[str, int] = field(default_factory=dict)
     logs: str | None = None  # the folder in which they were kept
+    details: dict[str, Any] = field(default_factory=dict)  # for the command that started the driver
 
 
-def environment(job: Job) -> dict[str, str]:
+def environment(job: Launchable) -> dict[str, str]:
     """Nothing is inherited, since a variable such as BELFRY_SLOW would change the run."""
-    planted = {"BELFRY_PLANTED_BUG": job.plant} if job.plant else {}
     return {"LD_PRELOAD": LIBRARY, "PYTHONPATH": str(Path(__file__).parents[2]), "PYTHONHASHSEED": "0",
-            "PYTHONUTF8": "1", "TMPDIR": ".", "TZ": "UTC", **planted}
+            "PYTHONUTF8": "1", "TMPDIR": ".", "TZ": "UTC", **job.variables()}
 
 
 def pin_to_core(offset: int, first: int) -> None:
@@ -71,8 +92,8 @@ def read_switches(folder: Path) -> bytes:
 
 
 @contextlib.contextmanager
-def started(job: Job, folder: Path) -> Iterator[subprocess.Popen[bytes]]:
-    command = [sys.executable, "-BSu", "-m", "rig.simulation.driver", json.dumps(dataclasses.asdict(job))]
+def started(job: Launchable, folder: Path) -> Iterator[subprocess.Popen[bytes]]:
+    command = [sys.executable, *job.python_arguments()]
     with open(folder / REPORT_FILE, "wb") as report:
         driver = subprocess.Popen(command, cwd=folder, env=environment(job), stdin=subprocess.DEVNULL, stdout=report,
                                   stderr=report, process_group=0)
@@ -92,7 +113,7 @@ class Launcher:
     traces: bool
     cancelled: threading.Event = field(default_factory=threading.Event)
 
-    def run(self, job: Job) -> Verdict:
+    def run(self, job: Launchable) -> Verdict:
         with tempfile.TemporaryDirectory(prefix="belfry-simulation-", dir=MEMORY) as name:
             folder = Path(name)
             (folder / BINARY).symlink_to(Path(job.binary).resolve())

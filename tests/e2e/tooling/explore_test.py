@@ -1,0 +1,63 @@
+"""tools/explore passes on the product, finds a crash of a release, and repeats a run exactly."""
+import os
+import re
+import shlex
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from belfry import BINARY
+from harness.settings import ROOT
+from releases import release_binary
+
+pytestmark = pytest.mark.needs("simulation")
+
+
+@pytest.fixture
+def explore(tmp_path):
+    def run(*arguments, status):
+        done = subprocess.run([ROOT / "tools/explore", *arguments], capture_output=True, text=True,
+                              env={**os.environ, "TMPDIR": str(tmp_path)})
+        print(done.stdout, done.stderr)
+        assert done.returncode == status
+        return done.stdout
+    return run
+
+
+def history(output):
+    return Path(re.search("requests and logs: (.*)", output)[1], "requests.log").read_text()
+
+
+@pytest.mark.heavy
+@pytest.mark.needs("time")
+@pytest.mark.timeout(1800)  # each thread switch waits for a core; the launcher detects a hang
+def test_a_fixed_seed_reaches_most_operations_and_finds_nothing(explore):
+    """In virtual time, so one build has one result."""
+    output = explore("--binary", BINARY, "--seed=1", "--requests=6000", status=0)
+    described, facades = map(int, re.findall(r"operations succeeded \((\d+) %\)", output))
+    assert described >= 90 and facades >= 85
+    assert "no success: POST /v1/cluster/nodes/{id}/restart" in output
+    assert "cannot check its invariants" not in output
+
+
+@pytest.mark.release
+def test_the_replicas_of_three_nodes_are_compared(explore):
+    output = explore("--binary", BINARY, "--seed=1", "--nodes=3", "--only=/v1/api-keys", "--requests=80", status=0)
+    assert "(100 %)" in output and "too busy" not in output
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+def test_a_crash_of_a_release_is_found_and_replayed(explore):
+    arguments = "--binary", release_binary("0.3.0"), "--seed=1", "--only=^chat", "--requests=120"
+    first = explore(*arguments, status=1)
+    assert re.search(r"FINDING: crash: CHECK failed: password.len .* chat POST /register\)", first)
+
+    replayed = explore(*shlex.split(re.search("replay: tools/explore (.*)", first)[1]), status=1)
+    assert replayed.splitlines()[0] == first.splitlines()[0]
+    assert history(replayed) == history(first)
+
+    continued = history(explore(*arguments, "--keep-going", status=1))
+    assert continued.startswith(history(first))
+    assert "\t200\t" in continued.removeprefix(history(first))

@@ -1,0 +1,1 @@
+"""A stateful API fuzzer that runs in the simulation: docs/internals/explorer.md."""

@@ -1,0 +1,80 @@
+"""The command line of tools/explore."""
+import argparse
+import dataclasses
+import itertools
+import random
+import signal
+import time
+from pathlib import Path
+
+from explorer.job import Job, Outcome
+from harness.settings import ROOT
+from rig.simulation.launcher import LIBRARY, Launcher, current_core, pin_to_core
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="tools/explore", description="Sends generated requests to a simulated "
+                                     "cluster, and exits with 1 if it finds a fault. See docs/internals/explorer.md.")
+    add = parser.add_argument
+    add("--seed", type=int, default=random.randrange(10 ** 6), help="decides the whole run; default: a random one")
+    add("--binary", default=str(ROOT / "build/belfry"), help="any build, or a release from 0.2.0 on")
+    add("--nodes", type=int, choices=(1, 3), default=1)
+    add("--requests", type=int, default=10_000, help="for each seed; default: %(default)s")
+    add("--minutes", type=float, default=0, help="start the following seeds too, until this time has passed")
+    add("--only", metavar="REGEX", help="explore only these operations, such as 'POST /v1/topics' or '^beep'")
+    add("--keep-going", action="store_true", help="continue after a finding, and restart crashed nodes")
+    add("--fail-on-costly", action="store_true", help="a costly command fails the run; by default it is only listed")
+    add("--keep", action="store_true", help="keep the requests and logs of runs without findings too")
+    options = parser.parse_args()
+    beside = Path(options.binary).parent / LIBRARY
+    options.library = beside if beside.exists() else ROOT / "build" / LIBRARY
+    for path in (Path(options.binary), options.library):
+        if not path.is_file():
+            parser.error(f"{path} is missing: cmake --build build --target {path.stem}")
+    return options
+
+
+def run(launcher: Launcher, job: Job) -> Outcome:
+    print(f"seed {job.seed}: ", end="", flush=True)
+    verdict = launcher.run(job)
+    outcome = Outcome(**verdict.details)
+    if verdict.failure and not outcome.findings:
+        outcome.findings[verdict.failure] = f"{verdict.failure} (seed {job.seed})"
+    print(f"{outcome.requests} requests, {len(outcome.findings)} findings, digest {verdict.digest}")
+    if verdict.failure:
+        print(f"  replay: {job.replay_command()}")
+    if verdict.logs:
+        print(f"  requests and logs: {verdict.logs}")
+    return outcome
+
+
+def print_summary(total: Outcome) -> None:
+    for title, successes in (("/openapi.json", total.described), ("facades and WebSockets", total.undescribed)):
+        if successes:
+            missed = [name for name, count in successes.items() if count == 0]
+            reached = len(successes) - len(missed)
+            print(f"{title}: {reached} of {len(successes)} operations succeeded ({100 * reached // len(successes)} %)",
+                  *missed, sep="\n  no success: ")
+    for label, texts in (("note", total.notes), ("FINDING", total.findings)):
+        for text in sorted(texts.values()):
+            print(f"{label}: {text}")
+
+
+def main() -> int:
+    options, total = parse(), Outcome()
+    job = Job(**{field.name: getattr(options, field.name) for field in dataclasses.fields(Job)})
+    launcher = Launcher(options.library, prints_report=True, keeps_all_logs=options.keep, traces=False)
+    deadline = time.monotonic() + 60 * options.minutes
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    pin_to_core(0, current_core())
+    try:
+        for seed in itertools.count(job.seed):
+            total.add(run(launcher, dataclasses.replace(job, seed=seed)))
+            if time.monotonic() >= deadline or total.findings and not job.keep_going:
+                break
+    except KeyboardInterrupt:
+        print("interrupted")
+        return 130
+    finally:
+        print_summary(total)
+    return 1 if total.findings else 0

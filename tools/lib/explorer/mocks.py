@@ -1,0 +1,66 @@
+"""The servers that the nodes call. They listen in the simulated network, which has no route to any other."""
+import contextlib
+import http.server
+import quopri
+import re
+import socketserver
+import threading
+from typing import Any
+
+HOST, HTTP_PORT, SMTP_PORT = "127.0.0.1", 7080, 7025
+ORIGIN = f"http://{HOST}:{HTTP_PORT}"
+IMAGE = b"GIF89a\1\0\1\0" + bytes(30)
+PAGE = b'<title>a</title><meta property="og:image" content="/image">'
+
+
+class _Web(http.server.BaseHTTPRequestHandler):
+    def do_POST(self) -> None:
+        """A webhook or a push message. The path begins with the status to return."""
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        status = re.match(r"/([245]\d\d)", self.path)
+        self._respond(int(status[1]) if status else 200, "text/plain", b"")
+
+    def do_GET(self) -> None:
+        self._respond(200, *(("image/gif", IMAGE) if self.path == "/image" else ("text/html", PAGE)))
+
+    def _respond(self, status: int, media_type: str, body: bytes) -> None:
+        self.send_response(status)
+        self.send_header("Content-Type", media_type)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, format: str, *args: Any) -> None:
+        pass
+
+
+class Mailbox(socketserver.StreamRequestHandler):
+    last_token = "none"  # of the newest link in an email
+
+    def handle(self) -> None:
+        self.wfile.write(b"220 mock\r\n")
+        for line in self.rfile:
+            if line.startswith(b"DATA"):
+                self.wfile.write(b"354 continue\r\n")
+                self._read_mail()
+            self.wfile.write(b"221 bye\r\n" if line.startswith(b"QUIT") else b"250 ok\r\n")
+
+    def _read_mail(self) -> None:
+        mail = b""
+        while (line := self.rfile.readline()) not in (b".\r\n", b""):
+            mail += line
+        if link := re.search(rb"#\w+=([\w.-]+)", quopri.decodestring(mail) if b"quoted-printable" in mail else mail):
+            Mailbox.last_token = link[1].decode()
+
+
+class _Server(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+
+    def finish_request(self, request: Any, client_address: Any) -> None:
+        with contextlib.suppress(OSError):  # the node has stopped
+            super().finish_request(request, client_address)
+
+
+def start() -> None:
+    for server in (_Server((HOST, HTTP_PORT), _Web), _Server((HOST, SMTP_PORT), Mailbox)):
+        threading.Thread(target=server.serve_forever, args=(3600,), daemon=True).start()
