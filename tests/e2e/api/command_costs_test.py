@@ -17,6 +17,7 @@ from harness.client import expect
 from harness.hooks import advance, settle
 from topics import Topic
 
+pytestmark = pytest.mark.needs("time")
 MB = 1_000_000
 SMALL_BYTES = 90  # of a message of `crowded`, with its header
 

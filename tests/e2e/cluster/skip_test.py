@@ -15,7 +15,7 @@ from harness.hooks import advance, settle
 from outage import outage_of
 from planted_faults import POISON, attempt, fatal_lines
 
-pytestmark = pytest.mark.failover
+pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 
 
 def in_soak(*values):

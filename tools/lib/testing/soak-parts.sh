@@ -29,6 +29,7 @@ part simulator release:group_sim simulator "random runs of a Raft group in virtu
 part simulate release:belfry,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
 part simulate-scripts release:belfry,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
     "the simulation's scenarios pass, and find planted bugs"
+part explore "release:simulation_shim asan:belfry" explore "the stateful API fuzzer under ASan"
 part coverage "release:simulation_shim coverage:belfry,belfry_next jmeter" coverage \
     "the lines of the cluster's code that the simulation reaches"
 part crashes "$NODE" crashes "power failures and kill -9"
@@ -81,7 +82,7 @@ part planted-sharded "$NODE,belfry_planted" "soak_tests chaos::test_a_planted_bu
     "the same in sharded clusters"
 
 mapfile -t RELEASE_PARTS < <(printf '%s\n' "${PARTS[@]}" |
-    grep -xE '(release|fresh|tsan)-.*|simulate-scripts|sqs|tarball|debian13')
+    grep -xE '(release|fresh|tsan)-.*|simulate-scripts|explore|sqs|tarball|debian13')
 
 # ---- helpers ----
 
@@ -134,6 +135,10 @@ simulator() {
 
 simulate() {
     step simulate tools/simulate --seed "$SEED" --minutes "$(scaled 4)"
+}
+
+explore() {
+    step explore tools/explore --binary build-asan/belfry --seed "$SEED" --minutes "$(scaled 4)" --keep-going
 }
 
 coverage() {
