@@ -7,7 +7,7 @@ ROOT = Path(__file__).resolve().parents[3]  # of the repository
 BINARY: str = os.environ.get("BELFRY", "build/belfry")
 # Multiplies every timeout, for sanitizer builds and busy machines.
 SLOW: float = float(os.environ.get("BELFRY_SLOW", "1"))
-# A long wait polls less often, up to this many seconds apart. Benchmarks and drills time their waits, and leave it at 0.
+# A long wait polls less often, up to this many seconds apart. Benchmarks time their waits, and leave it at 0.
 MAX_POLL_INTERVAL: float = 0
 # Password hashing that costs next to nothing.
 CHEAP_HASHING: list[str] = ["--argon2-memory-kib", "8", "--argon2-passes", "1"]
