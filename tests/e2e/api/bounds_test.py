@@ -2,10 +2,13 @@
 import json
 import urllib.parse
 
+import pytest
+
 import events
 import ws
 from belfry import NodeTest, raw, wait_until
 
+pytestmark = pytest.mark.needs("time")
 BATCH = 200  # requests sent at once
 
 

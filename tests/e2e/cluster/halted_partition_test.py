@@ -45,6 +45,7 @@ def test_a_single_node_halts_until_its_binary_is_fixed(fault):
         assert not Path(node.data, "halt-1").exists()
 
 
+@pytest.mark.needs("time")
 def test_a_cluster_serves_its_other_partitions_also_through_a_gateway():
     with outage_of(4, "segv", gateways=[3]) as outage:
         holders = outage.nodes[:3]

@@ -271,6 +271,7 @@ class Work:
             t.join(60 * SLOW)
 
 
+@pytest.mark.needs("time")
 class Failover(OfCluster):
     def test_jobs_of_a_node_that_dies_come_back(self):
         dying, other = Beanstalk(self.ports[2]), Beanstalk(self.ports[0])

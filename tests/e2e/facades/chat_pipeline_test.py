@@ -18,6 +18,7 @@ from facade import Product, claims, facade_cluster
 from harness import wait
 from harness.cli import fails, operate
 
+pytestmark = pytest.mark.needs("time")
 ROOT = Path(__file__).resolve().parents[3]
 PIPELINE, DELIVERY = "/cluster/chat-pipeline", "/topics/chat-pipeline.delivery"
 
@@ -97,7 +98,6 @@ def manuals_worker(node, nodes):
             worker.kill()
 
 
-@pytest.mark.needs("time")
 def test_the_manuals_worker_is_added_and_removed_under_load(chat, node, root):
     senders, reader = [Chatter(*entry) for entry in chat], Chatter(*chat[0])
     phase, allowance, stops, sent = "before", 100, threading.Event(), {sender: [] for sender in senders}

@@ -228,6 +228,7 @@ class SlowLogins(TasksTest):
         self.assertEqual(payload["exp"] - payload["iat"], 360000)
 
 
+@pytest.mark.needs("time")
 class Deletions(TasksTest):
     """Logins that race with the deletion of their account: what they got ends with it, wherever it is shown."""
     ROUNDS = 12

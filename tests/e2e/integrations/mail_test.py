@@ -20,6 +20,8 @@ from cluster import ClusterTest
 from harness.hooks import advance, now_ms, settle
 from mail_server import PUBLIC, MailServer, token
 
+pytestmark = pytest.mark.needs("time")
+
 
 class PublicUrl(NodeTest):
     flags = ("--public-url", PUBLIC + "/")
@@ -219,7 +221,6 @@ class Encrypted(NodeTest):
         self.send(ssl_context=None, auth_require_tls=False)
 
 
-@pytest.mark.needs("time")
 class Failures(ClusterTest):
     def status(self, admin):
         """Of all mails; None while a partition has no leader."""

@@ -66,6 +66,7 @@ def warnings(node):
     return [json.loads(line) for line in lines if '"background work keeps failing"' in line]
 
 
+@pytest.mark.needs("time")
 def test_a_relay_and_a_job_are_reported_until_they_work(node, receiver):
     ada = node.signup("ada")
     source, target = Topic(ada), Topic(ada)

@@ -68,6 +68,7 @@ class Backup(NodeTest):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
+    @pytest.mark.needs("time")
     def test_under_load_and_restored(self):
         made, stop, lock = {}, threading.Event(), threading.Lock()
 

@@ -132,6 +132,7 @@ def test_a_failed_copy_leaves_the_state_unchanged(node, fault):
     assert_no_leftovers(node)
 
 
+@pytest.mark.needs("time")
 @pytest.mark.release
 @pytest.mark.parametrize("after", [
     pytest.param({power_journal.RENAME}, id="renames"),

@@ -17,6 +17,8 @@ import time
 import traceback
 import unittest
 
+import pytest
+
 from belfry import Node
 from harness import preload, wait
 from harness.cli import belfry
@@ -215,6 +217,7 @@ class Power(unittest.TestCase):
         with open(out, "w") as f:
             json.dump([started, failures], f)
 
+    @pytest.mark.needs("time")
     def test_power_failures(self):
         seed = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
         recording = Recording(seed)

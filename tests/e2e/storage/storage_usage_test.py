@@ -11,6 +11,7 @@ from harness.cli import operate
 from harness.client import expect
 from topics import HOUR_MS, Topic
 
+pytestmark = pytest.mark.needs("time")
 LARGE = "x" * 250_000
 
 

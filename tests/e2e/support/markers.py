@@ -39,4 +39,4 @@ MARKERS: dict[str, str] = {
 # The slowest suites, which start first so that no worker is left running alone at the end.
 SLOWEST = """
     access_matrix clients beanstalkd damage disk http reminders events forming presence clocks waits kill webhooks
-    install balance""".split()
+    install balance package overload slow local backup skip""".split()

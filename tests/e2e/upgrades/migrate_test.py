@@ -415,6 +415,7 @@ def test_directory_in_use_is_refused(tmp_path, node):
     assert done.returncode == 1 and "a node is using" in done.stderr
 
 
+@pytest.mark.needs("time")
 def test_cluster_migrates_member_by_member(key):
     """The first member was killed, the second stopped, and the third lags by all of the queue's records."""
     def hashes(node):

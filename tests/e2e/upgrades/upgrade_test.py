@@ -6,6 +6,8 @@ import shutil
 import threading
 import time
 
+import pytest
+
 import openapi
 from belfry import BINARY, SLOW, Node
 from cluster import ClusterTest
@@ -112,6 +114,7 @@ class Upgrade(ClusterTest):
         self.assertRegex(text, r"^\[-\] version: (entry \d+ of partition \d|the cluster) needs belfry 9\.0\.0, this is \S+: "
                                r"start the newer release; the data is intact\nadvice: This release is too old .*\n$")
 
+    @pytest.mark.needs("time")
     def test_cluster(self):
         cluster = self.cluster(3, "--partitions", "4")
         nodes = cluster.nodes
