@@ -391,6 +391,7 @@ def script(s):
         "source": "if message.text:find('script') then reply('re: ' .. message.text:match('script.*')) end"}))
 
     def attempt(word):
+        settle(s.cluster)  # an earlier mention ran the script too, and a run waits only two seconds for its turn
         s.bob.say(channel, f"@{s.ada.name} script {word}")
         return lambda: "re: script " + word in json.dumps(s.bob.get(f"/channels/{channel}/messages"))
     return attempt
