@@ -13,7 +13,8 @@
 #include "node/partition/dry_rows.h"
 #include "node/partition/full_outbox.h"
 
-_Static_assert((int)TABLE_IDEM_COUNT < (int)TABLE_FIRST && (int)TABLE_LAST < (int)STATE_TABLES, "kinds have the rest");
+_Static_assert((int)TABLE_IDEM_COUNT < (int)TABLE_SKIPS, "skips.h has the next tables");
+_Static_assert((int)TABLE_BLOCKS < (int)TABLE_FIRST && (int)TABLE_LAST < (int)STATE_TABLES, "kinds have the rest");
 
 /* A remembered answer, for rows of TABLE_REQUESTS and TABLE_IDEM. If the answer is a record of the state, a row of
  * TABLE_REQUESTS does not copy it, but names the record, which is read again when the answer is needed. */
@@ -54,11 +55,6 @@ void apply_drop(void *ctx, struct apply_entry *entry)
 {
     (void)ctx;
     outcome_free(entry->outcome);
-}
-
-static bool is_storage_failure(enum err err)
-{
-    return err == ERR_IO || err == ERR_CORRUPT || err == ERR_DISK_FULL;
 }
 
 /* ---- remembering ---- */
@@ -334,6 +330,7 @@ static enum err run_reducer(struct rows *rows, unsigned partitions, uint16_t gro
         context_notify(&ctx, NOTICE_TOUCHED, buf_bytes(&ctx.touched));
     }
     buf_free(&ctx.touched);
+    TRY(meter.failure);
     if (is_storage_failure(err)) {
         return err;
     }

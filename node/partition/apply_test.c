@@ -4,7 +4,9 @@
 
 #include "actors/auth/ask.h"
 #include "actors/events/relay.h"
+#include "actors/messages/messages.h"
 #include "actors/people/people.h"
+#include "actors/shared/coalesced.h"
 #include "actors/versions.h"
 #include "cluster/raft_group.h"
 #include "node/base/limits.h"
@@ -315,10 +317,55 @@ static void test_what_a_later_release_wrote_is_not_applied(void **state)
     free((void *)(uintptr_t)later.ptr);
 }
 
+static const struct rows_ops *sound_ops;
+static unsigned reads, failing_read;
+
+static enum err get_or_fail(struct rows *rows, uint8_t table, struct bytes key, struct bytes *out)
+{
+    return ++reads == failing_read ? ERR_IO : sound_ops->get(rows, table, key, out);
+}
+
+/* The reducer of posts makes each error an item's result. The other replicas would have another result. */
+static void test_no_reducer_hides_a_storage_failure(void **state)
+{
+    struct world *world = *state;
+    const struct caller caller = {.account = account_of(1), .role = ROLE_USER};
+    struct buf items = {0}, params = {0};
+    coalesced_add(&items, &caller, BYTES_LIT("\x80"));
+    field_pack(&params, coalesced_fields, &(struct coalesced){.set.has = 1, .items = buf_bytes(&items)});
+    struct bytes payload = command_encode(&(struct command){.key = id_bytes(&caller.account),
+                                                            .params = buf_bytes(&params),
+                                                            .kind = KIND_MESSAGES,
+                                                            .op = MESSAGES_POST,
+                                                            .request_id = id_make(NOW, 1, 1)});
+    command_stamp(payload, (struct stamp){NOW, test_wall(NOW)}, NOW);
+    do {
+        struct apply_entry entry = {ENTRY_COMMAND, 1, 1, payload, NULL};
+        assert_int_equal(state_begin(world->state), OK);
+        struct rows *rows = state_rows(world->state, 1);
+        struct rows_ops failing = *rows->ops;
+        failing.get = get_or_fail;
+        sound_ops = rows->ops;
+        rows->ops = &failing;
+        reads = 0;
+        failing_read++;
+        enum err err = apply_entry(&world->partitions, world->state, 1, &entry);
+        rows->ops = sound_ops;
+        state_abort(world->state);
+        outcome_free(entry.outcome);
+        assert_int_equal(err, reads >= failing_read ? ERR_IO : OK);
+    } while (reads >= failing_read);
+    assert_true(reads > 1); /* the first is that of the request id */
+    free((void *)(uintptr_t)payload.ptr);
+    buf_free(&params);
+    buf_free(&items);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_request_id_is_applied_once, open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_no_reducer_hides_a_storage_failure, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_answer_names_its_entry, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_a_request_id_older_than_the_window_is_refused, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_idempotency_key_lives_for_a_day, open_world, close_world),

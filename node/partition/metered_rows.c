@@ -8,10 +8,12 @@ static struct rows *of(struct rows *rows)
 
 static enum err count(struct rows *rows, enum err err, const struct bytes *value)
 {
-    struct command_cost *cost = container_of(rows, struct metered_rows, rows)->cost;
-    cost->rows++;
+    struct metered_rows *meter = container_of(rows, struct metered_rows, rows);
+    meter->cost->rows++;
     if (err == OK) {
-        cost->bytes += value->len;
+        meter->cost->bytes += value->len;
+    } else if (is_storage_failure(err)) {
+        meter->failure = err;
     }
     return err;
 }

@@ -13,7 +13,14 @@ struct command_cost {
 struct metered_rows {
     struct rows rows, *of;
     struct command_cost *cost;
+    /* The last storage failure. Only this replica has it, so the entry must fail even if the reducer goes on. */
+    enum err failure;
 };
 void metered_rows_init(struct metered_rows *meter, struct rows *of, struct command_cost *cost);
+
+static inline bool is_storage_failure(enum err err)
+{
+    return err == ERR_IO || err == ERR_CORRUPT || err == ERR_DISK_FULL;
+}
 
 #endif
