@@ -57,9 +57,13 @@ endif()
 
 add_link_options(LINKER:--build-id) # executable_build_id
 
-# A hundred programs are linked for the tests: mold takes a quarter of the time.
+# Many programs are linked for the tests, and mold is faster.
 find_program(MOLD mold)
-if(BELFRY_SANITIZE AND MOLD)
+if(MOLD)
+  include(CheckLinkerFlag)
+  check_linker_flag(C -fuse-ld=mold MOLD_WORKS)
+endif()
+if(BELFRY_SANITIZE AND MOLD_WORKS)
   add_link_options(-fuse-ld=mold)
 endif()
 

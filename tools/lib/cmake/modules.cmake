@@ -50,7 +50,7 @@ function(belfry_tests)
     endif()
     if(CMAKE_BUILD_TYPE STREQUAL "Release") # each program would get a copy of the modules' debug information
       target_compile_options(${name} PRIVATE -g0)
-      target_link_options(${name} PRIVATE LINKER:--strip-debug)
+      target_link_options(${name} PRIVATE LINKER:--strip-debug $<$<BOOL:${MOLD_WORKS}>:-fuse-ld=mold>)
     endif()
     add_dependencies(unit_tests ${name})
     target_link_libraries(${name} PRIVATE belfry_support)
