@@ -8,6 +8,7 @@
 #include "actors/queue/group.h"
 #include "actors/queue/publish_item.h"
 #include "actors/spaces/spaces.h"
+#include "actors/system/skips.h"
 #include "node/partition/apply.h"
 
 /* ---- field tables ---- */
@@ -217,6 +218,8 @@ static const struct {
                  CONSTANT(TABLE_IDEM),
                  CONSTANT(TABLE_IDEM_TIME),
                  CONSTANT(TABLE_IDEM_COUNT),
+                 CONSTANT(TABLE_SKIPS),
+                 CONSTANT(TABLE_BLOCKS),
                  CONSTANT(ROLE_NONE),
                  CONSTANT(ROLE_USER),
                  CONSTANT(ROLE_ADMIN),
