@@ -59,8 +59,10 @@ run_full_tier() {
     step "fuzz regressions" tests/fuzz/run 0
     wait
 
-    step "e2e asan" e2e asan $((CORES + 1)) "asan and not simulated and $SHORT" &
-    AT_GATEWAY=1 step "e2e asan at a gateway" e2e asan 1 "$SHORT" messages &
-    OVER_HTTP2=1 step "e2e asan over HTTP2" e2e asan 1 "$SHORT" api &
+    # Tests in real time often wait, so there are two workers for each core. More would stretch each test towards the
+    # product's own time limits.
+    step "e2e asan" e2e asan $((2 * CORES)) "asan and not simulated and $SHORT"
     step "e2e release" e2e release $((2 * CORES)) "release and needs and not simulated and $SHORT" &
+    AT_GATEWAY=1 step "e2e asan at a gateway" e2e asan 1 "$SHORT" messages
+    OVER_HTTP2=1 step "e2e asan over HTTP2" e2e asan 1 "$SHORT" api
 }
