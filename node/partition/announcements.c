@@ -130,19 +130,20 @@ void announcements_turn_end(struct partition *partition)
         step_down(partition);
         return;
     }
+    unsigned cluster_size = holding_cluster_size(partition->node);
+    bool has_outsiders = raft_group_size(partition->group) < cluster_size;
     if (holding->announced.was_sent) {
         repeat(partition->home);
+    } else if (!has_outsiders) {
+        holding->announced.term = 0;
+        return;
     }
     uint64_t term = raft_group_term(partition->group), settled_index = raft_group_settled_index(partition->group);
-    unsigned cluster_size = holding_cluster_size(partition->node);
     if (term == holding->announced.term && settled_index == holding->announced.settled_index &&
         cluster_size == holding->announced.cluster_size) {
         return;
     }
-    bool has_outsiders = raft_group_size(partition->group) < cluster_size;
-    if (has_outsiders || holding->announced.was_sent) { /* the last one tells the last outsider that it is a member */
-        announce(partition);
-    }
+    announce(partition); /* the last one tells the last outsider that it is a member */
     holding->announced.term = term;
     holding->announced.settled_index = settled_index;
     holding->announced.cluster_size = cluster_size;
