@@ -187,6 +187,7 @@ class RoundRobin(BalanceTest):
             self.assertEqual((nobody.status, nobody.code), (401, "invalid_credentials"))
 
     def test_a_command_says_who_carried_it_out(self):
+        self.cluster.wait_spread()
         user = self.nodes[0].signup("what")
         seen = {user.post("/v1/reminders", {"title": "t"}).headers["X-Belfry-Node"] for _ in range(3)}
         self.assertEqual(len(seen), 1)  # the leader of the account's partition

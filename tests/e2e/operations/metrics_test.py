@@ -10,7 +10,7 @@ import unittest
 
 import pytest
 
-from belfry import Node
+from belfry import SLOW, Node
 from cluster import ClusterTest
 from harness.cli import belfry, succeeds
 from webhook_receiver import Receiver
@@ -85,7 +85,7 @@ class Metrics(unittest.TestCase):
             user.put("/v1/topics/a%d" % i, {})
         def read():
             return dict(re.findall(r"^(belfry_queue_(?:messages|depth|published_total)\S+) (\S+)$", user.get("/metrics").text, re.M))
-        until = time.monotonic() + 20
+        until = time.monotonic() + 20 * SLOW
         while len(found := read()) < 402 and time.monotonic() < until:  # a node that is busy says for a moment what it has counted before
             time.sleep(0.1)
         self.assertEqual([found[name] for name in found if '"zz"' in name], ["3", "3", "3"])
@@ -119,8 +119,10 @@ class Together(ClusterTest):
         return found
 
     def check_traces(self, cluster, user, collector, hook):
-        for i in range(3):  # one leader carries out all three commands
-            self.expect(cluster.at(i, user).post("/v1/reminders", {"title": "t"}, headers={"traceparent": trace_of(i + 1)}), 201)
+        routes = {}  # by trace: the node that was asked, and the leader, which may change between two requests
+        for i, node in enumerate(cluster.nodes):
+            response = cluster.at(i, user).post("/v1/reminders", {"title": "t"}, headers={"traceparent": trace_of(i + 1)})
+            routes[i + 1] = node.identity(), self.expect(response, 201).headers["X-Belfry-Node"]
         user.get("/v1/reminders", headers={"traceparent": trace_of(7, False)})
         user.put("/v1/topics/t", {})
         self.expect(user.put("/v1/topics/t/groups/g/webhook", {"url": hook.url}), 201)
@@ -128,13 +130,12 @@ class Together(ClusterTest):
         cluster.wait("all spans", lambda: [len(self.spans(collector).get(n, [])) for n in (1, 2, 3, 8)] == [2, 2, 2, 3])
         found = self.spans(collector)
         self.assertEqual(set(found), {1, 2, 3, 8})  # nobody wants to see the others
-        apart = 0
         for n in (1, 2, 3):
             request, command = sorted(found[n], key=lambda span: span["name"])
             self.assertEqual((request["name"], request["parentSpanId"], request["kind"]), ("POST /v1/reminders", "%016x" % (n + 1000), 2))
             self.assertEqual((command["name"], command["parentSpanId"]), ("command do_create", request["spanId"]))
-            apart += request["node"] != command["node"]
-        self.assertEqual(apart, 2)
+            self.assertEqual((request["node"], command["node"]), routes[n])
+        self.assertTrue(any(asked != leader for asked, leader in routes.values()))
         command, request, post = sorted(found[8], key=lambda span: span["kind"])
         self.assertEqual((post["name"], post["parentSpanId"], command["parentSpanId"]), ("POST webhook", request["spanId"], request["spanId"]))
         _, headers, body = hook.requests[0]

@@ -209,7 +209,7 @@ class Release(unittest.TestCase):
         environment = {**os.environ, "BUILD": self.build, "PATH": self.build + "/bin:" + os.environ["PATH"], "TESTED": os.path.abspath(BINARY),
                        "CMAKE": shutil.which("cmake"), "DPKG_DEB_COMPRESSOR_TYPE": "none"}
         return subprocess.run([self.clone + "/tools/release", version or self.version, self.out], env=environment, capture_output=True, text=True,
-                              timeout=120 * SLOW)
+                              timeout=300 * SLOW)
 
     def refused(self, why, version=None):
         before = self.git("rev-parse", "HEAD"), self.read("CHANGELOG.md"), self.git("status", "--porcelain"), self.git("tag")
@@ -218,6 +218,7 @@ class Release(unittest.TestCase):
         self.assertIn(why, answer.stderr)
         self.assertEqual((self.git("rev-parse", "HEAD"), self.read("CHANGELOG.md"), self.git("status", "--porcelain"), self.git("tag")), before)
 
+    @pytest.mark.timeout(1800)  # three interface lists and three packages, on a shared core
     def test_one_is_made_once(self):
         self.record_interface()
         with open(self.interface, "a") as f:

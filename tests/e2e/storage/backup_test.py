@@ -318,8 +318,8 @@ class Backup(NodeTest):
         while '"backup failed"' not in node.log_text():
             self.assertLess(time.monotonic(), until)
             time.sleep(0.05)
+        node.stop()  # while backups fail: a stop between a backup and its pruning would leave three
         os.chmod(self.key, 0o600)
-        node.stop()
         said = [json.loads(line) for line in node.log_text().splitlines()]
         self.assertIn("readable by others", next(line for line in said if line["msg"] == "backup failed")["detail"])
         kept = sorted(glob.glob(where + "/*.backup"))

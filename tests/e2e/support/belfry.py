@@ -2,6 +2,7 @@
 
 Importing it makes every client check each exchange against the node's own description (openapi.py).
 """
+import contextlib
 import os
 import socket
 import sys
@@ -40,6 +41,9 @@ def raw(port, data, parts=None, wait=True):
                     time.sleep(0.002)
         except (BrokenPipeError, ConnectionResetError):
             pass  # the node has heard enough
+        if wait:  # silence counts only once the response has begun
+            with contextlib.suppress(socket.timeout, ConnectionResetError):
+                s.recv(1, socket.MSG_PEEK)
         s.settimeout(0.5 * SLOW if wait else 0.05)
         out = bytearray()
         try:

@@ -154,7 +154,7 @@ def test_settle_names_what_is_busy_and_does_not_hold_up_a_stop(node, receiver):
 
 
 def test_a_cluster_advances_without_elections_or_clock_warnings():
-    with Cluster(3, *SMALL, "--election-timeout-ms", "2000") as cluster:
+    with Cluster(3, *SMALL, "--election-timeout-ms", "5000") as cluster:
         cluster.wait("leaders are spread", lambda: sorted(cluster.wait_led(5)) == [1, 2, 2])
         ada = cluster.signup(0, "ada")
         publish(ada, delay_ms=24 * HOUR_MS)

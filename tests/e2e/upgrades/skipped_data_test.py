@@ -26,4 +26,4 @@ def test_the_log_replays_and_the_promise_holds(folder):
         block, halt = json.loads(operate(node, "partitions", "-o", "json"))["items"]
         assert (block["partition"], block["operation"]) == (1, "do_create")
         operate(node, "partitions", "skip", 2, halt["entry"])
-        assert node.metric("belfry_partition_halted", partition=2) == 0
+        wait("the partition resumes", lambda: node.metric("belfry_partition_halted", partition=2) == 0)
