@@ -225,10 +225,10 @@ class Rings(NodeTest):
         self.assertEqual(len(fired_events(self.node.port, self.amy.token, 1, [made["id"]])), 1)
 
     def test_a_series_by_the_wall_clock(self):
-        rule = "FREQ=DAILY;COUNT=3"  # at 02:30, over the change to daylight-saving time in 2027
-        for but, due in (("", "2027-03-13T07:30:00.000Z"), ("20270313T023000", "2027-03-14T07:30:00.000Z"),  # 03:30
-                         ("20270313T023000,20270314T023000", "2027-03-15T06:30:00.000Z")):
-            made = self.make(due_at="2027-03-13T07:30:00Z", recurrence=rule + ("\nEXDATE:" + but if but else ""), time_zone="America/New_York")
+        rule = "FREQ=DAILY;COUNT=3"  # at 02:30, over the change to daylight-saving time in 2083
+        for but, due in (("", "2083-03-13T07:30:00.000Z"), ("20830313T023000", "2083-03-14T07:30:00.000Z"),  # 03:30
+                         ("20830313T023000,20830314T023000", "2083-03-15T06:30:00.000Z")):
+            made = self.make(due_at="2083-03-13T07:30:00Z", recurrence=rule + ("\nEXDATE:" + but if but else ""), time_zone="America/New_York")
             self.assertEqual(made["due_at"], due)
 
     def test_a_series_of_long_ago(self):
