@@ -150,6 +150,7 @@ struct facade {
      * alone.
      */
     const struct op *(*hears)(struct bytes what);
+    const struct op *const *streams; /* its stream operations that are not routes, NULL-terminated; NULL: none */
     /* Fills status, type, body and headers in the product's shape. The status is err_status(why->err) already. */
     void (*fail)(const struct facade_failure *why, struct reply *reply);
 };

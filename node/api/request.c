@@ -18,6 +18,7 @@
 #include "node/api/socket.h"
 #include "node/api/web_root.h"
 #include "node/base/digest.h"
+#include "node/core/disabled_operations.h"
 #include "node/core/revocations.h"
 #include "node/core/tracer.h"
 #include "node/core/upgrade.h"
@@ -223,6 +224,9 @@ static enum flow_next request_auth(struct flow *flow)
     struct request *request = request_of(flow);
     const struct route *route = request->match.route;
     enum role role = route->op != NULL ? (enum role)route->op->role : route->page->role;
+    if (route->op != NULL && operation_is_disabled(route->op)) { /* its bug may come before the call */
+        return flow_fail(flow, ERR_OPERATION_DISABLED);
+    }
     if (conn_is_local(request->base)) {
         request->caller.role = ROLE_ADMIN; /* who can open the node's socket is its operator */
         return FLOW_NEXT;
@@ -586,9 +590,12 @@ static void describe(const void *flow, struct activity_facts *facts)
     const struct request *request = request_of((struct flow *)(uintptr_t)flow);
     const struct route *route = request->match.route;
     facts->request_id = bytes_str(request->id);
-    if (route != NULL) {
+    facts->operation_id = 0;
+    if (route != NULL && route->op != NULL) {
+        operation_describe(route->op, facts);
+    } else if (route != NULL) {
         facts->route = route->path;
-        facts->operation = route->op != NULL ? route->op->name : route->page->name;
+        facts->operation = route->page->name;
     }
 }
 

@@ -2,8 +2,9 @@
 #include "node/base/activity.h"
 
 #include <stdatomic.h>
+#include <time.h>
 
-enum { DESCRIBED_MAX = 8 };
+enum { DESCRIBED_MAX = 8, FIRST_CRASH_WAIT_S = 5 };
 
 _Thread_local struct activity *activity_current;
 
@@ -33,18 +34,34 @@ struct activity_facts activity_describe(void)
     return facts;
 }
 
-static activity_crash_handler *_Atomic on_crash;
+static activity_crash_handler *_Atomic on_crash[ACTIVITY_TYPES];
+static _Thread_local bool is_crash_handled;
 
-void activity_on_crash(activity_crash_handler *handler)
+void activity_on_crash(enum activity_type type, activity_crash_handler *handler)
 {
-    on_crash = handler;
+    on_crash[type] = handler;
 }
 
 void activity_crashed(void)
 {
-    activity_crash_handler *handler = atomic_exchange(&on_crash, NULL); /* a failed CHECK also raises SIGABRT */
+    static atomic_bool has_any_crashed;
+    if (is_crash_handled) { /* a failed CHECK also raises SIGABRT */
+        return;
+    }
+    is_crash_handled = true;
+    /* One bug often hits several threads. The first ends the process, once it has written its record. */
+    if (atomic_exchange(&has_any_crashed, true)) {
+        (void)nanosleep(&(struct timespec){.tv_sec = FIRST_CRASH_WAIT_S}, NULL);
+        return;
+    }
+    struct activity_facts facts = activity_describe();
+    activity_crash_handler *handler = on_crash[facts.entry != 0 ? ACTIVITY_ENTRY : ACTIVITY_OPERATION];
     if (handler != NULL) {
-        struct activity_facts facts = activity_describe();
         handler(&facts);
     }
+}
+
+void activity_excuse(void)
+{
+    is_crash_handled = true;
 }

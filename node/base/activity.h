@@ -11,6 +11,7 @@ struct activity_facts {
     uint64_t entry, term;
     const char *kind, *operation, *route;
     struct bytes request_id;
+    unsigned operation_id; /* of node/core/operation_names.h; 0: none */
 };
 
 struct activity {
@@ -38,10 +39,13 @@ void activity_forget(const void *subject);
 /* Describes the calling thread's activities; an inner one overrides the outer ones. */
 struct activity_facts activity_describe(void);
 
-/* Sets the function that activity_crashed calls. It must be async-signal-safe. */
+/* Sets the function that activity_crashed calls for one type of work. It must be async-signal-safe. */
+enum activity_type { ACTIVITY_ENTRY, ACTIVITY_OPERATION, ACTIVITY_TYPES };
 typedef void activity_crash_handler(const struct activity_facts *facts);
-void activity_on_crash(activity_crash_handler *handler);
+void activity_on_crash(enum activity_type type, activity_crash_handler *handler);
 /* A bug on the calling thread is ending the process. */
 void activity_crashed(void);
+/* A fault of the machine is ending the process, so activity_crashed blames nothing on this thread. */
+void activity_excuse(void);
 
 #endif

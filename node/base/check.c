@@ -13,17 +13,32 @@ void check_say_last(check_last_words *say)
     last_words = say;
 }
 
-_Noreturn void check_failed(const char *cond, const char *file, int line)
+static _Noreturn void end_process(const char *text)
 {
-    char text[1024];
     check_last_words *say = last_words;
-    (void)snprintf(text, sizeof text, "CHECK failed: %s at %s:%d", cond, file, line);
     if (say != NULL) {
         say(text);
     } else {
         (void)fprintf(stderr, "%s\n", text);
     }
     abort();
+}
+
+static check_unwinder *_Atomic unwinder;
+
+void check_set_unwinder(check_unwinder *unwind)
+{
+    unwinder = unwind;
+}
+
+_Noreturn void check_failed(const char *cond, const char *file, int line)
+{
+    char text[1024];
+    (void)snprintf(text, sizeof text, "CHECK failed: %s at %s:%d", cond, file, line);
+    if (unwinder != NULL) {
+        unwinder(text);
+    }
+    end_process(text);
 }
 
 static mem_exhausted *_Atomic on_exhaustion;
@@ -33,12 +48,19 @@ void mem_on_exhaustion(mem_exhausted *end)
     on_exhaustion = end;
 }
 
-static inline void *allocated(void *ptr)
+static _Noreturn void out_of_memory(void)
 {
-    if (UNLIKELY(ptr == NULL) && on_exhaustion != NULL) {
+    if (on_exhaustion != NULL) {
         on_exhaustion();
     }
-    CHECK(ptr != NULL);
+    end_process("CHECK failed: out of memory");
+}
+
+static inline void *allocated(void *ptr)
+{
+    if (UNLIKELY(ptr == NULL)) {
+        out_of_memory();
+    }
     return ptr;
 }
 

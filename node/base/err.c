@@ -64,6 +64,8 @@ static const char *const details[ERR_COUNT] = {
     [ERR_OUTDATED] = "This node's version is too old for its cluster: try another node, and upgrade this one",
     [ERR_PARTITION_HALTED] = "The partition is halted by an internal error: try another node, or tell the operator. A "
                              "write may still take effect",
+    [ERR_OPERATION_DISABLED] = "The operation is disabled on this node, by the operator or because it has crashed the "
+                               "node: try again later",
     [ERR_RATE_LIMITED] = "Too many requests: retry after the delay in Retry-After",
     [ERR_TOO_MANY_CALLS] = "A WebSocket may have at most 32 requests in flight: wait for a response",
 };

@@ -6,8 +6,16 @@
 typedef void check_last_words(const char *text);
 void check_say_last(check_last_words *say);
 
-/* For a command whose memory depends on its input: when mem_alloc or a relative fails, this ends the process in place
- * of the CHECK. It must not allocate. */
+/* Runs before the last words, and returns unless the failure is trapped (check_trap.h). */
+typedef void check_unwinder(const char *text);
+void check_set_unwinder(check_unwinder *unwind);
+
+/* Logs an error with the fields of the fatal line, for a failed CHECK that the process survives (check_trap.h). */
+struct log;
+void log_failed_check(struct log *log, const char *msg, const char *text);
+
+/* Runs when mem_alloc or a relative fails, before the last words. A command whose memory depends on its input can end
+ * the process here. It must not allocate. */
 typedef void mem_exhausted(void);
 void mem_on_exhaustion(mem_exhausted *end);
 

@@ -504,7 +504,8 @@ static void on_fault(int number)
         activity_crashed();
     }
     say_last(why);
-    (void)raise(number); /* the second time it ends the process */
+    (void)signal(number, SIG_DFL); /* not earlier: the same fault on another thread would end the process too soon */
+    (void)raise(number);
 }
 
 void log_last_words(struct log *log)
@@ -514,10 +515,25 @@ void log_last_words(struct log *log)
     (void)backtrace(first, 1); /* it loads a library the first time */
     atomic_store(&speaker, log);
     check_say_last(on_failed_check);
+    mem_on_exhaustion(activity_excuse);
     for (size_t i = 0; i < ARRAY_LEN(faults); i++) {
-        struct sigaction old, ours = {.sa_handler = on_fault, .sa_flags = (int)(SA_RESETHAND | SA_ONSTACK)};
+        struct sigaction old, ours = {.sa_handler = on_fault, .sa_flags = SA_ONSTACK};
         if (sigaction(faults[i], NULL, &old) == 0 && old.sa_handler == SIG_DFL) { /* a sanitizer has its own */
             (void)sigaction(faults[i], &ours, NULL);
         }
     }
+}
+
+/* ---- a fault that the process survives ---- */
+
+void log_failed_check(struct log *log, const char *msg, const char *text)
+{
+    char stack[LAST_BYTES / 2] = "", activity[LAST_BYTES / 2] = "";
+    add_callers(stack, sizeof stack);
+    add_activity(activity, sizeof activity);
+    struct log_line line = log_begin(log, LOG_ERROR, msg);
+    log_str(&line, "detail", bytes_str(text));
+    log_str(&line, "stack", bytes_str(stack));
+    buf_add_str(line.buf, activity);
+    log_end(&line);
 }

@@ -18,6 +18,7 @@
 #include "node/base/url_secrets.h"
 #include "node/core/config_list.h"
 #include "node/core/config_text.h"
+#include "node/core/operation_names.h"
 #include "node/core/public_url.h"
 #include "node/core/rate_policies.h"
 #include "node/core/setting_checks.h"
@@ -98,6 +99,9 @@ static const struct flag flags[] = {
            "bootstrap the cluster now, without waiting for the other nodes of --join; use it on one node, once"),
     SWITCH("read-only", read_only,
            "serve a restored backup alone: no writes but sign-ins, and no timers, webhooks, push or email"),
+    CHECKED("disable-operations", disable_operations, "",
+            "A,B,C: routes, alarms and background jobs that this node does not run, named as in the log",
+            operations_are_known),
     TEXT("secret-file", secret_file, "",
          "FILE with the cluster's secret, the same on all nodes (belfry secret FILE generates one)"),
     TEXT("lost-secret", lost_secret, "", "ID of a lost secret: start without the data that it encrypted"),
@@ -302,11 +306,11 @@ static const struct flag flags[] = {
 _Static_assert(ARRAY_LEN(flags) <= CONFIG_SETTINGS, "each has its place in said");
 
 /* These are read again on SIGHUP (node/reload.h). */
-static const char *const live[] = {"log-level",         "log-file",        "cors-origins",   "mailbox-limit",
-                                   "actor-idle-ms",     "max-connections", "backup-every-s", "backup-keep",
-                                   "verify-backups",    "limits",          "quotas",         "trusted-proxies",
-                                   "hsts-max-age-s",    "signup",          "topic-creators", "queue-target-ms",
-                                   "topic-provisioners"};
+static const char *const live[] = {
+    "log-level",       "log-file",           "cors-origins",      "mailbox-limit",  "actor-idle-ms",
+    "max-connections", "backup-every-s",     "backup-keep",       "verify-backups", "limits",
+    "quotas",          "trusted-proxies",    "hsts-max-age-s",    "signup",         "topic-creators",
+    "queue-target-ms", "topic-provisioners", "disable-operations"};
 
 static void *member(struct config *config, const struct flag *flag)
 {

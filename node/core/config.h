@@ -30,6 +30,7 @@ struct config {
     char cors_origins[CONFIG_TEXT]; /* space-separated, or * */
     char balance[CONFIG_TEXT], peer_listen[CONFIG_TEXT], advertise[CONFIG_TEXT], secret_file[CONFIG_PATH];
     char lost_secret[CONFIG_TEXT];
+    char disable_operations[CONFIG_JOIN];
     char join[CONFIG_JOIN]; /* addresses of peers, separated by commas */
     char topic_creators[CONFIG_TEXT], topic_provisioners[CONFIG_TEXT];
     char signup[CONFIG_TEXT];     /* open, invite or closed */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "node/core/damage.h"
+#include "node/core/disabled_operations.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/exec/call.h"
@@ -33,6 +34,7 @@ struct alarms {
     uint64_t seen;  /* the applied index at the last look for due times */
     uint64_t term;  /* at that look */
     uint64_t after; /* until this is applied, finished work still looks due */
+    unsigned disabled_generation;
     struct partition *partition;
     struct cold_read cold; /* of the due times */
     size_t len;
@@ -154,6 +156,19 @@ static bool mark_stale(struct alarms *alarms)
     return any;
 }
 
+static int64_t read_due_time(struct alarm_entry *entry, struct rows *rows)
+{
+    const struct op *op = kind_op(entry->kind, entry->alarm->op);
+    if (operation_is_disabled(op)) {
+        return INT64_MAX;
+    }
+    struct activity activity = {.describe = operation_describe, .subject = op};
+    activity_enter(&activity);
+    int64_t due_ms = read_set_record(&entry->read, entry->alarm->due, rows);
+    activity_leave(&activity);
+    return due_ms;
+}
+
 /* Returns false if it must be tried again. */
 static bool read_stale(struct alarms *alarms)
 {
@@ -167,7 +182,7 @@ static bool read_stale(struct alarms *alarms)
     for (size_t i = 0; i < alarms->len; i++) {
         struct alarm_entry *entry = &alarms->entries[i];
         if (entry->is_stale) {
-            entry->due_ms = read_set_record(&entry->read, entry->alarm->due, rows);
+            entry->due_ms = read_due_time(entry, rows);
         }
     }
     if (cold_end(worker, &alarms->cold)) {
@@ -184,6 +199,11 @@ static bool read_due_times(struct partition *partition)
 {
     struct alarms *alarms = partition->alarms;
     uint64_t applied = atomic_load_explicit(&partition->applied, memory_order_acquire);
+    unsigned generation = disabled_operations_generation();
+    if (alarms->disabled_generation != generation) {
+        alarms->disabled_generation = generation;
+        alarms->seen = UINT64_MAX;
+    }
     if (applied == alarms->seen || applied < alarms->after) {
         return applied == alarms->seen;
     }

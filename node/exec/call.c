@@ -6,6 +6,7 @@
 #include "node/base/activity.h"
 #include "node/base/trace.h"
 #include "node/core/damage.h"
+#include "node/core/disabled_operations.h"
 #include "node/core/metrics.h"
 #include "node/core/module.h"
 #include "node/core/public_url.h"
@@ -35,8 +36,7 @@ static void run_query(struct call *call);
 static void describe(const void *subject, struct activity_facts *facts)
 {
     const struct call *call = subject;
-    facts->operation = call->op->name;
-    facts->route = call->op->path;
+    operation_describe(call->op, facts);
     facts->request_id = call->request_text;
 }
 
@@ -211,6 +211,7 @@ static bool start_long_query(struct call *call, const struct op *op, const void 
     struct stamp now = stamp_now(worker->node);
     struct long_ask ask = {.worker = &worker->worker,
                            .op = op,
+                           .owner = call->op,
                            .caller = call->long_caller,
                            .now_ms = now.now_ms,
                            .wall_ms = now.wall_ms,
@@ -594,6 +595,10 @@ static void wait_over(struct wait *wait)
         return;
     }
     call->contact_polls = 0;
+    if (call->errand != NULL && operation_is_disabled(call->op)) { /* an idle job spends its time in this wait */
+        finish(call, ERR_OPERATION_DISABLED);
+        return;
+    }
     if (call->revocable != NULL && !revocations_allow(call->worker->node->revocations, call->revocable)) {
         finish(call, ERR_UNAUTHORIZED);
         return;
@@ -997,6 +1002,10 @@ void call_start(struct call *call)
     call->wait.over = wait_over;
     if (precedence_why(node) != NULL) {
         finish(call, refuse_for_precedence(call));
+        return;
+    }
+    if (operation_is_disabled(call->op)) {
+        finish(call, ERR_OPERATION_DISABLED);
         return;
     }
     if (!is_known(call, call->op, call->in)) {

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "node/base/activity.h"
+#include "node/core/operation_names.h"
+#include "node/core/query_guard.h"
 #include "node/exec/leaderless.h"
 #include "node/exec/query.h"
 #include "node/exec/query_input.h"
@@ -111,7 +113,7 @@ static enum err run(struct state_reader *reader, struct long_query *query)
     if (ask->views != NULL) {
         views_begin(ask->views);
     }
-    enum err err = ask->op->query(&ctx.ctx, query->in, &query->reply);
+    enum err err = query_guard_run(ask->op, &ctx.ctx, query->in, &query->reply);
     reader_load_end(ask->load, began_ns);
     state_reader_reset(reader); /* LMDB cannot reuse the pages that an open snapshot shows */
     return err;
@@ -120,8 +122,7 @@ static enum err run(struct state_reader *reader, struct long_query *query)
 static void describe(const void *subject, struct activity_facts *facts)
 {
     const struct long_ask *ask = subject;
-    facts->operation = ask->op->name;
-    facts->route = ask->op->path;
+    operation_describe(ask->owner != NULL ? ask->owner : ask->op, facts);
     facts->request_id = ask->request_id;
 }
 

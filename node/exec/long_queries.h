@@ -37,6 +37,7 @@ struct long_ask {
     void (*missed)(void *data, const struct op *op, const void *in, struct views *views);
     struct reader_load *load; /* counts the query; may be NULL */
     struct bytes request_id;  /* for the log line of a fatal error; it is copied */
+    const struct op *owner;   /* whose call asks, and is blamed for a crash; NULL: none */
 };
 
 /* Errors: ERR_IO. */

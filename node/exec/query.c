@@ -5,6 +5,8 @@
 #include "actors/messages/activity_lanes.h"
 #include "node/base/empty_rows.h"
 #include "node/base/memo.h"
+#include "node/core/disabled_operations.h"
+#include "node/core/query_guard.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/exec/leaderless.h"
@@ -55,13 +57,16 @@ enum err query_run(struct node_worker *worker, const struct op *op, const struct
 {
     struct worker_context ctx = context_of(worker, op, caller, arena, first, last, remote);
     TRY(snapshot_renew(worker));
-    return op->query(&ctx.ctx, in, reply);
+    return query_guard_run(op, &ctx.ctx, in, reply);
 }
 
 enum err query_stream(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,
                       struct arena *arena, uint64_t *cursor, struct stream_memory *memory, struct remote_rows remote,
                       size_t room, struct buf *out)
 {
+    if (operation_is_disabled(op)) {
+        return ERR_OPERATION_DISABLED;
+    }
     struct worker_context ctx = context_of(worker, op, caller, arena, 0, worker->node->data_partitions, remote);
     if (memory->memo->of != worker->reader_seq || memory->memo->held > LIMIT_MEMO_BYTES) {
         memo_clear(memory->memo);
@@ -71,7 +76,11 @@ enum err query_stream(struct node_worker *worker, const struct op *op, const str
     memory->may_extend_cursor = op->tolerates_outages && upgrade_version(worker->node) >= ACTIVITY_LANES_SINCE;
     memory->present = worker->present;
     ctx.ctx.stream = memory;
-    return op->stream(&ctx.ctx, in, cursor, room, out);
+    struct activity activity = {.describe = operation_describe, .subject = op};
+    activity_enter(&activity);
+    enum err err = query_guard_stream(op, &ctx.ctx, in, cursor, room, out);
+    activity_leave(&activity);
+    return err;
 }
 
 enum err query_stream_first(struct node_worker *worker, const struct op *op, const struct caller *caller,

@@ -18,7 +18,7 @@ static uint64_t own_build;
 
 static void count_crash(const struct activity_facts *facts)
 {
-    if (facts->entry == 0 || damage_any(own_node->damage)) {
+    if (damage_any(own_node->damage)) {
         return;
     }
     const struct halt_record *last = &own_node->partitions[facts->partition].halt.record;
@@ -56,7 +56,7 @@ enum err halts_open(struct node *node, char *why, size_t why_cap)
     }
     own_node = node;
     own_build = executable_build_id();
-    activity_on_crash(count_crash);
+    activity_on_crash(ACTIVITY_ENTRY, count_crash);
     return OK;
 }
 

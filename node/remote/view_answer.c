@@ -5,6 +5,8 @@
 #include "node/base/empty_rows.h"
 #include "node/base/map.h"
 #include "node/base/read_budget.h"
+#include "node/core/disabled_operations.h"
+#include "node/core/query_guard.h"
 #include "node/remote/query_wire.h"
 #include "storage/row.h"
 
@@ -179,11 +181,14 @@ static void answer_query(struct recorder *recorder, struct bytes packed)
     const struct view_source *source = recorder->source;
     struct wire_query query;
     struct reply reply = {0};
-    if (query_unpack(packed, &recorder->arena, &query)) {
+    if (query_unpack(packed, &recorder->arena, &query) && !operation_is_disabled(query.op)) {
         struct probing_context ours = {
             {&recorder->arena, query.caller, source->now_ms, source->wall_ms, source->partitions, probing_rows, NULL},
             recorder};
-        enum err err = query.op->query(&ours.ctx, query.in, &reply);
+        struct activity activity = {.describe = operation_describe, .subject = query.op};
+        activity_enter(&activity);
+        enum err err = query_guard_run(query.op, &ours.ctx, query.in, &reply);
+        activity_leave(&activity);
         (void)err; /* only the reads count */
         reply_close(&reply);
     }

@@ -21,6 +21,7 @@ import http2_mode  # noqa: E402
 import needs  # noqa: E402
 import simulated_mode  # noqa: E402
 from markers import MARKERS, SLOWEST  # noqa: E402
+from survived_checks import no_survived_checks  # noqa: E402, F401
 
 BUILD = belfry.SANITIZER or "release"
 FAILURE_LOGS = Path(os.environ.get("BELFRY_FAILURE_LOGS") or Path(belfry.BINARY).resolve().parent / "failed-tests")

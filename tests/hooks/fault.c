@@ -1,6 +1,8 @@
-/* Plants a bug in the command or query that FAULT_OPERATION names. FAULT says what happens when it has run: `check`,
- * `segv`, `overflow` (of the stack), or `error` (a reducer returns one after its writes). With FAULT_TEXT only commands
- * that contain this text fail. Without FAULT the binary has another build id, as a fixed one would.
+/* Plants a bug in the operation that FAULT_OPERATION names: after a reducer, a query or a stream has run, or where a
+ * procedure reads rows. FAULT says what happens: `check`, `segv`, `overflow` (of the stack), `error` (a reducer returns
+ * one after its writes), or a fault of the machine: `memory`, `bus` or `kill`. With FAULT_TEXT only commands that
+ * contain this text fail; `due` moves an alarm's bug to the search for its due time. Without FAULT the binary has
+ * another build id, as a fixed one would.
  *
  * KILL_AT kills the node at a step of a skip or a repair: `promising`, `promised`, `proposing`, `skipping`, `switching`
  * or `switched`. */
@@ -10,15 +12,21 @@
 
 #include "actors/system/skips.h"
 #include "cluster/raft_group_held.h"
+#include "node/base/activity.h"
 #include "node/base/executable.h"
-#include "node/exec/query.h"
+#include "node/core/query_guard.h"
+#include "node/exec/call_remote.h"
+#include "node/exec/read_set.h"
 #include "node/partition/halt.h"
 #include "node/partition/propose.h"
 #include "tests/hooks/hooks.h"
 
 HOOK(executable_build_id);
 HOOK(kind_op);
-HOOK(query_run);
+HOOK(query_guard_run);
+HOOK(query_guard_stream);
+HOOK(call_rows);
+HOOK(read_set_record);
 HOOK(halt_file_write);
 HOOK(partition_propose_forced);
 HOOK(skips_add);
@@ -49,6 +57,12 @@ static enum err fail(void)
         *(volatile char *)mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) = 1;
     } else if (is_set_to("FAULT", "overflow")) {
         descend(0);
+    } else if (is_set_to("FAULT", "memory")) {
+        free(mem_alloc(SIZE_MAX / 2));
+    } else if (is_set_to("FAULT", "bus")) {
+        (void)raise(SIGBUS);
+    } else if (is_set_to("FAULT", "kill")) {
+        (void)raise(SIGKILL);
     }
     CHECK(is_set_to("FAULT", "error"));
     return ERR_CONFLICT;
@@ -80,12 +94,66 @@ const struct op *hooked_kind_op(const struct kind *kind, uint8_t tag)
     return &faulty;
 }
 
-enum err hooked_query_run(struct node_worker *worker, const struct op *op, const struct caller *caller, const void *in,
-                          struct arena *arena, unsigned first, unsigned last, struct remote_rows remote,
-                          struct reply *reply)
+static bool is_planted;
+
+__attribute__((constructor)) static void read_environment(void)
 {
-    TRY(real_query_run(worker, op, caller, in, arena, first, last, remote, reply));
-    return op->name != NULL && is_set_to("FAULT_OPERATION", op->name) ? fail() : OK;
+    is_planted = getenv("FAULT") != NULL;
+}
+
+static bool is_in_faulty_operation(void)
+{
+    const char *name = is_planted ? activity_describe().operation : NULL;
+    return name != NULL && is_set_to("FAULT_OPERATION", name);
+}
+
+static enum err query_and_fail(struct query_context *ctx, const void *in, struct reply *reply)
+{
+    TRY(sound_op->query(ctx, in, reply));
+    return fail();
+}
+
+static enum err stream_and_fail(struct query_context *ctx, const void *in, uint64_t *cursor, size_t room,
+                                struct buf *out)
+{
+    bool is_first = *cursor == STREAM_BEGIN;
+    TRY(sound_op->stream(ctx, in, cursor, room, out));
+    return is_first || out->len == 0 ? OK : fail();
+}
+
+static const struct op *with_fault(const struct op *op)
+{
+    static const struct op faulty = {.query = query_and_fail, .stream = stream_and_fail};
+    sound_op = op;
+    return is_in_faulty_operation() ? &faulty : op;
+}
+
+enum err hooked_query_guard_run(const struct op *op, struct query_context *ctx, const void *in, struct reply *reply)
+{
+    return real_query_guard_run(with_fault(op), ctx, in, reply);
+}
+
+enum err hooked_query_guard_stream(const struct op *op, struct query_context *ctx, const void *in, uint64_t *cursor,
+                                   size_t room, struct buf *out)
+{
+    return real_query_guard_stream(with_fault(op), ctx, in, cursor, room, out);
+}
+
+struct rows *hooked_call_rows(void *data, unsigned partition)
+{
+    const struct call *call = data;
+    if (call->op->steps != NULL && is_in_faulty_operation()) {
+        (void)fail();
+    }
+    return real_call_rows(data, partition);
+}
+
+int64_t hooked_read_set_record(struct read_set *set, int64_t (*due)(struct rows *rows), struct rows *rows)
+{
+    if (is_in_faulty_operation() && is_set_to("FAULT_TEXT", "due")) {
+        (void)fail();
+    }
+    return real_read_set_record(set, due, rows);
 }
 
 uint64_t hooked_executable_build_id(void)

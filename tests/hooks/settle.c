@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "node/core/disabled_operations.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/exec/alarms.h"
@@ -65,7 +66,8 @@ static void probe_alarms(struct partition *partition, struct buf *busy)
     struct rows *rows = snapshot_rows(partition->home, partition->number);
     for (const struct kind *const *kind = kinds; *kind != NULL; kind++) {
         for (const struct alarm *alarm = (*kind)->alarms; alarm != NULL && alarm->name != NULL; alarm++) {
-            if (alarm->due(rows) <= (alarm->by_date ? now.wall_ms : now.now_ms) &&
+            if (!operation_is_disabled(kind_op(*kind, alarm->op)) &&
+                alarm->due(rows) <= (alarm->by_date ? now.wall_ms : now.now_ms) &&
                 upgrade_check(partition->node, kind_op(*kind, alarm->op)->since) == OK) {
                 buf_printf(busy, "partition %u: alarm \"%s\" of %s is due\n", partition->number, alarm->name,
                            (*kind)->name);

@@ -401,4 +401,5 @@ const struct facade beep_facade = {.name = "beep",
                                    .slash_free = true,
                                    .routes = routes,
                                    .hears = beep_hears,
+                                   .streams = beep_streams,
                                    .fail = fail};

@@ -99,6 +99,7 @@ struct bytes beep_nonce(struct procedure *p);
 /* ---- what clients hear: beep_live.c ---- */
 
 const struct op *beep_hears(struct bytes what);
+extern const struct op *const beep_streams[];
 /* {"channel": …, "payload": …}: the payload is JSON, as text or as it is. */
 void beep_add_event(struct buf *out, struct bytes channel, struct bytes payload, bool as_text);
 /* "notifications/users/ID": mentions, requests and direct messages; beep_notes.c */

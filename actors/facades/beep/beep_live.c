@@ -210,6 +210,8 @@ static const struct op messages_op = {.type = OP_STREAM,
                                       .watches = watches,
                                       .stream = hear};
 
+const struct op *const beep_streams[] = {&messages_op, &beep_notes, &beep_states, NULL};
+
 const struct op *beep_hears(struct bytes what)
 {
     return bytes_start_with(what, BYTES_LIT("channels/"))        ? &messages_op

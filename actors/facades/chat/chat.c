@@ -438,7 +438,10 @@ static enum err read_body(const struct facade_body *body, struct form *out)
     return form_decode_json(body->bytes, body->arena, out, body->why);
 }
 
+static const struct op *const streams[] = {&chat_hears, NULL};
+
 const struct facade chat_facade = {.name = "chat",
+                                   .streams = streams,
                                    .header = "dm874_jwt",
                                    .late = true,
                                    .body_max = 100 * 1024,

@@ -67,7 +67,12 @@ def test_a_corrupt_record_stops_the_start_and_a_deleted_one_retries():
         outage.halted()
         node.kill()
         record = Path(node.data, "halt-1")
-        record.write_text(record.read_text().replace("crashes=2", "crashes=0"))
+        text = record.read_text()
+        record.write_text(f"\ufeff{text.strip()} \r\n\r\n", "utf-8")  # an editor's changes are not corruption
+        node.launch()
+        outage.halted()
+        node.kill()
+        record.write_text(text.replace("crashes=2", "crashes=0"))
         node.launch()
         wait("the start fails", lambda: node.process.poll() == 1)
         assert "halt-1 cannot be used" in node.log_text()

@@ -36,7 +36,7 @@ def test_a_reducer_is_named_with_its_entry(victim, fault, detail):
     assert line["entry"] > applied and "route" not in line
 
 
-@pytest.mark.parametrize("fault", ["check", "overflow"])
+@pytest.mark.parametrize("fault", ["segv", "overflow"])
 def test_a_query_is_named_with_its_request(victim, fault):
     plant(victim, fault, "list_reminders")
     attempt(victim.start().signup("amy"), "GET", "/v1/reminders", headers={"X-Request-Id": "find-me"})

@@ -13,14 +13,19 @@ POISON = "poisonous"
 
 def plant(node: Node, fault: str, operation: str = "do_create", text: str = POISON) -> None:
     """Takes effect at the node's next start."""
-    sanitizers = [f"{name}={os.environ.get(name, '')}:handle_segv=0"
+    sanitizers = [f"{name}={os.environ.get(name, '')}:handle_segv=0:handle_sigbus=0:allocator_may_return_null=1"
                   for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")]
     node.prefix = ["env", f"FAULT={fault}", f"FAULT_OPERATION={operation}", f"FAULT_TEXT={text}", *sanitizers]
     node.before_exec = lambda: resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
 
+def log_lines(node: Node, msg: str) -> list[dict[str, Any]]:
+    complete = node.log_text().split("\n")[:-1]
+    return [json.loads(line) for line in complete if f'"msg":"{msg}"' in line]
+
+
 def fatal_lines(node: Node) -> list[dict[str, Any]]:
-    return [json.loads(line) for line in node.log_text().splitlines() if '"msg":"fatal internal error"' in line]
+    return log_lines(node, "fatal internal error")
 
 
 def attempt(client: Client, method: str, path: str, body: Any = None, **options: Any) -> int:

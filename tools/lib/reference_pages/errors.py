@@ -40,6 +40,7 @@ ADVICE = {
     "other_cluster": "See [split brain](../operations/split-brain.md).",
     "outdated": "See [rollbacks](../operations/upgrading.md#roll-back).",
     "provider_failed": "The node's log has the cause.",
+    "operation_disabled": "See [disabled operations](../operations/halted-partitions.md#disabled-operations).",
     "partition_halted": "See [halted partitions](../operations/halted-partitions.md).",
     "quarantined": "See [corruption](../operations/corruption.md).",
     "rate_limited": "See [rate limits](../operations/limits.md#rate-limits).",

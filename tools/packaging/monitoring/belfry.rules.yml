@@ -106,6 +106,27 @@ groups:
         annotations:
           summary: "An operation is blocked in partition {{ $labels.partition }}."
           description: "A block can stop timers or deliveries, or leave revoked credentials valid. See belfry partitions, and docs/operations/halted-partitions.md."
+      - alert: BelfryOperationCrashed
+        expr: "belfry_operations_disabled{reason=\"crashes\"} > 0"
+        for: 0s
+        labels: {severity: page}
+        annotations:
+          summary: "An operation has crashed {{ $labels.instance }} twice, and is disabled for ten minutes."
+          description: "Search the node's log for operation disabled. See docs/operations/halted-partitions.md."
+      - alert: BelfryOperationDisabled
+        expr: "belfry_operations_disabled{reason=\"setting\"} > 0"
+        for: 1h
+        labels: {severity: warn}
+        annotations:
+          summary: "{{ $labels.instance }} still runs with --disable-operations."
+          description: "Disabled timers and deliveries pile up. See docs/operations/halted-partitions.md."
+      - alert: BelfryQueryCheckFailed
+        expr: "increase(belfry_query_check_failures_total[15m]) > 0"
+        for: 0s
+        labels: {severity: warn}
+        annotations:
+          summary: "An assertion has failed in a query on {{ $labels.instance }}."
+          description: "Search the node's log for internal error in a query. See docs/operations/halted-partitions.md."
       - alert: BelfryScrubFoundCorruption
         expr: "increase(belfry_scrub_corrupt_total[6h]) > 0"
         for: 0s

@@ -247,6 +247,22 @@ tests:
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 12m, exp_samples: [
           {labels: '{alertname="BelfryOperationBlocked"}', value: 1}]}
       - {expr: 'count(ALERTS)', eval_time: 19m, exp_samples: []}
+  - name: a query fails, an operation crashes, and the operator disables it
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x110'}
+      - {series: 'belfry_query_check_failures_total{instance="a"}', values: '0x2 1x107'}
+      - {series: 'belfry_operations_disabled{instance="a", reason="crashes"}', values: '0x19 1x9 0x80'}
+      - {series: 'belfry_operations_disabled{instance="a", reason="setting"}', values: '0x29 1x69 0x10'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [
+          {labels: '{alertname="BelfryQueryCheckFailed"}', value: 1}]}
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 25m, exp_samples: [
+          {labels: '{alertname="BelfryOperationCrashed"}', value: 1}]}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 88m, exp_samples: []}
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 92m, exp_samples: [
+          {labels: '{alertname="BelfryOperationDisabled"}', value: 1}]}
+      - {expr: 'count(ALERTS)', eval_time: 105m, exp_samples: []}
   - name: probes of a drained node are no errors
     interval: 1m
     input_series:
