@@ -89,7 +89,7 @@ class Node(Endpoint):
         """Simulates a crash of the operating system: the next start rolls the state back to its checkpoint."""
         self.kill()
         with open(self.data + "/running", "r+b") as boot_id:
-            boot_id.write(b"00000000")
+            boot_id.write(b"ffffffff")  # a simulated machine's first id begins with zeros
 
     def stop(self) -> None:
         """Stops the node gracefully, and fails unless it exits with status 0."""
