@@ -48,13 +48,9 @@ static const struct column keys[] = {
     {"ID", "id"}, {"NAME", "name"}, {"SCOPES", "scopes"}, {"EXPIRES", "expires_at"}, {"LAST-USED", "used_at"}, {0}};
 static const struct column invitations[] = {{"ID", "id"},       {"NOTE", "note"},          {"USES", "uses"},
                                             {"OF", "max_uses"}, {"EXPIRES", "expires_at"}, {0}};
-static const struct column faults[] = {{"PARTITION", "partition"},
-                                       {"ENTRY", "entry"},
-                                       {"STATE", "state"},
-                                       {"KIND", "kind"},
-                                       {"OPERATION", "operation"},
-                                       {"ACTOR", "actor"},
-                                       {0}};
+static const struct column faults[] = {
+    {"PARTITION", "partition"}, {"ENTRY", "entry"}, {"STATE", "state"}, {"KIND", "kind"},
+    {"OPERATION", "operation"}, {"ACTOR", "actor"}, {"PEER", "peer"},   {0}};
 static const struct column topics[] = {{"TOPIC", "name"},      {"PARTITIONS", "partitions"}, {"MESSAGES", "messages"},
                                        {"DELAYED", "delayed"}, {"BYTES", "bytes"},           {"PUBLISHED", "published"},
                                        {"DROPPED", "dropped"}, {"GROUPS", "groups"},         {0}};
@@ -142,9 +138,8 @@ static const struct command commands[] = {
      "Starts a pass, or joins the one under way, and waits for its result. The node keeps serving.\n"
      "  The exit status is 1 if the pass found corruption, even if all of it was repaired.",
      SHOWN, operator_scrub},
-    {"partitions", "", "list a node's halted partitions and blocked operations", "partitions", NULL, SHOWN,
-     operator_call, .method = "GET", .path = "/partitions/faults", .columns = faults,
-     .missing = "this node runs an older release"},
+    {"partitions", "", "list a node's halts, blocks and differing replicas", "partitions", NULL, SHOWN, operator_call,
+     .method = "GET", .path = "/partitions/faults", .columns = faults, .missing = "this node runs an older release"},
     {"partitions skip", "PARTITION ENTRY", "skip the log entry at which a partition is halted",
      "partitions skip 3 1742",
      "The entry's command fails, and its operation is blocked for its actor. All replicas must be halted there;\n"

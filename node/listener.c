@@ -14,7 +14,9 @@
 #include "node/exec/wait.h"
 #include "node/exec/watch.h"
 #include "node/membership/members.h"
+#include "node/membership/replica_check.h"
 #include "node/modules/remote_watch/remote_watch.h"
+#include "node/partition/halt.h"
 #include "node/time/clocks.h"
 #include "node/time/stamp.h"
 #include "storage/state_drop.h"
@@ -82,6 +84,13 @@ static void shown(struct node *node)
 
 const struct partition_listener node_listener = {carried_out, shown, replaced, brings, damaged};
 
+enum err listener_apply(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
+{
+    TRY(halt_guard_apply(ctx, state, group, entry));
+    replica_check_applied(container_of(ctx, struct node, data_partitions), state, group, entry->index);
+    return OK;
+}
+
 void listener_shown(void *ctx, struct state *state, bool committed)
 {
     struct node *node = container_of(ctx, struct node, data_partitions);
@@ -97,6 +106,7 @@ void listener_shown(void *ctx, struct state *state, bool committed)
     }
     if (committed) {
         atomic_store_explicit(&node->state_full, state_is_full(state), memory_order_relaxed);
+        replica_check_committed(node, state);
     }
     shown(node);
     atomic_thread_fence(memory_order_seq_cst); /* a read that waits does these steps in the other order */

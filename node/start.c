@@ -375,7 +375,7 @@ static void start_storage(struct node *node)
     process_of(node)->io_pool = job_pool_new();
     node->io_thread = job_queue_new(process_of(node)->io_pool, &(struct job_kind){.name = "background", .threads = 1});
     node->log_writer = log_writer_new(node->segments, node->partitions_len, node->clock, node->config.sync_gap_us);
-    struct state_writer_options options = {node->state, node->clock,    halt_guard_apply,
+    struct state_writer_options options = {node->state, node->clock,    listener_apply,
                                            apply_drop,  listener_shown, &node->data_partitions};
     node->state_writer = state_writer_new(&options);
     node->durable = durable_new(disk_posix(), node->config.data, node->partitions_len, node->config.durable_interval_ms,

@@ -5,6 +5,7 @@
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
+#include "node/membership/replica_check.h"
 #include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
 #include "node/partition/halt.h"
@@ -193,6 +194,21 @@ static bool say_halted(const struct node *node, struct buf *out)
     return false;
 }
 
+static bool say_differing(const struct node *node, struct buf *out)
+{
+    struct replica_difference differences[RAFT_GROUP_MEMBERS_MAX];
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        if (replica_check_list(node, p, differences) > 0) {
+            buf_printf(out,
+                       "The replicas of partition %u differ: run `belfry partitions` on each node, and see "
+                       "docs/operations/halted-partitions.md.",
+                       p);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
@@ -203,7 +219,7 @@ bool advice_write(struct node *node, struct buf *out)
     }
     readiness_now(node, &found);
     return say_first(faults, &found, out) || say_halted(node, out) || say_state_full(node, &found, out) ||
-           say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
+           say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) || say_differing(node, out) ||
            member_health_advise(node, out) || say_first(states, &found, out) || say_leaderless(node, out) ||
            say_files(node, out) || say_unlinked(node, out) || say_soon(node, out) || say_lost_files(node, out);
 }

@@ -1,4 +1,4 @@
-/* Lists halted partitions and blocks, skips an entry, and lifts a block. */
+/* Lists halted partitions, blocks and differing replicas, skips an entry, and lifts a block. */
 #include "node/admin/skip_page.h"
 
 #include <stdio.h>
@@ -8,6 +8,7 @@
 #include "node/core/damage.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
+#include "node/membership/replica_check.h"
 #include "node/membership/skip_agreement.h"
 #include "node/partition/forward.h"
 #include "node/partition/halt.h"
@@ -71,6 +72,16 @@ static enum err add_blocks(struct buf *out, unsigned partition, struct rows *row
     }
 }
 
+static void add_differences(struct buf *out, const struct node *node, unsigned partition)
+{
+    struct replica_difference differences[RAFT_GROUP_MEMBERS_MAX];
+    for (unsigned len = replica_check_list(node, partition, differences), i = 0; i < len; i++) {
+        open_item(out, partition, differences[i].index, "differs");
+        json_out_str(out, "peer", differences[i].peer);
+        buf_add_char(out, '}');
+    }
+}
+
 static enum err list(const struct node *node, struct page_out *out)
 {
     TRY(open_snapshot(node, out));
@@ -78,6 +89,7 @@ static enum err list(const struct node *node, struct page_out *out)
     for (unsigned p = 0; p < node->partitions_len; p++) {
         uint64_t index = halt_index(&node->partitions[p]);
         TRY(add_blocks(&out->body, p, snapshot_rows(out->worker, p)));
+        add_differences(&out->body, node, p);
         if (index != 0) {
             open_item(&out->body, p, index, "halted");
             buf_add_char(&out->body, '}');

@@ -11,6 +11,9 @@ endforeach()
 target_sources(test_hooks PRIVATE hooks/failing_work.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=call_start)
 
+target_sources(test_hooks PRIVATE hooks/divergence.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=halt_guard_apply)
+
 target_sources(test_hooks PRIVATE hooks/freeze.c)
 foreach(symbol clock_system cluster_time_now dates_slew kind_metrics_ready transfer_prepare_request)
   target_link_options(test_hooks INTERFACE LINKER:--wrap=${symbol})

@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 
+from comparisons import assert_never_differed, wait_compared
 from harness import Cluster as BaseCluster, client as harness_client, wait
 from harness.cli import belfry, operate
 from releases import release_binary
@@ -115,7 +116,9 @@ def test_three_nodes_grow_to_six_and_shrink_to_the_other_three():
         cluster.wait_placed(1, sorted(second))
         data.write(min(second))
         data.check(*second)
+        wait_compared([cluster.nodes[i] for i in second], range(PARTITIONS + 1))
         cluster.stop_all()
+        assert_never_differed(cluster.nodes)
 
 
 @pytest.mark.release

@@ -8,6 +8,7 @@ import time
 
 import pytest
 
+from comparisons import assert_never_differed, wait_compared
 from harness import Node, free_ports, wait
 
 pytestmark = pytest.mark.release
@@ -113,3 +114,5 @@ def test_replica_catches_up_with_one_snapshot_although_the_log_moves_on():
         wait("the replica has caught up, and the log is dropped", is_released)
         assert installs(leader) == 1
         wait("the replica is ready", replica.wait_until_ready(0, 30).is_ready)
+        wait_compared([leader, replica], (0, 1), copies=2)
+        assert_never_differed([leader, replica])

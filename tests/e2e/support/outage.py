@@ -6,6 +6,7 @@ import signal
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, TypeVar
 
+from comparisons import assert_never_differed
 from harness import Client, Cluster, Node, Response
 from harness.cli import operate
 from harness.client import ok
@@ -100,6 +101,7 @@ class Outage:
             found = {state for node in self.nodes for state in re.findall(pattern, operate(node, "verify"))}
             return {digest for _, digest in found} if len({entry for entry, _ in found}) == 1 else None
         assert len(self.wait("the replicas have stopped at the same entry", hashes_at_one_entry)) == 1
+        assert_never_differed(self.nodes)
 
 
 @contextlib.contextmanager

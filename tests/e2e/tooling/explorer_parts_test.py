@@ -48,6 +48,7 @@ FAULTS = [
     ("corruption", {"verified": (1, "damaged\ninvariants: the rows of queue in partition 1 are inconsistent\n")}),
     ("corruption", {"verified": (2, "cannot read")}),
     ("replicas differ", {"verified": (0, WHOLE.replace("00aa", "00ab"))}),
+    ("replicas differ", {"log": logged("error", "replicas differ")}),
     ("background work", {"log": logged("warn", "background work keeps failing")}),
     ("costly command", {"log": logged("warn", "costly command"), "fail_on_costly": True}),
 ]

@@ -19,6 +19,7 @@ from pathlib import Path
 import pytest
 
 from belfry import SLOW
+from comparisons import assert_never_differed, wait_compared
 from harness import Client, Cluster, Node, free_ports, preload, wait
 from harness.cli import belfry, succeeds
 from harness.client import ok
@@ -433,5 +434,7 @@ def test_cluster_migrates_member_by_member(key):
         cluster.start()
         check_whole(first, CLUSTER)
         assert len(ok(signed_in(first, CLUSTER, "ada").get("/v1/cluster"))["nodes"]) == 3
+        wait_compared(cluster.nodes, range(5))
         cluster.stop_all()
+        assert_never_differed(cluster.nodes)
         assert all(len(hashes(node)) == 5 for node in cluster.nodes)

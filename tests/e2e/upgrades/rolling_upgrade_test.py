@@ -11,6 +11,7 @@ import pytest
 from belfry import BINARY, wait_until
 from calls import Caller, channel_at
 from cluster import Cluster
+from comparisons import COMPARISONS, assert_never_differed, wait_compared
 from events import Stream
 from harness import client as harness_client
 from harness.cli import operate
@@ -147,7 +148,9 @@ class UpgradeTest(unittest.TestCase):
         for writer in self.writers:
             self.check_writes(writer)
         print(4 * sum(len(writer.files) for writer in self.writers), "acknowledged writes are there, each once")
+        wait_compared(self.nodes, range(len(self.nodes[0].metrics().samples(COMPARISONS))))
         self.cluster.stop_all()
+        assert_never_differed(self.nodes)
         for node in self.nodes:
             self.assertNotRegex(node.log_text(),
                                 "damage|begins anew|is corrupt|corruption detected|a corrupt |CHECK failed")

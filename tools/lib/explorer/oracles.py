@@ -126,6 +126,9 @@ class Corruption(Oracle):
 class Replicas(Oracle):
     name = "replicas differ"
 
+    def on_log(self, log: str, exit_status: int | None) -> Iterator[str]:
+        yield from _details(log, "replicas differ")
+
     def on_verify(self, reports: Sequence[tuple[int, str]]) -> Iterator[str]:
         seen: dict[tuple[str, str], str] = {}
         for _, output in reports:

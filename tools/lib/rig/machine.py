@@ -13,7 +13,8 @@ from harness import Client, Node, settings
 
 HTTP_PORT, PEER_PORT = 8080, 9080
 COMMAND_TIMEOUT_S = 60
-ALARM = re.compile(r"^.*(?:CHECK failed|Sanitizer|is corrupt|corruption detected|a corrupt row).*$", re.M)
+ALARM = re.compile(r"^.*(?:CHECK failed|Sanitizer|is corrupt|corruption detected|a corrupt row|replicas differ).*$",
+                   re.M)
 
 
 class CommandFailed(Exception):

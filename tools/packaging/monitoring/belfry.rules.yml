@@ -92,6 +92,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found corrupt data."
           description: "docs/operations/corruption.md."
+      - alert: BelfryReplicasDiffer
+        expr: "max by (namespace, cluster, partition) (belfry_replicas_differing) > 0"
+        for: 0s
+        labels: {severity: page}
+        annotations:
+          summary: "The replicas of partition {{ $labels.partition }} hold different data."
+          description: "belfry partitions names the nodes. See docs/operations/halted-partitions.md."
       - alert: BelfryPartitionHalted
         expr: "belfry_partition_halted == 1"
         for: 0s

@@ -235,6 +235,16 @@ tests:
       - {expr: 'count by (alertname, partition) (ALERTS{alertstate="firing"})', eval_time: 8m, exp_samples: [
           {labels: '{alertname="BelfryDeadLetters", partition="1"}', value: 1}]}
       - {expr: 'count(ALERTS)', eval_time: 19m, exp_samples: []}
+  - name: replicas differ until one is replaced
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x20'}
+      - {series: 'belfry_replicas_differing{instance="a", partition="1"}', values: '0x4 1x4 0x10'}
+      - {series: 'belfry_replicas_differing{instance="b", partition="1"}', values: '0x4 2x4 0x10'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: [
+          {labels: '{alertname="BelfryReplicasDiffer"}', value: 1}]}
+      - {expr: 'count(ALERTS)', eval_time: 10m, exp_samples: []}
   - name: a partition halts and resumes
     interval: 1m
     input_series:
