@@ -101,7 +101,7 @@ def test_a_scenario_passes(simulate, name):
 @pytest.mark.soak
 @pytest.mark.parametrize("bug, arguments, expected", [
     ("transfer-stalls", "--scenario transfer-under-load", "the leadership transfer stalled"),
-    ("replicas-differ", "--scenario clock", r"inconsistent \(replicas\)"),
+    ("replicas-differ", "--scenario clock", r"inconsistent \(replicas\)|replicas differ"),
     ("ack-before-fsync", "--scenario power", r"lost \(|waiting for: node\d is ready"),
     ("read-from-deposed-leader", "--scenario partition", r"stale \("),
     ("file-on-one-node", "--scenario replace", r"lost \(files\)"),
