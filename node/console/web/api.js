@@ -198,6 +198,7 @@ export async function resume() {
 /** action: signup, login. The page sees the tokens this once, as it has just seen the password. */
 export async function enter(action, fields) {
   const session = await patiently(() => send("POST", "/auth/" + action, fields), problem => problem.code === "overloaded")
+  while (renewing) await renewing.catch(() => {}) // that of an earlier session, which keep() would join
   await keep(session.refresh_token)
 }
 

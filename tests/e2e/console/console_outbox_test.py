@@ -447,6 +447,26 @@ def test_responses_that_overlap_the_sign_out_do_not_bring_the_user_back(tab, ada
     assert ada.id not in page.js("JSON.stringify(localStorage)")
 
 
+def test_a_sign_in_does_not_join_the_renewal_of_an_ended_session(tab, ada):
+    page = tab(ada, "me")
+    assert page.js("async (login, password) => { const {enter, renew, user} = await " + MODULE % "api" + """
+        const real = fetch, refusal = Promise.withResolvers(), problem = {status: 401, code: "unauthorized"}
+        window.fetch = async (url, options) => {
+            if (url.endsWith("/auth/cookie") && !options.body) return refusal.promise
+            const response = await real(url, options)
+            if (!url.endsWith("/auth/login")) return response
+            const text = await response.text()
+            setTimeout(refusal.resolve, 0, Response.json(problem, problem))
+            return Object.assign(response, {text: () => text})
+        }
+        document.cookie = "belfry_until=1; Path=/"
+        renew().catch(() => {})
+        document.cookie = `belfry_until=${Date.now() + 600000}; Path=/`
+        await enter("login", {login, password})
+        return user.get().id
+    }""", ada.name, PASSWORD) == ada.id
+
+
 def test_arrow_up_edits_the_last_message_also_while_it_waits(tab, ada, bob):
     chat = ada.chat(bob)
     page = tab(ada, "talks/" + chat)
