@@ -52,24 +52,28 @@ function measures() {
 }
 
 /** keys: of all rows. first: the key of the row to begin at; without it, the list begins at its end. It begins anew with another `turn`.
+ * isPartial: rows after the last one are yet to be loaded. The list does not follow those, except after toEnd().
  * Gives {box, from, to, atEnd, toEnd, passed(): how many rows are above what is seen}: show the rows from `from` to before `to` in a list with a first and a last row of their own, which
  * is the only child of the element with the ref `box`. */
-export function useLongList(keys, first, turn) {
+export function useLongList(keys, first, turn, isPartial) {
   const box = useRef(), heights = useRef(null), [, draw] = useState(), [atEnd, setAtEnd] = useState(true), count = keys.length
   const place = useRef({ atEnd: true }) // {atEnd, index, key, top}: the first row that can be seen, and how far below the edge of the box it begins
-  const begun = useRef(null)
+  const begun = useRef(null), shown = useRef(), size = useRef(), wantsEnd = useRef(false)
   heights.current ??= measures()
   if (count > 0 && begun.current !== String(turn)) {
     begun.current = String(turn)
+    wantsEnd.current = false
     place.current = { atEnd: !first, key: first, top: FIRST_PX }
   }
+  const gotPage = shown.current?.isPartial && keys.at(-1) !== shown.current.keys.at(-1)
+  const leavesEnd = gotPage && place.current.atEnd && !wantsEnd.current && keys.includes(place.current.key)
+  if (leavesEnd) place.current = { ...place.current, atEnd: false }
 
   const span = Math.ceil((box.current?.clientHeight ?? innerHeight) / LEAST_PX)
   const found = place.current.atEnd ? count : keys.indexOf(place.current.key)
   const middle = found < 0 ? Math.min(place.current.index ?? count, count) : found
   const from = startOf(middle, span, count), to = Math.min(count, from + 3 * span)
-  const shown = useRef(), size = useRef()
-  shown.current = { keys, from, to, span }
+  shown.current = { keys, from, to, span, isPartial }
 
   /** Puts the rows where the user saw them last. */
   const settle = () => {
@@ -110,11 +114,9 @@ export function useLongList(keys, first, turn) {
 
   useLayoutEffect(settle)
   const isThere = count > 0
-  useLayoutEffect(() => { // a list may begin without scrolling
-    if (!isThere) return
-    if (look().atEnd) toEnd()
-    else setAtEnd(false)
-  }, [begun.current])
+  const checkEnd = () => look().atEnd ? follow() : setAtEnd(false)
+  useLayoutEffect(() => { if (isThere) checkEnd() }, [begun.current]) // a list may begin without scrolling
+  useLayoutEffect(() => { if (leavesEnd) checkEnd() })
   useLayoutEffect(() => { // before the first frame, so that no scrolling is missed
     if (!isThere) return
     const scroll = () => {
@@ -123,6 +125,7 @@ export function useLongList(keys, first, turn) {
       const { from, span, keys } = shown.current, { index, atEnd } = place.current, last = keys.length - 3 * span
       const next = startOf(index, span, keys.length)
       setAtEnd(atEnd)
+      wantsEnd.current &&= atEnd
       if (Math.abs(next - from) >= STEP_ROWS || (next !== from && (next === 0 || next === last))) draw({})
     }
     const sizes = new ResizeObserver(settle) // a picture has come, or the user writes more lines below
@@ -136,10 +139,14 @@ export function useLongList(keys, first, turn) {
     }
   }, [isThere])
 
-  const toEnd = () => {
+  const follow = () => {
     place.current = { atEnd: true }
     setAtEnd(true)
     draw({})
+  }
+  const toEnd = () => {
+    wantsEnd.current = true
+    follow()
   }
   return { box, from, to, atEnd: atEnd && place.current.atEnd, toEnd, passed: () => place.current.index ?? 0 }
 }

@@ -125,7 +125,7 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
   const { known, at, start, firstUnread, isCopy, waiting, older, newer, newest, keep, put, drop, problem } = useMessages(channel.id, around)
   const all = useMemo(() => known || waiting.length > 0 ? [...known ?? [], ...waiting] : null, [known, waiting]), keys = useMemo(() => all?.map(keyOf) ?? [], [all])
   const [over, drops] = useDrop(files => attach(channel.id, files)), composer = useRef(), begin = at ?? start
-  const list = useLongList(keys, begin && keys[placeOf(known, begin)], begin)
+  const list = useLongList(keys, begin && keys[placeOf(known, begin)], begin, !!newer)
   const manages = (channel.rights & MANAGES) !== 0
   const held = useReadMark(channel.id, known?.at(-1), list.atEnd && !newer && !isCopy)
   usePartlyRead(channel.id, () => {

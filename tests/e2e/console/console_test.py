@@ -32,6 +32,18 @@ MARKS = """() => {
 }"""
 # How many messages the page has, by the height of their list.
 ROWS = "document.querySelector('.messages').scrollHeight / document.querySelector('.messages li:nth-child(4)').offsetHeight"
+# The next page of newer messages comes only when the reader has reached the end of those that are loaded.
+LATE_PAGE = """() => {
+    const real = fetch, box = document.querySelector(".messages"), frame = () => new Promise(requestAnimationFrame)
+    window.fetch = async (url, options) => {
+        if (url.includes("&after=")) {
+            window.fetch = real
+            while (box.scrollHeight - box.scrollTop - box.clientHeight >= 2) await frame()
+            await frame()
+        }
+        return real(url, options)
+    }
+}"""
 # Scrolls up or down to a message; the numbers of all that were drawn on the way.
 SCROLL = """async (way, goal) => {
     const box = document.querySelector(".messages"), seen = new Set()
@@ -332,6 +344,7 @@ class Console(BrowserTest):
         page.wait(ROWS + " < %d" % (BUSY - 20))
         self.assertEqual(self.messages(page)[0], "m0.")
         write(BUSY + 1)
+        page.js(LATE_PAGE, None)
         self.assertEqual(page.js(SCROLL, 1, BUSY + 1), list(range(BUSY + 2)))
         write(BUSY + 2)
         page.sees("m%d." % (BUSY + 2))
