@@ -96,7 +96,7 @@ class StartPage(BrowserTest):
         drain()
         self.addCleanup(drain, "--off")
         page = self.page(self.address())
-        self.assertIn("the node is draining or stopping", page.js("document.querySelector('.bad').innerText"))
+        self.assertIn("the node is draining or stopping", page.wait("document.querySelector('.bad')?.innerText"))
         drain("--off")
         page.sees("Ready.")  # it looks again by itself
 
@@ -205,7 +205,7 @@ class OneAfterTheOther(BrowserTest):
         succeeds("secret", key)
         cls.elsewhere, cls.people = elsewhere.origin, 0
         cls.flags = ("--cors-origins", elsewhere.origin, "--backup-dir", backups.name, "--backup-key-file", key,
-                     "--link-previews", "--link-preview-allow", "127.0.0.1")
+                     "--link-previews", "--link-preview-allow", "127.0.0.1", "--webhook-allow", "127.0.0.1")
         cls.site = Site()
         cls.addClassCleanup(cls.site.close)
         super().setUpClass()
@@ -226,10 +226,10 @@ class OneAfterTheOther(BrowserTest):
         self.expect(client.post("/v1/reminders/feed"), 201)
         self.expect(client.put(topic, {}), 201)
         message = self.expect(client.post(topic + "/messages", {"messages": [{"body": "to " + name}]}), 201).json["ids"][0]
-        self.expect(client.post(topic + "/groups/group/receive", {}), 200)
+        self.expect(client.post(topic + "/groups/group/receive", {"visibility_ms": 3600000}), 200)  # outlasts the test
         reminder = self.expect(client.post("/v1/reminders", {"title": "of " + name}), 201).json["id"]
         for path in ("/v1/users/me/webhook", topic + "/groups/group/webhook"):
-            self.assertIn(client.put(path, {"url": "https://example.org/" + name}).status, (200, 201))
+            self.assertIn(client.put(path, {"url": self.site.origin + "/" + name}).status, (200, 201))
         space = self.expect(client.post("/v1/spaces", {"name": "space of " + name}), 201).json["id"]
         channel = self.expect(client.post("/v1/spaces/%s/channels" % space, {"name": "channel of " + name}), 201).json["id"]
         said = self.expect(client.post("/v1/channels/%s/messages" % channel, {"text": "said by " + name + " " + self.site.add(PICTURE, "image/gif")}), 201).json["id"]

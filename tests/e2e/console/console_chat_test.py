@@ -252,7 +252,8 @@ def test_an_owner_sets_up_channels(tab, ada, bob):
     page.lacks("dialog")
     folder = next(one["id"] for one in ada.call("GET", f"/spaces/{space}/channels")["items"] if one["name"] == "Office")
     page.choose("aside header", "New channel")
-    page.fill(name="salaries", topic="Who earns what", parent=folder, closed=True, role=True)
+    page.fill(name="salaries", topic="Who earns what", parent=folder, closed=True)
+    page.push("staff", "dialog label")  # the members' boxes have the same name, and may load first
     page.check()
     page.submit()
     page.has(".pane > header", "Who earns what")

@@ -84,6 +84,7 @@ def test_a_private_channel_by_member_and_nicknames(tab, server, ada, bob):
     page.fill(name="two", closed=True, member="zim")
     page.lacks("dialog label", ada.name)
     page.push("Cleo Zimmer", "dialog label")
+    page.has("dialog label:has(:checked)", bob.name)
     page.check()
     page.submit()
     page.has(".pane h2", "two")
@@ -125,8 +126,8 @@ def test_tags_and_search_results(tab, ada, bob):
     page.send("and #Releases (notes), " + rest)
     page.has(f".message a[href$='{notes}']", "#releases (notes)")
     sent = f"see <#{releases}> and <#{notes}>, " + rest
-    assert stored_texts(ada, general)[1:] == [sent]
     page.lacks(".message.waits")
+    assert stored_texts(ada, general)[1:] == [sent]
     page.press("ArrowUp")
     page.wait("document.activeElement.value?.startsWith('see #releases and #releases (notes),')")
     page.keys("!")

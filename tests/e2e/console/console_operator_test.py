@@ -146,7 +146,9 @@ class Operator(BrowserTest):
         self.node.signup("bob")
         page = self.enter("bob")
         page.sees("No reminders.")
-        self.assertEqual(page.js("performance.getEntriesByType('resource').filter(({name}) => name.includes('operate')).length"), 0)
+        # After a few seconds the console fetches all of its files, to store them for offline use. That runs none.
+        loaded = page.js("performance.getEntriesByType('resource').filter(one => one.initiatorType !== 'fetch').map(one => one.name)")
+        self.assertEqual([name for name in loaded if "operate" in name], [])
         self.go(page, "operate")
         page.sees("No reminders.")
         node = Node("--admin-listen", "127.0.0.1:0").start()

@@ -48,7 +48,7 @@ class Work(Looks):
 
     def look(self, page, name):
         """axe-core finds nothing, and it fits a phone. With SCREENSHOTS=FOLDER it keeps pictures."""
-        Village.settle(page, "main")  # "Loading" fades in, and has too little contrast meanwhile
+        Village.settle(page, "main")
         self.check(page, name)
         for width in (390, 1280):
             page.look(width=width, height=800)

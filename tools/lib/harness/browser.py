@@ -36,12 +36,18 @@ FLAGS = ["--headless", "--no-sandbox",  # in containers tests run as root, and t
          "--no-first-run", "--no-default-browser-check", "--disable-background-networking", "--disable-component-update",
          "--disable-sync", "--disable-extensions", "--disable-breakpad", "--password-store=basic", "--lang=en",
          # Nobody sees the window. Its tabs and address bar cost CPU for each page, and the bar's lists are pages in a process of their own.
-         "--kiosk", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup",
+         # A spare renderer is one more process to start for each tab.
+         "--kiosk", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
+         "--force-prefers-reduced-motion",  # text that is fading in has too little contrast for axe-core
          "--remote-debugging-pipe"]
 NO_ERROR = r"status of 404 .*/v1/users/me/auto-reply$"  # how the API says that none is set
-# Returns the element's middle. A press or release that lands elsewhere is kept from the page, and endAim() says so.
+# A page lists only 250 requests by default, and the console makes more when it stores its files for offline use.
+LIST_ALL_REQUESTS = "performance.setResourceTimingBufferSize(100000)"
+# Returns the element's middle, or null if it has gone or is disabled.
+# A press or release that lands elsewhere is kept from the page, and endAim() says so.
 AIM = """selector => {
     const element = document.querySelector(selector);
+    if (!element || element.disabled) return null;
     element.scrollIntoView({block: "center", behavior: "instant"});
     const box = element.getClientRects()[0];
     if (!box) throw new Error("not to be seen: " + selector);
@@ -177,6 +183,7 @@ class Page:
         browser.pages[self.session] = self
         for domain in ("Page", "Runtime", "Log"):
             self.call(domain + ".enable")
+        self.call("Page.addScriptToEvaluateOnNewDocument", source=LIST_ALL_REQUESTS)
 
     def call(self, method, **params):
         return self.browser.call(method, self.session, **params)
@@ -265,9 +272,12 @@ class Page:
 
     def click_in_place(self, selector):
         """False: the element has moved away, and the page got no click."""
-        self.wait("document.querySelector(%s) !== null" % json.dumps(selector))
+        self.wait("document.querySelector(%s)?.matches(':not(:disabled)')" % json.dumps(selector))
         self.call("Page.bringToFront")  # a tab behind another takes no events, until each has waited five seconds
-        x, y = self.js(AIM, selector)
+        middle = self.js(AIM, selector)
+        if not middle:
+            return False
+        x, y = middle
         for kind in ("mouseMoved", "mousePressed", "mouseReleased"):
             self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="none" if kind == "mouseMoved" else "left", clickCount=1)
         try:
