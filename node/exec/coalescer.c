@@ -45,6 +45,35 @@ struct coalescers *coalescers_new(coalescer_send *send, void *ctx)
     return coalescers;
 }
 
+/* An orphan stands in for a dropped part whose work may have begun. */
+static void orphan_done(struct coalesced_ask *ask, enum err err, struct bytes part, uint64_t index, uint64_t by)
+{
+    (void)err;
+    (void)part;
+    (void)index;
+    (void)by;
+    free(ask);
+}
+
+static bool is_orphan(const struct coalesced_ask *ask)
+{
+    return ask->done == orphan_done;
+}
+
+static struct coalesced_ask *orphan_new(const struct coalesced_ask *ask)
+{
+    struct coalesced_ask *orphan = mem_alloc(sizeof *orphan + ask->item.len);
+    *orphan = *ask;
+    if (ask->item.len > 0) {
+        orphan->item.ptr = memcpy(orphan + 1, ask->item.ptr, ask->item.len);
+    }
+    list_init(&orphan->link);
+    orphan->trace = NULL;
+    orphan->done = orphan_done;
+    orphan->deferred = NULL;
+    return orphan;
+}
+
 void coalescers_free(struct coalescers *coalescers)
 {
     size_t at = 0;
@@ -53,11 +82,21 @@ void coalescers_free(struct coalescers *coalescers)
     }
     for (struct coalescer *each = map_next(&coalescers->map, &at); each != NULL;
          each = map_next(&coalescers->map, &at)) {
-        CHECK(list_empty(&each->waiting));
+        for (struct list *link = list_pop(&each->waiting); link != NULL; link = list_pop(&each->waiting)) {
+            struct coalesced_ask *ask = container_of(link, struct coalesced_ask, link);
+            CHECK(is_orphan(ask));
+            buf_free(&ask->continuation);
+            free(ask);
+        }
         free(each);
     }
     for (struct list *link = list_pop(&coalescers->flights); link != NULL; link = list_pop(&coalescers->flights)) {
-        free(container_of(link, struct flight, link));
+        struct flight *flight = container_of(link, struct flight, link);
+        for (size_t i = 0; i < flight->len; i++) {
+            CHECK(is_orphan(flight->asks[i]));
+            free(flight->asks[i]);
+        }
+        free(flight);
     }
     map_close(&coalescers->map);
     free(coalescers);
@@ -118,11 +157,15 @@ static void leave(struct coalesced_ask *ask)
 
 void coalescer_drop(struct coalesced_ask *ask)
 {
+    if (ask->waits && ask->continuation.len > 0) {
+        list_add_tail(&ask->link, &orphan_new(ask)->link); /* in its place */
+        ask->coalescer->waiting_len++;
+        ask->continuation = (struct buf){0};
+    }
     if (ask->waits) {
         leave(ask); /* the coalescer is due, or will be after the next answer */
-        buf_free(&ask->continuation);
     } else if (ask->flight != NULL) {
-        ask->flight->asks[ask->place] = NULL;
+        ask->flight->asks[ask->place] = orphan_new(ask);
         ask->flight = NULL;
     }
 }
@@ -223,11 +266,8 @@ void coalescer_answered(struct coalescers *coalescers, struct flight *flight, en
             own = ERR_INTERNAL; /* the reducer gave no answer for this part */
         }
         struct coalesced_ask *ask = flight->asks[i];
-        if (ask == NULL) {
-            continue;
-        }
         ask->flight = NULL;
-        if (err == OK && own == COALESCED_DEFERRED) {
+        if (err == OK && own == COALESCED_DEFERRED && (part.len > 0 || !is_orphan(ask))) {
             defer(ask, part, &deferred);
         } else {
             ask->done(ask, own, part, index, by);

@@ -40,7 +40,7 @@ struct flight {
     struct coalescer *coalescer;
     struct bytes continuation; /* for the command; valid during coalescer_send */
     size_t len;
-    struct coalesced_ask *asks[]; /* in order; NULL: dropped */
+    struct coalesced_ask *asks[]; /* in order */
 };
 
 struct coalescer_key {
@@ -60,7 +60,8 @@ size_t coalescers_len(const struct coalescers *coalescers);
 /* Errors: ERR_OVERLOADED, ERR_TOO_LARGE; `done` is not called then. */
 enum err coalescer_add(struct coalescers *coalescers, const struct coalescer_key *key,
                        struct coalesced_ask *ask) MUST_USE;
-/* Gives up a part: `done` is not called any more. If its command was sent, it is still carried out. */
+/* Gives up a part: `done` is not called any more. If its command was sent, it is still carried out,
+ * and work that has begun is continued to its end. */
 void coalescer_drop(struct coalesced_ask *ask);
 /* Sends what can go, and frees coalescers that have no work left. Call this at the end of a turn. */
 void coalescers_turn_end(struct coalescers *coalescers);

@@ -309,7 +309,9 @@ static void test_deferred(void **state)
     defer_all(&world, bytes_of(with_item, sizeof with_item));
     coalescer_drop(&parts[1].ask);
     coalescers_turn_end(world.coalescers);
+    assert_int_equal(land(&world, OK), 1);          /* the dropped one has begun */
     assert_int_equal(land(&world, ERR_TIMEOUT), 2); /* the timeout of a whole command defers nothing */
+    coalescers_turn_end(world.coalescers);
     assert_int_equal(land(&world, OK), 1);
     coalescers_turn_end(world.coalescers);
     for (size_t i = 0; i < 4; i++) {
@@ -318,10 +320,41 @@ static void test_deferred(void **state)
     world_close(&world);
 }
 
+static void test_only_begun_work_outlives_its_owner(void **state)
+{
+    static struct world world;
+    static const uint8_t with_item[] = {RESUME_WITH_ITEM};
+    (void)state;
+    for (int is_sent_again = 0; is_sent_again < 2; is_sent_again++) {
+        struct part parts[2] = {0};
+        uint8_t item = 'x';
+        world_open(&world);
+        assert_int_equal(add(&world, &parts[0], bytes_of(&item, 1)), OK);
+        assert_int_equal(add(&world, &parts[1], BYTES_LIT("y")), OK);
+        coalescers_turn_end(world.coalescers);
+        coalescer_drop(&parts[0].ask);
+        coalescer_drop(&parts[1].ask);
+        explicit_bzero(&item, 1);
+        defer_all(&world, bytes_of(with_item, sizeof with_item));
+        if (is_sent_again) {
+            coalescers_turn_end(world.coalescers);
+            assert_int_equal(under_way(&world), 1);
+            assert_int_equal(world.sent[1].items.ptr[coalesced_size(BYTES_NONE)], 'x');
+            buf_free(&world.sent[1].items);
+        }
+        coalescers_free(world.coalescers);
+        assert_int_equal(parts[0].done + parts[1].done, 0);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_turns),    cmocka_unit_test(test_bounds),
-                                       cmocka_unit_test(test_drop),     cmocka_unit_test(test_short_answer),
-                                       cmocka_unit_test(test_deferred), cmocka_unit_test(test_random)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_turns),
+                                       cmocka_unit_test(test_bounds),
+                                       cmocka_unit_test(test_drop),
+                                       cmocka_unit_test(test_short_answer),
+                                       cmocka_unit_test(test_deferred),
+                                       cmocka_unit_test(test_random),
+                                       cmocka_unit_test(test_only_begun_work_outlives_its_owner)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,8 +4,10 @@ Some situations are reports about other products, at github.com: cloudamqp/lavin
 dropping), cloudamqp/lavinmq/issues/1079 (purges) and nats-io/nats-server/issues/7487 (acknowledgements that delete).
 """
 import contextlib
+import http.client
 import json
 import socket
+import struct
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -81,6 +83,17 @@ def test_drop_oldest_drops_exactly_enough_before_the_response(node, ada, key):
     shown = topic.get()
     assert (shown["messages"], shown["bytes"]) == (102, shown["max_bytes"])
     assert [message["id"] for message in topic.receive("g0", max=10)][1:] == ids
+    assert_none_costly(node)
+
+
+def test_a_publish_that_has_begun_to_drop_is_finished_without_its_client(node, ada):
+    topic = crowded(ada, 4000, overflow="drop_oldest")
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.port)) as connection:
+        connection.request("POST", topic.path + "/messages", json.dumps({"messages": [{"body": body_of(3900)}]}),
+                           {"Authorization": f"Bearer {ada.token}", "Content-Type": "application/json"})
+        connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # closing resets
+        wait("messages are dropped", lambda: node.metric("belfry_commands_total", op="do_publish", result="ok") > 4)
+    wait("the message is published", lambda: topic.get()["messages"] == 101)
     assert_none_costly(node)
 
 
