@@ -2,6 +2,7 @@
 
 #include "node/admin/member_health.h"
 #include "node/admin/readiness.h"
+#include "node/core/disabled_operations.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
@@ -194,6 +195,15 @@ static bool say_halted(const struct node *node, struct buf *out)
     return false;
 }
 
+static bool say_disabled(struct buf *out)
+{
+    const char *name = operation_find_crashed();
+    if (name != NULL) {
+        buf_printf(out, "%s has crashed this node, and is disabled: see docs/operations/halted-partitions.md.", name);
+    }
+    return name != NULL;
+}
+
 static bool say_differing(const struct node *node, struct buf *out)
 {
     struct replica_difference differences[RAFT_GROUP_MEMBERS_MAX];
@@ -221,5 +231,6 @@ bool advice_write(struct node *node, struct buf *out)
     return say_first(faults, &found, out) || say_halted(node, out) || say_state_full(node, &found, out) ||
            say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) || say_differing(node, out) ||
            member_health_advise(node, out) || say_first(states, &found, out) || say_leaderless(node, out) ||
-           say_files(node, out) || say_unlinked(node, out) || say_soon(node, out) || say_lost_files(node, out);
+           say_files(node, out) || say_unlinked(node, out) || say_disabled(out) || say_soon(node, out) ||
+           say_lost_files(node, out);
 }

@@ -21,6 +21,16 @@ bool operation_is_disabled(const struct op *op)
     return UNLIKELY(count > 0) && has_reason(operation_id(op));
 }
 
+const char *operation_find_crashed(void)
+{
+    for (unsigned id = 1; id <= operations_count(); id++) {
+        if (atomic_load(&disabled[id][DISABLED_BY_CRASHES])) {
+            return operation_name(id);
+        }
+    }
+    return NULL;
+}
+
 void operation_set_disabled(struct log *log, unsigned id, enum disabled_reason reason, bool is_disabled)
 {
     if (atomic_exchange(&disabled[id][reason], is_disabled) == is_disabled) {

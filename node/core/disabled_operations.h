@@ -8,6 +8,8 @@
 enum disabled_reason { DISABLED_BY_SETTING, DISABLED_BY_CRASHES, DISABLED_REASONS };
 
 bool operation_is_disabled(const struct op *op);
+/* The name of one that is disabled after crashes, or NULL. */
+const char *operation_find_crashed(void);
 /* Logs a change. The operation is enabled when no reason is left. */
 void operation_set_disabled(struct log *log, unsigned id, enum disabled_reason reason, bool is_disabled);
 /* Begins at 0, and grows after each change. */

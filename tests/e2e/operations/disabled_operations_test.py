@@ -74,6 +74,7 @@ def test_a_route_is_disabled_for_ten_minutes(node):
     expect(node.client(token).post(LIST, reminder("x")), 201)
     line, = log_lines(node, "operation disabled")
     assert (line["level"], line["operation"], line["reason"]) == ("error", "list_reminders", "crashes")
+    assert "list_reminders has crashed this node" in belfry("status", "--data", node.data).stdout
     reload(node, "list_reminders")
     reload(node, "")
     assert node.client(token).get(LIST).code == "operation_disabled" and node.is_ready()
