@@ -92,6 +92,8 @@ static enum err list(const struct node *node, struct page_out *out)
         add_differences(&out->body, node, p);
         if (index != 0) {
             open_item(&out->body, p, index, "halted");
+            json_out_str(&out->body, "kind", atomic_load(&node->partitions[p].halt.kind));
+            json_out_str(&out->body, "operation", atomic_load(&node->partitions[p].halt.operation));
             buf_add_char(&out->body, '}');
         }
     }

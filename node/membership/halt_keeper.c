@@ -1,8 +1,10 @@
 /* Reports this node's halted replicas, and acts on the reports of the others. */
+#include "cluster/raft_group_held.h"
 #include "node/core/metrics.h"
 #include "node/core/module.h"
 #include "node/membership/halt_reports.h"
 #include "node/membership/members.h"
+#include "node/membership/replica_check.h"
 #include "node/membership/skip_agreement.h"
 #include "node/partition/halt.h"
 #include "node/partition/install_send.h"
@@ -15,12 +17,20 @@ static void report_own(struct partition *partition)
     struct halt_report report = {.index = (int64_t)index};
     partition->halt.ahead = index == 0 ? 0 : halt_reports_find_ahead(partition, index);
     if (index != 0) {
-        report.donor = partition->receiver == NULL ? (int64_t)partition->halt.ahead : 0;
+        uint64_t turn = (uint64_t)partition->home->worker.now_ms / REPAIR_AGAIN_MS;
+        report.donor = partition->receiver == NULL ? (int64_t)halt_reports_find_donor(partition, index, turn) : 0;
         skip_agreement_tick(partition, &report);
     }
     if (index != 0 || halt_reports_find(partition, partition->node->replica).index != 0) {
         halt_reports_send(partition, &report);
     }
+}
+
+/* The halted replica cannot know this: its crashes have erased its comparisons. */
+static bool differs_from_majority(const struct partition *partition, const struct holders *members)
+{
+    struct replica_difference differences[RAFT_GROUP_MEMBERS_MAX];
+    return 2 * replica_check_list(partition->node, partition->number, differences) > members->len;
 }
 
 static void send_repairs(struct partition *partition)
@@ -33,7 +43,11 @@ static void send_repairs(struct partition *partition)
     members_of_partition(partition->node, partition->number, &members);
     for (unsigned i = 0; i < members.len; i++) {
         const struct halt_report report = halt_reports_find(partition, members.replicas[i]);
-        if ((uint64_t)report.donor == partition->node->replica) {
+        if (report.donor != 0) { /* for halt_accepts_snapshot */
+            raft_group_commit_term(partition->group, clock_boot_ns(partition->node->clock));
+            partition_publish(partition);
+        }
+        if ((uint64_t)report.donor == partition->node->replica && !differs_from_majority(partition, &members)) {
             partition->halt.repair_due_ms = now_ms + REPAIR_AGAIN_MS;
             install_send_repair(partition, members.replicas[i], (uint64_t)report.index);
         }

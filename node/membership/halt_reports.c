@@ -86,6 +86,31 @@ bool halt_reports_any(const struct partition *partition)
     return has_any;
 }
 
+static bool is_ahead(const struct partition *partition, uint64_t replica, uint64_t index)
+{
+    struct replica_status status;
+    return statuses_hears(partition->node, replica) &&
+           statuses_find_replica(partition->node, replica, partition->number, &status) && status.applied >= index;
+}
+
+uint64_t halt_reports_find_donor(const struct partition *partition, uint64_t index, uint64_t turn)
+{
+    struct holders members;
+    uint64_t draining = 0;
+    members_of_partition(partition->node, partition->number, &members);
+    for (unsigned i = 0; i < members.len; i++) {
+        uint64_t replica = members.replicas[(turn + i) % members.len];
+        if (!is_ahead(partition, replica, index)) {
+            continue;
+        }
+        if (!statuses_is_draining(partition->node->statuses, replica)) {
+            return replica;
+        }
+        draining = replica;
+    }
+    return draining;
+}
+
 uint64_t halt_reports_find_ahead(const struct partition *partition, uint64_t index)
 {
     struct node *node = partition->node;
@@ -94,9 +119,7 @@ uint64_t halt_reports_find_ahead(const struct partition *partition, uint64_t ind
     members_of_partition(node, partition->number, &members);
     for (unsigned i = 0; i < members.len; i++) {
         uint64_t replica = members.replicas[i];
-        struct replica_status status;
-        if (statuses_hears(node, replica) && statuses_find_replica(node, replica, partition->number, &status) &&
-            status.applied >= index && (found == 0 || members.roles[i] == RAFT_GROUP_VOTER)) {
+        if (is_ahead(partition, replica, index) && (found == 0 || members.roles[i] == RAFT_GROUP_VOTER)) {
             found = replica;
         }
     }

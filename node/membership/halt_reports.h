@@ -24,5 +24,7 @@ bool halt_reports_any(const struct partition *partition);
 /* A member that is up and has applied the entry, if possible a voter; or 0. It goes by the nodes' statuses, which all
  * releases send. */
 uint64_t halt_reports_find_ahead(const struct partition *partition, uint64_t index);
+/* Such a member to ask for a snapshot, if possible not a drained one; or 0. One may refuse, so they take turns. */
+uint64_t halt_reports_find_donor(const struct partition *partition, uint64_t index, uint64_t turn);
 
 #endif

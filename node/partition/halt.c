@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "actors/system/skips.h"
+#include "cluster/raft_group_held.h"
 #include "cluster/raft_group_position.h"
 #include "node/base/activity.h"
 #include "node/base/executable.h"
@@ -80,6 +81,8 @@ static void begin(struct partition *partition, const struct raft_group_entry *en
     const char *kind, *operation;
     bool is_promised = halt_record_names(&partition->halt.record, entry) && partition->halt.record.promised != 0;
     command_names(entry->payload, &kind, &operation);
+    atomic_store(&partition->halt.kind, kind);
+    atomic_store(&partition->halt.operation, operation);
     if (atomic_exchange(&partition->halt.index, entry->index) == 0) {
         add_to_total(partition, 1);
     }
@@ -154,6 +157,15 @@ bool halt_may_promise(const struct partition *partition)
     struct raft_group_entry entry;
     return atomic_load(&partition->applied) + 1 == halt_index(partition) && partition->receiver == NULL &&
            raft_group_entries(partition->group, halt_index(partition), 1, &entry) && pending_skips_target(&entry) == 0;
+}
+
+/* Rows that include a skipped entry cannot pass the skip. So a replica keeps its own while a skip is in its log, or may
+ * still be committed from an earlier leader's. */
+bool halt_accepts_snapshot(const struct partition *partition, uint64_t index)
+{
+    uint64_t halted_at = halt_index(partition);
+    return halted_at != 0 && halted_at <= index && pending_skips_find(&partition->halt.skips, halted_at) <= index &&
+           raft_group_has_committed_term(partition->group);
 }
 
 struct promise_job {

@@ -18,6 +18,8 @@ bool halt_take_skip(struct partition *partition, const struct raft_group_entry *
 bool halt_may_promise(const struct partition *partition);
 /* Promises never to apply that entry. Call it until halt.promise_synced names the entry. */
 void halt_promise(struct partition *partition);
+/* Whether another replica's snapshot as of this entry may replace the state. */
+bool halt_accepts_snapshot(const struct partition *partition, uint64_t index);
 /* Ends the halt once the replica has passed the entry. */
 void halt_update(struct partition *partition);
 /* Publishes whether the leader is halted, with no replica to take over. */

@@ -237,7 +237,7 @@ static void switched(struct stage_job *job)
 
 static bool is_repair_wanted(const struct partition *partition, const struct install_head *head)
 {
-    return halt_index(partition) != 0 && halt_index(partition) <= head->metadata.applied_index;
+    return halt_accepts_snapshot(partition, head->metadata.applied_index);
 }
 
 /* Waits until the snapshot's entry is committed in this replica's own log. */

@@ -42,6 +42,7 @@ struct halt {
     atomic_bool is_down;        /* the leader is halted, and no replica can take over */
     atomic_int total;           /* of the system partition only: how often these two are set in all partitions */
     uint64_t ahead;             /* a member that has applied the entry, if possible a voter; 0: none is known */
+    _Atomic(const char *) kind, operation; /* of that entry; set before `index` */
     struct pending_skips skips;
     uint64_t promised;           /* the replica will not apply this entry */
     uint64_t promise_synced;     /* and its file says so */

@@ -5,7 +5,7 @@
  * another build id, as a fixed one would.
  *
  * KILL_AT kills the node at a step of a skip or a repair: `promising`, `promised`, `proposing`, `skipping`, `switching`
- * or `switched`. */
+ * or `switched`. With HOLD=skip the node acts as if the skip in its log were not committed yet. */
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -30,6 +30,7 @@ HOOK(read_set_record);
 HOOK(halt_file_write);
 HOOK(partition_propose_forced);
 HOOK(skips_add);
+HOOK(halt_holds);
 HOOK(state_stage_switch);
 HOOK(raft_group_jump);
 
@@ -183,6 +184,17 @@ enum err hooked_partition_propose_forced(struct partition *partition, struct byt
 {
     kill_at("proposing");
     return real_partition_propose_forced(partition, command);
+}
+
+bool hooked_halt_holds(void *ctx, struct raft_group *group, const struct raft_group_entry *entry)
+{
+    const struct partition *partition = ctx;
+    bool holds = real_halt_holds(ctx, group, entry);
+    if (!holds && halt_index(partition) == entry->index && is_set_to("HOLD", "skip")) {
+        log_text(partition->node->log, LOG_INFO, "skip held", "partition %u", partition->number);
+        return true;
+    }
+    return holds;
 }
 
 enum err hooked_skips_add(struct rows *rows, uint64_t index, const struct command_source *source)

@@ -11,9 +11,9 @@ import pytest
 from harness import Node
 from harness.cli import belfry, fails, operate, succeeds
 from harness.client import ok
-from harness.hooks import advance, settle
+from harness.hooks import advance, post_as_operator, settle
 from outage import outage_of
-from planted_faults import POISON, attempt, fatal_lines
+from planted_faults import POISON, attempt, fatal_lines, log_lines, reminder
 
 pytestmark = [pytest.mark.failover, pytest.mark.needs("time")]
 
@@ -68,7 +68,8 @@ def test_a_skip_brings_the_partition_back_and_blocks_the_source(fault):
         with ThreadPoolExecutor(6) as pool:  # copies of the command follow it in the log
             assert 201 not in pool.map(lambda i: outage.poison(at=i % 3), range(6))
         entry = outage.halted()
-        assert listed(node) == [{"partition": 1, "entry": entry, "state": "halted"}]
+        assert listed(node) == [{"partition": 1, "entry": entry, "state": "halted", "kind": "reminders",
+                                 "operation": "do_create"}]
         skip(outage, entry)
         assert_skipped(outage)
         outage.write(neighbour)
@@ -132,21 +133,75 @@ def test_an_applied_entry_is_not_skipped_and_the_halted_replicas_take_a_snapshot
         outage.verify()
 
 
+def apply_at_the_last_node_and_stop_it(outage, *environment):
+    """Returns the entry at which the other nodes are halted."""
+    *others, absent = outage.nodes
+    for node in others:
+        node.prefix.append("KILL_AT=switching")  # so the absent one alone gets past the entry
+    outage.poison()
+    outage.halted()
+    outage.fix(absent)
+    outage.wait("it has applied the entry", lambda: killed(outage))
+    absent.stop()
+    for node in others:
+        node.kill()
+        node.prefix[-1:] = environment
+        node.launch()
+    return outage.halted(nodes=others)
+
+
+def test_a_replica_that_returns_during_a_skip_is_not_copied():
+    with outage_of(3) as outage:
+        *others, absent = outage.nodes
+        entry = apply_at_the_last_node_and_stop_it(outage, "HOLD=skip")
+
+        def has_logged_the_skip():
+            post_as_operator(others[0], f"/partitions/skip?partition=1&entry={entry}&accept_loss=true", 0)
+            return all(log_lines(node, "skip held") for node in others)
+        outage.wait("the skip is in both logs", has_logged_the_skip)
+        offset = absent.launch()
+        outage.wait("its snapshots are taken, or refused several times",
+                    lambda: absent.log_text(offset).count("sending a snapshot") >= 4
+                    or all(log_lines(node, "snapshot installed") for node in others))
+        assert not any(log_lines(node, "snapshot installed") for node in others)
+        outage.fix(*others)
+        outage.wait("it has a snapshot", lambda: "snapshot installed" in absent.log_text())
+        assert_skipped(outage)
+        outage.verify()
+
+
+@pytest.mark.soak
+def test_a_replica_that_returns_before_the_skip_is_proposed_repairs_the_others():
+    with outage_of(3) as outage:
+        *others, absent = outage.nodes
+        entry = apply_at_the_last_node_and_stop_it(outage, "KILL_AT=proposing")
+        outage.wait("the leader is killed",
+                    lambda: killed(outage) or (try_skip(others[0], entry, "--accept-loss") and None))
+        outage.fix(*others)
+        absent.launch()
+        assert all(POISON in outage.titles(node) for node in outage.nodes)
+        outage.verify()
+
+
+@pytest.mark.parametrize("odd_at", [in_soak(0), 2])
+def test_a_repair_does_not_copy_a_replica_that_differs_from_the_majority(odd_at):
+    with outage_of(3, sound=[0, 2]) as outage:
+        odd, faulty, sound = outage.nodes[odd_at], outage.nodes[1], outage.nodes[2 - odd_at]
+        odd.stop()
+        odd.prefix = ["env", "DIVERGE=x"]
+        odd.launch()
+        ok(outage.send(sound, outage.victim, "POST", "/v1/reminders", reminder("diverge-?")))
+        outage.wait("it knows", lambda: 'belfry_replicas_differing{partition="1"} 2' in odd.probe("/metrics")[1])
+        outage.poison()
+        outage.wait("it has a snapshot", lambda: log_lines(faulty, "snapshot installed"))
+        assert "diverge-?" in outage.titles(faulty)
+        assert not log_lines(odd, "sending a snapshot to a replica")
+
+
 def test_an_unreachable_replica_needs_accept_loss_and_is_repaired_if_it_differs():
     with outage_of(3) as outage:
         *others, absent = outage.nodes
-        for node in others:
-            node.prefix.append("KILL_AT=switching")  # so the absent one alone gets past the entry
-        outage.poison()
-        entry = outage.halted()
-        outage.fix(absent)
-        outage.wait("it has applied the entry", lambda: killed(outage))
-        absent.stop()
-        for node in others:
-            node.kill()
-            node.prefix.pop()
-            node.launch()
-        outage.halted(nodes=others)
+        entry = apply_at_the_last_node_and_stop_it(outage)
         assert "use --accept-loss" in try_skip(others[0], entry).stderr
         skip(outage, entry, "--accept-loss")
         absent.launch()

@@ -43,7 +43,7 @@ def advance(target: Target, *, seconds: float = 0, minutes: float = 0, hours: fl
         staged.write_text(str(offset_ms))
         staged.replace(_offset_file(node))  # atomic: another thread may be reading it
     for node in _running(target):
-        _post(node, "/test/advance", 0)
+        post_as_operator(node, "/test/advance", 0)
 
 
 def now_ms(target: Target) -> int:
@@ -92,7 +92,7 @@ def settle(target: Target, timeout: float = 20) -> None:
 def _settle_node(node: Node, deadline: float) -> list[tuple[int, str]]:
     """For each partition: the node's last entry, and its role: leader, follower, or outside the group."""
     left = max(0.0, deadline - time.monotonic())
-    lines = _post(node, f"/test/settle?timeout_ms={round(left * 1000)}", left).splitlines()
+    lines = post_as_operator(node, f"/test/settle?timeout_ms={round(left * 1000)}", left).splitlines()
     return [(int(index), role) for index, role in map(str.split, lines)]
 
 
@@ -125,7 +125,7 @@ def _offset_ms(target: Target) -> int:
     return max((int(path.read_text()) for path in map(_offset_file, _nodes(target)) if path.exists()), default=0)
 
 
-def _post(node: Node, path: str, wait_s: float) -> str:
+def post_as_operator(node: Node, path: str, wait_s: float) -> str:
     hook = path.removeprefix("/test/").partition("?")[0]
     with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
         connection.sock = socket.socket(socket.AF_UNIX)
