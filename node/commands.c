@@ -30,6 +30,17 @@ static const char scopes[] =
     "  The scope topics:observe shows the settings and statistics of topics, but no messages.\n"
     "  With accounts:read and accounts:write, an administrator's key looks up, lists, creates and disables accounts.";
 static const char no_topic[] = "there is no such topic; belfry topics lists them";
+static const char no_topic_yet[] =
+    "there is no such topic; belfry topics lists them, and belfry topics create adds one";
+static const char topic_settings[] =
+    "Durations and sizes take units, like retention_ms=14d or max_bytes=2GiB. The settings are:\n"
+    "  Delivery:    visibility_ms, delay_ms, wait_ms, keep_metadata\n"
+    "  Retries:     max_attempts, backoff_ms, backoff_max_ms, backoff_jitter_percent, batch_retries\n"
+    "  Retention:   retention_ms, retain_acked, idle_group_ms\n"
+    "  Size:        max_messages, max_bytes, max_message_bytes, overflow (reject or drop_oldest)\n"
+    "  Duplicates:  dedup_window_ms, dedup_by_body, dedup_per_key\n"
+    "  Access:      owner (a username), publish and consume (usernames separated by commas, or *)\n"
+    "  Other:       tags (a JSON object), partitions (fixed at creation)";
 static const char no_group[] = "there is no such topic or group; belfry topics and belfry topics groups list them";
 static const char no_message[] = "there is no such topic, group or message";
 static const char no_schedule[] = "there is no such topic or schedule; belfry topics schedules lists them";
@@ -90,9 +101,11 @@ static const struct command commands[] = {
      "serve.\n"
      "  Nodes that already run are kept, so the command also restarts missing nodes, or adds some.",
      WITH(NODES) | WITH(LOCAL_DATA) | WITH(PORT) | WITH(SQS_PORT) | WITH(DETACH), local_command,
-     .heading = "Trying it out"},
+     .heading = "Trying it out",
+     .overview = "run a cluster on this machine; --sqs-port PORT adds the SQS API, as for Celery"},
     {"drill", "[OPTION]...", "run a failover drill, on temporary nodes or on yours", "drill --rounds 3",
-     "It needs Python 3.11 or later. belfry drill --help lists the options.", .main = local_drill_main},
+     "It needs Python 3.11 or later. belfry drill --help lists the options.", .main = local_drill_main,
+     .is_common = true},
 
     {"login", "USERNAME", "sign in to a remote node, for the other commands",
      "login ada --url https://belfry.example.org",
@@ -101,12 +114,12 @@ static const struct command commands[] = {
      "  Only its owner can read the token file, and it expires after 30 days without use. It grants all permissions "
      "of\n"
      "  the account until belfry logout.",
-     NODE, operator_login, .heading = "Remote access"},
+     NODE, operator_login, .heading = "Remote access", .is_common = true},
     {"logout", "", "end the session of belfry login", "logout --url https://belfry.example.org", NULL, NODE,
-     operator_logout},
+     operator_logout, .is_common = true},
 
     {"status", "", "show whether the node is ready, and which checks fail", "status --data /var/lib/belfry", NULL,
-     SHOWN, operator_status, .heading = "Cluster"},
+     SHOWN, operator_status, .heading = "Cluster", .is_common = true},
     {"nodes", "", "list the cluster's nodes and their state", "nodes",
      "ROLE   a voter counts toward the Raft quorum; a learner replicates, and is promoted when a voter is needed\n"
      "  LEADS  number of partitions that it leads\n"
@@ -119,7 +132,7 @@ static const struct command commands[] = {
      "  PLACE  set N: it holds that set's partitions; spare: ready to replace a node; all: it holds every partition;\n"
      "         gateway: it never holds data; leaving: removed, and handing over its partitions\n"
      "  HOLDS  number of data partitions that it holds",
-     SHOWN, operator_nodes},
+     SHOWN, operator_nodes, .is_common = true},
     {"availability", "", "list outages: periods in which the cluster accepted no writes", "availability", NULL, SHOWN,
      operator_availability},
     {"restart", "[NODE]", "restart one node or all nodes gracefully", "restart --all",
@@ -127,7 +140,7 @@ static const struct command commands[] = {
      "  ready. If the binary was replaced, the new one starts.\n"
      "  " NODE_NAMES,
      SHOWN | WITH(ALL), operator_restart,
-     .conflict = "cannot restart while another node is not ready; belfry nodes shows which"},
+     .conflict = "cannot restart while another node is not ready; belfry nodes shows which", .is_common = true},
     {"compact", "", "shrink a node's state file after deletions", "compact --data /var/lib/belfry",
      "The node transfers its leaderships, restarts, and rewrites the file before it serves again. Run it on one node "
      "at\n"
@@ -159,7 +172,7 @@ static const struct command commands[] = {
      "The node cannot rejoin with its current data. Stop it when belfry nodes no longer shows it, and delete its data\n"
      "  directory. From six nodes on it hands over its partitions first, which takes as long as copying them.\n"
      "  " NODE_NAMES,
-     ASKED, operator_remove},
+     ASKED, operator_remove, .is_common = true},
     {"copies", "[3|5|all]", "show or set how many nodes hold each partition", "copies 5",
      "It applies from six nodes on; fewer nodes hold everything. With 3 a partition survives the failure of one of "
      "its\n"
@@ -174,7 +187,8 @@ static const struct command commands[] = {
     {"upgrade hold", "", "keep rollback to the previous release possible", "upgrade hold",
      "Run it before you upgrade the last node. Until belfry upgrade finish, requests for new features get 503.", SHOWN,
      operator_call, .method = "POST", .path = "/v1/cluster/upgrade/hold",
-     .done = "new features are disabled until belfry upgrade finish", .missing = "this node runs an older release"},
+     .done = "new features are disabled until belfry upgrade finish", .missing = "this node runs an older release",
+     .overview = "hold or finish a rolling upgrade"},
     {"upgrade finish", "", "enable the new features; rollback is then impossible", "upgrade finish", NULL, ASKED,
      operator_call, .method = "DELETE", .path = "/v1/cluster/upgrade/hold", .done = "new features are enabled",
      .question = "No node can be rolled back to the previous release.", .missing = "this node runs an older release"},
@@ -185,9 +199,9 @@ static const struct command commands[] = {
      "that\n"
      "  the line contains.",
      LISTED | WITH(SINCE) | WITH(UNTIL) | WITH(LEVEL) | WITH(FOLLOW), operator_logs,
-     .missing = "this node runs an older release"},
+     .missing = "this node runs an older release", .is_common = true},
     {"api", "METHOD PATH [JSON]", "send any API request; /docs on a node lists the endpoints",
-     "api GET '/v1/topics?limit=3'", NULL, NODE, operator_api},
+     "api GET '/v1/topics?limit=3'", NULL, NODE, operator_api, .is_common = true},
     {"bench", "WORKLOAD", "measure throughput and latency", "bench write --url http://localhost:8080 --seconds 30",
      "WORKLOAD is read, write, queue or chat. It creates up to 16 accounts, and removes them and their data "
      "afterwards.\n"
@@ -197,7 +211,8 @@ static const struct command commands[] = {
      bench_command},
 
     {"accounts", "", "list all accounts, newest first", "accounts --limit 20", NULL, LISTED, operator_call,
-     .path = "/v1/users", .columns = accounts, .heading = "Accounts"},
+     .path = "/v1/users", .columns = accounts, .heading = "Accounts",
+     .overview = "list, show, disable and delete accounts, and end their sessions"},
     {"accounts show", "USERNAME", "show an account and what it stores", "accounts show ada", NULL, SHOWN,
      operator_show_account, .path = "/v1/users/{}", .missing = no_account},
     {"accounts find", "ID", "show the account with this id, such as a token's subject",
@@ -231,7 +246,8 @@ static const struct command commands[] = {
      operator_call, .method = "DELETE", .path = "/v1/users/{}/api-keys/{}", .done = "the key of {} is revoked",
      .missing = "there is no such account or key; belfry accounts keys {} lists the keys"},
     {"keys", "", "list your own API keys, after belfry login", "keys --url https://belfry.example.org", NULL, SHOWN,
-     operator_call, .path = "/v1/api-keys", .columns = keys, .missing = no_keys},
+     operator_call, .path = "/v1/api-keys", .columns = keys, .missing = no_keys,
+     .overview = "create, list and revoke your API keys"},
     {"keys create", "NAME [SCOPES]", "create an API key for your own account",
      "keys create shop topics:write:orders --url https://belfry.example.org", scopes, SHOWN | WITH(SIGNING),
      operator_create_key, .path = "/v1/api-keys", .missing = no_keys},
@@ -239,7 +255,7 @@ static const struct command commands[] = {
      operator_call, .method = "DELETE", .path = "/v1/api-keys/{}", .done = "the key is revoked",
      .missing = "there is no such key; belfry keys lists them"},
     {"bots", "", "list the bots, newest first", "bots", NULL, LISTED, operator_list_bots, .path = "/v1/users?bot=true",
-     .columns = accounts},
+     .columns = accounts, .overview = "create accounts for programs, and their API keys and SQS credentials"},
     {"bots create", "USERNAME", "create a bot: an account without a password", "bots create mailer", NULL, SHOWN,
      operator_create_bot, .path = "/v1/bots", .missing = no_keys},
     {"bots key", "USERNAME NAME [SCOPES]", "create an API key for a bot", "bots key mailer production topics:read",
@@ -277,7 +293,7 @@ static const struct command commands[] = {
      NULL, SHOWN, operator_call, .method = "DELETE", .path = "/v1/auth/invitations/{}",
      .done = "the invitation is revoked", .missing = "there is no such invitation; belfry invitations lists them"},
     {"admin", "USERNAME", "make an account an administrator", "admin ada", NULL, SHOWN | WITH(REVOKE), operator_admin,
-     .path = "/v1/users/{}", .missing = no_account},
+     .path = "/v1/users/{}", .missing = no_account, .is_common = true},
     {"import", "PRODUCT FILE", "import the database of another product", "import beep beep.sql",
      "PRODUCT is minitwit, remindme, tasks, chat or beep. FILE is the output of pg_dump, Django's dumpdata, "
      "mongoexport\n"
@@ -285,12 +301,16 @@ static const struct command commands[] = {
      SHOWN | WITH(PRUNE) | WITH(PRUNE_MISSING), operator_import},
 
     {"topics", "", "list the queue's topics", "topics -o json", NULL, LISTED, operator_call, .path = "/v1/topics",
-     .columns = topics, .heading = "Queue"},
+     .columns = topics, .heading = "Queue",
+     .overview = "create topics, publish and receive; consumer groups, schedules and dead letters"},
+    {"topics create", "TOPIC [NAME=VALUE]...", "create a topic", "topics create orders owner=shop retention_ms=14d",
+     topic_settings, SHOWN, operator_set, .method = "PUT", .path = "/v1/topics/{}", .creates_only = true,
+     .conflict = "the topic already exists; belfry topics set changes its settings"},
     {"topics show", "TOPIC", "show a topic's settings and statistics", "topics show orders", NULL, SHOWN, operator_call,
      .method = "GET", .path = "/v1/topics/{}", .missing = no_topic},
     {"topics set", "TOPIC NAME=VALUE...", "change a topic's settings",
-     "topics set orders backoff_ms=1000 backoff_jitter_percent=50", NULL, SHOWN, operator_set, .method = "PATCH",
-     .path = "/v1/topics/{}", .missing = no_topic},
+     "topics set orders backoff_ms=1000 backoff_jitter_percent=50", topic_settings, SHOWN, operator_set,
+     .method = "PATCH", .path = "/v1/topics/{}", .missing = no_topic_yet},
     {"topics groups", "TOPIC", "list a topic's consumer groups", "topics groups orders", NULL, SHOWN, operator_call,
      .path = "/v1/topics/{}/groups", .columns = groups, .missing = no_topic},
     {"topics group", "TOPIC GROUP [NAME=VALUE]...", "show a consumer group, or create or change it",
@@ -324,7 +344,7 @@ static const struct command commands[] = {
     {"topics peek", "TOPIC", "show a topic's messages without consuming them", "topics peek orders --limit 3", NULL,
      LISTED | WITH(FROM), operator_peek, .columns = messages, .missing = no_topic},
     {"topics publish", "TOPIC MESSAGE", "publish a message to a topic", "topics publish orders 'a test'", NULL,
-     SHOWN | WITH(UNIQUE_ID), operator_publish, .path = "/v1/topics/{}/messages", .missing = no_topic},
+     SHOWN | WITH(UNIQUE_ID), operator_publish, .path = "/v1/topics/{}/messages", .missing = no_topic_yet},
     {"topics receive", "TOPIC GROUP", "consume messages: print and acknowledge them",
      "topics receive orders billing --max 10", NULL, SHOWN | WITH(MAX) | WITH(FAIL) | WITH(RELEASE), operator_receive,
      .columns = messages, .missing = no_topic},
@@ -352,14 +372,15 @@ static const struct command commands[] = {
      operator_call, .method = "DELETE", .path = "/v1/topics/{}", .question = "This deletes {} and all its messages.",
      .done = "{} is deleted", .missing = no_topic},
     {"groups", "TOPIC", "like topics groups, with fixed-width columns", "groups orders", NULL, SHOWN,
-     operator_compat_groups},
+     operator_compat_groups, .is_hidden = true},
     {"peek", "TOPIC", "like topics peek, with fixed-width columns", "peek orders --limit 3", NULL, LISTED | WITH(FROM),
-     operator_compat_peek},
+     operator_compat_peek, .is_hidden = true},
     {"redrive", "TOPIC GROUP", "like topics redrive, with the response as JSON", "redrive orders billing --max 100",
-     NULL, NODE | WITH(MAX), operator_compat_redrive},
+     NULL, NODE | WITH(MAX), operator_compat_redrive, .is_hidden = true},
 
     {"spaces", "", "list all communities, newest first", "spaces", NULL, LISTED, operator_call,
-     .path = "/v1/cluster/spaces", .columns = spaces, .heading = "Communities"},
+     .path = "/v1/cluster/spaces", .columns = spaces, .heading = "Communities",
+     .overview = "list, export, import and delete communities"},
     {"spaces show", "ID", "show a community", "spaces show 01a3185c-4ffb-0010-0000-8000", NULL, SHOWN, operator_call,
      .method = "GET", .path = "/v1/cluster/spaces/{}", .missing = no_space},
     {"spaces quota", "ID", "show a community's usage and quotas", "spaces quota 01a3185c-4ffb-0010-0000-8000",
@@ -390,7 +411,8 @@ static const struct command commands[] = {
      .question = "This deletes the community and all its content.", .done = "{} is deleted", .missing = no_space},
 
     {"backups", "", "show the node's last backup in its --backup-dir", "backups", NULL, SHOWN, operator_call,
-     .method = "GET", .path = "/v1/cluster/backup", .heading = "Backups, data and keys", .conflict = no_backups},
+     .method = "GET", .path = "/v1/cluster/backup", .heading = "Backups, data and keys", .conflict = no_backups,
+     .overview = "create, show and list the backups in a node's --backup-dir"},
     {"backups make", "", "create a backup in the node's --backup-dir now", "backups make", NULL, SHOWN, operator_call,
      .method = "POST", .path = "/v1/cluster/backup", .conflict = no_backups},
     {"backups list", "DIR", "list the backups in a directory, or in s3://BUCKET/PREFIX",
@@ -400,10 +422,11 @@ static const struct command commands[] = {
 
     {"backup", "FILE", "back up --data DIR; its node may be running", "backup today.backup --key-file key",
      "The backup is encrypted with the key. FILE may be a directory, s3://BUCKET/PREFIX, or - for standard output.",
-     WITH(DATA) | WITH(KEY_FILE) | WITH(PARTIAL) | STORED, operator_backup},
+     WITH(DATA) | WITH(KEY_FILE) | WITH(PARTIAL) | STORED, operator_backup, .is_common = true},
     {"restore", "FILE", "restore a backup into a new data directory",
      "restore today.backup --key-file key --data /var/lib/belfry", places,
-     WITH(DATA) | WITH(KEY_FILE) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | STORED, operator_restore},
+     WITH(DATA) | WITH(KEY_FILE) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | STORED, operator_restore,
+     .is_common = true},
     {"verify", "[FILE]", "check a backup or a stopped node's data for corruption", "verify today.backup --key-file key",
      places, WITH(DATA) | WITH(KEY_FILE) | WITH(INVARIANTS) | WITH(CLUSTER) | STORED, operator_verify},
     {"recover", "", "discard corrupt data in --data DIR so that its node starts",
@@ -414,7 +437,38 @@ static const struct command commands[] = {
      "  members first and migrate each of them.",
      WITH(DATA), operator_migrate},
     {"secret", "FILE", "generate a random key: a cluster secret or a backup key", "secret backup.key",
-     "Store it separately from the backups.", 0, operator_secret},
+     "Store it separately from the backups.", 0, operator_secret, .is_common = true},
     {0}};
 
-const struct command_set operator_commands = {commands, operator_open, operator_close};
+/* The same verbs for every noun. A noun that takes arguments can have none: "backup list" writes a file named list. */
+static const struct command_alias aliases[] = {
+    {"nodes list", "nodes"},
+    {"nodes drain", "drain"},
+    {"nodes remove", "remove"},
+    {"nodes restart", "restart"},
+    {"partitions list", "partitions"},
+    {"clock show", "clock"},
+    {"accounts list", "accounts"},
+    {"keys list", "keys"},
+    {"keys delete", "keys revoke"},
+    {"bots list", "bots"},
+    {"events show", "events"},
+    {"events set", "events route"},
+    {"events clear", "events stop"},
+    {"pipeline show", "pipeline"},
+    {"invitations list", "invitations"},
+    {"invitations create", "invitations make"},
+    {"invitations revoke", "invitations end"},
+    {"invitations delete", "invitations end"},
+    {"topics list", "topics"},
+    {"topics delete-schedule", "topics remove-schedule"},
+    {"topics delete-dead", "topics remove-dead"},
+    {"spaces list", "spaces"},
+    {"backups show", "backups"},
+    {"backups create", "backups make"},
+    {"backups restore", "restore"},
+    {"backups verify", "verify"},
+    {0},
+};
+
+const struct command_set operator_commands = {commands, operator_open, operator_close, aliases};

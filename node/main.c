@@ -9,8 +9,10 @@
 
 #include "actors/kind_check.h"
 #include "actors/versions.h"
+#include "node/cli/command_main.h"
 #include "node/commands.h"
 #include "node/core/config.h"
+#include "node/core/config_help.h"
 #include "node/core/format.h"
 #include "node/data/rejoin.h"
 #include "node/departure.h"
@@ -245,11 +247,17 @@ static int serve(int argc, char **argv)
     struct buf refused = {0}, warnings = {0}, text = {0};
     enum log_level level;
     if (command_wants_help(argv)) {
-        config_help(&text);
+        config_help_common(&text);
         return print(&text);
     }
     const struct config *config = &start.config;
     enum err err = config_parse_and_warn(&start.config, argc, argv, &refused, &warnings);
+    if (err != OK && command_wants_all_help(argv)) { /* on a valid line, it is the value of a setting */
+        buf_free(&refused);
+        buf_free(&warnings);
+        config_help_all(&text);
+        return print(&text);
+    }
     if (err != OK || config->example_config || config->check_config || config->print_config) {
         print_warnings(&warnings); /* otherwise they go to the log */
     }
@@ -285,9 +293,10 @@ static int serve(int argc, char **argv)
 }
 
 static const struct command commands[] = {
-    {"serve", "[--SETTING VALUE]...", "run a node; belfry serve --help lists the settings", .main = serve},
-    {"version", "", "print the release, the commit and the data format version", .main = version},
-    {"echo", "", "run an echo server, as a baseline for benchmarks", .main = echo_main},
+    {"serve", "[--SETTING VALUE]...", "run a node; belfry serve --help lists the settings", .main = serve,
+     .overview = "run a node, with its console at http://localhost:8080/"},
+    {"version", "", "print the release, the commit and the data format version", .main = version, .is_common = true},
+    {"echo", "", "run an echo server, as a baseline for benchmarks", .main = echo_main, .is_hidden = true},
     {"--version", "", NULL, .main = version},
     {"hash", "", NULL, .main = hasher_main},    /* the node starts this command, not people; */
     {"scripts", "", NULL, .main = runner_main}, /* and this one */

@@ -2,6 +2,7 @@
 
 #include "actors/services/known_usage.h"
 #include "actors/services/leaders.h"
+#include "node/base/quantity.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
@@ -18,17 +19,21 @@ static const struct {
                       [QUOTA_SPACE_FILE_MIB] = {"space-file-mib", OFF, 1 << 20},
                       [QUOTA_STORAGE_MIB] = {"storage-mib", OFF, 1 << 20}};
 
-static bool set_one(struct bytes word, struct quotas *out)
+static bool set_one(struct bytes word, struct quotas *out, struct buf *why)
 {
     struct bytes value = word, name = bytes_cut(&value, '=');
-    uint64_t number = INT64_MAX;
-    bool off = bytes_is(value, "off"), good = off || text_parse_u64(value, &number);
-    for (size_t i = 0; i < QUOTAS && good; i++) {
-        bool fits = off || number <= (uint64_t)(INT64_MAX / settings[i].unit);
-        if (fits && bytes_is(name, settings[i].name)) {
-            out->list[i] = off ? INT64_MAX : (int64_t)number * settings[i].unit;
-            return true;
+    uint64_t number = 0;
+    bool off = bytes_is(value, "off");
+    for (size_t i = 0; i < QUOTAS; i++) {
+        if (!bytes_is(name, settings[i].name)) {
+            continue;
         }
+        uint64_t max = (uint64_t)(INT64_MAX / settings[i].unit);
+        if (!off && !quantity_parse(value, quantity_unit_of(name), 0, max, &number, why)) {
+            return false;
+        }
+        out->list[i] = off ? INT64_MAX : (int64_t)number * settings[i].unit;
+        return true;
     }
     return false;
 }
@@ -42,7 +47,8 @@ bool quotas_parse(const char *text, struct quotas *out, struct buf *why)
     }
     while (!off && rest.len > 0) {
         struct bytes word = bytes_cut(&rest, ' ');
-        if (word.len > 0 && !set_one(word, out)) {
+        struct buf reason = {0};
+        if (word.len > 0 && !set_one(word, out, &reason)) {
             buf_printf(why, "'%.*s' is not valid: use off, or quotas such as", (int)word.len, (const char *)word.ptr);
             for (size_t i = 0; i < QUOTAS; i++) {
                 buf_printf(why, " %s=", settings[i].name);
@@ -52,6 +58,9 @@ bool quotas_parse(const char *text, struct quotas *out, struct buf *why)
                     buf_add_i64(why, settings[i].usual);
                 }
             }
+            buf_add_str(why, reason.len > 0 ? "; " : "");
+            buf_add_bytes(why, buf_bytes(&reason));
+            buf_free(&reason);
             return false;
         }
     }

@@ -18,6 +18,8 @@ static void test_settings(void **state)
     assert_int_equal(quotas.list[QUOTA_SPACE_FILE_MIB], INT64_MAX);
     assert_true(quotas_parse("space-file-mib=2", &quotas, &why));
     assert_int_equal(quotas.list[QUOTA_SPACE_FILE_MIB], 2 << 20);
+    assert_true(quotas_parse("storage-mib=0.5GiB", &quotas, &why));
+    assert_int_equal(quotas.list[QUOTA_STORAGE_MIB], 512 << 20);
     assert_true(quotas_parse("topics=7", &quotas, &why));
     assert_int_equal(quotas.list[QUOTA_TOPICS], 7);
     assert_true(quotas_parse("topics=off", &quotas, &why));

@@ -1,5 +1,6 @@
 #include "node/admin/logs_page.h"
 
+#include "node/base/quantity.h"
 #include "node/base/text.h"
 #include "node/base/when.h"
 #include "node/codec/field.h"
@@ -26,22 +27,16 @@ const struct field logs_in_fields[] = {
 /* A date, or how long ago: 90s, 15m, 1h, 7d. */
 static bool read_when(struct bytes text, int64_t now_ms, int64_t *out_ms)
 {
-    static const struct {
-        char unit;
-        uint64_t ms;
-    } units[] = {{'s', 1000}, {'m', 60 * 1000}, {'h', 3600 * 1000}, {'d', 24 * 3600 * 1000}};
-    uint64_t count;
+    uint64_t ago_ms = 0;
     if (when_parse(text, out_ms) || when_parse_day(text, out_ms)) {
         return true;
     }
-    for (size_t i = 0; i < ARRAY_LEN(units) && text.len > 1 && text.len < 9; i++) {
-        if (text.ptr[text.len - 1] == units[i].unit && text_parse_u64(bytes_of(text.ptr, text.len - 1), &count)) {
-            *out_ms = now_ms - (int64_t)(count * units[i].ms);
-            *out_ms = *out_ms < 0 ? 0 : *out_ms;
-            return true;
-        }
+    bool lacks_unit = text_parse_u64(text, &ago_ms);
+    if (lacks_unit || !quantity_parse(text, QUANTITY_MS, 0, INT64_MAX, &ago_ms, NULL)) {
+        return false;
     }
-    return false;
+    *out_ms = (int64_t)ago_ms > now_ms ? 0 : now_ms - (int64_t)ago_ms;
+    return true;
 }
 
 static int refuse(struct page_out *out, const char *name, const char *code, const char *detail)

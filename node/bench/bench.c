@@ -36,6 +36,17 @@ static bool read_number(const char *text, const char *name, unsigned max, unsign
     return true;
 }
 
+static bool read_seconds(const char *text, unsigned max, unsigned *value)
+{
+    uint64_t seconds = *value;
+    if (text != NULL && !quantity_parse(bytes_str(text), QUANTITY_S, 1, max, &seconds, NULL)) {
+        (void)fprintf(stderr, "belfry: --seconds must be 1 to %u whole seconds, like 30 or 5m, not '%s'\n", max, text);
+        return false;
+    }
+    *value = (unsigned)seconds;
+    return true;
+}
+
 static bool read_targets(const char *urls, struct bench_plan *plan)
 {
     if (urls == NULL) {
@@ -73,7 +84,7 @@ static bool read_plan(const struct line *line, struct bench_plan *plan)
     plan->connections = CONNECTIONS_DEFAULT;
     plan->threads = (config_cores() + 1) / 2;
     if (!read_targets(options[OPTION_URLS], plan) ||
-        !read_number(options[OPTION_SECONDS], "--seconds", is_ab ? AB_SECONDS_MAX : SECONDS_MAX, &plan->seconds) ||
+        !read_seconds(options[OPTION_SECONDS], is_ab ? AB_SECONDS_MAX : SECONDS_MAX, &plan->seconds) ||
         !read_number(options[OPTION_CONNECTIONS], "--connections", CONNECTIONS_MAX, &plan->connections) ||
         !read_number(options[OPTION_RATE], "--rate", RATE_MAX, &plan->rate) ||
         !read_number(options[OPTION_THREADS], "--threads", THREADS_MAX, &plan->threads)) {

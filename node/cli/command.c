@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "node/base/typo.h"
+
 /* value: what follows the name; NULL: nothing, it is a switch. setting: the variable of the environment that stands in
  * for it. */
 static const struct {
@@ -31,7 +33,8 @@ static const struct {
     [OPTION_MAX] = {"--max", "N", NULL, "maximum number of messages"},
     [OPTION_UNIQUE_ID] = {"--unique-id", "ID", NULL, "store nothing while a message with this id is unfinished"},
     [OPTION_FAIL] = {"--fail", "REASON", NULL, "make the messages dead letters, and do not acknowledge them"},
-    [OPTION_RELEASE] = {"--release", "MS", NULL, "return the messages after this delay, without using an attempt"},
+    [OPTION_RELEASE] = {"--release", "MS", NULL,
+                        "return the messages after this delay, like 500 or 5m, without using an attempt"},
     [OPTION_ERASE] = {"--erase", NULL, NULL, "erase all messages, delayed ones and dead letters too"},
     [OPTION_SIGNING] = {"--signing", NULL, NULL,
                         "also create an access key id and a secret access key, for SQS clients"},
@@ -60,7 +63,7 @@ static const struct {
     [OPTION_SQS_PORT] = {"--sqs-port", "PORT", NULL, "also serve the SQS API, on this port and the following ones"},
     [OPTION_DETACH] = {"--detach", NULL, NULL, "exit when the nodes are ready, and leave them running"},
     [OPTION_URLS] = {"--url", "URL[,URL]...", NULL, "the nodes to load; the connections are spread over them"},
-    [OPTION_SECONDS] = {"--seconds", "N", NULL, "duration of the load; default: 10"},
+    [OPTION_SECONDS] = {"--seconds", "N", NULL, "duration of the load, like 30 or 5m; default: 10"},
     [OPTION_CONNECTIONS] = {"--connections", "N", NULL, "connections, each with one request in flight; default: 64"},
     [OPTION_RATE] = {"--rate", "N", NULL, "operations per second; default: as many as the nodes complete"},
     [OPTION_THREADS] = {"--threads", "N", NULL, "client threads; default: half of this machine's cores"},
@@ -71,39 +74,7 @@ static const struct {
                    "print a shell command that runs the load with ab, and then removes its account"},
 };
 
-#define COMMON (WITH(DATA) | WITH(URL) | WITH(TOKEN_FILE) | WITH(CA_FILE) | WITH(FORM))
-
-/* ---- help ---- */
-
-/* Lists the commands whose name begins so. */
-static void print_list(const struct command *command, const char *name)
-{
-    for (; command->name != NULL; command++) {
-        if (command->heading != NULL && name[0] == 0) {
-            (void)printf("\n%s:\n", command->heading);
-        }
-        if (command->summary != NULL && strncmp(command->name, name, strlen(name)) == 0) {
-            int len = printf("  %s%s%s", command->name, command->words[0] == 0 ? "" : " ", command->words);
-            (void)printf("%*s%s\n", len < 38 ? 40 - len : 2, "", command->summary);
-        }
-    }
-}
-
-static void print_commands(const struct command *own, const struct command_set *set)
-{
-    (void)puts(
-        "usage: belfry COMMAND\n\n"
-        "belfry serve runs a node, with its console at http://localhost:8080/. Other commands connect to a local node "
-        "by\n"
-        "its data directory (--data DIR, default ./belfry-data), or to a remote node by its address (--url URL).\n");
-    print_list(own, "");
-    print_list(set->commands, "");
-    (void)puts("\n"
-               "belfry COMMAND --help shows details and an example; belfry help shows them for all commands.\n"
-               "Exit status: 0 success, 1 rejected or not found, 2 usage error, 3 node unreachable, 4 not signed in.");
-}
-
-static void print_options(uint64_t which)
+void command_print_options(uint64_t which)
 {
     for (unsigned i = 0; i < OPTIONS; i++) {
         if ((which >> i & 1) != 0) {
@@ -112,31 +83,6 @@ static void print_options(uint64_t which)
             (void)printf("%*s%s%s%s\n", len < 22 ? 24 - len : 2, "", options[i].text, setting == NULL ? "" : "; also ",
                          setting == NULL ? "" : setting);
         }
-    }
-}
-
-static void print_command(const struct command *command, uint64_t shown)
-{
-    shown &= command->options;
-    (void)printf("usage: belfry %s%s%s%s\n", command->name, command->words[0] == 0 ? "" : " ", command->words,
-                 command->options == 0 ? "" : " [OPTION]...");
-    (void)printf("  %s%s\n", command->summary, command->more == NULL ? "" : ".");
-    if (command->more != NULL) {
-        (void)printf("  %s\n", command->more);
-    }
-    (void)fputs(shown == 0 ? "" : "\noptions:\n", stdout);
-    print_options(shown);
-    (void)printf("\nexample:\n  belfry %s\n", command->example);
-}
-
-/* All at once, for the manual page. The options that most commands have are explained once. */
-static void print_everything(const struct command *command)
-{
-    (void)puts("\nOptions of the commands that connect to a node:");
-    print_options(COMMON);
-    for (; command->name != NULL; command++) {
-        (void)putchar('\n');
-        print_command(command, ~COMMON);
     }
 }
 
@@ -155,6 +101,14 @@ bool command_wants_help(char **argv)
     return *argv != NULL;
 }
 
+bool command_wants_all_help(char **argv)
+{
+    while (*argv != NULL && strcmp(*argv, "--help-all") != 0) {
+        argv++;
+    }
+    return *argv != NULL;
+}
+
 /* How many words the command needs, and how many it takes: with dots behind the last one, as many as there is room. */
 static void count_words(const char *words, unsigned *out_least, unsigned *out_most)
 {
@@ -167,6 +121,43 @@ static void count_words(const char *words, unsigned *out_least, unsigned *out_mo
     *out_most = more ? COMMAND_WORDS : *out_most;
 }
 
+static struct bytes without_dashes(struct bytes name)
+{
+    while (name.len > 0 && name.ptr[0] == '-') {
+        name = bytes_of(name.ptr + 1, name.len - 1);
+    }
+    return name;
+}
+
+/* Returns the option of this command that a mistyped one probably means, or NULL. */
+static const char *nearest_option(const struct command *command, struct bytes typed)
+{
+    static const char *const formats[] = {"json", "output", "format"};
+    struct typo typo = {.typed = without_dashes(typed)};
+    const char *found = typo_consider(&typo, BYTES_LIT("help")) ? "--help" : NULL;
+    for (unsigned i = 0; i < OPTIONS; i++) {
+        if ((command->options >> i & 1) != 0 && typo_consider(&typo, without_dashes(bytes_str(options[i].name)))) {
+            found = options[i].name;
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(formats); i++) {
+        if ((command->options & WITH(FORM)) != 0 && typo_consider(&typo, bytes_str(formats[i]))) {
+            found = "-o json";
+        }
+    }
+    return found;
+}
+
+static void refuse_option(const struct command *command, struct bytes typed)
+{
+    const char *nearest = nearest_option(command, typed);
+    (void)fprintf(stderr, "belfry: %s has no option %.*s", command->name, (int)typed.len, (const char *)typed.ptr);
+    if (nearest != NULL) {
+        (void)fprintf(stderr, "; did you mean %s?", nearest);
+    }
+    (void)fputc('\n', stderr);
+}
+
 /* Reads the option at argv[*at], and its value. Returns false, and says why, if it is none of the command's. */
 static bool read_option(struct line *line, char **argv, int *at)
 {
@@ -177,7 +168,7 @@ static bool read_option(struct line *line, char **argv, int *at)
         i++;
     }
     if (i == OPTIONS) {
-        (void)fprintf(stderr, "belfry: %s has no option %.*s\n", line->command->name, (int)len, text);
+        refuse_option(line->command, bytes_of(text, len));
         return false;
     }
     line->options[i] = options[i].value == NULL ? "" : equals != NULL ? equals + 1 : argv[++*at];
@@ -193,6 +184,19 @@ static bool is_number(const char *text)
     return text == NULL || (text[0] != 0 && strspn(text, "0123456789") == strlen(text));
 }
 
+bool command_quantity(struct bytes name, const char *text, enum quantity_unit unit, uint64_t min, uint64_t max,
+                      uint64_t *out)
+{
+    struct buf why = {0};
+    bool is_valid = quantity_parse(bytes_str(text), unit, min, max, out, &why);
+    if (!is_valid) {
+        (void)fprintf(stderr, "belfry: %.*s: %.*s\n", (int)name.len, (const char *)name.ptr, (int)why.len,
+                      (const char *)why.ptr);
+    }
+    buf_free(&why);
+    return is_valid;
+}
+
 static bool check_values(struct line *line)
 {
     const char *form = line->options[OPTION_FORM];
@@ -205,51 +209,9 @@ static bool check_values(struct line *line)
         (void)fputs("belfry: --limit and --max need a number\n", stderr);
         return false;
     }
-    if (!is_number(line->options[OPTION_RELEASE])) {
-        (void)fputs("belfry: --release needs a number of milliseconds\n", stderr);
-        return false;
-    }
-    return true;
-}
-
-/* Whether there are commands like "accounts show" to the command "accounts". */
-static bool has_others(const struct command *table, const char *name)
-{
-    size_t len = strlen(name);
-    while (table->name != NULL && !(strncmp(table->name, name, len) == 0 && table->name[len] == ' ')) {
-        table++;
-    }
-    return table->name != NULL;
-}
-
-/* Reads the arguments behind the command's name. */
-static bool read_line(struct line *line, const struct command *table, char **argv)
-{
-    unsigned least, most;
-    count_words(line->command->words, &least, &most);
-    bool only_words = false; /* behind -- */
-    for (int at = 0; argv[at] != NULL; at++) {
-        if (!only_words && strcmp(argv[at], "--") == 0) {
-            only_words = true;
-        } else if (!only_words && argv[at][0] == '-' && argv[at][1] != 0) {
-            if (!read_option(line, argv, &at)) {
-                return false;
-            }
-        } else if (line->words_len == most) {
-            bool other = most == 0 && has_others(table, line->command->name);
-            (void)fprintf(stderr,
-                          other ? "belfry: unknown command '%s %s'\n" : "belfry: %s: unexpected argument '%s'\n",
-                          line->command->name, argv[at]);
-            return false;
-        } else {
-            line->words[line->words_len++] = argv[at];
-        }
-    }
-    if (line->words_len < least) {
-        (void)fprintf(stderr, "belfry: %s needs %s\n", line->command->name, line->command->words);
-        return false;
-    }
-    return check_values(line);
+    const char *release = line->options[OPTION_RELEASE];
+    return release == NULL ||
+           command_quantity(BYTES_LIT("--release"), release, QUANTITY_MS, 0, INT64_MAX, &line->release_ms);
 }
 
 static void take_environment(struct line *line)
@@ -263,69 +225,34 @@ static void take_environment(struct line *line)
     }
 }
 
-static int run(const struct command *command, const struct command_set *set, char **argv)
+enum command_parsed command_parse(struct line *line, char **argv, const char **out_extra)
 {
-    struct line line = {.command = command};
     if (command_wants_help(argv)) {
-        char group[64];
-        (void)snprintf(group, sizeof group, "%s ", command->name);
-        print_command(command, ~UINT64_C(0));
-        (void)putchar('\n');
-        print_list(set->commands, group);
-        return END_GOOD;
+        return COMMAND_HELP;
     }
-    if (!read_line(&line, set->commands, argv)) {
-        (void)fprintf(stderr, "see belfry %s --help\n", command->name);
-        return END_USAGE;
-    }
-    take_environment(&line);
-    if ((command->options & WITH(URL)) == 0) {
-        return command->run(&line);
-    }
-    int end = set->open(&line);
-    end = end == END_GOOD ? command->run(&line) : end;
-    set->close(&line);
-    return end;
-}
-
-/* The command whose name has most words in common with the arguments. */
-static const struct command *find(const struct command *table, int argc, char **argv, int *out_words)
-{
-    const struct command *found = NULL;
-    for (; table->name != NULL; table++) {
-        const char *space = strchr(table->name, ' ');
-        size_t first = space == NULL ? strlen(table->name) : (size_t)(space - table->name);
-        bool same = argc > 0 && strlen(argv[0]) == first && memcmp(argv[0], table->name, first) == 0;
-        if (same && (space == NULL ? found == NULL : argc > 1 && strcmp(argv[1], space + 1) == 0)) {
-            found = table;
-            *out_words = space == NULL ? 1 : 2;
+    unsigned least, most;
+    count_words(line->command->words, &least, &most);
+    bool only_words = false; /* behind -- */
+    for (int at = 0; argv[at] != NULL; at++) {
+        if (!only_words && strcmp(argv[at], "--") == 0) {
+            only_words = true;
+        } else if (!only_words && strcmp(argv[at], "--help-all") == 0) {
+            return COMMAND_HELP;
+        } else if (!only_words && argv[at][0] == '-' && argv[at][1] != 0) {
+            if (!read_option(line, argv, &at)) {
+                return COMMAND_INVALID;
+            }
+        } else if (line->words_len == most) {
+            *out_extra = argv[at];
+            return COMMAND_EXTRA_WORD;
+        } else {
+            line->words[line->words_len++] = argv[at];
         }
     }
-    return found;
-}
-
-int command_main(const struct command *own, const struct command_set *set, int argc, char **argv)
-{
-    int words = 0;
-    const struct command *command = find(own, argc, argv, &words);
-    command = command == NULL ? find(set->commands, argc, argv, &words) : command;
-    if (command != NULL && command->main != NULL) {
-        return command->main(argc - words, argv + words);
+    if (line->words_len < least) {
+        (void)fprintf(stderr, "belfry: %s needs %s\n", line->command->name, line->command->words);
+        return COMMAND_INVALID;
     }
-    if (command != NULL) {
-        return run(command, set, argv + words);
-    }
-    if (argc > 0 && (is_help(argv[0]) || strcmp(argv[0], "help") == 0)) {
-        print_commands(own, set);
-        if (!is_help(argv[0])) {
-            print_everything(set->commands);
-        }
-        return END_GOOD;
-    }
-    if (argc == 0) {
-        (void)fputs("usage: belfry COMMAND; belfry --help lists them\n", stderr);
-    } else {
-        (void)fprintf(stderr, "belfry: unknown command '%s'; belfry --help lists the commands\n", argv[0]);
-    }
-    return END_USAGE;
+    take_environment(line);
+    return check_values(line) ? COMMAND_VALID : COMMAND_INVALID;
 }

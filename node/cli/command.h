@@ -4,6 +4,7 @@
 #define BELFRY_COMMAND_H
 
 #include "node/base/bytes.h"
+#include "node/base/quantity.h"
 
 enum { COMMAND_WORDS = 32 };
 
@@ -79,6 +80,7 @@ struct line {
     unsigned words_len;
     const char *options[OPTIONS];   /* "" for a switch that is there; NULL: not there */
     bool json;                      /* -o json */
+    uint64_t release_ms;            /* --release */
     struct operator_client *client; /* commands that take --url: the way to a node; see node/cli/operator.h */
 };
 
@@ -96,6 +98,15 @@ struct command {
     const char *heading;                   /* in the list of all commands, before this one */
     const char *question;                  /* asked before, on a terminal */
     const char *done, *missing, *conflict; /* what to say then, after a 404, and after a 409 */
+    bool creates_only;                     /* its request has If-None-Match: *, and `conflict` explains a 412 */
+    /* belfry --help shows each noun once, as its first row says. By default it only names the noun. */
+    bool is_common;       /* a line with the summary */
+    bool is_hidden;       /* nothing; it is not suggested either */
+    const char *overview; /* a line with this text, which covers all commands of the noun */
+};
+
+struct command_alias {
+    const char *name, *command; /* NULL ends the table */
 };
 
 /* Commands for operators. open readies the way to a node, for those that take --url. Returns the exit status. */
@@ -103,11 +114,26 @@ struct command_set {
     const struct command *commands;
     int (*open)(struct line *line);
     void (*close)(struct line *line);
+    const struct command_alias *aliases;
+};
+
+enum command_parsed {
+    COMMAND_VALID,
+    COMMAND_HELP,       /* the arguments request the help */
+    COMMAND_EXTRA_WORD, /* *out_extra is a word too many */
+    COMMAND_INVALID     /* the reason is on stderr */
 };
 
 /* Whether the arguments have --help or -h. */
 bool command_wants_help(char **argv);
-/* Runs the command that the arguments name: one of `own`, or of the set. Returns the exit status. */
-int command_main(const struct command *own, const struct command_set *set, int argc, char **argv);
+/* Whether they have --help-all. */
+bool command_wants_all_help(char **argv);
+/* Fills the line from the arguments after the name of line->command, and from the environment. */
+enum command_parsed command_parse(struct line *line, char **argv, const char **out_extra);
+/* Converts the value of an option or setting as quantity_parse does, and prints the reason of a failure. */
+bool command_quantity(struct bytes name, const char *text, enum quantity_unit unit, uint64_t min, uint64_t max,
+                      uint64_t *out) MUST_USE;
+/* Prints a line of help for each option: WITH(...) of each. */
+void command_print_options(uint64_t which);
 
 #endif

@@ -73,7 +73,7 @@ int operator_answer(const struct line *line, int status, struct buf *body, const
         print_body(line, body);
     } else if (status == 404 && missing != NULL) {
         (void)fprintf(stderr, "belfry: %s\n", missing);
-    } else if (status == 409 && line->command->conflict != NULL) {
+    } else if (status == (line->command->creates_only ? 412 : 409) && line->command->conflict != NULL) {
         (void)fprintf(stderr, "belfry: %s\n", line->command->conflict);
     } else if (status != 0) {
         print_problem(line, status, body);

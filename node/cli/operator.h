@@ -15,6 +15,7 @@ struct client_request {
     const char *method, *path;
     struct bytes body; /* JSON, or none */
     const char *token; /* NULL: none */
+    bool creates_only; /* If-None-Match: * */
 };
 
 /* Readies the way to the node that the line's options name. Nothing is sent yet. */

@@ -96,6 +96,10 @@ int client_send(struct operator_client *client, const struct client_request *req
     char detail[CURL_ERROR_SIZE] = "";
     long status = 0;
     struct curl_slist *lines = headers_of(request->body, request->token);
+    if (request->creates_only) {
+        lines = curl_slist_append(lines, "If-None-Match: *");
+        CHECK(lines != NULL);
+    }
     buf_printf(&url, "%s%s", client->url[0] == 0 ? "http://127.0.0.1" : client->url, request->path);
     buf_add_char(&url, 0);
     transfer_prepare_request(handle, &(struct transfer_request){.method = request->method,
@@ -201,7 +205,8 @@ static const char *token_of(struct line *line, bool anew)
 static int ask(struct line *line, const char *method, const char *path, struct bytes body, struct buf *out, char *why,
                size_t why_cap)
 {
-    struct client_request request = {method, path, body, token_of(line, false)};
+    struct client_request request = {method, path, body, token_of(line, false),
+                                     line->command != NULL && line->command->creates_only};
     size_t before = out->len;
     int status = client_send(line->client, &request, out, why, why_cap);
     if (status == 401 && request.token != NULL && (request.token = token_of(line, true)) != NULL) {

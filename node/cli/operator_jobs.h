@@ -4,7 +4,8 @@
 
 #include "node/cli/command.h"
 
-/* Sends the line's NAME=VALUE words to the command's path, with its method. Without any, it sends a GET. */
+/* Sends the line's NAME=VALUE words to the command's path, with its method. Without any, it sends a GET, unless the
+ * command only creates. */
 int operator_set(struct line *line);
 int operator_delayed(struct line *line);
 

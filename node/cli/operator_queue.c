@@ -97,7 +97,7 @@ static const char *add_verdict(const struct line *line, struct buf *body)
         return "fail";
     }
     if (line->options[OPTION_RELEASE] != NULL) {
-        json_out_raw(body, "delay_ms", bytes_str(line->options[OPTION_RELEASE]));
+        json_out_int(body, "delay_ms", (int64_t)line->release_ms);
         return "release";
     }
     return "ack";

@@ -13,8 +13,10 @@
 #include "node/base/log.h"
 #include "node/base/log_mask.h"
 #include "node/base/net_address.h"
+#include "node/base/quantity.h"
 #include "node/base/text.h"
 #include "node/base/text_file.h"
+#include "node/base/typo.h"
 #include "node/base/url_secrets.h"
 #include "node/core/config_list.h"
 #include "node/core/config_text.h"
@@ -26,7 +28,7 @@
 #include "node/outbound/directory.h"
 #include "node/outbound/smtp.h"
 
-enum { REASON_BYTES = 4096, FILE_BYTES = 16 << 20, TYPO_DISTANCE = 2 };
+enum { REASON_BYTES = 4096, FILE_BYTES = 16 << 20 };
 
 enum flag_type { FLAG_TEXT, FLAG_NUMBER, FLAG_LIST, FLAG_SWITCH };
 
@@ -64,9 +66,9 @@ struct flag {
 static const struct flag flags[] = {
     TEXT("data", data, "./belfry-data", "DIR: the node's data directory"),
     {"listen", FLAG_LIST, offsetof(struct config, listen), CONFIG_LISTEN, 0, 0, 0, "127.0.0.1:8080",
-     "ADDR:PORT[,host=NAME[,cert=FILE[,key=FILE]]][,facade=NAME][,limits=POLICIES][,tls=off][,redirect[=URL]]"
-     "[,url=URL] HTTP address for clients; may be repeated; localhost means 127.0.0.1 and ::1; url= announces it to "
-     "client libraries",
+     "ADDR:PORT[,OPTION]... HTTP address for clients; may be repeated; localhost means 127.0.0.1 and ::1. Options: "
+     "host=NAME[,cert=FILE[,key=FILE]], limits=POLICIES, tls=off, redirect[=URL], url=URL to announce it to client "
+     "libraries, facade=NAME to serve another product's API",
      config_listen_is_good},
     CHECKED("admin-listen", admin_listen, "",
             "ADDR:PORT[,limits=POLICIES][,tls=off] address for operators: administrator permissions and /metrics are "
@@ -292,7 +294,8 @@ static const struct flag flags[] = {
     NUMBER("refresh-grace-s", refresh_grace_s, LIMIT_EXCHANGE_MS / 1000, LIMIT_SESSION_MS / 1000, 300,
            "an exchanged refresh token still works for this long, unless its successor was exchanged too; later reuse "
            "ends the session"),
-    NUMBER("backup-every-s", backup_every_s, 0, 31536000, 0, "seconds between backups; 0: only on request"),
+    NUMBER("backup-every-s", backup_every_s, 0, 31536000, 0,
+           "time between backups, like 3600 or 1d; 0: only on request"),
     NUMBER("backup-keep", backup_keep, 1, 100000, 7, "number of backups to keep; older ones are deleted"),
     NUMBER("verify-backups", verify_backups, 0, 100000, 0,
            "restore and verify one in this many backups as a drill; 0: none"),
@@ -355,16 +358,11 @@ static void add_place(const struct config *config, unsigned said, const char *na
 /* Returns the setting that a mistyped name probably means, or NULL. */
 static const struct flag *find_similar(struct bytes name)
 {
-    const struct flag *best = NULL;
-    size_t least = TYPO_DISTANCE + 1;
+    struct typo typo = {.typed = name};
     for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
-        size_t distance = config_name_distance(name, flags[i].name);
-        if (distance < least && 2 * distance < strlen(flags[i].name)) {
-            best = &flags[i];
-            least = distance;
-        }
+        (void)typo_consider(&typo, bytes_str(flags[i].name));
     }
-    return best;
+    return find(typo.nearest);
 }
 
 /* Ends the line about a name that is not a setting, with a suggestion that is spelled as its place needs it. */
@@ -372,14 +370,15 @@ static void add_unknown(const struct reading *in, struct bytes name, struct buf 
 {
     const struct flag *similar = find_similar(name);
     if (similar == NULL) {
-        buf_add_lit(out, "; belfry serve --help lists them\n");
+        buf_add_lit(out, "; belfry serve --help-all lists them\n");
         return;
     }
+    const char *meant = similar->successor != NULL ? similar->successor : similar->name;
     buf_add_lit(out, "; did you mean ");
     if (in->said >= SAID_LINE) {
-        buf_add_str(out, similar->name);
+        buf_add_str(out, meant);
     } else {
-        add_place(in->config, in->said, similar->name, out);
+        add_place(in->config, in->said, meant, out);
     }
     buf_add_lit(out, "?\n");
 }
@@ -408,6 +407,13 @@ void config_refuse(const struct config *config, struct buf *refused, const char 
     url_hide_secrets(refused, from);
 }
 
+/* A setting whose name ends with a unit, such as -ms or -mib, also takes values with units. */
+static bool read_number(const struct flag *flag, const char *value, uint64_t *out, struct buf *why)
+{
+    return quantity_parse(bytes_str(value), quantity_unit_of(bytes_str(flag->name)), (uint64_t)flag->min,
+                          (uint64_t)flag->max, out, why);
+}
+
 static bool is_good(const struct flag *flag, const char *value, struct buf *why)
 {
     uint64_t number;
@@ -415,10 +421,7 @@ static bool is_good(const struct flag *flag, const char *value, struct buf *why)
     case FLAG_SWITCH:
         buf_printf(why, "'%s' is not true or false", value);
         return strcmp(value, "true") == 0 || strcmp(value, "false") == 0;
-    case FLAG_NUMBER:
-        buf_printf(why, "'%s' is not a number from %lld to %lld", value, (long long)flag->min, (long long)flag->max);
-        return text_parse_u64(bytes_str(value), &number) && number >= (uint64_t)flag->min &&
-               number <= (uint64_t)flag->max;
+    case FLAG_NUMBER: return read_number(flag, value, &number, why);
     case FLAG_TEXT:
     case FLAG_LIST: break;
     }
@@ -439,7 +442,7 @@ static void take(struct reading *in, const struct flag *flag, const char *value)
         return;
     }
     if (flag->type == FLAG_NUMBER) {
-        CHECK(text_parse_u64(bytes_str(value), &number));
+        CHECK(read_number(flag, value, &number, NULL));
         *(int64_t *)member(config, flag) = (int64_t)number;
         return;
     }
@@ -973,22 +976,12 @@ void config_example(struct buf *out)
     }
 }
 
-void config_help(struct buf *out)
+bool config_describe(size_t i, struct config_description *out)
 {
-    buf_add_str(out, "usage: belfry serve [--SETTING VALUE]...\n\n");
-    for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
-        buf_printf(out, "  --%-22s %s", flags[i].name, flags[i].help);
-        if (flags[i].type == FLAG_NUMBER && flags[i].number != 0) {
-            buf_printf(out, " (%lld)", (long long)flags[i].number);
-        } else if (flags[i].text != NULL && flags[i].text[0] != 0) {
-            buf_printf(out, " (%s)", flags[i].text);
-        }
-        buf_add_str(out, is_live(&flags[i]) ? " *\n" : "\n");
+    if (i >= ARRAY_LEN(flags)) {
+        return false;
     }
-    buf_add_str(out,
-                "\n"
-                "Defaults are in parentheses. Each setting can also be set in the environment (--log-level is "
-                "BELFRY_LOG_LEVEL), or\n"
-                "in the --config file (log-level = warn). Flags override the environment, which overrides the file.\n"
-                "*: reloaded from the file on SIGHUP. The others need a restart.\n");
+    const struct flag *flag = &flags[i];
+    *out = (struct config_description){flag->name, flag->help, flag->text, flag->number, is_live(flag)};
+    return true;
 }

@@ -95,7 +95,6 @@ unsigned config_listen_first(const struct config *config, unsigned i);
  * which, and why. */
 bool config_load_tls(const struct config *config, struct ssl_ctx_st **out, char *why, size_t why_cap) MUST_USE;
 void config_print(const struct config *config, struct buf *out);
-void config_help(struct buf *out);
 /* A file for --config that explains every setting and changes none. */
 void config_example(struct buf *out);
 

@@ -1,12 +1,9 @@
-/* Reads and writes the values of a config file, and recognises mistyped names. */
+/* Reads and writes the values of a config file, and recognises variables that are not settings. */
 #include "node/core/config_text.h"
 
 #include <ctype.h>
-#include <sys/param.h>
 
 #include "node/base/text.h"
-
-enum { NAME_BYTES = 64 };
 
 /* ---- values ---- */
 
@@ -82,30 +79,6 @@ const char *config_value_warning(struct bytes value)
 }
 
 /* ---- names ---- */
-
-static int fold(uint8_t c)
-{
-    return c == '_' ? '-' : tolower(c);
-}
-
-size_t config_name_distance(struct bytes typed, const char *name)
-{
-    size_t len = strlen(name), row[NAME_BYTES];
-    CHECK(len < NAME_BYTES);
-    for (size_t n = 0; n <= len; n++) {
-        row[n] = n;
-    }
-    for (size_t t = 0; t < typed.len; t++) {
-        size_t diagonal = row[0]++;
-        for (size_t n = 1; n <= len; n++) {
-            size_t replaced = diagonal + (fold(typed.ptr[t]) != fold((uint8_t)name[n - 1]));
-            size_t inserted = MIN(row[n], row[n - 1]) + 1;
-            diagonal = row[n];
-            row[n] = MIN(replaced, inserted);
-        }
-    }
-    return row[len];
-}
 
 static const uint8_t *find_word(struct bytes text, const char *word)
 {

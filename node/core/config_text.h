@@ -1,4 +1,4 @@
-/* The spelling of settings: comments and quotation marks in a config file, stray characters, and mistyped names. */
+/* The spelling of settings: comments and quotation marks in a config file, stray characters, and other variables. */
 #ifndef BELFRY_CORE_CONFIG_TEXT_H
 #define BELFRY_CORE_CONFIG_TEXT_H
 
@@ -17,9 +17,6 @@ void config_value_write(struct bytes value, bool keeps_hash, struct buf *out);
 /* Returns a warning about characters in a value that were probably not meant, or NULL. */
 const char *config_value_warning(struct bytes value);
 
-/* The number of characters to insert, delete or replace to get from one name to the other (Levenshtein distance). Case
- * is ignored, and _ equals -. */
-size_t config_name_distance(struct bytes typed, const char *name);
 /* Whether a BELFRY_ variable that is not a setting has another purpose: belfry's commands and tools read it, or
  * Kubernetes sets it for a service whose name begins with "belfry". */
 bool config_variable_is_foreign(struct bytes name, struct bytes value);

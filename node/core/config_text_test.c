@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "node/core/config.h"
+#include "node/core/config_list.h"
 #include "tests/support/test.h"
 
 enum { WORD_BYTES = 256 };
@@ -120,21 +121,15 @@ static void check_setting(const char *name, struct bytes help)
 
 static void test_every_setting_works_by_flag_file_and_environment(void **state)
 {
-    struct buf help = {0};
-    unsigned settings = 0;
+    struct config_description setting;
+    size_t settings = 0;
     (void)state;
-    config_help(&help);
-    for (struct bytes rest = buf_bytes(&help); rest.len > 0;) {
-        struct bytes line = bytes_trim(bytes_cut(&rest, '\n')), flag = bytes_cut(&line, ' ');
-        char name[WORD_BYTES];
-        if (bytes_start_with(flag, BYTES_LIT("--")) && !bytes_is(flag, "--config")) {
-            (void)snprintf(name, sizeof name, "%.*s", (int)flag.len - 2, (const char *)flag.ptr + 2);
-            check_setting(name, line);
-            settings++;
+    for (; config_describe(settings, &setting); settings++) {
+        if (strcmp(setting.name, "config") != 0) {
+            check_setting(setting.name, bytes_str(setting.help));
         }
     }
     assert_true(settings >= 80);
-    buf_free(&help);
 
     assert_int_equal(parse_file(BYTES_LIT("config = other\n")), ERR_BAD_REQUEST);
     expect_lines(&refused, "conf:1: a config file cannot name another one");
@@ -236,7 +231,8 @@ static void test_variables_that_are_ignored_or_look_wrong_get_a_warning(void **s
         {"BELFRY_SIGN_UP", "closed", "BELFRY_SIGN_UP is not a setting and is ignored; did you mean BELFRY_SIGNUP?\n"},
         {"belfry_signup", "closed", "did you mean BELFRY_SIGNUP?"},
         {"BELFRY_LOG-LEVEL", "warn", "did you mean BELFRY_LOG_LEVEL?"},
-        {"BELFRY_SMTP_PASSWORD", "x", "BELFRY_SMTP_PASSWORD is not a setting and is ignored; belfry serve --help"},
+        {"BELFRY_SMTP_PASSWORD", "x", "did you mean BELFRY_SMTP_PASSWORD_FILE?"},
+        {"BELFRY_COLOUR", "x", "BELFRY_COLOUR is not a setting and is ignored; belfry serve --help-all"},
         {"BELFRY_", "x", "BELFRY_ is not a setting"},
         {"BELFRY_HTTP_PORT", "80", "BELFRY_HTTP_PORT is not a setting"},
         {"BELFRY_DATA", "db\r", "BELFRY_DATA: the value begins or ends with a space, line end"},
@@ -259,7 +255,6 @@ static void test_variables_that_are_ignored_or_look_wrong_get_a_warning(void **s
 static void test_a_mistyped_name_gets_a_suggestion(void **state)
 {
     (void)state;
-    assert_int_equal(config_name_distance(BYTES_LIT("Kit_ten"), "sit-ting"), 3);
     assert_int_equal(parse_file(BYTES_LIT("Log_Level = warn")), ERR_BAD_REQUEST);
     expect_lines(&refused, "conf:1: 'Log_Level' is not a setting; did you mean log-level?\n");
     assert_int_equal(parse_words(1, (char *[]){"--partition=2"}), ERR_BAD_REQUEST);

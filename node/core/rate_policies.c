@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "node/base/quantity.h"
 #include "node/base/text.h"
 
 enum { QUOTA_MAX = 1000000000, WINDOW_S_MAX = 86400 };
@@ -20,13 +21,13 @@ static void set(struct rate_policy *policy, const char *name, uint64_t quota, ui
     policy->headers_len = (unsigned)len;
 }
 
-static bool set_one(struct bytes word, struct rate_policies *policies)
+static bool set_one(struct bytes word, struct rate_policies *policies, struct buf *why)
 {
     struct bytes seconds = word, name = bytes_cut(&seconds, '='), quota = bytes_cut(&seconds, '/');
     uint64_t q = 0, s = 0;
     bool off = bytes_is(quota, "off") && seconds.ptr == NULL;
-    bool good = off || (text_parse_u64(quota, &q) && text_parse_u64(seconds, &s) && q > 0 && q <= QUOTA_MAX && s > 0 &&
-                        s <= WINDOW_S_MAX);
+    bool good = off || (text_parse_u64(quota, &q) && q > 0 && q <= QUOTA_MAX && seconds.len > 0 &&
+                        quantity_parse(seconds, QUANTITY_S, 1, WINDOW_S_MAX, &s, why));
     for (size_t i = 0; i < RATE_CLASSES && good; i++) {
         if (bytes_is(name, names[i])) {
             set(&policies->list[i], names[i], q, s);
@@ -45,9 +46,13 @@ bool rate_policies_parse(const char *text, struct rate_policies *policies, struc
     }
     while (rest.len > 0) {
         struct bytes word = bytes_cut(&rest, ' ');
-        if (word.len > 0 && !set_one(word, policies)) {
+        struct buf reason = {0};
+        if (word.len > 0 && !set_one(word, policies, &reason)) {
             buf_printf(why, "'%.*s' is not off, or POLICY=REQUESTS/SECONDS like " RATE_POLICIES_DEFAULT, (int)word.len,
                        (const char *)word.ptr);
+            buf_add_str(why, reason.len > 0 ? "; " : "");
+            buf_add_bytes(why, buf_bytes(&reason));
+            buf_free(&reason);
             return false;
         }
     }

@@ -20,7 +20,7 @@ def node():
 
 @pytest.mark.parametrize("old, new", [("found", "bootstrap"), ("durable-interval-ms", "checkpoint-interval-ms")])
 def test_help_lists_both_flags(old, new):
-    flags = dict(re.findall(r"^  --(\S+) +(.*)", belfry("serve", "--help").stdout, re.M))
+    flags = dict(re.findall(r"^  --(\S+) +(.*)", belfry("serve", "--help-all").stdout, re.M))
     assert flags[old].startswith(f"deprecated: use --{new}")
     assert "deprecated" not in flags[new]
 

@@ -130,7 +130,7 @@ class Commands(unittest.TestCase):
             self.assertEqual((done.returncode, said in done.stderr, done.stdout), (status, True, ""), done.stderr)
 
     def test_every_command_has_help_with_an_example(self):
-        listed, everything = run("--help").stdout, run("help").stdout
+        listed, everything = run("--help-all").stdout.split("Aliases:")[0], run("help").stdout
         commands = [c.strip() for c in re.findall(r"(?m)^  ((?:[a-z-]+ ?)+)(?: ?[A-Z\[].*?)?  +\S", listed)]
         self.assertGreater(len(commands), 35)
         for command in set(commands) - {"serve", "echo", "version"}:

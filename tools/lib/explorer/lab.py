@@ -24,6 +24,8 @@ class Lab:
     def __init__(self, binary: str, nodes: int, partitions: int) -> None:
         self.binary = binary
         known = cli.belfry("serve", "--help", binary=binary).stdout.split()
+        if "--help-all" in known:
+            known = cli.belfry("serve", "--help-all", binary=binary).stdout.split()
         flags = [word for flag, value in FLAGS.items() if flag in known for word in (flag, value) if word]
         self.cluster = Cluster(nodes, "--partitions", str(partitions), *flags, start=False)
         self.nodes = self.cluster.nodes

@@ -9,12 +9,21 @@ TIMEOUT_S = 60
 LISTED = re.compile(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)?)(?: [A-Z\[]|  |$)", re.M)
 USAGE = re.compile(r"^(?:usage:| {6}) belfry .*", re.M)
 OPTION = re.compile(r"^  (--?[a-z][a-z0-9-]*) (.*)", re.M)
+CONTINUATION = re.compile(r"\n {20,}")
+
+
+def output(binary: Path, words: list[str]) -> str:
+    """Commands of 173472af answer --help with their usage on stderr, so both streams count."""
+    return subprocess.run([binary, *words], stdin=subprocess.DEVNULL, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=TIMEOUT_S).stdout
 
 
 def help_text(binary: Path, words: list[str]) -> str:
-    """Commands of 173472af answer --help with their usage on stderr, so both streams count."""
-    return subprocess.run([binary, *words, "--help"], stdin=subprocess.DEVNULL, text=True,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=TIMEOUT_S).stdout
+    """Returns the complete help of a command, in any release, with each option on one line."""
+    text = output(binary, [*words, "--help"])
+    if "--help-all" not in text:
+        return text
+    return CONTINUATION.sub(" ", output(binary, [*words, "--help-all"]))
 
 
 def command_facts(binary: Path) -> set[Fact]:

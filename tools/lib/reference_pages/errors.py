@@ -37,7 +37,7 @@ ADVICE = {
     "not_found": "Check the path and the account: what the caller may not see is 404 too.",
     "not_implemented": "Use a standard method, and no transfer coding but `chunked`.",
     "not_leader": "Retry after the election.",
-    "other_cluster": "See [split brain](../operations/split-brain.md).",
+    "other_cluster": "See [split brain](../operations/split-brain.md). A node that waits for other nodes sends it too.",
     "outdated": "See [rollbacks](../operations/upgrading.md#roll-back).",
     "provider_failed": "The node's log has the cause.",
     "operation_disabled": "See [disabled operations](../operations/halted-partitions.md#disabled-operations).",
@@ -58,13 +58,15 @@ ADVICE = {
     "username_taken": "Choose another one.",
     "websocket_required": "Connect with a WebSocket client.",
 }
+# The default detail of these says all that their title does.
+DETAIL_ONLY = {"other_cluster", "too_many_calls", "too_many_streams", "uri_too_long"}
 
 
 def entry(status: str, code: str, retryable: str, title: str, detail: str) -> str:
     if not detail and code not in ADVICE:
         raise RuntimeError(f"nothing says what to do about the error {code}: "
                            "add it to tools/lib/reference_pages/errors.py")
-    texts = [detail] if detail.startswith(title) else [title, detail]
+    texts = [detail] if detail.startswith(title) or code in DETAIL_ONLY else [title, detail]
     words = [*(sentence(quoted(text)) for text in texts if text), ADVICE.get(code, "")]
     return item(f"**{status} `{code}`**{' (retryable)' if retryable == '1' else ''}: {' '.join(words)}")
 

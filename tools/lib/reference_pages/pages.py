@@ -1,9 +1,10 @@
 """Builds the pages of settings, commands and metrics from a binary's help texts and from a running node."""
 import re
 import subprocess
+import textwrap
 from pathlib import Path
 
-from interface.commands import OPTION, TIMEOUT_S, help_text
+from interface.commands import LISTED, OPTION, TIMEOUT_S, help_text
 from interface.server import running
 from interface.session import Session, metric_facts
 from reference_pages.errors import errors_page
@@ -11,7 +12,7 @@ from reference_pages.prose import code_block, item, page, quoted, sentence
 
 
 def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
-    """`text` is a line of --help: the explanation, the default in parentheses, and * if SIGHUP reloads it."""
+    """`text` is a line of --help-all: the explanation, the default in parentheses, and * if SIGHUP reloads it."""
     default = defaults.get(flag.removeprefix("--"), "")
     explanation = text.strip().removesuffix(" *")
     notes = []
@@ -26,22 +27,35 @@ def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
 def settings_page(binary: Path) -> str:
     example = subprocess.check_output([binary, "serve", "--example-config"], text=True, timeout=TIMEOUT_S)
     defaults = dict(re.findall(r"^#([a-z0-9-]+) = (.+)$", example, re.M))
-    settings = [setting(flag, text, defaults) for flag, text in OPTION.findall(help_text(binary, ["serve"]))]
+    blocks = []
+    for heading, lines in re.findall(r"^(\S.*):\n((?:  .*\n)+)", help_text(binary, ["serve"]), re.M):
+        blocks += [f"## {heading}", "\n".join(setting(flag, text, defaults) for flag, text in OPTION.findall(lines))]
     return page("Settings",
                 "The flags of `belfry serve`. Each is also an environment variable (`BELFRY_LOG_LEVEL`) and a line of "
                 "the config file (`log-level = warn`): see [configuration](../operations/configuration.md). SIGHUP "
-                "applies the reloadable ones; the others need a restart.",
-                "\n".join(settings))
+                "applies the reloadable ones; the others need a restart. Durations and sizes take "
+                "[units](../operations/configuration.md#units).", *blocks)
+
+
+def command_entry(text: str) -> str:
+    """Shortens a command's help to its usage, explanation, own options and example."""
+    text = text.strip().removeprefix("usage: ").replace(" [OPTION]...", "").replace("\n\noptions:", "")
+    text, example = text.split("\n\nexample:\n  ")
+    return text if example == text.splitlines()[0] else f"{text}\n  $ {example}"
 
 
 def commands_page(binary: Path) -> str:
     overview, *commands = re.split(r"^(?=usage: belfry [a-z])", help_text(binary, ["help"]), flags=re.M)
     if not commands:
         raise RuntimeError("`belfry help` describes no command")
-    blocks = [code_block(overview)]
-    for text in commands:
-        name = re.findall(r"belfry(?: [a-z][a-z-]*)+", text)[0]
-        blocks += [f"## {name}", code_block(text)]
+    entries = {re.findall(r"belfry((?: [a-z][a-z-]*)+)", text)[0].strip(): command_entry(text) for text in commands}
+    _, ungrouped, *groups, notes, options = overview.strip().split("\n\n")
+    blocks = [code_block("\n\n".join([textwrap.dedent(ungrouped), notes, options]))]
+    for group in groups:
+        if texts := [entries.pop(name) for name in LISTED.findall(group) if name in entries]:
+            blocks += [f"## {group.partition(':')[0]}", code_block("\n\n".join(texts))]
+    if entries:
+        raise RuntimeError(f"`belfry help` has no heading for {', '.join(entries)}")
     return page("Commands",
                 "[Command line](../operations/command-line.md) explains how commands reach a node. The flags of "
                 "`belfry serve` are in [settings](settings.md).", *blocks)
