@@ -96,6 +96,8 @@ struct op {
     /* OP_STREAM without steps: it reads all partitions, but opens if only that of its address is available.
      * OP_QUERY: it reads all partitions, and gets NULL rows for those that are down (node/exec/leaderless.h). */
     bool tolerates_outages;
+    /* OP_COMMAND: applying it twice is harmless, so its response is not remembered (node/partition/apply.h). */
+    bool is_idempotent;
     uint32_t body_max; /* bytes, LIMIT_BODY_BYTES_MIN to LIMIT_BODY_BYTES_MAX: 413; 0: LIMIT_BODY_BYTES */
     uint8_t since;     /* command version (versions.h); 0: 1. Of an alarm's procedure: it waits until then */
 };
@@ -172,6 +174,8 @@ struct kind {
     const struct alarm *alarms;
     /* NULL: none. */
     const struct errand *errands;
+    /* The stored fields that depend on the cluster secret (actors/shared/sealed_field.h). NULL: none. */
+    const struct sealed_field *sealed;
     /* The invariants of a partition's rows, for tests and `belfry verify --invariants`. NULL: there are none. */
     enum err (*check)(struct rows *rows, struct arena *arena);
     /* Rows of the partition were lost to damage: makes the rest fit together again, so that check holds
@@ -190,6 +194,7 @@ struct alarm {
     uint8_t op;                        /* an internal OP_PROCEDURE of the kind; its input is struct alarm_in */
     int64_t (*due)(struct rows *rows); /* 0: at once; INT64_MAX: nothing is to be done */
     bool by_date;                      /* due is a wall_ms; else a now_ms */
+    bool includes_system;              /* it runs in partition 0 too */
 };
 struct alarm_in {
     unsigned partition;

@@ -4,6 +4,7 @@
 #include "actors/backfill/backfill.h"
 #include "actors/delegations/delegations.h"
 #include "actors/events/events.h"
+#include "actors/expiry/expiry.h"
 #include "actors/files/files.h"
 #include "actors/imports/imports.h"
 #include "actors/mail/mail.h"
@@ -14,6 +15,7 @@
 #include "actors/push/push.h"
 #include "actors/queue/queue.h"
 #include "actors/reminders/reminders.h"
+#include "actors/rotation/rotation.h"
 #include "actors/routing/routing.h"
 #include "actors/schedules/schedules.h"
 #include "actors/scripts/scripts.h"
@@ -46,6 +48,8 @@ const struct kind *const kinds[] = {
     &usage_kind,     /* what each account stores */
     &routing_kind,   /* everybody's events, published to a topic */
     &schedules_kind, /* messages that are published at recurring times */
+    &rotation_kind,  /* re-encrypts stored secrets */
+    &expiry_kind,    /* erases old responses and events */
 #ifdef TEST_KIND
     &TEST_KIND,
 #endif

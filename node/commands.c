@@ -10,6 +10,7 @@
 #include "node/cli/operator_keys.h"
 #include "node/cli/operator_partitions.h"
 #include "node/cli/operator_queue_compat.h"
+#include "node/cli/operator_rotation.h"
 #include "node/cli/operator_scrub.h"
 #include "node/cli/operator_storage.h"
 #include "node/cli/operator_table.h"
@@ -151,6 +152,10 @@ static const struct command commands[] = {
      "Starts a pass, or joins the one under way, and waits for its result. The node keeps serving.\n"
      "  The exit status is 1 if the pass found corruption, even if all of it was repaired.",
      SHOWN, operator_scrub},
+    {"rotation", "", "check whether an old cluster secret is still needed", "rotation --data /var/lib/belfry",
+     "Lists each node's secrets, and counts the encrypted values of all partitions. The exit status is 0 only if\n"
+     "  nothing needs a line of the secret file but the first.",
+     SHOWN, operator_rotation},
     {"partitions", "", "list a node's halts, blocks and differing replicas", "partitions", NULL, SHOWN, operator_call,
      .method = "GET", .path = "/partitions/faults", .columns = faults, .missing = "this node runs an older release"},
     {"partitions skip", "PARTITION ENTRY", "skip the log entry at which a partition is halted",

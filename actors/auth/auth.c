@@ -14,6 +14,7 @@
 #include "actors/auth/options.h"
 #include "actors/auth/second_factor_steps.h"
 #include "actors/auth/username.h"
+#include "actors/shared/sealed_field.h"
 #include "node/base/limits.h"
 #include "node/base/walk.h"
 
@@ -240,8 +241,6 @@ static const struct op ops[] = {
      .reduce = factor_drop},
     {AUTH_RESEAL_FACTOR, OP_COMMAND, .name = "reseal_factor", IN(factor_reseal_fields, factor_reseal),
      .reduce = factor_reseal},
-    {AUTH_RESEAL_FACTORS, OP_PROCEDURE, .name = "reseal_factors", .state_size = sizeof(struct reseal_state),
-     .steps = reseal_factors_steps},
     {AUTH_TAKE_FACTOR, OP_COMMAND, .name = "take_factor", IN(end_session_fields, end_session), .reduce = factor_take},
     {AUTH_GET_EMAIL, OP_QUERY, 0, ROLE_USER, 200, "get_email", METHOD_GET, "/v1/users/me/email",
      "Get your email address and its verification status", .out = email_out_fields, .address = caller_address,
@@ -348,8 +347,6 @@ static const struct alarm alarms[] = {{"settle names", AUTH_SETTLE_NAME, names_d
                                       {"mail password links", AUTH_ANSWER_ASK, email_asks_due},
                                       {0}};
 
-static const struct errand errands[] = {{"reseal second factors", AUTH_RESEAL_FACTORS, TABLE_FACTOR_SEALS}, {0}};
-
 static const struct export_part exports[] = {{"account", TABLE_ACCOUNT, account_fields},
                                              {"session", TABLE_SESSION, session_fields},
                                              {"app_password", TABLE_APP_PASSWORD, app_password_fields},
@@ -358,12 +355,15 @@ static const struct export_part exports[] = {{"account", TABLE_ACCOUNT, account_
                                              {"identity", TABLE_IDENTITY, identity_fields},
                                              {0}};
 
+static const struct sealed_field sealed[] = {
+    {SEALED_FIELD("second_factors", TABLE_SECOND_FACTOR, second_factor, secret)}, {0}};
+
 const struct kind auth_kind = {.id = KIND_AUTH,
                                .name = "auth",
                                .tables = tables,
                                .ops = ops,
+                               .sealed = sealed,
                                .alarms = alarms,
-                               .errands = errands,
                                .exports = exports,
                                .check = auth_check,
                                .repair = auth_repair};

@@ -18,8 +18,7 @@ enum second_factor_op {
     AUTH_PUT_CODES,
     AUTH_DROP_FACTOR,
     AUTH_TAKE_FACTOR,
-    AUTH_RESEAL_FACTOR = 119,
-    AUTH_RESEAL_FACTORS /* the errand */
+    AUTH_RESEAL_FACTOR = 119 /* only releases before 0.4.0 send it; 120 was their background job */
 };
 
 /* The row: TABLE_SECOND_FACTOR, key = account. It counts from confirmed_at on; account.second_factor says the same. */
@@ -49,7 +48,7 @@ enum err second_factor_judge(struct procedure *p, const struct account *account,
  * ERR_SECOND_FACTOR_REQUIRED, ERR_INVALID_CODE (somebody was faster with the same code). */
 enum err second_factor_use(struct command_context *ctx, const struct account *account,
                            const struct code_use *use) MUST_USE;
-/* The invariant: where there are second factors, there is the row for the errand that seals them anew. */
+/* The invariant: where there are second factors, there is the row by which releases before 0.4.0 reseal them. */
 enum err second_factors_check(struct rows *rows) MUST_USE;
 enum err second_factors_repair(struct rows *rows) MUST_USE;
 /* The account is being deleted. */
@@ -85,10 +84,6 @@ struct factor_reseal {
     struct bytes old, fresh;
 };
 extern const struct field factor_reseal_fields[];
-struct reseal_state {
-    struct factor_reseal in;
-    struct id account;
-};
 extern const struct field begin_factor_fields[], confirm_factor_fields[], change_factor_fields[], factor_out_fields[],
     codes_out_fields[], factor_change_fields[];
 enum err factor_put(struct command_context *ctx, const void *in, struct reply *reply);

@@ -1,12 +1,9 @@
 #include "actors/auth/second_factor_steps.h"
 
-#include <stdio.h>
-
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/services/secrets.h"
 #include "node/base/text.h"
-#include "node/base/walk.h"
 
 enum { SECRET_CHARS = 32, RECOVERY_GROUPS = 4 };
 
@@ -255,66 +252,3 @@ const struct step remove_factor_steps[] = {{"name", remove_name, false},
                                            {"take", remove_take, false},
                                            {"answer", remove_answer, false},
                                            {0}};
-
-/* ---- when the operator changes the cluster's secret, all that was sealed with the old one is sealed anew. The errand
- * goes through the rows of its partition again and again: another node may still use the old secret ---- */
-
-enum { RESEAL_ROWS = 200, RESEAL_EVERY_MS = 60000 };
-
-/* The errand's memory holds the time of the last account it looked at, and how many secrets it has sealed. */
-static enum err reseal_end(struct procedure *p, const struct errand_in *errand)
-{
-    if (errand->memory->failures > 0) {
-        char count[16];
-        (void)snprintf(count, sizeof count, "%u", errand->memory->failures);
-        p->services->audit(p, "second_factors_resealed", BYTES_NONE, bytes_str(count));
-    }
-    *errand->memory = (struct errand_memory){0};
-    *errand->again_ms = RESEAL_EVERY_MS;
-    return procedure_done(p);
-}
-
-static enum err reseal_find(struct procedure *p)
-{
-    const struct errand_in *errand = p->in;
-    struct reseal_state *st = p->state;
-    struct walk walk = walk_of(procedure_rows(p, errand->partition), TABLE_SECOND_FACTOR, BYTES_NONE);
-    struct id from = id_make(errand->memory->version, errand->partition, 0);
-    struct buf sealed = {0};
-    walk_begin(&walk, id_bytes(&from));
-    for (unsigned i = 0; i < RESEAL_ROWS && sealed.len == 0; i++) {
-        struct second_factor factor = {0};
-        struct bytes key, value;
-        enum err err = walk_next(&walk, &key, &value);
-        if (err == ERR_NOT_FOUND) {
-            return reseal_end(p, errand);
-        }
-        TRY(err);
-        TRY(field_unpack(second_factor_fields, value, &factor));
-        CHECK(key.len == sizeof st->account.b);
-        memcpy(st->account.b, key.ptr, key.len);
-        errand->memory->version = id_ms(st->account);
-        struct sealed_secret old = {TABLE_SECOND_FACTOR, key, factor.secret};
-        if (procedure_reseal(p, &old, &sealed)) {
-            FIELD_SET(factor_reseal_fields, &st->in, struct factor_reseal, old, arena_copy(p->arena, factor.secret));
-            FIELD_SET(factor_reseal_fields, &st->in, struct factor_reseal, fresh,
-                      arena_copy(p->arena, buf_bytes(&sealed)));
-            procedure_command(p, KIND_AUTH, AUTH_RESEAL_FACTOR, address_of_account(&st->account), &st->in, false);
-        }
-    }
-    buf_free(&sealed);
-    return OK;
-}
-
-static enum err reseal_done(struct procedure *p)
-{
-    const struct errand_in *errand = p->in;
-    const struct reseal_state *st = p->state;
-    if (st->in.fresh.len > 0) {
-        errand->memory->failures++;
-        procedure_applied(p, errand->partition, p->answer.index);
-    }
-    return OK; /* the next run goes on here */
-}
-
-const struct step reseal_factors_steps[] = {{"find", reseal_find, false}, {"done", reseal_done, false}, {0}};

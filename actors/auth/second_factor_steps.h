@@ -11,6 +11,6 @@ struct factor_state {
     struct bytes secret, codes; /* the text for the app; TYPE_STRINGS */
 };
 extern const struct step begin_factor_steps[], confirm_factor_steps[], new_codes_steps[], disable_factor_steps[],
-    remove_factor_steps[], reseal_factors_steps[];
+    remove_factor_steps[];
 
 #endif

@@ -6,6 +6,7 @@
 #include "actors/events/relay.h"
 #include "actors/events/stream.h"
 #include "actors/events/webhook.h"
+#include "actors/shared/sealed_field.h"
 #include "node/base/event_list.h"
 
 enum err event_add(struct command_context *ctx, struct id account, uint8_t type, struct bytes data)
@@ -144,10 +145,16 @@ static const struct alarm alarms[] = {{"relay", RELAY, relay_due}, {0}};
 static const struct export_part exports[] = {{"webhook", TABLE_EVENT_WEBHOOK, webhook_fields}, {0}};
 static const struct errand errands[] = {{"event webhook", WEBHOOK_RUN, TABLE_EVENT_WEBHOOK}, {0}};
 
+static const struct sealed_field sealed[] = {
+    {SEALED_FIELD("event_webhooks", TABLE_EVENT_WEBHOOK, webhook, sealed), .deterministic = true},
+    {SEALED_FIELD("event_webhooks_previous", TABLE_EVENT_WEBHOOK, webhook, previous), .deterministic = true},
+    {0}};
+
 const struct kind events_kind = {.id = KIND_EVENTS,
                                  .name = "events",
                                  .tables = tables,
                                  .ops = ops,
+                                 .sealed = sealed,
                                  .parcels = parcels,
                                  .alarms = alarms,
                                  .errands = errands,

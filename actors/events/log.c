@@ -106,28 +106,26 @@ static enum err drop_oldest(struct rows *rows, struct id account, struct event_h
     return drop(rows, account, key_u64(bytes_of(key.ptr + sizeof account.b, 8)), value.len, head);
 }
 
-/* The partition's oldest events, whoever's they are. */
-static enum err expire(struct command_context *ctx)
+static int64_t expires_ms(struct bytes age)
 {
-    for (int i = 0; i < EXPIRE_STEP; i++) {
-        struct bytes key, value;
-        struct id account;
-        struct event_head head;
-        enum err err = rows_seek_ge(ctx->rows, TABLE_EVENT_AGE, BYTES_NONE, &key, &value);
-        if (err != OK) {
-            return err == ERR_NOT_FOUND ? OK : err;
-        }
-        uint64_t cursor = key_u64(key);
-        if (events_cursor_ms(cursor) > ctx->now_ms - LIMIT_EVENTS_MS) {
-            return OK;
-        }
-        memcpy(account.b, key.ptr + 8, sizeof account.b);
-        TRY(event_head_load(ctx->rows, account, &head));
-        TRY(drop_oldest(ctx->rows, account, &head));
-        TRY(head_store(ctx->rows, account, &head));
-    }
-    return OK;
+    return events_cursor_ms(key_u64(age)) + LIMIT_EVENTS_MS;
 }
+
+/* The partition's oldest event is also the oldest of its account. */
+static enum err expire(struct rows *rows, struct bytes age, size_t *bytes)
+{
+    struct id account;
+    struct event_head head;
+    memcpy(account.b, age.ptr + 8, sizeof account.b);
+    TRY(event_head_load(rows, account, &head));
+    int64_t before = head.bytes;
+    TRY(drop_oldest(rows, account, &head));
+    *bytes += (size_t)(before - head.bytes);
+    return head_store(rows, account, &head);
+}
+
+const struct expiring expiring_events = {
+    .index = TABLE_EVENT_AGE, .key_len_min = sizeof(struct event_key), .expires_ms = expires_ms, .erase = expire};
 
 /* ---- adding ---- */
 
@@ -159,7 +157,7 @@ enum err event_log_add(struct command_context *ctx, struct id account, int64_t t
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    TRY(expire(ctx));
+    TRY(expiring_erase(&expiring_events, ctx->rows, ctx->now_ms, EXPIRE_STEP, SIZE_MAX));
     TRY(event_head_load(ctx->rows, account, &head));
     FIELD_SET(event_fields, &event, struct event, type, type);
     FIELD_SET(event_fields, &event, struct event, data, data);

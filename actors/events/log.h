@@ -3,6 +3,7 @@
 #define BELFRY_ACTORS_EVENTS_LOG_H
 
 #include "actors/events/events.h"
+#include "actors/shared/expiring.h"
 
 /* A row: TABLE_EVENT, key = account | cursor. */
 struct event {
@@ -28,6 +29,8 @@ enum err event_log_next(struct rows *rows, struct id account, uint64_t *at, stru
 /* Whether a restore has undone the event of this cursor: it is not there, and the next one is from after a restore
  * (actors/restored.h). The cursor must be behind the dropped ones. */
 bool event_log_has_lost(struct rows *rows, struct id account, uint64_t cursor);
+
+extern const struct expiring expiring_events;
 
 /* See struct kind. */
 enum err event_log_forget(struct command_context *ctx, struct id account, unsigned limit,

@@ -111,11 +111,6 @@ static enum err find(struct procedure *p)
     if (!webhook_may_run(p, run->errand, &run->webhook)) {
         return procedure_done(p);
     }
-    struct sealed_secret old = secret_of(run);
-    if (webhook_ask_reseal(p, &old, &run->webhook, &run->ask)) {
-        send_ask(p, &run->account, &run->ask, false);
-        return procedure_done(p); /* the next run has the new row */
-    }
     run->cursor = (uint64_t)run->webhook.cursor;
     procedure_watch(p, run->account);
     return OK;

@@ -15,8 +15,7 @@ enum push_op {
     PUSH_GET,
     PUSH_UNSUBSCRIBE,
     PUSH_SEND,
-    PUSH_RESEAL,
-    PUSH_FAN_OUT,
+    PUSH_FAN_OUT = 9,
     PUSH_CHANNEL,
     PUSH_GET_DO_NOT_DISTURB,
     PUSH_PUT_DO_NOT_DISTURB,
@@ -33,7 +32,7 @@ enum { PARCEL_PUSH_KEY_DELETED = 251 }; /* never reused */
 
 /* ---- key.c: the cluster's VAPID key ---- */
 
-enum { PUSH_KEY_PARTITION = 1 }; /* partition 0 runs no background jobs */
+enum { PUSH_KEY_PARTITION = 1 };
 
 /* The only row of TABLE_PUSH_KEY. */
 struct push_key {
@@ -56,7 +55,7 @@ enum err push_key_find(struct procedure *p, struct push_key *out, struct sealed_
 enum err push_key_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err push_key_deleted_take(struct command_context *ctx, struct id nobody, struct bytes data);
 /* Their state is a struct push_key_change. */
-extern const struct step push_get_key_steps[], push_delete_key_steps[], push_reseal_steps[];
+extern const struct step push_get_key_steps[], push_delete_key_steps[];
 
 /* ---- subscriptions.c ---- */
 

@@ -5,8 +5,6 @@
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
-enum { RESEAL_EVERY_MS = 60000 };
-
 const struct field push_key_fields[] = {FIELD_STRING(1, push_key, public_key, 0, 0, FIELD_REQUIRED),
                                         FIELD_BLOB(2, push_key, sealed, 0), FIELDS_NAMED("PushKey")};
 const struct field push_key_change_fields[] = {FIELD_INT(1, push_key_change, verb, PUSH_KEY_CREATE, PUSH_KEY_DELETE, 0),
@@ -147,22 +145,6 @@ static enum err audit_deletion(struct procedure *p)
     return OK;
 }
 
-/* After the cluster's secret has changed, the key is encrypted with the new one. */
-static enum err reseal(struct procedure *p)
-{
-    struct push_key key;
-    struct sealed_secret old;
-    struct buf sealed = {0};
-    TRY(push_key_find(p, &key, &old));
-    *((const struct errand_in *)p->in)->again_ms = RESEAL_EVERY_MS;
-    if (procedure_reseal(p, &old, &sealed)) {
-        send_change(p, PUSH_KEY_RESEAL, key.public_key, buf_bytes(&sealed));
-    }
-    buf_free(&sealed);
-    return OK;
-}
-
 const struct step push_get_key_steps[] = {
     {"read", read_key, false}, {"find", find_or_create, false}, {"answer", procedure_answer, false}, {0}};
 const struct step push_delete_key_steps[] = {{"delete", delete_key, false}, {"audit", audit_deletion, false}, {0}};
-const struct step push_reseal_steps[] = {{"reseal", reseal, false}, {0}};

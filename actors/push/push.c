@@ -1,6 +1,7 @@
 /* The kind's tables and operations. */
 #include "actors/push/do_not_disturb.h"
 #include "actors/push/inner.h"
+#include "actors/shared/sealed_field.h"
 #include "actors/spaces/notify.h"
 
 static enum err take_notification(struct command_context *ctx, struct id account, struct bytes data)
@@ -73,7 +74,6 @@ static const struct op ops[] = {
      IN(push_id_fields, push_id_in), .out = notify_listed_fields, .address = space_address, .query = list_levels},
     {PUSH_CHANNEL, OP_PROCEDURE, .name = "channel", .steps = push_channel_steps, .since = PUSH_NOTIFY_SINCE},
     {PUSH_SEND, OP_PROCEDURE, .name = "send", STEPS(push_send_steps, push_run)},
-    {PUSH_RESEAL, OP_PROCEDURE, .name = "reseal", STEPS(push_reseal_steps, push_key_change)},
     {PUSH_FAN_OUT, OP_PROCEDURE, .name = "fan_out", STEPS(push_fan_out_steps, push_batch)},
     {PUSH_DO_KEY, OP_COMMAND, .name = "do_key", IN(push_key_change_fields, push_key_change), .out = push_key_fields,
      REDUCE(push_key_reduce)},
@@ -98,16 +98,18 @@ static const struct parcel_type parcels[] = {{PARCEL_PUSH, "push", take_notifica
 static const struct errand errands[] = {{"send push notifications", PUSH_SEND, TABLE_PUSH_QUEUE},
                                         {"fan out push notifications", PUSH_FAN_OUT, TABLE_PUSH_BROADCAST},
                                         {"push channel messages", PUSH_CHANNEL, TABLE_PUSH_CHANNEL},
-                                        {"reseal the push key", PUSH_RESEAL, TABLE_PUSH_KEY},
                                         {0}};
 static const struct export_part exports[] = {{"push_subscription", TABLE_PUSH_SUBSCRIPTION, push_subscription_fields},
                                              {"do_not_disturb", TABLE_DO_NOT_DISTURB, do_not_disturb_fields},
                                              {0}};
 
+static const struct sealed_field sealed[] = {{SEALED_FIELD("push_keys", TABLE_PUSH_KEY, push_key, sealed)}, {0}};
+
 const struct kind push_kind = {.id = KIND_PUSH,
                                .name = "push",
                                .tables = tables,
                                .ops = ops,
+                               .sealed = sealed,
                                .events = events,
                                .parcels = parcels,
                                .errands = errands,

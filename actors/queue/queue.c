@@ -14,6 +14,7 @@
 #include "actors/queue/trim.h"
 #include "actors/queue/webhook.h"
 #include "actors/shared/coalesced.h"
+#include "actors/shared/sealed_field.h"
 #include "node/base/limits.h"
 #include "node/codec/field_any.h"
 #include "node/codec/field_list.h"
@@ -468,11 +469,17 @@ static enum err export_topic(struct query_context *ctx, struct rows *rows, struc
 }
 static const struct export_part exports[] = {{"topic", TABLE_TOPIC_USER, topic_fields, export_topic}, {0}};
 
+static const struct sealed_field sealed[] = {
+    {SEALED_FIELD("topic_webhooks", TABLE_QUEUE_WEBHOOK, webhook, sealed), .deterministic = true},
+    {SEALED_FIELD("topic_webhooks_previous", TABLE_QUEUE_WEBHOOK, webhook, previous), .deterministic = true},
+    {0}};
+
 const struct kind queue_kind = {.id = KIND_QUEUE,
                                 .name = "queue",
                                 .repeatable = true, /* dedup_id, receipts; and see request.h */
                                 .tables = tables,
                                 .ops = ops,
+                                .sealed = sealed,
                                 .parcels = slip_parcels,
                                 .alarms = alarms,
                                 .errands = errands,

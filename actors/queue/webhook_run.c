@@ -67,14 +67,9 @@ static enum err begin(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
     struct client *client = &run->settle.client;
-    struct sealed_secret old = secret_of(run);
     procedure_watch(p, topic_watch_id(run->in.topic));
     client->first = client_some_shard(p);
-    if (!webhook_ask_reseal(p, &old, &run->webhook, &run->ask)) {
-        return OK;
-    }
-    send_ask(p, WEBHOOK_RESEAL);
-    return procedure_done(p); /* the next run has the new row */
+    return OK;
 }
 
 /* ---- what the leader before this one had taken: it is delivered again at once ---- */

@@ -14,7 +14,8 @@ struct sealed_secret {
 
 enum {
     SERVICE_SEAL = SERVICE_ID('s', 'e', 'a', 'l'),
-    SERVICE_RESEAL = SERVICE_ID('r', 's', 'e', 'l'),
+    SERVICE_OPEN_SECRET = SERVICE_ID('o', 's', 'e', 'c'),
+    SERVICE_IDENTIFY_SECRET = SERVICE_ID('i', 's', 'e', 'c'),
     SERVICE_FIND_CODE = SERVICE_ID('t', 'o', 't', 'p'),
     SERVICE_DERIVE = SERVICE_ID('d', 'e', 'r', 'v')
 };
@@ -33,17 +34,22 @@ static inline bool procedure_ask_secret(struct procedure *p, uint32_t service, s
     procedure_ask(p, service, &request);
     return request.succeeded;
 }
-/* Appends the secret in the form in which a row may hold it; the value of `place` is not looked at. */
+/* Appends the secret in the form in which a row may hold it; the value of `place` is not looked at. The kind
+ * must list the field in struct kind.sealed. */
 static inline void procedure_seal(struct procedure *p, const struct sealed_secret *place, struct bytes secret,
                                   struct buf *out)
 {
     (void)procedure_ask_secret(p, SERVICE_SEAL, (struct secret_request){.sealed = place, .in = secret, .out = out});
 }
-/* Whether the operator has changed the cluster's secret since this one was sealed: appends the new form, which the row
- * is to get before the old secret is forgotten. */
-static inline bool procedure_reseal(struct procedure *p, const struct sealed_secret *old, struct buf *out)
+/* Appends the secret, which the caller must wipe (buf_wipe). Returns false if this node cannot open it. */
+static inline bool procedure_open_secret(struct procedure *p, const struct sealed_secret *sealed, struct buf *out)
 {
-    return procedure_ask_secret(p, SERVICE_RESEAL, (struct secret_request){.sealed = old, .out = out});
+    return procedure_ask_secret(p, SERVICE_OPEN_SECRET, (struct secret_request){.sealed = sealed, .out = out});
+}
+/* Writes the id of the cluster secret that sealed it (member_secrets.h). Returns whether that is the first one. */
+static inline bool procedure_identify_secret(struct procedure *p, const struct sealed_secret *sealed, void *out_id)
+{
+    return procedure_ask_secret(p, SERVICE_IDENTIFY_SECRET, (struct secret_request){.sealed = sealed, .out = out_id});
 }
 /* Whether an authenticator app that has this secret shows the code now: then *out_step is the step of time that the
  * code belongs to (node/crypto/totp.h). */

@@ -218,33 +218,6 @@ enum err webhook_answer_put(struct procedure *p, const struct webhook_ask *ask, 
     return procedure_done(p);
 }
 
-/* Arena memory; empty: it needs no new seal, or cannot be opened. */
-static struct bytes resealed(struct procedure *p, const struct sealed_secret *place, struct bytes value)
-{
-    struct sealed_secret old = in_row(place, value);
-    struct buf sealed = {0};
-    bool changed = value.len > 0 && procedure_reseal(p, &old, &sealed);
-    struct bytes out = changed ? arena_copy(p->arena, buf_bytes(&sealed)) : BYTES_NONE;
-    buf_free(&sealed);
-    return out;
-}
-
-bool webhook_ask_reseal(struct procedure *p, const struct sealed_secret *secret, const struct webhook *webhook,
-                        struct webhook_ask *out)
-{
-    struct bytes sealed = resealed(p, secret, secret->value);
-    struct bytes previous = resealed(p, secret, webhook_previous_secret(p, webhook));
-    if (sealed.len == 0 && previous.len == 0) {
-        return false;
-    }
-    ASK(verb, WEBHOOK_RESEAL);
-    ASK(sealed, sealed.len > 0 ? sealed : secret->value);
-    if (previous.len > 0) {
-        ASK(previous, previous);
-    }
-    return true;
-}
-
 /* ---- sending ---- */
 
 struct id webhook_account(const struct webhook *webhook, struct id owner)

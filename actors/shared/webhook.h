@@ -39,8 +39,8 @@ enum webhook_verb {
     WEBHOOK_DELETE,
     WEBHOOK_NOTE,    /* a failure */
     WEBHOOK_DISABLE, /* and why */
-    WEBHOOK_RESEAL,
-    WEBHOOK_SENT /* up to the cursor */
+    WEBHOOK_RESEAL,  /* only releases before 0.4.0 send it */
+    WEBHOOK_SENT     /* up to the cursor */
 };
 /* The input of the command. */
 struct webhook_ask {
@@ -68,10 +68,6 @@ enum err webhook_ask_put(struct procedure *p, struct bytes url, struct bytes sec
                          struct bytes *out_secret) MUST_USE;
 /* The step behind the command of a PUT: answers with the webhook, and with its secret if that is new. */
 enum err webhook_answer_put(struct procedure *p, const struct webhook_ask *ask, struct bytes secret) MUST_USE;
-
-/* Whether the cluster's secret has changed since the webhook's was sealed. Then `out` becomes a WEBHOOK_RESEAL. */
-bool webhook_ask_reseal(struct procedure *p, const struct sealed_secret *secret, const struct webhook *webhook,
-                        struct webhook_ask *out);
 
 /* ---- sending ---- */
 

@@ -9,6 +9,7 @@
 #include "actors/spaces/inner.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
+#include "node/base/wipe.h"
 
 #define WEBHOOK_CHANNEL FIELD_ID(1, channel_webhook_in, id, FIELD_QUERY | FIELD_REQUIRED)
 #define WEBHOOK_ID FIELD_ID(2, channel_webhook_in, webhook, FIELD_QUERY | FIELD_REQUIRED)
@@ -266,35 +267,44 @@ enum err channel_webhooks_revoke(struct command_context *ctx, struct id space, s
 
 /* ---- the key ---- */
 
-/* Empty: the cluster has no n-th secret. */
-static struct bytes make_key(struct procedure *p, unsigned n, struct bytes seed)
+/* Replaces the content of `out`. False: the cluster has no n-th secret. */
+static bool make_key(struct procedure *p, unsigned n, struct bytes seed, struct buf *out)
 {
     uint8_t raw[PROCEDURE_DERIVED_BYTES];
-    struct buf text = {0};
     if (!procedure_derive(p, n, seed, raw)) {
-        return BYTES_NONE;
+        return false;
     }
-    text_base64url_add(&text, bytes_of(raw, sizeof raw));
-    struct bytes key = arena_copy(p->arena, buf_bytes(&text));
-    buf_free(&text);
-    return key;
+    out->len = 0;
+    text_base64url_add(out, bytes_of(raw, sizeof raw));
+    return true;
 }
 
-/* It has none if the cluster has forgotten the secret with which it was made. */
-static void add_address(struct procedure *p, struct channel_webhook *webhook)
+bool channel_webhook_derive_key(struct procedure *p, const void *record, struct buf *out, unsigned *out_n)
 {
-    char id[ID_TEXT_BYTES];
-    struct buf address = {0};
-    struct bytes key;
-    for (unsigned n = 0; (key = make_key(p, n, webhook->seed)).len > 0; n++) {
-        if (channel_webhook_has_key(webhook, key)) {
-            id_format(webhook->id, id);
-            buf_printf(&address, "/v1/webhooks/%.*s/%.*s", ID_TEXT_BYTES, id, (int)key.len, (const char *)key.ptr);
-            WEBHOOK_SET(webhook, address, arena_copy(p->arena, buf_bytes(&address)));
-            buf_free(&address);
-            return;
+    const struct channel_webhook *webhook = record;
+    for (*out_n = 0; make_key(p, *out_n, webhook->seed, out); (*out_n)++) {
+        if (channel_webhook_has_key(webhook, buf_bytes(out))) {
+            return true;
         }
     }
+    return false;
+}
+
+/* It has none if the cluster has lost the secret that the key needs. */
+static void add_address(struct procedure *p, struct channel_webhook *webhook)
+{
+    const struct sealed_secret sealed = {TABLE_CHANNEL_WEBHOOK, id_bytes(&webhook->id), webhook->sealed_key};
+    char id[ID_TEXT_BYTES];
+    struct buf address = {0}, key = {0};
+    unsigned n;
+    if (procedure_open_secret(p, &sealed, &key) || channel_webhook_derive_key(p, webhook, &key, &n)) {
+        id_format(webhook->id, id);
+        buf_printf(&address, "/v1/webhooks/%.*s/", ID_TEXT_BYTES, id);
+        buf_add_bytes(&address, buf_bytes(&key));
+        WEBHOOK_SET(webhook, address, arena_copy(p->arena, buf_bytes(&address)));
+    }
+    buf_free(&address);
+    buf_wipe(&key);
 }
 
 /* ---- procedures ---- */
@@ -306,7 +316,10 @@ static enum err create_send(struct procedure *p)
     struct address address;
     TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
     p->services->random(p, st->seed, sizeof st->seed);
-    st->digest = digest_of_key(make_key(p, 0, seed));
+    struct buf key = {0};
+    (void)make_key(p, 0, seed, &key); /* there is always a first secret */
+    st->digest = digest_of_key(buf_bytes(&key));
+    buf_wipe(&key);
     st->in = *(const struct channel_webhook_in *)p->in;
     FIELD_SET(channel_webhook_create_fields, &st->in, struct channel_webhook_in, seed, seed);
     FIELD_SET(channel_webhook_create_fields, &st->in, struct channel_webhook_in, digest, digest_bytes(&st->digest));

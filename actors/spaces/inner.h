@@ -194,6 +194,8 @@ struct channel_webhook_state {
     uint8_t seed[DIGEST_BYTES];
     struct digest digest;
 };
+/* For struct sealed_field.derive. */
+bool channel_webhook_derive_key(struct procedure *p, const void *record, struct buf *out, unsigned *out_n);
 extern const struct step channel_webhook_create_steps[], channel_webhook_list_steps[], channel_webhook_patch_steps[],
     channel_webhook_delete_steps[];
 

@@ -1,6 +1,7 @@
 #include "actors/spaces/record.h"
 
 #include "actors/auth/limits.h"
+#include "actors/rotation/rotation.h"
 #include "actors/spaces/seal.h"
 
 static const char *const channel_types[] = {"text", "voice", "folder", "wall", "direct", NULL};
@@ -123,6 +124,7 @@ const struct field channel_webhook_fields[] = {
     {FIELD_AT(TYPE_BOOL, 11, channel_webhook, paused, 0), .since = WEBHOOK_TAKE_OVER_SINCE},
     {FIELD_AT(TYPE_ENUM, 12, channel_webhook, paused_reason, 0), .choices = channel_webhook_pauses,
      .since = WEBHOOK_TAKE_OVER_SINCE},
+    {FIELD_AT(TYPE_BYTES, 13, channel_webhook, sealed_key, FIELD_HIDDEN), .since = ROTATION_SINCE},
     FIELDS_NAMED("ChannelWebhook")};
 
 /* In the order of enum space_audit. */

@@ -1,3 +1,4 @@
+#include "actors/shared/sealed_field.h"
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/inner.h"
 #include "actors/spaces/invitee.h"
@@ -254,10 +255,16 @@ static const struct event_type events[] = {
 static const struct alarm alarms[] = {{"erase", SPACES_ERASE, spaces_erase_due}, {0}};
 static const struct parcel_type parcels[] = {{PARCEL_MEMBER_RENAMED, "member_renamed", member_renamed_take}, {0}};
 
+static const struct sealed_field sealed[] = {
+    {SEALED_FIELD("channel_webhooks", TABLE_CHANNEL_WEBHOOK, channel_webhook, sealed_key),
+     .derive = channel_webhook_derive_key},
+    {0}};
+
 const struct kind spaces_kind = {.id = KIND_SPACES,
                                  .name = "spaces",
                                  .tables = tables,
                                  .ops = ops,
+                                 .sealed = sealed,
                                  .events = events,
                                  .alarms = alarms,
                                  .forget = spaces_forget,

@@ -203,6 +203,7 @@ struct channel_webhook {
     struct bytes creator; /* the username. Added to lists, not stored, as are the next two */
     bool paused;
     int paused_reason;
+    struct bytes sealed_key; /* stored once the secret that made the key is no longer the first */
 };
 /* Strings borrow from the row. ERR_NOT_FOUND: there is none, or its channel is gone. */
 enum err channel_webhook_find(struct rows *rows, struct id id, struct channel_webhook *out) MUST_USE;

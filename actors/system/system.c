@@ -1,5 +1,6 @@
 #include "actors/system/system.h"
 
+#include "actors/shared/sealed_field.h"
 #include "actors/system/api_keys.h"
 #include "actors/system/layout.h"
 #include "actors/system/members.h"
@@ -375,4 +376,6 @@ static const struct op ops[] = {
      .steps = system_put_copies_steps, .since = SYSTEM_LAYOUT_SINCE},
     {0}};
 
-const struct kind system_kind = {.id = KIND_SYSTEM, .name = "system", .tables = tables, .ops = ops};
+static const struct sealed_field sealed[] = {{SEALED_FIELD("api_keys", TABLE_API_KEY, api_key, signing_secret)}, {0}};
+
+const struct kind system_kind = {.id = KIND_SYSTEM, .name = "system", .tables = tables, .ops = ops, .sealed = sealed};

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "actors/shared/sealed_field.h"
 #include "actors/system/system.h"
 #include "node/base/wipe.h"
 #include "node/core/identity.h"
@@ -17,6 +18,7 @@ struct sealed {
     struct secrets secrets; /* these two do not change after the start */
     struct seals *seals;
     atomic_bool key_is_current;    /* the first secret seals a signing key */
+    atomic_bool newest_is_current; /* and that is the newest one */
     atomic_uint_fast64_t unopened; /* id of a missing secret that sealed a signing key; 0: none */
 };
 
@@ -211,9 +213,22 @@ static struct seal_place place_in(const struct sealed_secret *secret)
     return (struct seal_place){"webhook secret", secret->table, secret->key};
 }
 
+static bool is_declared(uint8_t table)
+{
+    for (const struct kind *const *kind = kinds; *kind != NULL; kind++) {
+        for (const struct sealed_field *field = (*kind)->sealed; field != NULL && field->name != NULL; field++) {
+            if (field->table == table) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void sealed_seal(const struct node *node, const struct sealed_secret *place, struct bytes secret, struct buf *out)
 {
     struct seal_place seal_place = place_in(place);
+    CHECK(is_declared(place->table)); /* or a rotation would lose the value */
     (place->deterministic ? seals_seal_deterministic : seals_seal)(sealed_of(node)->seals, &seal_place, secret, out);
 }
 
@@ -233,17 +248,6 @@ void sealed_log_unopened(const struct node *node, const char *message, const str
              id);
 }
 
-bool sealed_reseal(const struct node *node, const struct sealed_secret *old, struct buf *out)
-{
-    struct buf secret = {0};
-    bool good = !seals_is_current(sealed_of(node)->seals, old->value) && sealed_open_secret(node, old, &secret);
-    if (good) {
-        sealed_seal(node, old, buf_bytes(&secret), out);
-    }
-    buf_wipe(&secret);
-    return good;
-}
-
 /* ---- signing keys ---- */
 
 void sealed_seal_key(const struct node *node, struct bytes kid, struct bytes secret, struct buf *out)
@@ -259,6 +263,7 @@ enum err sealed_add_key(struct node *node, struct bytes packed)
     char id[ID_TEXT];
     TRY(field_unpack(signing_key_fields, packed, &key));
     struct seal_place place = place_of(key.kid);
+    atomic_store(&sealed_of(node)->newest_is_current, seals_is_current(sealed_of(node)->seals, key.secret));
     /* Anybody may know a key that was sealed without a secret, and --secret-file is there to lock them out. */
     enum err err = node->config.secret_file[0] != 0 ? seals_open(sealed_of(node)->seals, &place, key.secret, &secret)
                                                     : open_even_if_public(node, &place, key.secret, &secret);
@@ -324,6 +329,11 @@ const struct seals *sealed_seals(const struct node *node)
 bool sealed_key_is_current(const struct node *node)
 {
     return atomic_load(&sealed_of(node)->key_is_current);
+}
+
+bool sealed_newest_key_is_current(const struct node *node)
+{
+    return atomic_load(&sealed_of(node)->newest_is_current);
 }
 
 static void destroy(void *state)

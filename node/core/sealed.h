@@ -28,14 +28,12 @@ void sealed_explain_own(const char *data, enum err err, char *why, size_t why_ca
 /* Reads the secrets. The node must know its identity before. Errors: those of sealed_read_given,
  * ERR_IO. */
 enum err sealed_open(struct node *node, char *why, size_t why_cap) MUST_USE;
-/* Seals a secret for its row (actors/services/secrets.h). Any thread, also the four that follow. */
+/* Seals a secret for its row (actors/services/secrets.h). Any thread, also the two that follow. */
 void sealed_seal(const struct node *node, const struct sealed_secret *place, struct bytes secret, struct buf *out);
 /* Appends the secret, which the caller must wipe (buf_wipe). Returns false if it cannot be opened. */
 bool sealed_open_secret(const struct node *node, const struct sealed_secret *sealed, struct buf *out) MUST_USE;
 /* Logs an error for a secret that cannot be opened, with what the operator can do. */
 void sealed_log_unopened(const struct node *node, const char *message, const struct sealed_secret *sealed);
-/* Returns false if the secret is sealed with the newest key, or cannot be opened. */
-bool sealed_reseal(const struct node *node, const struct sealed_secret *old, struct buf *out) MUST_USE;
 /* Appends a signing key in the form of the rows of TABLE_KEYS. Any thread. */
 void sealed_seal_key(const struct node *node, struct bytes kid, struct bytes secret, struct buf *out);
 /* Adds a row of TABLE_KEYS to the keyring. Skips a key whose secret is gone; it signs and verifies nothing any more.
@@ -47,6 +45,8 @@ const struct secrets *sealed_secrets(const struct node *node);
 const struct seals *sealed_seals(const struct node *node);
 /* Whether the first secret seals a signing key. Any thread. */
 bool sealed_key_is_current(const struct node *node);
+/* Whether it seals the newest one, without which a node does not start. Any thread. */
+bool sealed_newest_key_is_current(const struct node *node);
 
 extern struct module sealed_module;
 

@@ -11,8 +11,7 @@ enum {
     HEAD_BYTES = 1 + SEAL_ID_BYTES,
     NONCE_BYTES = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES,
     TAG_BYTES = crypto_aead_xchacha20poly1305_ietf_ABYTES,
-    KEY_BYTES = crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
-    KEYS_MAX = 2 * SECRETS_MAX
+    KEY_BYTES = crypto_aead_xchacha20poly1305_ietf_KEYBYTES
 };
 _Static_assert((int)SEAL_BYTES == HEAD_BYTES + NONCE_BYTES + TAG_BYTES, "as the header says");
 
@@ -21,7 +20,7 @@ struct seals {
     struct {
         struct seal_id id;
         uint8_t key[KEY_BYTES], derives[KEY_BYTES];
-    } list[KEYS_MAX]; /* the first one seals */
+    } list[SEALS_MAX]; /* the first one seals */
 };
 
 /* BLAKE2b of a label, with the secret as its key. Neither of the derived values tells anything about the other, or
@@ -37,7 +36,7 @@ static void derive(const char *label, const uint8_t *secret, uint8_t *out, size_
 
 static void add(struct seals *seals, const uint8_t *secret)
 {
-    CHECK(seals->len < KEYS_MAX);
+    CHECK(seals->len < SEALS_MAX);
     derive("belfry.seal.id", secret, seals->list[seals->len].id.b, SEAL_ID_BYTES);
     derive("belfry.seal.key", secret, seals->list[seals->len].key, KEY_BYTES);
     derive("belfry.seal.derives", secret, seals->list[seals->len].derives, KEY_BYTES);
@@ -53,7 +52,7 @@ struct seals *seals_new(const struct secrets *use, const struct secrets *also)
     if (use->len == 0) {
         add(seals, NULL);
     }
-    for (unsigned i = 0; i < also->len && seals->len < KEYS_MAX; i++) {
+    for (unsigned i = 0; i < also->len && seals->len < SEALS_MAX; i++) {
         add(seals, also->list[i]);
     }
     return seals;
@@ -129,6 +128,18 @@ struct seal_id seals_id(struct bytes sealed)
 struct seal_id seals_current(const struct seals *seals)
 {
     return seals->list[0].id;
+}
+
+size_t seals_ids(const struct seals *seals, uint8_t out[SEALS_MAX * SEAL_ID_BYTES])
+{
+    size_t len = 0;
+    for (unsigned i = 0; i < seals->len; i++) {
+        if (memmem(out, len, seals->list[i].id.b, SEAL_ID_BYTES) == NULL) {
+            memcpy(out + len, seals->list[i].id.b, SEAL_ID_BYTES);
+            len += SEAL_ID_BYTES;
+        }
+    }
+    return len;
 }
 
 bool seals_is_current(const struct seals *seals, struct bytes sealed)

@@ -8,7 +8,7 @@
  * nothing.
  *
  * A sealed value names its secret. When that secret is no longer the first of its file, seals_is_current() is false;
- * then seal again whatever must stay readable (docs/operations/cluster-secret.md). Any thread. */
+ * then it is sealed again (actors/rotation/rotation.md). Any thread. */
 #ifndef BELFRY_CRYPTO_SEAL_H
 #define BELFRY_CRYPTO_SEAL_H
 
@@ -48,6 +48,9 @@ enum err seals_open(const struct seals *seals, const struct seal_place *place, s
 /* Names the secret with which the value was sealed. All 0: this is not a sealed value. */
 struct seal_id seals_id(struct bytes sealed);
 struct seal_id seals_current(const struct seals *seals);
+enum { SEALS_MAX = 2 * SECRETS_MAX };
+/* Writes the ids of all secrets, each once, the current one first. Returns the number of bytes. */
+size_t seals_ids(const struct seals *seals, uint8_t out[SEALS_MAX * SEAL_ID_BYTES]);
 bool seals_is_current(const struct seals *seals, struct bytes sealed);
 
 enum { SEAL_DERIVED_BYTES = 24 };

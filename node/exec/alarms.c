@@ -77,6 +77,9 @@ static struct alarms *alarms_new(struct partition *partition)
     struct alarms *alarms = mem_zalloc(sizeof *alarms + count_alarms() * sizeof *alarms->entries);
     for (size_t k = 0; kinds[k] != NULL; k++) {
         for (const struct alarm *alarm = kinds[k]->alarms; alarm != NULL && alarm->name != NULL; alarm++) {
+            if (partition->number == 0 && !alarm->includes_system) {
+                continue;
+            }
             alarms->entries[alarms->len++] =
                 (struct alarm_entry){.kind = kinds[k], .alarm = alarm, .due_ms = INT64_MAX};
         }
@@ -217,8 +220,7 @@ static bool read_due_times(struct partition *partition)
 static void tick(struct partition *partition)
 {
     struct node *node = partition->node;
-    if (partition->number == 0 || halt_index(partition) != 0 ||
-        !atomic_load_explicit(&partition->leader, memory_order_relaxed)) {
+    if (halt_index(partition) != 0 || !atomic_load_explicit(&partition->leader, memory_order_relaxed)) {
         if (partition->alarms != NULL) {
             partition->alarms->seen = UINT64_MAX;
         }

@@ -1,9 +1,10 @@
-/* Serves actors/services/secrets.h. */
+/* Serves actors/services/secrets.h and member_secrets.h. */
 #include "actors/services/secrets.h"
 #include "node/base/wipe.h"
 #include "node/core/sealed.h"
 #include "node/crypto/totp.h"
 #include "node/exec/call.h"
+#include "node/membership/secret_reports.h"
 
 static void serve_seal(struct call *call, void *request)
 {
@@ -11,10 +12,25 @@ static void serve_seal(struct call *call, void *request)
     sealed_seal(call->worker->node, asked->sealed, asked->in, asked->out);
 }
 
-static void serve_reseal(struct call *call, void *request)
+static void serve_open(struct call *call, void *request)
 {
     struct secret_request *asked = request;
-    asked->succeeded = sealed_reseal(call->worker->node, asked->sealed, asked->out);
+    asked->succeeded = sealed_open_secret(call->worker->node, asked->sealed, asked->out);
+}
+
+static void serve_identify(struct call *call, void *request)
+{
+    struct secret_request *asked = request;
+    const struct seal_id id = seals_id(asked->sealed->value);
+    memcpy(asked->out, id.b, sizeof id.b);
+    asked->succeeded = seals_is_current(sealed_seals(call->worker->node), asked->sealed->value);
+}
+
+static void serve_members(struct call *call, void *request)
+{
+    struct cluster_secrets *secrets = request;
+    secret_reports_list(call->worker->node, call->arena, secrets);
+    secrets->reads_are_stale = call->local;
 }
 
 static void serve_derive(struct call *call, void *request)
@@ -38,7 +54,9 @@ static void serve_find_code(struct call *call, void *request)
 }
 
 static const struct module_service services[] = {{SERVICE_SEAL, serve_seal, .pure = true},
-                                                 {SERVICE_RESEAL, serve_reseal, .pure = true},
+                                                 {SERVICE_OPEN_SECRET, serve_open, .pure = true},
+                                                 {SERVICE_IDENTIFY_SECRET, serve_identify, .pure = true},
+                                                 {SERVICE_MEMBER_SECRETS, serve_members, .pure = true},
                                                  {SERVICE_DERIVE, serve_derive, .pure = true},
                                                  {SERVICE_FIND_CODE, serve_find_code, .pure = true},
                                                  {0}};

@@ -1,5 +1,5 @@
-/* Makes the keys that sign tokens. The leader of the system partition makes a new one if no key is sealed with this
- * node's first secret (node/core/sealed.h), or if the newest one is older than --signing-key-every-s. */
+/* Makes the keys that sign tokens. The leader of the system partition makes a new one if the newest is not sealed with
+ * this node's first secret (node/core/sealed.h), or is older than --signing-key-every-s. */
 #include <sodium.h>
 #include <sys/param.h>
 
@@ -8,6 +8,7 @@
 #include "node/core/sealed.h"
 #include "node/core/upgrade.h"
 #include "node/crypto/token.h"
+#include "node/membership/secret_reports.h"
 #include "node/partition/forward.h"
 #include "node/partition/partition.h"
 #include "node/time/stamp.h"
@@ -19,7 +20,7 @@ enum { ASK_MS = 3000, AHEAD_MAX_MS = 24 * 3600 * 1000 };
 /* Other servers cache the published keys, so a planned key waits. One that follows a new secret must not. */
 static int64_t ahead_ms_of(const struct node *node)
 {
-    bool is_planned = sealed_key_is_current(node) && upgrade_version(node) >= KEY_AHEAD_SINCE;
+    bool is_planned = sealed_newest_key_is_current(node) && upgrade_version(node) >= KEY_AHEAD_SINCE;
     return is_planned ? MIN(node->config.signing_key_every_s * 1000 / 2, AHEAD_MAX_MS) : 0;
 }
 
@@ -46,12 +47,20 @@ static void propose_key(struct node_worker *worker)
     buf_free(&sealed);
 }
 
-/* A key under the present secret, that is not too old. */
-static bool has_good_key(struct node *node)
+static bool needs_key(struct node_worker *worker)
 {
+    struct node *node = worker->node;
     int64_t every_ms = node->config.signing_key_every_s * 1000;
-    return sealed_key_is_current(node) &&
-           (every_ms == 0 || stamp_now(node).now_ms < keyring_newest_ms(node->keyring) + every_ms);
+    if (!keyring_can_sign(node->keyring)) {
+        return true;
+    }
+    if (!sealed_key_is_current(node)) {
+        return secret_reports_spread(worker) != SECRET_MISSING; /* such a member would refuse the key's tokens */
+    }
+    if (!sealed_newest_key_is_current(node) && secret_reports_spread(worker) == SECRET_FIRST) {
+        return true; /* a rotation was undone, or a leader made a planned key in the middle of one */
+    }
+    return every_ms != 0 && stamp_now(node).now_ms >= keyring_newest_ms(node->keyring) + every_ms;
 }
 
 static void signing_keys_tend(struct node_worker *worker)
@@ -64,7 +73,7 @@ static void signing_keys_tend(struct node_worker *worker)
         return;
     }
     bool asked = *asked_ms != 0 && now_ms - *asked_ms < ASK_MS; /* such a request is under way */
-    if (!asked && !has_good_key(node) && partition_is_led_here(system) &&
+    if (!asked && partition_is_led_here(system) && needs_key(worker) &&
         atomic_load(&system->applied) == atomic_load(&system->last)) {
         *asked_ms = now_ms;
         propose_key(worker);

@@ -113,29 +113,6 @@ static enum err forget_row(struct rows *rows, uint8_t table, struct bytes key)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-/* The rows are sorted by the time of their ids, the oldest first. */
-static enum err expire_requests(struct rows *rows, int64_t now_ms)
-{
-    for (int i = 0; i < LIMIT_EXPIRE_STEP; i++) {
-        struct bytes key, value;
-        struct id id;
-        enum err err = rows_seek_ge(rows, TABLE_REQUESTS, BYTES_NONE, &key, &value);
-        if (err == ERR_NOT_FOUND) {
-            return OK;
-        }
-        TRY(err);
-        if (key.len != sizeof id.b) {
-            return ERR_CORRUPT;
-        }
-        memcpy(id.b, key.ptr, sizeof id.b);
-        if (id_ms(id) >= now_ms - LIMIT_REQUEST_WINDOW_MS) {
-            return OK;
-        }
-        TRY(rows_del(rows, TABLE_REQUESTS, id_bytes(&id)));
-    }
-    return OK;
-}
-
 /* ---- Idempotency-Key ---- */
 
 static enum err idem_count(struct rows *rows, const struct command *command, int64_t *out)
@@ -147,42 +124,6 @@ static enum err idem_count(struct rows *rows, const struct command *command, int
         memcpy(out, value.ptr, sizeof *out);
     }
     return err == ERR_NOT_FOUND ? OK : err;
-}
-
-static enum err idem_add_count(struct rows *rows, struct bytes account, int64_t by)
-{
-    struct bytes value;
-    int64_t count = 0;
-    enum err err = rows_get(rows, TABLE_IDEM_COUNT, account, &value);
-    if (err == OK) {
-        memcpy(&count, value.ptr, sizeof count);
-    } else if (err != ERR_NOT_FOUND) {
-        return err;
-    }
-    count += by;
-    if (count > 0) {
-        return rows_put(rows, TABLE_IDEM_COUNT, account, bytes_of(&count, sizeof count));
-    }
-    return err == OK ? rows_del(rows, TABLE_IDEM_COUNT, account) : OK;
-}
-
-/* Keys of TABLE_IDEM_TIME: kept_at (8) | account (16) | key digest (16). The part behind kept_at is the key of
- * TABLE_IDEM. */
-static enum err expire_idem(struct rows *rows, int64_t now_ms, struct arena *arena)
-{
-    for (int i = 0; i < LIMIT_EXPIRE_STEP; i++) {
-        struct bytes key, value;
-        enum err err = rows_seek_ge(rows, TABLE_IDEM_TIME, BYTES_NONE, &key, &value);
-        if (err == ERR_NOT_FOUND || (err == OK && (int64_t)key_u64(key) > now_ms - LIMIT_IDEMPOTENCY_MS)) {
-            return OK;
-        }
-        TRY(err);
-        struct bytes copy = arena_copy(arena, key);
-        TRY(rows_del(rows, TABLE_IDEM_TIME, copy));
-        TRY(forget_row(rows, TABLE_IDEM, bytes_of(copy.ptr + 8, copy.len - 8)));
-        TRY(idem_add_count(rows, bytes_of(copy.ptr + 8, sizeof(struct id)), -1));
-    }
-    return OK;
 }
 
 struct bytes apply_idempotency_row(struct id account, struct bytes digest, struct arena *arena)
@@ -261,7 +202,7 @@ static enum err idem_keep(struct rows *rows, const struct command *command, stru
     SET(&answer, kept_at, command->stamp.now_ms);
     TRY(put_answer(rows, TABLE_IDEM, key, &answer));
     TRY(rows_put(rows, TABLE_IDEM_TIME, idem_time_key(command->stamp.now_ms, key, &out->arena), BYTES_NONE));
-    return replaces ? OK : idem_add_count(rows, id_bytes(&command->account), 1);
+    return replaces ? OK : responses_count_keys(rows, id_bytes(&command->account), 1);
 }
 
 /* ---- commands ---- */
@@ -391,7 +332,7 @@ static enum err run_command(struct state *state, unsigned partitions, uint16_t g
     struct rows *rows = state_rows(state, group);
     bool idem = command->idem_key.len > 0;
     if (idem) {
-        TRY(expire_idem(rows, command->stamp.now_ms, &out->arena));
+        TRY(expiring_erase(&expiring_idempotency_keys, rows, command->stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
         enum err err = idem_find(rows, command, op, out);
         if (err != ERR_NOT_FOUND) {
             return err;
@@ -445,7 +386,7 @@ static enum err apply_command(struct state *state, unsigned partitions, uint16_t
     }
     metadata->version = command.version > metadata->version ? command.version : metadata->version; /* it never falls */
     command.version = (uint8_t)metadata->version;
-    TRY(expire_requests(rows, command.stamp.now_ms));
+    TRY(expiring_erase(&expiring_requests, rows, command.stamp.now_ms, LIMIT_EXPIRE_STEP, SIZE_MAX));
     if (id_ms(command.request_id) < command.stamp.now_ms - LIMIT_REQUEST_WINDOW_MS) {
         out->err = ERR_STALE_REQUEST;
         return OK;
@@ -460,6 +401,9 @@ static enum err apply_command(struct state *state, unsigned partitions, uint16_t
         return err;
     }
     TRY(run_command(state, partitions, group, entry, &command, op, out));
+    if (op->is_idempotent) {
+        return OK;
+    }
     fill_answer(&answer, out, false);
     return put_answer(rows, TABLE_REQUESTS, id_bytes(&command.request_id), &answer);
 }

@@ -12,11 +12,12 @@
 #ifndef BELFRY_APPLY_H
 #define BELFRY_APPLY_H
 
+#include "actors/expiry/responses.h"
 #include "actors/kind.h"
 #include "node/partition/metered_rows.h"
 #include "storage/state_writer.h"
 
-enum { TABLE_CONFIGURATION = 1, TABLE_REQUESTS = 2, TABLE_IDEM = 3, TABLE_IDEM_TIME = 4, TABLE_IDEM_COUNT = 5 };
+enum { TABLE_CONFIGURATION = 1 };
 /* The key of a row of TABLE_IDEM, in arena memory. */
 struct bytes apply_idempotency_row(struct id account, struct bytes digest, struct arena *arena);
 

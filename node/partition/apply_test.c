@@ -4,6 +4,7 @@
 
 #include "actors/auth/ask.h"
 #include "actors/events/relay.h"
+#include "actors/expiry/expiry.h"
 #include "actors/messages/messages.h"
 #include "actors/people/people.h"
 #include "actors/shared/coalesced.h"
@@ -143,6 +144,35 @@ static void test_a_request_id_older_than_the_window_is_refused(void **state)
     later += LIMIT_REQUEST_WINDOW_MS + 1; /* ids older than the window are forgotten */
     expect(world, reserve(account_of(1), id_make(later, 1, 1), later, "", ""), ERR_USERNAME_TAKEN, false);
     assert_int_equal(state_partition(world->state, 1)->counts[TABLE_REQUESTS], 1);
+}
+
+static void expire(struct world *world, int64_t now_ms, uint64_t requests_left, uint64_t keys_left)
+{
+    struct command command = {.key = BYTES_LIT("expiry"),
+                              .kind = KIND_EXPIRY,
+                              .op = EXPIRY_ERASE,
+                              .version = EXPIRY_SINCE,
+                              .request_id = id_make(now_ms, 1, world->index)};
+    struct bytes payload = command_encode(&command);
+    command_stamp(payload, (struct stamp){now_ms, test_wall(now_ms)}, now_ms);
+    expect(world, payload, OK, false);
+    assert_int_equal(state_partition(world->state, 1)->counts[TABLE_REQUESTS], requests_left);
+    assert_int_equal(state_partition(world->state, 1)->counts[TABLE_IDEM], keys_left);
+}
+
+static void test_expiry_is_bounded_never_early_and_leaves_no_response(void **state)
+{
+    enum { COUNT = EXPIRY_STEP_ROWS + LIMIT_EXPIRE_STEP + 5 };
+    struct world *world = *state;
+    for (uint64_t i = 1; i <= COUNT; i++) {
+        outcome_free(apply(world, reserve(account_of(i), id_make(NOW, 1, i), NOW, "key", "body")));
+    }
+    expire(world, NOW + LIMIT_REQUEST_WINDOW_MS, COUNT, COUNT);
+    expire(world, NOW + LIMIT_REQUEST_WINDOW_MS + 1, 5, COUNT);
+    expire(world, NOW + LIMIT_IDEMPOTENCY_MS - 1, 0, COUNT);
+    expire(world, NOW + LIMIT_IDEMPOTENCY_MS, 0, COUNT - EXPIRY_STEP_ROWS);
+    expire(world, NOW + LIMIT_IDEMPOTENCY_MS, 0, 0);
+    assert_int_equal(state_partition(world->state, 1)->counts[TABLE_IDEM_COUNT], 0);
 }
 
 static void test_an_idempotency_key_lives_for_a_day(void **state)
@@ -369,6 +399,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_an_answer_names_its_entry, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_a_request_id_older_than_the_window_is_refused, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_an_idempotency_key_lives_for_a_day, open_world, close_world),
+        cmocka_unit_test_setup_teardown(test_expiry_is_bounded_never_early_and_leaves_no_response, open_world,
+                                        close_world),
         cmocka_unit_test_setup_teardown(test_preconditions_are_part_of_the_entry, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_a_full_outbox_refuses_only_its_senders, open_world, close_world),
         cmocka_unit_test_setup_teardown(test_what_a_later_release_wrote_is_not_applied, open_world, close_world),

@@ -12,6 +12,7 @@
 #include "node/core/upgrade.h"
 #include "node/exec/alarms.h"
 #include "node/exec/errands.h"
+#include "node/exec/reseal_passes.h"
 #include "node/exec/wait.h"
 #include "node/listener.h"
 #include "node/time/clocks.h"
@@ -66,7 +67,8 @@ static void probe_alarms(struct partition *partition, struct buf *busy)
     struct rows *rows = snapshot_rows(partition->home, partition->number);
     for (const struct kind *const *kind = kinds; *kind != NULL; kind++) {
         for (const struct alarm *alarm = (*kind)->alarms; alarm != NULL && alarm->name != NULL; alarm++) {
-            if (!operation_is_disabled(kind_op(*kind, alarm->op)) &&
+            if ((partition->number != 0 || alarm->includes_system) &&
+                !operation_is_disabled(kind_op(*kind, alarm->op)) &&
                 alarm->due(rows) <= (alarm->by_date ? now.wall_ms : now.now_ms) &&
                 upgrade_check(partition->node, kind_op(*kind, alarm->op)->since) == OK) {
                 buf_printf(busy, "partition %u: alarm \"%s\" of %s is due\n", partition->number, alarm->name,
@@ -93,8 +95,13 @@ static void probe_partition(struct settle *settle, struct partition *partition)
     if (!list_empty(&partition->run_queue)) {
         buf_printf(busy, "partition %u: commands are not proposed yet\n", number);
     }
-    if (leads && number != 0) {
+    if (reseal_pass_is_pending(partition)) {
+        buf_printf(busy, "partition %u: secrets are being re-encrypted\n", number);
+    }
+    if (leads) {
         probe_alarms(partition, busy);
+    }
+    if (leads && number != 0) {
         if (settle->wake_jobs) {
             errands_wake(partition);
         }

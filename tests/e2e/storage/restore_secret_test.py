@@ -8,6 +8,7 @@ from accounts import PASSWORD, login
 from authenticator import App
 from harness import Cluster, Node, wait
 from harness.cli import succeeds
+from secret_files import wait_complete
 from shared_fixtures import closing_fixture
 from webhook_receiver import LOOPBACK, Receiver, signature
 
@@ -103,6 +104,7 @@ def test_a_first_secret_file_ends_only_access_tokens_and_is_needed_from_then_on(
     backup.check_webhook(alone, token)
     assert backup.status(alone) == 401
     assert "access tokens from before --secret-file are invalid" in alone.log_text()
+    wait_complete(alone)
     alone.stop()
     with pytest.raises(AssertionError, match="start with the previous --secret-file") as refused:
         alone.start()

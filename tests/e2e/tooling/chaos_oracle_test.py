@@ -23,6 +23,8 @@ NOT_WRITTEN = {
     "presence": "stores nothing",
     "usage": "stores nothing",
     "delegations": "stores nothing",
+    "rotation": "stores nothing",
+    "expiry": "stores nothing",
     "backfill": "indexes the data of other kinds, once in each partition",
     "routing": "needs an administrator; event_route_failover_test.py covers it while nodes die",
     "mail": "needs a mail server",

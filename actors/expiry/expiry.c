@@ -1,0 +1,54 @@
+/* The alarm that finds expired rows, and the command that erases them. */
+#include "actors/expiry/expiry.h"
+
+#include <sys/param.h>
+
+#include "actors/events/log.h"
+#include "actors/expiry/responses.h"
+
+enum { DELAY_MS = 60000 }; /* so that one command erases many rows, and a busy partition needs none */
+
+static const struct expiring *const indexes[] = {&expiring_requests, &expiring_idempotency_keys, &expiring_events};
+
+static enum err erase_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    (void)in;
+    (void)reply;
+    for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
+        TRY(expiring_erase(indexes[i], ctx->rows, ctx->now_ms, EXPIRY_STEP_ROWS, EXPIRY_STEP_BYTES));
+    }
+    return OK;
+}
+
+static int64_t due(struct rows *rows)
+{
+    int64_t first_ms = INT64_MAX - DELAY_MS;
+    for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
+        int64_t next_ms = expiring_next_ms(indexes[i], rows);
+        first_ms = MIN(first_ms, next_ms);
+    }
+    return first_ms + DELAY_MS;
+}
+
+static enum err send_erase(struct procedure *p)
+{
+    const struct alarm_in *in = p->in;
+    procedure_command(p, KIND_EXPIRY, EXPIRY_ERASE, (struct address){in->partition, BYTES_LIT("expiry")}, NULL, false);
+    return OK;
+}
+
+static const struct step steps[] = {{"command", send_erase, false}, {0}};
+static const struct op ops[] = {
+    {.tag = EXPIRY_RUN, .type = OP_PROCEDURE, .name = "expire", .steps = steps, .since = EXPIRY_SINCE},
+    {.tag = EXPIRY_ERASE,
+     .type = OP_COMMAND,
+     .flags = OP_WHEN_FULL,
+     .name = "erase",
+     .reduce = erase_reduce,
+     .is_idempotent = true, /* a remembered response would make the alarm due again, for ever */
+     .since = EXPIRY_SINCE},
+    {0}};
+static const struct table tables[] = {{0}};
+static const struct alarm alarms[] = {{.name = "expire", .op = EXPIRY_RUN, .due = due, .includes_system = true}, {0}};
+
+const struct kind expiry_kind = {.id = KIND_EXPIRY, .name = "expiry", .tables = tables, .ops = ops, .alarms = alarms};

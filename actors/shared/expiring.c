@@ -1,0 +1,35 @@
+/* Finds and erases the oldest rows of an index by age. */
+#include "actors/shared/expiring.h"
+
+#include "node/base/limits.h"
+
+static enum err find_oldest(const struct expiring *expiring, struct rows *rows, struct bytes *key, struct bytes *value)
+{
+    TRY(rows_seek_ge(rows, expiring->index, BYTES_NONE, key, value));
+    return key->len >= expiring->key_len_min ? OK : ERR_CORRUPT;
+}
+
+int64_t expiring_next_ms(const struct expiring *expiring, struct rows *rows)
+{
+    struct bytes key, value;
+    return find_oldest(expiring, rows, &key, &value) == OK ? expiring->expires_ms(key) : INT64_MAX;
+}
+
+enum err expiring_erase(const struct expiring *expiring, struct rows *rows, int64_t now_ms, unsigned rows_max,
+                        size_t bytes_max)
+{
+    size_t bytes = 0;
+    for (unsigned i = 0; i < rows_max && bytes < bytes_max; i++) {
+        uint8_t copy[LIMIT_KEY_BYTES];
+        struct bytes key, value;
+        enum err err = find_oldest(expiring, rows, &key, &value);
+        if (err != OK || expiring->expires_ms(key) > now_ms) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        bytes += value.len;
+        memcpy(copy, key.ptr, key.len);
+        key.ptr = copy;
+        TRY(expiring->erase == NULL ? rows_del(rows, expiring->index, key) : expiring->erase(rows, key, &bytes));
+    }
+    return OK;
+}

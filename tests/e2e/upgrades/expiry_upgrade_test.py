@@ -1,0 +1,43 @@
+"""Beside release 0.3.0, expiry and re-encryption wait. After the upgrade they cover what that release stored."""
+import pytest
+
+from harness import Cluster
+from harness.cli import fails
+from harness.hooks import advance, settle
+from releases import release_binary
+from secret_files import NEW, OLD, counts, give, wait_complete
+
+pytestmark = [pytest.mark.release, pytest.mark.failover, pytest.mark.needs("history")]
+
+
+def total(node, name, **labels):
+    return node.metrics().total(name, **labels)
+
+
+def test_the_upgrade_catches_up():
+    with Cluster(3, "--partitions", "1", start=False) as cluster:
+        old, new, _ = (give(node, OLD, NEW) for node in cluster.nodes)
+        old.binary = release_binary("0.3.0")
+        cluster.start()
+        assert old.signup("ada").post("/v1/users/me/second-factor", {"password": "correct horse"}).status == 201
+        assert "on all nodes" in fails("rotation", "--data", new.data)
+        cluster.wait("a warning", lambda: "not re-encrypted until the upgrade is finished" in new.log_text())
+
+        cluster.stop_all()
+        advance(cluster, minutes=4)  # that release has no hooks, so it stays down, and remains a member
+        for i in (1, 2):
+            give(cluster.nodes[i], NEW, OLD)
+        cluster.start([1, 2])
+        settle(cluster)
+        assert not any(f'belfry_commands_total{{kind="{kind}"' in cluster.get(i, "/metrics")[1]
+                       for i in (1, 2) for kind in ("expiry", "rotation"))
+
+        give(old, NEW, OLD).binary = None
+        cluster.start()
+        assert counts(wait_complete(new), "current") == {"second_factors": 1}
+        settle(cluster)
+        assert any('belfry_commands_total{kind="expiry"' in cluster.get(i, "/metrics")[1] for i in range(3))
+        compared = total(old, "belfry_replica_comparisons_total", partition="1")
+        cluster.wait("hashes are compared",
+                     lambda: total(old, "belfry_replica_comparisons_total", partition="1") > compared)
+        assert total(old, "belfry_replicas_differing") == 0
