@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,26 +10,32 @@
 
 #include "actors/versions.h"
 #include "node/base/executable.h"
+#include "node/core/module.h"
 #include "node/core/sealed.h"
 #include "node/peers/peers.h"
 #include "storage/disk_names.h"
 
 enum { ASK_MS = 4000, CHECK_MS = 20 };
 
+extern struct module rejoin_module;
+
+static atomic_bool was_refused, is_waiting;
+
 struct asking {
-    const struct identity *identity;
+    struct identity identity;
+    struct secrets secrets;
     struct worker *worker;
     struct peer_net net;
     struct timer check;
-    int64_t until_ms;
-    bool found;
+    atomic_int_fast64_t until_ms;
+    atomic_bool found;
 };
 
 static enum err met(void *ctx, const struct link_hello *peer, bool dialed, char *why)
 {
     const struct asking *asking = ctx;
     (void)dialed;
-    if (!id_eq(peer->cluster, asking->identity->cluster)) {
+    if (!id_eq(peer->cluster, asking->identity.cluster)) {
         (void)snprintf(why, LINK_REASON_BYTES, "it belongs to another cluster, or to none");
         return ERR_FORBIDDEN;
     }
@@ -54,9 +61,11 @@ static void check(struct timer *timer)
     {
         const struct peer_dial *dial = peer_dial_of(link);
         const struct link_hello *peer = peer_dial_is_up(dial) ? peer_dial_peer(dial) : NULL;
-        asking->found = asking->found || (peer != NULL && !id_eq(peer->node, asking->identity->node));
+        if (peer != NULL && !id_eq(peer->node, asking->identity.node)) {
+            atomic_store(&asking->found, true);
+        }
     }
-    if (asking->found || clock_boot_ms(asking->worker->clock) >= asking->until_ms) {
+    if (atomic_load(&asking->found) || clock_boot_ms(asking->worker->clock) >= atomic_load(&asking->until_ms)) {
         peer_net_close(&asking->net);
         worker_stop(asking->worker);
         return;
@@ -64,40 +73,95 @@ static void check(struct timer *timer)
     worker_timer(asking->worker, &asking->check, CHECK_MS);
 }
 
-static void ask(struct asking *asking, const struct config *config, const struct secrets *secrets)
+/* Asks on a thread of its own. Returns NULL if there is nobody to ask. */
+static struct asking *ask_begin(const struct config *config, struct log *log, const struct identity *identity,
+                                int64_t until_ms)
 {
+    struct asking *asking = mem_zalloc(sizeof *asking);
+    char why[512];
+    if (config->join[0] == 0 || sealed_read_given(config, &asking->secrets, why, sizeof why) != OK) {
+        free(asking);
+        return NULL;
+    }
     struct link_hello hello = {
-        .node = asking->identity->node, .cluster = asking->identity->cluster, .workers = 1, .version = version_own()};
+        .node = identity->node, .cluster = identity->cluster, .workers = 1, .version = version_own()};
     struct peer_net_handler handler = {met, on_message, asking};
     (void)snprintf(hello.software, sizeof hello.software, "%s", version_release());
-    peer_net_init(&asking->net, asking->worker, &hello, secrets, &handler);
+    asking->identity = *identity;
+    asking->worker = mem_zalloc(sizeof *asking->worker);
+    worker_init(asking->worker, 0, clock_system(), log);
+    peer_net_init(&asking->net, asking->worker, &hello, &asking->secrets, &handler);
     asking->net.resolver = resolver_new(NULL);
     (void)peers_dial_all(&asking->net, config);
     asking->check.fire = check;
-    asking->until_ms = clock_boot_ms(asking->worker->clock) + ASK_MS;
+    atomic_store(&asking->until_ms, until_ms);
     peer_net_start(&asking->net);
     worker_timer(asking->worker, &asking->check, CHECK_MS);
     worker_start(asking->worker);
+    return asking;
+}
+
+/* Waits for the result, and frees `asking`. */
+static bool ask_end(struct asking *asking)
+{
     worker_join(asking->worker);
+    bool found = atomic_load(&asking->found);
     resolver_free(asking->net.resolver);
+    worker_close(asking->worker);
+    free(asking->worker);
+    sodium_memzero(asking, sizeof *asking);
+    free(asking);
+    return found;
 }
 
 bool rejoin_is_possible(const struct config *config, struct log *log, const struct identity *identity)
 {
-    struct asking asking = {.identity = identity};
-    struct secrets secrets;
-    char why[512];
-    if (config->join[0] == 0 || sealed_read_given(config, &secrets, why, sizeof why) != OK) {
-        return false;
-    }
-    asking.worker = mem_zalloc(sizeof *asking.worker);
-    worker_init(asking.worker, 0, clock_system(), log);
-    ask(&asking, config, &secrets);
-    worker_close(asking.worker);
-    free(asking.worker);
-    sodium_memzero(&secrets, sizeof secrets);
-    return asking.found;
+    struct asking *asking = ask_begin(config, log, identity, clock_boot_ms(clock_system()) + ASK_MS);
+    bool found = asking != NULL && ask_end(asking);
+    atomic_store(&was_refused, !found);
+    return found;
 }
+
+/* ---- while the node is read-only ---- */
+
+/* A node that was not refused has failed to set its data aside, and a restart would only repeat that. */
+static void keep_asking(struct node *node)
+{
+    if (node->durable == NULL && atomic_load(&was_refused)) {
+        struct identity identity = {.cluster = node->cluster_id, .node = node->id};
+        struct asking *asking = ask_begin(&node->config, node->log, &identity, INT64_MAX);
+        module_set_state(node, &rejoin_module, asking);
+        atomic_store(&is_waiting, asking != NULL);
+    }
+}
+
+/* The start asks once more before it touches the data. */
+static void restart_if_possible(struct node_worker *worker)
+{
+    struct node *node = worker->node;
+    struct asking *asking = module_state(node, &rejoin_module);
+    if (asking != NULL && atomic_load(&asking->found) && !atomic_load(&node->leaving) && rejoin_want_restart()) {
+        log_text(node->log, LOG_WARN, "the other nodes have a majority: restarting to recover from them", "%s",
+                 node->config.data);
+        (void)kill(getpid(), SIGTERM);
+    }
+}
+
+static void stop_asking(void *state)
+{
+    struct asking *asking = state;
+    atomic_store(&asking->until_ms, 0);
+    (void)ask_end(asking);
+}
+
+struct module rejoin_module = {.run = keep_asking, .tick = restart_if_possible, .destroy = stop_asking};
+
+bool rejoin_is_waiting(void)
+{
+    return atomic_load(&is_waiting);
+}
+
+/* ---- the data directory ---- */
 
 /* The identity goes last, so that an interrupted move is done again. A sync after each keeps that order on the disk. */
 static const char *const names[] = {"state",    "log", "durable",       "running", "promise",

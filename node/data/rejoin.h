@@ -4,8 +4,8 @@
  *
  * The node does this only if another member of its cluster answers and has a leader, and each partition that the node
  * holds has a majority without it (node/membership/welcome.c). Without a quorum elsewhere its data may still be needed,
- * so it stays as it is, read-only. A node that an operator has removed stays as well, because it must not come back by
- * itself. */
+ * so it stays as it is, read-only, and keeps asking. A node that an operator has removed stays as well, because it must
+ * not come back by itself. */
 #ifndef BELFRY_REJOIN_H
 #define BELFRY_REJOIN_H
 
@@ -15,6 +15,8 @@
 
 /* Asks the addresses of --join. Waits only a few seconds for an answer. */
 bool rejoin_is_possible(const struct config *config, struct log *log, const struct identity *identity);
+/* Whether this node has started with corrupt data, and still asks. It restarts when it may rejoin. Any thread. */
+bool rejoin_is_waiting(void);
 /* Moves everything except the lock into a directory damaged-TIME, inside the data directory. Errors: ERR_IO. */
 enum err rejoin_set_aside(const char *data, int64_t now_ms) MUST_USE;
 /* Deletes the same files, for a node that has left the cluster and has closed them. Errors: ERR_IO. */
