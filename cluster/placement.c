@@ -40,26 +40,87 @@ static void without(const struct raft_group_members *from, unsigned at, struct r
     memmove(&out->list[at], &out->list[at + 1], (out->len - at) * sizeof out->list[0]);
 }
 
-/* Those that go: learners first, then voters, the leader itself never. */
-static enum placement_step remove_one(const struct placement *placement, struct raft_group_members *out)
+static bool is_live(const struct placement *placement, uint64_t replica)
 {
-    const struct raft_group_members *current = placement->current;
-    bool self_goes = false;
-    for (unsigned role = RAFT_GROUP_LEARNER; role <= RAFT_GROUP_VOTER; role++) {
-        for (unsigned i = 0; i < current->len; i++) {
-            const struct raft_group_member *member = &current->list[i];
-            if (member->role != role || raft_group_members_find(placement->wanted, member->replica) != NULL) {
-                continue;
-            }
-            if (member->replica == placement->self) {
-                self_goes = true;
-            } else if (role == RAFT_GROUP_LEARNER || count_voters(current) > 2) {
-                without(current, i, out);
-                return PLACEMENT_CHANGE;
-            }
+    return replica == placement->self || placement->is_live(placement->ctx, replica);
+}
+
+/* A membership takes effect when it is appended, so one without a live majority can never be undone. */
+static bool has_live_majority(const struct placement *placement, const struct raft_group_members *members)
+{
+    unsigned live = 0;
+    for (unsigned i = 0; i < members->len; i++) {
+        live += members->list[i].role == RAFT_GROUP_VOTER && is_live(placement, members->list[i].replica);
+    }
+    return live > count_voters(members) / 2;
+}
+
+/* Returns false, and changes nothing, if the index is -1 or the group needs that vote. */
+static bool demote(const struct placement *placement, int index, struct raft_group_members *out)
+{
+    if (index < 0 || count_voters(out) <= 2) {
+        return false;
+    }
+    out->list[index].role = RAFT_GROUP_LEARNER;
+    if (has_live_majority(placement, out)) {
+        return true;
+    }
+    out->list[index].role = RAFT_GROUP_VOTER;
+    return false;
+}
+
+static bool is_wanted(const struct placement *placement, uint64_t replica)
+{
+    return raft_group_members_find(placement->wanted, replica) != NULL;
+}
+
+static bool remove_learner(const struct placement *placement, struct raft_group_members *out)
+{
+    for (unsigned i = 0; i < placement->current->len; i++) {
+        const struct raft_group_member *member = &placement->current->list[i];
+        if (member->role == RAFT_GROUP_LEARNER && !is_wanted(placement, member->replica)) {
+            without(placement->current, i, out);
+            return true;
         }
     }
-    return self_goes && count_voters(current) > 1 ? PLACEMENT_HAND_OVER : PLACEMENT_NOTHING;
+    return false;
+}
+
+/* Demotes an unwanted voter other than the leader: a live one, or one that is down. */
+static bool demote_unwanted(const struct placement *placement, bool live, struct raft_group_members *out)
+{
+    *out = *placement->current;
+    for (unsigned i = 0; i < out->len; i++) {
+        uint64_t replica = out->list[i].replica;
+        if (out->list[i].role == RAFT_GROUP_VOTER && replica != placement->self && !is_wanted(placement, replica) &&
+            is_live(placement, replica) == live && demote(placement, (int)i, out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_successor(const struct placement *placement)
+{
+    for (unsigned i = 0; i < placement->current->len; i++) {
+        uint64_t replica = placement->current->list[i].replica;
+        if (placement->current->list[i].role == RAFT_GROUP_VOTER && is_wanted(placement, replica) &&
+            is_live(placement, replica) && (placement->follows_roles || !placement->is_lost(placement->ctx, replica))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A voter is demoted before it is removed: a direct removal needs every other voter to be up (raft_group_change.c).
+ * A leader that goes keeps leading until it has promoted a successor. */
+static enum placement_step remove_one(const struct placement *placement, struct raft_group_members *out)
+{
+    if (remove_learner(placement, out) || demote_unwanted(placement, false, out) ||
+        demote_unwanted(placement, true, out)) {
+        return PLACEMENT_CHANGE;
+    }
+    return !is_wanted(placement, placement->self) && has_successor(placement) ? PLACEMENT_HAND_OVER : PLACEMENT_NOTHING;
 }
 
 static bool add_one(const struct placement *placement, struct raft_group_members *out)
@@ -206,9 +267,9 @@ static enum placement_step change_role(const struct placement *placement, struct
     }
     int voter = voters > target && voters > 2 ? find_dispensable(placement) : -1;
     enum dispensability how = voter < 0 ? VOTER_HEALTHY : dispensability(placement, (unsigned)voter);
-    if (voter >= 0 && (barred_voters == 0 || how == VOTER_LOST ||
-                       (how == VOTER_BARRED && keeps_majority_without(placement, current->list[voter].replica)))) {
-        out->list[voter].role = RAFT_GROUP_LEARNER;
+    bool is_due = barred_voters == 0 || how == VOTER_LOST ||
+                  (how == VOTER_BARRED && keeps_majority_without(placement, current->list[voter].replica));
+    if (is_due && demote(placement, voter, out)) {
         return PLACEMENT_CHANGE;
     }
     int learner = find_promotable(placement);
@@ -225,8 +286,7 @@ static enum placement_step follow_role(const struct placement *placement, struct
 {
     *out = *placement->current;
     if (set_role(out, find_promotable(placement), RAFT_GROUP_VOTER) ||
-        (count_voters(out) > placement_voters(out->len) &&
-         set_role(out, find_dispensable(placement), RAFT_GROUP_LEARNER))) {
+        (count_voters(out) > placement_voters(out->len) && demote(placement, find_dispensable(placement), out))) {
         return PLACEMENT_CHANGE;
     }
     return is_wanted_as(placement, placement->self, RAFT_GROUP_LEARNER) ? PLACEMENT_HAND_OVER : PLACEMENT_NOTHING;
@@ -253,21 +313,9 @@ enum placement_step placement_next(const struct placement *placement, struct raf
 static bool can_spare(const struct placement *placement, uint64_t replica)
 {
     unsigned voters = count_voters(placement->current), target = count_voters(placement->wanted);
-    bool is_live = replica == placement->self || placement->is_ready(placement->ctx, replica);
+    bool is_ready = replica == placement->self || placement->is_ready(placement->ctx, replica);
     return voters > target && voters > 2 && keeps_majority_without(placement, replica) &&
-           (!is_live || count_ready_without(placement, replica) >= target);
-}
-
-static bool remove_learner(const struct placement *placement, struct raft_group_members *out)
-{
-    for (unsigned i = 0; i < placement->current->len; i++) {
-        const struct raft_group_member *member = &placement->current->list[i];
-        if (member->role == RAFT_GROUP_LEARNER && raft_group_members_find(placement->wanted, member->replica) == NULL) {
-            without(placement->current, i, out);
-            return true;
-        }
-    }
-    return false;
+           (!is_ready || count_ready_without(placement, replica) >= target);
 }
 
 static bool advance_holder(const struct placement *placement, const struct raft_group_member *holder,

@@ -19,8 +19,10 @@ struct placement {
     bool follows_roles; /* not the system group */
     /* A learner that has nearly all of the log and is reached; a voter that is reached. */
     bool (*is_ready)(void *ctx, uint64_t replica);
+    /* Only for placement_next: another member that runs and stores entries, even if it is slow or behind. */
+    bool (*is_live)(void *ctx, uint64_t replica);
     /* Only for the system group. holds_all: a learner that has all data, also what is not in the log. is_lost: a voter
-     * that has been silent for so long that a learner shall take its vote. */
+     * that is removed, or has been silent for so long that a learner shall take its vote. */
     bool (*holds_all)(void *ctx, uint64_t replica);
     bool (*is_lost)(void *ctx, uint64_t replica);
     /* Only for the system group, by index into `current`. barred: a bit for each member that shall have no vote. zones:
@@ -32,7 +34,7 @@ struct placement {
     void *ctx;
 };
 /* PLACEMENT_CHANGE: *out is the next membership, one change away. PLACEMENT_HAND_OVER: another must lead
- * first. */
+ * first. No change leaves the group without a live majority. */
 enum placement_step placement_next(const struct placement *placement, struct raft_group_members *out);
 /* The same for a data group of a cluster that has had sets (cluster/layout.h). A voter loses its vote only after
  * another has got one, so the group never has fewer live voters than before, or than `wanted` has voters. */

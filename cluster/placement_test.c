@@ -189,6 +189,7 @@ static unsigned converge(struct raft_group_members *members, const struct raft_g
                                   .self = 1,
                                   .follows_roles = system != NULL,
                                   .is_ready = is_up,
+                                  .is_live = is_up,
                                   .holds_all = holds_all,
                                   .is_lost = is_lost,
                                   .ctx = &health};
@@ -238,6 +239,46 @@ static void test_all_groups_replace_two_voters_that_are_lost_together(void **sta
     assert_int_equal(voter_bits(&data), voter_bits(&system));
 }
 
+/* Tries every choice of removed nodes and of a minority that is down, in data groups of two to five voters. */
+static void test_removals_keep_a_live_majority_and_end_if_one_stays(void **state)
+{
+    (void)state;
+    for (unsigned size = 2; size <= 5; size++) {
+        unsigned all = (2U << size) - 2;
+        for (unsigned choice = 0; choice < 1U << 2 * (size - 1); choice++) {
+            unsigned staying = all & ~(choice << 2);
+            struct health health = {.down = choice >> (size - 1) << 2};
+            if (2 * __builtin_popcount(health.down) >= (int)size) {
+                continue;
+            }
+            struct raft_group_members members, wanted = {0}, next;
+            found(&members, size, 0);
+            for (unsigned i = 0; i < size; i++) {
+                wanted.list[wanted.len] = members.list[i];
+                wanted.len += staying >> (i + 1) & 1;
+            }
+            struct placement placement = {.current = &members,
+                                          .wanted = &wanted,
+                                          .self = 1,
+                                          .follows_roles = true,
+                                          .is_ready = is_up,
+                                          .is_live = is_up,
+                                          .ctx = &health};
+            for (unsigned steps = 0; placement_next(&placement, &next) == PLACEMENT_CHANGE; steps++) {
+                unsigned voters = voter_bits(&next);
+                assert_true(steps < 2 * size);
+                assert_true(2 * __builtin_popcount(voters & ~health.down) > __builtin_popcount(voters));
+                assert_true(next.len == members.len || voters == voter_bits(&members));
+                members = next;
+            }
+            if (wanted.len >= 2 && 2 * __builtin_popcount(staying & ~health.down) > (int)wanted.len) {
+                assert_int_equal(voter_bits(&members), staying);
+                assert_int_equal(members.len, wanted.len);
+            }
+        }
+    }
+}
+
 /* ---- gateways, zones and moves ---- */
 
 static bool may_add(void *ctx, uint64_t replica)
@@ -260,6 +301,7 @@ static unsigned play(struct raft_group_members *members, struct placement placem
                                    .self = 1,
                                    .follows_roles = wanted != 0,
                                    .is_ready = is_up,
+                                   .is_live = is_up,
                                    .holds_all = holds_all,
                                    .is_lost = is_lost,
                                    .barred = placement.barred,
@@ -352,6 +394,7 @@ int main(void)
         cmocka_unit_test(test_a_learner_that_lacks_files_gets_no_vote),
         cmocka_unit_test(test_only_a_lost_voter_is_replaced_and_only_by_a_healthy_learner),
         cmocka_unit_test(test_all_groups_replace_two_voters_that_are_lost_together),
+        cmocka_unit_test(test_removals_keep_a_live_majority_and_end_if_one_stays),
         cmocka_unit_test(test_a_move_promotes_before_it_demotes),
         cmocka_unit_test(test_a_move_never_takes_the_second_node_of_a_set),
         cmocka_unit_test(test_gateways_and_leaving_nodes_get_no_vote),

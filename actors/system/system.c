@@ -2,6 +2,7 @@
 
 #include "actors/shared/sealed_field.h"
 #include "actors/system/api_keys.h"
+#include "actors/system/depart.h"
 #include "actors/system/layout.h"
 #include "actors/system/members.h"
 #include "actors/system/skips.h"
@@ -220,7 +221,7 @@ static enum err add_key_reduce(struct command_context *ctx, const void *raw, str
 
 const struct field retire_fields[] = {FIELD_BLOB(1, retire, replica, 8), FIELDS_END};
 
-static enum err retire_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+enum err system_retire_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct retire *in = raw;
     struct buf at = {0};
@@ -280,7 +281,11 @@ struct node_in {
 };
 static const struct field node_in_fields[] = {FIELD_ID(1, node_in, id, FIELD_REQUIRED | FIELD_QUERY), FIELDS_END};
 
+enum { REMOVE_READ, REMOVE_COMMAND, REMOVE_ANSWER };
+
 struct removal {
+    unsigned attempts;
+    struct system_depart depart;
     struct retire retire;
     struct system_place place;
 };
@@ -311,7 +316,11 @@ static enum err remove_node(struct procedure *p)
     struct system_layout layout;
     enum err err = system_layout_read(procedure_rows(p, 0), &layout);
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    if (is_placed(&layout, system_replica(&in->id))) {
+    bool hands_over = is_placed(&layout, system_replica(&in->id));
+    TRY(system_depart_prepare(p, &in->id, hands_over, &removal->depart));
+    if (p->known >= SYSTEM_DEPART_SINCE) {
+        procedure_command(p, KIND_SYSTEM, SYSTEM_DEPART, system_address, &removal->depart, true);
+    } else if (hands_over) {
         FIELD_SET(system_place_fields, &removal->place, struct system_place, leaving, system_replica(&in->id));
         procedure_command(p, KIND_SYSTEM, SYSTEM_PLACE, system_address, &removal->place, true);
     } else {
@@ -324,15 +333,24 @@ static enum err remove_node(struct procedure *p)
 static enum err remove_node_answer(struct procedure *p)
 {
     const struct node_in *in = p->in;
+    struct removal *removal = p->state;
     char node[ID_TEXT_BYTES];
+    /* Another removal came first. */
+    if (p->err == ERR_PRECONDITION_FAILED && !p->conditional && ++removal->attempts < LIMIT_PEERS) {
+        procedure_goto(p, REMOVE_READ);
+        return OK;
+    }
+    TRY(p->err);
     id_format(in->id, node);
     p->services->audit(p, "node_removed", BYTES_NONE, bytes_of(node, sizeof node));
     p->reply->status = 204;
     return OK;
 }
 
-static const struct step remove_node_steps[] = {
-    {"read", remove_node_read, false}, {"command", remove_node, false}, {"answer", remove_node_answer, false}, {0}};
+static const struct step remove_node_steps[] = {[REMOVE_READ] = {"read", remove_node_read, false},
+                                                [REMOVE_COMMAND] = {"command", remove_node, false},
+                                                [REMOVE_ANSWER] = {"answer", remove_node_answer, true},
+                                                {0}};
 
 static const struct table tables[] = {
     {TABLE_REVOKED, "revocations", true}, {TABLE_REVOKED_TIME, "revocations_by_time", false},
@@ -347,7 +365,9 @@ static const struct op ops[] = {
     {SYSTEM_ADD_KEY, OP_COMMAND, .name = "add_key", .in = signing_key_fields, .in_size = sizeof(struct signing_key),
      .reduce = add_key_reduce},
     {SYSTEM_RETIRE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "retire", .in = retire_fields,
-     .in_size = sizeof(struct retire), .reduce = retire_reduce},
+     .in_size = sizeof(struct retire), .reduce = system_retire_reduce},
+    {SYSTEM_DEPART, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "depart", .in = system_depart_fields,
+     .in_size = sizeof(struct system_depart), .reduce = system_depart_reduce, .since = SYSTEM_DEPART_SINCE},
     {SYSTEM_TICK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "tick", .in = tick_fields, .in_size = sizeof(struct tick),
      .reduce = tick_reduce},
     {SYSTEM_REMOVE_NODE, OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN, .success = 204, .name = "remove_node",

@@ -24,6 +24,7 @@ enum {
     SYSTEM_ADD_KEY = 2,
     SYSTEM_RETIRE = 3,
     SYSTEM_REMOVE_NODE = 4,
+    SYSTEM_DEPART = 5,
     SYSTEM_TICK = 20,
     SYSTEM_RUN = 40
 };
@@ -81,6 +82,7 @@ struct retire {
     struct bytes replica;
 };
 extern const struct field retire_fields[];
+enum err system_retire_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 
 /* A node has started anew. The row's key is the replica. */
 struct run_in {

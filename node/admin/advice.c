@@ -2,7 +2,9 @@
 
 #include "node/admin/member_health.h"
 #include "node/admin/readiness.h"
+#include "node/admin/removals.h"
 #include "node/core/disabled_operations.h"
+#include "node/data/rejoin.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
@@ -39,8 +41,7 @@ static const struct cure faults[] = {
 static const struct cure states[] = {
     {"clock", "The cluster has no date yet: start a majority of its nodes."},
     {"serving", "This node is draining: `belfry drain NODE --off` resumes it."},
-    {"member",
-     "This node is not a member: wait a moment if it is new; if it was removed, stop it and delete its data."},
+    {"member", "This node is not a member yet: wait a moment; if it persists, run `belfry nodes` on another node."},
     {"keys", "The cluster is still starting: wait a moment."},
     {"applied", "This node is catching up: wait, and check its disk if that takes long."},
     {"leaders", "A leader election is in progress: wait a moment; if it persists, check the log of each node."},
@@ -219,6 +220,29 @@ static bool say_differing(const struct node *node, struct buf *out)
     return false;
 }
 
+static bool say_own_removal(struct node *node, struct buf *out)
+{
+    bool is_retired = members_is_retired(node->members);
+    if (members_is_released(node->members)) {
+        buf_add_lit(out, "This node is not a member: it was removed, so stop it and delete its data.");
+    } else if (is_retired) {
+        buf_add_lit(out, "This node is being removed: keep it running until `belfry nodes` on another node no longer "
+                         "lists it.");
+    }
+    return is_retired;
+}
+
+static bool say_rejoining(struct buf *out)
+{
+    bool is_waiting = rejoin_is_waiting();
+    if (is_waiting) {
+        buf_add_lit(out, "Stored data is corrupt: start the other nodes. Unless this node was removed, it recovers "
+                         "from them once they have a majority without it. If they cannot, run `belfry verify` for "
+                         "details, then restore a backup or run `belfry recover`.");
+    }
+    return is_waiting;
+}
+
 bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
@@ -228,9 +252,10 @@ bool advice_write(struct node *node, struct buf *out)
         return true;
     }
     readiness_now(node, &found);
-    return say_first(faults, &found, out) || say_halted(node, out) || say_state_full(node, &found, out) ||
+    return say_rejoining(out) || say_first(faults, &found, out) || say_halted(node, out) ||
+           say_state_full(node, &found, out) || removals_advise_blocked(node, out) || say_own_removal(node, out) ||
            say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) || say_differing(node, out) ||
            member_health_advise(node, out) || say_first(states, &found, out) || say_leaderless(node, out) ||
-           say_files(node, out) || say_unlinked(node, out) || say_disabled(out) || say_soon(node, out) ||
-           say_lost_files(node, out);
+           say_files(node, out) || say_unlinked(node, out) || say_disabled(out) || removals_advise_pending(node, out) ||
+           say_soon(node, out) || say_lost_files(node, out);
 }

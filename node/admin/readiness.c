@@ -5,6 +5,7 @@
 #include "node/core/damage.h"
 #include "node/core/upgrade.h"
 #include "node/crypto/token.h"
+#include "node/data/rejoin.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
 #include "node/membership/timekeeper.h"
@@ -114,6 +115,18 @@ static void check_storage(struct node *node, struct readiness *out)
                   "a checkpoint failed to sync the state: check the disk and restart the node");
 }
 
+static const char *why_no_member(struct node *node)
+{
+    if (members_is_released(node->members)) {
+        return "this node was removed from the cluster: stop it and delete its data";
+    }
+    if (members_is_retired(node->members)) {
+        return "this node is being removed, and its vote may still be needed: keep it running until belfry nodes on "
+               "another node no longer lists it";
+    }
+    return "the cluster has not admitted this node yet";
+}
+
 void readiness_now(struct node *node, struct readiness *out)
 {
     *out = (struct readiness){0};
@@ -127,8 +140,12 @@ void readiness_now(struct node *node, struct readiness *out)
         }
     }
     if (damage_any(node->damage)) {
-        readiness_add(out, false, "damage",
-                      "stored data is corrupt: read-only until a backup is restored, or belfry recover --accept-loss");
+        readiness_add(
+            out, false, "damage",
+            rejoin_is_waiting()
+                ? "stored data is corrupt: read-only until the other nodes have a majority without it, a backup is "
+                  "restored, or belfry recover --accept-loss"
+                : "stored data is corrupt: read-only until a backup is restored, or belfry recover --accept-loss");
     }
     if (node->durable != NULL) {
         check_leaders(node, out);
@@ -143,8 +160,7 @@ void readiness_now(struct node *node, struct readiness *out)
     readiness_add(out, clocks_have_date(node), "clock", "the cluster has not agreed on its first date yet");
     bool retired = members_is_retired(node->members);
     readiness_add(out, !retired && (node->durable == NULL || members_is_in(node->members, node->replica)), "member",
-                  retired ? "this node was removed from the cluster: stop it and delete its data"
-                          : "the cluster has not admitted this node yet");
+                  why_no_member(node));
     readiness_add(out, precedence_why(node) == NULL, "cluster", precedence_why(node));
     readiness_add(
         out, !runs_is_copy(node->runs), "copy",

@@ -43,6 +43,11 @@ static bool is_ready(void *ctx, uint64_t replica)
            match + NEARLY >= raft_group_last_index(at->partition->group);
 }
 
+static bool is_live(void *ctx, uint64_t replica)
+{
+    return members_is_live(((const struct look_at *)ctx)->worker, replica);
+}
+
 /* A node of release 0.1.0 says nothing of its files, and is taken to have them. */
 static bool holds_all(void *ctx, uint64_t replica)
 {
@@ -56,7 +61,8 @@ static bool holds_all(void *ctx, uint64_t replica)
         uint64_t index = raft_group_settled_index(at->partition->group);
         return index != 0 && statuses_has_files(node, replica, at->partition->number, index);
     }
-    return (layout_is_sharded(node) || !status.files.is_pending) && !status.draining;
+    return (layout_is_sharded(node) || !status.files.is_pending) && !status.draining &&
+           !members_has_retired(node->members, replica);
 }
 
 static bool may_add(void *ctx, uint64_t replica)
@@ -67,8 +73,8 @@ static bool may_add(void *ctx, uint64_t replica)
 
 static bool is_lost(void *ctx, uint64_t replica)
 {
-    const struct look_at *at = ctx;
-    return statuses_is_lost(at->worker->node, replica, at->worker->node->config.replace_after_s);
+    struct node *node = ((const struct look_at *)ctx)->worker->node;
+    return members_has_retired(node->members, replica) || statuses_is_lost(node, replica, node->config.replace_after_s);
 }
 
 /* Whether the node can take over. A node that has just started cannot (cluster/README.md), and no write would succeed
@@ -87,7 +93,8 @@ static bool is_lasting(const struct look_at *at, uint64_t replica)
     struct node *node = at->worker->node;
     struct layout_node described;
     (void)layout_describe(node, replica, &described);
-    return !described.is_gateway && !described.is_leaving && layout_wants(node, at->partition->number, replica);
+    return !described.is_gateway && !described.is_leaving && !members_has_retired(node->members, replica) &&
+           layout_wants(node, at->partition->number, replica);
 }
 
 static bool can_stand_in(void *ctx, uint64_t replica)
@@ -242,6 +249,7 @@ static enum placement_step next_step(struct look_at *at, struct rows *rows, cons
                                   .self = node->replica,
                                   .follows_roles = number != 0,
                                   .is_ready = is_ready,
+                                  .is_live = is_live,
                                   .holds_all = holds_all,
                                   .is_lost = is_lost,
                                   .may_add = may_add,
@@ -276,6 +284,7 @@ static void tend_halted(struct look_at *at, const struct raft_group_members *mem
     }
 }
 
+/* rows: NULL if the state cannot be read. Only a change of the members needs it. */
 static void tend_group(struct look_at *at, struct rows *rows)
 {
     struct partition *partition = at->partition;
@@ -292,12 +301,12 @@ static void tend_group(struct look_at *at, struct rows *rows)
     if (atomic_load(&node->draining) || atomic_load(&node->is_excluded)) {
         uint64_t to = find_transferee(at, &current);
         hand_over(partition, to);
-        /* If all of a set drain, their partitions must still move. */
-        if (to != 0 || !layout_has_sharded(node) || atomic_load(&node->leaving)) {
+        /* If all voters drain, partitions must still move, and lost nodes must still be replaced. */
+        if (to != 0 || atomic_load(&node->leaving)) {
             return;
         }
     }
-    enum placement_step step = next_step(at, rows, &current, &next);
+    enum placement_step step = rows == NULL ? PLACEMENT_NOTHING : next_step(at, rows, &current, &next);
     if (step == PLACEMENT_CHANGE) {
         note_addresses(node, &next);
         if (raft_group_change(partition->group, &next, clock_boot_ns(node->clock)) == OK) {
@@ -330,15 +339,16 @@ void group_leader_tend(struct node_worker *worker)
 {
     struct node *node = worker->node;
     int64_t now_ms = clock_boot_ms(node->clock);
-    if (list_empty(&worker->partitions) || snapshot_renew(worker) != OK) {
+    if (list_empty(&worker->partitions)) {
         return;
     }
+    bool is_readable = snapshot_renew(worker) == OK;
     list_each(link, &worker->partitions)
     {
         struct partition *partition = container_of(link, struct partition, link);
         forget_transferee(partition, now_ms);
         if (raft_group_is_leader(partition->group) && !partition->stopped && !atomic_load(&node->stopping)) {
-            tend_group(&(struct look_at){worker, partition}, snapshot_rows(worker, 0));
+            tend_group(&(struct look_at){worker, partition}, is_readable ? snapshot_rows(worker, 0) : NULL);
         } else {
             partition->uneven_ms = partition->unleased_ms = 0;
         }

@@ -29,6 +29,9 @@ enum {
     TELL_MS = 500      /* between messages to a removed node that does not know it yet */
 };
 
+/* Nodes with an earlier protocol send PEER_REMOVED as soon as a removal begins. */
+enum { REMOVED_IS_FINAL_PROTOCOL = 4 };
+
 struct joining {
     uint64_t replica;
     char address[LINK_ADDRESS_BYTES];
@@ -37,12 +40,15 @@ struct joining {
 
 struct members {
     pthread_mutex_t mutex;
-    struct raft_group_members seen; /* the newest, committed or not */
-    struct raft_group_members list; /* of the system group, and committed */
-    bool fresh;                     /* `list` was up to date at the last look */
-    bool retired;                   /* the state says that this node was removed */
-    bool told;                      /* other nodes say so; this one does not get the log any more */
-    struct holders *groups;         /* the members of every partition, as this node knows them */
+    struct raft_group_members seen;            /* the newest, committed or not */
+    struct raft_group_members list;            /* of the system group, and committed */
+    bool fresh;                                /* `list` was up to date at the last look */
+    bool retired;                              /* the state says that this node was removed */
+    bool told;                                 /* other nodes say so; this one does not get the log any more */
+    bool released;                             /* and no group needs its vote */
+    uint64_t retirees[RAFT_GROUP_MEMBERS_MAX]; /* those of `seen` that are retired */
+    unsigned retirees_len;
+    struct holders *groups; /* the members of every partition, as this node knows them */
     struct joining joining[JOINING_MAX];
     unsigned joining_len;
     int64_t asked_ms, retired_ms, told_ms;
@@ -198,28 +204,52 @@ bool members_take_join(struct node *node, const struct link_hello *from, struct 
 
 /* ---- removed nodes ---- */
 
-static void say_removed(struct node *node)
+static bool leaves_on_exit(const struct node *node)
 {
-    if (node->config.remove_on_exit && atomic_load(&node->leaving)) {
+    return node->config.remove_on_exit && atomic_load(&node->leaving);
+}
+
+static void log_retired(struct node *node)
+{
+    if (leaves_on_exit(node)) {
         log_text(node->log, LOG_INFO, "left the cluster", "%s", "--remove-on-exit");
         return;
     }
-    log_text(node->log, LOG_ERROR, "this node was removed from the cluster",
-             "it no longer participates; stop it and delete %s, or restart it with an empty data directory",
-             node->config.data);
+    log_text(node->log, LOG_WARN, "this node is being removed", "%s",
+             "its vote may still be needed: keep it running until belfry nodes on another node no longer lists it");
+}
+
+/* The caller holds the lock. */
+static bool votes_under_a_leader(const struct node *node)
+{
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        const struct holders *group = &node->members->groups[p];
+        for (unsigned i = 0; i < group->len && atomic_load(&node->partitions[p].leader_replica) != 0; i++) {
+            if (group->replicas[i] == node->replica && group->roles[i] == RAFT_GROUP_VOTER) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 void members_on_removed(struct node_worker *worker, const struct link_hello *from, struct bytes body)
 {
-    struct members *members = worker->node->members;
-    (void)from;
+    struct node *node = worker->node;
+    struct members *members = node->members;
     (void)body;
     lock(members);
-    bool first = !members->told && !members->retired;
+    bool begins = !members->told && !members->retired;
+    bool ends = !members->released && (from->protocol >= REMOVED_IS_FINAL_PROTOCOL || !votes_under_a_leader(node));
     members->told = true;
+    members->released = members->released || ends;
     unlock(members);
-    if (first) {
-        say_removed(worker->node);
+    if (ends && !leaves_on_exit(node)) {
+        log_text(node->log, LOG_ERROR, "this node was removed from the cluster",
+                 "it no longer participates; stop it and delete %s, or restart it with an empty data directory",
+                 node->config.data);
+    } else if (begins) {
+        log_retired(node);
     }
 }
 
@@ -239,7 +269,23 @@ bool members_was_removed(struct node_worker *worker, uint64_t replica)
     return is_retired(snapshot_rows(worker, 0), replica);
 }
 
-/* Tells nodes that were removed while they were down, and are back. */
+/* Whether the members of all groups are known, and that node is not among them. */
+static bool has_left_all_groups(struct node *node, uint64_t replica)
+{
+    struct members *members = node->members;
+    lock(members);
+    bool has_left = members->fresh && raft_group_members_find(&members->list, replica) == NULL;
+    for (unsigned p = 1; p < node->partitions_len && has_left; p++) {
+        has_left = members->groups[p].len > 0;
+        for (unsigned i = 0; i < members->groups[p].len && has_left; i++) {
+            has_left = members->groups[p].replicas[i] != replica;
+        }
+    }
+    unlock(members);
+    return has_left;
+}
+
+/* Tells nodes that their removal is complete. They no longer get the log. */
 static void tell_removed(struct node_worker *worker, struct rows *rows)
 {
     struct members *members = worker->node->members;
@@ -252,16 +298,12 @@ static void tell_removed(struct node_worker *worker, struct rows *rows)
     size_t len = peers_list_up(worker, up);
     for (size_t i = 0; i < len; i++) {
         char address[LINK_ADDRESS_BYTES] = "";
-        if (!is_retired(rows, up[i])) {
+        if (!is_retired(rows, up[i]) || !has_left_all_groups(worker->node, up[i])) {
             continue;
         }
         (void)peers_send(worker, up[i], PEER_REMOVED, BYTES_NONE);
         bool is_known = peers_address(worker->node->peers, up[i], address);
-        lock(members);
-        bool out =
-            members->fresh && raft_group_members_find(&members->list, up[i]) == NULL; /* the system group is the last */
-        unlock(members);
-        if (out && is_known && refusals_are_news(&worker->peers->refusals, address, "removed", now_ms)) {
+        if (is_known && refusals_are_news(&worker->peers->refusals, address, "removed", now_ms)) {
             log_text(worker->node->log, LOG_WARN, "a removed node is still running",
                      "%s: it no longer participates; stop it and delete its data directory", address);
         }
@@ -314,7 +356,9 @@ static void add_joining(struct node_worker *worker, struct rows *rows, struct ra
         if (place != 0 && layout_has_sharded(worker->node) && is_retired(rows, place)) {
             place = 0; /* the old node stays a member until the new one has taken its partitions */
         }
-        gone = place != 0 ? place : gone;
+        if (place != 0 && !is_retired(rows, place)) {
+            gone = place;
+        }
         if (place == 0 && raft_group_members_find(wanted, joining->replica) == NULL &&
             wanted->len < RAFT_GROUP_MEMBERS_MAX) {
             struct raft_group_member *member = &wanted->list[wanted->len++];
@@ -404,12 +448,18 @@ static void publish_system(struct node *node, struct partition *system, struct r
     members->fresh = settled;
     members->retired = retired;
     raft_group_members(system->group, &members->seen);
+    members->retirees_len = 0;
+    for (unsigned i = 0; i < members->seen.len; i++) {
+        if (is_retired(rows, members->seen.list[i].replica)) {
+            members->retirees[members->retirees_len++] = members->seen.list[i].replica;
+        }
+    }
     if (settled) {
         members->list = members->seen;
     }
     unlock(members);
     if (first) {
-        say_removed(node);
+        log_retired(node);
     }
 }
 
@@ -467,14 +517,17 @@ void members_tend(struct node_worker *worker)
 {
     struct node *node = worker->node;
     int64_t now_ms = clock_boot_ms(node->clock);
-    if (list_empty(&worker->partitions) || snapshot_renew(worker) != OK) {
+    if (list_empty(&worker->partitions)) {
         return;
     }
-    struct rows *rows = snapshot_rows(worker, 0);
+    struct rows *rows = snapshot_renew(worker) == OK ? snapshot_rows(worker, 0) : NULL;
     list_each(link, &worker->partitions)
     {
         struct partition *partition = container_of(link, struct partition, link);
         publish_group(node, partition);
+        if (rows == NULL) {
+            continue;
+        }
         if (raft_group_forgetful(partition->group) != 0) {
             runs_forgot(node->runs, raft_group_forgetful(partition->group));
         }
@@ -502,6 +555,25 @@ bool members_is_retired(struct members *members)
     bool retired = members->retired || members->told;
     unlock(members);
     return retired;
+}
+
+bool members_is_released(struct members *members)
+{
+    lock(members);
+    bool released = members->released;
+    unlock(members);
+    return released;
+}
+
+bool members_has_retired(struct members *members, uint64_t replica)
+{
+    bool found = false;
+    lock(members);
+    for (unsigned i = 0; i < members->retirees_len && !found; i++) {
+        found = members->retirees[i] == replica;
+    }
+    unlock(members);
+    return found;
 }
 
 unsigned members_count(struct members *members)

@@ -67,6 +67,12 @@ bool members_was_removed(struct node_worker *worker, uint64_t replica);
 unsigned members_count(struct members *members);
 /* Whether this node was removed from the cluster. Any thread. */
 bool members_is_retired(struct members *members);
+/* Whether its removal is also complete: no group needs its vote, so its data may be deleted. Any thread. */
+bool members_is_released(struct members *members);
+/* Whether that node is retired, but still a member. Any thread. */
+bool members_has_retired(struct members *members, uint64_t replica);
+/* Whether that node, which may be this one, is reached and can vote. It may be slow, or short of space. */
+bool members_is_live(struct node_worker *worker, uint64_t replica);
 /* Whether that replica's node belongs to the cluster, as far as this node knows. True soon after the node has joined.
  * Any thread. */
 bool members_is_in(struct members *members, uint64_t replica);
@@ -75,7 +81,7 @@ bool members_is_in(struct members *members, uint64_t replica);
 void members_note_joining(struct node *node, uint64_t replica, const char *address);
 /* Lists the nodes that ask to join, are no members yet, and have a release that the cluster admits. Any thread. */
 unsigned members_list_joining(struct node *node, uint64_t out[LIMIT_PEERS]);
-/* Handles PEER_REMOVED: this node was removed while it was down. */
+/* Handles PEER_REMOVED: this node's removal is complete. */
 void members_on_removed(struct node_worker *worker, const struct link_hello *from, struct bytes body);
 /* Whether this node leads no partition any more. Any thread. */
 bool members_lead_nothing(struct node *node);

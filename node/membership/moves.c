@@ -31,11 +31,13 @@ void moves_number_zones(struct node *node, const struct raft_group_members *memb
     }
 }
 
+/* Must not count a node that layout_keeper.c does not count as up, or the groups wait for sets that never come. */
 static bool could_hold(struct node *node, uint64_t replica)
 {
     struct layout_node described;
     return layout_describe(node, replica, &described) && !described.is_gateway && !described.is_leaving &&
-           statuses_hears(node, replica) && !statuses_is_draining(node->statuses, replica);
+           statuses_hears(node, replica) && !statuses_is_draining(node->statuses, replica) &&
+           !statuses_is_excluded(node, replica) && !members_has_retired(node->members, replica);
 }
 
 /* Nodes are admitted one by one. Those that wait count too, or the fourth and the fifth would be sent everything. */

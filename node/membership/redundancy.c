@@ -6,6 +6,9 @@
 #include "node/membership/moves.h"
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
+#include "node/peers/peers.h"
+
+enum { FIRST_STATUS_MS = 1000 }; /* a node's status has arrived so long after its link came up */
 
 static bool votes_in(struct node *node, unsigned partition, uint64_t replica)
 {
@@ -33,6 +36,18 @@ bool members_votes_everywhere(struct node *node, uint64_t replica)
 }
 
 /* ---- failures ---- */
+
+/* A link alone proves little: a node with corrupt data has links, but sends no status. */
+bool members_is_live(struct node_worker *worker, uint64_t replica)
+{
+    struct node *node = worker->node;
+    const struct health_report health = statuses_health(node, replica);
+    if (!health_can_replicate(&health)) {
+        return false;
+    }
+    bool is_new = peers_reach_straight(worker, replica) && !peers_reach_since(worker, replica, FIRST_STATUS_MS);
+    return replica == node->replica || is_new || (peers_reach(worker, replica) && statuses_hears(node, replica));
+}
 
 struct live_nodes {
     struct layout_node list[RAFT_GROUP_MEMBERS_MAX];

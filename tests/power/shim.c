@@ -5,6 +5,7 @@
  * A sync is two records, since it covers what was written before it began. The offset of both is the file's size,
  * which shows the writes of stdio: a preloaded library cannot intercept those. The flags hold the thread's id.
  * POWER_FAULT is a file "CALL PART ERRNO": calls of that name on paths that contain PART fail.
+ * The call "small-write" is a pwrite of less than a page, as LMDB makes for its meta page.
  * POWER_KILL_AT=N ends the process before its N-th sync or change of a directory.
  * POWER_METADATA=1 adds the records from LINK on, which the tests of earlier releases cannot read.
  * POWER_CORRUPT=1 flips a bit in each backup that is synced before it has its final name. */
@@ -207,16 +208,16 @@ static bool fails(const char *call, int fd)
     return number != 0;
 }
 
-#define PWRITE(name, offset)                                            \
-    ssize_t name(int fd, const void *data, size_t len, offset at)       \
-    {                                                                   \
-        if (fails("write", fd)) {                                       \
-            return -1;                                                  \
-        }                                                               \
-        enter();                                                        \
-        ssize_t n = wrote(fd, data, REAL(name)(fd, data, len, at), at); \
-        leave();                                                        \
-        return n;                                                       \
+#define PWRITE(name, offset)                                                  \
+    ssize_t name(int fd, const void *data, size_t len, offset at)             \
+    {                                                                         \
+        if (fails("write", fd) || (len < 4096 && fails("small-write", fd))) { \
+            return -1;                                                        \
+        }                                                                     \
+        enter();                                                              \
+        ssize_t n = wrote(fd, data, REAL(name)(fd, data, len, at), at);       \
+        leave();                                                              \
+        return n;                                                             \
     }
 PWRITE(pwrite, off_t)
 PWRITE(pwrite64, off64_t)
