@@ -113,6 +113,11 @@ static double delay_of(const struct queue_stats *stats)
     return waiting_of(stats) > 0 ? (double)atomic_load(&stats->delay_ms) / 1000 : 0;
 }
 
+static double isolated_of(const struct queue_stats *stats)
+{
+    return (double)atomic_load(&stats->isolated);
+}
+
 static double refused_of(const struct queue_stats *stats)
 {
     return (double)atomic_load(&stats->refused);
@@ -137,6 +142,8 @@ static void metrics(struct node *node, struct buf *out)
     write_queues(out, "belfry_admission_delay_seconds", "gauge",
                  "How long the oldest waiting request had waited at the last admission.", delay_of);
     write_queues(out, "belfry_admission_refused_total", "counter", "Requests refused because of overload.", refused_of);
+    write_queues(out, "belfry_admission_isolated_total", "counter",
+                 "Requests moved to the bulkhead of a slow partition.", isolated_of);
     metrics_single(out, "belfry_overloaded", "gauge", "1 if a request was refused because of overload in the last 5 s.",
                    clock_boot_ms(node->clock) < atomic_load(&overload_of(node)->overloaded_until_ms));
 }

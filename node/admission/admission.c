@@ -1,6 +1,8 @@
 /* Moves tickets from their lanes' queues into their windows. */
 #include "node/admission/admission.h"
 
+#include <stdlib.h>
+
 enum { TURN_NS = 3000000, TURN_NS_MAX = 20000000 };
 enum { WAIT_TARGETS = 25 }; /* no ticket waits longer than so many times the queues' target */
 /* Work that takes this long waits for an election or a lost node, and must not keep other work out. */
@@ -8,14 +10,33 @@ enum { STALLED_MS = 1000 };
 enum { TICKET_BYTES = 6 << 10 }; /* a request's state and the first block of its arena */
 enum { BODY_COPIES = 2, COST_BYTES = 1024, COST_MAX = WINDOW_MIN / 4 };
 enum { SKIPS_MAX = 64 }; /* owners without memory that a lane passes over in one turn */
+enum { ISOLATE_EVERY_MS = 5 };
+
+static void lane_init(struct lane *lane, enum queue_kind kind)
+{
+    *lane = (struct lane){.window = window_new()};
+    fair_queue_init(&lane->queue, kind);
+    list_init(&lane->running);
+    list_init(&lane->link);
+}
 
 void admission_init(struct admission *admission, struct worker *worker)
 {
     *admission = (struct admission){.worker = worker};
     for (unsigned i = 0; i < LANES; i++) {
-        fair_queue_init(&admission->lanes[i].queue, (enum queue_kind)i);
-        admission->lanes[i].window = window_new();
-        list_init(&admission->lanes[i].running);
+        lane_init(&admission->lanes[i], (enum queue_kind)i);
+    }
+    admission->bulkheads = mem_zalloc(LANES_WITH_WINDOW * sizeof *admission->bulkheads);
+    list_init(&admission->queued_bulkheads);
+}
+
+static void bulkheads_close(struct bulkheads *bulkheads)
+{
+    for (unsigned p = 0; p < AWAITS_COUNT; p++) {
+        if (bulkheads->lanes[p] != NULL) {
+            fair_queue_close(&bulkheads->lanes[p]->queue);
+            free(bulkheads->lanes[p]);
+        }
     }
 }
 
@@ -24,6 +45,10 @@ void admission_close(struct admission *admission)
     for (unsigned i = 0; i < LANES; i++) {
         fair_queue_close(&admission->lanes[i].queue);
     }
+    for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
+        bulkheads_close(&admission->bulkheads[i]);
+    }
+    free(admission->bulkheads);
 }
 
 bool admission_is_busy(const struct admission *admission)
@@ -38,7 +63,7 @@ bool admission_is_busy(const struct admission *admission)
 
 static struct lane *lane_of(const struct ticket *ticket)
 {
-    return &ticket->admission->lanes[ticket->lane];
+    return ticket->bulkhead != NULL ? ticket->bulkhead : &ticket->admission->lanes[ticket->lane];
 }
 
 static bool has_claims(const struct ticket *ticket)
@@ -46,9 +71,11 @@ static bool has_claims(const struct ticket *ticket)
     return (ticket->input.bytes | ticket->output.bytes) != 0;
 }
 
+/* Work in a bulkhead has its memory already. */
 static bool has_memory(const struct ticket *ticket)
 {
-    return !has_claims(ticket) || (memory_claim_fits(&ticket->input) && memory_claim_fits(&ticket->output));
+    return !has_claims(ticket) || ticket->bulkhead != NULL ||
+           (memory_claim_fits(&ticket->input) && memory_claim_fits(&ticket->output));
 }
 
 static void release_memory(struct ticket *ticket)
@@ -59,27 +86,58 @@ static void release_memory(struct ticket *ticket)
     }
 }
 
-static void run(struct ticket *ticket)
+static void enter_window(struct ticket *ticket)
 {
     struct lane *lane = lane_of(ticket);
+    ticket->state = TICKET_RUNNING;
+    lane->window.running += ticket->entry.cost;
+    list_add_tail(&lane->running, &ticket->entry.by_age);
+}
+
+static void run(struct ticket *ticket)
+{
     if (has_claims(ticket)) {
         memory_claim_take(&ticket->input);
         memory_claim_take(&ticket->output);
     }
     ticket->state = TICKET_PARKED;
     if (ticket->lane < LANES_WITH_WINDOW) {
-        ticket->state = TICKET_RUNNING;
         ticket->turn = ticket->admission->turn;
-        ticket->entry.since_ms = ticket->admission->worker->now_ms;
-        lane->window.running += ticket->entry.cost;
-        list_add_tail(&lane->running, &ticket->entry.by_age);
+        ticket->awaits_ms = ticket->entry.since_ms = ticket->admission->worker->now_ms;
+        enter_window(ticket);
     }
+}
+
+static void leave_window(struct ticket *ticket)
+{
+    ticket->state = TICKET_PARKED;
+    lane_of(ticket)->window.running -= ticket->entry.cost;
+    list_remove(&ticket->entry.by_age);
+}
+
+/* Returns false if the ticket is refused. Waiting work must leave room for the connections and messages of others. */
+static bool enqueue(struct ticket *ticket)
+{
+    struct admission *admission = ticket->admission;
+    bool is_crowded = memory_pool_used(MEMORY_BUFFERS) > memory_pool_limit(MEMORY_BUFFERS) / 2 ||
+                      (size_t)admission->waiting * TICKET_BYTES > memory_budget() / 16;
+    if (!fair_queue_add(&lane_of(ticket)->queue, &ticket->entry, is_crowded, admission->worker->now_ms)) {
+        return false;
+    }
+    ticket->state = TICKET_WAITING;
+    if (admission->waiting++ == 0) {
+        worker_wake(admission->worker);
+    }
+    return true;
 }
 
 static void describe(struct ticket *ticket, const struct admission_work *work)
 {
     size_t cost = 1 + work->body_bytes / COST_BYTES;
     ticket->lane = (uint8_t)work->lane;
+    ticket->bulkhead = NULL;
+    ticket->partition = AWAITS_NOTHING;
+    ticket->awaits_command = ticket->has_sent_command = false;
     ticket->owner = ticket->entry.owner = work->owner;
     ticket->entry.cost = cost < COST_MAX ? (unsigned)cost : COST_MAX;
     ticket->input = ticket->output = (struct memory_claim){0};
@@ -124,18 +182,11 @@ enum admission_result admission_enter(struct admission *admission, struct ticket
         run(ticket);
         return ADMISSION_GRANTED;
     }
-    /* Waiting work must leave room for the connections and messages of others. */
-    bool is_crowded = memory_pool_used(MEMORY_BUFFERS) > memory_pool_limit(MEMORY_BUFFERS) / 2 ||
-                      (size_t)admission->waiting * TICKET_BYTES > memory_budget() / 16;
-    if (!fair_queue_add(&lane->queue, &ticket->entry, is_crowded, admission->worker->now_ms)) {
+    if (!enqueue(ticket)) {
         return ADMISSION_REFUSED;
     }
     memory_count(MEMORY_CONNECTIONS, 0, TICKET_BYTES);
     lane->is_backed_up = !may_run;
-    ticket->state = TICKET_WAITING;
-    if (admission->waiting++ == 0) {
-        worker_wake(admission->worker);
-    }
     return ADMISSION_WAITS;
 }
 
@@ -152,6 +203,93 @@ bool admission_claim_response(struct ticket *ticket, size_t bytes, bool may_refu
     return true;
 }
 
+/* ---- slow partitions ---- */
+
+static struct bulkheads *bulkheads_of(const struct ticket *ticket)
+{
+    return &ticket->admission->bulkheads[ticket->lane];
+}
+
+/* A write that has only read from a partition says nothing about how fast commands are. */
+static void end_wait(const struct ticket *ticket)
+{
+    int64_t now_ms = ticket->admission->worker->now_ms;
+    slow_partitions_add_wait(&bulkheads_of(ticket)->slow, ticket->partition, now_ms - ticket->awaits_ms,
+                             ticket->awaits_command || ticket->lane == QUEUE_OF_READS, now_ms);
+}
+
+/* Leaves the ticket parked. */
+static void move_to_bulkhead(struct ticket *ticket)
+{
+    struct lane **bulkhead = &bulkheads_of(ticket)->lanes[ticket->partition];
+    if (*bulkhead == NULL) {
+        *bulkhead = mem_alloc(sizeof **bulkhead);
+        lane_init(*bulkhead, ticket->lane);
+    }
+    window_expect_slow(&(*bulkhead)->window, ticket->admission->worker->now_ms);
+    leave_window(ticket);
+    ticket->bulkhead = *bulkhead;
+    queue_count_isolated(ticket->lane);
+}
+
+bool admission_await(struct ticket *ticket, unsigned partition, bool is_command)
+{
+    if (ticket == NULL || ticket->state != TICKET_RUNNING) {
+        return true;
+    }
+    int64_t now_ms = ticket->admission->worker->now_ms;
+    if (ticket->partition != partition) {
+        if (ticket->partition != AWAITS_NOTHING) {
+            end_wait(ticket);
+        }
+        ticket->partition = (uint16_t)partition;
+        ticket->awaits_ms = now_ms;
+        ticket->awaits_command = false;
+    }
+    if (UNLIKELY(slow_partitions_has(&bulkheads_of(ticket)->slow, partition, now_ms)) && ticket->bulkhead == NULL) {
+        move_to_bulkhead(ticket);
+        const struct lane *lane = ticket->bulkhead;
+        if (!ticket->has_sent_command && (lane->queue.owners > 0 || lane->window.running >= lane->window.limit)) {
+            return false;
+        }
+        run(ticket);
+    }
+    ticket->awaits_command |= is_command;
+    ticket->has_sent_command |= is_command;
+    return true;
+}
+
+bool admission_join_bulkhead(struct ticket *ticket, struct bulkhead_waiter *waiter)
+{
+    ticket->waiter = waiter;
+    if (list_empty(&ticket->bulkhead->link)) {
+        list_add_tail(&ticket->admission->queued_bulkheads, &ticket->bulkhead->link);
+    }
+    return enqueue(ticket);
+}
+
+/* Only a full window is searched, so nothing changes while no work is held back. */
+static void isolate_slow_work(struct lane *shared, struct bulkheads *bulkheads, int64_t now_ms)
+{
+    if (shared->window.running < shared->window.limit || now_ms - bulkheads->checked_ms < ISOLATE_EVERY_MS) {
+        return;
+    }
+    bulkheads->checked_ms = now_ms;
+    struct list *next;
+    for (struct list *link = shared->running.next; link != &shared->running; link = next) {
+        struct ticket *ticket = container_of(link, struct ticket, entry.by_age);
+        if (now_ms - ticket->entry.since_ms < SLOW_WAIT_MS_MIN) {
+            break;
+        }
+        next = link->next;
+        slow_partitions_check(&bulkheads->slow, ticket->partition, now_ms - ticket->awaits_ms, now_ms);
+        if (slow_partitions_has(&bulkheads->slow, ticket->partition, now_ms)) {
+            move_to_bulkhead(ticket);
+            enter_window(ticket);
+        }
+    }
+}
+
 /* ---- leaving ---- */
 
 void admission_park(struct ticket *ticket)
@@ -160,9 +298,8 @@ void admission_park(struct ticket *ticket)
         return;
     }
     if (ticket->state == TICKET_RUNNING) {
-        ticket->state = TICKET_PARKED;
-        lane_of(ticket)->window.running -= ticket->entry.cost;
-        list_remove(&ticket->entry.by_age);
+        end_wait(ticket);
+        leave_window(ticket);
     }
     if (ticket->admission->waiting > 0) {
         worker_wake(ticket->admission->worker);
@@ -187,18 +324,26 @@ static void complete(struct ticket *ticket)
     admission_park(ticket);
 }
 
+void admission_leave_queue(struct ticket *ticket)
+{
+    if (ticket->state == TICKET_WAITING) {
+        fair_queue_remove(&lane_of(ticket)->queue, &ticket->entry);
+        ticket->admission->waiting--;
+        ticket->state = TICKET_PARKED;
+    }
+}
+
 void admission_end(struct ticket *ticket)
 {
     if (ticket->state == TICKET_NONE) {
         return;
     }
     if (ticket->state == TICKET_WAITING) {
-        fair_queue_remove(&lane_of(ticket)->queue, &ticket->entry);
-        ticket->admission->waiting--;
+        admission_leave_queue(ticket);
     } else {
         complete(ticket);
-        release_memory(ticket);
     }
+    release_memory(ticket);
     memory_count(MEMORY_CONNECTIONS, TICKET_BYTES, 0);
     ticket->state = TICKET_NONE;
 }
@@ -210,6 +355,15 @@ bool admission_is_delayed(const struct ticket *ticket)
 }
 
 /* ---- the end of a turn ---- */
+
+static void resume(struct ticket *ticket, enum err err)
+{
+    if (ticket->bulkhead != NULL) {
+        ticket->waiter->resume(ticket->waiter, err);
+    } else {
+        ticket->resume(ticket, err);
+    }
+}
 
 static void expire(struct lane *lane, int64_t now_ms)
 {
@@ -228,7 +382,7 @@ static void expire(struct lane *lane, int64_t now_ms)
         struct ticket *ticket = container_of(oldest, struct ticket, entry);
         queue_count_refusal(ticket->lane);
         admission_end(ticket);
-        ticket->resume(ticket, ERR_OVERLOADED);
+        resume(ticket, ERR_OVERLOADED);
     }
 }
 
@@ -245,13 +399,46 @@ static bool resume_next(struct admission *admission, struct lane *lane)
             fair_queue_take(&lane->queue, &ticket->entry, admission->worker->now_ms);
             admission->waiting--;
             run(ticket);
-            ticket->resume(ticket, OK);
+            resume(ticket, OK);
             return true;
         }
         fair_queue_skip(&lane->queue, &ticket->entry);
     }
     lane->is_backed_up = false;
     return false;
+}
+
+static void make_room(struct admission *admission, int64_t now_ms)
+{
+    for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
+        isolate_slow_work(&admission->lanes[i], &admission->bulkheads[i], now_ms);
+    }
+    for (unsigned i = 0; i < LANES; i++) {
+        expire(&admission->lanes[i], now_ms);
+    }
+    struct list *next;
+    for (struct list *link = admission->queued_bulkheads.next; link != &admission->queued_bulkheads; link = next) {
+        struct lane *bulkhead = container_of(link, struct lane, link);
+        expire(bulkhead, now_ms);
+        next = link->next;
+        if (bulkhead->queue.owners == 0) {
+            list_remove(link);
+        }
+    }
+}
+
+/* Returns false if no lane has work that may run now. */
+static bool resume_one_of_each(struct admission *admission)
+{
+    bool has_resumed = false;
+    for (unsigned i = 0; i < LANES; i++) {
+        has_resumed |= resume_next(admission, &admission->lanes[i]);
+    }
+    list_each(link, &admission->queued_bulkheads)
+    {
+        has_resumed |= resume_next(admission, container_of(link, struct lane, link));
+    }
+    return has_resumed;
 }
 
 /* Serving gets as much time as reading and refusing took in this turn, so a flood cannot displace it. */
@@ -261,19 +448,17 @@ static void resume_waiting(struct admission *admission)
     int64_t now_ns = clock_boot_ns(worker->clock);
     int64_t intake_ns = admission->turn_began_ns == 0 ? 0 : now_ns - admission->turn_began_ns;
     int64_t until_ns = now_ns + TURN_NS + (intake_ns < TURN_NS_MAX ? intake_ns : TURN_NS_MAX);
+    int64_t began_ns = now_ns - intake_ns;
     worker->now_ms = now_ns / 1000000;
-    for (unsigned i = 0; i < LANES; i++) {
-        expire(&admission->lanes[i], worker->now_ms);
+    make_room(admission, worker->now_ms);
+    while (now_ns < until_ns && resume_one_of_each(admission)) {
+        now_ns = clock_boot_ns(worker->clock);
     }
-    for (bool has_resumed = true; has_resumed;) {
-        has_resumed = false;
-        for (unsigned i = 0; i < LANES; i++) {
-            has_resumed |= resume_next(admission, &admission->lanes[i]);
-        }
-        if (has_resumed && clock_boot_ns(worker->clock) >= until_ns) {
-            worker_wake(worker);
-            return;
-        }
+    if (now_ns >= until_ns) {
+        worker_wake(worker);
+    }
+    for (unsigned i = 0; i < LANES_WITH_WINDOW; i++) {
+        slow_partitions_add_turn(&admission->bulkheads[i].slow, (now_ns - began_ns) / 1000000, worker->now_ms);
     }
 }
 

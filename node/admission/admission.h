@@ -1,12 +1,16 @@
 /* Admission control of one worker: work begins when there is memory, room in its lane's window (window.h) and time in
  * the loop's turn. Until then it waits in the lane's fair queue (fair_queue.h), which may refuse it.
  *
+ * When a window is full of work that waits for a slow partition (slow_partitions.h), that work moves to the partition's
+ * bulkhead: a lane with its own window and queue. Later work follows as soon as it is about to wait for that partition.
+ *
  * Raft, health checks and the operator's commands take no ticket, and turns stay short, so they go first. */
 #ifndef BELFRY_ADMISSION_ADMISSION_H
 #define BELFRY_ADMISSION_ADMISSION_H
 
 #include "node/admission/fair_queue.h"
 #include "node/admission/memory.h"
+#include "node/admission/slow_partitions.h"
 #include "node/admission/window.h"
 #include "node/base/err.h"
 #include "node/loop/worker.h"
@@ -21,6 +25,11 @@ enum ticket_state {
     TICKET_PARKED   /* admitted, but does not count in the window */
 };
 
+/* Takes the place of a ticket's `resume` in the queue of a bulkhead. */
+struct bulkhead_waiter {
+    void (*resume)(struct bulkhead_waiter *waiter, enum err err);
+};
+
 struct ticket {
     /* Called once for a ticket that had to wait, unless it is ended first: with OK, or with ERR_OVERLOADED if it has
      * waited too long. The owner sets it. */
@@ -31,6 +40,11 @@ struct ticket {
     struct fair_entry entry; /* while it runs, by_age and since_ms serve the lane's list `running` */
     uint32_t turn;           /* in which it began to run */
     uint8_t lane, state;
+    uint16_t partition; /* that it waits for since awaits_ms, or has last waited for */
+    int64_t awaits_ms;
+    bool awaits_command, has_sent_command;
+    struct lane *bulkhead; /* NULL: it is in the shared lane */
+    struct bulkhead_waiter *waiter;
 };
 
 struct lane {
@@ -38,11 +52,21 @@ struct lane {
     struct window window;
     struct list running; /* oldest first */
     bool is_backed_up;   /* work waits for the window or for time, not only for its owner's memory */
+    struct list link;    /* of a bulkhead: in `queued_bulkheads` */
+};
+
+/* Of one shared lane. */
+struct bulkheads {
+    struct slow_partitions slow;
+    struct lane *lanes[AWAITS_COUNT]; /* NULL until the partition is first slow */
+    int64_t checked_ms;
 };
 
 struct admission {
     struct worker *worker;
     struct lane lanes[LANES];
+    struct bulkheads *bulkheads; /* LANES_WITH_WINDOW of them */
+    struct list queued_bulkheads;
     unsigned waiting;
     uint32_t turn;
     int64_t turn_began_ns; /* with its first request; 0: it has had none */
@@ -72,6 +96,13 @@ static inline uint64_t admission_owner(const void *key, size_t len)
 enum admission_result { ADMISSION_GRANTED, ADMISSION_WAITS, ADMISSION_REFUSED };
 enum admission_result admission_enter(struct admission *admission, struct ticket *ticket,
                                       const struct admission_work *work) MUST_USE;
+/* The work is about to wait for a partition, or for AWAITS_SEVERAL. Returns false if the partition is slow and its
+ * bulkhead is full: then the work must join its queue. Work that has sent a command always goes on. NULL is allowed. */
+bool admission_await(struct ticket *ticket, unsigned partition, bool is_command) MUST_USE;
+/* Returns false if the work is refused. It keeps its memory either way. */
+bool admission_join_bulkhead(struct ticket *ticket, struct bulkhead_waiter *waiter) MUST_USE;
+/* If the ticket is in a queue, it leaves it and is not resumed. */
+void admission_leave_queue(struct ticket *ticket);
 /* The work waits for something that has a queue of its own, so it leaves the window. NULL is allowed. */
 void admission_park(struct ticket *ticket);
 /* The work waits as long as its client likes, so it also returns its memory. NULL is allowed. */

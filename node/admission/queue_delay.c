@@ -103,6 +103,11 @@ void queue_count_refusal(enum queue_kind kind)
     atomic_fetch_add_explicit(&stats[kind].refused, 1, memory_order_relaxed);
 }
 
+void queue_count_isolated(enum queue_kind kind)
+{
+    atomic_fetch_add_explicit(&stats[kind].isolated, 1, memory_order_relaxed);
+}
+
 void queue_count_waiting(enum queue_kind kind, int change)
 {
     atomic_fetch_add_explicit(&stats[kind].waiting, change, memory_order_relaxed);

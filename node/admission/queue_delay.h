@@ -55,9 +55,11 @@ struct queue_stats {
     atomic_int_fast64_t waiting;
     atomic_int_fast64_t delay_ms; /* when work was last served */
     atomic_uint_fast64_t refused;
+    atomic_uint_fast64_t isolated; /* work that has moved to a bulkhead (admission.h) */
 };
 struct queue_stats *queue_stats_of(enum queue_kind kind);
 void queue_count_refusal(enum queue_kind kind);
+void queue_count_isolated(enum queue_kind kind);
 void queue_count_waiting(enum queue_kind kind, int change);
 
 #endif

@@ -1,7 +1,7 @@
 /* Derives the concurrency limit from the throughput and latency of each period. */
 #include "node/admission/window.h"
 
-enum { LATENCY_MS = 100 };
+enum { LATENCY_MS = 100, IDLE_MS = 3000 };
 
 static int64_t latency_goal_ms(const struct window *window)
 {
@@ -27,18 +27,29 @@ static void end_period(struct window *window, uint64_t elapsed_ms)
     set_limit(window, window->completed * (uint64_t)latency_goal_ms(window) / elapsed_ms);
 }
 
+void window_expect_slow(struct window *window, int64_t now_ms)
+{
+    if (window->running == 0 && now_ms - window->period_ms >= IDLE_MS) {
+        *window = (struct window){.limit = 2 * (uint64_t)WINDOW_MIN, .is_starting = true};
+    }
+}
+
 void window_completed(struct window *window, unsigned cost, int64_t latency_ms, int64_t now_ms)
 {
     if (now_ms - window->period_ms >= latency_goal_ms(window)) {
         if (window->completed > 0) {
             end_period(window, (uint64_t)(now_ms - window->period_ms));
+            window->is_starting = false;
         }
         window->period_ms = now_ms;
         window->completed = window->completed_ms = 0;
     }
     window->completed += cost;
     window->completed_ms += cost * (uint64_t)(latency_ms > 0 ? latency_ms : 0);
-    if (window->completed > window->limit && latency_ms < latency_goal_ms(window)) {
+    if (UNLIKELY(window->is_starting)) {
+        window->unloaded_ms = (int64_t)(window->completed_ms / window->completed);
+        set_limit(window, window->limit + cost);
+    } else if (window->completed > window->limit && latency_ms < latency_goal_ms(window)) {
         set_limit(window, window->completed);
     }
 }

@@ -14,6 +14,7 @@ enum { WINDOW_MIN = 64, WINDOW_MAX = 2048 };
 struct window {
     uint64_t running, limit; /* in units of cost */
     int64_t unloaded_ms;     /* the latency without a queue */
+    bool is_starting;        /* see window_expect_slow */
     /* The present period: its start, and the sums of cost and of cost x latency over its completions. */
     int64_t period_ms;
     uint64_t completed, completed_ms;
@@ -24,6 +25,10 @@ static inline struct window window_new(void)
     return (struct window){.limit = WINDOW_MIN};
 }
 
+/* Restarts a window that has been idle for seconds, for work that is known to be slow. In its first period it takes the
+ * mean latency for the unloaded one, and each completion raises the limit. It would otherwise need many long periods.
+ */
+void window_expect_slow(struct window *window, int64_t now_ms);
 /* Adapts the limit. The caller maintains `running`. */
 void window_completed(struct window *window, unsigned cost, int64_t latency_ms, int64_t now_ms);
 

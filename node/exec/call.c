@@ -15,6 +15,7 @@
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/exec/audit.h"
+#include "node/exec/call_bulkhead.h"
 #include "node/exec/call_memory.h"
 #include "node/exec/call_remote.h"
 #include "node/exec/handover.h"
@@ -32,6 +33,7 @@
 
 static void run_procedure(struct call *call);
 static void run_query(struct call *call);
+static void retry_read(struct call *call);
 
 static void describe(const void *subject, struct activity_facts *facts)
 {
@@ -64,6 +66,9 @@ static void abandon_jobs(struct call *call)
 static void detach(struct call *call)
 {
     call->under_way = false;
+    if (UNLIKELY(call->is_queued)) {
+        call_leave_bulkhead(call);
+    }
     timers_clear(&call->worker->worker.timers, &call->deadline);
     list_remove(&call->waiting);
     if (call->submission != NULL) {
@@ -127,7 +132,7 @@ static void set_deadline(struct call *call, int64_t ms)
 
 /* ---- reads ---- */
 
-/* Returns true if this node has applied everything that the call must see. Otherwise the call waits. */
+/* Returns true if this node has applied everything that the call must see. Otherwise it waits, or has ended. */
 static bool begin_read(struct call *call)
 {
     bool as_it_is = call->local && call->read.index == 0;
@@ -137,6 +142,10 @@ static bool begin_read(struct call *call)
     if (as_it_is || read_begin(&call->read, call->worker, call->arena)) {
         call_remote_after_read(call);
         return true;
+    }
+    unsigned partition = call->read.first == call->read.last ? call->read.first : AWAITS_SEVERAL;
+    if (!call_enter_partition(call, partition, retry_read)) {
+        return false;
     }
     call->reading = true;
     list_add_tail(&call->worker->read_waiters, &call->waiting);
@@ -158,6 +167,13 @@ static void run_again(struct call *call)
         run_procedure(call);
     } else {
         run_query(call);
+    }
+}
+
+static void retry_read(struct call *call)
+{
+    if (begin_read(call)) {
+        run_again(call);
     }
 }
 
@@ -856,13 +872,24 @@ static const struct procedure_services services = {.rows = service_rows,
 
 /* ---- procedures ---- */
 
+/* Its own, or the coalesced one that has its item. */
+static void await_command(struct call *call)
+{
+    unsigned partition = call->submission != NULL ? call->submission->partition->number : call->coalesced_partition;
+    if (!call_enter_partition(call, partition, await_command)) {
+        return;
+    }
+    call_remote_forget(call, partition, partition);
+    set_deadline(call, LIMIT_COMMIT_MS);
+    if (call->submission != NULL) {
+        homes_submit(call->submission);
+    }
+}
+
 static bool begins_waiting(struct call *call)
 {
     if (call->submission != NULL) {
-        unsigned partition = call->submission->partition->number;
-        call_remote_forget(call, partition, partition);
-        set_deadline(call, LIMIT_COMMIT_MS);
-        homes_submit(call->submission);
+        await_command(call);
         return true;
     }
     if (call->awaits) {
@@ -883,8 +910,7 @@ static bool begins_waiting(struct call *call)
         return true;
     }
     if (call->coalescing) {
-        call_remote_forget(call, call->coalesced_partition, call->coalesced_partition);
-        set_deadline(call, LIMIT_COMMIT_MS);
+        await_command(call);
         return true;
     }
     if (call->waits_next) {

@@ -5,6 +5,7 @@
 
 #include "node/base/empty_rows.h"
 #include "node/core/snapshot.h"
+#include "node/exec/call_bulkhead.h"
 #include "node/exec/query_input.h"
 #include "node/partition/halt.h"
 #include "node/partition/partition.h"
@@ -168,12 +169,21 @@ static void fetch_misses(struct call *call, struct views *views)
     CHECK(views_are_fetching(views));
 }
 
+static void await_rows(struct call *call)
+{
+    unsigned partition = 0;
+    bool is_one = views_missed_partitions(existing_views(call), &partition) == 1;
+    if (call_enter_partition(call, is_one ? partition : AWAITS_SEVERAL, await_rows)) {
+        fetch_misses(call, existing_views(call));
+    }
+}
+
 /* Waits for what a run has missed. Remote rows come first: a run without them is no guide to the pages needed. */
 static void await_misses(struct call *call)
 {
     if (call_remote_has_missed(call)) {
         cold_unguard(call->worker, &call->cold);
-        fetch_misses(call, existing_views(call));
+        await_rows(call);
     } else {
         CHECK(cold_end(call->worker, &call->cold));
     }
@@ -321,6 +331,14 @@ static void on_query_reply(struct fetch *fetch, const struct fetch_response *res
     }
 }
 
+static void send_query(struct call *call)
+{
+    if (call_enter_partition(call, call->read.first, send_query)) {
+        fetches_count_round_trip(call->worker->node);
+        fetch_start(call->worker, &call->remote_reads->fetch);
+    }
+}
+
 bool call_query_travels(struct call *call)
 {
     const struct op *op = call->op;
@@ -335,8 +353,7 @@ bool call_query_travels(struct call *call)
         .request = {.partition = call->read.first, .stale = call->local, .query = buf_bytes(&remote->query)},
         .is_long = (op->flags & OP_LONG) != 0,
         .done = on_query_reply};
-    fetches_count_round_trip(call->worker->node);
-    fetch_start(call->worker, &remote->fetch);
+    send_query(call);
     return true;
 }
 

@@ -68,6 +68,7 @@ struct call {
     bool mail_given; /* a mail server was given a text: only this call learns what became of it */
     /* For call.c only. */
     bool under_way;
+    bool is_queued;         /* call_bulkhead.h */
     struct ticket delivery; /* call_memory.h */
     struct procedure procedure;
     struct timer deadline;

@@ -148,6 +148,11 @@ enum err coalescer_add(struct coalescers *coalescers, const struct coalescer_key
     return OK;
 }
 
+struct coalescer_key coalescer_key_of(const struct coalesced_ask *ask)
+{
+    return ask->coalescer->key;
+}
+
 static void leave(struct coalesced_ask *ask)
 {
     list_remove(&ask->link);

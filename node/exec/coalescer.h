@@ -60,6 +60,8 @@ size_t coalescers_len(const struct coalescers *coalescers);
 /* Errors: ERR_OVERLOADED, ERR_TOO_LARGE; `done` is not called then. */
 enum err coalescer_add(struct coalescers *coalescers, const struct coalescer_key *key,
                        struct coalesced_ask *ask) MUST_USE;
+/* Of a part that waits to be sent. The key's bytes are valid until the turn ends. */
+struct coalescer_key coalescer_key_of(const struct coalesced_ask *ask);
 /* Gives up a part: `done` is not called any more. If its command was sent, it is still carried out,
  * and work that has begun is continued to its end. */
 void coalescer_drop(struct coalesced_ask *ask);

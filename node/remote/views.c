@@ -429,6 +429,18 @@ bool views_missed(const struct views *views)
     return views->missed;
 }
 
+unsigned views_missed_partitions(const struct views *views, unsigned *out_partition)
+{
+    unsigned count = 0;
+    for (const struct source *source = views->sources; source != NULL; source = source->next) {
+        if (source->missing.len > 0) {
+            *out_partition = source->partition;
+            count++;
+        }
+    }
+    return count;
+}
+
 void views_forget(struct views *views, unsigned first, unsigned last, bool fresh)
 {
     CHECK(views->fetching == 0);

@@ -33,6 +33,8 @@ void views_begin(struct views *views);
 struct rows *views_rows(struct views *views, unsigned partition);
 /* Whether a read of this run could not be answered. It has returned ERR_NOT_FOUND. */
 bool views_missed(const struct views *views);
+/* Returns in how many partitions rows are missing, and names one of them if there is any. */
+unsigned views_missed_partitions(const struct views *views, unsigned *out_partition);
 /* Sends what is missing, for each partition that has no fetch under way. */
 void views_fetch(struct views *views);
 bool views_are_fetching(const struct views *views);

@@ -213,6 +213,10 @@ static void on_closed(void *self)
     struct tube_conn *conn = self;
     struct beanstalkd_server *tubes = conn->of->tubes;
     conn->conn = NULL;
+    if (conn->calling && conn->ticket.state == TICKET_WAITING) { /* for a slow partition; it has sent no command */
+        call_abandon(&conn->call);
+        conn->calling = false;
+    }
     admission_end(&conn->ticket);
     host_waits(&tubes->host, &conn->session, false);
     COUNT(tube_text(&conn->session.used), using, -1);
