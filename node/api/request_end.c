@@ -4,6 +4,7 @@
 
 #include "node/api/facade_http.h"
 #include "node/api/file_answer.h"
+#include "node/api/health_detail.h"
 #include "node/api/limit_detail.h"
 #include "node/api/logged_path.h"
 #include "node/api/named_streams.h"
@@ -33,12 +34,15 @@ static void problem(struct request *request, enum err err)
 {
     const struct reply *reply = &request->call.reply;
     const char *detail = limit_detail(request, err);
+    char unhealthy[HEALTH_DETAIL_BYTES];
     if (err == ERR_INVALID_JSON && request->errors.json_detail != NULL) {
         detail = request->errors.json_detail;
     } else if (err == ERR_UPGRADING && request->call.needed > 1) { /* else another node refused the request */
         detail = member_versions_explain(request->worker, request->call.newer, request->call.needed, &request->arena);
     } else if (reply->code != NULL && strcmp(reply->code, err_code(err)) == 0) { /* reply_limit */
         detail = reply->detail;
+    } else if (health_detail(node_of(request), err, unhealthy)) {
+        detail = unhealthy;
     }
     if (reply->pointer != NULL && request->errors.len == 0) {
         field_errors_add(&request->errors, &request->arena, reply->pointer, reply->code, reply->detail);

@@ -5,6 +5,7 @@
 #include "node/api/authenticate.h"
 #include "node/api/browser.h"
 #include "node/api/facade_http.h"
+#include "node/api/health_detail.h"
 #include "node/api/hosts.h"
 #include "node/api/inner_request.h"
 #include "node/api/rate_limits.h"
@@ -92,7 +93,9 @@ static void refuse(const struct socket *socket, struct message_id id, enum err e
     struct node_worker *worker = socket->worker;
     struct buf out = {0};
     id_format(id_make(stamp_now(worker->node).now_ms, 0, random_u64(&worker->worker.random)), request_id);
-    socket_text_error(&out, id, err, err == ERR_LIMIT_REACHED ? limit : err_detail(err), request_id, errors);
+    char unhealthy[HEALTH_DETAIL_BYTES];
+    const char *detail = health_detail(worker->node, err, unhealthy) ? unhealthy : err_detail(err);
+    socket_text_error(&out, id, err, err == ERR_LIMIT_REACHED ? limit : detail, request_id, errors);
     say(socket, &out);
 }
 
