@@ -114,7 +114,9 @@ static void write_seal(struct log_writer *writer)
     enum err err = (enum err)atomic_load(&writer->stats.err);
     if (err == OK) {
         err = add(writer, &(struct segment_record){.type = RECORD_SEAL});
+        int64_t start = clock_boot_ns(writer->clock);
         err = err == OK ? commit(writer) : err;
+        histogram_add(&writer->stats.seals, clock_boot_ns(writer->clock) - start);
         atomic_store(&writer->stats.err, (int)err);
     }
 }

@@ -25,6 +25,7 @@ struct log_batch {
 struct log_writer_stats {
     atomic_uint_fast64_t records, bytes, helper_failures, sync_ns_max;
     struct histogram syncs; /* each write and sync */
+    struct histogram seals; /* the same for the records without effect that an idle log writes */
     atomic_int err;         /* enum err: ERR_DISK_FULL while it waits for room, ERR_IO once it has failed for good */
     atomic_bool low;        /* no room on the disk for the next segment file */
     struct thread_progress progress;

@@ -114,9 +114,9 @@ class Belfry(Store):
         raise Failed(f"the log has not wrapped after {WRAP_MAX_MIB} MiB: lower --log-keep-mib, or use --no-wrap")
 
     def exclusions(self) -> int:
-        """How often the running nodes were taken for sick. Releases before 0.3.0 do not judge that."""
+        """How often the running nodes were taken for sick or slow. Releases before 0.3.0 do not judge that."""
         pages = "".join(node.probe("/metrics", 30)[1] for node in self.nodes if node.is_running())
-        return sum(map(int, re.findall(r"^belfry_health_exclusions_total (\d+)$", pages, re.M)))
+        return sum(map(int, re.findall(r"^belfry_health_(?:exclusions|slowdowns)_total (\d+)$", pages, re.M)))
 
     def state_file(self, i: int = 0) -> Path:
         return Path(self.nodes[i].data, "state", "data.mdb")

@@ -25,4 +25,4 @@ class Verdicts:
         """Overload is no fault, so no node may have been taken for sick."""
         if nodes.count > 1:
             count = nodes.exclusions()
-            self.judge(f"{name}, health", f"{count} exclusions", {"a node was taken for sick": count})
+            self.judge(f"{name}, health", f"{count} exclusions or slowdowns", {"a node was taken for sick": count})

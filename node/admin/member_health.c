@@ -95,4 +95,7 @@ void member_health_metrics(struct node *node, struct buf *out)
     }
     metrics_single(out, "belfry_health_exclusions_total", "counter", "Times that the node has become unhealthy.",
                    (double)health_exclusions(node));
+    metrics_single(out, "belfry_health_slowdowns_total", "counter",
+                   "Times that the node has handed its leaderships over because its log was slow.",
+                   (double)health_slowdowns(node));
 }

@@ -37,6 +37,15 @@ static bool is_runnable(int thread_id)
     return name_end != NULL && strncmp(name_end, ") R", strlen(") R")) == 0;
 }
 
+enum thread_state thread_progress_state(const struct thread_progress *progress)
+{
+    if (atomic_load_explicit(&progress->step, memory_order_acquire) % 2 == 0) {
+        return THREAD_IDLE;
+    }
+    int thread_id = atomic_load_explicit(&progress->thread_id, memory_order_relaxed);
+    return is_runnable(thread_id) ? THREAD_RUNNABLE : THREAD_BLOCKED;
+}
+
 int64_t stall_timer_poll(struct stall_timer *timer, const struct thread_progress *progress, int64_t elapsed_ms)
 {
     unsigned step = atomic_load_explicit(&progress->step, memory_order_acquire);

@@ -16,6 +16,10 @@ struct thread_progress {
 void thread_progress_step(struct thread_progress *progress);
 void thread_progress_idle(struct thread_progress *progress);
 
+enum thread_state { THREAD_IDLE, THREAD_RUNNABLE, THREAD_BLOCKED };
+/* What the thread does at this moment. */
+enum thread_state thread_progress_state(const struct thread_progress *progress);
+
 /* The observer's state for one thread. */
 struct stall_timer {
     unsigned step;

@@ -193,6 +193,18 @@ static void spread_leaders(struct look_at *at, const struct raft_group_members *
     }
 }
 
+/* A slow node yields only to a healthy one, and keeps tending its groups until there is one. Returns whether it is
+ * slow. */
+static bool yield_if_slow(struct look_at *at, const struct raft_group_members *members)
+{
+    const struct health_report health = statuses_health(at->worker->node, at->worker->node->replica);
+    uint64_t to = health_is_slow(&health) ? find_transferee(at, members) : 0;
+    if (to != 0 && can_lead_well(at, to) && !catch_up_is_behind(at->worker, to)) {
+        hand_over(at->partition, to);
+    }
+    return health_is_slow(&health);
+}
+
 /* If a node dies just when it is told to take over, the old leader has no lease for the rest of the term
  * (cluster/raft_group_lease.c), and each read waits for a heartbeat. The next leader has a lease again. */
 static bool is_lease_lost(struct partition *partition, int64_t now_ms)
@@ -317,7 +329,7 @@ static void tend_group(struct look_at *at, struct rows *rows)
         partition_publish(partition);
     } else if (step == PLACEMENT_HAND_OVER || is_lease_lost(partition, clock_boot_ms(node->clock))) {
         hand_over(partition, find_transferee(at, &current));
-    } else {
+    } else if (!yield_if_slow(at, &current)) {
         spread_leaders(at, &current);
     }
 }

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "node/core/damage.h"
+#include "node/membership/health_pace.h"
 #include "node/membership/health_text.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
@@ -24,11 +25,13 @@ struct health {
     struct thread_progress files[HEALTH_FILE_QUEUES];
     atomic_int_fast64_t stall_ms[HEALTH_STALLS];
     atomic_int_fast64_t file_error_ends_ms;
-    atomic_uint_fast64_t exclusions;
+    atomic_uint_fast64_t exclusions, slowdowns;
     pthread_mutex_t mutex; /* held by the worker that samples, over the rest and the workers' timers */
     int64_t sampled_ms;
     struct stall_timer log_timer, state_timer, file_timers[HEALTH_FILE_QUEUES];
     struct health_judge judge;
+    struct health_pace pace;
+    struct health_report report; /* of both */
 };
 
 struct worker_health {
@@ -59,6 +62,11 @@ int64_t health_stall_ms(const struct node *node, enum health_reason stall)
 uint64_t health_exclusions(const struct node *node)
 {
     return atomic_load(&health_of_node(node)->exclusions);
+}
+
+uint64_t health_slowdowns(const struct node *node)
+{
+    return atomic_load(&health_of_node(node)->slowdowns);
 }
 
 bool health_can_replicate(const struct health_report *report)
@@ -109,6 +117,31 @@ static struct health_sample measure(struct node *node, int64_t elapsed_ms)
     sample.has_checkpoint_error = node->durable != NULL && durable_failed(node->durable);
     sample.has_file_error = clock_boot_ms(node->clock) < atomic_load(&health_of_node(node)->file_error_ends_ms);
     measure_stalls(node, elapsed_ms, sample.stall_ms);
+    return sample;
+}
+
+static void add_syncs(struct sync_totals *totals, const struct histogram *syncs)
+{
+    for (unsigned i = 0; i <= HISTOGRAM_BOUNDS; i++) {
+        uint64_t count = atomic_load(&syncs->buckets[i]);
+        totals->count += count;
+        if (i > 0 && histogram_bounds_us[i - 1] >= HEALTH_SLOW_SYNC_US) {
+            totals->slow_count += count;
+        }
+    }
+    totals->sum_us += atomic_load(&syncs->sum_ns) / 1000;
+}
+
+/* The writer's state costs a read of /proc, so it is sampled only after a slow period. */
+static struct pace_sample measure_pace(struct node *node)
+{
+    const struct health *health = health_of_node(node);
+    const struct log_writer_stats *log = log_writer_stats(node->log_writer);
+    struct pace_sample sample = {.writer = health->pace.slow_periods > 0 ? thread_progress_state(&log->progress)
+                                                                         : THREAD_IDLE,
+                                 .has_other_fault = health->judge.report.state != HEALTH_HEALTHY};
+    add_syncs(&sample.syncs, &log->syncs);
+    add_syncs(&sample.syncs, &log->seals);
     return sample;
 }
 
@@ -163,6 +196,20 @@ static bool has_older_member(struct node *node, const struct holders *members)
     return false;
 }
 
+/* Release 0.3.0 sends no sync time, and would take the reason `log_slow` for failed storage. */
+static bool do_all_report_syncs(struct node *node)
+{
+    struct holders members;
+    members_of_partition(node, 0, &members);
+    for (unsigned i = 0; i < members.len; i++) {
+        struct status status;
+        if (statuses_find(node, members.replicas[i], &status) && status.health.sync_us == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Statuses arrive at the first worker. Another one that stands in for it goes by its own links. */
 static bool is_heard(struct node_worker *worker, uint64_t replica)
 {
@@ -192,6 +239,28 @@ static struct health_peers list_peers(struct node_worker *worker, struct health_
 
 /* ---- the module ---- */
 
+/* Any other fault is graver than a slow log. */
+static void publish_report(struct node *node)
+{
+    struct health *health = health_of_node(node);
+    struct health_report report = health->judge.report;
+    bool was_slow = health_is_slow(&health->report);
+    report.sync_us = health->pace.sync_us;
+    if (report.state == HEALTH_HEALTHY && health->pace.is_slow && (was_slow || do_all_report_syncs(node))) {
+        report.state = HEALTH_DEGRADED;
+        report.reason = HEALTH_LOG_SLOW;
+    } else if (report.state == HEALTH_HEALTHY && was_slow) {
+        report.reason = HEALTH_LOG_SLOW;
+    }
+    statuses_set_health(node->statuses, &report);
+    if (report.state != health->report.state) {
+        atomic_fetch_add(&health->exclusions, report.state == HEALTH_UNHEALTHY);
+        atomic_fetch_add(&health->slowdowns, health_is_slow(&report));
+        health_log_own(node->log, &report);
+    }
+    health->report = report;
+}
+
 static void update(struct node_worker *worker, int64_t now_ms)
 {
     struct node *node = worker->node;
@@ -200,23 +269,21 @@ static void update(struct node_worker *worker, int64_t now_ms)
     struct health_peer list[RAFT_GROUP_MEMBERS_MAX];
     const struct health_peers peers = list_peers(worker, list);
     const struct health_sample sample = measure(node, MIN(now_ms - health->sampled_ms, ELAPSED_MS_MAX));
-    enum health_state before = judge->report.state;
     health->sampled_ms = now_ms;
     health_judge_update(judge, &sample, &peers, now_ms);
+    const struct pace_sample pace = measure_pace(node);
+    health_pace_update(&health->pace, &pace, &peers, now_ms);
 
     for (unsigned i = 0; i < HEALTH_STALLS; i++) {
         atomic_store(&health->stall_ms[i], sample.stall_ms[i]);
     }
-    statuses_set_health(node->statuses, &judge->report);
     atomic_store(&node->is_excluded, health_is_excluded(&judge->report));
     atomic_store(&node->is_lagging, judge->is_lagging);
     atomic_store(&node->has_successor, judge->has_successor);
-    if (judge->report.state != before) {
-        atomic_fetch_add(&health->exclusions, judge->report.state == HEALTH_UNHEALTHY);
-        health_log_own(node->log, &judge->report);
-    }
+    publish_report(node);
     /* Without writes, a slow disk would seem to have recovered. */
-    if (health_is_excluded(&judge->report) && judge->report.reason == HEALTH_LOG_STALLED) {
+    if (health->pace.wants_probe ||
+        (health_is_excluded(&judge->report) && judge->report.reason == HEALTH_LOG_STALLED)) {
         log_writer_probe(node->log_writer);
     }
 }

@@ -17,6 +17,8 @@ void health_note_file_error(const struct node *node);
 int64_t health_stall_ms(const struct node *node, enum health_reason stall);
 /* How often this node has become unhealthy. Any thread. */
 uint64_t health_exclusions(const struct node *node);
+/* How often this node has been found much slower than its peers. Any thread. */
+uint64_t health_slowdowns(const struct node *node);
 /* Whether that node can store entries, however slowly: its storage has not failed, and does not hang. */
 bool health_can_replicate(const struct health_report *report);
 

@@ -23,6 +23,7 @@ enum health_reason {
     HEALTH_STORAGE_FAILED,
     HEALTH_CHECKPOINT_FAILED,
     HEALTH_FILES_FAILED,
+    HEALTH_LOG_SLOW, /* health_pace.h; the node is only degraded, but hands its leaderships over */
     HEALTH_REASONS,
     HEALTH_STALLS = HEALTH_DISK_FULL /* the reasons before it are stalls */
 };
@@ -41,6 +42,7 @@ struct health_report {
     bool is_full, has_failed;
     int64_t stall_ms; /* of the present stall that the reason names */
     int64_t delay_ms; /* the longest stall of the last seconds, scaled to the limit of the log */
+    int64_t sync_us;  /* the recent mean of the log's syncs; 0: unknown, as up to release 0.3.0 */
 };
 
 struct health_peer {
@@ -80,6 +82,12 @@ void health_judge_update(struct health_judge *judge, const struct health_sample 
 static inline bool health_is_excluded(const struct health_report *report)
 {
     return report->state == HEALTH_UNHEALTHY || report->state == HEALTH_RECOVERING;
+}
+
+/* Whether the node hands its leaderships to healthy peers, although it stays ready. */
+static inline bool health_is_slow(const struct health_report *report)
+{
+    return report->state == HEALTH_DEGRADED && report->reason == HEALTH_LOG_SLOW;
 }
 
 #endif

@@ -6,9 +6,9 @@
 enum { NOTABLE_STALL_MS = 500 }; /* a shorter one may be the next, ordinary step */
 
 const char *const health_states[] = {"healthy", "degraded", "unhealthy", "recovering", NULL};
-const char *const health_reasons[] = {"log_stalled",       "state_stalled", "files_stalled",
-                                      "worker_stalled",    "disk_full",     "storage_failed",
-                                      "checkpoint_failed", "files_failed",  NULL};
+const char *const health_reasons[] = {
+    "log_stalled",    "state_stalled",     "files_stalled", "worker_stalled", "disk_full",
+    "storage_failed", "checkpoint_failed", "files_failed",  "log_slow",       NULL};
 
 void health_describe(const struct health_report *report, char out[HEALTH_TEXT_BYTES])
 {
@@ -27,6 +27,10 @@ void health_describe(const struct health_report *report, char out[HEALTH_TEXT_BY
         (void)snprintf(out, HEALTH_TEXT_BYTES, "%s: a write of an uploaded file had an I/O error", name);
     } else if (report->reason == HEALTH_DISK_FULL) {
         (void)snprintf(out, HEALTH_TEXT_BYTES, "%s: the disk is full, or --state-quota-mib is reached", name);
+    } else if (report->reason == HEALTH_LOG_SLOW) {
+        (void)snprintf(out, HEALTH_TEXT_BYTES,
+                       "%s: syncs of the log have been much slower than at its peers, and now take %d ms", name,
+                       (int)(report->sync_us / 1000));
     } else if (report->stall_ms < NOTABLE_STALL_MS) {
         (void)snprintf(out, HEALTH_TEXT_BYTES, "%s: %s was blocked a moment ago", name, subjects[report->reason]);
     } else {
@@ -43,6 +47,9 @@ void health_log_own(struct log *log, const struct health_report *report)
     } else if (report->state == HEALTH_UNHEALTHY) {
         health_describe(report, text);
         log_text(log, LOG_WARN, "this node is unhealthy: its peers take over", "%s", text);
+    } else if (health_is_slow(report)) {
+        health_describe(report, text);
+        log_text(log, LOG_WARN, "this node is slow: it hands its leaderships over", "%s", text);
     } else if (report->state == HEALTH_DEGRADED) {
         health_describe(report, text);
         log_text(log, LOG_WARN, "this node is degraded", "%s", text);
@@ -55,6 +62,9 @@ void health_log_peer(struct log *log, const char *address, enum health_state bef
     if (now.state != before && now.state == HEALTH_UNHEALTHY) {
         health_describe(&now, text);
         log_text(log, LOG_WARN, "a peer is unhealthy", "%s: %s", address, text);
+    } else if (now.state != before && health_is_slow(&now)) {
+        health_describe(&now, text);
+        log_text(log, LOG_WARN, "a peer is slow", "%s: %s", address, text);
     } else if (now.state != before && now.state == HEALTH_HEALTHY) {
         log_text(log, LOG_INFO, "a peer is healthy again", "%s", address);
     }

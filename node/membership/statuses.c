@@ -73,7 +73,7 @@ struct status_message {
     int64_t disk_bytes, state_bytes;
     struct bytes rows, verified;
     int64_t disk_room, state_room;
-    int64_t health_state, health_reason, stall_ms, delay_ms; /* struct health_report */
+    int64_t health_state, health_reason, stall_ms, delay_ms, sync_us; /* struct health_report */
     bool storage_full, storage_failed;
     bool zone_is_default;
 };
@@ -103,6 +103,7 @@ static const struct field status_fields[] = {
     FIELD_BOOL(36, status_message, storage_full, 0),
     FIELD_BOOL(37, status_message, storage_failed, 0),
     FIELD_BOOL(38, status_message, zone_is_default, 0),
+    FIELD_INT(50, status_message, sync_us, 0, INT64_MAX, 0),
     FIELDS_END};
 FIELDS_FOR_PEERS(status, status_fields);
 
@@ -239,6 +240,7 @@ static struct health_report health_in(const struct status_message *message)
         .is_full = message->storage_full,
         .has_failed = message->storage_failed,
         .stall_ms = message->stall_ms,
+        .sync_us = message->sync_us,
         .delay_ms = MIN(message->delay_ms, INT32_MAX)};
 }
 
@@ -301,6 +303,7 @@ static void pack_self(struct node *node, struct buf *out)
                                      .health_state = self->health.state,
                                      .health_reason = self->health.reason,
                                      .stall_ms = self->health.stall_ms,
+                                     .sync_us = self->health.sync_us,
                                      .delay_ms = self->health.delay_ms,
                                      .storage_full = self->health.is_full,
                                      .storage_failed = self->health.has_failed,

@@ -46,6 +46,7 @@ const WORDS = {
   state_outdated: ["needs upgrade", "à mettre à jour"],
   state_lost: ["unreachable", "injoignable"],
   fault_log_stalled: ["log stalled", "journal bloqué"],
+  fault_log_slow: ["log slow", "journal lent"],
   fault_state_stalled: ["state writer stalled", "écriture de l’état bloquée"],
   fault_files_stalled: ["file writes stalled", "écriture des fichiers bloquée"],
   fault_worker_stalled: ["worker stalled", "thread bloqué"],
