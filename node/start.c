@@ -57,6 +57,7 @@
 #include "storage/compaction.h"
 #include "storage/map_size.h"
 #include "storage/state_drop.h"
+#include "storage/state_sizes.h"
 
 enum { HAND_OVER_MS = 3000, IDLE_MS = 200, DRAIN_MS = 10000 };
 
@@ -240,6 +241,7 @@ static enum err open_whole(struct node *node, struct recovery *recovery, char *w
     TRY(durable_mark_running(disk, node->config.data));
     TRY(open_state(node, false));
     TRY(compact_if_requested(node, open_state));
+    state_sizes_init(node->state, recovery->sizes);
     TRY(load_configurations(node, recovery));
     TRY(recovery_restart_logs(recovery, node->state, node->segments));
     return found_groups(node, recovery);

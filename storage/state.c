@@ -82,6 +82,7 @@ static struct state *new_state(const struct state_options *options)
     state->options.dir = state->dir;
     state->books = mem_zalloc(views * sizeof *state->books);
     state->committed = mem_zalloc(views * sizeof *state->committed);
+    state->sizes = mem_zalloc(views * sizeof *state->sizes);
     state->edited = mem_zalloc(views * sizeof *state->edited);
     state->unshown = mem_zalloc(views * sizeof *state->unshown);
     state->changed = mem_zalloc((size_t)options->partitions * STATE_TABLES * sizeof *state->changed);
@@ -142,6 +143,7 @@ void state_close(struct state *state)
     buf_free(&state->writer.sealed);
     free(state->books);
     free(state->committed);
+    free(state->sizes);
     free(state->edited);
     free(state->unshown);
     free(state->changed);
@@ -270,6 +272,7 @@ static void writer_end(struct state *state, bool committed)
         if (state->edited[i] || state->switched) {
             state->committed[i] = committed ? state->books[i] : state->committed[i];
             state->books[i] = state->committed[i];
+            state_settle_size(&state->writer.views[i], committed);
         }
         state->edited[i] = state->unshown[i] = false;
     }

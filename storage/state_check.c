@@ -16,6 +16,7 @@ struct run {
     struct state_check *check;
     struct state_partition *books[SLOTS];
     struct state_partition *seen[TREE_THREADS_MAX][SLOTS]; /* a thread's own */
+    uint64_t *bytes[TREE_THREADS_MAX][SLOTS];              /* likewise */
     uint8_t *slots;                                        /* as the row of ROW_SLOTS, once it was met */
     bool has_slots, rows_wanted;
     pthread_mutex_t mutex; /* over the calls of fault */
@@ -96,6 +97,7 @@ static void on_row(void *ctx, unsigned thread, struct bytes key, struct bytes st
     }
     run->seen[thread][slot][partition].set_hash += sum;
     run->seen[thread][slot][partition].counts[table]++;
+    run->bytes[thread][slot][partition] += state_row_bytes(key.len, stored.len);
     if (run->rows_wanted && slot == live_slot(run, partition)) {
         struct bytes rest = bytes_of(key.ptr + ROW_PREFIX_BYTES, key.len - ROW_PREFIX_BYTES);
         run->check->row(run->check->ctx, partition, table, rest, value);
@@ -124,6 +126,17 @@ static void compare(struct run *run, unsigned partition)
         fault(run, -1, "partition %u: the slot that is not live has an applied index", partition);
     }
     run->check->books[partition] = *metadata;
+}
+
+static struct state_size size_of(const struct run *run, unsigned partition)
+{
+    struct state_size size = {0};
+    unsigned live = live_slot(run, partition);
+    for (unsigned i = 0; i < TREE_THREADS_MAX && run->bytes[i][live] != NULL; i++) {
+        size.live += run->bytes[i][live][partition];
+        size.staged += run->bytes[i][!live][partition];
+    }
+    return size;
 }
 
 /* Rows are handed on in order, by one thread; to check them alone all cores help. */
@@ -183,6 +196,7 @@ static void run_begin(struct run *run, struct state_check *check, unsigned threa
         run->books[slot] = mem_zalloc(size);
         for (unsigned i = 0; i < threads; i++) {
             run->seen[i][slot] = mem_zalloc(size);
+            run->bytes[i][slot] = mem_zalloc(check->partitions * sizeof(uint64_t));
         }
     }
     memset(check->books, 0, size);
@@ -194,6 +208,7 @@ static void run_end(struct run *run)
         free(run->books[slot]);
         for (unsigned i = 0; i < TREE_THREADS_MAX; i++) {
             free(run->seen[i][slot]);
+            free(run->bytes[i][slot]);
         }
     }
     free(run->slots);
@@ -212,6 +227,9 @@ enum err state_check_run(struct state_check *check)
     err = err == OK ? tree_walk(path, &visit, &check->stats) : err;
     for (unsigned p = 0; p < check->partitions && err == OK; p++) {
         compare(&run, p);
+        if (check->sizes != NULL) {
+            check->sizes[p] = size_of(&run, p);
+        }
     }
     run_end(&run);
     return err;

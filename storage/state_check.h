@@ -5,7 +5,7 @@
 #ifndef BELFRY_STORAGE_STATE_CHECK_H
 #define BELFRY_STORAGE_STATE_CHECK_H
 
-#include "storage/state.h"
+#include "storage/state_sizes.h"
 #include "storage/tree.h"
 
 struct state_check {
@@ -22,6 +22,7 @@ struct state_check {
     /* Found: */
     struct state_partition *books; /* the bookkeeping rows; zero where there is none. The caller's memory */
     struct tree_stats stats;
+    struct state_size *sizes; /* by partition, unless it is NULL. The caller's memory */
 };
 
 /* OK also when faults were told. Errors: ERR_NOT_FOUND, ERR_IO. */

@@ -18,7 +18,12 @@ struct view {
     struct rows rows;
     struct view_owner *owner;
     uint16_t partition;
-    uint16_t prefix; /* of its keys: of the slot that is live, or of the stage */
+    uint16_t prefix;         /* of its keys: of the slot that is live, or of the stage */
+    uint64_t bytes, written; /* the writer's, with its open transaction (state_sizes.h) */
+};
+
+struct committed_size {
+    atomic_uint_fast64_t bytes, written;
 };
 
 struct view_owner {
@@ -41,6 +46,7 @@ struct state {
     struct view_owner writer;
     /* As the writer's views: of the live slots, then of the stages. */
     struct state_partition *books, *committed;
+    struct committed_size *sizes;
     bool *edited, *unshown;           /* in this transaction; since state_show */
     atomic_uint_fast64_t *changed;    /* by partition, then table: state_changed_index */
     uint8_t *slots, *committed_slots; /* as the row of ROW_SLOTS */
@@ -77,6 +83,10 @@ void state_owner_end(struct view_owner *owner);
 enum err state_cursor_of(struct view_owner *owner, MDB_cursor **out);
 /* The bookkeeping of what the writer's view shows, to be changed. */
 struct state_partition *state_edit(struct view *view);
+
+/* ---- state_sizes.c ---- */
+/* After a commit or abort: publishes what the writer's view has counted, or takes it back. */
+void state_settle_size(struct view *view, bool committed);
 
 /* ---- state_stage.c ---- */
 /* Which slots are live, as the transaction sees it. */

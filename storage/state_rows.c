@@ -6,6 +6,7 @@
 #include "node/base/read_budget.h"
 #include "storage/key_order.h"
 #include "storage/state_changes.h"
+#include "storage/state_sizes.h"
 
 enum err state_err_of(int rc)
 {
@@ -223,6 +224,7 @@ static enum err forget(struct view *view, MDB_val k, MDB_val v, uint8_t table)
     struct state_partition *metadata = edit_table(view, table);
     metadata->set_hash -= sum;
     metadata->counts[table]--;
+    view->bytes -= state_row_bytes(k.mv_size, v.mv_size);
     return OK;
 }
 
@@ -279,6 +281,8 @@ static enum err view_put(struct rows *rows, uint8_t table, struct bytes key, str
     }
     TRY(state_told(view, state_err_of(rc)));
     remember(view, sum, table);
+    view->bytes += state_row_bytes(k.mv_size, ROW_SUM_BYTES + value.len);
+    view->written += value.len;
     add_to_overlay(view, k, buf_bytes(&view->owner->sealed));
     return OK;
 }
@@ -386,7 +390,7 @@ void state_owner_init(struct view_owner *owner, const struct state *state, const
     owner->views = mem_zalloc(views * sizeof *owner->views);
     for (unsigned i = 0; i < views; i++) {
         uint16_t partition = (uint16_t)(i % state->options.partitions);
-        owner->views[i] = (struct view){{ops}, owner, partition, partition};
+        owner->views[i] = (struct view){.rows = {ops}, .owner = owner, .partition = partition, .prefix = partition};
     }
 }
 

@@ -1,4 +1,5 @@
 #include "storage/state_inner.h"
+#include "storage/state_sizes.h"
 
 static const char slots_key[] = "slots";
 
@@ -69,11 +70,15 @@ enum err state_stage_clear(struct state *state, unsigned partition, size_t limit
             err == OK && k.mv_size >= ROW_PREFIX_BYTES && row_prefix(bytes_of(k.mv_data, k.mv_size)) == stage->prefix;
         if (err == ERR_NOT_FOUND || (err == OK && !more)) {
             *metadata = (struct state_partition){0}; /* and so its row goes */
+            stage->bytes = 0;
             *out_done = true;
             return OK;
         }
         TRY(state_told(stage, err));
-        TRY(i == limit ? OK : erase_row(cursor, k, v, metadata));
+        if (i < limit) {
+            stage->bytes -= state_row_bytes(k.mv_size, v.mv_size);
+            TRY(erase_row(cursor, k, v, metadata));
+        }
     }
     return OK;
 }
@@ -103,6 +108,9 @@ enum err state_stage_switch(struct state *state, unsigned partition, const struc
     state->slots[partition / 8] ^= (uint8_t)(1U << partition % 8);
     state->switched = true;
     state_aim_writer(state);
+    uint64_t staged_bytes = stage->bytes;
+    stage->bytes = live->bytes;
+    live->bytes = staged_bytes;
     *state_edit(stage) = left_over(&state->books[partition]);
     *state_edit(live) = *metadata;
     state_edit(live)->installed_index = metadata->applied_index;

@@ -83,7 +83,8 @@ static enum err check_state(struct recovery *recovery)
                                 .row = recovery->row == NULL ? NULL : on_row,
                                 .ctx = recovery,
                                 .bytes_read = recovery->bytes_read,
-                                .books = recovery->books};
+                                .books = recovery->books,
+                                .sizes = recovery->sizes};
     (void)snprintf(recovery->why, sizeof recovery->why, "the state in %.300s cannot be read", path);
     enum err err = state_check_run(&check);
     recovery->tree = check.stats;
@@ -318,6 +319,7 @@ static void check_log_fits(struct recovery *recovery)
 enum err recovery_run(struct recovery *recovery)
 {
     unsigned count = recovery->partitions;
+    recovery->sizes = mem_zalloc(count * sizeof *recovery->sizes);
     recovery->books = mem_zalloc(count * sizeof *recovery->books);
     recovery->starts = mem_zalloc(count * sizeof *recovery->starts);
     recovery->caps = mem_zalloc(count * sizeof *recovery->caps);
@@ -395,6 +397,7 @@ void recovery_close(struct recovery *recovery, bool payloads)
     }
     segment_scan_close(&recovery->scan);
     free(recovery->status.applied);
+    free(recovery->sizes);
     free(recovery->books);
     free(recovery->starts);
     free(recovery->caps);

@@ -35,6 +35,7 @@ struct recovery {
     struct durable_status status;
     bool has_state;
     struct state_partition *books; /* metadata of the state, by partition */
+    struct state_size *sizes;      /* by partition */
     struct tree_stats tree;
     struct segment_scan scan; /* result of reading the log */
     bool from_log;            /* the state must be erased, because the log holds everything */

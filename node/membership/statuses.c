@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "actors/versions.h"
+#include "node/base/endian.h"
 #include "node/codec/field.h"
 #include "node/codec/field_peers.h"
 #include "node/core/disk_reserve.h"
@@ -29,6 +30,8 @@ enum {
     FRESH_MS = 3000,
     UNLINKED_MS = 1500 /* if the link to the node is broken, which is probably down */
 };
+
+enum { WEIGHT_NUMBER_BYTES = 6, WEIGHT_BYTES = 4 * WEIGHT_NUMBER_BYTES };
 
 #define NOT_HELD UINT64_MAX /* in the place of a partition's number of rows */
 
@@ -52,6 +55,7 @@ struct statuses {
     uint64_t *verified;           /* this node's, by partition; only for the first worker */
     bool is_verified_new;         /* since the last status */
     struct sizes sizes;
+    struct replica_meter *meter;
     atomic_bool has_sharded;                   /* as in the layout */
     bool is_spared[LAYOUT_PARTITIONS_MAX + 1]; /* the layout gives the partition to other nodes */
     atomic_int_fast64_t first_tend_ms;         /* the start of this run, without the time that reading the data took */
@@ -59,7 +63,8 @@ struct statuses {
 };
 
 /* The body of PEER_STATUS. `applied` and `verified` have 8 bytes for each partition. So has `rows`, or it is empty, and
- * the node holds all partitions. */
+ * the node holds all partitions. `weights` has the four numbers of struct replica_weight for each, in 6 bytes, big
+ * endian. */
 struct status_message {
     struct fieldset set;
     int64_t started_ms, cpu_permille, memory_bytes;
@@ -71,7 +76,8 @@ struct status_message {
     struct bytes zone;
     bool gateway;
     int64_t disk_bytes, state_bytes;
-    struct bytes rows, verified;
+    struct bytes rows, verified, weights;
+    int64_t copy_room, row_room, file_room; /* struct node_room */
     int64_t disk_room, state_room;
     int64_t health_state, health_reason, stall_ms, delay_ms, sync_us; /* struct health_report */
     bool storage_full, storage_failed;
@@ -94,6 +100,10 @@ static const struct field status_fields[] = {
     FIELD_INT(14, status_message, state_bytes, 0, INT64_MAX, 0),
     FIELD_BLOB(15, status_message, rows, 0),
     FIELD_BLOB(16, status_message, verified, 0),
+    FIELD_BLOB(17, status_message, weights, 0),
+    FIELD_INT(18, status_message, copy_room, 0, INT64_MAX, 0),
+    FIELD_INT(19, status_message, row_room, 0, INT64_MAX, 0),
+    FIELD_INT(20, status_message, file_room, 0, INT64_MAX, 0),
     FIELD_INT(30, status_message, disk_room, 0, INT64_MAX, 0),
     FIELD_INT(31, status_message, state_room, 0, INT64_MAX, 0),
     FIELD_INT(32, status_message, health_state, 0, INT32_MAX, 0),
@@ -123,6 +133,7 @@ struct statuses *statuses_new(unsigned partitions)
     statuses->partitions = partitions;
     statuses->sizes.rows = mem_zalloc(partitions * sizeof *statuses->sizes.rows);
     statuses->verified = mem_zalloc(partitions * sizeof *statuses->verified);
+    statuses->meter = replica_meter_new(partitions);
     (void)gethostname(statuses->zone, sizeof statuses->zone - 1);
     CHECK(pthread_mutex_init(&statuses->mutex, NULL) == 0);
     return statuses;
@@ -132,7 +143,9 @@ void statuses_free(struct statuses *statuses)
 {
     for (unsigned i = 0; i < statuses->len; i++) {
         free(statuses->list[i].applied);
+        free(statuses->list[i].weights);
     }
+    replica_meter_free(statuses->meter);
     free(statuses->sizes.rows);
     free(statuses->verified);
     (void)pthread_mutex_destroy(&statuses->mutex);
@@ -184,8 +197,9 @@ static struct status *status_of(struct statuses *statuses, uint64_t replica)
         status = statuses->list[i].heard_ms < status->heard_ms ? &statuses->list[i] : status;
     }
     uint64_t *applied = status->applied;
-    *status = (struct status){.replica = replica, .applied = applied};
+    *status = (struct status){.replica = replica, .applied = applied, .weights = status->weights};
     if (applied == NULL) {
+        status->weights = mem_zalloc(statuses->partitions * sizeof *status->weights);
         status->applied = mem_zalloc(3 * (size_t)statuses->partitions * sizeof *status->applied);
     }
     status->rows = status->applied + statuses->partitions;
@@ -251,6 +265,32 @@ static bool is_health_news(const struct health_report *told, struct health_repor
            now.delay_ms > told->delay_ms + told->delay_ms / 4;
 }
 
+static void encode_weights(const struct replica_weight *weights, unsigned partitions, struct buf *out)
+{
+    for (unsigned p = 0; p < partitions; p++) {
+        buf_add_be(out, WEIGHT_NUMBER_BYTES, weights[p].row_bytes);
+        buf_add_be(out, WEIGHT_NUMBER_BYTES, weights[p].file_bytes);
+        buf_add_be(out, WEIGHT_NUMBER_BYTES, weights[p].staged_bytes);
+        buf_add_be(out, WEIGHT_NUMBER_BYTES, weights[p].load);
+    }
+}
+
+static void decode_weights(const struct status_message *message, unsigned partitions, struct status *out)
+{
+    const size_t width = WEIGHT_NUMBER_BYTES;
+    out->reports_weights = message->weights.len == (size_t)partitions * WEIGHT_BYTES;
+    out->copy_room =
+        (struct node_room){(uint64_t)message->copy_room, (uint64_t)message->row_room, (uint64_t)message->file_room};
+    memset(out->weights, 0, partitions * sizeof *out->weights);
+    for (size_t p = 0; p < partitions && out->reports_weights; p++) {
+        const uint8_t *at = message->weights.ptr + p * WEIGHT_BYTES;
+        out->weights[p] = (struct replica_weight){.row_bytes = get_be(at, width),
+                                                  .file_bytes = get_be(at + width, width),
+                                                  .staged_bytes = get_be(at + 2 * width, width),
+                                                  .load = get_be(at + 3 * width, width)};
+    }
+}
+
 static void note_self(struct node *node, struct status *self, uint64_t memory_bytes, int64_t now_ns)
 {
     self->node = node->id;
@@ -263,7 +303,7 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     self->free_bytes = disk_reserve_free_bytes(node);
     self->draining = atomic_load(&node->draining);
     self->ready = atomic_load(&node->ready);
-    self->reports_files = self->reports_health = true;
+    self->reports_files = self->reports_health = self->reports_weights = true;
     note_health(self, node->statuses->health);
     self->files = node->statuses->files;
     (void)snprintf(self->zone, sizeof self->zone, "%.*s", LAYOUT_ZONE_BYTES - 1, own_zone(node));
@@ -273,6 +313,7 @@ static void note_self(struct node *node, struct status *self, uint64_t memory_by
     self->state_bytes = node->statuses->sizes.state_bytes;
     for (unsigned p = 0; p < node->partitions_len; p++) {
         self->applied[p] = atomic_load(&node->partitions[p].applied);
+        self->weights[p] = replica_meter_weight(node->statuses->meter, node, p);
         self->verified[p] = node->statuses->verified[p];
     }
     node->statuses->is_verified_new = false;
@@ -283,6 +324,8 @@ static void pack_self(struct node *node, struct buf *out)
     struct statuses *statuses = node->statuses;
     uint64_t memory_bytes = own_memory();
     struct storage_room room = disk_reserve_room(node);
+    struct node_room copy_room = replica_meter_room(node);
+    struct buf weights = {0};
     size_t rows_len = atomic_load(&statuses->has_sharded) || node->config.gateway ? node->partitions_len : 0;
     CHECK(pthread_mutex_lock(&statuses->mutex) == 0);
     struct status *self = status_of(statuses, node->replica);
@@ -290,6 +333,8 @@ static void pack_self(struct node *node, struct buf *out)
         self->rows[p] = p > 0 && (node->config.gateway || statuses->is_spared[p]) ? NOT_HELD : statuses->sizes.rows[p];
     }
     note_self(node, self, memory_bytes, clock_boot_ns(node->clock));
+    self->copy_room = copy_room;
+    encode_weights(self->weights, statuses->partitions, &weights);
     struct status_message message = {.set.has = field_bit(ARRAY_LEN(status_fields) - 1) - 1,
                                      .started_ms = self->started_ms,
                                      .cpu_permille = (int64_t)(self->cpu_percent * 10),
@@ -315,10 +360,15 @@ static void pack_self(struct node *node, struct buf *out)
                                      .gateway = self->is_gateway,
                                      .disk_bytes = (int64_t)self->disk_bytes,
                                      .state_bytes = (int64_t)self->state_bytes,
+                                     .weights = buf_bytes(&weights),
+                                     .copy_room = (int64_t)copy_room.bytes,
+                                     .row_room = (int64_t)copy_room.row_bytes,
+                                     .file_room = (int64_t)copy_room.file_bytes,
                                      .rows = bytes_of(self->rows, rows_len * sizeof *self->rows),
                                      .verified =
                                          bytes_of(self->verified, statuses->partitions * sizeof *self->verified)};
     field_pack(out, status_fields, &message);
+    buf_free(&weights);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
 }
 
@@ -329,6 +379,7 @@ void statuses_tend(struct node_worker *worker)
     struct status last;
     uint64_t up[LIMIT_PEERS];
     size_t reached = peers_list_up(worker, up);
+    replica_meter_tick(node->statuses->meter, worker);
     if (node->statuses->calls % MEASURE_EVERY == 0 && atomic_load(&node->statuses->has_sharded)) {
         measure_sizes(worker, &node->statuses->sizes);
     }
@@ -384,6 +435,7 @@ void statuses_on_status(struct node_worker *worker, const struct link_hello *fro
     status->is_gateway = message.gateway;
     status->disk_bytes = (uint64_t)message.disk_bytes;
     status->state_bytes = (uint64_t)message.state_bytes;
+    decode_weights(&message, statuses->partitions, status);
     memset(status->rows, 0, message.applied.len);
     if (message.rows.len == message.applied.len) {
         memcpy(status->rows, message.rows.ptr, message.rows.len);
@@ -466,6 +518,15 @@ bool statuses_find_replica(struct node *node, uint64_t replica, unsigned partiti
                  : (struct replica_status){0};
     CHECK(pthread_mutex_unlock(&node->statuses->mutex) == 0);
     return holds;
+}
+
+struct replica_weight statuses_weight(struct node *node, uint64_t replica, unsigned partition)
+{
+    CHECK(pthread_mutex_lock(&node->statuses->mutex) == 0);
+    const struct status *status = find_locked(node->statuses, replica);
+    struct replica_weight weight = status != NULL ? status->weights[partition] : (struct replica_weight){0};
+    CHECK(pthread_mutex_unlock(&node->statuses->mutex) == 0);
+    return weight;
 }
 
 bool statuses_place(struct node *node, uint64_t replica, char out_zone[LAYOUT_ZONE_BYTES], bool *out_is_gateway)
@@ -578,6 +639,7 @@ bool statuses_find(struct node *node, uint64_t replica, struct status *out)
     out->lag = lag_of(node, out->applied, out->rows);
     CHECK(pthread_mutex_unlock(&statuses->mutex) == 0);
     out->applied = out->rows = out->verified = NULL;
+    out->weights = NULL;
     return out->replica != 0;
 }
 

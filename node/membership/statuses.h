@@ -8,6 +8,7 @@
 #include "node/core/node.h"
 #include "node/core/storage_room.h"
 #include "node/membership/health_judge.h"
+#include "node/membership/replica_meter.h"
 
 /* How a node's disk compares with the files that the rows name (node/modules/files/file_rounds.h). */
 struct file_status {
@@ -35,6 +36,9 @@ struct status {
     char zone[LAYOUT_ZONE_BYTES]; /* empty for release 0.1.0 */
     bool zone_is_default;         /* it is the host name; releases before 0.3.0 do not say so */
     bool is_gateway;
+    bool reports_weights; /* false up to release 0.3.0; then `copy_room` and its replicas' weights are all zero */
+    struct node_room copy_room;
+    struct replica_weight *weights;      /* by partition; only for the owner */
     uint64_t disk_bytes, state_bytes;    /* sizes of its disk and its state file; 0 until the layout has had sets */
     uint64_t *applied, *rows, *verified; /* by partition; only for the owner */
     /* Committed entries that the node has not applied, for the partition with most of them. Only the partitions that
@@ -59,6 +63,8 @@ void statuses_tend(struct node_worker *worker);
 bool statuses_find(struct node *node, uint64_t replica, struct status *out);
 /* Returns false if nothing was heard of that node, or if it says that the layout does not give it the partition. */
 bool statuses_find_replica(struct node *node, uint64_t replica, unsigned partition, struct replica_status *out);
+/* What that node last reported of its replica, whether or not the layout gives it the partition; else all zero. */
+struct replica_weight statuses_weight(struct node *node, uint64_t replica, unsigned partition);
 /* That node's zone, and whether it is a gateway. Returns false, and changes neither, if nothing was heard of it. */
 bool statuses_place(struct node *node, uint64_t replica, char out_zone[LAYOUT_ZONE_BYTES], bool *out_is_gateway);
 /* Whether that node has lately said that it has all files of the partition, and has checked this after it applied the

@@ -1,0 +1,33 @@
+/* Publishes the sizes that the writer counts. */
+#include "storage/state_sizes.h"
+
+#include "storage/state_inner.h"
+
+void state_settle_size(struct view *view, bool committed)
+{
+    struct committed_size *size = &view->owner->state->sizes[view - view->owner->views];
+    if (committed) {
+        atomic_store_explicit(&size->bytes, view->bytes, memory_order_relaxed);
+        atomic_store_explicit(&size->written, view->written, memory_order_relaxed);
+    } else {
+        view->bytes = atomic_load(&size->bytes);
+        view->written = atomic_load(&size->written);
+    }
+}
+
+void state_sizes_init(struct state *state, const struct state_size *sizes)
+{
+    unsigned partitions = state->options.partitions;
+    for (unsigned i = 0; i < 2 * partitions; i++) {
+        state->writer.views[i].bytes = i < partitions ? sizes[i].live : sizes[i - partitions].staged;
+        state_settle_size(&state->writer.views[i], true);
+    }
+}
+
+struct state_size state_size(const struct state *state, unsigned partition)
+{
+    CHECK(partition < state->options.partitions);
+    return (struct state_size){.live = atomic_load(&state->sizes[partition].bytes),
+                               .staged = atomic_load(&state->sizes[state->options.partitions + partition].bytes),
+                               .written = atomic_load(&state->sizes[partition].written)};
+}
