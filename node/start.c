@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster/raft_group_progress.h"
@@ -24,6 +23,7 @@
 #include "node/data/recovery.h"
 #include "node/data/rejoin.h"
 #include "node/data/repair.h"
+#include "node/data/shortage.h"
 #include "node/departure.h"
 #include "node/exec/alarms.h"
 #include "node/exec/coalesced_commands.h"
@@ -56,6 +56,7 @@
 #include "node/turn_end.h"
 #include "storage/compaction.h"
 #include "storage/map_size.h"
+#include "storage/space.h"
 #include "storage/state_drop.h"
 #include "storage/state_sizes.h"
 
@@ -229,6 +230,7 @@ static enum err open_whole(struct node *node, struct recovery *recovery, char *w
                                        segment_bytes(&node->config),
                                        .keep_bytes = (uint64_t)node->config.log_keep_mib << 20,
                                        .reserve_bytes = (uint64_t)node->config.disk_reserve_mib << 20};
+    space_release(node->config.data);
     TRY(segments_continue(&options, &recovery->scan, &node->segments));
     if (recovery->status.start == DURABLE_CRASHED || recovery->from_log) {
         TRY(durable_restore(node->config.data, &recovery->status));
@@ -265,29 +267,10 @@ static void rejoin(struct node *node)
     }
 }
 
-static uint64_t folder_bytes(const char *data, const char *name)
-{
-    char path[PATH_MAX];
-    uint64_t bytes = 0;
-    disk_path(data, name, path);
-    DIR *dir = disk_open_dir(path);
-    if (dir == NULL) {
-        return 0;
-    }
-    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
-        struct stat st;
-        if (fstatat(dirfd(dir), entry->d_name, &st, 0) == 0 && S_ISREG(st.st_mode)) {
-            bytes += (uint64_t)st.st_size;
-        }
-    }
-    (void)closedir(dir);
-    return bytes;
-}
-
 static enum err recover(struct node *node, struct waiting_room *room, struct recovery *recovery, char *why,
                         size_t why_cap)
 {
-    uint64_t bytes = folder_bytes(node->config.data, "state") + folder_bytes(node->config.data, "log");
+    uint64_t bytes = disk_folder_bytes(node->config.data, "state") + disk_folder_bytes(node->config.data, "log");
     recovery->bytes_read = waiting_room_reading_step(room, "checking the state and the log", bytes);
     recovery->data = node->config.data;
     recovery->partitions = node->partitions_len;
@@ -463,6 +446,7 @@ static enum err start(struct node *node, struct waiting_room **room, char *why, 
 {
     struct recovery recovery = {0};
     TRY(directory_lock(node, &process_of(node)->lock_fd, why, why_cap));
+    TRY(shortage_finish_rebuild(node->config.data));
     node->jobs = job_pool_new();
     modules_create(node, node_modules);
     TRY(directory_identify(node, room, why, why_cap));
@@ -526,6 +510,10 @@ enum err node_start(const struct config *config, struct log *log, struct node **
     node->keyring = keyring_new();
     struct waiting_room *room = NULL;
     enum err err = start(node, &room, out_why, why_cap);
+    if (err == ERR_DISK_FULL) {
+        (void)snprintf(out_why, why_cap, "the disk of %.200s is full: free 1 MiB or more, or enlarge the volume",
+                       config->data);
+    }
     if (err == OK) {
         *out = node;
     } else if (room != NULL) {
@@ -592,7 +580,8 @@ static void post_all(struct node *node, void (*run)(struct worker *, struct work
 static bool is_stuck(const struct node *node)
 {
     return node->durable == NULL || atomic_load(&node->log_failed) || damage_any(node->damage) ||
-           upgrade_is_outdated(node) || atomic_load(&state_writer_stats(node->state_writer)->err) != OK;
+           upgrade_is_outdated(node) || atomic_load(&state_writer_stats(node->state_writer)->err) != OK ||
+           atomic_load(&log_writer_stats(node->log_writer)->err) != OK;
 }
 
 static bool is_quiet(struct node *node)

@@ -277,6 +277,25 @@ enum err disk_replace(struct disk *disk, const char *dir, const char *name, stru
     return err == OK ? disk->sync_dir(disk, dir) : err;
 }
 
+uint64_t disk_folder_bytes(const char *data, const char *name)
+{
+    char path[PATH_MAX];
+    uint64_t bytes = 0;
+    disk_path(data, name, path);
+    DIR *dir = disk_open_dir(path);
+    if (dir == NULL) {
+        return 0;
+    }
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        struct stat st;
+        if (fstatat(dirfd(dir), entry->d_name, &st, 0) == 0 && S_ISREG(st.st_mode)) {
+            bytes += (uint64_t)st.st_size;
+        }
+    }
+    (void)closedir(dir);
+    return bytes;
+}
+
 static void remove_file(void *ctx, const char *name)
 {
     char path[PATH_MAX];

@@ -48,6 +48,8 @@ DIR *disk_open_dir(const char *path);
 void disk_path(const char *dir, const char *name, char *out);
 /* Whether "dir/name" exists in the machine's file system. */
 bool disk_exists(const char *dir, const char *name);
+/* The total size of the files in "data/name". */
+uint64_t disk_folder_bytes(const char *data, const char *name);
 
 /* Writes a small file so that after a crash it is either the old or the new one:
  * temporary file, sync, rename, sync of the directory. */

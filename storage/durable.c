@@ -28,7 +28,7 @@ struct durable {
     uint64_t *applied;           /* of the newest point */
     bool any;
     atomic_bool failed;
-    atomic_uint_fast64_t points;
+    atomic_uint_fast64_t points, txn;
     pthread_mutex_t mutex;
     pthread_cond_t wake;
     bool stopping;
@@ -228,6 +228,7 @@ static enum err take_point(struct durable *durable)
     state_pin_free(durable->pin);
     durable->pin = pin;
     durable->any = true;
+    atomic_store(&durable->txn, state_pin_txn(pin));
     atomic_fetch_add(&durable->points, 1);
     return OK;
 }
@@ -251,6 +252,11 @@ enum err durable_point(struct durable *durable)
 uint64_t durable_points(const struct durable *durable)
 {
     return atomic_load(&durable->points);
+}
+
+uint64_t durable_txn(const struct durable *durable)
+{
+    return atomic_load(&durable->txn);
 }
 
 static bool wait_interval(struct durable *durable)

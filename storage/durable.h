@@ -60,6 +60,8 @@ struct durable *durable_new(struct disk *disk, const char *dir, unsigned partiti
 /* Takes a point now, and waits for it. */
 enum err durable_point(struct durable *durable) MUST_USE;
 uint64_t durable_points(const struct durable *durable);
+/* The transaction of the newest point. */
+uint64_t durable_txn(const struct durable *durable);
 /* A sync failed: there will be no further point, and the next start goes back to the last one. */
 bool durable_failed(const struct durable *durable);
 /* Joins the thread: no further points. */

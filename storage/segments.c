@@ -23,13 +23,14 @@ enum { LARGE_BATCH_BYTES = 128 << 10 };
 struct segments {
     struct segments_options options;
     char dir[PATH_MAX - 64];
-    pthread_mutex_t making;    /* held while the next file is made */
-    pthread_mutex_t dropping;  /* held while files are dropped; taken after making, before mutex; over: */
-    uint64_t *released;        /* per group: entries up to this one are not needed; NULL: not said yet */
-    uint64_t shed_before;      /* segments below this number are not kept for other replicas */
-    pthread_mutex_t mutex;     /* over held, list, list_len, ready */
-    uint64_t *held;            /* per group: see segments_hold */
-    struct segment_file *list; /* oldest first; the last one is written to */
+    pthread_mutex_t making;      /* held while the next file is made */
+    pthread_mutex_t dropping;    /* held while files are dropped; taken after making, before mutex; over: */
+    uint64_t *released;          /* per group: entries up to this one are not needed; NULL: not said yet */
+    uint64_t shed_before;        /* segments below this number are not kept for other replicas */
+    _Atomic uint64_t kept_bytes; /* of the segments that only other replicas may need */
+    pthread_mutex_t mutex;       /* over held, list, list_len, ready */
+    uint64_t *held;              /* per group: see segments_hold */
+    struct segment_file *list;   /* oldest first; the last one is written to */
     size_t list_len, list_cap;
     bool ready;      /* the file of the next number is prepared */
     uint64_t oldest; /* not yet dropped */
@@ -252,6 +253,21 @@ static enum err drop_oldest(struct segments *log, uint64_t number, size_t pool_f
     return OK;
 }
 
+static uint64_t released_bytes(struct segments *log)
+{
+    uint64_t bytes = 0;
+    bool is_released = true;
+    CHECK(pthread_mutex_lock(&log->mutex) == 0);
+    for (size_t i = 0; i + 1 < log->list_len && is_released; i++) {
+        for (unsigned group = 0; is_released && group < log->options.groups; group++) {
+            is_released = log->list[i].last[group] <= log->released[group];
+        }
+        bytes += is_released ? log->list[i].bytes : 0;
+    }
+    CHECK(pthread_mutex_unlock(&log->mutex) == 0);
+    return bytes;
+}
+
 /* With the mutex `dropping` held. */
 static enum err drop(struct segments *log, bool all)
 {
@@ -261,10 +277,12 @@ static enum err drop(struct segments *log, bool all)
     segment_pool_shrink(log->pool, pool_files);
     for (uint64_t number = droppable(log, &newer, &held); number != 0; number = droppable(log, &newer, &held)) {
         if (!all && (held || number >= log->shed_before) && newer < bytes_to_keep(log, held)) {
+            atomic_store(&log->kept_bytes, released_bytes(log));
             return OK;
         }
         TRY(drop_oldest(log, number, pool_files));
     }
+    atomic_store(&log->kept_bytes, 0);
     return OK;
 }
 
@@ -306,6 +324,11 @@ void segments_start_recycling(struct segments *log)
 uint64_t segments_pool_bytes(struct segments *log)
 {
     return segment_pool_count(log->pool) * log->options.segment_bytes;
+}
+
+uint64_t segments_disposable_bytes(struct segments *log)
+{
+    return segments_pool_bytes(log) + atomic_load(&log->kept_bytes);
 }
 
 uint64_t segments_recycled(struct segments *log)

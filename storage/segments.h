@@ -95,6 +95,8 @@ enum err segments_shed(struct segments *log) MUST_USE;
 void segments_start_recycling(struct segments *log);
 /* Any thread: the size of that pool, and how many files were used again since the log was opened. */
 uint64_t segments_pool_bytes(struct segments *log);
+/* What the log deletes when the disk runs short: the pool, and segments kept for other replicas. Any thread. */
+uint64_t segments_disposable_bytes(struct segments *log);
 uint64_t segments_recycled(struct segments *log);
 
 /* Any thread: reports the entries first, first + 1, ... of a group, as they stand when they are looked up

@@ -2,46 +2,49 @@
 
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "node/base/limits.h"
 #include "storage/disk.h"
 
-enum { SPARE_BYTES = LIMIT_DISK_SPARE_BYTES, LAST_BYTES = 1 << 20 };
+enum { SPARE_BYTES = LIMIT_DISK_SPARE_BYTES, LAST_BYTES = 1 << 20, START_BYTES = 256 << 10 };
 
-static void spare_path(const struct space *space, char *out)
-{
-    (void)snprintf(out, PATH_MAX, "%s/spare", space->dir);
-}
-
-static void give_back(struct space *space)
+/* Fails where the file system cannot set blocks aside. */
+static bool resize_spare(const struct space *space, off_t bytes)
 {
     char path[PATH_MAX];
-    spare_path(space, path);
-    (void)unlink(path);
-    space->spared = false;
-}
-
-/* Not where the file system cannot set blocks aside. */
-static void set_aside(struct space *space)
-{
-    char path[PATH_MAX];
-    spare_path(space, path);
+    disk_path(space->dir, "spare", path);
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    space->spared = fd >= 0 && fallocate(fd, 0, 0, SPARE_BYTES) == 0;
-    if (fd >= 0) {
-        (void)close(fd);
+    if (fd < 0) {
+        return false;
     }
-    if (!space->spared) {
+    bool is_resized = (bytes < lseek(fd, 0, SEEK_END) ? ftruncate(fd, bytes) : fallocate(fd, 0, 0, bytes)) == 0;
+    (void)close(fd);
+    if (!is_resized) {
         (void)unlink(path);
     }
+    return is_resized;
+}
+
+/* After a start on a full disk, it takes back what that start has left. */
+static void keep_start_blocks(struct space *space, uint64_t available)
+{
+    space->spared = false;
+    space->has_start_blocks = available > 0 && resize_spare(space, (off_t)MIN(available, (uint64_t)START_BYTES));
+}
+
+void space_release(const char *dir)
+{
+    char path[PATH_MAX];
+    disk_path(dir, "spare", path);
+    (void)unlink(path);
 }
 
 void space_init(struct space *space, const char *dir, uint64_t low_bytes)
 {
     *space = (struct space){.dir = dir, .low_bytes = low_bytes};
-    give_back(space);
+    space_release(dir);
 }
 
 bool space_is_low(struct space *space)
@@ -52,10 +55,12 @@ bool space_is_low(struct space *space)
     }
     space->free_bytes = bytes;
     if (space->spared && bytes < LAST_BYTES) {
-        give_back(space);
+        keep_start_blocks(space, START_BYTES);
     } else if (!space->spared && bytes > space->low_bytes + (uint64_t)SPARE_BYTES + LAST_BYTES) {
-        set_aside(space);
+        space->spared = space->has_start_blocks = resize_spare(space, SPARE_BYTES);
         bytes -= space->spared ? SPARE_BYTES : 0;
+    } else if (!space->has_start_blocks) {
+        keep_start_blocks(space, bytes);
     }
     /* What was given back is not for new data. */
     return bytes < space->low_bytes + (space->spared ? 0 : (uint64_t)SPARE_BYTES);

@@ -28,12 +28,13 @@ static void check_readers(struct state *state, struct state_reader *older, struc
     commit_row(state, 'd', 1);
 
     assert_int_equal(state_used_bytes(state) / LARGE, 0);
-    assert_int_equal(state_reusable_bytes(state, UINT64_MAX) / LARGE, 0);
+    assert_int_equal(state_free_pages(state, 0).reusable_bytes / LARGE, 0);
+    assert_int_equal(state_free_pages(state, state_reader_txn(older)).retained_bytes, 0);
+    assert_int_equal(state_free_pages(state, state_reader_txn(newer)).retained_bytes / LARGE, 1);
     state_reader_reset(older);
-    assert_int_equal(state_reusable_bytes(state, UINT64_MAX) / LARGE, 1);
+    assert_int_equal(state_free_pages(state, 0).reusable_bytes / LARGE, 1);
     state_reader_reset(newer);
-    assert_int_equal(state_reusable_bytes(state, UINT64_MAX) / LARGE, 2);
-    assert_int_equal(state_reusable_bytes(state, LARGE), LARGE);
+    assert_int_equal(state_free_pages(state, 0).reusable_bytes / LARGE, 2);
 }
 
 static void test_the_oldest_reader_bounds_the_reusable_pages(void **unused)
@@ -58,8 +59,34 @@ static void test_the_oldest_reader_bounds_the_reusable_pages(void **unused)
     }
 }
 
+static void test_scattered_pages_are_not_reusable(void **unused)
+{
+    enum { ROWS = 250, TWO_PAGES = 8000, HALF = ROWS / 2 * TWO_PAGES };
+    char dir[] = "/tmp/belfry-space-XXXXXX";
+    struct state *state;
+    (void)unused;
+    assert_non_null(mkdtemp(dir));
+    assert_int_equal(state_open(&(struct state_options){.dir = dir, .partitions = 1, .map_bytes = 1 << 24}, &state),
+                     OK);
+    for (unsigned key = 0; key < ROWS; key++) {
+        commit_row(state, (uint8_t)key, TWO_PAGES);
+    }
+    for (unsigned key = 0; key < ROWS; key += 2) {
+        commit_row(state, (uint8_t)key, 1);
+    }
+    assert_true(state_free_pages(state, 0).scattered_bytes > HALF - HALF / 4);
+    assert_true(state_free_pages(state, 0).reusable_bytes < HALF / 4);
+    for (unsigned key = 1; key < ROWS; key += 2) {
+        commit_row(state, (uint8_t)key, 1);
+    }
+    assert_true(state_free_pages(state, 0).reusable_bytes > HALF + HALF / 2);
+    state_close(state);
+    assert_int_equal(disk_remove_dir("/tmp", dir + strlen("/tmp/")), OK);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_oldest_reader_bounds_the_reusable_pages)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_oldest_reader_bounds_the_reusable_pages),
+                                       cmocka_unit_test(test_scattered_pages_are_not_reusable)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "node/admin/removals.h"
 #include "node/core/disabled_operations.h"
 #include "node/data/rejoin.h"
+#include "node/data/shortage_reports.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
@@ -243,6 +244,17 @@ static bool say_rejoining(struct buf *out)
     return is_waiting;
 }
 
+/* It explains the checks `state` and `disk` better than their cures do. */
+static bool say_own_shortage(const struct node *node, const struct readiness *found, struct buf *out)
+{
+    char text[SHORTAGE_TEXT_BYTES];
+    if (!fails(found, "disk") || !shortage_reports_find(node, node->replica, text)) {
+        return false;
+    }
+    buf_printf(out, "This node lacks disk space: %s.", text);
+    return true;
+}
+
 bool advice_write(struct node *node, struct buf *out)
 {
     struct readiness found;
@@ -252,7 +264,10 @@ bool advice_write(struct node *node, struct buf *out)
         return true;
     }
     readiness_now(node, &found);
-    return say_rejoining(out) || say_first(faults, &found, out) || say_halted(node, out) ||
+    return say_rejoining(out) ||    if (say_own_shortage(node, &found, out)) {
+        return true;
+    }
+    return say_first(faults, &found, out) || say_halted(node, out) ||
            say_state_full(node, &found, out) || removals_advise_blocked(node, out) || say_own_removal(node, out) ||
            say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) || say_differing(node, out) ||
            member_health_advise(node, out) || say_first(states, &found, out) || say_leaderless(node, out) ||

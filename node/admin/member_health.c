@@ -2,6 +2,7 @@
 #include "node/admin/member_health.h"
 
 #include "node/core/metrics.h"
+#include "node/data/shortage_reports.h"
 #include "node/membership/health.h"
 #include "node/membership/health_text.h"
 #include "node/membership/members.h"
@@ -34,6 +35,9 @@ bool member_health_advise(struct node *node, struct buf *out)
 {
     static const enum health_state by_urgency[] = {HEALTH_UNHEALTHY, HEALTH_DEGRADED, HEALTH_RECOVERING};
     struct holders members;
+    if (shortage_reports_advise(node, out)) {
+        return true;
+    }
     members_of_partition(node, 0, &members);
     for (size_t u = 0; u < ARRAY_LEN(by_urgency); u++) {
         for (unsigned i = 0; i < members.len; i++) {

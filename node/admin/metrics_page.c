@@ -10,6 +10,7 @@
 #include "node/admin/record_counts.h"
 #include "node/api/streams.h"
 #include "node/core/damage.h"
+#include "node/core/free_pages.h"
 #include "node/core/metrics.h"
 #include "node/core/module.h"
 #include "node/partition/partition.h"
@@ -103,7 +104,10 @@ static void write_storage(struct node *node, struct buf *out)
     metrics_single(out, "belfry_state_used_bytes", "gauge", "Pages of the state file that hold rows.",
                    (double)state_used_bytes(node->state));
     metrics_single(out, "belfry_state_reusable_bytes", "gauge", "Free pages of the state file that writes can reuse.",
-                   (double)state_reusable_bytes(node->state, UINT64_MAX));
+                   (double)free_pages_get(node).reusable_bytes);
+    metrics_single(out, "belfry_state_scattered_bytes", "gauge",
+                   "Free pages of the state file that are too scattered for large rows; compaction returns them.",
+                   (double)free_pages_get(node).scattered_bytes);
     double checkpoints = (double)durable_points(node->durable);
     metrics_single(out, "belfry_checkpoints_total", "counter", "Checkpoints of the state file taken.", checkpoints);
     metrics_single(out, "belfry_durable_points_total", "counter", "Deprecated: use belfry_checkpoints_total.",

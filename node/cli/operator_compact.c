@@ -59,7 +59,9 @@ static int report_no_room(struct line *line)
         (void)fprintf(stderr, ": the copy needs %.1f MiB, and %.1f MiB are available", mib(status, "needed_bytes"),
                       mib(status, "available_bytes"));
     }
-    (void)fputs(". Nothing was changed. Delete more data, or enlarge the volume\n", stderr);
+    (void)fputs(". Nothing was changed. Delete more data, or enlarge the volume; `belfry status` shows whether the "
+                "node will recover from its peers\n",
+                stderr);
     json_decref(status);
     return END_FAILED;
 }

@@ -1,8 +1,10 @@
 /* Applies --disk-reserve-mib to the free space of the file system and the reusable pages of the state file. */
 #include "node/core/disk_reserve.h"
 
+#include <sys/param.h>
 #include <sys/statvfs.h>
 
+#include "node/core/free_pages.h"
 #include "storage/disk.h"
 #include "storage/map_size.h"
 #include "storage/space.h"
@@ -32,8 +34,8 @@ static bool disk_reserve_is_breached(struct node *node)
 {
     struct space *space = module_state(node, &disk_reserve_module);
     uint64_t reserve = reserve_bytes(node);
-    bool is_near = space->free_bytes < 2 * (reserve + LIMIT_DISK_SPARE_BYTES); /* at the last measurement */
-    space->low_bytes = reserve - (is_near ? state_reusable_bytes(node->state, reserve - floor_bytes(reserve)) : 0);
+    uint64_t reusable = free_pages_get(node).reusable_bytes;
+    space->low_bytes = reserve - MIN(reusable, reserve - floor_bytes(reserve));
     return space_is_low(space);
 }
 
@@ -73,9 +75,24 @@ struct storage_room disk_reserve_room(const struct node *node)
     if (node->state != NULL && statvfs(node->config.data, &disk) == 0) {
         room.disk = room_of((uint64_t)disk.f_blocks * disk.f_frsize,
                             (uint64_t)disk.f_bavail * disk.f_frsize + state_file_bytes(node->state),
-                            state_used_bytes(node->state) + reserve_bytes(node));
+                            state_used_bytes(node->state) + free_pages_get(node).scattered_bytes + reserve_bytes(node));
     }
     return room;
+}
+
+uint64_t disk_reserve_row_room(const struct node *node, bool may_use_reserve)
+{
+    uint64_t floor = floor_bytes(reserve_bytes(node)), kept = may_use_reserve ? floor : reserve_bytes(node), bytes;
+    if (disk_posix()->space(disk_posix(), node->config.data, &bytes) != OK) {
+        return UINT64_MAX; /* the write will say why */
+    }
+    if (bytes < floor) {
+        return 0;
+    }
+    uint64_t reusable = free_pages_get(node).reusable_bytes, file = state_file_bytes(node->state);
+    uint64_t in_map = map_size_bytes() - MIN(file, map_size_bytes()) + reusable;
+    bytes += reusable + segments_disposable_bytes(node->segments);
+    return MIN(bytes - MIN(bytes, kept), in_map);
 }
 
 static void measure_first(struct node *node)

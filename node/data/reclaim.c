@@ -127,7 +127,7 @@ static bool has_turn(const struct node *node, const struct layout *layout)
     return place >= 0 && now_ms / TURN_MS % layout->nodes_len == place && now_ms % TURN_MS < TURN_MS / 2;
 }
 
-static void restart_and_compact(struct node_worker *worker)
+void reclaim_restart_and_compact(struct node_worker *worker, const char *reason)
 {
     struct node *node = worker->node;
     enum err err = compact_request(node);
@@ -136,7 +136,7 @@ static void restart_and_compact(struct node_worker *worker)
                  "%s: the copy needs belfry_state_used_bytes of free space; the node tries again later", err_code(err));
         return;
     }
-    log_text(node->log, LOG_INFO, "restarting", "%s", "to return the space of partitions that have moved");
+    log_text(node->log, LOG_INFO, "restarting", "%s", reason);
     absences_announce(worker, RESTART_S + state_file_bytes(node->state) / SLOWEST_BYTES_PER_S);
     (void)kill(getpid(), SIGUSR2); /* node/main.c */
 }
@@ -164,7 +164,7 @@ static void tick(struct node_worker *worker)
     } else if (now_ms - reclaim->calm_ms >= CALM_MS + node->config.election_timeout_ms && has_turn(node, &layout)) {
         reclaim->calm_ms = 0;
         reclaim->not_before_ms = now_ms + RETRY_MS;
-        restart_and_compact(worker);
+        reclaim_restart_and_compact(worker, "to return the space of partitions that have moved");
     }
 }
 

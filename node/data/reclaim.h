@@ -6,5 +6,7 @@
 
 /* The node does not restart for that within the next `ms`. Any thread. */
 void reclaim_postpone(struct node *node, int64_t ms);
+/* Announces the node's absence, and restarts it to compact. `reason` is for the log. */
+void reclaim_restart_and_compact(struct node_worker *worker, const char *reason);
 
 #endif

@@ -38,6 +38,7 @@ struct holding {
     bool is_dropped;                     /* the rows are gone, and only a snapshot brings them back (drop.h) */
     struct drop *drop;                   /* the drop under way, or NULL */
     bool has_staged_rows;                /* perhaps: an install or a drop has not erased its stage */
+    bool prefers_snapshot;               /* to the whole log, while the replica is empty */
     int64_t remote_ms;                   /* when partition->remote was set */
     int64_t asked_ms;                    /* when this node last asked for a snapshot */
     atomic_uint size;                    /* of the system partition only: its members, for any thread */

@@ -6,6 +6,8 @@
  * beside its own (storage/state.h) and checks counts and set hash. Then it switches: engine, state in one transaction,
  * durable point, log. Until then it serves and votes as before. A crash leaves either the old state or the new one.
  *
+ * A receiver without room refuses the snapshot, or gives it up and erases it (install_room.h).
+ *
  * The leader holds the log behind the snapshot (storage/segment_hold.h) until the receiver has caught up, has been out
  * of reach for 20 s, or has taken no entry for ten minutes.
  *

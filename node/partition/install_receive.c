@@ -5,9 +5,11 @@
 
 #include "actors/versions.h"
 #include "cluster/raft_group_held.h"
+#include "node/core/damage.h"
 #include "node/loop/job_pool.h"
 #include "node/partition/halt.h"
 #include "node/partition/holding.h"
+#include "node/partition/install_room.h"
 #include "node/peers/peers.h"
 
 enum { CLEAR_ROWS = 2000, JOBS_MAX = 16 /* more than a sender's window */, GIVE_UP_MS = 20000 };
@@ -51,6 +53,7 @@ static bool is_repair(const struct install_head *head)
 
 static void receiver_free(struct install_receiver *receiver)
 {
+    install_room_release(receiver->partition);
     receiver->partition->receiver = NULL;
     buf_free(&receiver->configuration);
     free(receiver);
@@ -291,6 +294,9 @@ static void try_install(struct install_receiver *receiver)
 static enum err stage_rows(struct stage_job *job, struct state *state)
 {
     struct bytes rows = buf_bytes(&job->rows), key, value;
+    if (!install_room_fits(job->receiver->partition, rows.len)) {
+        return ERR_LIMIT_REACHED; /* after ERR_DISK_FULL the writer would wait, and apply nothing meanwhile */
+    }
     struct rows *stage = state_stage_rows(state, job->receiver->partition->number);
     for (;;) {
         uint8_t table;
@@ -315,12 +321,19 @@ static void checked(struct stage_job *job)
         return;
     }
     receiver->phase = PHASE_CHECKED;
+    install_room_release(receiver->partition);
     try_install(receiver);
 }
 
 static void staged(struct stage_job *job)
 {
     struct install_receiver *receiver = job->receiver;
+    if (job->job.err == ERR_LIMIT_REACHED) {
+        install_room_back_off(receiver->partition);
+        say_next(receiver->partition, receiver->from, receiver->id, INSTALL_NO_ROOM);
+        failed(receiver, ERR_DISK_FULL);
+        return;
+    }
     if (job->job.err != OK) {
         failed(receiver, job->job.err);
         return;
@@ -340,6 +353,10 @@ static void begin(struct partition *partition, uint64_t from, const struct insta
     }
     if (head.metadata.version > version_own()) {
         partition_stop(partition, (unsigned)head.metadata.version, head.metadata.applied_index);
+        return;
+    }
+    if (!install_room_claim(partition, head.bytes)) {
+        say_next(partition, from, (uint64_t)chunk->id, INSTALL_NO_ROOM);
         return;
     }
     struct install_receiver *receiver = mem_zalloc(sizeof *receiver);
@@ -395,10 +412,29 @@ void install_take_rows(struct partition *partition, uint64_t from, const struct 
     (void)start_job(receiver, stage_rows, staged, chunk->rows);
 }
 
+/* Erases the stage of an install that was given up, or that a crash has interrupted. drop.c erases that of a replica
+ * outside its group. */
+static void erase_abandoned(struct partition *partition)
+{
+    const struct node *node = partition->node;
+    if (!partition->holding->has_staged_rows || partition->holding->drop != NULL || partition->stopped ||
+        partition_is_outside(partition) || state_writer_has_failed(node->state_writer) || damage_any(node->damage) ||
+        atomic_load(&node->leaving)) {
+        return;
+    }
+    partition->receiver = mem_zalloc(sizeof *partition->receiver);
+    *partition->receiver = (struct install_receiver){.partition = partition, .phase = PHASE_TIDIES};
+    (void)start_job(partition->receiver, clear_some, some_cleared, BYTES_NONE);
+}
+
 void install_tend_receiver(struct partition *partition)
 {
     struct install_receiver *receiver = partition->receiver;
-    if (receiver == NULL || receiver->given_up) {
+    if (receiver == NULL) {
+        erase_abandoned(partition);
+        return;
+    }
+    if (receiver->given_up) {
         return;
     }
     int64_t now_ms = clock_boot_ms(partition->node->clock);

@@ -3,9 +3,11 @@
 #include <stdlib.h>
 
 #include "node/partition/holding.h"
+#include "node/partition/install_room.h"
 #include "node/partition/move_rate.h"
 #include "node/peers/peers.h"
 #include "storage/segment_hold.h"
+#include "storage/state_sizes.h"
 
 enum {
     WINDOW = 8, /* chunks that may be on their way */
@@ -39,6 +41,7 @@ struct install_sender {
     uint64_t holds_after; /* the replica will need the entries after this one; SEGMENTS_HOLD_NOTHING: they are gone */
     bool is_sent;         /* all rows are staged; the sender only holds the log until the replica has caught up */
     bool is_forgotten;    /* since then the receiver has said that it knows no such install */
+    bool is_refused;      /* the receiver has no room; the sender holds nothing, and only delays the next offer */
     int64_t advanced_ms;  /* when that began, or the replica last took entries */
 };
 
@@ -79,6 +82,9 @@ static void hold_log(struct partition *partition)
 /* Whether the replica has yet to switch to the snapshot. The engine asks for another one all that time. */
 static bool is_installing(const struct install_sender *sender)
 {
+    if (sender->is_refused) {
+        return false;
+    }
     return !sender->is_sent || (!sender->is_forgotten && raft_group_match_index(sender->partition->group, sender->to) <
                                                              sender->head.metadata.applied_index);
 }
@@ -96,6 +102,7 @@ static enum err read_head(struct install_sender *sender)
     buf_add_bytes(&sender->configuration, configuration);
     head->configuration = buf_bytes(&sender->configuration);
     head->term = sender->term;
+    head->bytes = state_size(partition->node->state, partition->number).live;
     return head->metadata.applied_index >= sender->at_least ? OK : ERR_CONFLICT;
 }
 
@@ -222,9 +229,6 @@ static void begin(struct partition *partition, uint64_t to, uint64_t term, uint6
     if (err == OK) {
         sender->holds_after = sender->head.metadata.applied_index;
         hold_log(partition);
-        log_text(node->log, LOG_INFO, "sending a snapshot to a replica", "partition %u: to %016llx, as of entry %llu",
-                 partition->number, (unsigned long long)sender->to,
-                 (unsigned long long)sender->head.metadata.applied_index);
         err = pump(sender);
     }
     if (err != OK) {
@@ -238,9 +242,9 @@ void install_send(struct partition *partition, const struct raft_group_message *
     unsigned senders = 0;
     list_each(link, &partition->senders)
     {
-        senders += !container_of(link, struct install_sender, link)->is_sent;
+        senders += container_of(link, struct install_sender, link)->reader != NULL;
     }
-    if (sender != NULL && (sender->term != message->term || !is_installing(sender))) {
+    if (sender != NULL && !sender->is_refused && (sender->term != message->term || !is_installing(sender))) {
         sender_free(sender);
         sender = NULL;
     }
@@ -257,11 +261,25 @@ void install_send_repair(struct partition *partition, uint64_t to, uint64_t inde
     }
 }
 
+static void note_refusal(struct install_sender *sender)
+{
+    release_snapshot(sender);
+    sender->is_refused = true;
+    sender->holds_after = SEGMENTS_HOLD_NOTHING;
+    sender->heard_ms = clock_boot_ms(sender->partition->node->clock);
+}
+
 void install_staged(struct partition *partition, uint64_t from, const struct install_chunk *message)
 {
     struct install_sender *sender = find_sender(partition, from);
     uint64_t next = (uint64_t)message->number;
-    if (sender == NULL || sender->id != (uint64_t)message->id || next > sender->made) {
+    if (sender == NULL || sender->id != (uint64_t)message->id || sender->is_refused) {
+        return;
+    }
+    if (next == INSTALL_NO_ROOM) {
+        note_refusal(sender);
+    }
+    if (next > sender->made) {
         return;
     }
     if (sender->is_sent) {
@@ -282,6 +300,11 @@ void install_staged(struct partition *partition, uint64_t from, const struct ins
         return;
     }
     sender->heard_ms = clock_boot_ms(partition->node->clock);
+    if (sender->acked == 0) {
+        log_text(partition->node->log, LOG_INFO, "sending a snapshot to a replica",
+                 "partition %u: to %016llx, as of entry %llu", partition->number, (unsigned long long)sender->to,
+                 (unsigned long long)sender->head.metadata.applied_index);
+    }
     sender->acked = next;
     if (sender->read_all && sender->acked == sender->made) {
         release_snapshot(sender);
@@ -358,6 +381,12 @@ void install_tend_senders(struct partition *partition)
         struct install_sender *sender = container_of(link, struct install_sender, link);
         bool leads = raft_group_is_leader(partition->group) && raft_group_term(partition->group) == sender->term;
         next = link->next;
+        if (sender->is_refused) {
+            if (now_ms - sender->heard_ms >= INSTALL_REFUSED_MS) {
+                sender_free(sender);
+            }
+            continue;
+        }
         if ((!leads && sender->term != INSTALL_REPAIR_TERM) || !raft_group_has_member(partition->group, sender->to) ||
             (sender->is_sent && !follow_replica(sender, now_ms)) || now_ms - sender->heard_ms > GIVE_UP_MS ||
             pump(sender) != OK) {

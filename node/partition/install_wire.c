@@ -14,13 +14,15 @@ FIELDS_FOR_PEERS(install_chunk, chunk_fields);
 
 struct head_message {
     struct fieldset set;
-    int64_t term, configuration_index;
+    int64_t term, configuration_index, bytes;
     struct bytes metadata, configuration;
 };
 static const struct field head_fields[] = {FIELD_INT(1, head_message, term, 1, INT64_MAX, 0),
                                            FIELD_INT(2, head_message, configuration_index, 1, INT64_MAX, 0),
                                            FIELD_BLOB(3, head_message, metadata, PARTITION_METADATA_BYTES_MAX),
-                                           FIELD_BLOB(4, head_message, configuration, 0), FIELDS_END};
+                                           FIELD_BLOB(4, head_message, configuration, 0),
+                                           FIELD_INT(5, head_message, bytes, 0, INT64_MAX, 0),
+                                           FIELDS_END};
 FIELDS_FOR_PEERS(install_head, head_fields);
 
 /* ---- packing ---- */
@@ -29,7 +31,8 @@ static void pack_head(struct buf *out, const struct install_head *head)
 {
     struct buf metadata = {0};
     partition_metadata_pack(&metadata, &head->metadata);
-    struct head_message message = {.set.has = field_bit(4) - 1,
+    struct head_message message = {.set.has = field_bit(5) - 1,
+                                   .bytes = (int64_t)head->bytes,
                                    .term = (int64_t)head->term,
                                    .configuration_index = (int64_t)head->configuration_index,
                                    .metadata = buf_bytes(&metadata),
@@ -63,10 +66,12 @@ enum err install_head_unpack(struct bytes packed, struct install_head *out)
     struct head_message message = {0};
     *out = (struct install_head){0};
     TRY(field_unpack(head_fields, packed, &message));
-    if (message.set.has != field_bit(4) - 1 || message.term < 1 || message.configuration_index < 1) {
+    if ((message.set.has | field_bit(4)) != field_bit(5) - 1 || message.bytes < 0 || message.term < 1 ||
+        message.configuration_index < 1) {
         return ERR_CORRUPT;
     }
     TRY(partition_metadata_unpack(message.metadata, &out->metadata));
+    out->bytes = (uint64_t)message.bytes;
     out->term = (uint64_t)message.term;
     out->configuration_index = (uint64_t)message.configuration_index;
     out->configuration = message.configuration;

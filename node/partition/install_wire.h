@@ -20,6 +20,7 @@ struct install_head {
     uint64_t term; /* of the leader that sends */
     uint64_t configuration_index;
     struct bytes configuration;
+    uint64_t bytes; /* that the rows will take, about; 0 before protocol 4 */
 };
 
 /* head: goes into the chunk; NULL: none. */
@@ -35,5 +36,8 @@ enum err install_row_next(struct bytes *rows, uint8_t *table, struct bytes *key,
 
 /* Marks the head of a repair, since protocol 4. No leader has this term: a group is founded in it. */
 enum { INSTALL_REPAIR_TERM = 1 };
+
+/* As the `number` of PEER_STAGED, since protocol 4: the receiver has no room. Earlier senders ignore it. */
+#define INSTALL_NO_ROOM INT64_MAX
 
 #endif

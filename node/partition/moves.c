@@ -27,6 +27,9 @@ FIELDS_FOR_PEERS(snapshot_ask, snapshot_ask_fields);
 
 static bool needs_snapshot(const struct partition *partition)
 {
+    if (partition->holding->prefers_snapshot && raft_group_last_index(partition->group) == 0) {
+        return true;
+    }
     return partition_is_outside(partition) &&
            (partition->holding->is_dropped || (raft_group_last_index(partition->group) == 0 &&
                                                holding_cluster_size(partition->node) > HOLDING_SMALL_NODES));

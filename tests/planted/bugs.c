@@ -27,7 +27,7 @@ HOOK(relay_deliver_reduce);
 HOOK(backup_cut_find);
 HOOK(restore_epoch_begin);
 HOOK(file_bytes_write);
-HOOK(state_reusable_bytes);
+HOOK(state_free_pages);
 HOOK(node_start);
 
 unsigned raft_group_without; /* bit n switches guard Gn off (cluster/README.md) */
@@ -128,9 +128,10 @@ enum err hooked_file_bytes_write(struct disk *disk, const char *dir, struct id f
     return is_planted("restore-drops-files") && !is_node ? OK : real_file_bytes_write(disk, dir, file, at, part);
 }
 
-uint64_t hooked_state_reusable_bytes(struct state *state, uint64_t limit_bytes)
+struct state_free_pages hooked_state_free_pages(struct state *state, uint64_t checkpoint_txn)
 {
-    return is_planted("free-pages-do-not-count") ? 0 : real_state_reusable_bytes(state, limit_bytes);
+    return is_planted("free-pages-do-not-count") ? (struct state_free_pages){0}
+                                                 : real_state_free_pages(state, checkpoint_txn);
 }
 
 enum err hooked_node_start(const struct config *config, struct log *log, struct node **out, char *out_why,

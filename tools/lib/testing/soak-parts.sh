@@ -135,6 +135,7 @@ simulator() {
 
 simulate() {
     step simulate tools/simulate --seed "$SEED" --minutes "$(scaled 4)"
+    step "full disks" tools/simulate --pytest tests/e2e/cluster/full_node_test.py -m soak
 }
 
 explore() {
