@@ -219,6 +219,7 @@ static enum err write_rows(struct writer *writer, struct state *state, struct st
     /* Counted first: a file that comes meanwhile must not be taken for one that was copied. */
     TRY(manifest->count_lacking == NULL ? OK
                                         : manifest->count_lacking(state, reader, manifest, &manifest->files_lacking));
+    state_reader_reset(reader); /* files need no snapshot, and the state file grows while one is open */
     return add_files(writer, manifest->files);
 }
 

@@ -38,7 +38,7 @@ struct backup_manifest {
     unsigned partitions;           /* the system's included */
     struct secrets secrets;        /* that open what is sealed in the rows, as far as they were known */
     struct state_partition *books; /* a partition: applied index, set hash, counts; malloc'd */
-    struct state_reader *snapshot; /* to write: the rows; NULL: the newest commit */
+    struct state_reader *snapshot; /* to write: the rows, after which it is reset; NULL: the newest commit */
     const char *files;             /* to write: the folder of people's files (storage/file_bytes.h) */
     /* To write: counts the files that the rows of this reader name and the folder lacks. NULL: none. */
     enum err (*count_lacking)(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,

@@ -6,6 +6,7 @@
 #include "node/backup/backup_relay.h"
 #include "node/core/damage.h"
 #include "node/exec/read.h"
+#include "node/partition/halt.h"
 #include "node/partition/pause.h"
 
 enum { POLL_MS = 1 };
@@ -82,13 +83,27 @@ static enum err check_node(struct node *node)
     return damage_any(node->damage) ? ERR_READ_ONLY : OK;
 }
 
+/* Names the first partition that no barrier can pass, if there is one. */
+static void write_halted(const struct node *node, struct buf *out)
+{
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        if (halt_stops_reads(&node->partitions[p])) {
+            buf_printf(out, "halted %u", p);
+            return;
+        }
+    }
+}
+
 int cut_barrier_page(struct node *node, const struct http_request *request, struct page_out *out)
 {
-    (void)request;
     out->type = text_type;
     out->err = check_node(node);
     if (out->err != OK) {
         return err_status(out->err);
+    }
+    if (bytes_eq(request->query, BYTES_LIT("halted"))) {
+        write_halted(node, &out->body);
+        return 200;
     }
     struct barrier *barrier = arena_alloc(out->arena, sizeof *barrier);
     *barrier = (struct barrier){.read.last = node->partitions_len - 1,

@@ -14,6 +14,7 @@
 #include "node/backup/backup_coverage.h"
 #include "node/backup/backup_files.h"
 #include "node/backup/backup_output.h"
+#include "node/backup/backup_watchdog.h"
 #include "node/backup/gather.h"
 #include "node/base/clock.h"
 #include "node/base/limits.h"
@@ -29,6 +30,7 @@
 #include "storage/durable.h"
 #include "storage/map_size.h"
 #include "storage/partition_metadata.h"
+#include "storage/state_space.h"
 
 enum { LATE_MS = 5000, COMMIT_WAIT_MS = 10000, LOOK_MS = 20 };
 _Static_assert((int)KEY_FILE_BYTES == (int)BACKUP_KEY_BYTES, "a key file holds a backup's key");
@@ -84,7 +86,8 @@ void archive_print_manifest(const struct backup_manifest *manifest)
         (void)printf("contains all writes%s acknowledged by %.*s\n", manifest->is_partial ? " to its partitions" : "",
                      WHEN_TEXT_BYTES, created);
     } else {
-        (void)puts("recovery point unknown: its node was not running, or had no contact with its peers");
+        (void)puts("recovery point unknown: its node was not running, or had no contact with its peers, or a partition "
+                   "was halted");
     }
     if (manifest->files_lacking > 0) {
         (void)printf("missing uploaded files: %llu\n", (unsigned long long)manifest->files_lacking);
@@ -168,6 +171,7 @@ struct backup_job {
     struct state *state;
     struct gather *gather; /* NULL: the node holds every partition, and the rows come from `state` */
     struct backup_cut cut;
+    struct backup_watchdog *watchdog;
     int64_t behind_ms; /* as catch_up returns it */
     struct backup_manifest manifest;
     char files[PATH_MAX];
@@ -370,6 +374,11 @@ static enum err make(struct backup_job *job, const struct backup_where *where, s
                                              .partitions = job->identity.partitions + 1};
     (void)snprintf(why, BACKUP_WHY_BYTES, "the state cannot be read: no backup was made");
     TRY(begin(job));
+    backup_cut_find_halted(&job->cut, job->node->data, job->node->post);
+    if (job->manifest.snapshot != NULL) {
+        job->watchdog = backup_watchdog_new(job->node->data, state_reader_txn(job->manifest.snapshot),
+                                            backup_is_remote(where->path) ? &interrupted : NULL);
+    }
     TRY(job->manifest.is_partial ? check_partial_name(where->path, why) : OK);
     job->manifest.complete_ms = job->behind_ms < 0 ? 0 : now_ms - job->behind_ms;
     (void)snprintf(why, BACKUP_WHY_BYTES,
@@ -383,7 +392,7 @@ static void print_result(const struct backup_job *job)
 {
     const struct backup_manifest *manifest = &job->manifest;
     archive_print_manifest(manifest);
-    if (job->behind_ms > LATE_MS) {
+    if (job->behind_ms > LATE_MS && !job->cut.is_halted) {
         (void)fprintf(stderr, "belfry: this backup is %lld s old already: %s\n", (long long)job->behind_ms / 1000,
                       job->gather != NULL
                           ? "a partition has had no leader since then"
@@ -404,6 +413,7 @@ static void finish(struct backup_job *job, bool is_made, char *why)
     if (cause[0] != 0) {
         (void)snprintf(why, BACKUP_WHY_BYTES, "%s", cause);
     }
+    backup_watchdog_free(job->watchdog);
     backup_cut_close(&job->cut, is_made);
     state_close(job->state);
     sodium_memzero(&job->manifest.secrets, sizeof job->manifest.secrets);

@@ -180,13 +180,31 @@ struct backup_cut backup_cut_find(const char *data, cut_post *post, struct state
     return (struct backup_cut){.doubt = is_cut ? NULL : doubts[result]};
 }
 
+void backup_cut_find_halted(struct backup_cut *cut, const char *data, cut_post *post)
+{
+    struct buf body = {0};
+    if (cut->doubt != NULL && cut->doubt != doubts[CUT_NO_NODE] && post(data, "/backup/barrier?halted", &body) == 200 &&
+        body.len > 0) {
+        struct bytes text = buf_bytes(&body);
+        uint64_t partition = 0;
+        cut->is_halted = bytes_eq(bytes_cut(&text, ' '), BYTES_LIT("halted")) && text_parse_u64(text, &partition);
+        cut->halted_partition = (unsigned)partition;
+    }
+    buf_free(&body);
+}
+
 void backup_cut_close(struct backup_cut *cut, bool was_backed_up)
 {
     if (cut->snapshot != NULL) {
         state_reader_free(cut->snapshot);
         cut->snapshot = NULL;
     }
-    if (was_backed_up && cut->doubt != NULL) {
+    if (was_backed_up && cut->is_halted) {
+        (void)fprintf(stderr,
+                      "belfry: this backup may be inconsistent across partitions: partition %u is halted, so its later "
+                      "entries are missing. See `belfry partitions`, and back up again when the halt has ended\n",
+                      cut->halted_partition);
+    } else if (was_backed_up && cut->doubt != NULL) {
         (void)fprintf(stderr,
                       "belfry: this backup may be inconsistent across partitions: %s. If a node is ready, make "
                       "another one there\n",

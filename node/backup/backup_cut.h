@@ -17,6 +17,8 @@ typedef int cut_post(const char *data, const char *path, struct buf *out);
 struct backup_cut {
     struct state_reader *snapshot; /* the cut; NULL: none was found */
     const char *doubt;             /* why the newest commit may be no cut; NULL: there is no doubt */
+    bool is_halted;                /* the cause of the doubt is this partition: */
+    unsigned halted_partition;
 };
 
 enum cut_result { CUT_OK, CUT_BUSY, CUT_NO_NODE, CUT_OLD_NODE, CUT_NO_QUORUM, CUT_NO_COMMIT };
@@ -27,6 +29,8 @@ enum cut_result backup_cut_search(const char *data, cut_post *post, cut_test *te
 
 /* Takes about 6 s if the node has no quorum, and 10 s if it cannot commit its state. */
 struct backup_cut backup_cut_find(const char *data, cut_post *post, struct state *state, unsigned partitions);
+/* If there is doubt, asks the node whether a halted partition is its cause. */
+void backup_cut_find_halted(struct backup_cut *cut, const char *data, cut_post *post);
 /* Ends the snapshot. If a backup was made and there is doubt, warns on standard error. */
 void backup_cut_close(struct backup_cut *cut, bool was_backed_up);
 

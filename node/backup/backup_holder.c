@@ -9,6 +9,7 @@
 #include "node/backup/backup_messages.h"
 #include "node/core/damage.h"
 #include "node/data/reclaim.h"
+#include "node/data/snapshot_expiry.h"
 #include "node/exec/read.h"
 #include "node/loop/job_pool.h"
 #include "node/membership/layout_state.h"
@@ -19,6 +20,7 @@
 #include "node/peers/peers.h"
 #include "storage/file_bytes.h"
 #include "storage/partition_metadata.h"
+#include "storage/state_space.h"
 
 enum {
     SNAPSHOTS_MAX = LIMIT_PEERS, /* every node may make its scheduled backup at the same time */
@@ -31,6 +33,7 @@ enum {
 struct snapshot {
     struct state_reader *reader; /* NULL: the slot is free */
     int64_t backup, round, used_ms;
+    bool is_aborted; /* it was filling the disk; the reader is reset, and the slot stays to say so */
 };
 
 struct holder {
@@ -154,8 +157,13 @@ static void close_expired(struct job *job)
     struct holder *holder = container_of(job, struct holder, expiry);
     int64_t now_ms = clock_boot_ms(clock_system());
     for (size_t i = 0; i < SNAPSHOTS_MAX; i++) {
-        if (now_ms - holder->snapshots[i].used_ms > BACKUP_LEASE_MS) {
-            close_snapshot(holder, &holder->snapshots[i]);
+        struct snapshot *snapshot = &holder->snapshots[i];
+        if (now_ms - snapshot->used_ms > BACKUP_LEASE_MS) {
+            close_snapshot(holder, snapshot);
+        } else if (snapshot->reader != NULL && !snapshot->is_aborted &&
+                   state_reader_txn(snapshot->reader) == snapshot_expiry_txn(holder->node)) {
+            state_reader_reset(snapshot->reader);
+            snapshot->is_aborted = true;
         }
     }
 }
@@ -180,6 +188,9 @@ static enum err open_snapshot(struct holder *holder, struct task *task)
 {
     struct snapshot *snapshot = find_snapshot(holder, task->ask.backup);
     TRY(snapshot == NULL ? new_snapshot(holder, task->ask.backup, &snapshot) : OK);
+    if (snapshot->is_aborted) {
+        return ERR_DISK_FULL;
+    }
     if (task->ask.round > snapshot->round || snapshot->round == 0) {
         enum err err = state_reader_renew(snapshot->reader);
         if (err != OK) {
@@ -199,6 +210,9 @@ static enum err read_rows(struct holder *holder, struct task *task)
     struct bytes next = ask->from, key, value;
     if (snapshot == NULL || snapshot->round != ask->round) {
         return ERR_NOT_FOUND;
+    }
+    if (snapshot->is_aborted) {
+        return ERR_DISK_FULL;
     }
     if (ask->partition >= holder->node->partitions_len || ask->table == 0) {
         return ERR_BAD_REQUEST;

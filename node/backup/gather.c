@@ -95,6 +95,9 @@ static enum err fetch_rows(struct gather *gather, struct backup_ask ask, struct 
             return fail(gather, partition, "does not respond", ERR_TIMEOUT);
         }
     }
+    if (out->err == ERR_DISK_FULL) {
+        return fail(gather, partition, "has closed the snapshot, which was filling its disk", ERR_DISK_FULL);
+    }
     if (out->err == ERR_NOT_FOUND) {
         return fail(gather, partition, "has restarted, or was out of reach for too long", ERR_CONFLICT);
     }
