@@ -264,13 +264,10 @@ bool advice_write(struct node *node, struct buf *out)
         return true;
     }
     readiness_now(node, &found);
-    return say_rejoining(out) ||    if (say_own_shortage(node, &found, out)) {
-        return true;
-    }
-    return say_first(faults, &found, out) || say_halted(node, out) ||
-           say_state_full(node, &found, out) || removals_advise_blocked(node, out) || say_own_removal(node, out) ||
-           say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) || say_differing(node, out) ||
-           member_health_advise(node, out) || say_first(states, &found, out) || say_leaderless(node, out) ||
-           say_files(node, out) || say_unlinked(node, out) || say_disabled(out) || removals_advise_pending(node, out) ||
-           say_soon(node, out) || say_lost_files(node, out);
+    return say_rejoining(out) || say_own_shortage(node, &found, out) || say_first(faults, &found, out) ||
+           say_halted(node, out) || say_state_full(node, &found, out) || removals_advise_blocked(node, out) ||
+           say_own_removal(node, out) || say_missing(node, !fails(&found, "leaders") && have_all_leaders(node), out) ||
+           say_differing(node, out) || member_health_advise(node, out) || say_first(states, &found, out) ||
+           say_leaderless(node, out) || say_files(node, out) || say_unlinked(node, out) || say_disabled(out) ||
+           removals_advise_pending(node, out) || say_soon(node, out) || say_lost_files(node, out);
 }

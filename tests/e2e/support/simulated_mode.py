@@ -30,7 +30,7 @@ LIMIT_S = float(os.environ.get("SIMULATION_LIMIT_S", 240))  # of real time, for 
 
 SUITES = """
     cluster copied_directory gateway_linearizable halt heal health layout_views queue_cluster remote_files replacing
-    removals    full_node replica_drop replica_space revocation rotation round_trips sharding slow_nodes snapshot_install
+    full_node removals replica_drop replica_space revocation rotation round_trips sharding slow_nodes snapshot_install
     start_without_quorum
     departure stream_outages event_route_failover promptness replica_check""".split()
 
