@@ -5,9 +5,9 @@
 #include <limits.h>
 #include <string.h>
 
-/* Partitions trade places for size only if the fullest set uses FILL_MIN of its smallest disk, is FILL_RATIO times as
- * full as the other set, and ends below FILL_GAIN of what it had. */
-static const double FILL_MIN = 0.1, FILL_RATIO = 1.2, FILL_GAIN = 0.95;
+#include "cluster/layout_balance.h"
+#include "cluster/layout_masks.h"
+#include "cluster/layout_room.h"
 
 /* All masks have a bit for each index into the input's nodes. */
 struct plan {
@@ -15,33 +15,17 @@ struct plan {
     struct layout *out;
     uint64_t usable; /* neither gateways nor leaving */
     uint64_t up, away;
-    bool is_frozen;                             /* over a third of the nodes is not up, so none is replaced */
-    uint64_t zone_of[LAYOUT_NODES_MAX];         /* the nodes in the zone of each node */
-    uint64_t seats[LAYOUT_SETS_MAX + 1];        /* the nodes of each set */
-    uint64_t before[LAYOUT_PARTITIONS_MAX + 1]; /* the previous holders */
+    bool has_returned;                           /* a node that was away is up */
+    bool is_frozen;                              /* over a third of the nodes is not up, so none is replaced */
+    uint64_t zone_of[LAYOUT_NODES_MAX];          /* the nodes in the zone of each node */
+    uint64_t seats[LAYOUT_SETS_MAX + 1];         /* the nodes of each set */
+    uint64_t before[LAYOUT_PARTITIONS_MAX + 1];  /* the previous holders */
+    uint64_t blocked[LAYOUT_PARTITIONS_MAX + 1]; /* the nodes of its set that have no room for it */
+    uint64_t seats_before[LAYOUT_SETS_MAX + 1];
+    struct layout_budget budget;
     /* In how many partitions of each set each node votes. */
     uint16_t votes[LAYOUT_SETS_MAX + 1][LAYOUT_NODES_MAX];
 };
-
-static uint64_t bit(unsigned index)
-{
-    return UINT64_C(1) << index;
-}
-
-static unsigned count(uint64_t mask)
-{
-    return (unsigned)__builtin_popcountll(mask);
-}
-
-static unsigned first(uint64_t mask)
-{
-    return (unsigned)__builtin_ctzll(mask);
-}
-
-static uint64_t rest(uint64_t mask)
-{
-    return mask & (mask - 1);
-}
 
 static uint64_t spares(const struct plan *plan)
 {
@@ -89,6 +73,7 @@ static void take_nodes(struct plan *plan, const struct layout *previous)
         if (!node->is_gateway && !node->is_leaving) {
             plan->usable |= bit(i);
             plan->up |= node->health == LAYOUT_UP ? bit(i) : 0;
+            plan->has_returned = plan->has_returned || (was_away && !out->is_away);
             plan->away |= out->is_away ? bit(i) : 0;
         }
         for (unsigned other = 0; other < in->nodes_len; other++) {
@@ -113,6 +98,7 @@ static void take_sets(struct plan *plan, const struct layout *previous)
         }
     }
     plan->seats[0] = 0;
+    memcpy(plan->seats_before, plan->seats, sizeof plan->seats);
 }
 
 /* Only nodes that are up make a cluster grow, so a new node that is to replace a lost one causes no other moves. */
@@ -181,7 +167,7 @@ static void seat_nodes(struct plan *plan)
         }
     }
     for (unsigned set = 1; set <= plan->out->sets; set++) {
-        while (count(plan->seats[set]) < plan->in->copies) {
+        while (count(plan->seats[set]) < plan->in->copies && spares(plan) != 0) {
             plan->seats[set] |= choose(plan, set, spares(plan), 1);
         }
     }
@@ -222,10 +208,18 @@ static void do_swap(struct plan *plan, const struct swap *swap)
     plan->seats[swap->other_set] ^= swap->other_set == 0 ? 0 : bit(swap->node) | bit(swap->other);
 }
 
-/* The swap that spreads the zones most, and then saves most copying. Without one, `pairs` and `votes` are 0. */
+static bool is_better(struct swap swap, struct swap best, bool may_follow_data)
+{
+    return swap.pairs < best.pairs ||
+           (swap.pairs == best.pairs && swap.votes > best.votes && (swap.pairs < 0 || may_follow_data));
+}
+
+/* The swap that spreads the zones most, and then saves most copying. Without one, `pairs` and `votes` are 0. Nodes
+ * follow their data only when a seat changes or a node returns: otherwise they would undo layout_balance. */
 static struct swap find_swap(const struct plan *plan)
 {
     struct swap best = {0};
+    bool may_follow_data = plan->has_returned || memcmp(plan->seats, plan->seats_before, sizeof plan->seats) != 0;
     uint64_t unseated = spares(plan);
     for (unsigned set = 1; set <= plan->out->sets; set++) {
         for (unsigned other_set = 0; other_set < set; other_set++) {
@@ -233,7 +227,7 @@ static struct swap find_swap(const struct plan *plan)
             for (uint64_t nodes = plan->seats[set] & plan->up; nodes != 0; nodes = rest(nodes)) {
                 for (uint64_t others = all_others; others != 0; others = rest(others)) {
                     struct swap swap = rate_swap(plan, set, first(nodes), other_set, first(others));
-                    if (swap.pairs < best.pairs || (swap.pairs == best.pairs && swap.votes > best.votes)) {
+                    if (is_better(swap, best, may_follow_data)) {
                         best = swap;
                     }
                 }
@@ -329,100 +323,21 @@ static void spread_by_number(struct plan *plan)
     }
 }
 
-struct load {
-    double bytes, disk_bytes; /* of the set's smallest disk */
-    unsigned partitions;
-};
-
-/* Returns false unless all is in its place, and all disks are known. */
-static bool measure_sets(const struct plan *plan, struct load out[LAYOUT_SETS_MAX + 1])
-{
-    for (unsigned set = 1; set <= plan->out->sets; set++) {
-        uint64_t smallest = UINT64_MAX;
-        for (uint64_t nodes = plan->seats[set]; nodes != 0; nodes = rest(nodes)) {
-            uint64_t bytes = plan->in->nodes[first(nodes)].disk_bytes;
-            smallest = bytes < smallest ? bytes : smallest;
-        }
-        if (smallest == 0 || (plan->seats[set] & ~plan->up) != 0) {
-            return false;
-        }
-        out[set] = (struct load){.disk_bytes = (double)smallest};
-    }
-    for (unsigned p = 1; p <= plan->in->partitions; p++) {
-        unsigned set = plan->out->set_of[p];
-        if (plan->in->voters[p] != plan->seats[set]) {
-            return false;
-        }
-        out[set].bytes += (double)plan->in->bytes[p];
-        out[set].partitions++;
-    }
-    return true;
-}
-
-static double fill(const struct load *load, double more_bytes)
-{
-    return (load->bytes + more_bytes) / load->disk_bytes;
-}
-
-/* A partition of the fullest set goes to the set `to`, and `back` comes from there unless it is 0. */
-struct trade {
-    unsigned partition, back, to;
-    double fill; /* of the fuller of both sets afterwards */
-};
-
-static void find_trade(const struct plan *plan, const struct load *loads, unsigned from, unsigned to,
-                       struct trade *best)
-{
-    const uint8_t *set_of = plan->out->set_of;
-    for (unsigned p = 1; p <= plan->in->partitions; p++) {
-        for (unsigned back = 0; back <= plan->in->partitions && set_of[p] == from; back++) {
-            if (back == 0 ? loads[from].partitions <= loads[to].partitions : set_of[back] != to) {
-                continue;
-            }
-            double bytes = (double)plan->in->bytes[p] - (back == 0 ? 0 : (double)plan->in->bytes[back]);
-            double here = fill(&loads[from], -bytes), there = fill(&loads[to], bytes);
-            if (here < best->fill && there < best->fill) {
-                *best = (struct trade){.partition = p, .back = back, .to = to, .fill = here > there ? here : there};
-            }
-        }
-    }
-}
-
-/* One trade at a time, which keeps the numbers of partitions even. */
-static void spread_by_size(struct plan *plan)
-{
-    struct load loads[LAYOUT_SETS_MAX + 1] = {0};
-    unsigned from = 1;
-    if (!measure_sets(plan, loads)) {
-        return;
-    }
-    for (unsigned set = 2; set <= plan->out->sets; set++) {
-        from = fill(&loads[set], 0) > fill(&loads[from], 0) ? set : from;
-    }
-    double fullest = fill(&loads[from], 0);
-    struct trade best = {.fill = fullest * FILL_GAIN};
-    for (unsigned to = 1; to <= plan->out->sets && fullest >= FILL_MIN; to++) {
-        if (fullest > FILL_RATIO * fill(&loads[to], 0)) {
-            find_trade(plan, loads, from, to, &best);
-        }
-    }
-    if (best.partition != 0) {
-        plan->out->set_of[best.partition] = (uint8_t)best.to;
-    }
-    if (best.back != 0) {
-        plan->out->set_of[best.back] = (uint8_t)from;
-    }
-}
-
 /* ---- borrowed nodes ---- */
 
-/* Puts the best of the candidates in the place of each holder that is away: one of another zone, then one that has the
- * data, then the one that holds least. */
-static void borrow(struct plan *plan, unsigned partition, uint64_t candidates, unsigned loads[LAYOUT_NODES_MAX])
+/* Puts the best of the candidates in the place of each holder that is missing, away or blocked: one of another zone,
+ * then one that has the data, then the one that holds least. */
+static void borrow(struct plan *plan, unsigned partition, uint64_t candidates, enum layout_fit fit,
+                   unsigned loads[LAYOUT_NODES_MAX])
 {
     uint64_t *holders = &plan->out->holders[partition];
-    while ((*holders & plan->away) != 0 && (candidates & ~*holders) != 0) {
-        uint64_t away = *holders & plan->away, replaced = away & ~plan->before[partition];
+    uint64_t unfit = plan->away | plan->blocked[partition];
+    if (count(*holders & ~unfit) == plan->in->copies) {
+        return;
+    }
+    candidates = layout_budget_fitting(&plan->budget, partition, candidates & ~unfit, fit);
+    while (count(*holders & ~unfit) < plan->in->copies && (candidates & ~*holders) != 0) {
+        uint64_t away = *holders & unfit, replaced = away & ~plan->before[partition];
         unsigned chosen = 0, least = UINT_MAX;
         for (uint64_t nodes = candidates & ~*holders; nodes != 0; nodes = rest(nodes)) {
             unsigned node = first(nodes), crowd = count(*holders & ~away & plan->zone_of[node]);
@@ -433,8 +348,31 @@ static void borrow(struct plan *plan, unsigned partition, uint64_t candidates, u
                 chosen = node;
             }
         }
-        *holders ^= bit(first(replaced != 0 ? replaced : away)) | bit(chosen);
+        if (count(*holders) == plan->in->copies) {
+            *holders &= ~bit(first(replaced != 0 ? replaced : away));
+        }
+        *holders |= bit(chosen);
+        layout_budget_reserve(&plan->budget, partition, chosen);
         loads[chosen]++;
+    }
+}
+
+/* Returns whether all nodes have room for the partitions of their sets. */
+static bool reserve_room(struct plan *plan)
+{
+    for (unsigned p = 1; p <= plan->in->partitions; p++) {
+        plan->blocked[p] = (plan->out->sets > 0 ? plan->seats[plan->out->set_of[p]] : plan->usable) & ~plan->away;
+    }
+    layout_budget_init(&plan->budget, plan->in);
+    return layout_budget_grant(&plan->budget, plan->before, plan->blocked);
+}
+
+/* A voter that no node can replace stays a holder, even if it is leaving. */
+static void keep_voters(struct plan *plan, unsigned partition)
+{
+    uint64_t *holders = &plan->out->holders[partition], voters = plan->in->voters[partition];
+    for (; voters != 0 && count(*holders) < plan->in->copies; voters = rest(voters)) {
+        *holders |= bit(first(voters));
     }
 }
 
@@ -449,10 +387,13 @@ static void name_holders(struct plan *plan)
     }
     for (unsigned p = 1; p <= plan->in->partitions; p++) {
         plan->out->holders[p] = plan->seats[plan->out->set_of[p]];
-        borrow(plan, p, plan->before[p] & ~plan->away, loads);
+        uint64_t voters = plan->blocked[p] != 0 ? plan->in->voters[p] & plan->usable : 0;
+        borrow(plan, p, plan->before[p], LAYOUT_FIT_TIGHT, loads);
+        borrow(plan, p, voters, LAYOUT_FIT_TIGHT, loads);
     }
-    for (unsigned p = 1; p <= plan->in->partitions && !plan->is_frozen; p++) {
-        borrow(plan, p, plan->up, loads);
+    for (unsigned p = 1; p <= plan->in->partitions; p++) {
+        borrow(plan, p, plan->is_frozen ? 0 : plan->up, LAYOUT_FIT_HEADROOM, loads);
+        keep_voters(plan, p);
     }
 }
 
@@ -471,28 +412,47 @@ static bool are_equal(const struct layout *a, const struct layout *b)
     return equal;
 }
 
-bool layout_next(const struct layout *previous, const struct layout_input *input, struct layout *out)
+enum set_count { SETS_BY_NODES, SETS_AS_BEFORE };
+
+/* Returns whether all nodes have room for the partitions of their sets. */
+static bool make_plan(const struct layout *previous, const struct layout_input *input, enum set_count set_count,
+                      struct layout *out)
 {
     struct plan plan = {.in = input, .out = out};
     *out = (struct layout){.copies = input->copies, .partitions = input->partitions, .nodes_len = input->nodes_len};
     take_nodes(&plan, previous);
-    unsigned sets = count_sets(&plan, previous);
-    if (sets > 0) {
-        take_sets(&plan, previous);
-        while (out->sets > sets) {
-            dissolve_set(&plan);
-        }
-        out->sets = sets;
-        count_votes(&plan);
-        seat_nodes(&plan);
-        improve_seats(&plan);
-        spread_by_number(&plan);
-        spread_by_size(&plan);
-        count_votes(&plan);
-        improve_seats(&plan);
-        name_holders(&plan);
+    unsigned sets = set_count == SETS_AS_BEFORE ? previous->sets : count_sets(&plan, previous);
+    if (sets == 0) {
+        return previous->sets == 0 || reserve_room(&plan);
     }
-    out->has_sharded = previous->has_sharded || sets > 0;
+    take_sets(&plan, previous);
+    while (out->sets > sets) {
+        dissolve_set(&plan);
+    }
+    out->sets = sets;
+    count_votes(&plan);
+    seat_nodes(&plan);
+    improve_seats(&plan);
+    if (sets != previous->sets) { /* else uneven numbers are the work of layout_balance */
+        spread_by_number(&plan);
+        count_votes(&plan);
+        improve_seats(&plan);
+    }
+    bool fits = reserve_room(&plan);
+    name_holders(&plan);
+    return fits;
+}
+
+bool layout_next(const struct layout *previous, const struct layout_input *input, struct layout *out)
+{
+    bool fits = make_plan(previous, input, SETS_BY_NODES, out);
+    if (!fits && out->sets < previous->sets && input->copies == previous->copies) {
+        (void)make_plan(previous, input, SETS_AS_BEFORE, out); /* a set stays incomplete, and borrows what it can */
+    } else if (input->may_balance && are_equal(previous, out) && layout_balance(out, input)) {
+        const struct layout balanced = *out;
+        (void)make_plan(&balanced, input, SETS_AS_BEFORE, out);
+    }
+    out->has_sharded = previous->has_sharded || out->sets > 0;
     bool differs = !are_equal(previous, out);
     out->epoch = previous->epoch + differs;
     return differs;

@@ -364,20 +364,32 @@ static void test_a_new_zone_gets_a_node_in_every_set(void **state)
     }
 }
 
+static void report_rooms(struct world *world, uint64_t disk_bytes)
+{
+    for (unsigned i = 0; i < world->in.nodes_len && disk_bytes > 0; i++) {
+        struct layout_input_node *node = &world->in.nodes[i];
+        node->reports_room = true;
+        node->room_bytes = disk_bytes;
+        for (unsigned p = 1; p <= world->in.partitions; p++) {
+            node->room_bytes -= (world->in.voters[p] >> i & 1) * world->in.sizes[p].rows;
+        }
+        node->room.rows = node->room_bytes;
+    }
+}
+
 /* The partitions of the first set have `bytes` each, and the others 100. Returns how many rounds of moves follow. */
 static unsigned balance(struct world *world, uint64_t bytes, uint64_t disk_bytes)
 {
     unsigned rounds = 0;
     found(world, 6, 1, 3, 16);
-    for (unsigned i = 0; i < 6; i++) {
-        world->in.nodes[i].disk_bytes = disk_bytes;
-    }
+    world->in.may_balance = true;
     for (unsigned p = 1; p <= 16; p++) {
-        world->in.bytes[p] = world->layout.set_of[p] == 1 ? bytes : 100;
+        world->in.sizes[p].rows = world->layout.set_of[p] == 1 ? bytes : 100;
     }
-    for (; plan(world); rounds++) {
+    for (report_rooms(world, disk_bytes); plan(world); rounds++) {
         assert_true(rounds < 16);
         assert_int_equal(follow(world), 6);
+        report_rooms(world, disk_bytes);
         check_rules(world);
     }
     return rounds;

@@ -383,11 +383,58 @@ static uint64_t find_least(const struct placement_leaders *leaders, size_t *led)
     return least;
 }
 
+/* A group with less than GROUP_LOAD_MIN counts as idle. A node sheds load if it leads NODE_LOAD_MIN, and OVERLOAD times
+ * the voters' average. The group must have SHED_MIN of the node's load, and the target end below TARGET_MAX of it. */
+static const double GROUP_LOAD_MIN = 60, NODE_LOAD_MIN = 1200, OVERLOAD = 1.3, SHED_MIN = 0.02, TARGET_MAX = 0.85;
+
+static double load_of(const struct placement_leaders *leaders, size_t group)
+{
+    return leaders->loads != NULL && leaders->loads[group] >= GROUP_LOAD_MIN ? leaders->loads[group] : 0;
+}
+
+static double load_led(const struct placement_leaders *leaders, uint64_t replica)
+{
+    double load = 0;
+    for (size_t i = 0; i < leaders->len; i++) {
+        load += leaders->leaders[i] == replica ? load_of(leaders, i) : 0;
+    }
+    return load;
+}
+
+static uint64_t lead_by_load(const struct placement_leaders *leaders)
+{
+    double own = load_led(leaders, leaders->self), moved = load_of(leaders, leaders->group);
+    double total = own, least = TARGET_MAX * own - moved;
+    unsigned voters = 1;
+    uint64_t to = 0;
+    for (unsigned i = 0; i < leaders->members->len; i++) {
+        const struct raft_group_member *member = &leaders->members->list[i];
+        if (member->role != RAFT_GROUP_VOTER || member->replica == leaders->self ||
+            !leaders->can_lead(leaders->ctx, member->replica)) {
+            continue;
+        }
+        double load = load_led(leaders, member->replica);
+        total += load;
+        voters++;
+        if (load < least) {
+            least = load;
+            to = member->replica;
+        }
+    }
+    return own >= NODE_LOAD_MIN && own * voters > OVERLOAD * total && moved >= SHED_MIN * own ? to : 0;
+}
+
+/* Evening out the numbers never makes the load less even, so the two rules do not undo each other. */
 uint64_t placement_lead(const struct placement_leaders *leaders)
 {
     size_t led;
     uint64_t to = find_least(leaders, &led);
-    return to != 0 && count_led(leaders, leaders->self) >= led + 2 ? to : 0;
+    double moved = load_of(leaders, leaders->group);
+    if (to != 0 && count_led(leaders, leaders->self) >= led + 2 &&
+        (moved == 0 || load_led(leaders, to) + moved <= load_led(leaders, leaders->self))) {
+        return to;
+    }
+    return leaders->may_shed_load && moved > 0 ? lead_by_load(leaders) : 0;
 }
 
 uint64_t placement_transferee(const struct placement_leaders *leaders)

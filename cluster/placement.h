@@ -48,8 +48,12 @@ struct placement_leaders {
     uint64_t self;
     bool (*can_lead)(void *ctx, uint64_t replica);
     void *ctx;
+    /* Only for placement_lead. */
+    const uint32_t *loads; /* NULL, or each group's sustained load per minute */
+    size_t group;          /* the index of that group */
+    bool may_shed_load;    /* it may go for its load alone */
 };
-/* To whom this node shall hand one of the groups it leads, so that all lead about as many; 0: it stays. */
+/* To whom this node shall hand that group, so that all lead about as much load, and as many groups; 0: it stays. */
 uint64_t placement_lead(const struct placement_leaders *leaders);
 /* To whom it shall hand this group because it goes: to whom leads fewest; 0: nobody can take it over. */
 uint64_t placement_transferee(const struct placement_leaders *leaders);

@@ -1,6 +1,7 @@
 /* Stores the layout, the number of copies and the nodes that are leaving. */
 #include "actors/system/layout.h"
 
+#include "actors/services/room_check.h"
 #include "actors/system/members.h"
 #include "actors/system/system.h"
 #include "node/base/limits.h"
@@ -141,6 +142,7 @@ static enum err put_copies(struct procedure *p)
 {
     const struct system_copies *in = p->in;
     struct system_place *place = p->state;
+    TRY(procedure_check_room(p, (struct room_check){.copies = copies_values[in->copies]}));
     FIELD_SET(system_place_fields, place, struct system_place, copies, copies_values[in->copies]);
     procedure_command(p, KIND_SYSTEM, SYSTEM_PLACE, system_address, place, true);
     return OK;
@@ -155,4 +157,5 @@ static enum err confirm_copies(struct procedure *p)
 }
 
 const struct step system_get_copies_steps[] = {{"read", read_system, false}, {"answer", show_copies, false}, {0}};
-const struct step system_put_copies_steps[] = {{"command", put_copies, false}, {"answer", confirm_copies, false}, {0}};
+const struct step system_put_copies_steps[] = {
+    {"read", read_system, false}, {"command", put_copies, false}, {"answer", confirm_copies, false}, {0}};

@@ -1,6 +1,7 @@
 #include "actors/system/system.h"
 
 #include "actors/shared/sealed_field.h"
+#include "actors/services/room_check.h"
 #include "actors/system/api_keys.h"
 #include "actors/system/depart.h"
 #include "actors/system/layout.h"
@@ -314,6 +315,7 @@ static enum err remove_node(struct procedure *p)
     const struct node_in *in = p->in;
     struct removal *removal = p->state;
     struct system_layout layout;
+    TRY(procedure_check_room(p, (struct room_check){.removed = &in->id}));
     enum err err = system_layout_read(procedure_rows(p, 0), &layout);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     bool hands_over = is_placed(&layout, system_replica(&in->id));

@@ -6,7 +6,10 @@
 #include "actors/system/layout.h"
 #include "node/admin/transfers.h"
 #include "node/core/upgrade.h"
+#include "node/membership/layout_survey.h"
+#include "node/membership/load_history.h"
 #include "node/membership/moves.h"
+#include "node/membership/room_watch.h"
 #include "node/membership/statuses.h"
 
 const char *const move_states[MOVE_STATES + 1] = {"waiting", "copying", "catching_up", "releasing", NULL};
@@ -107,6 +110,10 @@ static void count_partition(struct node *node, struct census *census, unsigned n
     add_departures(node, census, number, first_move);
     partition->has_leader = atomic_load(&node->partitions[number].leader_replica) != 0;
     partition->is_under_replicated = lacks_voters(census, number);
+    partition->lacks_room = room_watch_lacking(node, number) > 0;
+    partition->bytes = layout_bytes(layout_survey_size(node, number));
+    partition->load = load_history_recent(node, number);
+    census->lacking_room += partition->lacks_room;
     census->leaderless += !partition->has_leader;
     census->under_replicated += partition->is_under_replicated;
     census->is_settled = census->is_settled && partition->holders.len > 0 && census->moves_len == first_move;

@@ -11,6 +11,8 @@ struct census_partition {
     unsigned copies;          /* reachable nodes that have its rows */
     bool is_under_replicated; /* fewer voters are reachable than it shall have */
     bool has_leader;
+    bool lacks_room;      /* a copy of it waits for disk space */
+    uint64_t bytes, load; /* of one copy, with files; per minute */
 };
 
 enum move_state { MOVE_WAITING, MOVE_COPYING, MOVE_CATCHING_UP, MOVE_RELEASING, MOVE_STATES };
@@ -36,7 +38,7 @@ struct census {
     struct census_partition *partitions;
     struct census_move *moves;
     size_t moves_len;
-    unsigned under_replicated, leaderless;
+    unsigned under_replicated, leaderless, lacking_room;
     bool is_settled; /* nothing moves, and nothing is about to */
 };
 

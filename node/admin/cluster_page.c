@@ -5,6 +5,7 @@
 
 #include "node/admin/advice.h"
 #include "node/admin/move_list.h"
+#include "node/admin/room_advice.h"
 #include "node/backup/backups.h"
 #include "node/base/when.h"
 #include "node/codec/field.h"
@@ -110,10 +111,11 @@ struct node_out {
     int64_t files_missing, files_lost; /* missing: its release does not say */
     int placement;
     int64_t holds;
-    int64_t in_set;    /* missing: it belongs to none */
-    struct bytes zone; /* missing: not known */
-    int health;        /* missing: it is not reached, or its release does not say */
-    int health_reason; /* missing also if it is healthy */
+    int64_t in_set;     /* missing: it belongs to none */
+    struct bytes zone;  /* missing: not known */
+    int health;         /* missing: it is not reached, or its release does not say */
+    int health_reason;  /* missing also if it is healthy */
+    int64_t room_bytes; /* missing: its release does not say */
 };
 static const struct field node_out_fields[] = {FIELD_STRING(1, node_out, id, 0, 0, FIELD_REQUIRED),
                                                FIELD_BOOL(2, node_out, self, FIELD_REQUIRED),
@@ -137,6 +139,7 @@ static const struct field node_out_fields[] = {FIELD_STRING(1, node_out, id, 0, 
                                                FIELD_STRING(20, node_out, zone, 0, 0, 0),
                                                FIELD_ENUM(21, node_out, health, health_states, 0),
                                                FIELD_ENUM(22, node_out, health_reason, health_reasons, 0),
+                                               FIELD_INT(23, node_out, room_bytes, 0, INT64_MAX, 0),
                                                FIELDS_NAMED("Node")};
 
 struct partition_out {
@@ -148,6 +151,8 @@ struct partition_out {
     int64_t copies;
     bool under_replicated;
     int64_t in_set; /* missing: the layout has no sets, or it is the system partition */
+    bool lacks_room;
+    int64_t bytes, load; /* missing: no holder reports them */
 };
 static const struct field partition_out_fields[] = {
     FIELD_INT(1, partition_out, partition, 0, INT64_MAX, FIELD_REQUIRED),
@@ -161,6 +166,9 @@ static const struct field partition_out_fields[] = {
     FIELD_INT(9, partition_out, copies, 0, INT64_MAX, FIELD_REQUIRED),
     FIELD_BOOL(10, partition_out, under_replicated, FIELD_REQUIRED),
     FIELD_INT(11, partition_out, in_set, 1, INT64_MAX, 0),
+    FIELD_BOOL(12, partition_out, lacks_room, 0),
+    FIELD_INT(13, partition_out, bytes, 0, INT64_MAX, 0),
+    FIELD_INT(14, partition_out, load, 0, INT64_MAX, 0),
     FIELDS_NAMED("Partition")};
 
 struct cluster_out {
@@ -283,6 +291,9 @@ static void node_add(struct node *node, const struct census *census, unsigned in
         FIELD_SET(node_out_fields, &out, struct node_out, files_missing, (int64_t)status->files.missing);
         FIELD_SET(node_out_fields, &out, struct node_out, files_lost, (int64_t)status->files.lost);
     }
+    if (view->status.reports_weights) {
+        FIELD_SET(node_out_fields, &out, struct node_out, room_bytes, (int64_t)view->status.copy_room.row_bytes);
+    }
     if (view->reached && view->status.reports_health) {
         FIELD_SET(node_out_fields, &out, struct node_out, health, (int)view->status.health.state);
     }
@@ -339,6 +350,13 @@ static void partition_add(struct node *node, const struct census *census, unsign
     FIELD_CLEAR(partition_out_fields, &out, struct partition_out, leader);
     if (number > 0 && census->layout.sets > 0) {
         FIELD_SET(partition_out_fields, &out, struct partition_out, in_set, census->layout.set_of[number]);
+    }
+    FIELD_SET(partition_out_fields, &out, struct partition_out, lacks_room, counted->lacks_room);
+    if (counted->bytes > 0) {
+        FIELD_SET(partition_out_fields, &out, struct partition_out, bytes, (int64_t)counted->bytes);
+    }
+    if (counted->bytes > 0 && number > 0) {
+        FIELD_SET(partition_out_fields, &out, struct partition_out, load, (int64_t)counted->load);
     }
     if (leader != 0 && peers_name(node->peers, leader, name)) {
         FIELD_SET(partition_out_fields, &out, struct partition_out, leader, bytes_str(name));
@@ -452,6 +470,7 @@ int cluster_page(struct node *node, const struct http_request *request, struct p
         node_add(node, census, i, &view, &nodes);
     }
     (void)advice_write(node, &advice);
+    room_advice_append(node, &advice);
     write_json(node, census, buf_bytes(&nodes), buf_bytes(&advice), out);
     census_free(census);
     buf_free(&nodes);

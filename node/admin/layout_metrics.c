@@ -3,6 +3,7 @@
 
 #include "node/admin/census.h"
 #include "node/core/metrics.h"
+#include "node/membership/replica_meter.h"
 #include "node/partition/install_send.h"
 
 static void write_moves(const struct census *census, struct buf *out)
@@ -18,6 +19,27 @@ static void write_moves(const struct census *census, struct buf *out)
     metrics_single(out, "belfry_snapshot_sent_bytes_total", "counter",
                    "Bytes of rows that this node has sent to move partitions, or to replicas that lag.",
                    (double)install_sent_bytes());
+}
+
+static void write_weights(const struct node *node, const struct census *census, struct buf *out)
+{
+    metrics_head(out, "belfry_partition_bytes", "gauge",
+                 "Disk space that a copy of the partition needs, with its files.");
+    for (unsigned p = 0; p < node->partitions_len; p++) {
+        buf_printf(out, "belfry_partition_bytes{partition=\"%u\"} %llu\n", p,
+                   (unsigned long long)census->partitions[p].bytes);
+    }
+    metrics_head(out, "belfry_partition_load", "gauge",
+                 "Entries that the data partition applies per minute, plus one for each 8 KiB that they write.");
+    for (unsigned p = 1; p < node->partitions_len; p++) {
+        buf_printf(out, "belfry_partition_load{partition=\"%u\"} %llu\n", p,
+                   (unsigned long long)census->partitions[p].load);
+    }
+    metrics_single(out, "belfry_partitions_lacking_room", "gauge", "Partitions of which a copy waits for disk space.",
+                   census->lacking_room);
+    metrics_single(out, "belfry_room_bytes", "gauge",
+                   "What this node can take before it reaches its disk reserve or state quota.",
+                   (double)replica_meter_room(node).row_bytes);
 }
 
 void layout_metrics(struct node *node, struct buf *out)
@@ -42,6 +64,7 @@ void layout_metrics(struct node *node, struct buf *out)
                    members_survive_zone_loss(node));
     metrics_single(out, "belfry_zones_set", "gauge", "1 when every node but the gateways has a --zone.",
                    members_have_zones(node));
+    write_weights(node, census, out);
     write_moves(census, out);
     census_free(census);
 }

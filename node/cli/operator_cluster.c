@@ -134,6 +134,7 @@ static void print_nodes(const json_t *cluster)
     }
     listing_print(&listing, nodes);
     print_redundancy(cluster);
+    operator_layout_print_weights(cluster);
     const char *advice = json_string_value(json_object_get(cluster, "advice"));
     if (advice != NULL) {
         (void)printf("%s\n", advice);

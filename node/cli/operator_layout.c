@@ -133,3 +133,25 @@ void operator_layout_print_moves(const json_t *cluster)
         }
     }
 }
+
+void operator_layout_print_weights(const json_t *cluster)
+{
+    const json_t *partitions = json_object_get(cluster, "partitions");
+    bool has_data = false;
+    for (size_t i = 1; i < json_array_size(partitions); i++) {
+        has_data = has_data || number(json_array_get(partitions, i), "bytes") >= 1 << 20;
+    }
+    if (!has_data || json_array_size(json_object_get(cluster, "nodes")) < 2) {
+        return;
+    }
+    (void)puts("Size, and load per minute:");
+    for (size_t i = 1; i < json_array_size(partitions); i++) {
+        const json_t *partition = json_array_get(partitions, i);
+        (void)printf("  partition %-3zu %10.1f MiB %9lld", i, (double)number(partition, "bytes") / (1 << 20),
+                     number(partition, "load"));
+        if (number(partition, "in_set") > 0) {
+            (void)printf("  set %lld", number(partition, "in_set"));
+        }
+        (void)putchar('\n');
+    }
+}

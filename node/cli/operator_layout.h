@@ -12,5 +12,7 @@ void operator_layout_label_node(json_t *node);
 /* Prints the copies, what the loss of a zone does, and the partitions that are at risk. */
 void operator_layout_print_summary(const json_t *cluster);
 void operator_layout_print_moves(const json_t *cluster);
+/* Prints each data partition's size and load, if there are several nodes and a partition has 1 MiB. */
+void operator_layout_print_weights(const json_t *cluster);
 
 #endif

@@ -206,6 +206,8 @@ static const struct flag flags[] = {
            "a gateway leaves the cluster when it stops, and joins as a new node at its next start; for autoscaling"),
     NUMBER("shutdown-delay-ms", shutdown_delay_ms, 0, 300000, 0,
            "after SIGTERM, /readyz fails for this long before the listeners close, so that load balancers notice"),
+    NUMBER("rebalance-after-s", rebalance_after_s, 0, 86400, 600,
+           "seconds of uneven load before partitions or leaderships move; 0: nothing moves for its load or size"),
     NUMBER("move-rate-mib", move_rate_mib, 1, 65536, 64,
            "MiB per second at which a node sends the rows of moving partitions, and at which it fetches their files"),
     CHECKED("balance", balance, "weighted_response_time",

@@ -57,7 +57,7 @@ struct config {
     char token_issuer[CONFIG_TEXT], token_audience[CONFIG_TEXT];
     int64_t refresh_grace_s;
     char copies[CONFIG_TEXT], zone[CONFIG_TEXT]; /* copies: 3, 5 or all */
-    int64_t move_rate_mib;
+    int64_t move_rate_mib, rebalance_after_s;
     bool gateway; /* this node holds no data partition */
     bool remove_on_exit;
     int64_t shutdown_delay_ms;

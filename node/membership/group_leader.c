@@ -9,8 +9,10 @@
 #include "node/core/snapshot.h"
 #include "node/membership/catch_up.h"
 #include "node/membership/layout_state.h"
+#include "node/membership/load_history.h"
 #include "node/membership/members.h"
 #include "node/membership/moves.h"
+#include "node/membership/room_watch.h"
 #include "node/membership/statuses.h"
 #include "node/partition/halt.h"
 #include "node/partition/install_send.h"
@@ -68,7 +70,9 @@ static bool holds_all(void *ctx, uint64_t replica)
 static bool may_add(void *ctx, uint64_t replica)
 {
     const struct look_at *at = ctx;
-    return statuses_hears(at->worker->node, replica) && moves_may_begin(at->worker->node, at->partition->number);
+    return statuses_hears(at->worker->node, replica) &&
+           room_watch_admits(at->worker->node, at->partition->number, replica) &&
+           moves_may_begin(at->worker->node, at->partition->number);
 }
 
 static bool is_lost(void *ctx, uint64_t replica)
@@ -172,9 +176,12 @@ static void spread_leaders(struct look_at *at, const struct raft_group_members *
     struct node *node = at->worker->node;
     struct partition *partition = at->partition;
     uint64_t list[ID_PARTITION_MAX + 1];
-    struct placement_leaders leaders = {members, list, node->partitions_len, node->replica, is_there, at};
+    uint32_t loads[ID_PARTITION_MAX + 1];
+    struct placement_leaders leaders = {members,  list, node->partitions_len, node->replica,
+                                        is_there, at,   .loads = loads,       .group = partition->number};
     atomic_int_fast64_t *handed_over_ms = module_state(node, &group_leader_module);
     int64_t now_ms = clock_boot_ms(node->clock), last_ms = atomic_load(handed_over_ms);
+    leaders.may_shed_load = load_history_sustained(node, loads) && now_ms - last_ms >= load_history_rest_ms(node);
     bool stays = install_is_sending(partition) || (partition->number == 0 && layout_is_sharded(node));
     if (stays || !list_leaders(node, list) || placement_lead(&leaders) == 0) {
         partition->uneven_ms = 0;

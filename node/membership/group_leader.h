@@ -2,7 +2,7 @@
  * moves.h). A learner becomes a voter only when it holds all data, files included. In the system group it takes the
  * vote of a voter that has been silent or unhealthy for --replace-after-s; that node stays a member, as a learner.
  *
- * The leaderships are spread evenly over the voters. A node that drains, or is excluded for its health
+ * The leaderships are spread over the voters by number and load. A node that drains, or is excluded for its health
  * (health_judge.h), leads nothing. */
 #ifndef BELFRY_GROUP_LEADER_H
 #define BELFRY_GROUP_LEADER_H

@@ -3,11 +3,14 @@
 #include <stdlib.h>
 
 #include "actors/system/system.h"
+#include "cluster/layout_balance.h"
 #include "node/core/snapshot.h"
 #include "node/core/upgrade.h"
 #include "node/membership/absences.h"
 #include "node/membership/layout_row.h"
 #include "node/membership/layout_state.h"
+#include "node/membership/layout_survey.h"
+#include "node/membership/load_history.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
 #include "node/partition/forward.h"
@@ -28,7 +31,7 @@ struct drain {
 /* For the home worker of the system partition. */
 struct keeper {
     uint64_t epoch; /* of the layout that this node has read */
-    int64_t looked_ms;
+    int64_t looked_ms, resting_since_ms;
     /* Since this node leads: a sum over the members, when it last changed, and whether it has changed at all. */
     uint64_t digest;
     int64_t changed_ms;
@@ -56,6 +59,12 @@ static void log_change(struct node *node, const struct layout *before, const str
         log_text(node->log, LOG_WARN, "--copies is ignored",
                  "it applies only to a new cluster, and this one has copies = %s; to change that, run belfry copies %s",
                  name, node->config.copies);
+    }
+    for (unsigned p = 1; p <= layout->partitions && layout->sets == before->sets; p++) {
+        if (layout->set_of[p] != before->set_of[p]) {
+            log_text(node->log, LOG_INFO, "rebalancing", "partition %u moves from set %u to set %u", p,
+                     before->set_of[p], layout->set_of[p]);
+        }
     }
     if (layout->sets > 0 && (before->sets == 0 || is_new_copies)) {
         log_text(node->log, LOG_INFO, "partitions are spread over sets of nodes",
@@ -133,56 +142,40 @@ static void list_nodes(struct node *node, const struct keeper *keeper, struct ro
     for (unsigned i = 0; i < members->len; i++) {
         uint64_t replica = members->list[i].replica;
         struct layout_node described;
-        struct status status;
         if (!layout_describe(node, replica, &described)) {
             continue;
         }
-        (void)statuses_find(node, replica, &status);
         struct layout_input_node *item = &out->nodes[out->nodes_len++];
         *item = (struct layout_input_node){.replica = replica,
                                            .is_gateway = described.is_gateway,
                                            .is_leaving = system_is_leaving(rows, bytes_of(&replica, sizeof replica)),
-                                           .health = health_of(node, keeper, replica),
-                                           .disk_bytes = status.disk_bytes};
+                                           .health = health_of(node, keeper, replica)};
         memcpy(item->zone, described.zone, sizeof item->zone);
     }
 }
 
-static void list_voters(struct node *node, struct layout_input *input)
+/* An older release reports no weights, and as the leader it would undo uneven numbers of partitions. */
+static bool do_all_report_weights(struct node *node, const struct layout_input *input)
 {
-    for (unsigned p = 1; p <= input->partitions; p++) {
-        struct holders holders;
-        members_of_partition(node, p, &holders);
-        for (unsigned h = 0; h < holders.len; h++) {
-            for (unsigned i = 0; i < input->nodes_len && holders.roles[h] == RAFT_GROUP_VOTER; i++) {
-                input->voters[p] |= (uint64_t)(input->nodes[i].replica == holders.replicas[h]) << i;
-            }
-        }
-    }
-}
-
-/* The state does not count a partition's bytes, so they are estimated from its rows. The node with the fewest bytes
- * for a row gives the factor for all, because a state file may have much free space. */
-static void estimate_sizes(struct node *node, struct layout_input *input)
-{
-    double row_bytes = 0;
     for (unsigned i = 0; i < input->nodes_len; i++) {
         struct status status;
-        struct replica_status replica;
-        uint64_t rows = 0;
-        for (unsigned p = 1; p <= input->partitions; p++) {
-            if ((input->voters[p] >> i & 1) != 0 && statuses_find_replica(node, input->nodes[i].replica, p, &replica)) {
-                input->bytes[p] = replica.rows > input->bytes[p] ? replica.rows : input->bytes[p];
-                rows += replica.rows;
-            }
-        }
-        if (rows > 0 && statuses_find(node, input->nodes[i].replica, &status)) {
-            double own = (double)status.state_bytes / (double)rows;
-            row_bytes = row_bytes == 0 || own < row_bytes ? own : row_bytes;
+        if (statuses_find(node, input->nodes[i].replica, &status) && !status.reports_weights) {
+            return false;
         }
     }
-    for (unsigned p = 1; p <= input->partitions; p++) {
-        input->bytes[p] = (uint64_t)((double)input->bytes[p] * row_bytes);
+    return true;
+}
+
+/* Allows one step of balancing after each rest. */
+static void allow_balancing(struct node *node, struct keeper *keeper, const struct layout *layout,
+                            struct layout_input *input)
+{
+    if (keeper->resting_since_ms == 0 || layout->nodes_len != input->nodes_len || !layout_is_at_rest(layout, input)) {
+        keeper->resting_since_ms = keeper->looked_ms;
+    } else if (keeper->looked_ms - keeper->resting_since_ms >= load_history_rest_ms(node)) {
+        keeper->resting_since_ms = keeper->looked_ms;
+        input->may_balance = do_all_report_weights(node, input);
+        load_history_read(node, input);
     }
 }
 
@@ -269,8 +262,8 @@ static void keep_layout(struct node_worker *worker, struct keeper *keeper, struc
         }
         input.nodes_len = 0; /* the number of copies alone, so that no group fills nodes in vain meanwhile */
     } else if (may_move) {
-        list_voters(node, &input);
-        estimate_sizes(node, &input);
+        layout_survey_complete(node, &input);
+        allow_balancing(node, keeper, &previous, &input);
     }
     if (layout_next(&previous, &input, &next)) {
         write_layout(worker, &next);
@@ -292,7 +285,7 @@ static void worker_tick(struct node_worker *worker)
     read_layout(node, keeper, snapshot_rows(worker, 0));
     if (!partition_is_led_here(&node->partitions[0]) || upgrade_check(node, SYSTEM_LAYOUT_SINCE) != OK ||
         upgrade_is_unknown(node)) {
-        keeper->changed_ms = 0;
+        keeper->changed_ms = keeper->resting_since_ms = 0;
         keeper->drains_len = 0;
     } else if (now_ms - keeper->looked_ms >= LOOK_MS && partition_is_in_contact(node)) {
         keeper->looked_ms = now_ms;

@@ -4,6 +4,7 @@
 #include "cluster/placement.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
+#include "node/membership/room_watch.h"
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
 
@@ -123,6 +124,7 @@ static struct progress progress_of(struct node *node, const struct layout *layou
     if (atomic_load(&node->partitions[partition].leader_replica) == 0) {
         return (struct progress){0};
     }
+    wanted &= ~room_watch_blocked(node, layout, partition); /* a copy without room holds up no other */
     members_of_partition(node, partition, &holders);
     for (unsigned i = 0; i < holders.len; i++) {
         int index = layout_find(layout, holders.replicas[i]);

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "actors/files/files.h"
+#include "cluster/layout.h"
 #include "node/base/walk.h"
 #include "node/core/snapshot.h"
 #include "node/partition/partition.h"
@@ -14,7 +15,7 @@
 #include "storage/state_sizes.h"
 #include "storage/state_space.h"
 
-enum { SAMPLE_MS = 1000, MINUTE_MS = 60000, LOAD_UNIT_BYTES = 8192, ROWS_PER_TICK = 100 };
+enum { SAMPLE_MS = 1000, MINUTE_MS = 60000, ROWS_PER_TICK = 100 };
 
 struct metered {
     uint64_t work, load; /* a counter at the last sample, and its rate */
@@ -50,7 +51,7 @@ static void sample(struct metered *metered, struct node_worker *worker, unsigned
     if (state_reader_partition(worker->reader, partition, &metadata) != OK) {
         return;
     }
-    uint64_t work = metadata.applied_index + state_size(state, partition).written / LOAD_UNIT_BYTES;
+    uint64_t work = metadata.applied_index + state_size(state, partition).written / LAYOUT_LOAD_UNIT_BYTES;
     uint64_t changed_index = state_changed_index(state, partition, TABLE_FILE);
     changed_index = MIN(changed_index, metadata.applied_index); /* the snapshot may not show that entry yet */
     bool is_replaced = metadata.installed_index != metered->installed_index;

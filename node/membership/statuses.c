@@ -35,7 +35,7 @@ enum { WEIGHT_NUMBER_BYTES = 6, WEIGHT_BYTES = 4 * WEIGHT_NUMBER_BYTES };
 
 #define NOT_HELD UINT64_MAX /* in the place of a partition's number of rows */
 
-/* Only for the first worker. */
+/* Leaders of releases up to 0.3.0 place partitions by these. Only for the first worker. */
 struct sizes {
     uint64_t disk_bytes, state_bytes;
     uint64_t *rows; /* by partition */
@@ -514,8 +514,7 @@ bool statuses_find_replica(struct node *node, uint64_t replica, unsigned partiti
     CHECK(pthread_mutex_lock(&node->statuses->mutex) == 0);
     const struct status *status = find_locked(node->statuses, replica);
     bool holds = status != NULL && status->rows[partition] != NOT_HELD;
-    *out = holds ? (struct replica_status){status->applied[partition], status->rows[partition]}
-                 : (struct replica_status){0};
+    *out = holds ? (struct replica_status){status->applied[partition]} : (struct replica_status){0};
     CHECK(pthread_mutex_unlock(&node->statuses->mutex) == 0);
     return holds;
 }

@@ -49,7 +49,6 @@ struct status {
 /* What a node says of its replica of a partition. */
 struct replica_status {
     uint64_t applied;
-    uint64_t rows; /* a few seconds old; 0 until the layout has had sets */
 };
 
 struct statuses;

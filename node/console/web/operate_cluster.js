@@ -2,7 +2,7 @@
 import { html, useEffect, useState } from "./preact.js"
 import { call } from "./api.js"
 import { inFull, past } from "./dates.js"
-import { Layout, hasLayout } from "./operate_layout.js"
+import { Layout, Weights, hasLayout } from "./operate_layout.js"
 import { Lines, bySort } from "./operate_logs.js"
 import { Dot, Table, bytes, count, nameOf, span, useFresh } from "./operate_parts.js"
 import { Backlogs } from "./operate_queues.js"
@@ -113,7 +113,7 @@ export function Cluster() {
   const [cluster, problem, again] = useFresh("/cluster", LOOK_MS)
   if (!cluster) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
   return html`<${Banner} cluster=${cluster} /><${Nodes} nodes=${cluster.nodes} again=${again} isLaidOut=${hasLayout(cluster)} />
-    <${Layout} cluster=${cluster} /><${Traffic} nodes=${cluster.nodes} />
+    <${Layout} cluster=${cluster} /><${Weights} cluster=${cluster} /><${Traffic} nodes=${cluster.nodes} />
     <div class="cards"><div><section class="card"><h2><a href=${to("operate", "queues")}>${say("longestWaits")}</a></h2><${Backlogs} limit=${5} /></section>
       <${Availability} /></div><div><${Failures} /><${Mails} />
       ${cluster.makes_backups ? html`<${Backup} />` : html`<section class="card"><h2>${say("backup")}</h2><p>${say("noBackups")}</p></section>`}</div></div>`

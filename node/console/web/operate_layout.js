@@ -1,6 +1,6 @@
 /* Which nodes hold which partitions, what the cluster survives, and how far each move is. */
-import { html } from "./preact.js"
-import { Dot, bytes, nameOf } from "./operate_parts.js"
+import { html, useState } from "./preact.js"
+import { Dot, Table, bytes, count, nameOf } from "./operate_parts.js"
 import { say } from "./words.js"
 
 const SHARDED_FROM = 6, ORDER = ["all", "set", "spare", "leaving", "gateway"]
@@ -43,6 +43,19 @@ function Moves({ cluster: { moves, nodes } }) {
         <small>${say("move_" + move.state, { size: bytes(move.bytes ?? 0) })}</small></li>`
     })}</ul>
     ${waiting > 0 && html`<p class="hint">${say("movesWaiting", { n: waiting })}</p>`}</div>`
+}
+
+export function Weights({ cluster: { nodes, partitions } }) {
+  const [isOpen, setOpen] = useState(false), measured = partitions.filter(partition => partition.load !== undefined)
+  if (nodes.length < 2 || measured.length === 0) return null
+  const heads = [[say("partitionHead")], [say("partitionSize"), "number"], [say("partitionLoad"), "number"]]
+  return html`<details class="card weights" onToggle=${event => setOpen(event.target.open)}>
+    <summary>${say("partitionWeights")}</summary>
+    ${isOpen && html`<${Table} label=${say("partitionWeights")} heads=${heads}>
+      ${measured.map(one => html`<tr key=${one.partition}>
+        <th scope="row">${one.partition} <small>${one.in_set && say("placed_set", { n: one.in_set })}</small>
+          ${one.lacks_room && html` <small class="late">${say("lacksRoom")}</small>`}</th>
+        <td class="number">${bytes(one.bytes)}</td><td class="number">${count(one.load)}</td></tr>`)}<//>`}</details>`
 }
 
 export function Layout({ cluster }) {

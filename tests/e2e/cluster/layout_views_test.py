@@ -144,6 +144,8 @@ def test_every_node_shows_the_progress_of_a_move(browser):
         tab.js("() => { location.hash = '#/operate' }", None)
         tab.wait("document.querySelector('.moves progress')?.value > 0")
         tab.sees("Set 2")
+        tab.click(".weights summary")
+        tab.wait("document.querySelectorAll('.weights tbody tr').length === 2")
 
 
 def test_the_traffic_samples_of_all_nodes_add_up_to_the_clusters_records():

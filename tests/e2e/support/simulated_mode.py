@@ -30,7 +30,7 @@ LIMIT_S = float(os.environ.get("SIMULATION_LIMIT_S", 240))  # of real time, for 
 
 SUITES = """
     cluster copied_directory gateway_linearizable halt heal health layout_views queue_cluster remote_files replacing
-    full_node removals replica_drop replica_space revocation rotation round_trips sharding slow_nodes snapshot_install
+    full_node removals    placement replica_drop replica_space revocation rotation round_trips sharding slow_nodes snapshot_install
     start_without_quorum
     departure stream_outages event_route_failover promptness replica_check""".split()
 
@@ -39,6 +39,7 @@ LEFT_OUT: dict[str, str] = {
     "they need the real kernel: its socket statistics, UDP, or the times of files": """
         cluster.Starts.test_after_a_node_comes_back remote_files.test_a_voice_call
         remote_files.test_files_survive_a_move""",
+    "they mount file systems": "placement.test_small_disks",
     "they run a browser or faketime": """
         layout_views.test_every_node_shows heal.Heal.test_node_whose_clock""",
 }

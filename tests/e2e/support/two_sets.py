@@ -14,10 +14,10 @@ FLAGS = ("--partitions", str(PARTITIONS), "--workers", "1", "--limits", "off", "
 TRIES_MAX = 64
 
 
-def partition_of_name(name: str) -> int:
+def partition_of_name(name: str, partitions: int = PARTITIONS) -> int:
     """As partition_of_name() in actors/kind.c. A username has the prefix u, and an email address e."""
     digest = hashlib.blake2b((4).to_bytes(8, "little") + b"name" + name.encode(), digest_size=16).digest()
-    return 1 + int.from_bytes(digest[:8], "big") % PARTITIONS
+    return 1 + int.from_bytes(digest[:8], "big") % partitions
 
 
 class TwoSets:
