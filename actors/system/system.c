@@ -1,7 +1,7 @@
 #include "actors/system/system.h"
 
-#include "actors/shared/sealed_field.h"
 #include "actors/services/room_check.h"
+#include "actors/shared/sealed_field.h"
 #include "actors/system/api_keys.h"
 #include "actors/system/depart.h"
 #include "actors/system/layout.h"

@@ -7,6 +7,7 @@
 #include "actors/files/files.h"
 #include "cluster/layout.h"
 #include "node/base/walk.h"
+#include "node/core/free_pages.h"
 #include "node/core/snapshot.h"
 #include "node/partition/partition.h"
 #include "storage/disk.h"
@@ -142,7 +143,8 @@ struct node_room replica_meter_room(const struct node *node)
     }
     uint64_t quota = map_size_quota(map_size_bytes(), (uint64_t)node->config.state_quota_mib << 20);
     uint64_t used = state_used_bytes(node->state);
-    uint64_t bytes = excess(free_bytes + state_file_bytes(node->state), used + reserve);
+    uint64_t bytes =
+        excess(free_bytes + state_file_bytes(node->state), used + free_pages_get(node).scattered_bytes + reserve);
     return (struct node_room){.bytes = bytes,
                               .row_bytes = quota == 0 ? bytes : MIN(bytes, excess(quota, used)),
                               .file_bytes = excess(free_bytes, reserve)};

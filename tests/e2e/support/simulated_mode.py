@@ -29,10 +29,10 @@ ENABLED = world.is_preloaded()
 LIMIT_S = float(os.environ.get("SIMULATION_LIMIT_S", 240))  # of real time, for one simulation
 
 SUITES = """
-    cluster copied_directory gateway_linearizable halt heal health layout_views queue_cluster remote_files replacing
-    full_node removals    placement replica_drop replica_space revocation rotation round_trips sharding slow_nodes snapshot_install
-    start_without_quorum
-    departure stream_outages event_route_failover promptness replica_check""".split()
+    cluster copied_directory departure event_route_failover full_node gateway_linearizable halt heal health
+    layout_views placement promptness queue_cluster remote_files removals replacing replica_check
+    replica_drop replica_space revocation rotation round_trips sharding slow_nodes snapshot_install
+    start_without_quorum stream_outages""".split()
 
 # The tests of these suites that stay on real sockets, by reason.
 LEFT_OUT: dict[str, str] = {
