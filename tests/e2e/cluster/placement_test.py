@@ -196,7 +196,6 @@ def test_files_count_also_after_a_restart(node):
 
 
 @pytest.mark.soak
-@pytest.mark.needs("simulation")
 def test_steady_load_of_four_topics_is_spread_over_both_sets():
     with Placed(6, 16, "--rebalance-after-s", "30") as cluster:
         cluster.begin()
@@ -211,7 +210,6 @@ def test_steady_load_of_four_topics_is_spread_over_both_sets():
         assert is_even(applied) and is_even(by_set(cluster.view(), "load"))
 
 
-@pytest.mark.needs("simulation")
 def test_steady_load_of_one_leader_is_spread_over_three_nodes():
     with Placed(3, 5, "--rebalance-after-s", "10") as cluster:
         cluster.begin(3)
@@ -225,7 +223,6 @@ def test_steady_load_of_one_leader_is_spread_over_three_nodes():
 
 
 @pytest.mark.soak
-@pytest.mark.needs("simulation")
 def test_even_or_alternating_load_moves_nothing():
     """With MINUTE_S=60 each load lasts an hour, at the default --rebalance-after-s."""
     minute_s = int(os.environ.get("MINUTE_S", 1))
