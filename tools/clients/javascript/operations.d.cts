@@ -44,6 +44,7 @@ export type OperationName =
   | "deleteEventRoute"
   | "listPausedWebhooks"
   | "listBacklogs"
+  | "getSecretRotation"
   | "getScrub"
   | "startScrub"
   | "getSettings"

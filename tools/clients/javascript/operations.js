@@ -45,6 +45,7 @@ export const operations = {
   deleteEventRoute: {"method": "DELETE", "path": "/v1/cluster/event-route", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
   listPausedWebhooks: {"method": "GET", "path": "/v1/cluster/paused-webhooks", "retry": "safe", "sends": null, "returnsJson": true, "paged": true},
   listBacklogs: {"method": "GET", "path": "/v1/cluster/queues", "retry": "safe", "sends": null, "returnsJson": true, "paged": true},
+  getSecretRotation: {"method": "GET", "path": "/v1/cluster/rotation", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   getScrub: {"method": "GET", "path": "/v1/cluster/scrub", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   startScrub: {"method": "POST", "path": "/v1/cluster/scrub", "retry": "once", "sends": null, "returnsJson": true, "paged": false},
   getSettings: {"method": "GET", "path": "/v1/cluster/settings", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},

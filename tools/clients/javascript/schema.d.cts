@@ -294,7 +294,9 @@ export interface components {
       /** @enum {string} */
       health?: "healthy" | "degraded" | "unhealthy" | "recovering";
       /** @enum {string} */
-      health_reason?: "log_stalled" | "state_stalled" | "files_stalled" | "worker_stalled" | "disk_full" | "storage_failed" | "checkpoint_failed" | "files_failed";
+      health_reason?: "log_stalled" | "state_stalled" | "files_stalled" | "worker_stalled" | "disk_full" | "storage_failed" | "checkpoint_failed" | "files_failed" | "log_slow";
+      /** Format: int64 */
+      room_bytes?: number;
     };
     Partition: {
       /** Format: int64 */
@@ -314,6 +316,11 @@ export interface components {
       under_replicated: boolean;
       /** Format: int64 */
       in_set?: number;
+      lacks_room?: boolean;
+      /** Format: int64 */
+      bytes?: number;
+      /** Format: int64 */
+      load?: number;
     };
     Move: {
       /** Format: int64 */
@@ -519,6 +526,24 @@ export interface components {
       next_cursor: string | null;
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
+    };
+    SecretRotation: {
+      complete: boolean;
+      nodes: {
+        address: string;
+        /** @enum {string} */
+        state: "ready" | "silent" | "other_secret" | "old_signing_key";
+        secret_ids: string[];
+      }[];
+      stored: {
+        name: string;
+        /** Format: int64 */
+        current: number;
+        /** Format: int64 */
+        pending: number;
+        /** Format: int64 */
+        unreadable: number;
+      }[];
     };
     Scrub: {
       /** Format: uuid */
@@ -4648,6 +4673,49 @@ export interface operations {
            *   }
            */
           "application/json": components["schemas"]["BacklogPage"];
+        };
+      };
+    };
+  };
+  getSecretRotation: {
+    parameters: {
+      query?: {
+        /** @description local: read this node's replica without contacting the leader; may be stale */
+        consistency?: components["parameters"]["Consistency"];
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description OK */
+      200: {
+        content: {
+          /**
+           * @example {
+           *     "complete": false,
+           *     "nodes": [
+           *     {
+           *       "address": "10.0.0.1:9080",
+           *       "state": "ready",
+           *       "secret_ids": [
+           *       "5d0c9a7e41b2f386",
+           *       "c81f03b6d2947ae5"
+           *       ]
+           *     }
+           *     ],
+           *     "stored": [
+           *     {
+           *       "name": "second_factors",
+           *       "current": 200,
+           *       "pending": 31,
+           *       "unreadable": 0
+           *     }
+           *     ]
+           *   }
+           */
+          "application/json": components["schemas"]["SecretRotation"];
         };
       };
     };

@@ -211,7 +211,8 @@ Node = TypedDict('Node', {
     'in_set': NotRequired['int'],
     'zone': NotRequired['str'],
     'health': NotRequired["Literal['healthy', 'degraded', 'unhealthy', 'recovering']"],
-    'health_reason': NotRequired["Literal['log_stalled', 'state_stalled', 'files_stalled', 'worker_stalled', 'disk_full', 'storage_failed', 'checkpoint_failed', 'files_failed']"],
+    'health_reason': NotRequired["Literal['log_stalled', 'state_stalled', 'files_stalled', 'worker_stalled', 'disk_full', 'storage_failed', 'checkpoint_failed', 'files_failed', 'log_slow']"],
+    'room_bytes': NotRequired['int'],
 })
 Partition = TypedDict('Partition', {
     'partition': 'int',
@@ -225,6 +226,9 @@ Partition = TypedDict('Partition', {
     'copies': 'int',
     'under_replicated': 'bool',
     'in_set': NotRequired['int'],
+    'lacks_room': NotRequired['bool'],
+    'bytes': NotRequired['int'],
+    'load': NotRequired['int'],
 })
 Move = TypedDict('Move', {
     'partition': 'int',
@@ -375,6 +379,11 @@ BacklogPage = TypedDict('BacklogPage', {
     'items': 'list[Backlog]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
+})
+SecretRotation = TypedDict('SecretRotation', {
+    'complete': 'bool',
+    'nodes': 'list[SecretRotationNodesItem]',
+    'stored': 'list[SecretRotationStoredItem]',
 })
 Scrub = TypedDict('Scrub', {
     'node': 'str',
@@ -1759,6 +1768,17 @@ ProblemErrorsItem = TypedDict('ProblemErrorsItem', {
     'code': 'str',
     'detail': 'str',
 })
+SecretRotationNodesItem = TypedDict('SecretRotationNodesItem', {
+    'address': 'str',
+    'state': "Literal['ready', 'silent', 'other_secret', 'old_signing_key']",
+    'secret_ids': 'list[str]',
+})
+SecretRotationStoredItem = TypedDict('SecretRotationStoredItem', {
+    'name': 'str',
+    'current': 'int',
+    'pending': 'int',
+    'unreadable': 'int',
+})
 StorageUsageItemsItem = TypedDict('StorageUsageItemsItem', {
     'id': NotRequired['str'],
     'username': NotRequired['str'],
@@ -2590,6 +2610,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'delete_event_route': ('DELETE', '/v1/cluster/event-route', 'delete', None, False),
     'list_paused_webhooks': ('GET', '/v1/cluster/paused-webhooks', 'safe', None, True),
     'list_backlogs': ('GET', '/v1/cluster/queues', 'safe', None, True),
+    'get_secret_rotation': ('GET', '/v1/cluster/rotation', 'safe', None, True),
     'get_scrub': ('GET', '/v1/cluster/scrub', 'safe', None, True),
     'start_scrub': ('POST', '/v1/cluster/scrub', 'once', None, True),
     'get_settings': ('GET', '/v1/cluster/settings', 'safe', None, True),
@@ -3021,6 +3042,10 @@ class Api:
     def list_backlogs(self, *, topic: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> BacklogPage:
         'List the backlogs of all groups, oldest message first (GET /v1/cluster/queues)'
         return cast('BacklogPage', self._call('list_backlogs', {'topic': topic, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
+    def get_secret_rotation(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SecretRotation:
+        'Check what still needs an old cluster secret (GET /v1/cluster/rotation)'
+        return cast('SecretRotation', self._call('get_secret_rotation', {'consistency': consistency}, None, headers))
 
     def get_scrub(self, *, headers: Mapping[str, str] | None = None) -> Scrub:
         'The current and the last scrub pass of this node (GET /v1/cluster/scrub)'
@@ -4427,6 +4452,10 @@ class AsyncApi:
     async def list_backlogs(self, *, topic: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> BacklogPage:
         'List the backlogs of all groups, oldest message first (GET /v1/cluster/queues)'
         return cast('BacklogPage', await self._call('list_backlogs', {'topic': topic, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
+    async def get_secret_rotation(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> SecretRotation:
+        'Check what still needs an old cluster secret (GET /v1/cluster/rotation)'
+        return cast('SecretRotation', await self._call('get_secret_rotation', {'consistency': consistency}, None, headers))
 
     async def get_scrub(self, *, headers: Mapping[str, str] | None = None) -> Scrub:
         'The current and the last scrub pass of this node (GET /v1/cluster/scrub)'
