@@ -212,6 +212,22 @@ static void add_segment(struct socket *to, size_t len)
     wake_poller(to->poller, segment.arrival_ns);
 }
 
+static void add_bytes(struct socket *to, const uint8_t *bytes, size_t len)
+{
+    uint8_t *window = world->windows[index_of(to)];
+    size_t tail = (to->head + to->len) % WINDOW_BYTES, before_wrap = MIN(len, WINDOW_BYTES - tail), at = 0;
+    memcpy(window + tail, bytes, before_wrap);
+    memcpy(window, bytes + before_wrap, len - before_wrap);
+    to->len += len;
+    for (uint64_t word; at + sizeof word <= len; at += sizeof word) {
+        memcpy(&word, bytes + at, sizeof word);
+        digest_add(word ^ (word >> 32)); /* the digest's multiplication carries bits only upwards */
+    }
+    for (; at < len; at++) {
+        digest_add(bytes[at]);
+    }
+}
+
 ssize_t socket_send(struct socket *socket, const struct iovec *parts, size_t count)
 {
     if (socket_error(socket) != 0 || socket->is_shut_down) {
@@ -220,11 +236,9 @@ ssize_t socket_send(struct socket *socket, const struct iovec *parts, size_t cou
     struct socket *peer = socket_at(socket->peer);
     size_t room = send_room(socket), sent = 0;
     for (size_t i = 0; i < count; i++) {
-        const uint8_t *bytes = parts[i].iov_base;
         size_t len = MIN(parts[i].iov_len, room - sent);
-        for (size_t at = 0; peer != NULL && at < len; at++) {
-            world->windows[socket->peer][(peer->head + peer->len++) % WINDOW_BYTES] = bytes[at];
-            digest_add(bytes[at]);
+        if (peer != NULL && len > 0) {
+            add_bytes(peer, parts[i].iov_base, len);
         }
         sent += len;
     }
