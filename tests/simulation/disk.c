@@ -18,6 +18,7 @@
 #define SYNC_NS_MIN (100 * MICROSECOND)
 #define SYNC_JITTER_NS_MAX (2 * MILLISECOND)
 #define HUNG_RETRY_NS (20 * MILLISECOND)
+#define SYNC_OFFSET INT64_MAX
 enum { BLOCK_BYTES = 4096, DISK_BYTES = 1 << 30, WALK_DEPTH = 8, NAME_BYTES = 64 };
 
 /* The replaced bytes follow it. */
@@ -35,6 +36,18 @@ EXPORT void simulation_set_disk(int machine, int64_t sync_extra_ns, bool is_hung
     world->machines[machine].cache_miss_percent = cache_miss_percent;
 }
 
+EXPORT void simulation_set_disk_size(int machine, int64_t bytes)
+{
+    world->machines[machine].disk_bytes = bytes;
+}
+
+EXPORT void simulation_set_file_fault(int machine, const char *path_part, int64_t successes, int64_t end)
+{
+    struct file_fault *fault = &world->machines[machine].file_fault;
+    *fault = (struct file_fault){.successes_left = successes, .end = end};
+    (void)snprintf(fault->path_part, sizeof fault->path_part, "%s", path_part);
+}
+
 static bool has_disk(void)
 {
     return this_thread != 0 && this_machine != DRIVER_MACHINE;
@@ -50,6 +63,25 @@ static bool await_disk(void)
         return false;
     }
     return true;
+}
+
+/* Counts a write at this offset, or a sync. Returns false with errno if it fails. */
+static bool passes_file_fault(int fd, int64_t at)
+{
+    struct file_fault *fault = &world->machines[this_machine].file_fault;
+    if (fault->path_part[0] == 0 || (fault->end != 0 && at >= fault->end)) {
+        return true;
+    }
+    char link[NAME_BYTES], path[PATH_MAX] = {0};
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    if (readlink(link, path, sizeof path - 1) < 0) {
+        die("cannot find the path of an open file");
+    }
+    if (strstr(path, fault->path_part) == NULL || fault->successes_left-- > 0) {
+        return true;
+    }
+    errno = EIO;
+    return false;
 }
 
 /* ---- space ---- */
@@ -76,7 +108,10 @@ EXPORT int64_t simulation_used_bytes(int machine)
 
 static int64_t free_bytes(void)
 {
-    int64_t capacity = world->machines[this_machine].capacity_bytes;
+    int64_t capacity = world->machines[this_machine].capacity_bytes, size = world->machines[this_machine].disk_bytes;
+    if (size != 0 && (capacity == 0 || capacity > size)) {
+        capacity = size;
+    }
     int64_t left = capacity == 0 ? DISK_BYTES / 2 : capacity - simulation_used_bytes(this_machine);
     return MAX(left, 0);
 }
@@ -97,6 +132,9 @@ EXPORT int statvfs(const char *path, struct statvfs *out)
     if (result == 0 && has_disk()) {
         out->f_bsize = out->f_frsize = BLOCK_BYTES;
         out->f_blocks = out->f_files = out->f_ffree = out->f_favail = DISK_BYTES / BLOCK_BYTES;
+        if (world->machines[this_machine].disk_bytes != 0) {
+            out->f_blocks = (fsblkcnt_t)(world->machines[this_machine].disk_bytes / BLOCK_BYTES);
+        }
         out->f_bfree = out->f_bavail = (fsblkcnt_t)(free_bytes() / BLOCK_BYTES);
     }
     return result;
@@ -140,7 +178,7 @@ static void clear_undo_log(int fd)
 bool disk_prepare_write(int fd, off_t at, size_t len)
 {
     struct stat file;
-    if (!await_disk() || fstat(fd, &file) != 0 || !can_grow(&file, at + (off_t)len)) {
+    if (!await_disk() || !passes_file_fault(fd, at) || fstat(fd, &file) != 0 || !can_grow(&file, at + (off_t)len)) {
         return false;
     }
     if (!keeps_undo_logs()) {
@@ -216,7 +254,7 @@ EXPORT int fsync(int fd)
     }
     int64_t duration_ns = SYNC_NS_MIN + random_below(SYNC_JITTER_NS_MAX) + world->machines[this_machine].sync_extra_ns;
     block(WAIT_TIME, world->now_ns + duration_ns);
-    if (!await_disk()) {
+    if (!await_disk() || !passes_file_fault(fd, SYNC_OFFSET)) {
         return -1;
     }
     clear_undo_log(fd);

@@ -64,6 +64,13 @@ struct process {
     int status; /* the exit status, or minus the signal */
 };
 
+/* Writes and syncs of some files fail, after a number of them has succeeded. */
+struct file_fault {
+    char path_part[32]; /* empty: no file fails */
+    int64_t successes_left;
+    int64_t end; /* unless 0, only the writes that begin before this offset are affected */
+};
+
 struct machine {
     bool is_off;
     unsigned boots; /* 0: its power is never cut, so it keeps no undo logs */
@@ -71,6 +78,8 @@ struct machine {
     int64_t sync_extra_ns, capacity_bytes; /* a capacity of 0 never runs out */
     bool is_disk_hung, is_disk_failing;
     int64_t cache_miss_percent;
+    int64_t disk_bytes; /* 0: the default size, which never runs out */
+    struct file_fault file_fault;
 };
 
 /* One direction between two machines. */

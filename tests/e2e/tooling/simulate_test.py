@@ -10,6 +10,7 @@ import pytest
 
 from belfry import BINARY
 from harness import preload
+from releases import release_binary
 from rig.simulation.scenarios import SCENARIOS
 
 pytestmark = [pytest.mark.release, pytest.mark.simulated, pytest.mark.needs("simulation")]
@@ -72,8 +73,10 @@ def test_a_main_scenario_passes(simulate, name):
     assert simulate(f"--seed {os.environ['SEED']} --scenario {name}").returncode == 0
 
 
-def test_a_failure_keeps_its_logs_and_names_the_command_that_replays_it(simulate):
-    failed = simulate("--seed 1 --nodes 3 --flags='--no-such-flag 1'")
+@pytest.mark.parametrize("search", ["", f"--search healing --old-binary {shlex.quote(BINARY)}"],
+                         ids=["overlap", "healing"])
+def test_a_failure_keeps_its_logs_and_names_the_command_that_replays_it(simulate, search):
+    failed = simulate(f"{search} --seed 1 --nodes 3 --flags='--no-such-flag 1'")
     assert failed.returncode == 1
     logs, replay = re.search(r"^logs: (.*)\nreplay: tools/simulate (.*)\nseed 1 FAILED", failed.stdout, re.M).groups()
     assert "no-such-flag" in Path(logs, "node1.log").read_text()
@@ -83,6 +86,9 @@ def test_a_failure_keeps_its_logs_and_names_the_command_that_replays_it(simulate
 @pytest.mark.parametrize("arguments, message", [
     ("--only kill,flood", "there is no fault 'flood'"),
     ("--scenario mishaps --nodes 5", "needs three nodes"),
+    ("--search healing --only kill", "there is no fault 'kill'"),
+    ("--search healing --scenario mishaps", "exclude each other"),
+    ("--search healing --old-binary nowhere/belfry", "nowhere/belfry is missing"),
     ("--runs 0", "--runs must be positive"),
     ("--plant transfer-stalls", "has no bug 'transfer-stalls'"),
     ("--binary nowhere/belfry", "nowhere/belfry is missing"),
@@ -118,3 +124,24 @@ def test_a_planted_bug_is_found(simulate, tmp_path, bug, arguments, expected):
     assert done.returncode == 1
     [report] = tmp_path.glob("*/report.log")
     assert re.search(expected, report.read_text())
+
+
+@pytest.mark.soak
+def test_a_healing_seed_gives_the_same_run_twice(simulate):
+    arguments = "--search healing --seed 1 --nodes 3 --only small-disks,corruption,failing-file"
+    first, second = simulate(arguments), simulate(arguments)
+    assert digests(first) == digests(second) != []
+    assert re.search(r"\d (flipped bits|failing files)", first.stdout)
+
+
+@pytest.mark.soak
+@pytest.mark.needs("history")
+@pytest.mark.parametrize("arguments, expected", [
+    ("--nodes 5 --only lost-disk", "has not admitted this node"),
+    ("--nodes 3 --only remove", "a partition has no leader|no node is ready"),
+    ("--nodes 6 --only small-disks,dead-node --flags='--copies 3'", "disk_full"),
+    ("--nodes 3 --only failing-file", "takes no write"),
+])
+def test_the_healing_search_finds_a_bug_of_release_0_3_0(simulate, arguments, expected):
+    done = simulate(f"--search healing --seed 1 --runs 20 --fail-fast {arguments}", release_binary("0.3.0"))
+    assert re.search(f"has not healed.*({expected})", done.stdout)

@@ -91,15 +91,20 @@ class Layout:
         return f"{self.files_missing} copies of files are missing" if self.files_missing else None
 
 
-def read(asked: Machine) -> Layout | None:
-    """None if the node does not respond, or knows no members yet."""
+def request(asked: Machine, method: str, path: str = "") -> tuple[int, dict[str, Any]]:
+    """Sends a request below /v1/cluster to the node's local socket, as commands do. Status 0 means no response."""
     with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
         connection.sock = socket.socket(socket.AF_UNIX)
         connection.sock.settimeout(3 * settings.SLOW)
         with contextlib.suppress(OSError, http.client.HTTPException):
             connection.sock.connect(f"{asked.data}/belfry.sock")
-            connection.request("GET", "/v1/cluster")
+            connection.request(method, "/v1/cluster" + path)
             response = connection.getresponse()
-            page = json.load(response) if response.status == 200 else {}
-            return Layout(page) if page.get("nodes") else None
-    return None
+            return response.status, json.load(response) if "json" in response.getheader("Content-Type", "") else {}
+    return 0, {}
+
+
+def read(asked: Machine) -> Layout | None:
+    """None if the node does not respond, or knows no members yet."""
+    _, page = request(asked, "GET")
+    return Layout(page) if page.get("nodes") else None

@@ -33,7 +33,8 @@ def zones_for(faults: Sequence[str]) -> int | None:
 
 class Run:
     def __init__(self, result: Result, lab: Lab, faults: Sequence[str], binary: str,
-                 steps: Mapping[str, Callable[[Stage], None]] = plan.STEPS) -> None:
+                 steps: Mapping[str, Callable[[Stage], None]] = plan.STEPS,
+                 load: Callable[[Api, int, str], Traffic] = Traffic) -> None:
         """`result` names the seed and the number of nodes. `faults` are keys of `steps`."""
         if faults[0] not in plan.IMPAIRMENTS:
             os.environ["BELFRY_REPLACE_AFTER_S"] = str(REPLACE_AFTER_S)  # 0.1.0 would refuse the flag
@@ -41,7 +42,7 @@ class Run:
         if "scale-out" in faults:
             os.environ["BELFRY_MOVE_RATE_MIB"] = str(scaling.MOVE_RATE_MIB)
         timeout_s = CLIENT_TIMEOUT_S if faults[0] in plan.IMPAIRMENTS or "single-faults" in faults else TIMEOUT_S
-        self.traffic = Traffic(Api(lab.endpoints, result.seed, timeout_s=timeout_s), result.seed, network.DRILL_ADDRESS)
+        self.traffic = load(Api(lab.endpoints, result.seed, timeout_s=timeout_s), result.seed, network.DRILL_ADDRESS)
         self.began = time.monotonic()
 
     def now(self) -> float:

@@ -2,6 +2,7 @@
 import re
 import time
 from collections import defaultdict
+from collections.abc import Sequence
 from pathlib import Path
 
 from rig.lab import Lab, Unavailable
@@ -16,19 +17,19 @@ PARTITION = re.compile(r"^partition (\d+): applied ([1-9]\d*), (rows \d+, hash \
 Replicas = dict[str, tuple[str, str]]  # by node: the applied index, and a description of the rows
 
 
-def read_replicas(lab: Lab) -> dict[str, Replicas]:
+def read_replicas(lab: Lab, verify_flags: Sequence[str] = ()) -> dict[str, Replicas]:
     """Kills all nodes at the same instant, and runs `belfry verify` on each."""
     machines: list[Machine] = [*lab.members, *lab.guests]
     partitions: dict[str, Replicas] = defaultdict(dict)
     for machine in machines:
         machine.kill()
     for machine in machines:
-        for partition, applied, rows in PARTITION.findall(machine.command("verify")):
+        for partition, applied, rows in PARTITION.findall(machine.command("verify", *verify_flags)):
             partitions[partition][machine.name] = applied, rows
     return partitions
 
 
-def replicas(stage: Stage) -> None:
+def replicas(stage: Stage, verify_flags: Sequence[str] = ()) -> None:
     """all nodes are stopped, verified and compared"""
     # Background work goes on without load, so a partition's replicas may be at different indexes in one attempt.
     stage.traffic.pause()
@@ -39,7 +40,7 @@ def replicas(stage: Stage) -> None:
     pending = [str(partition) for partition in range(len(stage.lab.layout().groups))]
     for attempt in range(ATTEMPTS):
         time.sleep(QUIET_S * (1 + attempt))
-        partitions = read_replicas(stage.lab)
+        partitions = read_replicas(stage.lab, verify_flags)
         for partition, copies in partitions.items():
             if partition in pending and len({applied for applied, _ in copies.values()}) == 1:
                 pending.remove(partition)

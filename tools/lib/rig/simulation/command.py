@@ -6,6 +6,7 @@ import os
 import random
 import shutil
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -19,10 +20,12 @@ from harness import preload
 from rig import terminal
 from rig.scenarios.mishaps import MISHAPS
 from rig.simulation import overlap
+from rig.simulation.healing import events
 from rig.simulation.launcher import LIBRARY, MEMORY, Job, Launcher, Verdict, current_core, pin_to_core
 from rig.simulation.scenarios import SCENARIOS
 
 BUILD = Path(__file__).resolve().parents[4] / "build"
+RELEASE_BINARY = BUILD.parent / "tools/release-binary"
 MEMORY_PER_JOB = 1 << 30
 DESCRIPTION = """Runs real nodes in virtual time, under the chaos drill's load and overlapping faults, and checks all
 data. The same seed and binary give the same run. It needs no root. The exit status is 1 if a run fails."""
@@ -38,17 +41,27 @@ def make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--jobs", type=int, default=1, metavar="N", help="runs at a time, on one core each (1)")
     parser.add_argument("--fail-fast", action="store_true", help="end a search at the first failure")
     parser.add_argument("--nodes", type=int, choices=range(3, 10), metavar="3..9", help="default: the seed picks")
+    parser.add_argument("--search", choices=("overlap", "healing"),
+                        help="overlap (default): faults that end; healing: lasting faults, small disks and an operator")
     faults = parser.add_mutually_exclusive_group()
     faults.add_argument("--scenario", choices=SCENARIOS, metavar="NAME", help="run a script instead of random faults")
-    faults.add_argument("--only", metavar="FAULT,...", help=f"choose among these: {', '.join(overlap.KINDS)}")
+    faults.add_argument("--only", metavar="FAULT,...",
+                        help=f"choose among these: {', '.join(overlap.KINDS)}; for healing: {', '.join(events.KINDS)}")
     parser.add_argument("--flags", help="more flags of belfry serve, as in --flags='--log-level debug'")
     parser.add_argument("--binary", help="a release or ASan build (build/belfry)")
+    parser.add_argument("--old-binary", type=lambda path: str(Path(path).absolute()),
+                        help="what a healing run upgrades from; default: the last release, built from git history")
     parser.add_argument("--plant", metavar="BUG", help="run build/belfry_planted with a bug of tests/planted/bugs.c")
     parser.add_argument("--keep", action="store_true", help="keep the logs of runs that pass too")
     parser.add_argument("--trace", action="store_true", help="keep a log of every thread switch and every send")
     parser.add_argument("--pytest", nargs=argparse.REMAINDER, metavar="ARGUMENT",
                         help="run the end-to-end suites that have a simulated mode; the rest of the line is for pytest")
     return parser
+
+
+def last_release() -> str:
+    commit = subprocess.check_output([RELEASE_BINARY, "--list"], text=True).split()[-1]
+    return subprocess.check_output([RELEASE_BINARY, commit], text=True).strip()
 
 
 def parse(argv: Sequence[str]) -> argparse.Namespace:
@@ -63,8 +76,12 @@ def parse(argv: Sequence[str]) -> argparse.Namespace:
         parser.error(f"--scenario {options.scenario} needs three nodes")
     if not 0 <= options.seed < 10 ** 12:  # it becomes part of usernames
         parser.error("--seed must be a number of up to 12 digits")
-    for kind in options.only.split(",") if options.only else []:
-        if kind not in overlap.KINDS:
+    if options.search and options.scenario:
+        parser.error("--search and --scenario exclude each other")
+    known = events.KINDS if options.search == "healing" else overlap.KINDS
+    kinds = options.only.split(",") if options.only else known
+    for kind in kinds:
+        if kind not in known:
             parser.error(f"--only: there is no fault '{kind}'")
     options.binary = options.binary or os.path.relpath(BUILD / ("belfry_planted" if options.plant else "belfry"))
     beside = Path(options.binary).parent / LIBRARY
@@ -76,6 +93,13 @@ def parse(argv: Sequence[str]) -> argparse.Namespace:
         parser.error(f"--plant: {options.binary} has no bug '{options.plant}'")
     if shutil.disk_usage(MEMORY).free < options.jobs * MEMORY_PER_JOB:
         parser.error(f"{MEMORY} needs 1 GiB of free space for each job")
+    if options.old_binary and not Path(options.old_binary).is_file():
+        parser.error(f"--old-binary: {options.old_binary} is missing")
+    if "upgrade" in kinds and not options.old_binary:
+        try:
+            options.old_binary = last_release()
+        except subprocess.CalledProcessError:
+            parser.error("there is no release to upgrade from: give --old-binary, or --only without 'upgrade'")
     return options
 
 

@@ -46,6 +46,7 @@ class SimulatedDisk:
     def __init__(self, machine: int, chance: random.Random) -> None:
         self.machine, self.chance, self.path = machine, chance, Path(f"node{machine}")
         self.state = world.DiskState()
+        self.size = 0  # unlimited
         self.path.mkdir()
         UNDO_LOGS.mkdir(exist_ok=True)
 
@@ -67,6 +68,10 @@ class SimulatedDisk:
                 roll_back(path, log.read_bytes(), self.chance)
                 log.unlink()
         world.set_power(self.machine, True)
+
+    def resize(self, size: int) -> None:
+        self.size = size
+        world.set_disk_size(self.machine, size)
 
     def fill(self, leave: int) -> None:
         self.change(capacity_bytes=max(1, world.used_bytes(self.machine) + leave))

@@ -13,6 +13,7 @@ from rig.scenarios import plan
 from rig.result import Result
 from rig.runner import Run, node_flags, zones_for
 from rig.simulation import overlap, world
+from rig.simulation.healing import search
 from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, TRACE_FILE, VERDICT_FILE, Job, Verdict
 from rig.simulation.scenarios import SCENARIOS, SCRIPTS
@@ -20,6 +21,8 @@ from rig.simulation.shape import Shape
 
 
 def simulate(job: Job) -> Result:
+    if job.search == "healing":
+        return search.prepare(job).execute(lambda step: print(terminal.step_lines(step)), fail_fast=True)
     scenario = SCENARIOS.get(job.scenario or "")
     shape = scenario and scenario.shape or Shape.draw(random.Random(f"{job.seed} shape"))
     shape = dataclasses.replace(shape, nodes=job.nodes or shape.nodes)

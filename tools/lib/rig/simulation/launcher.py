@@ -48,9 +48,12 @@ class Job:
     only: str | None
     flags: str | None
     plant: str | None
+    search: str | None = None
+    old_binary: str | None = None
 
     def replay_command(self) -> str:
-        options = (f"--{name}={value}" for name, value in dataclasses.asdict(self).items() if value is not None)
+        options = (f"--{name.replace('_', '-')}={value}" for name, value in dataclasses.asdict(self).items()
+                   if value is not None)
         return shlex.join(["tools/simulate", *options])
 
     def python_arguments(self) -> list[str]:

@@ -93,6 +93,16 @@ def set_disk(machine: int, state: DiskState) -> None:
                                  ctypes.c_int64(state.capacity_bytes), ctypes.c_int64(state.cache_miss_percent))
 
 
+def set_disk_size(machine: int, size: int) -> None:
+    """Unlike `capacity_bytes`, which stands for other programs' files, it also sets the file system's total."""
+    _library.simulation_set_disk_size(machine, ctypes.c_int64(size))
+
+
+def set_file_fault(machine: int, path_part: str = "", successes: int = 0, end: int = 0) -> None:
+    """See struct file_fault. The defaults end the fault."""
+    _library.simulation_set_file_fault(machine, path_part.encode(), ctypes.c_int64(successes), ctypes.c_int64(end))
+
+
 def used_bytes(machine: int) -> int:
     return int(_library.simulation_used_bytes(machine))
 

@@ -1,0 +1,133 @@
+"""One run of the search: a cluster, its load, and episodes of random events with a check after each."""
+import contextlib
+import dataclasses
+import functools
+import random
+import threading
+import time
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from rig import terminal
+from rig.lab import Lab, Unavailable
+from rig.machine import CommandFailed
+from rig.result import Result
+from rig.runner import Run, node_flags
+from rig.scenarios.replicas import replicas
+from rig.simulation import world
+from rig.simulation.healing import disks, operator, oracle, rolling
+from rig.simulation.healing.episode import Episode, view
+from rig.simulation.healing.events import EVENTS, KINDS, Event
+from rig.simulation.lab import SimulatedLab, simulated
+from rig.simulation.launcher import BINARY, Job
+from rig.simulation.shape import Shape
+from rig.stage import Stage
+from rig.traffic import Finding, Traffic
+from rig.workloads import WORKLOADS
+from rig.workloads.batches import Batches
+from rig.workloads.chain import Chain
+from rig.workloads.churn import Churn
+
+OLD_BINARY = "./belfry_old"
+EPISODES = 2
+GAP_S_MIN, GAP_S_MAX = 0.1, 6  # between the starts of two events
+ATTEND_S = 0.5
+REQUESTS_PER_S, CLIENTS, FURTHER_WORKLOADS = 20, 6, 4
+
+Action = Callable[[Episode], None]
+
+
+def print_state(lab: Lab) -> None:
+    for member in simulated(lab.running()):
+        print(f"\n{member.name} uses {world.used_bytes(member.number) >> 20} MiB "
+              f"of {member.disk.size >> 20 or 'a large disk'}: {member.probe('/readyz')[1].strip()}")
+        with contextlib.suppress(CommandFailed):
+            print(member.command("nodes").strip(), *view(member).get("partitions", []), sep="\n")
+
+
+@contextlib.contextmanager
+def attended(episode: Episode) -> Iterator[None]:
+    done = threading.Event()
+
+    def loop() -> None:
+        while not done.wait(ATTEND_S):
+            operator.attend(episode)
+    with ThreadPoolExecutor(1) as pool:
+        task = pool.submit(loop)
+        try:
+            yield
+        except Unavailable:
+            print_state(episode.lab)
+            raise
+        finally:
+            done.set()
+            task.result()
+
+
+def overlap(episode: Episode, actions: Sequence[Action]) -> None:
+    with ThreadPoolExecutor(len(actions) + 1) as pool:
+        tasks = []
+        for action in episode.chance.sample(actions, len(actions)):
+            tasks.append(pool.submit(action, episode))
+            time.sleep(GAP_S_MIN * (GAP_S_MAX / GAP_S_MIN) ** episode.chance.random())
+    for task in tasks:
+        task.result()
+
+
+def play(stage: Stage, events: Sequence[Event], has_small_disks: bool = False, fixed: Sequence[Action] = ()) -> None:
+    episode, count = Episode(stage), stage.chance.randint(1, 3)
+    drawn = stage.chance.choices(events, [event.weight for event in events], k=count) if events else []
+    if has_small_disks:
+        disks.shrink(episode)
+    with attended(episode):
+        overlap(episode, [*fixed, *(event.happen for event in drawn)])
+        oracle.check(episode)
+        episode.log("the rule holds; the operator repairs what is left")
+        operator.repair(episode)
+        stage.lab.wait("the removals end", lambda: not episode.leaving)
+        stage.lab.wait_healthy()
+        while episode.postponed:
+            episode.carry_out(episode.postponed.pop())
+    operator.attend(episode)
+    stage.findings += [Finding("inconsistent", "node", alarm) for machine in episode.corrupted
+                       for alarm in machine.take_alarms() if "corrupt" not in alarm or "exit status" in alarm]
+
+
+def check_replicas(stage: Stage) -> None:
+    """Releases up to 0.3.0 cannot check invariants."""
+    _, usage = stage.lab.members[0].execute([BINARY, "verify", "--help"])
+    has_invariants = "--invariants" in usage
+    replicas(stage, ["--invariants"] if has_invariants else [])
+    stage.count("nodes' invariants checked", has_invariants * len(stage.lab.endpoints()))
+
+
+def draw_shape(chance: random.Random) -> Shape:
+    """A short log, so that a node that was away often needs a snapshot."""
+    return Shape(nodes=chance.choice((3, 3, 3, 4, 5, 5, 5, 6, 6, 6, 7)), has_gateway=chance.random() < 0.1,
+                 workers=chance.choice((1, 1, 1, 2)), partitions=chance.choice((2, 2, 4)),
+                 copies=chance.choice(("3", "3", "3", "3", "5", "all")), segment_kib=chance.choice((64, 256)))
+
+
+def prepare(job: Job) -> Run:
+    chance, kinds = random.Random(f"{job.seed} healing"), job.only.split(",") if job.only else KINDS
+    shape = draw_shape(chance)
+    shape = dataclasses.replace(shape, nodes=job.nodes or shape.nodes)
+    upgrades, has_small_disks = ((chance.random() < share or bool(job.only)) and kind in kinds
+                                 for kind, share in (("upgrade", 0.15), ("small-disks", 0.35)))
+    events = [EVENTS[kind] for kind in kinds if kind in EVENTS]
+    steps: dict[str, Callable[[Stage], None]] = {
+        "ballast": disks.ballast,
+        "upgrade": lambda stage: play(stage, [each for each in events if each.suits_upgrade], fixed=[rolling.upgrade]),
+        "episode": lambda stage: play(stage, events, has_small_disks),
+        "replicas": check_replicas}
+    names = ["ballast"] * has_small_disks + ["upgrade"] * upgrades + ["episode"] * (EPISODES - upgrades) + ["replicas"]
+    if upgrades and job.old_binary:
+        Path(OLD_BINARY).symlink_to(job.old_binary)
+    print(f"seed {job.seed}: {shape}\n{terminal.HEADER}")
+    flags = [*shape.flags(), "--disk-reserve-mib", str(disks.RESERVE_MIB), *(job.flags or "").split()]
+    lab = SimulatedLab(OLD_BINARY if upgrades else BINARY, node_flags(shape.nodes, names, flags), None,
+                       shape.has_gateway, job.seed)
+    further = chance.sample([workload for workload in WORKLOADS if workload is not Chain], FURTHER_WORKLOADS)
+    load = functools.partial(Traffic, rate=REQUESTS_PER_S, threads=CLIENTS, workloads=[Chain, Batches, Churn, *further])
+    return Run(Result(job.seed, shape.nodes, version=""), lab, names, BINARY, steps, load)
