@@ -27,6 +27,8 @@ for debian in 12 13; do
 done
 part simulator release:group_sim simulator "random runs of a Raft group in virtual time"
 part simulate release:belfry,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
+part healing release:belfry,simulation_shim healing "clusters in virtual time must repair themselves"
+part repairs "$NODE,simulation_shim" repairs "removals, placement, and full and slow disks, in virtual time"
 part simulate-scripts release:belfry,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
     "the simulation's scenarios pass, and find planted bugs"
 part explore "release:simulation_shim asan:belfry" explore "the stateful API fuzzer under ASan"
@@ -135,7 +137,14 @@ simulator() {
 
 simulate() {
     step simulate tools/simulate --seed "$SEED" --minutes "$(scaled 4)"
-    step "full disks" tools/simulate --pytest tests/e2e/cluster/full_node_test.py -m soak
+}
+
+healing() {
+    step healing tools/simulate --search healing --seed "$SEED" --minutes "$(scaled 4)"
+}
+
+repairs() {
+    step repairs tools/simulate --pytest tests/e2e/cluster/{full_node,placement,removals,slow_nodes}_test.py -m soak
 }
 
 explore() {
@@ -233,7 +242,7 @@ long_tests() {
     local files suites
     mapfile -t files < <(grep -l 'mark\.soak' tests/e2e/*/*_test.py | grep -v /recipes/ |
         grep -vE '/(chaos|simulate|loads|systemd|debian13|sqs_clients|doc_commands|turn)_test' |
-        grep -vE '/(tarball|source_builds|containerfile|fresh_machine|arm64)_test')
+        grep -vE '/(tarball|source_builds|containerfile|fresh_machine|arm64|full_node|removals|slow_nodes)_test')
     mapfile -t suites < <(half_of "$1" _test.py "${files[@]}")
     step "long tests $1" e2e release 3 "soak and not speed" "${suites[@]}"
 }
