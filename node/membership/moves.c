@@ -54,6 +54,9 @@ bool moves_await_sets(struct node *node)
     members_seen(node->members, &members);
     for (unsigned i = 0; i < members.len; i++) {
         up += could_hold(node, members.list[i].replica);
+        if (members_has_retired(node->members, members.list[i].replica)) {
+            joining_len = 0; /* its replacement is admitted only after the groups have removed it */
+        }
     }
     for (unsigned i = 0; i < joining_len; i++) {
         up += raft_group_members_find(&members, joining[i]) == NULL && could_hold(node, joining[i]);

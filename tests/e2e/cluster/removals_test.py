@@ -117,6 +117,17 @@ def test_each_set_loses_a_disk(fault):
         cluster.write(lost[0])
 
 
+def test_a_disk_is_replaced_while_a_sixth_node_joins():
+    with Cluster(5, later=1) as cluster:
+        cluster.lose(4)
+        wipe(cluster.nodes[4])
+        cluster.nodes[5].launch()
+        cluster.wait("the sixth is listed", lambda: len(cluster.view(0)["nodes"]) == 6)
+        cluster.start()
+        cluster.wait_members(range(6))
+        cluster.write(4)
+
+
 def test_a_disk_is_replaced_while_the_other_nodes_drain():
     with Cluster(3) as cluster:
         cluster.lose(2)
