@@ -31,7 +31,7 @@ static void pack_head(struct buf *out, const struct install_head *head)
 {
     struct buf metadata = {0};
     partition_metadata_pack(&metadata, &head->metadata);
-    struct head_message message = {.set.has = field_bit(5) - 1,
+    struct head_message message = {.set.has = field_bit(head->bytes > 0 ? 5 : 4) - 1,
                                    .bytes = (int64_t)head->bytes,
                                    .term = (int64_t)head->term,
                                    .configuration_index = (int64_t)head->configuration_index,

@@ -22,6 +22,7 @@ from belfry import Node, SLOW
 from cluster import ClusterTest
 from harness import free_ports
 from harness.cli import belfry, succeeds
+from secret_files import wait_complete
 
 SEED = int(os.environ.get("SEED", str(random.randrange(1 << 30))))
 ROUNDS = int(os.environ.get("ROUNDS", "1"))
@@ -324,11 +325,12 @@ class Secret(ClusterTest):
         self.assertEqual(cluster.at(1, user).get(hooks).json["items"], [webhook])
         both = cluster.wait("a key under the new secret is everywhere", lambda: len(keys()) == 1 and len(next(iter(keys()))) == 2 and keys())
         self.assertIn(first[0], next(iter(both)))
+        wait_complete(cluster.nodes[0])
         give_all(new)
         self.assertEqual(statuses(), [401] * 3)  # who holds the old secret signs nothing any more
         again = cluster.nodes[0].login("stays").token
         self.assertEqual([cluster.nodes[i].client(again).get("/v1/reminders").status for i in range(3)], [200] * 3)
-        self.assertEqual(cluster.nodes[0].client(again).get(hooks).json["items"], [{k: v for k, v in webhook.items() if k != "address"}])
+        self.assertEqual(cluster.nodes[0].client(again).get(hooks).json["items"], [webhook])
         self.who_was_down_meanwhile(cluster, give, new)
 
     def test_a_new_key_signs_now_and_then(self):

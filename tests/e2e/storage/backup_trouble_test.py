@@ -9,6 +9,7 @@ from backups import held_backup
 from harness import Cluster, wait
 from harness.cli import belfry, succeeds
 from harness.client import ok
+from harness.hooks import settle
 from outage import outage_of
 from planted_faults import log_lines
 from topics import Topic
@@ -70,6 +71,7 @@ def test_a_backup_names_a_halted_partition(tmp_path, count, gateways):
     succeeds("secret", tmp_path / "key")
     with outage_of(count, gateways=gateways) as outage:
         node = outage.nodes[-1]
+        settle(outage.cluster)
         outage.poison()
         outage.halted(nodes=outage.nodes[:3])
         ok(outage.create(outage.bystander, node))
