@@ -2,6 +2,7 @@
 #include "storage/state_sizes.h"
 
 #include "storage/state_inner.h"
+#include "storage/state_space.h"
 
 void state_settle_size(struct view *view, bool committed)
 {
@@ -30,4 +31,20 @@ struct state_size state_size(const struct state *state, unsigned partition)
     return (struct state_size){.live = atomic_load(&state->sizes[partition].bytes),
                                .staged = atomic_load(&state->sizes[state->options.partitions + partition].bytes),
                                .written = atomic_load(&state->sizes[partition].written)};
+}
+
+struct state_size state_copy_size(const struct state *state, unsigned partition)
+{
+    struct state_size size = state_size(state, partition);
+    uint64_t estimated = 0;
+    for (unsigned i = 0; i < 2 * state->options.partitions; i++) {
+        estimated += atomic_load_explicit(&state->sizes[i].bytes, memory_order_relaxed);
+    }
+    uint64_t used = state_used_bytes(state);
+    if (used < estimated) {
+        double scale = (double)used / (double)estimated;
+        size.live = (uint64_t)((double)size.live * scale);
+        size.staged = (uint64_t)((double)size.staged * scale);
+    }
+    return size;
 }

@@ -103,6 +103,7 @@ static void test_a_snapshot_takes_about_as_much_as_is_counted(void **unused)
         }
         assert_int_equal(state_commit(state), OK);
         assert_in_range(100 * state_used_bytes(state) / state_size(state, 1).staged, 65, 105);
+        assert_in_range(100 * state_used_bytes(state) / state_copy_size(state, 1).staged, 100, 105);
         state_close(state);
         assert_int_equal(disk_remove_dir("/tmp", dir + strlen("/tmp/")), OK);
     }

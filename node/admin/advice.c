@@ -5,11 +5,11 @@
 #include "node/admin/removals.h"
 #include "node/core/disabled_operations.h"
 #include "node/data/rejoin.h"
-#include "node/data/shortage_reports.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
 #include "node/membership/replica_check.h"
+#include "node/membership/shortage_reports.h"
 #include "node/membership/statuses.h"
 #include "node/membership/timekeeper.h"
 #include "node/partition/halt.h"
@@ -86,6 +86,9 @@ static bool say_missing(struct node *node, bool led, struct buf *out)
     struct buf missing = {0};
     unsigned lost = members_missing(node, false, &missing);
     if (lost > 0) {
+        if (shortage_reports_advise(node, out)) {
+            buf_add_char(out, ' ');
+        }
         buf_printf(out, "Unreachable: %.*s. ", (int)missing.len, (const char *)missing.ptr);
         if (!led && (layout_is_sharded(node) || node->config.gateway)) {
             buf_add_lit(out, "Some partitions have no majority: start these nodes, or repair the network to them. If "

@@ -2,10 +2,10 @@
 #include "node/admin/member_health.h"
 
 #include "node/core/metrics.h"
-#include "node/data/shortage_reports.h"
 #include "node/membership/health.h"
 #include "node/membership/health_text.h"
 #include "node/membership/members.h"
+#include "node/membership/shortage_reports.h"
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
 

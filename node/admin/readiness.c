@@ -7,9 +7,9 @@
 #include "node/crypto/token.h"
 #include "node/data/rejoin.h"
 #include "node/data/shortage.h"
-#include "node/data/shortage_reports.h"
 #include "node/membership/members.h"
 #include "node/membership/precedence.h"
+#include "node/membership/shortage_reports.h"
 #include "node/membership/timekeeper.h"
 #include "node/partition/halt.h"
 #include "node/partition/holding.h"
@@ -108,10 +108,11 @@ static void check_storage(struct node *node, struct readiness *out)
     readiness_add(out, log == OK || log == ERR_DISK_FULL, "log",
                   "a write or sync of the log failed: read-only, check the disk and restart the node");
     char shortage[SHORTAGE_TEXT_BYTES];
-    readiness_add(out, !node_disk_is_low(node) && !shortage_blocks_replica(node), "disk",
-                  shortage_reports_find(node, node->replica, shortage)
-                      ? readiness_text(out, "disk_full: %s", shortage)
-                      : "disk_full: new data is refused until space is freed; writes resume automatically");
+    bool has_shortage = shortage_reports_find(node, node->replica, shortage);
+    bool lacks_copy = shortage_blocks_replica(node) || (has_shortage && !readiness_is_led(node));
+    readiness_add(out, !node_disk_is_low(node) && !lacks_copy, "disk",
+                  has_shortage ? readiness_text(out, "disk_full: %s", shortage)
+                               : "disk_full: new data is refused until space is freed; writes resume automatically");
     readiness_add(out, !atomic_load(&node->state_full), "quota",
                   readiness_map_limits_state(node)
                       ? "disk_full: the state fills this process's address space, new data is refused"

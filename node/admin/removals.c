@@ -6,7 +6,6 @@
 #include "node/core/identity.h"
 #include "node/core/module.h"
 #include "node/exec/call_state.h"
-#include "node/membership/health.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/statuses.h"
@@ -39,12 +38,11 @@ static void roster_init(struct roster *roster, struct node *node)
     members_seen(node->members, &roster->members);
     for (unsigned i = 0; i < roster->members.len; i++) {
         uint64_t replica = roster->members.list[i].replica;
-        const struct health_report health = statuses_health(node, replica);
         struct layout_node described;
         (void)layout_describe(node, replica, &described);
         roster->eligible |= (uint64_t)!described.is_gateway << i;
         roster->departing |= (uint64_t)(described.is_leaving || members_has_retired(node->members, replica)) << i;
-        roster->live |= (uint64_t)(statuses_hears(node, replica) && health_can_replicate(&health)) << i;
+        roster->live |= (uint64_t)(statuses_hears(node, replica) && members_can_replicate(node, replica)) << i;
     }
 }
 

@@ -13,8 +13,8 @@
 #include "node/data/compact.h"
 #include "node/data/reclaim.h"
 #include "node/data/rejoin.h"
-#include "node/data/shortage_reports.h"
 #include "node/membership/members.h"
+#include "node/membership/shortage_reports.h"
 #include "node/partition/holding.h"
 #include "node/partition/install_room.h"
 #include "storage/compaction.h"
@@ -26,6 +26,8 @@
 enum {
     PATIENCE_MS = 30000, /* checkpoints, or another program, may free space meanwhile */
     CONSENT_MS = 5000,   /* longer than a report or a status stays fresh */
+    NOTICE_MS_MIN = 1000,
+    NOTICE_MS_MAX = 15000,
     REST_MS = 600000,
     WORTH_BYTES = 16 << 20,
     MARGIN_SHARE = 16,
@@ -196,6 +198,8 @@ static void stopped(struct node *node)
         !rejoin_is_restart_wanted()) {
         return; /* if ticks went on, the restart was cancelled, and this is another stop */
     }
+    /* Until its election timer fires, a peer still reports the leader that it had with this node. */
+    uv_sleep((unsigned)MIN(NOTICE_MS_MIN + 3 * node->config.election_timeout_ms, NOTICE_MS_MAX));
     enum err err = rejoin_is_possible(&node->config, node->log, &identity)
                        ? rename_durably(node->config.data, "identity", DISCARDED)
                        : ERR_NO_QUORUM;
@@ -239,7 +243,7 @@ static void plan(struct node_worker *worker, struct shortage *shortage, const st
         shortage->planned = remedy;
         shortage->planned_ms = now_ms;
     }
-    shortage_reports_send(worker, (const char *)text.ptr, remedy != REMEDY_NONE);
+    shortage_reports_send(worker, (const char *)text.ptr, remedy != REMEDY_NONE, found->is_stuck || found->is_outdated);
     if (remedy != REMEDY_NONE && now_ms - shortage->since_ms >= PATIENCE_MS &&
         now_ms - shortage->planned_ms >= CONSENT_MS) {
         begin_remedy(worker, shortage, (const char *)text.ptr);
@@ -250,7 +254,7 @@ static void plan(struct node_worker *worker, struct shortage *shortage, const st
 static void note_no_shortage(struct node_worker *worker, struct shortage *shortage)
 {
     if (shortage->since_ms != 0) {
-        shortage_reports_send(worker, "", false);
+        shortage_reports_send(worker, "", false, false);
     }
     shortage->since_ms = 0;
     shortage->planned = REMEDY_NONE;
@@ -259,6 +263,16 @@ static void note_no_shortage(struct node_worker *worker, struct shortage *shorta
         disk_path(worker->node->config.data, ATTEMPTED, path);
         (void)unlink(path);
         shortage->rests_until_ms = 0;
+    }
+}
+
+static void note_needed_votes(struct node_worker *worker)
+{
+    for (unsigned p = 0; p < worker->node->partitions_len; p++) {
+        const struct partition *partition = &worker->node->partitions[p];
+        if (install_room_refused_bytes(partition) > 0) {
+            install_room_set_needed(partition, members_need_own_vote(worker, p));
+        }
     }
 }
 
@@ -271,6 +285,7 @@ static void tick(struct node_worker *worker)
         return;
     }
     shortage->checked_ms = now_ms;
+    note_needed_votes(worker);
     const struct symptoms found = find_symptoms(node);
     if (damage_any(node->damage) || members_is_retired(node->members) ||
         !(found.is_stuck || found.is_bloated || found.refused_bytes > 0)) {

@@ -73,6 +73,10 @@ bool members_is_released(struct members *members);
 bool members_has_retired(struct members *members, uint64_t replica);
 /* Whether that node, which may be this one, is reached and can vote. It may be slow, or short of space. */
 bool members_is_live(struct node_worker *worker, uint64_t replica);
+/* False if that node reports a failed or hung disk, or no room for the entries or the snapshot that it needs. */
+bool members_can_replicate(struct node *node, uint64_t replica);
+/* Whether this node votes in the partition, and the other live voters are not a majority. */
+bool members_need_own_vote(struct node_worker *worker, unsigned partition);
 /* Whether that replica's node belongs to the cluster, as far as this node knows. True soon after the node has joined.
  * Any thread. */
 bool members_is_in(struct members *members, uint64_t replica);

@@ -4,6 +4,7 @@
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
 #include "node/membership/moves.h"
+#include "node/membership/shortage_reports.h"
 #include "node/membership/statuses.h"
 #include "node/partition/partition.h"
 #include "node/peers/peers.h"
@@ -37,16 +38,35 @@ bool members_votes_everywhere(struct node *node, uint64_t replica)
 
 /* ---- failures ---- */
 
+bool members_can_replicate(struct node *node, uint64_t replica)
+{
+    const struct health_report health = statuses_health(node, replica);
+    return health_can_replicate(&health) && !shortage_reports_is_blocked(node, replica);
+}
+
 /* A link alone proves little: a node with corrupt data has links, but sends no status. */
 bool members_is_live(struct node_worker *worker, uint64_t replica)
 {
     struct node *node = worker->node;
-    const struct health_report health = statuses_health(node, replica);
-    if (!health_can_replicate(&health)) {
+    if (!members_can_replicate(node, replica)) {
         return false;
     }
     bool is_new = peers_reach_straight(worker, replica) && !peers_reach_since(worker, replica, FIRST_STATUS_MS);
     return replica == node->replica || is_new || (peers_reach(worker, replica) && statuses_hears(node, replica));
+}
+
+bool members_need_own_vote(struct node_worker *worker, unsigned partition)
+{
+    struct holders holders;
+    unsigned voters = 0, others = 0;
+    members_of_partition(worker->node, partition, &holders);
+    for (unsigned i = 0; i < holders.len; i++) {
+        if (holders.roles[i] == RAFT_GROUP_VOTER) {
+            voters++;
+            others += holders.replicas[i] != worker->node->replica && members_is_live(worker, holders.replicas[i]);
+        }
+    }
+    return others <= voters / 2 && votes_in(worker->node, partition, worker->node->replica);
 }
 
 struct live_nodes {
@@ -61,7 +81,8 @@ static void list_live(struct node *node, struct live_nodes *out)
     out->len = 0;
     for (unsigned i = 0; i < members.len; i++) {
         uint64_t replica = members.list[i].replica;
-        if (replica == node->replica || statuses_hears(node, replica)) {
+        if (replica == node->replica ||
+            (statuses_hears(node, replica) && !shortage_reports_is_blocked(node, replica))) {
             (void)layout_describe(node, replica, &out->list[out->len++]);
         }
     }
@@ -73,7 +94,7 @@ static void list_reliable(struct node *node, struct live_nodes *out)
     list_live(node, out);
     for (unsigned i = 0; i < out->len; i++) {
         const struct health_report health = statuses_health(node, out->list[i].replica);
-        if (health.state != HEALTH_UNHEALTHY && health_can_replicate(&health)) {
+        if (health.state != HEALTH_UNHEALTHY && members_can_replicate(node, out->list[i].replica)) {
             out->list[len++] = out->list[i];
         }
     }

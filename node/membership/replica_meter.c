@@ -123,7 +123,7 @@ void replica_meter_tick(struct replica_meter *meter, struct node_worker *worker)
 struct replica_weight replica_meter_weight(const struct replica_meter *meter, const struct node *node,
                                            unsigned partition)
 {
-    struct state_size size = node->state == NULL ? (struct state_size){0} : state_size(node->state, partition);
+    struct state_size size = node->state == NULL ? (struct state_size){0} : state_copy_size(node->state, partition);
     return (struct replica_weight){.row_bytes = size.live,
                                    .file_bytes = meter->list[partition].file_bytes,
                                    .staged_bytes = size.staged,

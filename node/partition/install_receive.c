@@ -321,7 +321,7 @@ static void checked(struct stage_job *job)
         return;
     }
     receiver->phase = PHASE_CHECKED;
-    install_room_release(receiver->partition);
+    install_room_complete(receiver->partition);
     try_install(receiver);
 }
 

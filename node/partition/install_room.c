@@ -18,6 +18,7 @@ enum {
 struct room_claim {
     uint64_t bytes; /* of the last offer */
     bool is_admitted;
+    bool is_needed; /* the group has no live majority without this replica */
     int64_t refusal_ends_ms, backoff_ms, backoff_ends_ms;
 };
 
@@ -43,9 +44,9 @@ static void unlock(const struct node *node)
 }
 
 /* A full node needs the system partition to serve deletions, and a small snapshot may be what a deletion has left. */
-static uint64_t room_for(const struct partition *partition, uint64_t bytes)
+static uint64_t room_for(const struct partition *partition, uint64_t bytes, bool is_needed)
 {
-    return disk_reserve_row_room(partition->node, partition->number == 0 || bytes <= SMALL_BYTES);
+    return disk_reserve_row_room(partition->node, is_needed || partition->number == 0 || bytes <= SMALL_BYTES);
 }
 
 static uint64_t outstanding_bytes(const struct node *node, const struct room_claim *claims)
@@ -53,7 +54,7 @@ static uint64_t outstanding_bytes(const struct node *node, const struct room_cla
     uint64_t bytes = 0;
     for (unsigned p = 0; p < node->partitions_len; p++) {
         if (claims[p].is_admitted) {
-            uint64_t staged = state_size(node->state, p).staged;
+            uint64_t staged = state_copy_size(node->state, p).staged;
             bytes += claims[p].bytes - MIN(claims[p].bytes, staged);
         }
     }
@@ -64,7 +65,9 @@ bool install_room_claim(const struct partition *partition, uint64_t bytes)
 {
     const struct node *node = partition->node;
     int64_t now_ms = clock_boot_ms(node->clock);
-    uint64_t room = room_for(partition, bytes);
+    bool is_needed = lock(node)[partition->number].is_needed;
+    unlock(node);
+    uint64_t room = room_for(partition, bytes, is_needed);
     struct room_claim *claims = lock(node), *claim = &claims[partition->number];
     uint64_t outstanding = outstanding_bytes(node, claims);
     room -= MIN(room, outstanding);
@@ -88,6 +91,12 @@ void install_room_release(const struct partition *partition)
     unlock(partition->node);
 }
 
+void install_room_complete(const struct partition *partition)
+{
+    lock(partition->node)[partition->number] = (struct room_claim){0};
+    unlock(partition->node);
+}
+
 void install_room_back_off(const struct partition *partition)
 {
     int64_t now_ms = clock_boot_ms(partition->node->clock);
@@ -98,12 +107,19 @@ void install_room_back_off(const struct partition *partition)
     unlock(partition->node);
 }
 
+void install_room_set_needed(const struct partition *partition, bool is_needed)
+{
+    lock(partition->node)[partition->number].is_needed = is_needed;
+    unlock(partition->node);
+}
+
 bool install_room_fits(const struct partition *partition, uint64_t chunk_bytes)
 {
     const struct node *node = partition->node;
-    uint64_t staged = state_size(node->state, partition->number).staged, bytes = lock(node)[partition->number].bytes;
+    uint64_t staged = state_size(node->state, partition->number).staged;
+    const struct room_claim claim = lock(node)[partition->number];
     unlock(node);
-    return room_for(partition, MAX(bytes, staged)) >= chunk_bytes + MARGIN_BYTES;
+    return room_for(partition, MAX(claim.bytes, staged), claim.is_needed) >= chunk_bytes + MARGIN_BYTES;
 }
 
 uint64_t install_room_refused_bytes(const struct partition *partition)

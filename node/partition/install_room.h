@@ -13,11 +13,15 @@ enum { INSTALL_REFUSED_MS = 5000 };
 bool install_room_claim(const struct partition *partition, uint64_t bytes);
 /* No further rows will be staged. */
 void install_room_release(const struct partition *partition);
+/* All rows are staged, so earlier failures no longer count. */
+void install_room_complete(const struct partition *partition);
 /* Space has run out after all. Snapshots of the partition are refused for a time that doubles with each failure. */
 void install_room_back_off(const struct partition *partition);
 
 /* ---- any thread ---- */
 
+/* While its group has no live majority without this replica, the next snapshot may use the reserve. */
+void install_room_set_needed(const struct partition *partition, bool is_needed);
 /* Whether a chunk of the admitted snapshot still fits. */
 bool install_room_fits(const struct partition *partition, uint64_t chunk_bytes);
 /* Returns the size of the snapshot that the partition is refusing, or 0. */

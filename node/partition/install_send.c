@@ -79,6 +79,14 @@ static void hold_log(struct partition *partition)
                   index == SEGMENTS_HOLD_NOTHING || index == 0 ? index : index - 1);
 }
 
+static void log_sending(const struct install_sender *sender)
+{
+    const struct partition *partition = sender->partition;
+    log_text(partition->node->log, LOG_INFO, "sending a snapshot to a replica",
+             "partition %u: to %016llx, as of entry %llu", partition->number, (unsigned long long)sender->to,
+             (unsigned long long)sender->head.metadata.applied_index);
+}
+
 /* Whether the replica has yet to switch to the snapshot. The engine asks for another one all that time. */
 static bool is_installing(const struct install_sender *sender)
 {
@@ -102,7 +110,7 @@ static enum err read_head(struct install_sender *sender)
     buf_add_bytes(&sender->configuration, configuration);
     head->configuration = buf_bytes(&sender->configuration);
     head->term = sender->term;
-    head->bytes = state_size(partition->node->state, partition->number).live;
+    head->bytes = state_copy_size(partition->node->state, partition->number).live;
     return head->metadata.applied_index >= sender->at_least ? OK : ERR_CONFLICT;
 }
 
@@ -229,6 +237,9 @@ static void begin(struct partition *partition, uint64_t to, uint64_t term, uint6
     if (err == OK) {
         sender->holds_after = sender->head.metadata.applied_index;
         hold_log(partition);
+        if (term == INSTALL_REPAIR_TERM) {
+            log_sending(sender);
+        }
         err = pump(sender);
     }
     if (err != OK) {
@@ -300,10 +311,8 @@ void install_staged(struct partition *partition, uint64_t from, const struct ins
         return;
     }
     sender->heard_ms = clock_boot_ms(partition->node->clock);
-    if (sender->acked == 0) {
-        log_text(partition->node->log, LOG_INFO, "sending a snapshot to a replica",
-                 "partition %u: to %016llx, as of entry %llu", partition->number, (unsigned long long)sender->to,
-                 (unsigned long long)sender->head.metadata.applied_index);
+    if (sender->acked == 0 && sender->term != INSTALL_REPAIR_TERM) { /* the receiver has room */
+        log_sending(sender);
     }
     sender->acked = next;
     if (sender->read_all && sender->acked == sender->made) {

@@ -18,8 +18,7 @@ static void synced(struct worker *base, struct worker_message *message)
 {
     struct turn_log *batch = container_of(message, struct turn_log, message);
     struct node_worker *worker = node_worker_of(base);
-    if (batch->err != OK) {
-        atomic_store(&worker->node->log_failed, true);
+    if (batch->err != OK && !atomic_exchange(&worker->node->log_failed, true)) {
         log_text(worker->node->log, LOG_ERROR, "the log cannot be written: read-only", "%s", err_code(batch->err));
     }
     for (size_t i = 0; i < batch->marks_len && batch->err == OK; i++) {

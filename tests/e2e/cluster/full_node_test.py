@@ -119,6 +119,21 @@ def test_a_snapshot_that_does_not_fit_beside_the_old_rows_replaces_them():
         assert 11 < used_mib(node) < 14
 
 
+def test_a_voter_without_room_is_not_live_but_uses_its_reserve_for_a_quorum():
+    with cluster_of(3, "--disk-reserve-mib", "64") as (cluster, user):
+        first, second, node = cluster.nodes
+        topic = leave_behind(cluster, user, node)
+        leave_free(node, 68)
+        node.launch()
+        until(cluster, "its peers know", lambda: "partition 1 does not fit" in advice(first), 9)
+        time.sleep(11)  # two more offers
+        assert first.metric("belfry_failures_tolerated") == 0
+        assert "no live majority" in belfry("remove", second.identity(), "--yes", "--data", first.data).stderr
+        second.kill()
+        until(cluster, "a deletion works", lambda: user.delete(topic.path).status in (204, 404), 2)
+        assert not log_lines(node, DISCARDED)
+
+
 def test_a_deletion_heals_a_full_node_but_not_while_its_vote_is_needed():
     with cluster_of(log_keep_mib=100) as (cluster, user):  # replaying the peers' log would fill the disk again
         first, second, small = cluster.nodes
@@ -223,14 +238,14 @@ def test_a_kill_during_the_rebuild(gone):
 
 
 @pytest.mark.soak
-def test_a_peer_that_dies_during_the_shutdown_cancels_the_rebuild():
+@pytest.mark.parametrize("dying", [0, 1])
+def test_a_peer_that_dies_during_the_shutdown_cancels_the_rebuild(dying):
     with cluster_of() as (cluster, user):
-        first, second, small = cluster.nodes
+        small = cluster.nodes[2]
         identity = small.identity()
         assert user.delete(overfill(cluster, user, small).path).status == 204
         wait_restarting(small)
-        first.kill()
-        second.kill()
+        cluster.kill(dying)
         until(cluster, "the node gives up", lambda: log_lines(small, "recovery from peers is postponed"))
         assert small.identity() == identity
         set_room(small, 100)

@@ -1,5 +1,5 @@
 /* Exchanges reports of disk shortages, and the leaders' verdicts on them. */
-#include "node/data/shortage_reports.h"
+#include "node/membership/shortage_reports.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,10 +18,11 @@ enum { PEER_SHORTAGE = MODULE_MESSAGE_FIRST + 56, PEER_VERDICT, FRESH_MS = 3 * S
 struct shortage_body {
     struct fieldset set;
     struct bytes text;
-    bool plans_restart;
+    bool plans_restart, is_blocked;
 };
 static const struct field shortage_fields[] = {FIELD_BLOB(1, shortage_body, text, SHORTAGE_TEXT_BYTES - 1),
-                                               FIELD_BOOL(2, shortage_body, plans_restart, 0), FIELDS_END};
+                                               FIELD_BOOL(2, shortage_body, plans_restart, 0),
+                                               FIELD_BOOL(3, shortage_body, is_blocked, 0), FIELDS_END};
 
 struct verdict_body {
     struct fieldset set;
@@ -36,7 +37,7 @@ static const struct field verdict_fields[] = {
 struct heard_shortage {
     uint64_t replica;
     int64_t expires_ms;
-    bool plans_restart;
+    bool plans_restart, is_blocked;
     char text[SHORTAGE_TEXT_BYTES];
 };
 
@@ -84,7 +85,8 @@ static struct heard_shortage *find_slot(struct shortage_reports *reports, uint64
 
 static void keep_report(const struct node *node, uint64_t replica, const struct shortage_body *report)
 {
-    struct heard_shortage heard = {.replica = replica, .plans_restart = report->plans_restart};
+    struct heard_shortage heard = {
+        .replica = replica, .plans_restart = report->plans_restart, .is_blocked = report->is_blocked};
     if (report->text.len > 0) {
         memcpy(heard.text, report->text.ptr, report->text.len);
         heard.expires_ms = clock_boot_ms(node->clock) + FRESH_MS;
@@ -102,9 +104,9 @@ static void on_report(struct node_worker *worker, const struct link_hello *from,
     }
 }
 
-void shortage_reports_send(struct node_worker *worker, const char *text, bool plans_restart)
+void shortage_reports_send(struct node_worker *worker, const char *text, bool plans_restart, bool is_blocked)
 {
-    struct shortage_body report = {.text = bytes_str(text), .plans_restart = plans_restart};
+    struct shortage_body report = {.text = bytes_str(text), .plans_restart = plans_restart, .is_blocked = is_blocked};
     struct buf body = {0};
     CHECK(report.text.len < SHORTAGE_TEXT_BYTES);
     keep_report(worker->node, worker->node->replica, &report);
@@ -121,6 +123,15 @@ bool shortage_reports_find(const struct node *node, uint64_t replica, char out[S
     memcpy(out, slot->text, SHORTAGE_TEXT_BYTES);
     unlock(reports);
     return is_found;
+}
+
+bool shortage_reports_is_blocked(const struct node *node, uint64_t replica)
+{
+    struct shortage_reports *reports = lock(node);
+    const struct heard_shortage *slot = find_slot(reports, replica);
+    bool is_blocked = slot->replica == replica && slot->is_blocked && clock_boot_ms(node->clock) < slot->expires_ms;
+    unlock(reports);
+    return is_blocked;
 }
 
 bool shortage_reports_advise(struct node *node, struct buf *out)
@@ -210,7 +221,7 @@ static void send_verdict(struct node_worker *worker, unsigned partition, uint64_
     struct node *node = worker->node;
     struct verdict_body verdict = {
         .partition = partition,
-        .bytes = layout_wants(node, partition, replica) ? (int64_t)state_size(node->state, partition).live : 0,
+        .bytes = layout_wants(node, partition, replica) ? (int64_t)state_copy_size(node->state, partition).live : 0,
         .can_spare = can_spare(&node->partitions[partition], replica, commit)};
     if (replica == node->replica) {
         keep_verdict(node, &verdict);

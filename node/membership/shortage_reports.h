@@ -16,10 +16,12 @@ struct shortage_verdicts {
 };
 
 /* An empty text withdraws the report. */
-void shortage_reports_send(struct node_worker *worker, const char *text, bool plans_restart);
+void shortage_reports_send(struct node_worker *worker, const char *text, bool plans_restart, bool is_blocked);
 struct shortage_verdicts shortage_reports_verdicts(struct node *node);
 /* Returns false unless that node, which may be this one, reports a shortage. Any thread. */
 bool shortage_reports_find(const struct node *node, uint64_t replica, char out[SHORTAGE_TEXT_BYTES]);
+/* Whether that node reports that one of its replicas cannot follow the leader. Any thread. */
+bool shortage_reports_is_blocked(const struct node *node, uint64_t replica);
 /* Appends the report of one member, with its address. Returns false if there is none. Any thread. */
 bool shortage_reports_advise(struct node *node, struct buf *out);
 
