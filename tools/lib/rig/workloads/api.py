@@ -3,6 +3,7 @@ import contextlib
 import errno
 import http.client
 import itertools
+import math
 import random
 import select
 import threading
@@ -130,6 +131,7 @@ class Api:
         self._in_flight: dict[Address, list[float]] = defaultdict(list)  # start times, oldest first
         self._failed_at: dict[Address, float] = {}
         self._avoided: Address | None = None
+        self.tokens_expired_at = -math.inf  # users who signed in before this time do so again
 
     def close(self) -> None:
         for clients in self._idle.values():
@@ -179,6 +181,8 @@ class Api:
         address = at or self.choose()
         if address is None:
             return Result(("", 0), time.monotonic(), time.monotonic(), Outcome.REFUSED)
+        if user and user.signed_in_at < self.tokens_expired_at:
+            user.token = None
         token = user.token if user else None
         if user and (token is None or time.monotonic() - user.signed_in_at > TOKEN_S):
             user.signed_in_at = time.monotonic()  # other threads go on with the old token

@@ -10,6 +10,7 @@ from rig.simulation.lab import execute
 from harness import WaitTimeout, wait
 
 RESEAL_S = 60
+NEW_KEY_S = 10  # until a new signing key takes over
 
 
 def restart_all(episode: Episode) -> Procedure:
@@ -39,6 +40,8 @@ def await_reencryption(episode: Episode) -> None:
         command = [episode.lab.binary, "rotation", "--data", asked.data]
         wait("belfry rotation succeeds", lambda: asked.execute(command)[0] == 0, RESEAL_S, 2,
              lambda: asked.execute(command)[1])
+    time.sleep(NEW_KEY_S)
+    episode.stage.traffic.api.tokens_expired_at = time.monotonic()  # in place of waiting until they expire
     episode.stage.traffic.resume()
 
 
