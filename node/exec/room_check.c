@@ -53,8 +53,7 @@ static void serve(struct call *call, void *raw)
         input.copies = check->copies;
     } else {
         int index = layout_find(&layout, replica_of(*check->removed));
-        if (!layout.has_sharded || index < 0 || input.nodes[index].is_leaving ||
-            !is_alive(call->worker, input.nodes[index].replica)) {
+        if (index < 0 || input.nodes[index].is_leaving || !is_alive(call->worker, input.nodes[index].replica)) {
             return;
         }
         input.nodes[index].is_leaving = true;

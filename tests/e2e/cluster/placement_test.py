@@ -95,9 +95,9 @@ def lacking(view):
 
 
 @contextlib.contextmanager
-def small_disks(cluster, mib):
+def small_disks(nodes, mib):
     with contextlib.ExitStack() as stack:
-        for node in cluster.nodes:
+        for node in nodes:
             os.makedirs(node.data, exist_ok=True)
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mib}m,mode=700", "tmpfs", node.data], check=True)
             stack.callback(subprocess.run, ["umount", "--lazy", node.data], check=True)
@@ -134,10 +134,24 @@ def test_copies_that_fit_nowhere_wait_for_a_new_node():
         lose_a_node_and_replace_it(cluster)
 
 
+@pytest.mark.needs("root")
+def test_small_disks_keep_a_node_whose_successor_has_no_room():
+    flags = "--log-keep-mib", "0", "--durable-interval-ms", "200", "--disk-reserve-mib", "12"
+    with Placed(4, 1, *flags) as cluster, small_disks(cluster.nodes[3:], 40):
+        cluster.begin(3)
+        cluster.fill(cluster.topics, 24)
+        cluster.launch(3)
+        cluster.until("its copy waits", lambda view: lacking(view) and "lacks disk space" in view["advice"])
+        refused = belfry("remove", cluster.nodes[1].peer_listen, "--yes", "--data", cluster.nodes[0].data)
+        assert refused.returncode == 1 and "no room for" in refused.stderr, refused
+        operate(cluster.nodes[0], "remove", cluster.nodes[3].peer_listen, "--yes")
+        cluster.until("three remain", lambda view: is_whole(view) and len(view["nodes"]) == 3)
+
+
 @pytest.mark.soak
 @pytest.mark.needs("root")
 def test_small_disks_survive_a_lost_node():
-    with Placed(7, 6, "--move-after-s", "10") as cluster, small_disks(cluster, 260):
+    with Placed(7, 6, "--move-after-s", "10") as cluster, small_disks(cluster.nodes, 260):
         cluster.begin()
         cluster.fill(cluster.topics, 40)
         lose_a_node_and_replace_it(cluster)
@@ -169,7 +183,7 @@ def test_a_full_set_gives_partitions_to_an_empty_one():
 @pytest.mark.soak
 @pytest.mark.needs("root")
 def test_small_disks_share_the_bytes_of_one_set():
-    with Placed(6, 8) as cluster, small_disks(cluster, 260):
+    with Placed(6, 8) as cluster, small_disks(cluster.nodes, 260):
         cluster.begin()
         large = cluster.in_set(1)
         for partition in large * 75:
@@ -223,6 +237,7 @@ def test_steady_load_of_one_leader_is_spread_over_three_nodes():
 
 
 @pytest.mark.soak
+@pytest.mark.timeout(0 if "MINUTE_S" in os.environ else None)
 def test_even_or_alternating_load_moves_nothing():
     """With MINUTE_S=60 each load lasts an hour, at the default --rebalance-after-s."""
     minute_s = int(os.environ.get("MINUTE_S", 1))
