@@ -210,14 +210,6 @@ static enum err open_damaged(struct node *node, struct recovery *recovery)
     return open_state(node, true);
 }
 
-/* Direct writes need whole pages. */
-static uint64_t segment_bytes(const struct config *config)
-{
-    enum { PAGE_KIB = 4 };
-    int64_t pages = (config->log_segment_kib + PAGE_KIB - 1) / PAGE_KIB;
-    return pages > 0 ? (uint64_t)(pages * PAGE_KIB) << 10 : (uint64_t)config->log_segment_mib << 20;
-}
-
 static enum err open_whole(struct node *node, struct recovery *recovery, char *why, size_t why_cap)
 {
     struct disk *disk = disk_posix();
@@ -227,7 +219,7 @@ static enum err open_whole(struct node *node, struct recovery *recovery, char *w
     struct segments_options options = {disk,
                                        log_dir,
                                        node->partitions_len,
-                                       segment_bytes(&node->config),
+                                       config_segment_bytes(&node->config),
                                        .keep_bytes = (uint64_t)node->config.log_keep_mib << 20,
                                        .reserve_bytes = (uint64_t)node->config.disk_reserve_mib << 20};
     space_release(node->config.data);

@@ -67,7 +67,7 @@ static bool is_replicating(struct node *node, uint64_t replica)
         return false;
     }
     uint64_t full_below =
-        ((uint64_t)(node->config.disk_reserve_mib + node->config.log_segment_mib) << 20) + LIMIT_DISK_SPARE_BYTES;
+        ((uint64_t)node->config.disk_reserve_mib << 20) + config_segment_bytes(&node->config) + LIMIT_DISK_SPARE_BYTES;
     return status.ready || (!status.draining && status.free_bytes < full_below && status.lag <= LIMIT_INFLIGHT_ENTRIES);
 }
 

@@ -98,4 +98,12 @@ void config_print(const struct config *config, struct buf *out);
 /* A file for --config that explains every setting and changes none. */
 void config_example(struct buf *out);
 
+/* The size of new log segments. Direct writes need whole pages. */
+static inline uint64_t config_segment_bytes(const struct config *config)
+{
+    enum { PAGE_KIB = 4 };
+    int64_t pages = (config->log_segment_kib + PAGE_KIB - 1) / PAGE_KIB;
+    return pages > 0 ? (uint64_t)(pages * PAGE_KIB) << 10 : (uint64_t)config->log_segment_mib << 20;
+}
+
 #endif

@@ -112,7 +112,7 @@ static void describe(const struct node *node, const struct symptoms *found, stru
 /* The space for rows, if the node deleted its state and its log. */
 static uint64_t capacity_bytes(const struct node *node)
 {
-    uint64_t segment = (uint64_t)node->config.log_segment_mib << 20;
+    uint64_t segment = config_segment_bytes(&node->config);
     uint64_t overhead =
         ((uint64_t)node->config.disk_reserve_mib << 20) + LIMIT_DISK_SPARE_BYTES + LOG_SEGMENTS * segment;
     uint64_t bytes = disk_folder_bytes(node->config.data, "state") + disk_folder_bytes(node->config.data, "log") +

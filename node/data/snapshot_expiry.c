@@ -85,7 +85,7 @@ static void update_ages(struct node *node, int64_t now_ms)
 static bool endangers_writes(const struct node *node, uint64_t retained_bytes)
 {
     uint64_t margin = MIN(retained_bytes / MARGIN_SHARE, (uint64_t)MARGIN_BYTES_MAX) + LIMIT_DISK_SPARE_BYTES +
-                      ((uint64_t)node->config.log_segment_mib << 20);
+                      config_segment_bytes(&node->config);
     return retained_bytes >= RETAINED_BYTES_MIN && disk_reserve_row_room(node, false) < margin;
 }
 

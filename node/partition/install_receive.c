@@ -238,16 +238,11 @@ static void switched(struct stage_job *job)
     start_point(receiver);
 }
 
-static bool is_repair_wanted(const struct partition *partition, const struct install_head *head)
-{
-    return halt_accepts_snapshot(partition, head->metadata.applied_index);
-}
-
 /* Waits until the snapshot's entry is committed in this replica's own log. */
 static void try_repair(struct install_receiver *receiver)
 {
     struct partition *partition = receiver->partition;
-    bool is_wanted = is_repair_wanted(partition, &receiver->head);
+    bool is_wanted = halt_accepts_snapshot(partition, receiver->head.metadata.applied_index);
     if (is_wanted && raft_group_can_jump(partition->group, receiver->head.metadata.applied_index)) {
         partition->halt.is_repairing = true;
         receiver->phase = PHASE_SWITCHES;
@@ -377,7 +372,7 @@ static bool is_needless_repair(const struct partition *partition, const struct i
 {
     struct install_head head;
     return install_head_unpack(chunk->head, &head) == OK && is_repair(&head) &&
-           (partition->receiver != NULL || !is_repair_wanted(partition, &head));
+           (partition->receiver != NULL || !halt_accepts_snapshot(partition, head.metadata.applied_index));
 }
 
 void install_take_rows(struct partition *partition, uint64_t from, const struct install_chunk *chunk)
