@@ -13,7 +13,6 @@ BALLAST_MIB = 24
 PIECE_BYTES = 96 << 10
 AMPLE_MIB = 3 * BALLAST_MIB  # free space that takes all data beside an outdated copy
 FREE_MIB = (5, 5, 8, 16, AMPLE_MIB)  # above the reserve
-MARGIN = 0.4  # free space for each used byte, with which a node must be able to copy its data again
 
 
 def ballast(stage: Stage) -> None:
@@ -34,7 +33,6 @@ def shrink(episode: Episode) -> None:
     for member, mib in free_mib.items():
         used = world.used_bytes(member.number)
         member.disk.resize(used + (RESERVE_MIB + mib) * MIB)
-        episode.has_tight_disks |= mib * MIB < MARGIN * used
     episode.log("MiB above the reserve: " + ", ".join(f"{member.name} {mib}" for member, mib in free_mib.items()))
     time.sleep(1)  # the nodes measure their disks
 
@@ -55,6 +53,6 @@ def enlarge(episode: Episode) -> None:
 
 
 def surely_fit(episode: Episode) -> bool:
-    """The data fits if it can stay where it was with a margin, or if any node could hold all of it."""
-    can_stay = not (episode.has_new_membership or episode.impaired() or episode.has_tight_disks)
+    """The data fits if it can stay where it was, or if any node could hold all of it."""
+    can_stay = not (episode.has_new_membership or episode.impaired())
     return can_stay or all(map(is_ample, simulated(episode.lab.members)))

@@ -40,7 +40,6 @@ class Episode(Injector):
         self.postponed: list[Procedure] = []
         self.unconfirmed: list[Machine] = []  # their removal has had no definite response yet
         self.has_new_membership = False
-        self.has_tight_disks = False  # some node may lack the room to copy its own data again
         self.is_rotating = False
 
     def report(self, figure: str, text: str) -> None:

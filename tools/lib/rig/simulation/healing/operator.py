@@ -163,5 +163,6 @@ def repair(episode: Episode) -> None:
             repair_dead(episode, machine)
     while len(episode.sound()) < NODES_MIN:
         add_node(episode)
-    if not disks.surely_fit(episode):
+    has_spares = any(node.get("placement") == "spare" for node in view(episode.sound()[0]).get("nodes", []))
+    if has_spares or not disks.surely_fit(episode):  # a small spare may have joined a set, which then borrows a node
         disks.enlarge(episode)
