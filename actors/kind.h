@@ -14,6 +14,7 @@
  * release says in `since` which command version was the first to have it (versions.h). */
 #ifndef BELFRY_ACTORS_KIND_H
 #define BELFRY_ACTORS_KIND_H
+#include "actors/op_scope.h"
 #include "actors/procedure.h"
 
 enum op_type { OP_COMMAND, OP_QUERY, OP_PROCEDURE, OP_STREAM };
@@ -61,6 +62,7 @@ struct op {
     const struct field *out; /* of the answer; a command says so too, or its body is not shown */
     const char *media;       /* of an answer that is no JSON */
     uint16_t also;           /* another status that comes with the same answer; 0: none */
+    enum op_scope scope;     /* required with a path */
     size_t state_size;       /* procedure */
     /* Which actor: for commands from procedures the procedure says so itself. A query reads its partition, or all of
      * them if that is PROCEDURE_ALL_PARTITIONS. */

@@ -50,14 +50,15 @@ static const struct step typing_steps[] = {{"read", typing_read, false}, {"tell"
 static const struct table tables[] = {{0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
-static const struct op ops[] = {
-    {1, OP_STREAM, 0, ROLE_USER, 200, "stream_presence", METHOD_GET, "/v1/presence",
-     "Stream presence and typing indicators of friends or community members", IN(presence_in_fields, presence_in),
-     .address = presence_address, .watches = presence_watches, .stream = presence_stream,
-     .every_ms = LIMIT_PRESENCE_LOOK_MS},
-    {2, OP_PROCEDURE, OP_WHEN_FULL, ROLE_USER, 204, "type_in_channel", METHOD_POST, "/v1/channels/{id}/typing",
-     "Send a typing indicator", IN(typing_in_fields, typing_in), .steps = typing_steps},
-    {0}};
+static const struct op ops[] = {{1, OP_STREAM, 0, ROLE_USER, 200, "stream_presence", METHOD_GET, "/v1/presence",
+                                 "Stream presence and typing indicators of friends or community members",
+                                 IN(presence_in_fields, presence_in), .address = presence_address,
+                                 .watches = presence_watches, .stream = presence_stream,
+                                 .every_ms = LIMIT_PRESENCE_LOOK_MS, .scope = NEEDS_CHANNELS_READ},
+                                {2, OP_PROCEDURE, OP_WHEN_FULL, ROLE_USER, 204, "type_in_channel", METHOD_POST,
+                                 "/v1/channels/{id}/typing", "Send a typing indicator", IN(typing_in_fields, typing_in),
+                                 .steps = typing_steps, .scope = NEEDS_THIS_CHANNEL_WRITE},
+                                {0}};
 
 const struct kind presence_kind = {
     .id = KIND_PRESENCE, .name = "presence", .tables = tables, .ops = ops, .repeatable = true};

@@ -41,7 +41,7 @@ extern const struct step system_hold_steps[], system_finish_steps[]; /* state: s
     {                                                                                                    \
         .tag = (tag_), .type = OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN, .success = 204,  \
         .name = (name_), .method = (method_), .path = "/v1/cluster/upgrade/hold", .summary = (summary_), \
-        .state_size = sizeof(struct system_members), .steps = (steps_)                                   \
+        .state_size = sizeof(struct system_members), .steps = (steps_), .scope = NEEDS_SESSION           \
     }
 #define SYSTEM_MEMBERS_OPS                                                                                            \
     SYSTEM_MEMBERS_COMMAND(SYSTEM_MEMBERS, "members", system_members_reduce),                                         \

@@ -375,7 +375,7 @@ static const struct op ops[] = {
     {SYSTEM_REMOVE_NODE, OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN, .success = 204, .name = "remove_node",
      .method = METHOD_DELETE, .path = "/v1/cluster/nodes/{id}", .summary = "Remove a node from the cluster permanently",
      .in = node_in_fields, .in_size = sizeof(struct node_in), .state_size = sizeof(struct removal),
-     .steps = remove_node_steps},
+     .steps = remove_node_steps, .scope = NEEDS_SESSION},
     {SYSTEM_RUN, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "run", .in = run_fields, .in_size = sizeof(struct run_in),
      .reduce = system_run_reduce},
     {SYSTEM_SKIP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "skip", .in = skipped_entry_fields,
@@ -390,12 +390,12 @@ static const struct op ops[] = {
      .in_size = sizeof(struct system_place), .reduce = system_place_reduce, .since = SYSTEM_LAYOUT_SINCE},
     {SYSTEM_GET_COPIES, OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN, .success = 200, .name = "get_copies",
      .method = METHOD_GET, .path = "/v1/cluster/copies", .summary = "Get how many nodes hold each partition",
-     .out = system_copies_fields, .steps = system_get_copies_steps},
+     .out = system_copies_fields, .steps = system_get_copies_steps, .scope = NEEDS_SESSION},
     {SYSTEM_PUT_COPIES, OP_PROCEDURE, .flags = OP_WHEN_FULL, .role = ROLE_ADMIN, .success = 200, .name = "set_copies",
      .method = METHOD_PUT, .path = "/v1/cluster/copies",
      .summary = "Set how many nodes hold each partition, from six nodes on", .in = system_copies_fields,
      .in_size = sizeof(struct system_copies), .out = system_copies_fields, .state_size = sizeof(struct system_place),
-     .steps = system_put_copies_steps, .since = SYSTEM_LAYOUT_SINCE},
+     .steps = system_put_copies_steps, .since = SYSTEM_LAYOUT_SINCE, .scope = NEEDS_SESSION},
     {0}};
 
 static const struct sealed_field sealed[] = {{SEALED_FIELD("api_keys", TABLE_API_KEY, api_key, signing_secret)}, {0}};

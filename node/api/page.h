@@ -2,6 +2,7 @@
 #ifndef BELFRY_PAGE_H
 #define BELFRY_PAGE_H
 
+#include "actors/op_scope.h"
 #include "node/codec/field.h"
 #include "node/core/node.h"
 #include "node/http/http.h"
@@ -54,6 +55,7 @@ struct page_route {
      * and then answered with what there is. NULL: it always has. */
     bool (*ready)(struct node_worker *worker, bool first);
     bool operators; /* with --admin-listen the page is only there, as are all of ROLE_ADMIN */
+    enum op_scope scope;
 };
 
 /* Sets the body: this struct as JSON. */

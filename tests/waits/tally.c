@@ -155,12 +155,13 @@ static enum err forget(struct command_context *ctx, struct id account, unsigned 
 static const struct table tables[] = {{TABLE_TALLY, "tallies", true}, {TABLE_TALLY_DATA, "tally_data", false}, {0}};
 #define IN \
     .in = in_fields, .in_size = sizeof(struct tally_in), .out = out_fields, .state_size = sizeof(struct tally_state)
-static const struct op ops[] = {
-    {DO_ADD, OP_COMMAND, .name = "do_add", .in = coalesced_fields, .in_size = sizeof(struct coalesced),
-     .reduce = do_add},
-    {ADD, OP_PROCEDURE, 0, ROLE_USER, 200, "add", METHOD_POST, "/v1/tally/{id}", "Add", IN, .steps = add_steps},
-    {WAIT, OP_PROCEDURE, 0, ROLE_USER, 200, "wait", METHOD_GET, "/v1/tally/{id}", "Wait", IN, .steps = wait_steps},
-    {0}};
+static const struct op ops[] = {{DO_ADD, OP_COMMAND, .name = "do_add", .in = coalesced_fields,
+                                 .in_size = sizeof(struct coalesced), .reduce = do_add},
+                                {ADD, OP_PROCEDURE, 0, ROLE_USER, 200, "add", METHOD_POST, "/v1/tally/{id}", "Add", IN,
+                                 .steps = add_steps, .scope = NEEDS_UNSCOPED},
+                                {WAIT, OP_PROCEDURE, 0, ROLE_USER, 200, "wait", METHOD_GET, "/v1/tally/{id}", "Wait",
+                                 IN, .steps = wait_steps, .scope = NEEDS_UNSCOPED},
+                                {0}};
 
 const struct kind tally_kind = {.id = KIND_TALLY,
                                 .name = "tally",
