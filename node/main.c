@@ -9,6 +9,8 @@
 
 #include "actors/kind_check.h"
 #include "actors/versions.h"
+#include "node/admin/pages.h"
+#include "node/api/route_scopes.h"
 #include "node/cli/command_main.h"
 #include "node/commands.h"
 #include "node/core/config.h"
@@ -306,6 +308,7 @@ int main(int argc, char **argv)
 {
     struct buf faults = {0};
     kinds_check(kinds, &faults);
+    route_scopes_check(kinds, facades, page_routes, &faults);
     if (faults.len > 0) {
         print_refused(&faults);
         return 1;

@@ -28,10 +28,14 @@ struct facade_route {
 #define FACADE_PROCEDURE(method_, path_, role_, name_, steps_, state_, variant_)                            \
     FACADE_ROUTE(method_, path_, name_, variant_, .type = OP_PROCEDURE, .role = (role_), .steps = (steps_), \
                  .state_size = (state_))
+/* A procedure that needs no token. */
+#define FACADE_OPEN(method_, path_, scope_, name_, steps_, state_, variant_)                                  \
+    FACADE_ROUTE(method_, path_, name_, variant_, .type = OP_PROCEDURE, .scope = (scope_), .steps = (steps_), \
+                 .state_size = (state_))
 /* Signing up and in: what is sent is secret. */
 #define FACADE_ENTRY(path_, name_, steps_, state_)                                                   \
     FACADE_ROUTE(METHOD_POST, path_, name_, 0, .type = OP_PROCEDURE, .flags = OP_SECRET | OP_HASHES, \
-                 .steps = (steps_), .state_size = sizeof(state_))
+                 .steps = (steps_), .state_size = sizeof(state_), .scope = OPEN_WITH_SECRET)
 /* Of all partitions, for who is signed in. */
 #define FACADE_LIST(path_, name_, query_, variant_)                                                                   \
     FACADE_ROUTE(METHOD_GET, path_, name_, variant_, .type = OP_QUERY, .flags = OP_ALL_PARTITIONS, .role = ROLE_USER, \

@@ -90,7 +90,7 @@ static enum err cancel_send(struct procedure *p)
     }
     FIELD_SET(cancel_ask_fields, &st->ask, struct cancel_ask, message, (int64_t)id);
     if (in->force) {
-        if (!caller_has_topic_scope(procedure_rows(p, 0), &p->caller, in->topic, SCOPE_BOTH)) {
+        if (!caller_has_scope(procedure_rows(p, 0), &p->caller, in->topic, NEEDS_THIS_TOPIC_BOTH)) {
             return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
                                "The API key lacks a scope: force needs topics:read and topics:write");
         }

@@ -1,4 +1,4 @@
-/* Parses scopes, and says which of them each route needs. */
+/* Parses scopes, and compares them with what a route declares. */
 #include "actors/system/api_key_scopes.h"
 
 #include "actors/system/api_keys.h"
@@ -56,109 +56,34 @@ enum err scopes_unpack(struct bytes packed, struct scopes *out)
 
 /* ---- routes ---- */
 
-/* Whether the path is this one, or lies below it. */
-static bool is_under(const char *path, const char *start)
-{
-    size_t len = strlen(start);
-    return strncmp(path, start, len) == 0 && (path[len] == 0 || path[len] == '/');
-}
-
-static bool is_under_any(const char *path, const char *const *starts)
-{
-    while (*starts != NULL && !is_under(path, *starts)) {
-        starts++;
-    }
-    return *starts != NULL;
-}
-
-static bool ends_with_any(const char *path, const char *const *ends)
-{
-    for (size_t len = strlen(path); *ends != NULL; ends++) {
-        if (len >= strlen(*ends) && strcmp(path + len - strlen(*ends), *ends) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A change that is not plain sending needs both: its response shows data, or it can open a way to the data. So does a
- * GET that shows a secret address. */
-static uint8_t access_of(enum method method, const char *path)
-{
-    static const char *const secrets[] = {"/webhook", "/webhooks", "/invitations", "/feed", NULL};
-    static const char *const consuming[] = {"/receive", "/ack",  "/nack",   "/release", "/fail",
-                                            "/extend",  "/read", "/unread", "/link",    NULL};
-    static const char *const sending[] = {"/messages", "/messages/raw", "/typing", "/v1/reminders", "/v1/files", NULL};
-    if (method == METHOD_GET) {
-        return ends_with_any(path, secrets) ? SCOPE_BOTH : SCOPE_READ;
-    }
-    if (ends_with_any(path, consuming)) {
-        return SCOPE_READ;
-    }
-    bool is_part = method == METHOD_PUT && strcmp(path, "/v1/files/{id}") == 0;
-    bool is_cancel = method == METHOD_DELETE && strcmp(path, "/v1/topics/{topic}/messages/{id}") == 0;
-    return is_part || is_cancel || (method == METHOD_POST && ends_with_any(path, sending)) ? SCOPE_WRITE : SCOPE_BOTH;
-}
-
-static uint8_t accounts_access_of(enum method method, const char *path)
-{
-    static const struct {
-        const char *path;
-        enum method method;
-        uint8_t access;
-    } routes[] = {{"/v1/accounts/{id}", METHOD_GET, SCOPE_READ},
-                  {"/v1/users", METHOD_GET, SCOPE_READ},
-                  {"/v1/users", METHOD_POST, SCOPE_WRITE},
-                  {"/v1/users/{username}", METHOD_PATCH, SCOPE_BOTH}};
-    for (size_t i = 0; i < ARRAY_LEN(routes); i++) {
-        if (routes[i].method == method && strcmp(routes[i].path, path) == 0) {
-            return routes[i].access;
-        }
-    }
-    return 0;
-}
-
-struct scope_need scope_need_of(enum method method, const char *path)
-{
-    static const char *const credentials[] = {"/v1/auth",
-                                              "/v1/api-keys",
-                                              "/v1/push",
-                                              "/v1/users/me/app-passwords",
-                                              "/v1/users/me/email",
-                                              "/v1/users/me/export",
-                                              "/v1/users/me/identities",
-                                              "/v1/users/me/password",
-                                              "/v1/users/me/second-factor",
-                                              "/v1/users/me/username",
-                                              NULL};
-    static const char *const chat[] = {
-        "/v1/channels", "/v1/direct", "/v1/files",  "/v1/inbox", "/v1/invitations", "/v1/pictures", "/v1/presence",
-        "/v1/search",   "/v1/spaces", "/v1/unread", NULL};
-    static const char *const statistics[] = {"/v1/topics", "/{topic}", "/groups", "/{group}", "/consumers", NULL};
-    struct scope_need need = {.access[SCOPE_ACCOUNTS] = accounts_access_of(method, path)};
-    if (scope_need_is_administrative(&need)) {
-        return need;
-    }
-    bool is_me = strcmp(path, "/v1/users/me") == 0;
-    if (is_under_any(path, credentials) || (is_me && method == METHOD_DELETE)) {
-        need.is_for_sessions = true;
-    } else if (is_under(path, "/v1/topics")) {
-        need.access[SCOPE_TOPICS] = access_of(method, path);
-        need.has_name = is_under(path, "/v1/topics/{topic}");
-        need.is_observable = method == METHOD_GET && ends_with_any(path, statistics);
-    } else if (is_under_any(path, chat) || (is_me && method == METHOD_GET)) {
-        need.access[SCOPE_CHANNELS] = access_of(method, path);
-        need.has_name = is_under(path, "/v1/channels/{id}");
-    } else if (is_under(path, "/v1/reminders")) {
-        need.access[SCOPE_REMINDERS] = access_of(method, path);
-    } else if (strcmp(path, "/v1/events") == 0) {
-        need.access[SCOPE_CHANNELS] = need.access[SCOPE_REMINDERS] = SCOPE_READ;
-        need.is_filtered = true;
-    } else {
-        need.is_unscoped = true;
-    }
-    return need;
-}
+const struct scope_need scope_needs[OP_SCOPES] = {
+    [OP_SCOPE_UNDECLARED] = {.is_for_sessions = true},
+    [OPEN_UNLESS_PRIVATE] = {.is_unscoped = true},
+    [OPEN_STATISTICS] = {.access[SCOPE_TOPICS] = SCOPE_READ, .alternatives = SCOPE_OBSERVE},
+    [NEEDS_SESSION] = {.is_for_sessions = true},
+    [NEEDS_UNSCOPED] = {.is_unscoped = true},
+    [NEEDS_EVENTS] = {.access = {[SCOPE_CHANNELS] = SCOPE_READ, [SCOPE_REMINDERS] = SCOPE_READ}, .is_filtered = true},
+    [NEEDS_TOPICS_OBSERVE] = {.access[SCOPE_TOPICS] = SCOPE_READ, .alternatives = SCOPE_OBSERVE},
+    [NEEDS_CHANNELS_READ] = {.access[SCOPE_CHANNELS] = SCOPE_READ},
+    [NEEDS_CHANNELS_WRITE] = {.access[SCOPE_CHANNELS] = SCOPE_WRITE},
+    [NEEDS_CHANNELS_BOTH] = {.access[SCOPE_CHANNELS] = SCOPE_BOTH},
+    [NEEDS_REMINDERS_READ] = {.access[SCOPE_REMINDERS] = SCOPE_READ},
+    [NEEDS_REMINDERS_WRITE] = {.access[SCOPE_REMINDERS] = SCOPE_WRITE},
+    [NEEDS_REMINDERS_BOTH] = {.access[SCOPE_REMINDERS] = SCOPE_BOTH},
+    [NEEDS_ACCOUNTS_READ] = {.access[SCOPE_ACCOUNTS] = SCOPE_READ},
+    [NEEDS_ACCOUNTS_WRITE] = {.access[SCOPE_ACCOUNTS] = SCOPE_WRITE},
+    [NEEDS_ACCOUNTS_BOTH] = {.access[SCOPE_ACCOUNTS] = SCOPE_BOTH},
+    [NEEDS_THIS_CHANNEL_READ] = {.access[SCOPE_CHANNELS] = SCOPE_READ, .has_name = true},
+    [NEEDS_THIS_CHANNEL_WRITE] = {.access[SCOPE_CHANNELS] = SCOPE_WRITE, .has_name = true},
+    [NEEDS_THIS_CHANNEL_BOTH] = {.access[SCOPE_CHANNELS] = SCOPE_BOTH, .has_name = true},
+    [NEEDS_THIS_TOPIC_READ] = {.access[SCOPE_TOPICS] = SCOPE_READ, .has_name = true},
+    [NEEDS_THIS_TOPIC_WRITE] = {.access[SCOPE_TOPICS] = SCOPE_WRITE, .has_name = true},
+    [NEEDS_THIS_TOPIC_BOTH] = {.access[SCOPE_TOPICS] = SCOPE_BOTH, .has_name = true},
+    [NEEDS_THIS_TOPIC_OBSERVE] = {.access[SCOPE_TOPICS] = SCOPE_READ, .has_name = true, .alternatives = SCOPE_OBSERVE},
+    [NEEDS_THIS_TOPIC_ANY] = {.access[SCOPE_TOPICS] = SCOPE_READ,
+                              .has_name = true,
+                              .alternatives = SCOPE_OBSERVE | SCOPE_WRITE},
+};
 
 bool scopes_are_administrative(const struct scopes *scopes)
 {
@@ -189,7 +114,7 @@ bool scopes_allow(const struct scopes *scopes, const struct scope_need *need, st
     for (unsigned area = 0; area < SCOPE_AREAS; area++) {
         is_allowed = is_allowed && (granted[area] & need->access[area]) == need->access[area];
     }
-    return is_allowed || (need->is_observable && (granted[SCOPE_TOPICS] & SCOPE_OBSERVE) != 0);
+    return is_allowed || (granted[SCOPE_TOPICS] & need->alternatives) != 0;
 }
 
 const char *scope_need_text(const struct scope_need *need, struct arena *arena)
@@ -208,7 +133,7 @@ const char *scope_need_text(const struct scope_need *need, struct arena *arena)
             }
         }
     }
-    if (need->is_observable) {
+    if ((need->alternatives & SCOPE_OBSERVE) != 0) {
         buf_add_lit(&text, " or topics:observe");
     }
     if (need->has_name) {
@@ -231,11 +156,9 @@ enum err scopes_of_key(struct rows *rows, const struct caller *caller, struct sc
     return scopes_unpack(key.scopes, out);
 }
 
-bool caller_has_topic_scope(struct rows *rows, const struct caller *caller, struct bytes topic,
-                            enum scope_access access)
+bool caller_has_scope(struct rows *rows, const struct caller *caller, struct bytes name, enum op_scope scope)
 {
-    const struct scope_need need = {.has_name = true, .access[SCOPE_TOPICS] = (uint8_t)access};
     struct scopes scopes;
     return !caller_has_key(caller) ||
-           (scopes_of_key(rows, caller, &scopes) == OK && scopes_allow(&scopes, &need, topic));
+           (scopes_of_key(rows, caller, &scopes) == OK && scopes_allow(&scopes, &scope_needs[scope], name));
 }

@@ -1,5 +1,5 @@
 /* What an API key may do. A scope is AREA:read, AREA:write or topics:observe, with :NAME for one topic or channel.
- * docs/reference/api-keys.md has the rules. A route that no rule names is closed to keys with scopes. */
+ * docs/reference/api-keys.md has the rules, and each route declares what it needs (actors/op_scope.h). */
 #ifndef BELFRY_ACTORS_SYSTEM_API_KEY_SCOPES_H
 #define BELFRY_ACTORS_SYSTEM_API_KEY_SCOPES_H
 
@@ -31,11 +31,11 @@ struct scope_need {
     bool is_for_sessions; /* no key may call it */
     bool is_unscoped;     /* only a key without scopes may */
     bool has_name;        /* the path's first parameter names the topic or channel */
-    bool is_observable;   /* topics:observe grants it too */
+    uint8_t alternatives; /* any one of these accesses to topics grants it too */
     bool is_filtered; /* any one scope of `access` will do, with any name: the operation shows only what that covers */
     uint8_t access[SCOPE_AREAS];
 };
-struct scope_need scope_need_of(enum method method, const char *path);
+extern const struct scope_need scope_needs[OP_SCOPES];
 /* Whether a key can call this route for administrators. It then needs scopes of SCOPE_ACCOUNTS, which a key without
  * scopes lacks, and an owner who is an administrator at that moment. */
 static inline bool scope_need_is_administrative(const struct scope_need *need)
@@ -54,12 +54,11 @@ static inline bool caller_has_key(const struct caller *caller)
 }
 /* `rows` are the system partition's. Errors: ERR_UNAUTHORIZED, the caller's key is revoked. */
 enum err scopes_of_key(struct rows *rows, const struct caller *caller, struct scopes *out) MUST_USE;
-/* Whether the caller's key, if it came with one, has that access to the topic. `rows` are the system partition's. */
-bool caller_has_topic_scope(struct rows *rows, const struct caller *caller, struct bytes topic,
-                            enum scope_access access);
+/* Whether the caller's key, if it came with one, has that scope for the name. `rows` are the system partition's. */
+bool caller_has_scope(struct rows *rows, const struct caller *caller, struct bytes name, enum op_scope scope);
 static inline bool caller_may_publish(struct rows *rows, const struct caller *caller, struct bytes topic)
 {
-    return caller_has_topic_scope(rows, caller, topic, SCOPE_WRITE);
+    return caller_has_scope(rows, caller, topic, NEEDS_THIS_TOPIC_WRITE);
 }
 
 #endif

@@ -41,16 +41,10 @@ struct cached_signer {
     struct sigv4_key key;
 };
 
-struct route_need {
-    const struct route *route;
-    struct scope_need need;
-};
-
 struct key_cache {
     struct cached_key *keys[SLOTS];
     struct cached_signer *signers[SLOTS];
-    struct sigv4_hasher *hasher;    /* made for the first signature */
-    struct route_need needs[SLOTS]; /* by the route's address */
+    struct sigv4_hasher *hasher; /* made for the first signature */
 };
 
 static void note_use(struct node_worker *worker, const struct claims *claims, int64_t used_at)
@@ -226,24 +220,18 @@ enum err api_key_verify(struct node_worker *worker, const struct http_request *h
 
 /* ---- scopes ---- */
 
-const char *api_key_refusal(struct node_worker *worker, const struct token_entry *entry,
-                            const struct route_match *match, struct arena *arena)
+const char *api_key_refusal(const struct token_entry *entry, const struct route_match *match, struct arena *arena)
 {
-    struct key_cache *cache = module_worker_state(worker, &api_key_check_module);
     const struct cached_key *key = (const struct cached_key *)(const void *)entry;
-    const struct route *route = match->route;
-    bool is_for_administrators = (route->op != NULL ? route->op->role : route->page->role) == ROLE_ADMIN;
-    struct route_need *known = &cache->needs[(uintptr_t)route / sizeof *route % SLOTS];
-    if (known->route != route) {
-        *known = (struct route_need){route, scope_need_of(route->method, route->path)};
-    }
-    if (is_for_administrators && !scope_need_is_administrative(&known->need)) {
+    const struct scope_need *need = &scope_needs[match->route->scope];
+    bool is_for_administrators = match->route->role == ROLE_ADMIN;
+    if (is_for_administrators && !scope_need_is_administrative(need)) {
         return "No API key can send this request: sign in as an administrator";
     }
     if (is_for_administrators && !scopes_are_administrative(&key->scopes)) {
         return "This request is for administrators, who can create an API key with the scopes of accounts for it";
     }
-    return scopes_allow(&key->scopes, &known->need, match->params[0]) ? NULL : scope_need_text(&known->need, arena);
+    return scopes_allow(&key->scopes, need, match->params[0]) ? NULL : scope_need_text(need, arena);
 }
 
 static void free_cache(void *state)

@@ -22,7 +22,7 @@ const struct token_entry *api_key_authenticate(struct node_worker *worker, struc
 enum err api_key_verify(struct node_worker *worker, const struct http_request *http, const struct sigv4 *signature,
                         int64_t now_ms, struct digest *out_body, const struct token_entry **out) MUST_USE;
 /* Returns NULL if the key of api_key_authenticate may call the route, and otherwise the reason. */
-const char *api_key_refusal(struct node_worker *worker, const struct token_entry *entry,
-                            const struct route_match *match, struct arena *arena) MUST_USE;
+const char *api_key_refusal(const struct token_entry *entry, const struct route_match *match,
+                            struct arena *arena) MUST_USE;
 
 #endif

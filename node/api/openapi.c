@@ -29,6 +29,7 @@ static struct subject subject_of(const struct route *route)
                                    .role = (uint8_t)page->role,
                                    .success = page->success != 0 ? page->success : 200,
                                    .also = page->also,
+                                   .scope = page->scope,
                                    .name = page->name,
                                    .method = page->method,
                                    .path = page->path,
@@ -341,7 +342,7 @@ static void add_key_requirements(struct buf *out, const struct scope_need *need)
             add_key_scopes(out, &one);
         }
     }
-    if (need->is_observable) {
+    if ((need->alternatives & SCOPE_OBSERVE) != 0) {
         buf_add_lit(out, ",{\"apiKey\":[\"topics:observe\"]}");
     }
     add_key_scopes(out, need);
@@ -351,7 +352,7 @@ static void add_key_requirements(struct buf *out, const struct scope_need *need)
 static void add_security(struct buf *out, const struct op *op)
 {
     json_out_open(out, "security", '[');
-    struct scope_need need = scope_need_of(op->method, op->path);
+    struct scope_need need = scope_needs[op->scope];
     if (op->role == ROLE_ADMIN) {
         buf_add_lit(out, "{\"bearer\":[\"admin\"]},{\"cookie\":[\"admin\"]}");
         if (scope_need_is_administrative(&need)) {

@@ -119,7 +119,7 @@ static enum err refuse(struct request *request, const char *why)
 
 enum err request_check_scopes(struct request *request, const struct token_entry *entry)
 {
-    const char *why = api_key_refusal(request->worker, entry, &request->match, &request->arena);
+    const char *why = api_key_refusal(entry, &request->match, &request->arena);
     return why == NULL ? OK : refuse(request, why);
 }
 

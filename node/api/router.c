@@ -78,6 +78,8 @@ static int by_literal(const void *a, const void *b)
 static void add(struct router *router, struct route route)
 {
     struct compiled *compiled = &router->routes[router->len++];
+    route.role = route.op != NULL ? (enum role)route.op->role : route.page->role;
+    route.scope = route.op != NULL ? route.op->scope : route.page->scope;
     compiled->route = route;
     CHECK(route.op == NULL || route.op->body_max == 0 ||
           (route.op->body_max >= LIMIT_BODY_BYTES_MIN && route.op->body_max <= LIMIT_BODY_BYTES_MAX));
@@ -268,8 +270,7 @@ void router_match(const struct router *router, const struct facade *facade, enum
 
 static bool is_for_operators(const struct route *route)
 {
-    return route->op != NULL ? route->op->role == ROLE_ADMIN
-                             : route->page->operators || route->page->role == ROLE_ADMIN;
+    return route->role == ROLE_ADMIN || (route->page != NULL && route->page->operators);
 }
 
 void router_hide_operators(const struct router *router, struct route_match *match)

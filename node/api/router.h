@@ -12,6 +12,8 @@ struct route {
     const struct kind *kind;
     const struct op *op; /* an operation, or */
     const struct page_route *page;
+    enum role role; /* these two are those of the operation or page */
+    enum op_scope scope;
     unsigned index; /* of the path, for metrics */
 };
 

@@ -231,13 +231,14 @@ static const struct step nothing_steps[] = {{"answer", nothing, false}, {0}};
 /* ---- the routes ---- */
 
 /* For whoever is signed in, and for others. */
-#define EITHER(method_, path_, name_, steps_)            \
+#define EITHER(method_, path_, name_, steps_, scope_)    \
     {                                                    \
         .op = {.type = OP_PROCEDURE,                     \
                .method = (method_),                      \
                .path = (path_),                          \
                .name = (name_),                          \
                .steps = (steps_),                        \
+               .scope = (scope_),                        \
                .state_size = sizeof(struct beep_state)}, \
         .optional = true                                 \
     }
@@ -257,15 +258,15 @@ static const struct step nothing_steps[] = {{"answer", nothing, false}, {0}};
 static const struct facade_route routes[] = {
     FACADE_ENTRY("/authentication/signup", "signup", beep_signup_steps, struct login_state),
     FACADE_ENTRY("/authentication/signin", "signin", beep_signin_steps, struct beep_state),
-    EITHER(METHOD_POST, "/authentication/refresh", "refresh", beep_refresh_steps),
-    EITHER(METHOD_POST, "/authentication/logout", "logout", beep_logout_steps),
+    EITHER(METHOD_POST, "/authentication/refresh", "refresh", beep_refresh_steps, OPEN_WITH_SECRET),
+    EITHER(METHOD_POST, "/authentication/logout", "logout", beep_logout_steps, OPEN_NO_USER_DATA),
     BEEP_OPEN_CALL("/authentication/verify", "verify", &auth_kind, AUTH_VERIFY_EMAIL, .members = "token",
                    .said = "Your account has been verified."),
     BEEP_OPEN_CALL("/authentication/reset-password", "forgot", &auth_kind, AUTH_FORGOT, .members = "email",
                    .said = "mail send"),
     BEEP_OPEN_CALL("/authentication/verify-reset-password", "reset", &auth_kind, AUTH_USE_LINK,
                    .members = "token,new=newPassword", .said = "Your password has been updated."),
-    EITHER(METHOD_GET, "/authentication/qr-code", "new_code", beep_new_code_steps),
+    EITHER(METHOD_GET, "/authentication/qr-code", "new_code", beep_new_code_steps, OPEN_NO_USER_DATA),
     OWN(METHOD_POST, "/authentication/qr-code/{code}", "take_code", beep_take_code_steps),
     BEEP_CALL(METHOD_PATCH, "/authentication/password", "change_password", &auth_kind, AUTH_PASSWORD,
               .members = "old=oldPassword,new=newPassword", .refused = "E_CURRENT_PASSWORD_MISMATCHING",
@@ -281,9 +282,10 @@ static const struct facade_route routes[] = {
             .path = "/__transmit/events",
             .success = 200,
             .name = "events",
-            .steps = beep_events_steps},
+            .steps = beep_events_steps,
+            .scope = OPEN_NO_USER_DATA},
      .optional = true},
-    EITHER(METHOD_POST, "/__transmit/subscribe", "subscribe", beep_subscribe_steps),
+    EITHER(METHOD_POST, "/__transmit/subscribe", "subscribe", beep_subscribe_steps, OPEN_WITH_SECRET),
 
     OWN(METHOD_GET, "/users/@me", "me", beep_me_steps),
     OWN(METHOD_PUT, "/users/@me", "change_me", beep_change_me_steps),
@@ -356,7 +358,7 @@ static const struct facade_route routes[] = {
     OWN(METHOD_GET, "/servers//streaming/users", "no_server_speakers", nobody_steps),
     OWN(METHOD_GET, SERVER "/streaming/users", "speakers", nobody_steps),
     OWN(METHOD_POST, CHANNEL "/join", "join_call", beep_join_call_steps),
-    EITHER(METHOD_GET, "/socket/{server}/websocket", "call_socket", beep_socket_steps),
+    EITHER(METHOD_GET, "/socket/{server}/websocket", "call_socket", beep_socket_steps, OPEN_WITH_SECRET),
     OWN(METHOD_POST, "/servers/channels/leave", "leave_call", nothing_steps),
     OWN(METHOD_POST, SERVER "/users/mic", "microphone", nothing_steps),
 
@@ -381,7 +383,12 @@ static const struct facade_route routes[] = {
     BEEP_CALL(METHOD_DELETE, MESSAGES "/{message}", "delete", &messages_kind, MESSAGES_DELETE, {"id", "message"},
               .said = "Message deleted"),
     OWN(METHOD_PATCH, MESSAGES "/{message}/pinning", "pin", beep_pin_steps),
-    {.op = {.type = OP_PROCEDURE, .method = METHOD_GET, .path = "/link", .name = "link", .steps = link_steps},
+    {.op = {.type = OP_PROCEDURE,
+            .method = METHOD_GET,
+            .path = "/link",
+            .name = "link",
+            .steps = link_steps,
+            .scope = OPEN_NO_USER_DATA},
      .page = true},
     {.op = {.path = NULL}}};
 

@@ -58,6 +58,7 @@ struct bytes beep_records(struct procedure *p);
     {                                                    \
         .op = {.type = OP_PROCEDURE,                     \
                .flags = OP_SECRET | OP_HASHES,           \
+               .scope = OPEN_WITH_SECRET,                \
                .method = METHOD_POST,                    \
                .path = (path_),                          \
                .name = (name_),                          \

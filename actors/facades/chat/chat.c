@@ -428,7 +428,7 @@ static const struct facade_route routes[] = {
     FACADE_ENTRY("/register", "register", register_steps, struct chat_login),
     FACADE_ENTRY("/login", "login", login_steps_, struct chat_login),
     FACADE_LIST("/users", "users", users_query, 0),
-    FACADE_PROCEDURE(METHOD_GET, "/ws", ROLE_NONE, "socket", socket_steps, 0, 0),
+    FACADE_OPEN(METHOD_GET, "/ws", OPEN_WITH_SECRET, "socket", socket_steps, 0, 0),
     FACADE_PROCEDURE(METHOD_POST, "/messages", ROLE_USER, "send", send_steps, sizeof(struct chat_send), 0),
     {.op = {.path = NULL}}};
 

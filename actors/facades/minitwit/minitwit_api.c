@@ -295,16 +295,16 @@ static void fail(const struct facade_failure *why, struct reply *reply)
                               : err_title(why->err));
 }
 
-#define ROUTE(method, path, name, steps) \
-    FACADE_PROCEDURE(method, path, ROLE_NONE, name, steps, sizeof(struct minitwit_state), 0)
+#define ROUTE(method, path, name, steps, scope) \
+    FACADE_OPEN(method, path, scope, name, steps, sizeof(struct minitwit_state), 0)
 static const struct facade_route routes[] = {
-    ROUTE(METHOD_GET, "/latest", "latest", latest_steps),
+    ROUTE(METHOD_GET, "/latest", "latest", latest_steps, OPEN_NO_USER_DATA),
     FACADE_ENTRY("/register", "register", register_steps, struct minitwit_state),
-    ROUTE(METHOD_GET, "/msgs", "list_messages", public_steps),
-    ROUTE(METHOD_GET, "/msgs/{username}", "list_messages_of", wall_steps),
-    ROUTE(METHOD_POST, "/msgs/{username}", "post", post_steps),
-    ROUTE(METHOD_GET, "/fllws/{username}", "list_follows", follows_steps),
-    ROUTE(METHOD_POST, "/fllws/{username}", "follow", follow_steps),
+    ROUTE(METHOD_GET, "/msgs", "list_messages", public_steps, OPEN_WITH_SECRET),
+    ROUTE(METHOD_GET, "/msgs/{username}", "list_messages_of", wall_steps, OPEN_WITH_SECRET),
+    ROUTE(METHOD_POST, "/msgs/{username}", "post", post_steps, OPEN_WITH_SECRET),
+    ROUTE(METHOD_GET, "/fllws/{username}", "list_follows", follows_steps, OPEN_WITH_SECRET),
+    ROUTE(METHOD_POST, "/fllws/{username}", "follow", follow_steps, OPEN_WITH_SECRET),
     {.op = {.path = NULL}}};
 
 const struct facade minitwit_api_facade = {.name = "minitwit-api",

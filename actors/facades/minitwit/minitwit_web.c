@@ -437,29 +437,30 @@ static void fail(const struct facade_failure *why, struct reply *reply)
 }
 
 /* Each may be signed in or not. */
-#define ROUTE(method_, path_, name_, variant_, steps_)       \
-    {                                                        \
-        .op = {.type = OP_PROCEDURE,                         \
-               .method = (method_),                          \
-               .path = (path_),                              \
-               .name = (name_),                              \
-               .steps = (steps_),                            \
-               .state_size = sizeof(struct minitwit_state)}, \
-        .variant = (variant_), .optional = true              \
+#define ROUTE(method_, path_, name_, variant_, steps_, scope_) \
+    {                                                          \
+        .op = {.type = OP_PROCEDURE,                           \
+               .method = (method_),                            \
+               .path = (path_),                                \
+               .name = (name_),                                \
+               .steps = (steps_),                              \
+               .scope = (scope_),                              \
+               .state_size = sizeof(struct minitwit_state)},   \
+        .variant = (variant_), .optional = true                \
     }
 static const struct facade_route routes[] = {
-    ROUTE(METHOD_GET, "/", "home", 0, home_steps),
-    ROUTE(METHOD_GET, "/public", "public", 0, public_steps),
-    ROUTE(METHOD_GET, "/static/style.css", "style", 0, style_steps),
-    ROUTE(METHOD_POST, "/add_message", "post", 0, post_steps),
-    ROUTE(METHOD_GET, "/register", "signup_page", 0, signup_page_steps),
+    ROUTE(METHOD_GET, "/", "home", 0, home_steps, OPEN_UNLESS_PRIVATE),
+    ROUTE(METHOD_GET, "/public", "public", 0, public_steps, OPEN_UNLESS_PRIVATE),
+    ROUTE(METHOD_GET, "/static/style.css", "style", 0, style_steps, OPEN_NO_USER_DATA),
+    ROUTE(METHOD_POST, "/add_message", "post", 0, post_steps, OPEN_UNLESS_PRIVATE),
+    ROUTE(METHOD_GET, "/register", "signup_page", 0, signup_page_steps, OPEN_NO_USER_DATA),
     FACADE_ENTRY("/register", "signup", register_steps, struct minitwit_state),
-    ROUTE(METHOD_GET, "/login", "login_page", 0, login_page_steps),
+    ROUTE(METHOD_GET, "/login", "login_page", 0, login_page_steps, OPEN_NO_USER_DATA),
     FACADE_ENTRY("/login", "login", enter_steps, struct minitwit_state),
-    ROUTE(METHOD_GET, "/logout", "logout", 0, leave_steps),
-    ROUTE(METHOD_GET, "/{username}", "user", 0, user_steps),
-    ROUTE(METHOD_GET, "/{username}/follow", "follow", FOLLOW, follow_steps),
-    ROUTE(METHOD_GET, "/{username}/unfollow", "unfollow", UNFOLLOW, follow_steps),
+    ROUTE(METHOD_GET, "/logout", "logout", 0, leave_steps, OPEN_NO_USER_DATA),
+    ROUTE(METHOD_GET, "/{username}", "user", 0, user_steps, OPEN_UNLESS_PRIVATE),
+    ROUTE(METHOD_GET, "/{username}/follow", "follow", FOLLOW, follow_steps, OPEN_UNLESS_PRIVATE),
+    ROUTE(METHOD_GET, "/{username}/unfollow", "unfollow", UNFOLLOW, follow_steps, OPEN_UNLESS_PRIVATE),
     {.op = {.path = NULL}}};
 
 const struct facade minitwit_facade = {.name = "minitwit",

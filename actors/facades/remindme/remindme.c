@@ -368,7 +368,7 @@ static void fail(const struct facade_failure *why, struct reply *reply)
 
 /* ---- routes ---- */
 
-#define PAGE(path, name, steps) FACADE_PROCEDURE(METHOD_GET, path, ROLE_NONE, name, steps, 0, FIRST)
+#define PAGE(path, name, steps) FACADE_OPEN(METHOD_GET, path, OPEN_NO_USER_DATA, name, steps, 0, FIRST)
 #define ENTRY(path, name, steps) FACADE_ENTRY(path, name, steps, struct remindme_login)
 #define ME(path)                                                                                                \
     FACADE_ROUTE(METHOD_GET, path, "me", FIRST, .type = OP_QUERY, .role = ROLE_USER, .address = caller_address, \
@@ -378,6 +378,7 @@ static void fail(const struct facade_failure *why, struct reply *reply)
     {                                           \
         .op = {.type = OP_QUERY,                \
                .name = "detail",                \
+               .scope = OPEN_UNLESS_PRIVATE,    \
                .method = METHOD_GET,            \
                .path = (path_),                 \
                .address = detail_address,       \
@@ -388,6 +389,7 @@ static void fail(const struct facade_failure *why, struct reply *reply)
     {                                           \
         .op = {.type = OP_PROCEDURE,            \
                .name = "logout",                \
+               .scope = OPEN_NO_USER_DATA,      \
                .method = METHOD_POST,           \
                .path = (path_),                 \
                .steps = remindme_logout_steps}, \

@@ -12,8 +12,7 @@
 /* For printf's %.*s, cut so that a message stays readable. */
 #define SQS_QUOTE(text) (int)((text).len < 100 ? (text).len : 100), (text).ptr == NULL ? "" : (const char *)(text).ptr
 
-/* A route's variant: the enum scope_access that a key needs for the queue, and these. */
-enum { SQS_ANY_SCOPE = 8, /* one of them is enough */ SQS_BATCH = 16 };
+enum { SQS_BATCH = 1 }; /* a route's variant */
 
 struct sqs_state {
     union { /* first, for the queue's steps */
@@ -59,8 +58,8 @@ static inline void sqs_operate(struct procedure *p, enum queue_op op, const void
     procedure_operate(p, &queue_kind, kind_op(&queue_kind, (uint8_t)op), in);
 }
 
-/* Whether the key has all scopes of a route's variant for the queue, or with SQS_ANY_SCOPE one of them. */
-bool sqs_has_scope(struct procedure *p, struct bytes name, int variant);
+/* As caller_has_scope, but reads no row for a key without scopes. */
+bool sqs_key_allows(struct procedure *p, struct bytes name, enum op_scope scope);
 /* A topic that was given to the caller is not their own until they accept it: its giver has chosen who may read it. */
 bool sqs_is_own(const struct procedure *p, const struct topic *topic);
 bool sqs_may_use(const struct procedure *p, const struct topic *topic);

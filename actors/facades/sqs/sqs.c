@@ -118,39 +118,24 @@ enum err sqs_begin(struct procedure *p)
     return OK;
 }
 
-bool sqs_has_scope(struct procedure *p, struct bytes name, int variant)
+bool sqs_key_allows(struct procedure *p, struct bytes name, enum op_scope scope)
 {
     const struct sqs_state *st = p->state;
-    const unsigned wanted = (unsigned)variant & (SCOPE_BOTH | SCOPE_OBSERVE);
-    unsigned granted = 0;
-    struct scopes scopes;
-    if (!st->in->request->has_scopes) {
-        return true;
-    }
-    if (scopes_of_key(procedure_rows(p, 0), &p->caller, &scopes) != OK) {
-        return false;
-    }
-    for (size_t i = 0; i < scopes.len; i++) {
-        const struct scope *scope = &scopes.list[i];
-        if (scope->area == SCOPE_TOPICS && (scope->name.len == 0 || bytes_eq(scope->name, name))) {
-            granted |= scope->access;
-        }
-    }
-    return (variant & SQS_ANY_SCOPE) != 0 ? (granted & wanted) != 0 : (granted & wanted) == wanted;
+    return !st->in->request->has_scopes || caller_has_scope(procedure_rows(p, 0), &p->caller, name, scope);
 }
 
 enum err sqs_choose_queue(struct procedure *p, struct bytes name)
 {
     struct sqs_state *st = p->state;
-    const int variant = st->in->route->variant;
+    const enum op_scope scope = st->in->route->op.scope;
     TRY(sqs_is_queue_name(name) ? OK : ERR_NOT_FOUND);
-    if (!sqs_has_scope(p, name, variant)) {
-        bool needs_both = (variant & (SCOPE_BOTH | SQS_ANY_SCOPE)) == SCOPE_BOTH;
+    if (!sqs_key_allows(p, name, scope)) {
+        const unsigned access = scope_needs[scope].access[SCOPE_TOPICS];
         return sqs_refuse(p, SQS_ACCESS_DENIED, "The API key lacks a scope: %s needs %s for %.*s.",
                           st->in->route->op.name,
-                          needs_both                    ? "topics:read and topics:write"
-                          : (variant & SCOPE_READ) != 0 ? "topics:read"
-                                                        : "topics:write",
+                          access == SCOPE_BOTH   ? "topics:read and topics:write"
+                          : access == SCOPE_READ ? "topics:read"
+                                                 : "topics:write",
                           SQS_QUOTE(name));
     }
     FIELD_SET(receive_in_fields, &st->queue, struct receive_in, topic, name);
@@ -266,37 +251,35 @@ static enum err refuse_permissions(struct procedure *p)
 static const struct step unknown_steps[] = {{"refuse", refuse_action, false}, {0}};
 static const struct step permission_steps[] = {{"refuse", refuse_permissions, false}, {0}};
 
-#define ACTION(name, steps_, variant_, flags_)                                                                      \
+#define ACTION(name, steps_, scope_, variant_, flags_)                                                              \
     FACADE_ROUTE(METHOD_POST, "/" name, name, variant_, .type = OP_PROCEDURE, .role = ROLE_USER, .flags = (flags_), \
-                 .steps = (steps_), .state_size = sizeof(struct sqs_state), .since = 3)
-#define OBSERVES (SQS_ANY_SCOPE | SCOPE_READ | SCOPE_OBSERVE)
-#define FINDS (OBSERVES | SCOPE_WRITE)
+                 .scope = (scope_), .steps = (steps_), .state_size = sizeof(struct sqs_state), .since = 3)
 /* The most frequent come first. */
 static const struct facade_route routes[] = {
-    ACTION("ReceiveMessage", sqs_receive_steps, SCOPE_READ, OP_DELIVERS),
-    ACTION("SendMessage", sqs_send_steps, SCOPE_WRITE, 0),
-    ACTION("SendMessageBatch", sqs_send_steps, SCOPE_WRITE | SQS_BATCH, 0),
-    ACTION("DeleteMessage", sqs_delete_steps, SCOPE_READ, OP_SETTLES),
-    ACTION("DeleteMessageBatch", sqs_delete_steps, SCOPE_READ | SQS_BATCH, OP_SETTLES),
-    ACTION("ChangeMessageVisibility", sqs_visibility_steps, SCOPE_READ, OP_SETTLES),
-    ACTION("ChangeMessageVisibilityBatch", sqs_visibility_steps, SCOPE_READ | SQS_BATCH, OP_SETTLES),
-    ACTION("GetQueueUrl", sqs_url_steps, FINDS, 0),
-    ACTION("GetQueueAttributes", sqs_get_steps, OBSERVES, 0),
-    ACTION("ListQueues", sqs_list_steps, FINDS, 0),
-    ACTION("CreateQueue", sqs_create_steps, SCOPE_BOTH, 0),
-    ACTION("SetQueueAttributes", sqs_set_steps, SCOPE_BOTH, 0),
-    ACTION("DeleteQueue", sqs_remove_steps, SCOPE_BOTH, 0),
-    ACTION("PurgeQueue", sqs_purge_steps, SCOPE_BOTH, 0),
-    ACTION("TagQueue", sqs_tag_steps, SCOPE_BOTH, 0),
-    ACTION("UntagQueue", sqs_untag_steps, SCOPE_BOTH, 0),
-    ACTION("ListQueueTags", sqs_tags_steps, OBSERVES, 0),
-    ACTION("ListDeadLetterSourceQueues", sqs_sources_steps, OBSERVES, 0),
-    ACTION("StartMessageMoveTask", sqs_start_move_steps, SCOPE_BOTH, 0),
-    ACTION("CancelMessageMoveTask", sqs_cancel_move_steps, SCOPE_BOTH, 0),
-    ACTION("ListMessageMoveTasks", sqs_moves_steps, SCOPE_READ, 0),
-    ACTION("AddPermission", permission_steps, 0, 0),
-    ACTION("RemovePermission", permission_steps, 0, 0),
-    ACTION("UnknownAction", unknown_steps, 0, 0),
+    ACTION("ReceiveMessage", sqs_receive_steps, NEEDS_THIS_TOPIC_READ, 0, OP_DELIVERS),
+    ACTION("SendMessage", sqs_send_steps, NEEDS_THIS_TOPIC_WRITE, 0, 0),
+    ACTION("SendMessageBatch", sqs_send_steps, NEEDS_THIS_TOPIC_WRITE, SQS_BATCH, 0),
+    ACTION("DeleteMessage", sqs_delete_steps, NEEDS_THIS_TOPIC_READ, 0, OP_SETTLES),
+    ACTION("DeleteMessageBatch", sqs_delete_steps, NEEDS_THIS_TOPIC_READ, SQS_BATCH, OP_SETTLES),
+    ACTION("ChangeMessageVisibility", sqs_visibility_steps, NEEDS_THIS_TOPIC_READ, 0, OP_SETTLES),
+    ACTION("ChangeMessageVisibilityBatch", sqs_visibility_steps, NEEDS_THIS_TOPIC_READ, SQS_BATCH, OP_SETTLES),
+    ACTION("GetQueueUrl", sqs_url_steps, NEEDS_THIS_TOPIC_ANY, 0, 0),
+    ACTION("GetQueueAttributes", sqs_get_steps, NEEDS_THIS_TOPIC_OBSERVE, 0, 0),
+    ACTION("ListQueues", sqs_list_steps, NEEDS_THIS_TOPIC_ANY, 0, 0),
+    ACTION("CreateQueue", sqs_create_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("SetQueueAttributes", sqs_set_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("DeleteQueue", sqs_remove_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("PurgeQueue", sqs_purge_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("TagQueue", sqs_tag_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("UntagQueue", sqs_untag_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("ListQueueTags", sqs_tags_steps, NEEDS_THIS_TOPIC_OBSERVE, 0, 0),
+    ACTION("ListDeadLetterSourceQueues", sqs_sources_steps, NEEDS_THIS_TOPIC_OBSERVE, 0, 0),
+    ACTION("StartMessageMoveTask", sqs_start_move_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("CancelMessageMoveTask", sqs_cancel_move_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("ListMessageMoveTasks", sqs_moves_steps, NEEDS_THIS_TOPIC_READ, 0, 0),
+    ACTION("AddPermission", permission_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("RemovePermission", permission_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
+    ACTION("UnknownAction", unknown_steps, NEEDS_THIS_TOPIC_BOTH, 0, 0),
     {.op.path = NULL}};
 
 static const char *route_of(const struct facade_request *request)

@@ -113,7 +113,7 @@ static enum err first_page(struct procedure *p)
         return sqs_refuse(p, SQS_INVALID_PARAMETER, "The value for parameter NextToken is invalid.");
     }
     st->names = arena_alloc(p->arena, results_max(st) * sizeof *st->names);
-    st->walks_scopes = !sqs_has_scope(p, BYTES_NONE, st->in->route->variant);
+    st->walks_scopes = !sqs_key_allows(p, BYTES_NONE, st->in->route->op.scope);
     return ask_for_more(p, true, p->next);
 }
 
@@ -123,7 +123,7 @@ static enum err is_listed(struct procedure *p, const struct topic_out *topic, bo
     struct dead_letter_topic target;
     const bool is_given = FIELD_HAS(topic_out_fields, topic, struct topic_out, accepted) && !topic->accepted;
     *out = id_eq(topic->owner, listed_owner(p)) && !is_given && sqs_is_queue_name(topic->name) &&
-           sqs_has_scope(p, topic->name, st->in->route->variant) &&
+           sqs_key_allows(p, topic->name, st->in->route->op.scope) &&
            (!st->walks_scopes || bytes_eq(topic->name, st->cursor));
     if (!*out || !lists_sources(st)) {
         return OK;

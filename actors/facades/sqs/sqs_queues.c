@@ -50,7 +50,7 @@ static enum err check_dead_letter_queue(struct procedure *p)
     if (name.len == 0) {
         return OK;
     }
-    if (!sqs_has_scope(p, name, SCOPE_WRITE)) {
+    if (!sqs_key_allows(p, name, NEEDS_THIS_TOPIC_WRITE)) {
         return sqs_refuse(p, SQS_ACCESS_DENIED, "The API key lacks a scope: a dead-letter queue needs topics:write.");
     }
     enum err err = topic_find(procedure_rows(p, partition_of_name(name, p->partitions)), name, &target);
