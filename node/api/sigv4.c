@@ -1,16 +1,13 @@
-/* Parses and verifies AWS Signature Version 4. SHA-256 is OpenSSL's, which uses the processor's instructions for it;
- * libsodium's does not, and every byte of every request is hashed. */
+/* Parses and verifies AWS Signature Version 4. */
 #include "node/api/sigv4.h"
 
-#include <openssl/evp.h>
 #include <sodium.h>
 #include <stdlib.h>
 
 #include "node/base/text.h"
 #include "node/base/when.h"
 
-#define ALGORITHM "AWS4-HMAC-SHA256"
-enum { DATE_CHARS = 16, DAY_CHARS = 8, BLOCK_BYTES = 64, HEADER_NAME_BYTES = 64, KEEP_BYTES = 4096 };
+enum { DATE_CHARS = 16, DAY_CHARS = 8, HEADER_NAME_BYTES = 64 };
 
 /* ---- parsing ---- */
 
@@ -87,8 +84,8 @@ const char *sigv4_parse(const struct http_request *http, struct sigv4 *out)
 {
     struct bytes rest = http_header(http, "authorization"), credential = BYTES_NONE, hex = BYTES_NONE;
     *out = (struct sigv4){.date = http_header(http, "x-amz-date")};
-    if (!bytes_is(bytes_cut(&rest, ' '), ALGORITHM)) {
-        return "The Authorization header must begin with " ALGORITHM;
+    if (!bytes_is(bytes_cut(&rest, ' '), SIGV4_ALGORITHM)) {
+        return "The Authorization header must begin with " SIGV4_ALGORITHM;
     }
     while (rest.len > 0) {
         struct bytes value = bytes_trim(bytes_cut(&rest, ',')), name = bytes_cut(&value, '=');
@@ -112,79 +109,7 @@ const char *sigv4_parse(const struct http_request *http, struct sigv4 *out)
     return check_signed_headers(http, out->signed_headers);
 }
 
-/* ---- hashing ---- */
-
-struct sigv4_hasher {
-    EVP_MD *sha256;
-    EVP_MD_CTX *context;
-    struct buf text;
-};
-
-struct sigv4_hasher *sigv4_hasher_new(void)
-{
-    struct sigv4_hasher *hasher = mem_zalloc(sizeof *hasher);
-    hasher->sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
-    hasher->context = EVP_MD_CTX_new();
-    CHECK(hasher->sha256 != NULL && hasher->context != NULL);
-    return hasher;
-}
-
-void sigv4_hasher_free(struct sigv4_hasher *hasher)
-{
-    if (hasher != NULL) {
-        EVP_MD_CTX_free(hasher->context);
-        EVP_MD_free(hasher->sha256);
-        buf_free(&hasher->text);
-        free(hasher);
-    }
-}
-
-static void hash(struct sigv4_hasher *hasher, struct bytes first, struct bytes second, uint8_t out[SIGV4_HASH_BYTES])
-{
-    CHECK(EVP_DigestInit_ex(hasher->context, hasher->sha256, NULL) == 1);
-    CHECK(EVP_DigestUpdate(hasher->context, first.ptr, first.len) == 1);
-    CHECK(EVP_DigestUpdate(hasher->context, second.ptr, second.len) == 1);
-    CHECK(EVP_DigestFinal_ex(hasher->context, out, NULL) == 1);
-}
-
-/* RFC 2104, for a key of at most a block. `out` may be the key's memory. */
-static void hmac(struct sigv4_hasher *hasher, struct bytes key, struct bytes text, uint8_t out[SIGV4_HASH_BYTES])
-{
-    uint8_t pad[BLOCK_BYTES] = {0}, inner[SIGV4_HASH_BYTES];
-    memcpy(pad, key.ptr, key.len);
-    for (size_t i = 0; i < sizeof pad; i++) {
-        pad[i] ^= 0x36;
-    }
-    hash(hasher, bytes_of(pad, sizeof pad), text, inner);
-    for (size_t i = 0; i < sizeof pad; i++) {
-        pad[i] ^= 0x36 ^ 0x5c;
-    }
-    hash(hasher, bytes_of(pad, sizeof pad), bytes_of(inner, sizeof inner), out);
-    sodium_memzero(pad, sizeof pad);
-}
-
-void sigv4_derive(struct sigv4_hasher *hasher, struct bytes secret, struct bytes scope, struct sigv4_key *out)
-{
-    uint8_t first[BLOCK_BYTES] = "AWS4";
-    CHECK(secret.len <= sizeof first - 4);
-    memcpy(first + 4, secret.ptr, secret.len);
-    for (struct bytes key = bytes_of(first, 4 + secret.len); scope.ptr != NULL; key = bytes_of(out->b, sizeof out->b)) {
-        hmac(hasher, key, bytes_cut(&scope, '/'), out->b);
-    }
-    sodium_memzero(first, sizeof first);
-}
-
 /* ---- the canonical request ---- */
-
-static void add_hex(struct buf *out, const uint8_t raw[SIGV4_HASH_BYTES])
-{
-    uint8_t *to = buf_room(out, (size_t)2 * SIGV4_HASH_BYTES);
-    for (size_t i = 0; i < SIGV4_HASH_BYTES; i++) {
-        *to++ = (uint8_t) "0123456789abcdef"[raw[i] >> 4];
-        *to++ = (uint8_t) "0123456789abcdef"[raw[i] & 15];
-    }
-    out->len += (size_t)2 * SIGV4_HASH_BYTES;
-}
 
 static void add_encoded(struct buf *out, uint8_t c)
 {
@@ -254,19 +179,6 @@ static void add_query(struct buf *out, struct bytes query)
     buf_free(&encoded);
 }
 
-static void add_collapsed(struct buf *out, struct bytes value)
-{
-    uint8_t *to = buf_room(out, value.len);
-    size_t len = 0;
-    for (size_t i = 0; i < value.len; i++) {
-        uint8_t c = value.ptr[i] == '\t' ? ' ' : value.ptr[i];
-        if (c != ' ' || len == 0 || to[len - 1] != ' ') {
-            to[len++] = c;
-        }
-    }
-    out->len += len;
-}
-
 /* The values of a repeated header are joined by commas. */
 static void add_header(struct buf *out, const struct http_request *http, struct bytes name)
 {
@@ -280,7 +192,7 @@ static void add_header(struct buf *out, const struct http_request *http, struct 
         struct bytes value = http->headers[i].name_len == name.len ? http_header_at(http, i, text) : BYTES_NONE;
         if (value.ptr != NULL) {
             buf_add(out, ",", !is_first);
-            add_collapsed(out, value);
+            sigv4_add_value(out, value);
             is_first = false;
         }
     }
@@ -291,10 +203,8 @@ bool sigv4_matches(struct sigv4_hasher *hasher, const struct http_request *http,
                    const struct sigv4_key *key, struct digest *out_body)
 {
     uint8_t digest[SIGV4_HASH_BYTES];
-    struct buf *text = &hasher->text;
-    hash(hasher, http->body, BYTES_NONE, digest);
+    struct buf *text = sigv4_begin(hasher, http->body, digest);
     memcpy(out_body->b, digest, sizeof out_body->b);
-    text->len = 0;
     buf_add_str(text, http_method_name(http->method));
     buf_add_char(text, '\n');
     add_path(text, http->path);
@@ -307,19 +217,7 @@ bool sigv4_matches(struct sigv4_hasher *hasher, const struct http_request *http,
     buf_add_char(text, '\n');
     buf_add_bytes(text, signature->signed_headers);
     buf_add_char(text, '\n');
-    add_hex(text, digest);
-    hash(hasher, buf_bytes(text), BYTES_NONE, digest);
-
-    text->len = 0;
-    buf_add_lit(text, ALGORITHM "\n");
-    buf_add_bytes(text, signature->date);
-    buf_add_char(text, '\n');
-    buf_add_bytes(text, signature->scope);
-    buf_add_char(text, '\n');
-    add_hex(text, digest);
-    hmac(hasher, bytes_of(key->b, sizeof key->b), buf_bytes(text), digest);
-    if (text->cap > KEEP_BYTES) {
-        buf_free(text);
-    }
+    sigv4_add_hex(text, digest);
+    sigv4_sign(hasher, key, signature->date, signature->scope, digest);
     return crypto_verify_32(digest, signature->signature) == 0;
 }

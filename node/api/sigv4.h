@@ -4,9 +4,10 @@
 #define BELFRY_API_SIGV4_H
 
 #include "node/base/digest.h"
+#include "node/crypto/sigv4_signing.h"
 #include "node/http/http.h"
 
-enum { SIGV4_HASH_BYTES = 32, SIGV4_SCOPE_BYTES = 128, SIGV4_SKEW_MS = 15 * 60 * 1000 };
+enum { SIGV4_SKEW_MS = 15 * 60 * 1000 };
 
 /* All parts borrow from the request. */
 struct sigv4 {
@@ -20,16 +21,6 @@ struct sigv4 {
 /* Returns NULL, or a sentence that says what is wrong. Host must be signed, and X-Amz-Target if there is one. */
 const char *sigv4_parse(const struct http_request *http, struct sigv4 *out) MUST_USE;
 
-/* For one thread. */
-struct sigv4_hasher;
-struct sigv4_hasher *sigv4_hasher_new(void);
-void sigv4_hasher_free(struct sigv4_hasher *hasher);
-
-struct sigv4_key {
-    uint8_t b[SIGV4_HASH_BYTES];
-};
-/* The secret has at most 60 bytes. */
-void sigv4_derive(struct sigv4_hasher *hasher, struct bytes secret, struct bytes scope, struct sigv4_key *out);
 /* *out_body is the first half of the body's SHA-256. */
 bool sigv4_matches(struct sigv4_hasher *hasher, const struct http_request *http, const struct sigv4 *signature,
                    const struct sigv4_key *key, struct digest *out_body) MUST_USE;

@@ -1,3 +1,3 @@
-belfry_module(USES node/codec node/loop
+belfry_module(USES node/crypto node/loop
               LIBRARIES ${LIB_CJOSE} ${LIB_JANSSON} ${LIB_EXPAT} ${LIB_MD} ${LIB_CURL} ${LIB_LDAP} ${LIB_LBER} ${LIB_CRYPTO})
 set_property(SOURCE transfer.c APPEND PROPERTY COMPILE_DEFINITIONS BELFRY_VERSION="${BELFRY_VERSION}")
