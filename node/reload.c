@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "node/api/listener_api.h"
 #include "node/core/module.h"
 #include "node/core/setting_checks.h"
 #include "node/tls_reload.h"
@@ -25,6 +26,7 @@ static void reload_listeners(struct node_worker *worker, const struct config *co
 {
     struct buf why = {0};
     worker->listeners[HTTP_LISTENERS - 1].operators = true;
+    worker->listeners[HTTP_LISTENERS - 1].api = &listener_api_v1;
     for (unsigned i = 0; i < config_listens(config); i++) {
         struct http_listener *listener = &worker->listeners[i],
                              *first = &worker->listeners[config_listen_first(config, i)];
@@ -36,6 +38,7 @@ static void reload_listeners(struct node_worker *worker, const struct config *co
         first->next = first == listener ? NULL : listener;
         listener->operators = listen.admin || config->admin_listen[0] == 0;
         listener->facade = listen.facade;
+        listener->api = listener_api_of(listen.facade);
         memcpy(listener->redirect, listen.redirect, sizeof listener->redirect);
         CHECK(rate_policies_parse(RATE_POLICIES_DEFAULT, &listener->policies, &why) &&
               rate_policies_parse(config->limits, &listener->policies, &why) &&

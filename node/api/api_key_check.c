@@ -35,7 +35,8 @@ struct cached_signer {
     struct token_entry entry;
     uint8_t id[ACCESS_KEY_ID_CHARS], secret[SECRET_ACCESS_KEY_CHARS];
     int64_t check_ms, used_at;
-    bool is_noted; /* its use, since the row was read */
+    bool is_noted;             /* its use, since the row was read */
+    struct net_address client; /* of its last valid signature */
     size_t scope_len;
     uint8_t scope[SIGV4_SCOPE_BYTES]; /* day, region and service, for which the key below was derived */
     struct sigv4_key key;
@@ -185,7 +186,8 @@ static struct cached_signer *load_signer(struct node_worker *worker, struct byte
 }
 
 enum err api_key_verify(struct node_worker *worker, const struct http_request *http, const struct sigv4 *signature,
-                        int64_t now_ms, struct digest *out_body, const struct token_entry **out)
+                        const struct net_address *client, int64_t now_ms, struct digest *out_body,
+                        const struct token_entry **out)
 {
     struct key_cache *cache = module_worker_state(worker, &api_key_check_module);
     struct cached_signer **slot = &cache->signers[map_hash(signature->access_key_id) % SLOTS], *signer = *slot;
@@ -214,8 +216,21 @@ enum err api_key_verify(struct node_worker *worker, const struct http_request *h
         signer->is_noted = true;
         note_use(worker, &signer->entry.claims, signer->used_at);
     }
+    signer->client = *client;
     *out = &signer->entry;
     return OK;
+}
+
+const struct token_entry *api_key_recent_signer(struct node_worker *worker, struct bytes access_key_id,
+                                                const struct net_address *client)
+{
+    struct key_cache *cache = module_worker_state(worker, &api_key_check_module);
+    struct cached_signer *signer = cache->signers[map_hash(access_key_id) % SLOTS];
+    if (signer == NULL || !signer->is_noted || !bytes_eq(access_key_id, bytes_of(signer->id, sizeof signer->id)) ||
+        memcmp(signer->client.b, client->b, sizeof client->b) != 0) {
+        return NULL;
+    }
+    return is_revoked(worker, &signer->entry) ? NULL : &signer->entry;
 }
 
 /* ---- scopes ---- */

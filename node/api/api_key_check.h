@@ -20,7 +20,12 @@ const struct token_entry *api_key_authenticate(struct node_worker *worker, struc
 /* The same for a signed request; also returns a digest of its body. Errors: ERR_UNAUTHORIZED, there is no such key;
  * ERR_INVALID_CREDENTIALS, the signature is wrong. */
 enum err api_key_verify(struct node_worker *worker, const struct http_request *http, const struct sigv4 *signature,
-                        int64_t now_ms, struct digest *out_body, const struct token_entry **out) MUST_USE;
+                        const struct net_address *client, int64_t now_ms, struct digest *out_body,
+                        const struct token_entry **out) MUST_USE;
+/* Returns the key if its last valid signature at this worker came from this address, or NULL. For accounting only: a
+ * signature cannot be checked before the body has arrived, and the key's id alone is no secret. */
+const struct token_entry *api_key_recent_signer(struct node_worker *worker, struct bytes access_key_id,
+                                                const struct net_address *client);
 /* Returns NULL if the key of api_key_authenticate may call the route, and otherwise the reason. */
 const char *api_key_refusal(const struct token_entry *entry, const struct route_match *match,
                             struct arena *arena) MUST_USE;

@@ -6,6 +6,13 @@
 #include "node/core/upgrade.h"
 #include "node/partition/partition.h"
 
+struct bytes authenticate_bearer(const struct http_request *http)
+{
+    struct bytes header = http_header(http, "authorization");
+    bool named = header.len > 7 && bytes_is_nocase(bytes_of(header.ptr, 7), "bearer ");
+    return named ? bytes_trim(bytes_of(header.ptr + 7, header.len - 7)) : BYTES_NONE;
+}
+
 const struct token_entry *authenticate(struct node_worker *worker, const char *facade, struct bytes token,
                                        int64_t now_ms)
 {

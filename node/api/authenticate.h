@@ -5,6 +5,8 @@
 #include "node/core/node.h"
 #include "node/crypto/token.h"
 
+/* The token in `Authorization: Bearer`; empty: none. */
+struct bytes authenticate_bearer(const struct http_request *http);
 /* facade: the name of the facade for which the token must be; NULL: for /v1. now_ms: the cluster's time. Returns NULL
  * if the token is not valid. The result is good until the worker looks at the next token. */
 const struct token_entry *authenticate(struct node_worker *worker, const char *facade, struct bytes token,

@@ -1,7 +1,7 @@
 #include "node/api/browser.h"
 
 #include "actors/auth/auth.h"
-#include "node/api/facade_http.h"
+#include "node/api/authenticate.h"
 #include "node/core/public_url.h"
 #include "node/http/cookie.h"
 #include "node/http/cors.h"
@@ -28,7 +28,7 @@ static bool is_own_read(const struct http_request *http)
 
 enum err browser_token(const struct node_worker *worker, const struct http_request *http, struct bytes *out)
 {
-    *out = facade_http_token(NULL, http);
+    *out = authenticate_bearer(http);
     if (out->len > 0) {
         return OK;
     }

@@ -1,5 +1,6 @@
 #include "node/api/facade_http.h"
 
+#include "node/api/authenticate.h"
 #include "node/http/cookie.h"
 #include "node/http/cors.h"
 
@@ -63,19 +64,13 @@ bool facade_http_redirects(const struct router *router, const struct facade *fac
 
 /* ---- tokens ---- */
 
-static struct bytes bearer(struct bytes header)
-{
-    bool named = header.len > 7 && bytes_is_nocase(bytes_of(header.ptr, 7), "bearer ");
-    return named ? bytes_trim(bytes_of(header.ptr + 7, header.len - 7)) : BYTES_NONE;
-}
-
 struct bytes facade_http_token(const struct facade *facade, const struct http_request *http)
 {
-    if (facade != NULL && facade->header != NULL) {
+    if (facade->header != NULL) {
         return http_header(http, facade->header);
     }
-    if (facade == NULL || facade->cookie == NULL) {
-        return bearer(http_header(http, "authorization"));
+    if (facade->cookie == NULL) {
+        return authenticate_bearer(http);
     }
     struct bytes token = http_cookie(http, facade->cookie);
     return token.len == 0 && facade->cookie_again != NULL ? http_cookie(http, facade->cookie_again) : token;

@@ -1,5 +1,5 @@
 /* Requests on a listener with a facade (actors/facades/facade.h): all that differs from requests of /v1, in the order
- * in which request.c needs it. */
+ * in which listener_facade.c needs it. */
 #ifndef BELFRY_FACADE_HTTP_H
 #define BELFRY_FACADE_HTTP_H
 
@@ -13,7 +13,7 @@ struct facade_request facade_http_request(const struct facade *facade, const str
 /* For GET /x if the facade has only /x/: adds the header Location and returns true. */
 bool facade_http_redirects(const struct router *router, const struct facade *facade, const struct http_request *http,
                            struct buf *headers);
-/* The token that the client sent; empty: none. facade NULL: the token for /v1. */
+/* The token that the client sent; empty: none. */
 struct bytes facade_http_token(const struct facade *facade, const struct http_request *http);
 /* Whether a browser may have sent this request for a page of another site, and would use the visitor's cookie or keep
  * the answer's cookie. Always false for reads, and for pages of origins that are allowed by name (cors.h). */

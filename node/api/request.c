@@ -1,31 +1,18 @@
 #include "node/api/request.h"
 
-#include "actors/versions.h"
-#include "node/api/authenticate.h"
-#include "node/api/browser.h"
 #include "node/api/decode.h"
-#include "node/api/facade_http.h"
 #include "node/api/file_answer.h"
-#include "node/api/gate.h"
 #include "node/api/hosts.h"
-#include "node/api/idempotency.h"
-#include "node/api/rate_limits.h"
 #include "node/api/request_admission.h"
+#include "node/api/request_caller.h"
 #include "node/api/request_end.h"
-#include "node/api/request_key.h"
 #include "node/api/request_reply.h"
-#include "node/api/signed_link.h"
-#include "node/api/socket.h"
-#include "node/api/web_root.h"
-#include "node/base/digest.h"
 #include "node/core/disabled_operations.h"
 #include "node/core/revocations.h"
 #include "node/core/tracer.h"
 #include "node/core/upgrade.h"
 #include "node/exec/audit.h"
-#include "node/http/cors.h"
 #include "node/http/event_stream.h"
-#include "node/http/gzip.h"
 #include "node/http/http2.h"
 #include "node/http/websocket.h"
 #include "node/partition/halt.h"
@@ -35,195 +22,18 @@
 
 /* ---- route ---- */
 
-/* The product's web client lies at the same address as its API. */
-static bool serves_file(struct request *request)
-{
-    const struct node *node = node_of(request);
-    const struct route *route = request->match.route;
-    bool own = route != NULL && facade_route_of(route->op)->page;
-    const struct web_file *file = !request->facade->web || web_root_of(node) == NULL || own
-                                      ? NULL
-                                      : web_root_find(web_root_of(node), request->http);
-    if (file == NULL) {
-        return false;
-    }
-    bool gzip = file->gzip.len > 0 && gzip_is_accepted(request->http);
-    uint64_t tag = file->tag - gzip; /* each coding has its own strong tag */
-    struct preconditions sent = decode_preconditions(request->http, &request->arena);
-    bool known = preconditions_any(&sent) && preconditions_read(&sent, (struct tagged){true, tag}) == ETAG_KNOWN;
-    bool page = bytes_is(http_header(request->http, "sec-fetch-mode"), "navigate");
-    request->match = (struct route_match){.unclear = page}; /* some pages have the token of a mail in their path */
-    request->status = known ? 304 : 200;
-    request->type = file->type;
-    request->kept_s = file->lasts ? PAGE_KEPT_FOR_EVER : 1; /* then browsers ask whether it is still so */
-    etag_add(&request->headers, tag);
-    buf_add_lit(&request->headers,
-                "X-Content-Type-Options: nosniff\r\nContent-Security-Policy: frame-ancestors 'none'\r\n");
-    buf_add_str(&request->headers, file->gzip.len > 0 ? "Vary: Accept-Encoding\r\n" : "");
-    if (!known) {
-        buf_add_str(&request->headers, gzip ? "Content-Encoding: gzip\r\n" : "");
-        buf_add_bytes(&request->body, gzip ? file->gzip : file->bytes);
-    }
-    return true;
-}
-
-static enum flow_next route_facade(struct request *request)
-{
-    const struct http_request *http = request->http;
-    facade_http_match(router_of(node_of(request)), request->facade, http, &request->match);
-    if (serves_file(request)) {
-        return FLOW_FAIL; /* nothing is left to do except the answer */
-    }
-    if (request->match.route != NULL) {
-        bool cross = facade_http_is_cross_site(request->facade, http, request->worker->cors_origins);
-        return cross ? flow_fail(&request->flow, ERR_CROSS_SITE) : FLOW_NEXT;
-    }
-    if (request->match.allowed != 0 || cors_asks(http)) {
-        answer_allow(&request->headers, request->match.allowed);
-        request->status = 204;
-        bool preflight = http->method == METHOD_OPTIONS && http_header(http, "origin").len > 0;
-        return preflight ? FLOW_FAIL : flow_fail(&request->flow, ERR_METHOD_NOT_ALLOWED);
-    }
-    request->status = 301;
-    bool redirects = facade_http_redirects(router_of(node_of(request)), request->facade, http, &request->headers);
-    return redirects ? FLOW_FAIL : flow_fail(&request->flow, ERR_NOT_FOUND);
-}
-
 static enum flow_next request_route(struct flow *flow)
 {
     struct request *request = request_of(flow);
-    if (request->facade != NULL) {
-        return route_facade(request);
-    }
-    router_match(router_of(node_of(request)), NULL, request->http->method, request->http->path, &request->match);
-    if (UNLIKELY(!request->listener->operators)) {
-        router_hide_operators(router_of(node_of(request)), &request->match);
-    }
-    if (request->match.route != NULL) {
-        bool other = request->inner != NULL && is_stream(request) != (request->inner->streams != NULL);
-        return other ? flow_fail(flow, ERR_NOT_FOUND) : FLOW_NEXT;
-    }
-    if (request->http->method == METHOD_OPTIONS &&
-        (request->match.allowed != 0 || bytes_is(request->http->path, "*") || cors_asks(request->http))) {
-        answer_allow(&request->headers, request->match.allowed);
-        request->status = 204;
-        return FLOW_FAIL; /* nothing is left to do except the answer */
-    }
-    if (request->match.allowed != 0) {
-        answer_allow(&request->headers, request->match.allowed);
-        return flow_fail(flow, ERR_METHOD_NOT_ALLOWED);
-    }
-    return flow_fail(flow, ERR_NOT_FOUND);
+    return request->api->route(request);
 }
 
 /* ---- authentication: from the token alone, without the account ---- */
-
-static const struct token_entry *token_owner(struct request *request, struct bytes token)
-{
-    const char *facade = request->facade == NULL ? NULL : request->facade->name;
-    return authenticate(request->worker, facade, token, stamp_now(node_of(request)).now_ms);
-}
-
-static void take_claims(struct request *request, const struct token_entry *entry)
-{
-    request->claims = authenticate_claims(entry, request->listener);
-    request->caller = (struct caller){request->claims.account, request->claims.session, request->claims.role};
-}
-
-static enum flow_next auth_optional(struct request *request)
-{
-    struct bytes token = facade_http_token(request->facade, request->http);
-    const struct token_entry *entry = token.len == 0 ? NULL : token_owner(request, token);
-    if (entry != NULL && !entry->claims.is_narrowed) {
-        take_claims(request, entry);
-    }
-    return FLOW_NEXT;
-}
-
-static bool is_admitted(const struct request *request)
-{
-    return gate_opens(node_of(request), request->facade, request->http, &request->client.address);
-}
-
-/* Behind a gate all clients look alike, so whoever the path names counts: he acts. */
-static struct id who_counts(const struct request *request)
-{
-    struct bytes author = request->match.params[0];
-    if (request->facade == NULL || request->facade->gate_user == NULL || author.len == 0 || !is_admitted(request)) {
-        return request->caller.account;
-    }
-    struct digest digest = digest_of(BYTES_LIT("author"), author);
-    struct id id;
-    _Static_assert(sizeof id.b == sizeof digest.b, "a digest stands for an id");
-    memcpy(id.b, digest.b, sizeof id.b);
-    return id;
-}
-
-/* Counts the request. Returns false if the client has sent too many. */
-static bool is_within_limits(struct request *request)
-{
-    const struct op *op = request->match.route->op;
-    struct rate_caller caller = {who_counts(request), &request->client.address};
-    return op == NULL || conn_is_local(request->base) ||
-           rate_limits_take(request->worker, request->listener, rate_class_of(op), &caller, request->started_ns,
-                            &request->headers, &request->retry_after_s);
-}
-
-static enum err find_token(const struct request *request, struct bytes *out)
-{
-    if (request->facade == NULL) {
-        return browser_token(request->worker, request->http, out);
-    }
-    *out = facade_http_token(request->facade, request->http);
-    return OK;
-}
-
-/* The page of the WebSocket checks the token itself, but cannot wait. */
-static bool socket_awaits_key(struct request *request)
-{
-    const struct page_route *page = request->match.route->page;
-    struct bytes token;
-    return page != NULL && page->answer == socket_page &&
-           socket_handshake_token(request->worker, request->http, &token) == OK && token.len > 0 &&
-           token_owner(request, token) == NULL && request_awaits_key(request, token);
-}
-
-static enum flow_next authorize_key(struct request *request, const struct token_entry *entry, enum role role)
-{
-    enum err err = request_check_scopes(request, entry);
-    if (err != OK) {
-        return flow_fail(&request->flow, err);
-    }
-    if (role == ROLE_ADMIN) {
-        request_await_key_owner(request);
-        return FLOW_WAIT;
-    }
-    return FLOW_NEXT;
-}
-
-static enum flow_next auth_signed(struct request *request)
-{
-    const struct token_entry *entry;
-    enum err err = request_check_signature(request, &entry);
-    if (err == OK) {
-        take_claims(request, entry);
-        return FLOW_NEXT;
-    }
-    if (!request->has_awaited_key && !is_within_limits(request)) {
-        return flow_fail(&request->flow, ERR_RATE_LIMITED);
-    }
-    if (err != ERR_UNAUTHORIZED) {
-        return flow_fail(&request->flow, err);
-    }
-    return request_awaits_new_keys(request) ? FLOW_WAIT
-                                            : flow_fail(&request->flow, authenticate_refusal(node_of(request)));
-}
 
 static enum flow_next request_auth(struct flow *flow)
 {
     struct request *request = request_of(flow);
     const struct route *route = request->match.route;
-    enum role role = route->op != NULL ? (enum role)route->op->role : route->page->role;
     if (route->op != NULL && operation_is_disabled(route->op)) { /* its bug may come before the call */
         return flow_fail(flow, ERR_OPERATION_DISABLED);
     }
@@ -231,44 +41,7 @@ static enum flow_next request_auth(struct flow *flow)
         request->caller.role = ROLE_ADMIN; /* who can open the node's socket is its operator */
         return FLOW_NEXT;
     }
-    if (request->facade != NULL && request->facade->signing_service != NULL) {
-        return auth_signed(request);
-    }
-    if (request->facade != NULL && facade_route_of(route->op)->optional) {
-        return auth_optional(request);
-    }
-    if (role == ROLE_NONE && socket_awaits_key(request)) {
-        return FLOW_WAIT;
-    }
-    if (role == ROLE_NONE) {
-        bool foreign = request->inner != NULL && request->inner->foreign;
-        bool reads = route->op != NULL && route->op->method == METHOD_GET; /* public lists leave out whom he blocks */
-        return foreign ? flow_fail(flow, ERR_CROSS_SITE) : reads ? auth_optional(request) : FLOW_NEXT;
-    }
-    struct bytes token;
-    enum err err = find_token(request, &token);
-    const struct token_entry *entry = err != OK || token.len == 0 ? NULL : token_owner(request, token);
-    if (err == OK && token.len == 0 &&
-        signed_link_read(request->worker, &request->match, request->http, &request->claims)) {
-        request->caller = (struct caller){.account = request->claims.account, .role = ROLE_USER};
-        return FLOW_NEXT;
-    }
-    if (entry == NULL) {
-        enum err why = err != OK ? err : token.len == 0 ? ERR_UNAUTHORIZED : authenticate_refusal(node_of(request));
-        if (!request->has_awaited_key && !is_within_limits(request)) {
-            return flow_fail(flow, ERR_RATE_LIMITED);
-        }
-        return err == OK && request_awaits_key(request, token) ? FLOW_WAIT : flow_fail(flow, why);
-    }
-    take_claims(request, entry);
-    if (entry->claims.is_key) {
-        return authorize_key(request, entry, role);
-    }
-    if (request->caller.role < role) {
-        buf_add_lit(&request->headers, "WWW-Authenticate: Bearer realm=\"belfry\", error=\"insufficient_scope\"\r\n");
-        return flow_fail(flow, ERR_FORBIDDEN);
-    }
-    return FLOW_NEXT;
+    return request->api->authenticate(request, route->role);
 }
 
 static enum flow_next request_admit(struct flow *flow)
@@ -277,7 +50,7 @@ static enum flow_next request_admit(struct flow *flow)
     if (request->match.route->op == NULL) {
         return FLOW_NEXT;
     }
-    if (!is_within_limits(request)) {
+    if (!request_is_within_limits(request)) {
         return flow_fail(flow, ERR_RATE_LIMITED);
     }
     if (upgrade_is_outdated(node_of(request))) {
@@ -289,45 +62,13 @@ static enum flow_next request_admit(struct flow *flow)
 
 /* ---- decode ---- */
 
-static enum err decode_for_facade(struct request *request)
-{
-    TRY(facade_http_decode(request->facade, &request->match, request->http, &request->arena, &request->in,
-                           &request->errors.json_detail));
-    ((struct facade_in *)request->in)->request = request_raw(request);
-    ((struct facade_in *)request->in)->admitted = is_admitted(request);
-    ((struct facade_in *)request->in)->ordinary = !request->listener->operators;
-    return OK;
-}
-
-static enum err decode(struct request *request)
-{
-    struct call *call = &request->call;
-    TRY(decode_operation(request->http, &request->match, &request->arena, &request->in, &call->local,
-                         &request->errors));
-    TRY(idempotency_digests(request->http, request->match.route, request->in, request->caller.account, &request->arena,
-                            &call->idem_key, &call->idem_body));
-    if (call->idem_key.len > 0) {
-        unsigned known = upgrade_is_unknown(node_of(request)) ? version_own() : upgrade_version(node_of(request));
-        idempotency_hand_over(request->match.route->op, request->in, request->caller.account, known, &call->idem_key,
-                              &call->idem_body);
-    }
-    return OK;
-}
-
 static enum flow_next request_decode(struct flow *flow)
 {
     struct request *request = request_of(flow);
-    const struct op *op = request->match.route->op;
-    if (request->facade == NULL) {
-        request->sent = decode_preconditions(request->http, &request->arena);
-    }
-    if (op == NULL) {
-        return FLOW_NEXT;
-    }
-    if (!decode_is_plain(request->http)) {
+    if (request->match.route->op != NULL && !decode_is_plain(request->http)) {
         return flow_fail(flow, ERR_UNSUPPORTED_CODING);
     }
-    enum err err = request->facade == NULL ? decode(request) : decode_for_facade(request);
+    enum err err = request->api->decode(request);
     return err == OK ? FLOW_NEXT : flow_fail(flow, err);
 }
 
@@ -434,12 +175,7 @@ static enum flow_next request_submit(struct flow *flow)
     if (route->op->type == OP_PROCEDURE && id_is_none(request->caller.account)) { /* it may sign in */
         call->user_agent = arena_copy(&request->arena, http_header(request->http, "user-agent"));
     }
-    bool own = route->op->type == OP_PROCEDURE && request->facade == NULL &&
-               browser_page(request->worker, request->http, &request->page);
-    call->page = own ? &request->page : NULL;
     call->request_text = bytes_str(request->id);
-    call->facade = request->facade == NULL ? NULL : request->facade->name;
-    call->claims = request->facade == NULL || id_is_none(request->caller.account) ? NULL : &request->claims;
     call->revocable = id_is_none(request->caller.account) ? NULL : &request->claims;
     call->trace = trace_is_none(&request->trace) ? NULL : &request->trace;
     call->tracestate = request->tracestate;
@@ -547,11 +283,10 @@ static enum flow_next request_encode(struct flow *flow)
     if (op->type == OP_STREAM && request->status == 200) {
         request->type = "text/event-stream";
         buf_add_lit(&request->headers, "X-Accel-Buffering: no\r\n"); /* so that no proxy holds back the events */
-        buf_add_str(&request->body, request->facade == NULL ? "" : ":ok\n\n");
-        bool resumes = request->facade == NULL;
+        buf_add_str(&request->body, request->api->stream_greeting);
         struct bytes events = buf_bytes(&reply->body);
         event_stream_id(&request->body, event_list_take_start(&events));
-        event_stream_retry(&request->body, resumes, random_u64(&request->worker->worker.random));
+        event_stream_retry(&request->body, request->api->resumes_streams, random_u64(&request->worker->worker.random));
         event_stream_add(&request->body, events);
     } else if ((op->flags & OP_PAGE) != 0 && reply->type == NULL) {
         err = answer_list(&request->body, reply);
@@ -620,12 +355,18 @@ static struct request *request_new(struct node_worker *worker, struct conn *base
 }
 
 /* listener NULL: the host that the request names is not here. */
+static const struct listener_api *api_of(const struct http_listener *listener)
+{
+    return listener != NULL ? listener->api : &listener_api_v1;
+}
+
 static struct request *http_request_new(struct node_worker *worker, struct http_conn *conn, struct http_request *http,
                                         const struct http_listener *listener)
 {
     struct request *request = request_new(worker, http_conn_base(conn), http);
     request->conn = conn;
     request->listener = listener != NULL ? listener : http_conn_serves(conn);
+    request->api = api_of(listener);
     request->facade = listener != NULL ? listener->facade : NULL;
     http_conn_client(conn, http, &request->client);
     request->started_ns = http_conn_started_ns(conn);
@@ -647,20 +388,13 @@ static void redirect(struct http_conn *conn, const char *to, const struct http_r
     buf_free(&headers);
 }
 
-/* Of a facade with a smaller limit facade_http.c checks it when the body has come. */
 static size_t body_limit(void *ctx, const struct http_conn *conn, const struct http_request *http)
 {
-    const struct node_worker *worker = ctx;
     const struct http_listener *listener = hosts_find(conn, http);
-    struct route_match match = {0};
-    if (listener != NULL && listener->facade == NULL) {
-        router_match(router_of(worker->node), NULL, http->method, http->path, &match);
+    if (listener == NULL) {
+        return LIMIT_BODY_BYTES;
     }
-    if (listener != NULL && listener->facade != NULL && listener->facade->body_max > LIMIT_BODY_BYTES) {
-        return listener->facade->body_max;
-    }
-    const struct op *op = match.route == NULL ? NULL : match.route->op;
-    return op != NULL && op->body_max != 0 ? op->body_max : LIMIT_BODY_BYTES;
+    return listener->api->body_limit(&(struct request_head){.worker = ctx, .facade = listener->facade, .http = http});
 }
 
 /* Runs the last step alone. */
@@ -763,6 +497,7 @@ void inner_request_start(struct node_worker *worker, struct inner_request *inner
     struct request *request = inner->request = request_new(worker, inner->conn, &inner->http);
     request->inner = inner;
     request->listener = inner->listener;
+    request->api = inner->listener->api;
     request->facade = inner->listener->facade;
     request->client = *inner->client;
     request->started_ns = clock_boot_ns(worker->node->clock);

@@ -1,13 +1,9 @@
 /* Chooses a request's lane and owner, and estimates the size of its response. */
 #include "node/api/request_admission.h"
 
-#include "node/api/authenticate.h"
-#include "node/api/browser.h"
-#include "node/api/facade_http.h"
 #include "node/api/hosts.h"
 #include "node/api/request_reply.h"
 #include "node/core/revocations.h"
-#include "node/time/stamp.h"
 
 enum { ESTIMATES = 1024, ESTIMATE_DECAY = 8 };
 
@@ -51,16 +47,13 @@ uint64_t request_owner(const struct request *request)
 
 uint64_t request_head_owner(void *ctx, const struct http_conn *conn, const struct http_request *http)
 {
-    struct node_worker *worker = ctx;
     const struct http_listener *listener = hosts_find(conn, http);
-    const struct facade *facade = listener == NULL ? NULL : listener->facade;
     const struct token_entry *entry = NULL;
-    struct bytes token = facade == NULL ? BYTES_NONE : facade_http_token(facade, http);
-    if ((facade != NULL || browser_token(worker, http, &token) == OK) && token.len > 0) {
-        entry = authenticate(worker, facade == NULL ? NULL : facade->name, token, stamp_now(worker->node).now_ms);
-    }
     struct http_client client;
     http_conn_client(conn, http, &client);
+    if (listener != NULL) {
+        entry = listener->api->find_sender(&(struct request_head){ctx, listener->facade, http, &client.address});
+    }
     return owner_of(entry == NULL ? (struct id){{0}} : entry->claims.account, &client.address);
 }
 

@@ -2,10 +2,7 @@
 
 #include <stdlib.h>
 
-#include "node/api/facade_http.h"
 #include "node/api/file_answer.h"
-#include "node/api/health_detail.h"
-#include "node/api/limit_detail.h"
 #include "node/api/logged_path.h"
 #include "node/api/named_streams.h"
 #include "node/api/request_admission.h"
@@ -14,8 +11,6 @@
 #include "node/base/log_mask.h"
 #include "node/core/tracer.h"
 #include "node/http/event_stream.h"
-#include "node/http/problem.h"
-#include "node/membership/member_versions.h"
 #include "node/time/stamp.h"
 
 enum { RETRY_AFTER_S = 1, KEEP_BYTES = 4096 };
@@ -30,58 +25,11 @@ static void add_retry_after(struct request *request)
     }
 }
 
-static void problem(struct request *request, enum err err)
-{
-    const struct reply *reply = &request->call.reply;
-    const char *detail = limit_detail(request, err);
-    char unhealthy[HEALTH_DETAIL_BYTES];
-    if (err == ERR_INVALID_JSON && request->errors.json_detail != NULL) {
-        detail = request->errors.json_detail;
-    } else if (err == ERR_UPGRADING && request->call.needed > 1) { /* else another node refused the request */
-        detail = member_versions_explain(request->worker, request->call.newer, request->call.needed, &request->arena);
-    } else if (reply->code != NULL && strcmp(reply->code, err_code(err)) == 0) { /* reply_limit */
-        detail = reply->detail;
-    } else if (health_detail(node_of(request), err, unhealthy)) {
-        detail = unhealthy;
-    }
-    if (reply->pointer != NULL && request->errors.len == 0) {
-        field_errors_add(&request->errors, &request->arena, reply->pointer, reply->code, reply->detail);
-    }
-    request->type = "application/problem+json";
-    request->status = err_status(err);
-    request->body.len = 0;
-    problem_write(&request->body, err, detail, request->id, err == ERR_INVALID_FIELDS ? &request->errors : NULL);
-    answer_refusal(&request->headers, err, facade_http_token(NULL, request->http).len > 0, request->http->method);
-    add_retry_after(request);
-}
-
-/* Writes a failure in the form that the facade's product uses. */
-static void facade_problem(struct request *request, enum err err)
-{
-    const struct reply *failed = &request->call.reply;
-    bool json = err == ERR_INVALID_JSON;
-    struct facade_failure why = {.err = err,
-                                 .method = request->http->method,
-                                 .pointer = failed->pointer,
-                                 .detail = json ? request->errors.json_detail : failed->detail,
-                                 .code = failed->code,
-                                 .request = request_raw(request)};
-    struct reply reply = {.status = (uint16_t)err_status(err)};
-    request->facade->fail(&why, &reply);
-    request->status = reply.status;
-    request->type = reply.type;
-    request->body.len = 0;
-    buf_add_bytes(&request->body, buf_bytes(&reply.body));
-    buf_add_bytes(&request->headers, buf_bytes(&reply.headers));
-    add_retry_after(request);
-    reply_close(&reply);
-}
-
 /* Whether the server failed. In some products the client's own errors are 500 too. */
 static bool failed_here(const struct request *request)
 {
     enum err err = request->flow.err;
-    int status = request->facade == NULL ? request->status : err != OK ? err_status(err) : 200;
+    int status = !request->api->has_foreign_statuses ? request->status : err != OK ? err_status(err) : 200;
     bool asked_wrong = err == ERR_NOT_IMPLEMENTED || err == ERR_HTTP_VERSION;
     return status >= 500 && status != 503 && !asked_wrong;
 }
@@ -250,7 +198,7 @@ static void stream_ended(struct stream *stream)
     stream_end_event(&last, stream->reason);
     stream_write(stream, NULL, buf_bytes(&last));
     buf_free(&last);
-    if (request->facade != NULL && stream->claims.role == ROLE_NONE) {
+    if (!request->api->resumes_streams && stream->claims.role == ROLE_NONE) {
         http_stream_write(request->conn, BYTES_LIT("id: " FACADE_STREAM_OVER "\n\n"));
     }
     flow_resume(&request->flow, &request->worker->resumed, OK);
@@ -293,19 +241,6 @@ static struct claims claims_of_nobody(const struct request *request)
     return claims;
 }
 
-/* What the stream gives at first: what the operation says, or what its client asks for later. */
-static void add_source(struct request *request)
-{
-    const struct route *route = request->match.route;
-    struct stream *stream = request->stream;
-    if (request->facade != NULL) {
-        request->named = named_stream_add(stream, request->facade, facade_stream_name(request->in));
-        return;
-    }
-    struct stream_source *source = stream_add(stream, route->kind, route->op, request->in, request->call.cursor, NULL);
-    stream_keep_place(source, &request->call.reply.cursor);
-}
-
 enum flow_next request_stream(struct flow *flow)
 {
     struct request *request = request_of(flow);
@@ -319,9 +254,7 @@ enum flow_next request_stream(struct flow *flow)
     *stream = (struct stream){.worker = request->worker,
                               .conn = http_conn_base(request->conn),
                               .shared = http_conn_is_multiplexed(request->conn) ? request->conn : NULL,
-                              .claims = request->facade != NULL && id_is_none(request->caller.account)
-                                            ? claims_of_nobody(request)
-                                            : request->claims,
+                              .claims = request->caller.role == ROLE_NONE ? claims_of_nobody(request) : request->claims,
                               .local = request->call.local,
                               .write = stream_write,
                               .beat = stream_beat,
@@ -334,7 +267,7 @@ enum flow_next request_stream(struct flow *flow)
     }
     admission_sleep(&request->ticket);
     request->stream = stream;
-    add_source(request);
+    request->api->add_source(request);
     struct http_reply reply = request_reply(request);
     http_stream_begin(request->conn, &reply);
     if (reply.body.len > MEMORY_SMALL_BYTES) {
@@ -393,10 +326,9 @@ enum flow_next request_finish(struct flow *flow)
         request_free(request);
         return FLOW_DONE;
     }
-    if (flow->err != OK && request->facade != NULL) {
-        facade_problem(request, flow->err);
-    } else if (flow->err != OK) {
-        problem(request, flow->err);
+    if (flow->err != OK) {
+        request->api->fail(request, flow->err);
+        add_retry_after(request);
     }
     struct http_reply reply = request_reply(request);
     reply.owner = reply.body.len > MEMORY_SMALL_BYTES ? request_owner(request) : 0;

@@ -38,7 +38,7 @@ static void give_up(void *task)
 bool request_awaits_key(struct request *request, struct bytes token)
 {
     struct api_key_text text;
-    return request->facade == NULL && api_key_parse(token, &text) && request_awaits_new_keys(request);
+    return api_key_parse(token, &text) && request_awaits_new_keys(request);
 }
 
 bool request_awaits_new_keys(struct request *request)
@@ -99,7 +99,8 @@ enum err request_check_signature(struct request *request, const struct token_ent
     }
     TRY(check_signed_date(request, &signature, now.wall_ms));
     struct facade_request *raw = request_raw(request);
-    enum err err = api_key_verify(request->worker, request->http, &signature, now.now_ms, &raw->body_digest, out);
+    enum err err = api_key_verify(request->worker, request->http, &signature, &request->client.address, now.now_ms,
+                                  &raw->body_digest, out);
     if (err == ERR_INVALID_CREDENTIALS) {
         return refuse_signature(request, SIGNATURE_WRONG,
                                 "The signature does not match the request: check the secret access key, and that no "

@@ -24,7 +24,7 @@ static void add_leader_hint(struct request *request)
 {
     const struct call *call = &request->call;
     bool is_forwarded = call->by != 0 && call->by != node_of(request)->replica && !call->hashed;
-    if (is_forwarded && request->facade == NULL && call->op->method != METHOD_GET) {
+    if (is_forwarded && request->api->hints_leaders && call->op->method != METHOD_GET) {
         node_urls_add_hint(request->worker, call->by, &request->headers);
     }
 }
@@ -57,7 +57,7 @@ struct http_reply request_reply(struct request *request)
     cors_add(request->worker->cors_origins, request->http, &request->headers);
     struct bytes origin = http_header(request->http, "origin");
     if (origin.len > 0 && cors_names(request->worker->cors_origins, origin) &&
-        (request->facade != NULL ? request->facade->cookie != NULL : cors_is_same_host(origin, request->http))) {
+        request->api->accepts_cookies(request, origin)) {
         buf_add_lit(&request->headers,
                     "Access-Control-Allow-Credentials: true\r\n"); /* else its cookie does not come */
     }

@@ -1,4 +1,4 @@
-/* What request.c and request_end.c know of a request while it is handled. Nobody else includes this. */
+/* What the steps and the listener's API know of a request while it is handled. */
 #ifndef BELFRY_REQUEST_STATE_H
 #define BELFRY_REQUEST_STATE_H
 
@@ -7,6 +7,7 @@
 #include "node/api/facade_http.h"
 #include "node/api/flow.h"
 #include "node/api/inner_request.h"
+#include "node/api/listener_api.h"
 #include "node/api/router.h"
 #include "node/api/streams.h"
 #include "node/base/trace.h"
@@ -21,7 +22,8 @@ struct request {
     struct http_request *http;
     int64_t started_ns;
     const struct http_listener *listener;
-    const struct facade *facade; /* the facade of the listener; NULL: none */
+    const struct listener_api *api;
+    const struct facade *facade; /* for the facades' listener_api */
     struct facade_request *raw;  /* see request_raw */
     struct http_client client;
     unsigned retry_after_s; /* if the client has sent too many requests */

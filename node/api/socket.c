@@ -4,7 +4,6 @@
 
 #include "node/api/authenticate.h"
 #include "node/api/browser.h"
-#include "node/api/facade_http.h"
 #include "node/api/health_detail.h"
 #include "node/api/hosts.h"
 #include "node/api/inner_request.h"
@@ -665,7 +664,7 @@ enum err socket_handshake_token(const struct node_worker *worker, const struct h
 {
     static const char prefix[] = "bearer.";
     struct bytes offer = websocket_offer(request, prefix);
-    *out = facade_http_token(NULL, request);
+    *out = authenticate_bearer(request);
     if (out->len == 0 && offer.len > 0) {
         *out = bytes_of(offer.ptr + sizeof prefix - 1, offer.len - (sizeof prefix - 1));
     }

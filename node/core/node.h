@@ -44,6 +44,7 @@ struct http_listener {
     bool certified;                   /* the name has a certificate of its own */
     const struct http_listener *next; /* for another name on the same port; NULL: none */
     const struct facade *facade;      /* NULL: none */
+    const struct listener_api *api;   /* node/api/listener_api.h */
     struct rate_policies policies;    /* may change while the node runs */
     char redirect[CONFIG_LISTEN];     /* where all requests are sent on to, for example https://belfry.example.org; "":
                                          nowhere */
