@@ -44,6 +44,7 @@ struct procedure {
     struct bytes tracestate;     /* goes with it; valid, or empty */
     const struct quotas *quotas; /* of accounts; NULL: none */
     enum signup_mode signup;
+    bool is_private; /* --private */
     bool has_secret; /* the cluster has a secret; else anybody can make the keys of procedure_derive */
     uint64_t stream; /* of an OP_STREAM with steps: which one; 0: it is not open yet, and gets an empty answer */
     /* Set by the functions below. */

@@ -308,6 +308,30 @@ static void check_facades(struct flight *flight)
     }
 }
 
+/* A facade without any credentials cannot keep the promise of --private. */
+static void check_private(struct flight *flight)
+{
+    const struct config *config = flight->config;
+    struct config_listen listen;
+    if (!config->is_private) {
+        return;
+    }
+    if (!config_is_set(config, "signup")) {
+        config_refuse(config, flight->warnings, "private", "anyone can still sign up: set --signup invite or closed");
+    }
+    for (unsigned i = 0; i < config->listen_len; i++) {
+        config_listen_get(config, i, &listen);
+        const struct facade *facade = listen.facade;
+        if (facade != NULL && facade->plain) {
+            config_refuse(config, flight->refused, "private", "facade=%s has no sign-in: remove the listener %s",
+                          facade->name, listen.address);
+        } else if (facade != NULL && facade->gate_user != NULL && config->minitwit_key_file[0] == 0) {
+            config_refuse(config, flight->refused, "private",
+                          "facade=%s needs --minitwit-key-file: its default password is public", facade->name);
+        }
+    }
+}
+
 /* Settings that the data directory contradicts. */
 static void check_identity(struct flight *flight)
 {
@@ -342,6 +366,7 @@ enum err preflight(const struct config *config, struct buf *refused, struct buf 
     check_secrets(&flight);
     check_tls(&flight);
     check_facades(&flight);
+    check_private(&flight);
     check_identity(&flight);
     try_addresses(&flight);
     return refused->len == before ? OK : ERR_BAD_REQUEST;

@@ -139,16 +139,21 @@ bool kind_metrics_ready(struct node_worker *worker, bool first)
     return ready;
 }
 
-static void kind_metrics_write(struct node *node, struct buf *out)
+void kind_metrics_write(struct node *node, bool hides_names, struct buf *out)
 {
     struct kind_metrics *metrics = kind_metrics_of(node);
     CHECK(pthread_mutex_lock(&metrics->mutex) == 0);
-    buf_add_bytes(out, buf_bytes(&metrics->text));
+    for (struct bytes rest = buf_bytes(&metrics->text); rest.len > 0;) {
+        struct bytes line = bytes_cut(&rest, '\n');
+        if (!hides_names || memchr(line.ptr, '{', line.len) == NULL) {
+            buf_add_bytes(out, line);
+            buf_add_char(out, '\n');
+        }
+    }
     int64_t age_ms = metrics->text.len == 0 ? 0 : clock_boot_ms(node->clock) - metrics->asked_ms;
     CHECK(pthread_mutex_unlock(&metrics->mutex) == 0);
     metrics_single(out, "belfry_queue_age_seconds", "gauge", "Age of the statistics on topics, groups and open files.",
                    (double)age_ms / 1000);
 }
 
-struct module kind_metrics_module = {
-    .create = kind_metrics_new, .destroy = kind_metrics_free, .metrics = kind_metrics_write};
+struct module kind_metrics_module = {.create = kind_metrics_new, .destroy = kind_metrics_free};

@@ -59,6 +59,7 @@ static int metrics_page(struct node *node, const struct http_request *request, s
     (void)request;
     out->type = "text/plain; version=0.0.4; charset=utf-8";
     metrics_write(node, &out->body);
+    kind_metrics_write(node, node->config.is_private && out->is_anonymous, &out->body);
     return 200;
 }
 

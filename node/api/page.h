@@ -26,6 +26,7 @@ struct page_out {
     struct arena *arena;         /* of the request */
     struct field_errors *errors; /* for ERR_INVALID_FIELDS */
     bool is_local;               /* the request came over the node's Unix socket */
+    bool is_anonymous;
     const char *type;
     struct buf *headers; /* for further header lines */
     struct buf body;

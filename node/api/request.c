@@ -1,5 +1,6 @@
 #include "node/api/request.h"
 
+#include "node/api/authenticate.h"
 #include "node/api/decode.h"
 #include "node/api/file_answer.h"
 #include "node/api/hosts.h"
@@ -30,6 +31,13 @@ static enum flow_next request_route(struct flow *flow)
 
 /* ---- authentication: from the token alone, without the account ---- */
 
+static enum role role_when_private(const struct request *request)
+{
+    const struct route *route = request->match.route;
+    bool wants_topics = route->scope == OPEN_STATISTICS && authenticate_bearer(request->http).len > 0;
+    return route->scope == OPEN_UNLESS_PRIVATE || wants_topics ? ROLE_USER : route->role;
+}
+
 static enum flow_next request_auth(struct flow *flow)
 {
     struct request *request = request_of(flow);
@@ -41,7 +49,8 @@ static enum flow_next request_auth(struct flow *flow)
         request->caller.role = ROLE_ADMIN; /* who can open the node's socket is its operator */
         return FLOW_NEXT;
     }
-    return request->api->authenticate(request, route->role);
+    bool is_private = node_of(request)->config.is_private;
+    return request->api->authenticate(request, is_private ? role_when_private(request) : route->role);
 }
 
 static enum flow_next request_admit(struct flow *flow)
@@ -227,6 +236,7 @@ static enum flow_next encode_page(struct request *request)
                            .arena = &request->arena,
                            .errors = &request->errors,
                            .is_local = conn_is_local(request->base),
+                           .is_anonymous = request->caller.role == ROLE_NONE,
                            .type = "application/json",
                            .headers = &request->headers,
                            .body = request->body};

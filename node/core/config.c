@@ -124,6 +124,7 @@ static const struct flag flags[] = {
     CHECKED("signup", signup, "open",
             "who can create accounts; open: anyone; invite: users with an invitation; closed: only administrators",
             setting_signup),
+    SWITCH("private", is_private, "show no user's data without a sign-in, except through links that users make"),
     CHECKED("topic-creators", topic_creators, "all",
             "who can create topics; all: every account, and beanstalkd clients; bots: bots and administrators; admins: "
             "only administrators",

@@ -62,6 +62,7 @@ struct config {
     bool remove_on_exit;
     int64_t shutdown_delay_ms;
     bool no_http2;
+    bool is_private; /* actors/op_scope.h */
     bool link_previews;
     char link_preview_allow[CONFIG_JOIN];
     bool read_only; /* node/exec/read_only.h */

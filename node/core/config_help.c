@@ -11,7 +11,7 @@ static const struct {
     const char *heading, *names;
     bool is_common;
 } groups[] = {
-    {"Node", "data listen public-url signup log-level config check-config", true},
+    {"Node", "data listen public-url signup private log-level config check-config", true},
     {"Cluster", "peer-listen join secret-file", true},
     {"TLS", "tls-cert-file tls-key-file", true},
     {"Backups", "backup-dir backup-key-file backup-every-s", true},

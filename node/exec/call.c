@@ -1066,6 +1066,7 @@ void call_start(struct call *call)
                                          .services = &services,
                                          .quotas = &call->worker->quotas,
                                          .signup = call->worker->signup,
+                                         .is_private = node->config.is_private,
                                          .public_url = public_url_origin(node->config.public_url),
                                          .has_secret = sealed_secrets(node)->len > 0,
                                          .stream = call->cursor,

@@ -1,0 +1,39 @@
+"""The explorer, without credentials, gets no user's data from a private server."""
+from pathlib import Path
+
+import pytest
+
+from belfry import BINARY
+from explorer.command import LIBRARY
+from explorer.job import Job, Outcome
+from rig.simulation.launcher import Launcher
+
+pytestmark = [pytest.mark.needs("simulation"), pytest.mark.release, pytest.mark.timeout(1800)]
+
+
+def explore(switches, only=None):
+    class AnonymousJob(Job):
+        def python_arguments(self):
+            return [word.replace("explorer.driver", "anonymous_explorer") for word in super().python_arguments()]
+
+        def variables(self):
+            return super().variables() | {"SWITCHES": switches}
+
+    launcher = Launcher(Path(BINARY).parent / LIBRARY, prints_report=True, keeps_all_logs=False, traces=False)
+    verdict = launcher.run(AnonymousJob(seed=1, binary=str(BINARY), nodes=1, requests=0, only=only, keep_going=True,
+                                        fail_on_costly=False))
+    assert verdict.details, verdict.failure
+    return Outcome(**verdict.details)
+
+
+def test_a_private_server_shows_nothing():
+    outcome = explore("--private")
+    successes = [*outcome.described.values(), *outcome.undescribed.values()]
+    print(f"{outcome.requests} requests; {successes.count(0)} of {len(successes)} operations never succeeded")
+    assert outcome.findings == {}
+    assert successes.count(0) < len(successes) / 5
+
+
+def test_the_same_check_finds_what_a_public_server_shows():
+    public = {"GET /v1/users/{username}", "GET /v1/timeline/public", "minitwit GET /public", "GET /metrics"}
+    assert explore("", f"^({'|'.join(public)}|POST /v1/topics/.*/receive)$").findings.keys() == public
