@@ -41,6 +41,13 @@ def test_a_thumbnail_has_the_readers_and_the_lifetime_of_its_file(users):
     assert (ada.get(small).status, bob.get(small).status) == (404, 404)
 
 
+def test_a_thumbnail_needs_the_scope_of_an_upload(node, users):
+    writer, reader = (node.client(users[0].post("/v1/api-keys", {"name": "key", "scopes": [scope]}).json["key"])
+                      for scope in ("channels:write", "channels:read"))
+    file = upload(writer, PNG)
+    assert (put(reader, file, JPEG), put(writer, file, JPEG)) == (403, 204)
+
+
 def test_what_is_no_thumbnail_is_refused(users):
     ada, _ = users
     file = upload(ada, PNG)
