@@ -173,6 +173,7 @@ export interface components {
     };
     AuthOptions: {
       email_delivery: boolean;
+      private: boolean;
     };
     Provider: {
       /** @enum {string} */
@@ -3857,7 +3858,8 @@ export interface operations {
         content: {
           /**
            * @example {
-           *     "email_delivery": true
+           *     "email_delivery": true,
+           *     "private": false
            *   }
            */
           "application/json": components["schemas"]["AuthOptions"];

@@ -125,6 +125,7 @@ OidcLogin = TypedDict('OidcLogin', {
 })
 AuthOptions = TypedDict('AuthOptions', {
     'email_delivery': 'bool',
+    'private': 'bool',
 })
 Provider = TypedDict('Provider', {
     'provider': "Literal['oidc', 'ldap']",
