@@ -35,22 +35,17 @@ struct cached_signer {
     struct token_entry entry;
     uint8_t id[ACCESS_KEY_ID_CHARS], secret[SECRET_ACCESS_KEY_CHARS];
     int64_t check_ms, used_at;
-    bool is_noted; /* its use, since the row was read */
+    bool is_noted;             /* its use, since the row was read */
+    struct net_address client; /* of its last valid signature */
     size_t scope_len;
     uint8_t scope[SIGV4_SCOPE_BYTES]; /* day, region and service, for which the key below was derived */
     struct sigv4_key key;
 };
 
-struct route_need {
-    const struct route *route;
-    struct scope_need need;
-};
-
 struct key_cache {
     struct cached_key *keys[SLOTS];
     struct cached_signer *signers[SLOTS];
-    struct sigv4_hasher *hasher;    /* made for the first signature */
-    struct route_need needs[SLOTS]; /* by the route's address */
+    struct sigv4_hasher *hasher; /* made for the first signature */
 };
 
 static void note_use(struct node_worker *worker, const struct claims *claims, int64_t used_at)
@@ -191,7 +186,8 @@ static struct cached_signer *load_signer(struct node_worker *worker, struct byte
 }
 
 enum err api_key_verify(struct node_worker *worker, const struct http_request *http, const struct sigv4 *signature,
-                        int64_t now_ms, struct digest *out_body, const struct token_entry **out)
+                        const struct net_address *client, int64_t now_ms, struct digest *out_body,
+                        const struct token_entry **out)
 {
     struct key_cache *cache = module_worker_state(worker, &api_key_check_module);
     struct cached_signer **slot = &cache->signers[map_hash(signature->access_key_id) % SLOTS], *signer = *slot;
@@ -220,30 +216,37 @@ enum err api_key_verify(struct node_worker *worker, const struct http_request *h
         signer->is_noted = true;
         note_use(worker, &signer->entry.claims, signer->used_at);
     }
+    signer->client = *client;
     *out = &signer->entry;
     return OK;
 }
 
-/* ---- scopes ---- */
-
-const char *api_key_refusal(struct node_worker *worker, const struct token_entry *entry,
-                            const struct route_match *match, struct arena *arena)
+const struct token_entry *api_key_recent_signer(struct node_worker *worker, struct bytes access_key_id,
+                                                const struct net_address *client)
 {
     struct key_cache *cache = module_worker_state(worker, &api_key_check_module);
-    const struct cached_key *key = (const struct cached_key *)(const void *)entry;
-    const struct route *route = match->route;
-    bool is_for_administrators = (route->op != NULL ? route->op->role : route->page->role) == ROLE_ADMIN;
-    struct route_need *known = &cache->needs[(uintptr_t)route / sizeof *route % SLOTS];
-    if (known->route != route) {
-        *known = (struct route_need){route, scope_need_of(route->method, route->path)};
+    struct cached_signer *signer = cache->signers[map_hash(access_key_id) % SLOTS];
+    if (signer == NULL || !signer->is_noted || !bytes_eq(access_key_id, bytes_of(signer->id, sizeof signer->id)) ||
+        memcmp(signer->client.b, client->b, sizeof client->b) != 0) {
+        return NULL;
     }
-    if (is_for_administrators && !scope_need_is_administrative(&known->need)) {
+    return is_revoked(worker, &signer->entry) ? NULL : &signer->entry;
+}
+
+/* ---- scopes ---- */
+
+const char *api_key_refusal(const struct token_entry *entry, const struct route_match *match, struct arena *arena)
+{
+    const struct cached_key *key = (const struct cached_key *)(const void *)entry;
+    const struct scope_need *need = &scope_needs[match->route->scope];
+    bool is_for_administrators = match->route->role == ROLE_ADMIN;
+    if (is_for_administrators && !scope_need_is_administrative(need)) {
         return "No API key can send this request: sign in as an administrator";
     }
     if (is_for_administrators && !scopes_are_administrative(&key->scopes)) {
         return "This request is for administrators, who can create an API key with the scopes of accounts for it";
     }
-    return scopes_allow(&key->scopes, &known->need, match->params[0]) ? NULL : scope_need_text(&known->need, arena);
+    return scopes_allow(&key->scopes, need, match->params[0]) ? NULL : scope_need_text(need, arena);
 }
 
 static void free_cache(void *state)

@@ -2,6 +2,7 @@
 #ifndef BELFRY_PAGE_H
 #define BELFRY_PAGE_H
 
+#include "actors/op_scope.h"
 #include "node/codec/field.h"
 #include "node/core/node.h"
 #include "node/http/http.h"
@@ -25,6 +26,7 @@ struct page_out {
     struct arena *arena;         /* of the request */
     struct field_errors *errors; /* for ERR_INVALID_FIELDS */
     bool is_local;               /* the request came over the node's Unix socket */
+    bool is_anonymous;
     const char *type;
     struct buf *headers; /* for further header lines */
     struct buf body;
@@ -54,6 +56,7 @@ struct page_route {
      * and then answered with what there is. NULL: it always has. */
     bool (*ready)(struct node_worker *worker, bool first);
     bool operators; /* with --admin-listen the page is only there, as are all of ROLE_ADMIN */
+    enum op_scope scope;
 };
 
 /* Sets the body: this struct as JSON. */
