@@ -44,14 +44,6 @@ static void describe(const void *subject, struct activity_facts *facts)
 
 /* ---- the end ---- */
 
-static void abandon_long_query(struct call *call)
-{
-    if (call->long_query != NULL) {
-        long_query_abandon(call->long_query);
-        call->long_query = NULL;
-    }
-}
-
 static void abandon_jobs(struct call *call)
 {
     for (size_t i = 0; i < CALL_JOBS; i++) {
@@ -63,33 +55,50 @@ static void abandon_jobs(struct call *call)
     }
 }
 
+/* Gives up the wait, whether it has begun or not. A later answer is dropped. */
+static void cancel_wait(struct call *call)
+{
+    struct call_wait *wait = &call->awaited;
+    enum call_wait_type type = wait->type;
+    wait->type = CALL_WAIT_NONE;
+    switch (type) {
+    case CALL_WAIT_NONE: return;
+    case CALL_WAIT_READ: list_remove(&wait->reader); break;
+    case CALL_WAIT_COMMAND:
+        if (wait->command.is_sent) {
+            wait->command.submission->data = NULL;
+        } else {
+            submission_free(wait->command.submission);
+        }
+        break;
+    case CALL_WAIT_COALESCED:
+        if (!wait->is_queued) {
+            coalescer_drop(&wait->coalesced.ask);
+        }
+        break;
+    case CALL_WAIT_LONG_QUERY: long_query_abandon(wait->long_query); break;
+    case CALL_WAIT_OPERATION: call_abandon(wait->inner); break;
+    case CALL_WAIT_JOB: abandon_jobs(call); break;
+    case CALL_WAIT_PAGES: cold_cancel(&call->cold); break;
+    case CALL_WAIT_CHANGE:
+    case CALL_WAIT_MEMORY:
+    case CALL_WAIT_REMOTE: break; /* watches, memory and views last until the call ends */
+    }
+    timers_clear(&call->worker->worker.timers, &call->deadline);
+    if (wait->is_queued) {
+        call_leave_bulkhead(call);
+    }
+}
+
 static void detach(struct call *call)
 {
     call->under_way = false;
-    if (UNLIKELY(call->is_queued)) {
-        call_leave_bulkhead(call);
-    }
-    timers_clear(&call->worker->worker.timers, &call->deadline);
-    list_remove(&call->waiting);
-    if (call->submission != NULL) {
-        call->submission->data = NULL; /* so its answer is dropped */
-        call->submission = NULL;
-    }
+    cancel_wait(call);
     admission_end(&call->delivery);
-    cold_cancel(&call->cold);
-    abandon_long_query(call);
     if (UNLIKELY(call->handover != NULL)) {
         handover_end(call);
     }
     abandon_jobs(call);
-    if (call->inner != NULL) {
-        call_abandon(call->inner);
-        call->inner = NULL;
-    }
-    if (call->coalescing) {
-        coalescer_drop(&call->coalesced);
-        call->coalescing = false;
-    }
     if (call->storage_charge != NULL) {
         storage_release(call);
     }
@@ -122,7 +131,7 @@ void call_abandon(struct call *call)
 static void on_deadline(struct timer *timer)
 {
     struct call *call = container_of(timer, struct call, deadline);
-    finish(call, call->reading ? ERR_NO_QUORUM : ERR_TIMEOUT);
+    finish(call, call->awaited.type == CALL_WAIT_READ ? ERR_NO_QUORUM : ERR_TIMEOUT);
 }
 
 static void set_deadline(struct call *call, int64_t ms)
@@ -130,7 +139,50 @@ static void set_deadline(struct call *call, int64_t ms)
     worker_timer(&call->worker->worker, &call->deadline, ms);
 }
 
+/* ---- resuming ---- */
+
+/* Only waits in a queue and long polls check the token again. A command may itself have revoked it, as a logout does.
+ */
+static bool was_revoked_meanwhile(const struct call *call)
+{
+    const struct call_wait *wait = &call->awaited;
+    return (wait->is_queued || wait->type == CALL_WAIT_MEMORY || wait->type == CALL_WAIT_CHANGE) &&
+           call->revocable != NULL && !revocations_allow(call->worker->node->revocations, call->revocable);
+}
+
+/* Continues a call whose wait is over, or whose turn in a bulkhead has come. `err` ends the call, and cancels the wait.
+ * An error that a step may catch belongs in procedure.err instead. */
+static void resume(struct call *call, enum err err)
+{
+    if (err != OK) {
+        finish(call, err);
+    } else if (was_revoked_meanwhile(call)) {
+        finish(call, ERR_UNAUTHORIZED);
+    } else if (UNLIKELY(call->awaited.is_queued)) {
+        call_take_turn(call);
+    } else {
+        call_end_wait(call);
+        if (call->op->steps != NULL) {
+            run_procedure(call);
+        } else {
+            run_query(call);
+        }
+    }
+}
+
+void call_resume(struct call *call, enum err err)
+{
+    call->procedure.err = err;
+    resume(call, OK);
+}
+
 /* ---- reads ---- */
+
+static void ask_for_read(struct call *call)
+{
+    call_wait_ask(&call->awaited, CALL_WAIT_READ);
+    list_init(&call->awaited.reader);
+}
 
 /* Returns true if this node has applied everything that the call must see. Otherwise it waits, or has ended. */
 static bool begin_read(struct call *call)
@@ -144,42 +196,31 @@ static bool begin_read(struct call *call)
         return true;
     }
     unsigned partition = call->read.first == call->read.last ? call->read.first : AWAITS_SEVERAL;
+    ask_for_read(call);
     if (!call_enter_partition(call, partition, retry_read)) {
         return false;
     }
-    call->reading = true;
-    list_add_tail(&call->worker->read_waiters, &call->waiting);
+    list_add_tail(&call->worker->read_waiters, &call->awaited.reader);
     atomic_store(&call->worker->reads_wait, true);
     set_deadline(call, LIMIT_READ_MS);
     if (!read_is_fresh(&call->read, call->worker)) {
         return false;
     }
-    call->reading = false; /* it became fresh meanwhile, and nothing would wake it again */
-    list_remove(&call->waiting);
-    timers_clear(&call->worker->worker.timers, &call->deadline);
+    cancel_wait(call); /* it became fresh meanwhile, and nothing would wake it again */
     call_remote_after_read(call);
     return true;
-}
-
-static void run_again(struct call *call)
-{
-    if (call->op->steps != NULL) {
-        run_procedure(call);
-    } else {
-        run_query(call);
-    }
 }
 
 static void retry_read(struct call *call)
 {
     if (begin_read(call)) {
-        run_again(call);
+        resume(call, OK);
     }
 }
 
 static void on_pages(struct cold_read *read)
 {
-    run_again(container_of(read, struct call, cold));
+    resume(container_of(read, struct call, cold), OK);
 }
 
 void call_run_readers(struct node_worker *worker)
@@ -188,15 +229,13 @@ void call_run_readers(struct node_worker *worker)
     list_init(&again);
     list_splice(&again, &worker->read_waiters);
     for (struct list *link = list_pop(&again); link != NULL; link = list_pop(&again)) {
-        struct call *call = container_of(link, struct call, waiting);
+        struct call *call = container_of(link, struct call, awaited.reader);
         if (!read_is_fresh(&call->read, worker)) {
             list_add_tail(&worker->read_waiters, link);
             continue;
         }
-        call->reading = false;
-        timers_clear(&worker->worker.timers, &call->deadline);
         call_remote_after_read(call);
-        run_again(call);
+        resume(call, OK);
     }
 }
 
@@ -205,17 +244,15 @@ static void long_query_done(void *data, enum err err, struct reply reply)
     struct call *call = data;
     bool asked = call->op->steps != NULL; /* by a step of a procedure */
     struct reply *to = asked ? &call->procedure.answer : &call->reply;
-    call->long_query = NULL;
     reply_close(to);
     *to = reply;
     if (call->handover != NULL) {
         handover_ran_here(call);
     }
     if (asked) {
-        timers_clear(&call->worker->worker.timers, &call->deadline);
-        call->procedure.err = err;
-        run_procedure(call);
+        call_resume(call, err);
     } else {
+        call_end_wait(call);
         finish(call, err);
     }
 }
@@ -243,8 +280,12 @@ static bool start_long_query(struct call *call, const struct op *op, const void 
                            .request_id = call->request_text,
                            .missed = call_long_query_missed};
     admission_park(call->ticket);
-    call->long_query = long_query_start(long_queries_of(worker->node), &ask);
-    return call->long_query != NULL;
+    struct long_query *query = long_query_start(long_queries_of(worker->node), &ask);
+    if (query != NULL) {
+        call_wait_ask(&call->awaited, CALL_WAIT_LONG_QUERY);
+        call->awaited.long_query = query;
+    }
+    return query != NULL;
 }
 
 static void run_long_query(struct call *call, const struct op *op, const void *in, struct views *views)
@@ -272,7 +313,7 @@ static void run_as_long_query(struct call *call)
 static void service_query(struct procedure *procedure, const struct op *op, const void *in)
 {
     struct call *call = call_of(procedure);
-    CHECK(call->long_query == NULL && op->type == OP_QUERY && (op->flags & OP_LONG) != 0);
+    CHECK(op->type == OP_QUERY && (op->flags & OP_LONG) != 0);
     call->long_caller = procedure->caller;
     call->refused = start_long_query(call, op, in, call_long_views(call, op)) ? OK : ERR_OVERLOADED;
 }
@@ -385,6 +426,7 @@ static bool waits_for_system(struct call *call, unsigned partition)
     if (partition != 0 || call->procedure.err != OK || !partitions_any_remote(call->worker->node)) {
         return false;
     }
+    call_end_wait(call);
     call->read.first = call->read.last = 0;
     call->read.index = call->procedure.answer.index;
     return !begin_read(call);
@@ -399,9 +441,7 @@ static void command_done(struct submission *submission)
         return;
     }
     count_round_trip(call, submission->by);
-    call->submission = NULL;
     call->by = call->hashed ? call->by : submission->by;
-    timers_clear(&call->worker->worker.timers, &call->deadline);
     struct outcome *outcome = submission->outcome;
     call->procedure.err = submission->err != OK ? submission->err : outcome->err;
     if (outcome != NULL) {
@@ -418,7 +458,7 @@ static void command_done(struct submission *submission)
     unsigned partition = submission->partition->number;
     submission_free(submission);
     if (!waits_for_system(call, partition)) {
-        run_procedure(call);
+        resume(call, OK);
     }
 }
 
@@ -462,7 +502,6 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
                               .account = caller->account,
                               .session = caller->session,
                               .role = (int64_t)caller->role};
-    CHECK(call->submission == NULL);
     if (call_has_missed(call) || !is_addressable(call, address) || !is_known(call, kind_op(kind_find(kind), op), in) ||
         !may_write(call)) {
         return;
@@ -476,19 +515,21 @@ static void send_command(struct call *call, uint8_t kind, uint8_t op, struct add
         command.idem_key = call->idem_key;
         command.idem_body = call->idem_body;
     }
-    call->submission = submission_make(call->worker, address.partition, &command, in);
+    struct submission *submission = submission_make(call->worker, address.partition, &command, in);
     if (storage_is_limited(call->worker->node) &&
-        !storage_admit(call, address.partition, kind, op, in, call->submission->payload.len)) {
-        submission_free(call->submission);
-        call->submission = NULL;
+        !storage_admit(call, address.partition, kind, op, in, submission->payload.len)) {
+        submission_free(submission);
         return;
     }
-    call->submission->when_full |= call->op->method == METHOD_DELETE;
-    call->submission->done = command_done;
-    call->submission->data = call;
+    submission->when_full |= call->op->method == METHOD_DELETE;
+    submission->done = command_done;
+    submission->data = call;
     if (UNLIKELY(call->trace != NULL)) {
-        call->submission->trace = *call->trace;
+        submission->trace = *call->trace;
     }
+    call_wait_ask(&call->awaited, CALL_WAIT_COMMAND);
+    call->awaited.command.submission = submission;
+    call->awaited.command.is_sent = false;
 }
 
 static void service_command(struct procedure *procedure, uint8_t kind, uint8_t op, struct address address,
@@ -507,22 +548,19 @@ static void service_check(struct procedure *procedure, uint8_t kind, uint8_t op,
 static void coalesced_done(struct coalesced_ask *coalesced, enum err err, struct bytes part, uint64_t index,
                            uint64_t by)
 {
-    struct call *call = container_of(coalesced, struct call, coalesced);
+    struct call *call = container_of(coalesced, struct call, awaited.coalesced.ask);
     count_round_trip(call, by);
-    call->coalescing = false;
     call->by = call->hashed ? call->by : by;
-    timers_clear(&call->worker->worker.timers, &call->deadline);
-    call->procedure.err = err;
     reply_close(&call->procedure.answer);
     buf_add_bytes(&call->procedure.answer.body, part);
     call->procedure.answer.index = index;
-    run_procedure(call);
+    call_resume(call, err);
 }
 
 /* The deadline is that of one command. */
 static void coalesced_deferred(struct coalesced_ask *coalesced)
 {
-    set_deadline(container_of(coalesced, struct call, coalesced), LIMIT_COMMIT_MS);
+    set_deadline(container_of(coalesced, struct call, awaited.coalesced.ask), LIMIT_COMMIT_MS);
 }
 
 static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8_t op_tag, struct address address,
@@ -538,20 +576,23 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8
         call->refused = ERR_NO_QUORUM; /* it would lease messages that it cannot read */
         return;
     }
-    call->coalesced_partition = address.partition;
-    CHECK(op != NULL && op->type == OP_COMMAND && op->in == coalesced_fields && !call->coalescing);
-    call->coalesced = (struct coalesced_ask){.caller = procedure->caller,
-                                             .item = item,
-                                             .weight = usage_item_size(kind_id, op_tag, item),
-                                             .trace = call->trace,
-                                             .done = coalesced_done,
-                                             .deferred = coalesced_deferred};
+    CHECK(op != NULL && op->type == OP_COMMAND && op->in == coalesced_fields && call->awaited.type == CALL_WAIT_NONE);
+    struct coalesced_ask *ask = &call->awaited.coalesced.ask;
+    *ask = (struct coalesced_ask){.caller = procedure->caller,
+                                  .item = item,
+                                  .weight = usage_item_size(kind_id, op_tag, item),
+                                  .trace = call->trace,
+                                  .done = coalesced_done,
+                                  .deferred = coalesced_deferred};
     if (is_known(call, op, NULL) && may_write(call) &&
         (!storage_is_limited(call->worker->node) ||
-         storage_admit(call, address.partition, kind_id, op_tag, &item, call->coalesced.weight))) {
-        call->refused = coalescer_add(call->worker->coalescers, &key, &call->coalesced);
+         storage_admit(call, address.partition, kind_id, op_tag, &item, ask->weight))) {
+        call->refused = coalescer_add(call->worker->coalescers, &key, ask);
     }
-    call->coalescing = call->refused == OK;
+    if (call->refused == OK) {
+        call_wait_ask(&call->awaited, CALL_WAIT_COALESCED);
+        call->awaited.coalesced.partition = address.partition;
+    }
 }
 
 /* ---- waiting for changes by others ---- */
@@ -579,7 +620,10 @@ static void service_wait(struct procedure *procedure, int64_t wait_ms)
 {
     struct call *call = call_of(procedure);
     call->wait_ms = wait_ms;
-    call->waits_next = call_is_met(call);
+    if (call_is_met(call)) {
+        call_wait_ask(&call->awaited, CALL_WAIT_CHANGE);
+        call->awaited.contact_polls = 0;
+    }
 }
 
 /* Tells the procedure how its wait has ended. */
@@ -596,7 +640,7 @@ static void note_wait(struct call *call)
 static void await_contact(struct call *call)
 {
     enum { POLL_MS = 10 };
-    if (++call->contact_polls > LIMIT_RETRY_MS / POLL_MS) {
+    if (++call->awaited.contact_polls > LIMIT_RETRY_MS / POLL_MS) {
         finish(call, ERR_NO_QUORUM);
     } else {
         wait_begin(&call->wait, POLL_MS);
@@ -610,17 +654,12 @@ static void wait_over(struct wait *wait)
         await_contact(call);
         return;
     }
-    call->contact_polls = 0;
     if (call->errand != NULL && operation_is_disabled(call->op)) { /* an idle job spends its time in this wait */
         finish(call, ERR_OPERATION_DISABLED);
         return;
     }
-    if (call->revocable != NULL && !revocations_allow(call->worker->node->revocations, call->revocable)) {
-        finish(call, ERR_UNAUTHORIZED);
-        return;
-    }
     note_wait(call);
-    run_procedure(call);
+    resume(call, OK);
 }
 
 /* Returns false if the wait is over already. */
@@ -655,11 +694,12 @@ bool call_leave(struct call *call)
 
 bool call_is_droppable(const struct call *call)
 {
-    if (call->inner != NULL) {
-        return call_is_droppable(call->inner);
+    const struct call_wait *wait = &call->awaited;
+    if (wait->type == CALL_WAIT_OPERATION) {
+        return call_is_droppable(wait->inner);
     }
-    return call->op->type == OP_QUERY || call->long_query != NULL ||
-           ((call->op->flags & OP_HASHES) != 0 && call->awaits && !call->hashed);
+    return call->op->type == OP_QUERY || wait->type == CALL_WAIT_LONG_QUERY ||
+           ((call->op->flags & OP_HASHES) != 0 && wait->type == CALL_WAIT_JOB && !call->hashed);
 }
 
 void call_finish_early(struct call *call)
@@ -723,8 +763,8 @@ void call_release(struct call *call, void (*abandon)(void *job))
 
 void call_await(struct call *call, int64_t ms)
 {
-    call->awaits = true;
-    call->await_ms = ms;
+    call_wait_ask(&call->awaited, CALL_WAIT_JOB);
+    call->awaited.job_ms = ms;
 }
 
 void call_await_job(struct call *call, void *job, void (*abandon)(void *job), int64_t ms)
@@ -735,14 +775,6 @@ void call_await_job(struct call *call, void *job, void (*abandon)(void *job), in
     }
     call_hold(call, job, abandon);
     call_await(call, ms);
-}
-
-void call_resume(struct call *call, enum err err)
-{
-    call->awaits = false;
-    timers_clear(&call->worker->worker.timers, &call->deadline);
-    call->procedure.err = err;
-    run_procedure(call);
 }
 
 /* ---- other services ---- */
@@ -766,7 +798,7 @@ static void service_applied(struct procedure *procedure, unsigned partition, uin
     call->read.first = all ? 1 : partition;
     call->read.last = all ? call->worker->node->data_partitions : partition;
     call->read.index = index; /* 0 comes from an older node that does not send it: then the read must be fresh */
-    call->reading = true;     /* run_procedure begins the read after the step */
+    ask_for_read(call);
 }
 
 static void service_read(struct procedure *procedure, unsigned partition)
@@ -811,8 +843,6 @@ static void service_delivered(struct procedure *procedure, int64_t waited_ms)
 static void inner_done(struct call *inner)
 {
     struct call *call = call_of(inner->outer);
-    call->inner = NULL;
-    call->procedure.err = inner->err;
     reply_close(&call->procedure.answer);
     call->procedure.answer = inner->reply;
     inner->reply = (struct reply){0};
@@ -825,13 +855,13 @@ static void inner_done(struct call *inner)
         call->reply.code = call->procedure.answer.code;
         call->reply.detail = call->procedure.answer.detail;
     }
-    run_procedure(call);
+    call_resume(call, inner->err);
 }
 
 static void service_operate(struct procedure *procedure, const struct kind *kind, const struct op *op, const void *in)
 {
     struct call *call = call_of(procedure), *inner = arena_zalloc(call->arena, sizeof *inner);
-    CHECK(call->inner == NULL && (op->type == OP_QUERY || op->type == OP_PROCEDURE));
+    CHECK(op->type == OP_QUERY || op->type == OP_PROCEDURE);
     inner->worker = call->worker;
     inner->kind = kind;
     inner->op = op;
@@ -850,7 +880,8 @@ static void service_operate(struct procedure *procedure, const struct kind *kind
     inner->ticket = call->ticket;
     inner->outer = procedure;
     inner->done = inner_done;
-    call->inner = inner;
+    call_wait_ask(&call->awaited, CALL_WAIT_OPERATION);
+    call->awaited.inner = inner;
 }
 
 static const struct procedure_services services = {.rows = service_rows,
@@ -875,57 +906,52 @@ static const struct procedure_services services = {.rows = service_rows,
 /* Its own, or the coalesced one that has its item. */
 static void await_command(struct call *call)
 {
-    unsigned partition = call->submission != NULL ? call->submission->partition->number : call->coalesced_partition;
+    struct call_wait *wait = &call->awaited;
+    bool is_own = wait->type == CALL_WAIT_COMMAND;
+    unsigned partition = is_own ? wait->command.submission->partition->number : wait->coalesced.partition;
     if (!call_enter_partition(call, partition, await_command)) {
         return;
     }
     call_remote_forget(call, partition, partition);
     set_deadline(call, LIMIT_COMMIT_MS);
-    if (call->submission != NULL) {
-        homes_submit(call->submission);
+    if (is_own) {
+        wait->command.is_sent = true;
+        homes_submit(wait->command.submission);
     }
 }
 
+/* Begins what the step has asked for. Returns false if the next step can run now; otherwise the call may have ended. */
 static bool begins_waiting(struct call *call)
 {
-    if (call->submission != NULL) {
-        await_command(call);
-        return true;
-    }
-    if (call->awaits) {
-        admission_park(call->ticket);
-        call_remote_forget(call, 1, 0);
-        if (call->await_ms > 0) {
-            set_deadline(call, call->await_ms);
-        }
-        return true;
-    }
-    if (call->long_query != NULL) {
-        set_deadline(call, LIMIT_LONG_QUERY_MS);
-        return true;
-    }
-    if (call->inner != NULL) {
-        call_remote_forget(call, 1, call->procedure.partitions);
-        call_start(call->inner); /* this call may have ended when it returns */
-        return true;
-    }
-    if (call->coalescing) {
-        await_command(call);
-        return true;
-    }
-    if (call->waits_next) {
-        call->waits_next = false;
-        call_remote_forget(call, 1, call->procedure.partitions);
-        return begin_wait(call);
-    }
-    if (call->reading) {
-        call->reading = false;
+    const struct call_wait *wait = &call->awaited;
+    switch (wait->type) {
+    case CALL_WAIT_READ: {
         enum err refused = refusal(call);
         if (refused != OK) {
             finish(call, refused);
             return true;
         }
         return !begin_read(call);
+    }
+    case CALL_WAIT_COMMAND:
+    case CALL_WAIT_COALESCED: await_command(call); return true;
+    case CALL_WAIT_LONG_QUERY: set_deadline(call, LIMIT_LONG_QUERY_MS); return true;
+    case CALL_WAIT_OPERATION:
+        call_remote_forget(call, 1, call->procedure.partitions);
+        call_start(wait->inner);
+        return true;
+    case CALL_WAIT_JOB:
+        admission_park(call->ticket);
+        call_remote_forget(call, 1, 0);
+        if (wait->job_ms > 0) {
+            set_deadline(call, wait->job_ms);
+        }
+        return true;
+    case CALL_WAIT_CHANGE: call_remote_forget(call, 1, call->procedure.partitions); return begin_wait(call);
+    case CALL_WAIT_NONE:
+    case CALL_WAIT_MEMORY:
+    case CALL_WAIT_PAGES:
+    case CALL_WAIT_REMOTE: break; /* no step asks for these */
     }
     return false;
 }
@@ -972,31 +998,11 @@ static void run_procedure(struct call *call)
         if (begins_waiting(call)) {
             return;
         }
+        call->awaited.type = CALL_WAIT_NONE;
     }
 }
 
-/* Nothing that a step asks for begins before it returns, except the work of modules. Its watches stay. */
-static void withdraw_requests(struct call *call)
-{
-    if (call->submission != NULL) {
-        submission_free(call->submission);
-        call->submission = NULL;
-    }
-    if (call->coalescing) {
-        coalescer_drop(&call->coalesced);
-        call->coalescing = false;
-    }
-    abandon_long_query(call);
-    call->inner = NULL;
-    call->reading = call->waits_next = false;
-    call->refused = OK;
-    if (call->awaits) {
-        abandon_jobs(call);
-        call->awaits = false;
-    }
-}
-
-static const struct call_engine engine = {run_again,        finish,         withdraw_requests,
+static const struct call_engine engine = {resume,           finish,         cancel_wait,
                                           start_query_here, run_long_query, queue_for_reader};
 
 static enum err refuse_for_precedence(struct call *call)
@@ -1017,13 +1023,12 @@ void call_start(struct call *call)
         call->sent = (struct preconditions){0};
     }
     call->under_way = true;
-    call->awaits = call->has_barrier = false;
+    call->has_barrier = false;
     call->uncached = call->uncached || call->op->type == OP_STREAM; /* a touch of its watches brings it here */
     call->engine = &engine;
     call->remote_reads = NULL;
     call->cold = (struct cold_read){.retry = on_pages};
     call->deadline.fire = on_deadline;
-    list_init(&call->waiting);
     call->wait.worker = call->worker;
     call->wait.over = wait_over;
     if (precedence_why(node) != NULL) {

@@ -2,7 +2,6 @@
 #include "node/exec/call_bulkhead.h"
 
 #include "cluster/layout.h"
-#include "node/core/revocations.h"
 #include "node/exec/leaderless.h"
 #include "node/partition/halt.h"
 
@@ -13,7 +12,6 @@ struct queued_call {
     struct call *call;
     void (*retry)(struct call *call);
     struct timer leader_check;
-    bool was_coalescing;
     struct coalescer_key key;
 };
 
@@ -34,23 +32,24 @@ static void unqueue(struct call *call)
 {
     struct queued_call *queued = container_of(call->ticket->waiter, struct queued_call, waiter);
     timers_clear(&call->worker->worker.timers, &queued->leader_check);
-    call->is_queued = false;
+    call->awaited.is_queued = false;
 }
 
 static void on_turn(struct bulkhead_waiter *waiter, enum err err)
 {
-    struct queued_call *queued = container_of(waiter, struct queued_call, waiter);
-    struct call *call = queued->call;
-    if (err == OK && call->revocable != NULL && !revocations_allow(call->worker->node->revocations, call->revocable)) {
-        err = ERR_UNAUTHORIZED;
-    }
-    if (err == OK && queued->was_coalescing) {
-        err = coalescer_add(call->worker->coalescers, &queued->key, &call->coalesced);
-        call->coalescing = err == OK;
-    }
-    if (err != OK) {
-        call->engine->finish(call, err);
-        return;
+    struct call *call = container_of(waiter, struct queued_call, waiter)->call;
+    call->engine->resume(call, err);
+}
+
+void call_take_turn(struct call *call)
+{
+    struct queued_call *queued = container_of(call->ticket->waiter, struct queued_call, waiter);
+    if (call->awaited.type == CALL_WAIT_COALESCED) {
+        enum err err = coalescer_add(call->worker->coalescers, &queued->key, &call->awaited.coalesced.ask);
+        if (err != OK) {
+            call->engine->finish(call, err);
+            return;
+        }
     }
     unqueue(call);
     queued->retry(call);
@@ -58,22 +57,20 @@ static void on_turn(struct bulkhead_waiter *waiter, enum err err)
 
 bool call_enter_partition(struct call *call, unsigned partition, void (*retry)(struct call *call))
 {
-    if (LIKELY(admission_await(call->ticket, partition, call->submission != NULL || call->coalescing))) {
+    struct call_wait *wait = &call->awaited;
+    bool writes = wait->type == CALL_WAIT_COMMAND || wait->type == CALL_WAIT_COALESCED;
+    if (LIKELY(admission_await(call->ticket, partition, writes))) {
         return true;
     }
     struct queued_call *queued = arena_alloc(call->arena, sizeof *queued);
-    *queued = (struct queued_call){.waiter.resume = on_turn,
-                                   .call = call,
-                                   .retry = retry,
-                                   .leader_check.fire = check_leader,
-                                   .was_coalescing = call->coalescing};
-    if (call->coalescing) {
-        queued->key = coalescer_key_of(&call->coalesced);
+    *queued =
+        (struct queued_call){.waiter.resume = on_turn, .call = call, .retry = retry, .leader_check.fire = check_leader};
+    if (wait->type == CALL_WAIT_COALESCED) {
+        queued->key = coalescer_key_of(&wait->coalesced.ask);
         queued->key.key = arena_copy(call->arena, queued->key.key);
-        coalescer_drop(&call->coalesced);
-        call->coalescing = false;
+        coalescer_drop(&wait->coalesced.ask);
     }
-    call->is_queued = true;
+    wait->is_queued = true;
     worker_timer(&call->worker->worker, &queued->leader_check, LIMIT_RETRY_MS);
     if (!admission_join_bulkhead(call->ticket, &queued->waiter)) {
         call->engine->finish(call, ERR_OVERLOADED);
@@ -84,6 +81,5 @@ bool call_enter_partition(struct call *call, unsigned partition, void (*retry)(s
 void call_leave_bulkhead(struct call *call)
 {
     unqueue(call);
-    call->engine->withdraw(call);
     admission_leave_queue(call->ticket);
 }

@@ -2,19 +2,11 @@
 #include "node/exec/call_memory.h"
 
 #include "actors/queue/limits.h"
-#include "node/core/revocations.h"
 
 static void on_memory(struct ticket *ticket, enum err err)
 {
     struct call *call = container_of(ticket, struct call, delivery);
-    if (err == OK && call->revocable != NULL && !revocations_allow(call->worker->node->revocations, call->revocable)) {
-        err = ERR_UNAUTHORIZED;
-    }
-    if (err == OK) {
-        call->engine->run(call);
-    } else {
-        call->engine->finish(call, err);
-    }
+    call->engine->resume(call, err);
 }
 
 /* While there is room nothing is reserved, because most replies are small. A call that had to wait keeps its memory, so
@@ -41,9 +33,12 @@ bool call_awaits_memory(struct call *call)
     }
     admission_park(call->ticket);
     call->delivery.resume = on_memory;
+    call_wait_ask(&call->awaited, CALL_WAIT_MEMORY);
     enum admission_result result = admission_enter(&call->worker->server.admission, &call->delivery, &work);
     if (result == ADMISSION_REFUSED) {
         call->engine->finish(call, ERR_OVERLOADED);
+    } else if (result == ADMISSION_GRANTED) {
+        call_end_wait(call);
     }
     return result != ADMISSION_GRANTED;
 }

@@ -42,7 +42,7 @@ static void on_optional_rows(struct call *call, enum err err)
         return;
     }
     remote->lacks_leader = false;
-    call->engine->run(call);
+    call->engine->resume(call, OK);
 }
 
 static void on_rows(void *data, enum err err)
@@ -50,10 +50,8 @@ static void on_rows(void *data, enum err err)
     struct call *call = data;
     if (call->read.required != 0 && (err == OK || err == ERR_NO_QUORUM || err == ERR_PARTITION_HALTED)) {
         on_optional_rows(call, err);
-    } else if (err != OK) {
-        call->engine->finish(call, err);
-    } else if (!views_are_fetching(call->remote_reads->views)) {
-        call->engine->run(call);
+    } else if (err != OK || !views_are_fetching(call->remote_reads->views)) {
+        call->engine->resume(call, err);
     }
 }
 
@@ -183,8 +181,10 @@ static void await_misses(struct call *call)
 {
     if (call_remote_has_missed(call)) {
         cold_unguard(call->worker, &call->cold);
+        call_wait_ask(&call->awaited, CALL_WAIT_REMOTE);
         await_rows(call);
     } else {
+        call_wait_ask(&call->awaited, CALL_WAIT_PAGES);
         CHECK(cold_end(call->worker, &call->cold));
     }
 }
@@ -259,7 +259,8 @@ static void undo_step(struct call *call, struct step_copy *copy)
         log_text(call->worker->node->log, LOG_WARN, "a step acted before it read", "operation %s, step %s",
                  call->op->name, copy->procedure.steps[copy->procedure.next].name);
     }
-    call->engine->withdraw(call);
+    call->engine->cancel_wait(call);
+    call->refused = OK;
     restore_reply(&call->reply, &copy->reply);
     restore_reply(&answer, &copy->answer);
     call->procedure = copy->procedure;
@@ -323,6 +324,7 @@ static void on_query_reply(struct fetch *fetch, const struct fetch_response *res
     if (response == NULL) {
         call->engine->finish(call, halt_or_no_quorum(&call->worker->node->partitions[call->read.first]));
     } else if (response->answer.len == 0) {
+        call_end_wait(call);
         call->engine->start_query_here(call);
     } else {
         call->by = fetch->target;
@@ -353,6 +355,7 @@ bool call_query_travels(struct call *call)
         .request = {.partition = call->read.first, .stale = call->local, .query = buf_bytes(&remote->query)},
         .is_long = (op->flags & OP_LONG) != 0,
         .done = on_query_reply};
+    call_wait_ask(&call->awaited, CALL_WAIT_REMOTE);
     send_query(call);
     return true;
 }
@@ -368,6 +371,7 @@ static void on_long_rows(void *data, enum err err)
         call->engine->finish(call, err);
     } else if (!views_are_fetching(views)) {
         remote->long_views = NULL;
+        call_end_wait(call);
         call->engine->start_long_query(call, remote->long_op, remote->long_in, views);
     }
 }
@@ -389,8 +393,8 @@ void call_long_query_missed(void *data, const struct op *op, const void *in, str
 {
     struct call *call = data;
     struct call_remote *remote = remote_of(call);
-    call->long_query = NULL;
-    timers_clear(&call->worker->worker.timers, &call->deadline);
+    call_end_wait(call);
+    call_wait_ask(&call->awaited, CALL_WAIT_REMOTE);
     remote->long_views = views;
     remote->long_op = op;
     remote->long_in = query_input_copy(op, in, call->arena);

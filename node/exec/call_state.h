@@ -3,7 +3,7 @@
 #define BELFRY_CALL_STATE_H
 
 #include "node/core/node.h"
-#include "node/exec/coalescer.h"
+#include "node/exec/call_wait.h"
 #include "node/exec/cold_reads.h"
 #include "node/exec/read.h"
 #include "node/exec/wait.h"
@@ -12,7 +12,6 @@
 struct call;
 struct call_remote;
 struct handover;
-struct long_query;
 struct views;
 
 /* Work that a module does for a call. */
@@ -24,9 +23,9 @@ enum { CALL_JOBS = 2 }; /* one that the step awaits, and one that lasts over sev
 
 /* How call_remote.h and handover.h hand a call back to call.c. */
 struct call_engine {
-    void (*run)(struct call *call); /* the step or the query, again */
+    void (*resume)(struct call *call, enum err err); /* its wait is over; an error ends the call */
     void (*finish)(struct call *call, enum err err);
-    void (*withdraw)(struct call *call); /* what the step has asked for */
+    void (*cancel_wait)(struct call *call);
     void (*start_query_here)(struct call *call);
     void (*start_long_query)(struct call *call, const struct op *op, const void *in, struct views *views);
     bool (*queue_for_reader)(struct call *call); /* its own query; false: it is refused */
@@ -68,34 +67,22 @@ struct call {
     bool mail_given; /* a mail server was given a text: only this call learns what became of it */
     /* For call.c only. */
     bool under_way;
-    bool is_queued;         /* call_bulkhead.h */
+    struct call_wait awaited;
     struct ticket delivery; /* call_memory.h */
     struct procedure procedure;
     struct timer deadline;
     struct read read;
-    bool reading;
-    struct list waiting; /* in worker->read_waiters */
     struct wait wait;
     int64_t wait_ms;
-    unsigned contact_polls;
-    bool waits_next; /* the step asked for a wait */
-    bool left;       /* the client has closed its side; the owner may set this before */
-    struct coalesced_ask coalesced;
-    unsigned coalesced_partition;
-    bool coalescing;
-    struct submission *submission;
+    bool left; /* the client has closed its side; the owner may set this before */
     struct storage_charge *storage_charge;
     struct call_job jobs[CALL_JOBS];
-    bool awaits;                   /* the next step waits for call_resume */
-    int64_t await_ms;              /* at most so long; 0: the job ends in time by itself */
-    struct long_query *long_query; /* the query, while it is with a reader thread */
-    struct caller long_caller;     /* who asks it, also when it is repeated with remote rows */
-    struct handover *handover;     /* the query is being balanced; else NULL */
-    struct call *inner;            /* an operation that the step asked for; of arena memory */
-    struct procedure *outer;       /* of an inner one: who asked */
-    bool hashed;                   /* `by` is the node that computed the hash */
-    bool unmet;                    /* `sent` is not met, so the call may change nothing */
-    enum err refused;              /* why the step cannot have what it asked for */
+    struct caller long_caller; /* who asks a long query, also when it is repeated with remote rows */
+    struct handover *handover; /* the query is being balanced; else NULL */
+    struct procedure *outer;   /* of an inner call: who asked */
+    bool hashed;               /* `by` is the node that computed the hash */
+    bool unmet;                /* `sent` is not met, so the call may change nothing */
+    enum err refused;          /* why the step cannot have what it asked for */
     /* For partitions that other nodes hold (call_remote.h). */
     const struct call_engine *engine;
     struct call_remote *remote_reads; /* NULL: there were none so far */
@@ -108,5 +95,12 @@ struct call {
     struct cold_read cold;
     unsigned deliveries, deliveries_counted; /* by this run of the step; by all its runs */
 };
+
+/* What the call has waited for is here. Use it in place of `resume` only to go on to another wait, or to the end. */
+static inline void call_end_wait(struct call *call)
+{
+    call->awaited.type = CALL_WAIT_NONE;
+    timers_clear(&call->worker->worker.timers, &call->deadline);
+}
 
 #endif

@@ -285,7 +285,8 @@ const char *errands_busy(const struct partition *partition)
     list_each(link, &errands->runs)
     {
         const struct errand_run *run = container_of(link, struct errand_run, link);
-        if (run->call.under_way ? !run->call.wait.waits : run->timer.due_ms <= clock_boot_ms(partition->node->clock)) {
+        if (run->call.under_way ? run->call.awaited.type != CALL_WAIT_CHANGE
+                                : run->timer.due_ms <= clock_boot_ms(partition->node->clock)) {
             return run->errand->name;
         }
     }
