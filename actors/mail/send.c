@@ -4,6 +4,7 @@
 #include "actors/mail/inner.h"
 #include "actors/reminders/reminders.h"
 #include "actors/shared/mail_text.h"
+#include "node/base/backoff.h"
 
 enum { JUDGE = 5, SETTLED = 6, LOOK_MS = 1000 /* while nothing is to be sent */ };
 
@@ -162,21 +163,13 @@ static enum err hand_over(struct procedure *p)
     return OK;
 }
 
-static int64_t doubled(int64_t ms, int64_t times, int64_t most)
-{
-    for (; times > 0 && ms < most; times--) {
-        ms *= 2;
-    }
-    return ms < most ? ms : most;
-}
-
 /* While the server takes no mails, the mails lose no attempts. The first one that waits says why. */
 static enum err judge_down(struct procedure *p)
 {
     struct mail_run *run = p->state;
     struct errand_memory *memory = run->errand->memory;
     struct bytes why = bytes_str(run->post.why);
-    memory->until_ms = p->now_ms + doubled(LIMIT_MAIL_DOWN_MS, memory->failures, LIMIT_MAIL_DOWN_MOST_MS);
+    memory->until_ms = p->now_ms + backoff_delay_ms(LIMIT_MAIL_DOWN_MS, memory->failures, LIMIT_MAIL_DOWN_MOST_MS);
     memory->failures++;
     if (bytes_eq(run->mail.failure, why) && !run->begun) {
         return pause(p, memory->until_ms);
@@ -196,7 +189,7 @@ static enum err judge(struct procedure *p)
     switch (run->post.end) {
     case MAIL_TAKEN: settle(p, MAIL_DROP, 0, BYTES_NONE); break;
     case MAIL_DELAYED:
-        settle(p, MAIL_DELAY, doubled(LIMIT_MAIL_RETRY_MS, run->mail.attempts, LIMIT_MAIL_PAUSE_MS), why);
+        settle(p, MAIL_DELAY, backoff_delay_ms(LIMIT_MAIL_RETRY_MS, run->mail.attempts, LIMIT_MAIL_PAUSE_MS), why);
         break;
     case MAIL_REFUSED:
     case MAIL_UNSURE:

@@ -10,6 +10,7 @@
 #include "actors/push/limits.h"
 #include "actors/services/posts.h"
 #include "actors/services/typing.h"
+#include "node/base/backoff.h"
 #include "node/base/walk.h"
 
 enum { POST = 2, SETTLED = 4 }; /* rows of push_send_steps */
@@ -217,7 +218,7 @@ static struct bytes failure_of(struct procedure *p, const struct push_post *post
 /* Exponential back-off with jitter, and at least what Retry-After asks for. */
 static int64_t pause_after_failure(struct procedure *p, const struct push_run *run)
 {
-    int64_t ms = MIN(LIMIT_PUSH_RETRY_MS << MIN(run->queue.failures, 20), LIMIT_PUSH_PAUSE_MS);
+    int64_t ms = backoff_delay_ms(LIMIT_PUSH_RETRY_MS, run->queue.failures, LIMIT_PUSH_PAUSE_MS);
     int64_t asked_ms = MIN(MAX(run->post.retry_after_s, 0), LIMIT_PUSH_AGE_MS / 1000) * 1000;
     uint64_t chance;
     p->services->random(p, &chance, sizeof chance);

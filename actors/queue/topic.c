@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "actors/queue/limits.h"
+#include "node/base/backoff.h"
 #include "node/base/digest.h"
 #include "node/base/endian.h"
 
@@ -81,10 +82,7 @@ int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt, unsigned k
     if (delay <= 0 || most > LIMIT_BACKOFF_MS) {
         return 0;
     }
-    for (uint32_t n = 1; n < attempt && delay < most; n++) {
-        delay *= 2;
-    }
-    return delay < most ? delay : most;
+    return backoff_delay_ms(delay, (int64_t)attempt - 1, most);
 }
 
 int64_t topic_jitter_ms(const struct topic *topic, int64_t delay_ms, uint64_t seed, uint64_t number)

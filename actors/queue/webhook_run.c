@@ -5,6 +5,7 @@
 #include "actors/queue/probes.h"
 #include "actors/queue/webhook.h"
 #include "actors/shared/coalesced.h"
+#include "node/base/backoff.h"
 #include "node/base/json_out.h"
 #include "node/codec/field_map.h"
 
@@ -333,8 +334,7 @@ static enum err judge(struct procedure *p)
     }
     memory->failures = run->failure != NULL ? memory->failures + 1 : 0;
     if (run->failure != NULL) {
-        pause_ms = 50LL << (memory->failures < 10 ? memory->failures : 10);
-        pause_ms = pause_ms < LIMIT_WEBHOOK_BACKOFF_MS ? pause_ms : LIMIT_WEBHOOK_BACKOFF_MS;
+        pause_ms = backoff_delay_ms(50, memory->failures, LIMIT_WEBHOOK_BACKOFF_MS);
     }
     pause_ms = run->pause_ms > pause_ms ? run->pause_ms : pause_ms;
     memory->until_ms = p->now_ms + pause_ms;

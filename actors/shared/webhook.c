@@ -1,5 +1,6 @@
 #include "actors/shared/webhook.h"
 
+#include "node/base/backoff.h"
 #include "node/base/text.h"
 
 enum { OVERLAP_SINCE = 2, PUT_BY_SINCE = 3 }; /* command versions */
@@ -257,12 +258,9 @@ const char *webhook_failure(struct procedure *p, const struct webhook_post *post
 int64_t webhook_retry_ms(struct procedure *p, const struct webhook *webhook, unsigned attempt,
                          const struct webhook_post *post)
 {
-    int64_t ms = webhook->retry_ms, asked = webhook_asked_ms(post);
+    int64_t ms = backoff_delay_ms(webhook->retry_ms, (int64_t)attempt - 1, LIMIT_WEBHOOK_PAUSE_MS);
+    int64_t asked = webhook_asked_ms(post);
     uint64_t chance;
-    for (unsigned i = 1; i < attempt && ms < LIMIT_WEBHOOK_PAUSE_MS; i++) {
-        ms *= 2;
-    }
-    ms = ms < LIMIT_WEBHOOK_PAUSE_MS ? ms : LIMIT_WEBHOOK_PAUSE_MS;
     p->services->random(p, &chance, sizeof chance);
     ms += (int64_t)(chance % (uint64_t)(ms / 4 + 1));
     return ms > asked ? ms : asked;

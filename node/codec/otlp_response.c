@@ -4,6 +4,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "node/base/backoff.h"
 #include "node/base/text.h"
 
 enum { FIRST_PAUSE_MS = 1000 };
@@ -95,10 +96,7 @@ struct otlp_outcome otlp_judge(unsigned status, struct bytes body, unsigned span
 
 int64_t otlp_pause_ms(unsigned failures, int64_t retry_after_s, uint64_t random)
 {
-    int64_t ms = FIRST_PAUSE_MS;
-    for (unsigned i = 1; i < failures && ms < OTLP_BACKOFF_MS_MAX; i++) {
-        ms = 2 * ms < OTLP_BACKOFF_MS_MAX ? 2 * ms : OTLP_BACKOFF_MS_MAX;
-    }
+    int64_t ms = backoff_delay_ms(FIRST_PAUSE_MS, (int64_t)failures - 1, OTLP_BACKOFF_MS_MAX);
     ms -= (int64_t)(random % (uint64_t)(ms / 4));
     if (retry_after_s >= OTLP_RETRY_FOR_MS / 1000) {
         return OTLP_RETRY_FOR_MS;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/backoff.h"
 #include "node/base/limits.h"
 
 enum { SELF, ROWS_MAX = 1 + LIMIT_PEERS, HALF_LIFE_MS = 2000 };
@@ -230,13 +231,9 @@ static void sample(const struct balance *balance, struct row *row, double took_m
 
 static void trip(struct row *row, int64_t now_ms)
 {
-    int64_t pause_ms = LIMIT_BREAKER_MS;
-    for (unsigned i = 0; i < row->trips && pause_ms < LIMIT_BREAKER_MS_MAX; i++) {
-        pause_ms *= 2;
-    }
+    row->open_until_ms = now_ms + backoff_delay_ms(LIMIT_BREAKER_MS, row->trips, LIMIT_BREAKER_MS_MAX);
     row->tripped = true;
     row->trips++;
-    row->open_until_ms = now_ms + (pause_ms < LIMIT_BREAKER_MS_MAX ? pause_ms : LIMIT_BREAKER_MS_MAX);
 }
 
 static void failed(const struct balance *balance, struct row *row, int64_t took_ms, int64_t now_ms)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "node/base/backoff.h"
 #include "node/base/clock.h"
 #include "node/outbound/s3_error.h"
 #include "node/outbound/s3_signature.h"
@@ -337,12 +338,11 @@ static enum err try_often(struct s3 *s3, struct s3_request *request)
 {
     struct attempt attempt = {.remedy = S3_RETRY};
     enum err err = ERR_IO;
-    int64_t backoff_ms = PAUSE_MS;
     for (unsigned n = 0; n < s3->tries && attempt.remedy == S3_RETRY && !stops(s3); n++) {
         if (n > 0) {
+            int64_t backoff_ms = backoff_delay_ms(PAUSE_MS, n - 1, PAUSE_MS_MAX);
             int64_t pause_ms = backoff_ms + randombytes_uniform((uint32_t)backoff_ms / 4);
             pause_for(s3, pause_ms > attempt.retry_after_ms ? pause_ms : attempt.retry_after_ms);
-            backoff_ms = 2 * backoff_ms < PAUSE_MS_MAX ? 2 * backoff_ms : PAUSE_MS_MAX;
         }
         err = send_once(s3, request, &attempt);
         if (adapt(s3, attempt.remedy)) {

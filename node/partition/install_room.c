@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "node/base/backoff.h"
 #include "node/core/disk_reserve.h"
 #include "storage/state_sizes.h"
 
@@ -19,7 +20,8 @@ struct room_claim {
     uint64_t bytes; /* of the last offer */
     bool is_admitted;
     bool is_needed; /* the group has no live majority without this replica */
-    int64_t refusal_ends_ms, backoff_ms, backoff_ends_ms;
+    int64_t refusal_ends_ms, backoff_ends_ms;
+    unsigned failures;
 };
 
 struct install_room {
@@ -101,8 +103,7 @@ void install_room_back_off(const struct partition *partition)
 {
     int64_t now_ms = clock_boot_ms(partition->node->clock);
     struct room_claim *claim = &lock(partition->node)[partition->number];
-    claim->backoff_ms = MIN(MAX(2 * claim->backoff_ms, BACKOFF_MS_MIN), BACKOFF_MS_MAX);
-    claim->backoff_ends_ms = now_ms + claim->backoff_ms;
+    claim->backoff_ends_ms = now_ms + backoff_delay_ms(BACKOFF_MS_MIN, claim->failures++, BACKOFF_MS_MAX);
     claim->refusal_ends_ms = now_ms + REFUSAL_MS;
     unlock(partition->node);
 }
