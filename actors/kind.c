@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "actors/restored.h"
 #include "node/base/endian.h"
@@ -16,6 +17,16 @@ const struct kind *kind_find(uint8_t id)
         }
     }
     return NULL;
+}
+
+unsigned version_needed(const struct op *op, const void *in)
+{
+    unsigned needed = 1;
+    if (op->in != NULL && in != NULL) {
+        unsigned fields = field_since(op->in, in), values = op->values_since != NULL ? op->values_since(in) : 1;
+        needed = MAX(fields, values);
+    }
+    return MAX(needed, op->since);
 }
 
 const struct op *kind_op(const struct kind *kind, uint8_t tag)

@@ -71,6 +71,8 @@ struct op {
                             void *in, struct field_errors *errors);
     /* The operation stores Idempotency-Keys itself, also if its kind is `repeatable`: this copies one into `in`. */
     void (*take_idempotency_key)(void *in, const struct idempotency_key *key);
+    /* The command version that an input's values need, where a later version accepts more in an old field. Optional. */
+    unsigned (*values_since)(const void *in);
     enum err (*reduce)(struct command_context *ctx, const void *in, struct reply *reply);
     /* OP_COMMAND: the tag of what it changes, before it does; the client's preconditions are compared with it in the
      * same log entry, and when they do not hold nothing is written. ERR_NOT_FOUND: it is not there. NULL: it has none.
@@ -232,6 +234,9 @@ extern const struct export_part no_exports[];
 extern const struct kind *const kinds[]; /* NULL-terminated: kinds.c */
 const struct kind *kind_find(uint8_t id);
 const struct op *kind_op(const struct kind *kind, uint8_t tag);
+/* What a node must know to carry this out: the highest `since` of the operation, of the fields that its input has, and
+ * of their values. in: as op->in describes, or NULL. */
+unsigned version_needed(const struct op *op, const void *in);
 /* Of any kind; NULL: there is none. */
 const struct event_type *event_type_find(int64_t id);
 const struct parcel_type *parcel_type_find(int64_t id);

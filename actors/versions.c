@@ -1,7 +1,6 @@
 #include "actors/versions.h"
 
-#include "actors/queue/request.h"
-#include "actors/reminders/body.h"
+#include "node/base/check.h"
 
 /* The release that brought each command version, from 1 on. */
 static const char *const releases[] = {
@@ -28,17 +27,4 @@ const char *version_release(void)
 const char *version_first_release(unsigned version)
 {
     return version >= 1 && version <= ARRAY_LEN(releases) ? releases[version - 1] : NULL;
-}
-
-unsigned version_needed(const struct op *op, const void *in)
-{
-    unsigned own = op->since > 1 ? op->since : 1;
-    if (op->in == NULL || in == NULL) {
-        return own;
-    }
-    unsigned fields = field_since(op->in, in), values = reminder_version_needed(op->in, in);
-    unsigned bodies = queue_version_needed(op->in, in);
-    own = own > fields ? own : fields;
-    own = own > bodies ? own : bodies;
-    return own > values ? own : values;
 }

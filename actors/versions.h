@@ -11,8 +11,6 @@
 #ifndef BELFRY_ACTORS_VERSIONS_H
 #define BELFRY_ACTORS_VERSIONS_H
 
-#include "actors/kind.h"
-
 /* The newest that this binary knows. */
 unsigned version_own(void);
 /* This binary's release, "0.1.0". */
@@ -21,8 +19,5 @@ const char *version_release(void);
 extern const char belfry_commit[];
 /* The first release that knows this version; NULL: it is newer than this binary. */
 const char *version_first_release(unsigned version);
-/* What a node must know to carry this out: the highest `since` of the operation, and of the fields that its input has.
- * in: as op->in describes, or NULL. */
-unsigned version_needed(const struct op *op, const void *in);
 
 #endif

@@ -9,17 +9,16 @@ static unsigned version_of_bodies(const struct field *fields, size_t offset, str
     return items.len > 0 && field_any_has_json(&fields[field_index(fields, offset)], items) ? 2 : 1;
 }
 
-unsigned queue_version_needed(const struct field *fields, const void *in)
+unsigned publish_values_since(const void *in)
 {
-    if (fields == publish_in_fields) {
-        const struct publish_in *publish = in;
-        return version_of_bodies(fields, offsetof(struct publish_in, messages), publish->messages);
-    }
-    if (fields == ack_in_fields) {
-        const struct settle_in *settle = in;
-        return version_of_bodies(fields, offsetof(struct settle_in, acks), settle->acks);
-    }
-    return 1;
+    const struct publish_in *publish = in;
+    return version_of_bodies(publish_in_fields, offsetof(struct publish_in, messages), publish->messages);
+}
+
+unsigned ack_values_since(const void *in)
+{
+    const struct settle_in *settle = in;
+    return version_of_bodies(ack_in_fields, offsetof(struct settle_in, acks), settle->acks);
 }
 
 static void take_key(struct publish_key *out, const struct idempotency_key *key)

@@ -5,8 +5,9 @@
 
 #include "actors/kind.h"
 
-/* 2 if a message body in it is JSON and no string, else 1. */
-unsigned queue_version_needed(const struct field *fields, const void *in);
+/* For op.values_since: the first version accepts only strings as message bodies. */
+unsigned publish_values_since(const void *in);
+unsigned ack_values_since(const void *in);
 
 /* The Idempotency-Key of a publish. The topic keeps it with its deduplication ids, so an account may use any number. */
 struct publish_key {

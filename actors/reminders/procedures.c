@@ -112,11 +112,10 @@ enum err reminder_schedule(struct procedure *p, const struct reminder *before, b
     return OK;
 }
 
-unsigned reminder_version_needed(const struct field *fields, const void *in)
+unsigned reminder_values_since(const void *in)
 {
     const struct reminder_body *body = in;
-    bool is_body = fields == reminder_create_in || fields == reminder_put_in || fields == reminder_patch_in;
-    return is_body && HAS(body, times) && body->times.recurrence.len > LIMIT_RECURRENCE_V1_BYTES ? 2 : 1;
+    return HAS(body, times) && body->times.recurrence.len > LIMIT_RECURRENCE_V1_BYTES ? 2 : 1;
 }
 
 /* ---- the command ---- */

@@ -5,7 +5,7 @@
 
 #include "actors/reminders/limits.h"
 #include "actors/reminders/recur.h"
-#include "actors/versions.h"
+#include "actors/reminders/reminders.h"
 #include "node/base/when.h"
 #include "tests/support/test.h"
 
@@ -173,7 +173,7 @@ static unsigned version_for_holidays(int count)
     assert_int_equal(recur_next(r.recurrence, r.time_zone, r.starts_at, r.starts_at, &next), RECUR_FOUND);
     assert_int_equal(next / 86400000 - r.starts_at / 86400000, count + 1);
     BODY_SET(&command, times, r);
-    return version_needed(&(struct op){.in = reminder_patch_in}, &command);
+    return version_needed(kind_op(&reminders_kind, REMINDER_DO_PATCH), &command);
 }
 
 static void test_years_of_holidays(void **state)

@@ -228,19 +228,19 @@ static enum err reminder_tag(const struct command_context *ctx, const void *in, 
 }
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type), .out = reminder_fields
+#define BODY_IN(table) IN(table, reminder_body), .values_since = reminder_values_since
 #define STATE .state_size = sizeof(struct write_state)
 static const struct op ops[] = {
     {REMINDER_CREATE, OP_PROCEDURE, 0, ROLE_USER, 201, "create_reminder", METHOD_POST, "/v1/reminders",
-     "Create a reminder", IN(reminder_create_in, reminder_body), STATE, .steps = reminder_create_steps},
+     "Create a reminder", BODY_IN(reminder_create_in), STATE, .steps = reminder_create_steps},
     {REMINDER_GET, OP_QUERY, OP_TAGGED, ROLE_USER, 200, "get_reminder", METHOD_GET, "/v1/reminders/{id}",
      "Get a reminder", IN(reminder_id_in, reminder_id), .address = id_address, .query = get_query},
     {REMINDER_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_USER, 200, "list_reminders", METHOD_GET,
      "/v1/reminders", "List reminders, newest first or by due time", IN(list_in, list_in), .query = list_query},
     {REMINDER_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_reminder", METHOD_PUT, "/v1/reminders/{id}",
-     "Replace a reminder", IN(reminder_put_in, reminder_body), STATE, .steps = reminder_put_steps},
+     "Replace a reminder", BODY_IN(reminder_put_in), STATE, .steps = reminder_put_steps},
     {REMINDER_PATCH, OP_PROCEDURE, OP_MERGE_PATCH | OP_TAGGED, ROLE_USER, 200, "patch_reminder", METHOD_PATCH,
-     "/v1/reminders/{id}", "Update a reminder", IN(reminder_patch_in, reminder_body), STATE,
-     .steps = reminder_patch_steps},
+     "/v1/reminders/{id}", "Update a reminder", BODY_IN(reminder_patch_in), STATE, .steps = reminder_patch_steps},
     {REMINDER_DELETE, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 204, "delete_reminder", METHOD_DELETE, "/v1/reminders/{id}",
      "Delete a reminder", .in = reminder_id_in, .in_size = sizeof(struct reminder_id), STATE,
      .steps = reminder_delete_steps},
@@ -261,11 +261,10 @@ static const struct op ops[] = {
      .address = caller_address, .stream = reminders_made_stream},
     {REMINDER_FIRE, OP_PROCEDURE, .name = "fire", .state_size = sizeof(struct fire_state),
      .steps = reminder_fire_steps},
-    {REMINDER_DO_CREATE, OP_COMMAND, .name = "do_create", IN(reminder_create_in, reminder_body),
-     .reduce = reminder_create},
-    {REMINDER_DO_PUT, OP_COMMAND, .name = "do_put", IN(reminder_put_in, reminder_body), .etag = reminder_tag,
+    {REMINDER_DO_CREATE, OP_COMMAND, .name = "do_create", BODY_IN(reminder_create_in), .reduce = reminder_create},
+    {REMINDER_DO_PUT, OP_COMMAND, .name = "do_put", BODY_IN(reminder_put_in), .etag = reminder_tag,
      .reduce = reminder_put},
-    {REMINDER_DO_PATCH, OP_COMMAND, .name = "do_patch", IN(reminder_patch_in, reminder_body), .etag = reminder_tag,
+    {REMINDER_DO_PATCH, OP_COMMAND, .name = "do_patch", BODY_IN(reminder_patch_in), .etag = reminder_tag,
      .reduce = reminder_patch},
     {REMINDER_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", .in = reminder_id_in,
      .in_size = sizeof(struct reminder_id), .etag = reminder_tag, .reduce = reminder_delete},
