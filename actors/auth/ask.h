@@ -71,7 +71,6 @@ struct session {
     bool current;                /* never stored: it is the caller's own */
 };
 extern const struct field session_fields[];
-enum { USER_AGENT_SINCE = 3 }; /* command version */
 
 /* What signup, login and refresh answer. */
 struct session_out {

@@ -5,8 +5,6 @@
 
 #include "actors/auth/auth.h"
 
-enum { LINKS_END_SINCE = 4 }; /* command version */
-
 /* Ends both links, and cancels a pending address, for which a queued email would bring a new link. Every reducer that
  * changes the address or the password calls it, and then stores *account. */
 enum err links_end(struct command_context *ctx, struct account *account) MUST_USE;

@@ -6,8 +6,6 @@
 #include "node/base/digest.h"
 #include "node/base/id.h"
 
-enum { REFRESH_GRACE_SINCE = 3 };
-
 struct refresh_token {
     struct id account, session;
     uint8_t family[16], secret[32];

@@ -207,7 +207,7 @@ enum err activity_send_to(struct command_context *ctx, unsigned partition, const
 {
     struct activity_head head;
     struct buf list = {0};
-    if (ctx->known < 2) {
+    if (ctx->known < ACTIVITY_SINCE) {
         return OK;
     }
     TRY(activity_head_load(ctx->rows, &head));

@@ -7,7 +7,7 @@
 extern const struct kind expiry_kind;
 
 /* Never reused. */
-enum { KIND_EXPIRY = 61, EXPIRY_SINCE = 4 };
+enum { KIND_EXPIRY = 61 };
 enum { EXPIRY_RUN = 1, EXPIRY_ERASE = 32 };
 
 /* Of each index, in one command. Other values need a new command version. */

@@ -123,7 +123,7 @@ enum err picture_check(struct rows *rows, const struct caller *caller, struct id
 {
     struct channel_access access;
     struct standing who;
-    if (picture == PICTURE_BANNER && known >= 3 && id_eq(caller->account, subject)) {
+    if (picture == PICTURE_BANNER && known >= PROFILE_BANNER_SINCE && id_eq(caller->account, subject)) {
         return OK;
     }
     switch (picture) {

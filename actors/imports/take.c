@@ -142,7 +142,8 @@ static enum err take_reminder(struct taker *t)
     if (t->came) {
         return run(t, t->origin->owner, reminder_patch, &body);
     }
-    if (t->ctx->known >= 3 && id_ms(t->origin->id) >= t->ctx->order_ms) { /* order_add needs an id from the past */
+    if (t->ctx->known >= IMPORT_PAST_IDS_SINCE &&
+        id_ms(t->origin->id) >= t->ctx->order_ms) { /* order_add needs an id from the past */
         put_be(t->origin->id.b, 6, (uint64_t)t->ctx->order_ms - 1);
     }
     int64_t created_at = t->ctx->wall_ms;

@@ -8,11 +8,7 @@
 
 #include "actors/events/cursor.h"
 
-enum {
-    ACTIVITY_LANES_SINCE = 3, /* nodes of earlier command versions refuse such a cursor */
-    ACTIVITY_LANES_MAX = 4,
-    ACTIVITY_LANES_CHARS = (2 * ACTIVITY_LANES_MAX - 1) * sizeof(struct cursor_text)
-};
+enum { ACTIVITY_LANES_MAX = 4, ACTIVITY_LANES_CHARS = (2 * ACTIVITY_LANES_MAX - 1) * sizeof(struct cursor_text) };
 
 /* All zero: one lane, before all activities. */
 struct activity_lanes {

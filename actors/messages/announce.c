@@ -87,7 +87,7 @@ enum err announce_message(struct command_context *ctx, const struct channel_acce
                           const struct message *message)
 {
     static const struct mentioned nobody;
-    if (ctx->known < 2) {
+    if (ctx->known < ACTIVITY_SINCE) {
         return OK;
     }
     TRY(access->type == CHANNEL_TEXT ? announce_ordinary(ctx, access, message) : OK);
@@ -97,7 +97,7 @@ enum err announce_message(struct command_context *ctx, const struct channel_acce
 enum err announce_edit(struct command_context *ctx, const struct message *before, const struct message *after)
 {
     struct mentioned known;
-    if (ctx->known < 2) {
+    if (ctx->known < ACTIVITY_SINCE) {
         return OK;
     }
     TRY(message_mentioned(before, &known));
@@ -106,7 +106,7 @@ enum err announce_edit(struct command_context *ctx, const struct message *before
 
 enum err announce_read(struct command_context *ctx, struct id account, struct id channel)
 {
-    if (ctx->known < 2) {
+    if (ctx->known < ACTIVITY_SINCE) {
         return OK;
     }
     return activity_send(

@@ -67,7 +67,7 @@ enum err message_get_query(struct query_context *ctx, const void *raw, struct re
 static enum err find_changed(const struct command_context *ctx, const struct message_in *in,
                              struct channel_access *out_access, struct message *out)
 {
-    if (in->deleted && ctx->known >= 2) {
+    if (in->deleted && ctx->known >= DELETE_OWN_SINCE) {
         return message_find_shown_or_own(ctx->rows, ctx->arena, &ctx->caller, in->id, in->message, out_access, out);
     }
     return message_find_shown(ctx->rows, ctx->arena, &ctx->caller, in->id, in->message, out_access, out);

@@ -6,8 +6,6 @@
 #include "actors/spaces/direct_index.h"
 #include "actors/spaces/record.h"
 
-enum { REIMPORT_SINCE = 4 }; /* command version */
-
 /* As the owner of its community sees it; a wall or a conversation, as the author does. */
 static enum err open_channel(struct rows *rows, const struct message *message, struct channel_access *out)
 {

@@ -132,7 +132,7 @@ enum err message_write(struct command_context *ctx, const struct channel_access 
     TRY(access->type == CHANNEL_DIRECT ? direct_touch(ctx, access->space) : OK);
     TRY(access->type == CHANNEL_DIRECT ? direct_index_message(ctx->rows, access->space, message->id) : OK);
     TRY(announce_message(ctx, access, message));
-    bool in_person = !id_is_none(message->author_id) && (!message->automatic || ctx->known < 2);
+    bool in_person = !id_is_none(message->author_id) && (!message->automatic || ctx->known < AUTOMATIC_UNREAD_SINCE);
     if (access->type != CHANNEL_WALL && in_person) { /* who writes has read what was before */
         struct marker read = {message->id, message->id};
         TRY(marker_move(ctx->rows, message->author_id, message->channel, &read));

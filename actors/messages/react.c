@@ -201,7 +201,7 @@ enum err message_react_reduce(struct command_context *ctx, const void *raw, stru
     if (in->emoji.len == 0 || in->emoji.len > LIMIT_EMOJI_BYTES) {
         return ERR_BAD_REQUEST;
     }
-    if (ctx->known >= 2) {
+    if (ctx->known >= REACTION_FORMS_SINCE) {
         return access.unheard ? OK : set_any_form(ctx, &message, in);
     }
     struct reaction_key key = reaction_key(in->message, in->emoji, ctx->caller.account);

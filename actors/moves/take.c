@@ -357,7 +357,7 @@ static enum err set_text(const struct taking *t, const struct moved_message *fro
     if (text.len > 0) {
         MESSAGE_SET(message, text, keep(t, &text));
     }
-    if (t->ctx->known >= 3) {
+    if (t->ctx->known >= CHANNEL_TAGS_SINCE) {
         retag(t, message);
     }
     return OK;

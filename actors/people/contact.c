@@ -86,7 +86,7 @@ enum err contact_take(struct command_context *ctx, struct id account, struct byt
     context_touch(ctx, account); /* who listens whether his friends are online has others now */
     struct id_pair key = id_pair(account, contact.id);
     bool known = FIELD_HAS(contact_fields, &contact, struct contact, state);
-    TRY(ctx->known >= 2 ? announce_friendship(ctx, account, &contact, known, data) : OK);
+    TRY(ctx->known >= ACTIVITY_SINCE ? announce_friendship(ctx, account, &contact, known, data) : OK);
     TRY(blocks_set(ctx, account, contact.id, known && contact.state == CONTACT_BLOCKED));
     if (!known) {
         enum err err = rows_del(ctx->rows, TABLE_CONTACT, id_pair_bytes(&key));

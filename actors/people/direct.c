@@ -79,7 +79,8 @@ enum err group_open_reduce(struct command_context *ctx, const void *in, struct r
     struct party party;
     struct id space;
     TRY(read_party(in, &party));
-    enum err err = ctx->known >= 2 ? direct_find(ctx->rows, party.members, party.len, &space) : ERR_NOT_FOUND;
+    enum err err =
+        ctx->known >= GROUP_REOPEN_SINCE ? direct_find(ctx->rows, party.members, party.len, &space) : ERR_NOT_FOUND;
     if (err != OK) {
         return err == ERR_NOT_FOUND ? group_reduce(ctx, in, reply) : err;
     }

@@ -203,7 +203,6 @@ const struct step get_topic_steps[] = {{"find", client_find_fresh, false},
 
 /* A cursor is the last name and this mark, which tells it from junk. Earlier releases use the bare name, so all nodes
  * do until the upgrade is finished. After that, a bare name is accepted only if the list has it. */
-enum { CURSOR_MARK_SINCE = 3 };
 #define CURSOR_MARK "$$"
 
 static void add_name_cursor(struct buf *out, struct bytes name, unsigned known)

@@ -74,7 +74,7 @@ enum err job_note_result(struct queue *queue, struct queue_group *group, uint64_
 
 enum err job_note_end(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end)
 {
-    return queue->ctx->known >= 3 ? update(queue, group, number, (struct job_note){.end = end}) : OK;
+    return queue->ctx->known >= JOB_CONTROL_SINCE ? update(queue, group, number, (struct job_note){.end = end}) : OK;
 }
 
 enum err job_note_first_date(struct queue *queue, struct queue_group *group, uint64_t number, int64_t date)

@@ -123,11 +123,14 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
         TRY(topic_count(ctx->rows, topic, 1));
     }
     if (!id_eq(queue->topic.owner, topic->owner)) {
-        TRY(ctx->known >= 2 ? webhooks_erase(ctx->rows, queue->tid) : OK); /* the former owner's servers */
+        TRY(ctx->known >= TOPIC_TRANSFER_SINCE ? webhooks_erase(ctx->rows, queue->tid)
+                                               : OK); /* the former owner's servers */
         TRY(schedules_erase(ctx->rows, queue->tid));
     }
     TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
-    TRY(ctx->known >= 3 && topic_is_over_capacity(topic, &queue->state) ? queue_room_at(queue, ctx->now_ms) : OK);
+    TRY(ctx->known >= TOPIC_LOWERING_SINCE && topic_is_over_capacity(topic, &queue->state)
+            ? queue_room_at(queue, ctx->now_ms)
+            : OK);
     TRY(queue_save(queue));
     return write_topic(ctx, topic, reply);
 }
@@ -147,7 +150,7 @@ static enum err is_in_quota(struct command_context *ctx, const struct put_topic 
 static enum err may_take_name(struct command_context *ctx)
 {
     struct chat_pipeline pipeline;
-    if (ctx->known < 3 || ctx->caller.role == ROLE_ADMIN) {
+    if (ctx->known < ROUTING_SINCE || ctx->caller.role == ROLE_ADMIN) {
         return OK;
     }
     TRY(chat_pipeline_load(ctx->rows, ctx->arena, &pipeline));
@@ -342,7 +345,7 @@ static enum err all_dead(struct queue *queue, struct queue_group *group, const s
 {
     for (*out = 0; *out < in->max && !budget_is_spent(queue->ctx); (*out)++) {
         uint64_t number;
-        if (queue->ctx->known >= 3 &&
+        if (queue->ctx->known >= LARGE_MESSAGE_WORK_SINCE &&
             queue->moves >= LIMIT_QUEUE_DUE_ALONE) { /* large messages: the procedure asks again */
             return OK;
         }

@@ -200,7 +200,7 @@ static enum err check_shards_and_quota(struct procedure *p)
     if (exists ? topic_allows(&before, &p->caller, USE_MANAGE) : st->put.how != PUT_CHANGE) {
         TRY(client_require_all(p, (unsigned)(exists ? before.partitions : st->topic.partitions)));
     }
-    struct id payer = p->known >= 3 && !st->put.owner_pays ? p->caller.account : st->topic.owner;
+    struct id payer = p->known >= TOPIC_GIFTS_SINCE && !st->put.owner_pays ? p->caller.account : st->topic.owner;
     if (exists && id_eq(*topic_payer(&before), payer) && id_is_none(st->put.owner) &&
         st->topic.partitions <= before.partitions) {
         return OK;
@@ -296,7 +296,7 @@ static enum err put_same(struct procedure *p)
 {
     const struct client *st = p->state;
     struct topic wish = st->topic, before = {.partitions = 1};
-    TRY(p->known >= 3 ? find_if_lowers(p) : OK);
+    TRY(p->known >= TOPIC_LOWERING_SINCE ? find_if_lowers(p) : OK);
     for (unsigned shard = 0; shard < (unsigned)before.partitions; shard++) {
         if (p->conditional) {
             return OK;

@@ -3,8 +3,6 @@
 
 #include <sys/param.h>
 
-enum { RUNS_SINCE = 3 }; /* command version */
-
 /* ---- the surplus ---- */
 
 enum err message_rows_surplus(struct rows *rows, int64_t *out)

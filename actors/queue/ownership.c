@@ -80,7 +80,7 @@ void topic_choose_payer(const struct command_context *ctx, const struct topic *b
 {
     bool is_admin = ctx->caller.role == ROLE_ADMIN;
     bool returns_to_payer = before != NULL && id_eq(*topic_payer(before), topic->owner);
-    if (ctx->known < 3 || returns_to_payer || put->owner_pays ||
+    if (ctx->known < TOPIC_GIFTS_SINCE || returns_to_payer || put->owner_pays ||
         (is_admin && (before == NULL || !id_is_none(put->owner)))) {
         topic_set_payer(topic, topic->owner);
     } else if (is_admin && !id_eq(ctx->caller.account, topic->owner)) {

@@ -33,7 +33,7 @@ static enum err end_span(struct queue *queue)
 enum err key_span_append(struct queue *queue, uint64_t number, uint64_t key_hash)
 {
     struct key_span *span = &queue->state.span;
-    if (key_hash == 0 || queue->ctx->known < 3) {
+    if (key_hash == 0 || queue->ctx->known < PARKED_RUNS_SINCE) {
         return end_span(queue);
     }
     for (size_t i = 0; i < span->len; i++) {

@@ -108,7 +108,7 @@ static enum err keep_dedup(struct queue *queue, const uint8_t digest[16], int64_
 
 static enum err release_dedups(struct queue *queue, uint64_t under, uint64_t id)
 {
-    if (queue->ctx->known < 3 || queue->state.dedups == 0) {
+    if (queue->ctx->known < DEDUP_RELEASE_SINCE || queue->state.dedups == 0) {
         return OK;
     }
     const struct dedup_row row = {queue->ctx->now_ms, id};
@@ -191,7 +191,7 @@ static enum err put_delayed(struct queue *queue, const struct caller *caller, co
     key_u64_add(&key, message->id);
     queue_message_add(&image, message);
     enum err err = rows_put(queue->rows, TABLE_QUEUE, key_of(&key), buf_bytes(&image));
-    if (queue->state.sized_from == 0 && queue->ctx->known >= 3) {
+    if (queue->state.sized_from == 0 && queue->ctx->known >= TOPIC_MAX_BYTES_SINCE) {
         queue->state.sized_from = message->id;
     }
     queue_count_delayed(&queue->state, message->id, image.len, 1);
@@ -199,7 +199,7 @@ static enum err put_delayed(struct queue *queue, const struct caller *caller, co
     queue->changed = true;
     TRY(err);
     return rows_put(queue->rows, table, key_of(&time),
-                    queue->ctx->known >= 2 ? id_bytes(&caller->account) : BYTES_NONE);
+                    queue->ctx->known >= DELAYED_SENDER_SINCE ? id_bytes(&caller->account) : BYTES_NONE);
 }
 
 /* Procedures see to it that times are within their bounds; a command that comes otherwise does no harm. */
@@ -377,7 +377,7 @@ static enum err find_first_answer(struct queue *queue, const struct publish_once
 static enum err find_repeat(struct queue *queue, struct publish_once *once, struct bytes *out)
 {
     enum err err = find_first_answer(queue, once, out);
-    if (queue->ctx->known < 3 || (err == OK ? out->len > 0 : err != ERR_IDEMPOTENCY_KEY_REUSE)) {
+    if (queue->ctx->known < PUBLISH_KEY_REUSE_SINCE || (err == OK ? out->len > 0 : err != ERR_IDEMPOTENCY_KEY_REUSE)) {
         return err;
     }
     once->key = key_with(once->key, &once->body);

@@ -9,8 +9,6 @@
 
 #include "actors/queue/message.h"
 
-enum { PUBLISH_SHORT_SINCE = 3 }; /* command version */
-
 /* What a publisher asks for with each message. */
 struct publish_head {
     uint32_t len; /* of the message, as queue_message_bytes counts it */

@@ -124,7 +124,7 @@ static enum err encode_identity(struct procedure *p, size_t at, const struct que
     if (is_unique && in->dedup_id.len > 0) {
         return refuse_message(p, at, "unique_id", "conflict", "Set dedup_id or unique_id, not both");
     }
-    TRY(is_unique && p->known < 3 ? ERR_UPGRADING : OK);
+    TRY(is_unique && p->known < JOB_CONTROL_SINCE ? ERR_UPGRADING : OK);
     struct digest digest =
         is_unique ? digest_of(BYTES_LIT("unique"), in->unique_id) : digest_of(BYTES_LIT("dedup"), dedup_id);
     head->has_dedup = 1;
@@ -161,7 +161,7 @@ static enum err check_content(struct procedure *p, size_t at, struct bytes attri
     }
     if (attributes.len > 0) {
         const char *fault = message_attributes_fault(attributes, p->arena, &size);
-        TRY(p->known < 3 ? ERR_UPGRADING : OK);
+        TRY(p->known < MESSAGE_ATTRIBUTES_SINCE ? ERR_UPGRADING : OK);
         TRY(fault != NULL ? refuse_message(p, at, "attributes", "not_an_attribute", fault) : OK);
     }
     if (size > topic_message_bytes_max(&client->topic)) {

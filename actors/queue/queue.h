@@ -91,7 +91,6 @@ struct publish_canonical {
     struct publish_once once;
     struct digest messages;
 };
-enum { PUBLISH_CANONICAL_SINCE = 4 }; /* command version */
 /* DO_RECEIVE: this, the consumer's name if any, then the group's name. The answer: struct received. */
 struct receive_ask {
     uint32_t max;
@@ -208,7 +207,6 @@ struct put_topic {
     struct bytes tags_before; /* if given: ERR_CONFLICT unless the topic has these */
     bool owner_pays;          /* the caller is one of --topic-provisioners */
 };
-enum { TOPIC_PROVISIONERS_SINCE = 4 }; /* command version */
 extern const struct field put_topic_fields[];
 enum err topic_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 enum err put_topic_reduce(struct command_context *ctx, const void *in, struct reply *reply);

@@ -12,7 +12,7 @@ static uint64_t topic_digit(const struct queue *queue)
 uint64_t receipt_next_delivery(struct queue *queue, struct queue_group *group)
 {
     uint64_t first = queue->ctx->version * LIMIT_DELIVERIES_EACH, count = queue->deliveries++;
-    if (queue->ctx->known < 2) {
+    if (queue->ctx->known < RECEIPT_CHECKS_SINCE) {
         return first + count;
     }
     if (group->state.receipts_from == 0) {

@@ -64,7 +64,7 @@ static enum err receive_find(struct procedure *p)
 /* The name is ignored until all nodes know it: it is no reason to refuse a receive. */
 static struct bytes consumer_name(const struct procedure *p)
 {
-    return p->known >= 3 ? ((const struct receive_in *)p->in)->consumer : BYTES_NONE;
+    return p->known >= JOB_CONTROL_SINCE ? ((const struct receive_in *)p->in)->consumer : BYTES_NONE;
 }
 
 /* The item of DO_RECEIVE, or that of DO_ACK_RECEIVE. */

@@ -6,7 +6,7 @@
 
 static unsigned version_of_bodies(const struct field *fields, size_t offset, struct bytes items)
 {
-    return items.len > 0 && field_any_has_json(&fields[field_index(fields, offset)], items) ? 2 : 1;
+    return items.len > 0 && field_any_has_json(&fields[field_index(fields, offset)], items) ? JSON_BODIES_SINCE : 1;
 }
 
 unsigned publish_values_since(const void *in)
@@ -23,7 +23,7 @@ unsigned ack_values_since(const void *in)
 
 static void take_key(struct publish_key *out, const struct idempotency_key *key)
 {
-    out->use = key->known < 2 ? PUBLISH_KEY_OF_MESSAGES : PUBLISH_KEY_OF_REQUEST;
+    out->use = key->known < PUBLISH_ONCE_SINCE ? PUBLISH_KEY_OF_MESSAGES : PUBLISH_KEY_OF_REQUEST;
     memcpy(out->key.b, key->key.ptr, sizeof out->key.b);
     memcpy(out->body.b, key->body.ptr, sizeof out->body.b);
 }

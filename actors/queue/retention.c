@@ -51,7 +51,7 @@ static enum err claim_of(struct queue *queue, struct queue_group *group, uint64_
 static int64_t quiet_since(const struct queue *queue, const struct queue_group_state *state)
 {
     int64_t since = state->active_at + (state->control.rate_limit > 0 ? state->control.rate_window_ms : 0);
-    return queue->ctx->known >= 3 && state->paused_until > since ? state->paused_until : since;
+    return queue->ctx->known >= JOB_CONTROL_SINCE && state->paused_until > since ? state->paused_until : since;
 }
 
 /* There is something for it, and it has got and settled nothing for long; but that may have come just now. */
@@ -377,7 +377,7 @@ static void resume_marking(struct queue *queue)
 
 static bool has_met(const struct queue *queue, const struct reclaim_goal *goal, uint64_t count, uint64_t bytes)
 {
-    bool is_out_of_time = queue->ctx->known >= 3 && queue->moves >= LIMIT_QUEUE_DUE_MOVES;
+    bool is_out_of_time = queue->ctx->known >= LARGE_MESSAGE_WORK_SINCE && queue->moves >= LIMIT_QUEUE_DUE_MOVES;
     return is_out_of_time ? count >= goal->count && bytes >= goal->bytes
                           : count >= goal->count_max && bytes >= goal->bytes_max;
 }

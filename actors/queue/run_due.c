@@ -178,7 +178,7 @@ static enum err pause_ends(struct due_run *run, struct bytes rest)
     struct queue_group *group;
     TRY(queue_group_load(&run->queue, key_read_u32(rest.ptr), &group));
     run->queue.touched = true;
-    if (run->ctx->known >= 3) { /* a pause does not count toward idle_group_ms */
+    if (run->ctx->known >= JOB_CONTROL_SINCE) { /* a pause does not count toward idle_group_ms */
         queue_group_is_active(&run->queue, group);
     }
     return must(queue_resume_at(&run->queue, group, 0));
@@ -224,7 +224,7 @@ static enum err room_is_made(struct due_run *run)
 {
     struct queue *queue = &run->queue;
     uint64_t kept = queue->state.retained;
-    if (run->ctx->known >= 3 && topic_is_over_capacity(&queue->topic, &queue->state)) {
+    if (run->ctx->known >= TOPIC_LOWERING_SINCE && topic_is_over_capacity(&queue->topic, &queue->state)) {
         return shrink(run);
     }
     TRY(queue_room_at(queue, 0));

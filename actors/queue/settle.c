@@ -71,7 +71,7 @@ static void remove_entry(struct delivery *delivery, struct delivery_entry *entry
 static enum err nack(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,
                      struct bytes reason)
 {
-    if (queue->ctx->known >= 2) {
+    if (queue->ctx->known >= NACK_BACKOFF_SINCE) {
         if (delay_ms < 0) {
             delay_ms = topic_backoff_ms(&queue->topic, taken.attempts, queue->ctx->known);
             delay_ms = topic_jitter_ms(&queue->topic, delay_ms, queue->ctx->seed, taken.number);
@@ -185,7 +185,7 @@ static bool is_whole(struct bytes item, unsigned known)
         return false;
     }
     memcpy(&ask, item.ptr, sizeof ask);
-    if (ask.verb < SETTLE_ACK || ask.verb > (known >= 3 ? SETTLE_ACK_LATE : SETTLE_RETURN) ||
+    if (ask.verb < SETTLE_ACK || ask.verb > (known >= JOB_CONTROL_SINCE ? SETTLE_ACK_LATE : SETTLE_RETURN) ||
         ask.name_len > item.len - sizeof ask || ask.ms < -1 || ask.ms > LIMIT_DELAY_MS || ask.priority > UINT32_MAX) {
         return false;
     }

@@ -76,7 +76,7 @@ int64_t topic_backoff_max_ms(const struct topic *topic)
 int64_t topic_backoff_ms(const struct topic *topic, uint32_t attempt, unsigned known)
 {
     int64_t delay = topic->backoff_ms, most = topic_backoff_max_ms(topic);
-    if (known < 3 && topic->backoff_max_ms <= 0) {
+    if (known < LONG_BACKOFF_SINCE && topic->backoff_max_ms <= 0) {
         most = LIMIT_BACKOFF_MAX_DEFAULT_MS;
     }
     if (delay <= 0 || most > LIMIT_BACKOFF_MS) {

@@ -46,8 +46,6 @@ static enum err make_room(struct command_context *ctx, uint64_t tid)
     return OK;
 }
 
-enum { WEBHOOK_GROUP_CHECK_SINCE = 4 }; /* command version */
-
 /* The webhook's first receive must be able to create its group. */
 static enum err check_group(struct command_context *ctx, const struct topic *topic, struct bytes group)
 {

@@ -115,7 +115,7 @@ enum err reminder_schedule(struct procedure *p, const struct reminder *before, b
 unsigned reminder_values_since(const void *in)
 {
     const struct reminder_body *body = in;
-    return HAS(body, times) && body->times.recurrence.len > LIMIT_RECURRENCE_V1_BYTES ? 2 : 1;
+    return HAS(body, times) && body->times.recurrence.len > LIMIT_RECURRENCE_V1_BYTES ? LONG_RECURRENCE_SINCE : 1;
 }
 
 /* ---- the command ---- */

@@ -5,8 +5,6 @@
 
 #include "actors/reminders/record.h"
 
-enum { RINGING_SINCE = 2 }; /* command version */
-
 /* The reminder has fired: it rings, and is pushed to their devices. */
 enum err ringing_start(struct command_context *ctx, const struct reminder *r, bool with_assignee) MUST_USE;
 /* Ends the ringing that this change has settled. `after` is NULL if the reminder is deleted. */

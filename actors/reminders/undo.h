@@ -5,8 +5,6 @@
 
 #include "actors/reminders/record.h"
 
-enum { UNDO_SINCE = 3 }; /* command version */
-
 struct reminder_body;
 
 /* Sets after->undo if this change is a `done`, and clears it if the times have changed in another way. */

@@ -7,7 +7,7 @@
 extern const struct kind rotation_kind;
 
 /* Never reused. */
-enum { KIND_ROTATION = 60, ROTATION_SINCE = 4 };
+enum { KIND_ROTATION = 60 };
 enum { ROTATION_GET = 1, ROTATION_RESEAL, ROTATION_REPLACE = 32 };
 
 /* A position among a partition's sealed values. A pass begins with only `partition` set. */

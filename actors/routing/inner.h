@@ -6,7 +6,6 @@
 #include "actors/routing/routing.h"
 #include "actors/shared/routed_event.h"
 
-enum { ROUTING_SINCE = 3 };
 /* Operation tags: in logs for ever. */
 enum routing_op {
     ROUTING_GET = 1,

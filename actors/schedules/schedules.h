@@ -6,8 +6,6 @@
 
 extern const struct kind schedules_kind;
 
-enum { SCHEDULES_SINCE = 3 }; /* the command version */
-
 /* In logs for ever: never reused. */
 enum schedule_op {
     SCHEDULE_PUT = 1,

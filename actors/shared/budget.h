@@ -7,7 +7,6 @@
 
 #include "actors/context.h"
 
-enum { BUDGET_SINCE = 4 }; /* command version */
 enum { BUDGET_UNITS = 24000, BUDGET_UNIT_BYTES = 2048 };
 
 static inline void budget_spend(struct command_context *ctx, uint64_t units)

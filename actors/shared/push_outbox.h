@@ -16,7 +16,6 @@ enum {
     TABLE_PUSH_CHANNEL = 197
 };
 enum { PARCEL_PUSH = 250 /* a struct push_notification, for an account of another partition */ };
-enum { PUSH_SINCE = 2, PUSH_NOTIFY_SINCE = 3 }; /* command versions */
 
 #define LIMIT_PUSH_WAITING 256 /* notifications for one subscription; the oldest is dropped for a new one */
 

@@ -5,7 +5,6 @@
 
 #include "actors/context.h"
 
-enum { ASSIGNMENT_SINCE = 3 };  /* command version */
 enum { PARCEL_UNASSIGN = 215 }; /* never reused */
 
 struct unassign_request {

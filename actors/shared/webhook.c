@@ -3,8 +3,6 @@
 #include "node/base/backoff.h"
 #include "node/base/text.h"
 
-enum { OVERLAP_SINCE = 2, PUT_BY_SINCE = 3 }; /* command versions */
-
 const struct field webhook_fields[] = {
     FIELD_STRING(1, webhook, url, 0, 0, FIELD_REQUIRED),
     FIELD_INT(2, webhook, retry_ms, 0, INT64_MAX, FIELD_REQUIRED),

@@ -33,7 +33,7 @@ enum err announce_to_members(struct command_context *ctx, const struct activity 
 
 enum err announce_to_account(struct command_context *ctx, enum activity_type type, struct id space, struct id account)
 {
-    if (ctx->known < 2) {
+    if (ctx->known < ACTIVITY_SINCE) {
         return OK;
     }
     return activity_send(
@@ -45,7 +45,7 @@ enum err announce_to_account(struct command_context *ctx, enum activity_type typ
 enum err announce_join(struct command_context *ctx, struct standing *who)
 {
     enum activity_type type = who->state.closed ? ACTIVITY_IMPORTED : ACTIVITY_JOINED;
-    if (ctx->known < 2) {
+    if (ctx->known < ACTIVITY_SINCE) {
         return OK;
     }
     MEMBER_SET(&who->member, joined_id, context_new_id(ctx));
@@ -83,7 +83,7 @@ enum err announce_member_roles(struct command_context *ctx, struct id space, str
 {
     struct id_pair key = id_pair(space, account);
     struct member member = {0};
-    if (ctx->known < 2) {
+    if (ctx->known < ACTIVITY_SINCE) {
         return OK;
     }
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));
@@ -96,7 +96,7 @@ enum err announce_member_roles(struct command_context *ctx, struct id space, str
 
 enum err announce_space(struct command_context *ctx, struct id space)
 {
-    if (ctx->known < 2) {
+    if (ctx->known < ACTIVITY_SINCE) {
         return OK;
     }
     return announce_to_members(
@@ -105,7 +105,7 @@ enum err announce_space(struct command_context *ctx, struct id space)
 
 enum err announce_roles(struct command_context *ctx, struct standing *who)
 {
-    if (ctx->known >= 2) {
+    if (ctx->known >= ACTIVITY_SINCE) {
         STATE_SET(&who->state, roles_id, context_new_id(ctx));
     }
     return announce_space(ctx, who->space);
@@ -140,7 +140,7 @@ enum err announce_channel(struct command_context *ctx, struct id space, struct i
 {
     struct activity activity = {.type = ACTIVITY_CHANNEL, .space = space, .channel = channel};
     struct channel before = {0};
-    if (ctx->known < 2) {
+    if (ctx->known < ACTIVITY_SINCE) {
         return OK;
     }
     enum err err = record_load(ctx->rows, NULL, TABLE_CHANNEL, id_bytes(&channel), channel_fields, &before);

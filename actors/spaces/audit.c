@@ -72,7 +72,7 @@ enum err audit_channel(struct command_context *ctx, struct id space, enum space_
                        struct bytes detail)
 {
     struct audit_line line = {0};
-    if (ctx->known >= 2) {
+    if (ctx->known >= AUDIT_CHANNELS_SINCE) {
         LINE_SET(&line, channel, channel);
     }
     return add_line(ctx, space, action, detail, line);
@@ -111,7 +111,7 @@ enum err audit_channel_deleted(struct command_context *ctx, const struct channel
 {
     struct audit_line line = {0};
     bool open;
-    if (ctx->known >= 2) {
+    if (ctx->known >= AUDIT_CHANNELS_SINCE) {
         TRY(is_open(ctx->rows, channel, &open));
         LINE_SET(&line, channel, channel->id);
         LINE_SET(&line, open, open);
@@ -125,7 +125,7 @@ enum err audit_erase_nicknames(struct command_context *ctx, struct id space, con
     struct walk walk = walk_of(ctx->rows, TABLE_SPACE_AUDIT, id_bytes(&space));
     struct bytes rest, value;
     enum err err;
-    if (ctx->known < 2 || !FIELD_HAS(member_fields, member, struct member, nickname)) {
+    if (ctx->known < AUDIT_ERASURE_SINCE || !FIELD_HAS(member_fields, member, struct member, nickname)) {
         return OK;
     }
     while ((err = walk_next(&walk, &rest, &value)) == OK) {

@@ -50,7 +50,7 @@ enum err ban_put(struct command_context *ctx, const void *raw, struct reply *rep
         return context_limit(ctx, ERR_LIMIT_REACHED, "A community can have at most %d bans", LIMIT_SPACE_BANS);
     }
     TRY(throw_out(ctx, &who, in->member));
-    TRY(ctx->known >= 2 ? channel_webhooks_revoke(ctx, in->id, in->member) : OK);
+    TRY(ctx->known >= WEBHOOK_CREATOR_SINCE ? channel_webhooks_revoke(ctx, in->id, in->member) : OK);
     BAN_SET(&ban, id, in->member);
     BAN_SET(&ban, username, in->username);
     BAN_SET(&ban, reason, in->reason);

@@ -109,7 +109,7 @@ enum err channel_webhook_create(struct command_context *ctx, const void *raw, st
     WEBHOOK_SET(&webhook, seed, in->seed);
     WEBHOOK_SET(&webhook, digest, in->digest);
     WEBHOOK_SET(&webhook, created_at, ctx->wall_ms);
-    if (ctx->known >= 2) {
+    if (ctx->known >= WEBHOOK_CREATOR_SINCE) {
         WEBHOOK_SET(&webhook, creator_id, ctx->caller.account);
     }
     struct id_pair key = id_pair(in->id, webhook.id);

@@ -120,7 +120,7 @@ enum err direct_note_writer(struct command_context *ctx, struct id space, struct
     struct id_pair key = id_pair(space, account);
     struct member member = {0};
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE_MEMBER, id_pair_bytes(&key), member_fields, &member));
-    if (ctx->known < 2 || member.wrote) {
+    if (ctx->known < DIRECT_WRITERS_SINCE || member.wrote) {
         return OK;
     }
     MEMBER_SET(&member, wrote, true);

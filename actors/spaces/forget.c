@@ -69,7 +69,8 @@ static enum err leave(struct command_context *ctx, struct id space, struct id ac
         return member_erase(ctx->rows, space, &member);
     }
     TRY(err);
-    err = who.member.owner ? member_inherit(ctx, space, account, ctx->known >= 2 && !who.state.closed) : OK;
+    err = who.member.owner ? member_inherit(ctx, space, account, ctx->known >= HEIR_CHOICE_SINCE && !who.state.closed)
+                           : OK;
     if (who.member.owner && ctx->known >= SEALS_SINCE) {
         *work += (unsigned)who.state.channels;
         STATE_SET(&who.state, inherited_ms, ctx->order_ms);

@@ -8,8 +8,6 @@
 
 #include "actors/spaces/record.h"
 
-enum { GRANTS_SINCE = 4 }; /* command version */
-
 enum grant_type {
     GRANT_CHANNEL,     /* an override changes, or the channel moves */
     GRANT_DEFINE_ROLE, /* it is created or edited */

@@ -5,8 +5,6 @@
 #include "actors/system/members.h"
 #include "node/base/walk.h"
 
-enum { GUARDS_SINCE = 2 }; /* command version */
-
 /* Sets *out to whether a change to the folder or role `subject` affects the channel. */
 typedef enum err (*affects_channel)(const struct channel *channel, struct id subject, bool *out);
 

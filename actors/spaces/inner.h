@@ -38,7 +38,6 @@ enum err space_list_query(struct query_context *ctx, const void *in, struct repl
 extern const struct step space_patch_steps[], space_delete_steps[], space_delete_any_steps[];
 
 /* create.c */
-enum { SPREAD_SPACES_SINCE = 3 }; /* command version */
 struct space_create_state {
     struct space_in in;
     unsigned other; /* where a node with a later command version would have sent the request; 0: it was not read */

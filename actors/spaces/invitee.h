@@ -9,7 +9,6 @@
 /* Never reused. */
 enum { TABLE_SPACE_INVITEE = 150 /* account | invitation; value: the space */ };
 enum { EVENT_INVITATION_RECEIVED = 30, EVENT_INVITATION_ENDED = 31 };
-enum { INVITEES_SINCE = 3 }; /* command version */
 
 extern const struct field ended_invitation_fields[];
 

@@ -217,8 +217,8 @@ enum err member_leave(struct command_context *ctx, const void *raw, struct reply
     const struct space_ask *in = raw;
     struct standing who;
     (void)reply;
-    if (ctx->known >= 2 && standing_find(ctx->rows, ctx->arena, in->id, ctx->caller.account, &who) == OK &&
-        who.state.direct) {
+    if (ctx->known >= DIRECT_LEAVE_SINCE &&
+        standing_find(ctx->rows, ctx->arena, in->id, ctx->caller.account, &who) == OK && who.state.direct) {
         return direct_leave(ctx, &who);
     }
     TRY(standing_check(ctx->rows, ctx->arena, in->id, &ctx->caller, 0, &who));

@@ -7,8 +7,6 @@
 #include "actors/spaces/ask.h"
 #include "actors/spaces/record.h"
 
-enum { MEMBER_OVERRIDES_SINCE = 3 }; /* command version */
-
 /* Checks that `who` may give the account `in->role` this override. *out_ms is the time from which that account reads
  * the channel now, or INT64_MAX. `is_new`: the channel is being created. Errors: ERR_NOT_FOUND, it is no member;
  * ERR_FORBIDDEN. */

@@ -7,7 +7,7 @@
 
 #include "actors/spaces/record.h"
 
-enum { SEALS_SINCE = 3, LIMIT_CHANNEL_SEALS = 8 /* the last one binds every member, and absorbs further ones */ };
+enum { LIMIT_CHANNEL_SEALS = 8 /* the last one binds every member, and absorbs further ones */ };
 
 struct history_seal {
     struct fieldset set;

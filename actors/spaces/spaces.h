@@ -180,7 +180,6 @@ enum err space_audit(struct command_context *ctx, struct id space, enum space_au
 
 /* ---- webhooks that post into a channel: whoever has the address of one needs no token ---- */
 
-enum { WEBHOOK_TAKE_OVER_SINCE = 4 }; /* command version */
 /* Why a webhook may not post, in the order of channel_webhook_pauses. */
 enum channel_webhook_pause {
     PAUSE_CREATOR_LEFT,

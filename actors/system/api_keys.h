@@ -8,7 +8,7 @@
 /* Never reused. */
 enum { TABLE_API_KEY = 195 };
 enum { SYSTEM_PUT_API_KEY = 60, SYSTEM_DROP_API_KEY, SYSTEM_USE_API_KEY, SYSTEM_RESEAL_API_KEY };
-enum { API_KEYS_SINCE = 2, LIMIT_API_KEYS = 50, API_KEY_SECRET_BYTES = 22 };
+enum { LIMIT_API_KEYS = 50, API_KEY_SECRET_BYTES = 22 };
 #define API_KEY_PREFIX "bfk_"
 
 /* What a client holds: API_KEY_PREFIX, and this in base64url. */

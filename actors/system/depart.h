@@ -5,8 +5,6 @@
 
 #include "actors/kind.h"
 
-enum { SYSTEM_DEPART_SINCE = 4 };
-
 struct system_depart {
     struct fieldset set;
     struct bytes replica;

@@ -6,7 +6,6 @@
 #include "actors/kind.h"
 
 enum { SYSTEM_LAYOUT = 50, SYSTEM_PLACE = 51, SYSTEM_GET_COPIES = 52, SYSTEM_PUT_COPIES = 53 };
-enum { SYSTEM_LAYOUT_SINCE = 2 }; /* command version */
 
 struct system_layout_node {
     struct fieldset set;

@@ -6,7 +6,6 @@
 #include "actors/kind.h"
 
 enum { SYSTEM_SKIP = 70, SYSTEM_UNBLOCK = 71 };
-enum { SKIP_SINCE = 4 }; /* command version */
 /* Tables of the node. The key is the skipped entry's index. A skip's row is empty, and stays for ever. */
 enum { TABLE_SKIPS = 6, TABLE_BLOCKS = 7 };
 enum { BLOCKS_COVER_OPERATION = 3 }; /* so many blocks of one operation apply to all actors of the partition */

@@ -11,8 +11,6 @@
 #include "node/base/limits.h"
 #include "node/base/walk.h"
 
-enum { DELETES_API_KEYS_SINCE = 3 };
-
 const struct field revoke_fields[] = {
     FIELD_ID(1, revoke, account, 0),
     FIELD_ID(2, revoke, session, 0),

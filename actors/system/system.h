@@ -60,7 +60,6 @@ struct signing_key {
     int64_t created_at;
     int64_t ahead_ms; /* for so long it is only published, so that other servers can fetch it */
 };
-enum { KEY_AHEAD_SINCE = 3 };
 extern const struct field signing_key_fields[];
 
 /* What date it is (node/time/dates.h), as the partition's leader says every ten seconds; by its stamp the log also

@@ -7,7 +7,7 @@
 extern const struct kind usage_kind;
 
 /* Never reused. */
-enum { KIND_USAGE = 40, USAGE_SINCE = 3 };
+enum { KIND_USAGE = 40 };
 enum usage_op { USAGE_LIST = 1, USAGE_MEASURE };
 
 #endif

@@ -14,7 +14,6 @@
 /* Format 2 adds recycled log segments, and a line in the file `run`. So a directory of format 1 is a valid one of
  * format 2, and only its number changes (node/data/format_upgrade.c). */
 enum { FORMAT_OLDEST = 1, FORMAT = 2 };
-enum { FORMAT_SINCE = 3 }; /* the command version of the first release that knows FORMAT */
 
 /* The first layout has no number; its file `identity` tells it apart. `belfry migrate` converts it. */
 #define FORMAT_FIRST_RELEASE "belfry at commit 173472af (the first layout, which also called itself 0.1.0)"

@@ -8,8 +8,6 @@
 #include "node/partition/partition.h"
 #include "node/time/stamp.h"
 
-enum { ISSUER_SINCE = 3 };
-
 /* For clients: the date at which a token with this stamp was made. A stamp may be a little ahead, and clients should
  * not see a token from the future. */
 static int64_t issued_s(const struct node *node, int64_t stamp_ms)

@@ -3,8 +3,6 @@
 
 #include "actors/events/relay.h"
 
-enum { FIRST_VERSION = 2 }; /* the outboxes of release 0.1.0 have no bound */
-
 struct undo_record {
     struct undo_record *older;
     uint8_t table;
@@ -15,7 +13,7 @@ struct undo_record {
 /* A delivery is never refused: two partitions with full outboxes would wait for each other. */
 bool full_outbox_applies(const struct state_partition *metadata, const struct command *command)
 {
-    return metadata->counts[TABLE_OUTBOX] >= FULL_OUTBOX_ROWS && command->version >= FIRST_VERSION &&
+    return metadata->counts[TABLE_OUTBOX] >= FULL_OUTBOX_ROWS && command->version >= OUTBOX_BOUND_SINCE &&
            !(command->kind == KIND_EVENTS && command->op == RELAY_DELIVER);
 }
 

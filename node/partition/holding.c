@@ -93,7 +93,7 @@ void holding_update(struct partition *partition)
         atomic_store_explicit(&holding->size, raft_group_size(partition->group), memory_order_relaxed);
         return;
     }
-    if (upgrade_version(partition->node) < HOLDING_VERSION) {
+    if (upgrade_version(partition->node) < HOLDING_SINCE) {
         return;
     }
     bool is_outside = holding->is_dropped || !raft_group_has_member(partition->group, partition->node->replica) ||

@@ -13,7 +13,6 @@
 #include "node/partition/partition.h"
 
 enum {
-    HOLDING_VERSION = 2,     /* the first command version whose nodes announce and answer remote reads */
     HOLDING_SMALL_NODES = 5, /* in a cluster of up to so many nodes, all but gateways hold everything */
     HOLDING_SILENT_MS = 2000 /* a leader that has not announced itself for this long is not believed */
 };

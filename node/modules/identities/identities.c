@@ -15,8 +15,6 @@
 #include "node/outbound/provider.h"
 #include "node/time/stamp.h"
 
-enum { LEGACY_MOVES_SINCE = 2 /* command version */ };
-
 extern struct module identities_module;
 
 struct identities {
