@@ -74,7 +74,8 @@ enum {
     TOPIC_GIFTS_SINCE = 3,    /* the giver pays for a topic until it is accepted */
     TOPIC_LOWERING_SINCE = 3, /* lower limits shrink a topic, and pass on a full disk */
     TOPIC_MAX_BYTES_SINCE = 3,
-    UNDO_SINCE = 3, /* of a reminder's completion */
+    TOPIC_OPTIONS_SINCE = 3, /* the settings that topics have in common with SQS */
+    UNDO_SINCE = 3,          /* of a reminder's completion */
     USAGE_SINCE = 3,
     USER_AGENT_SINCE = 3, /* sessions store their user agent */
 

@@ -5,6 +5,7 @@
 
 #include "actors/queue/queue.h"
 #include "actors/queue/request.h"
+#include "actors/queue/topic_body.h"
 
 struct topic_in {
     struct fieldset set;
@@ -13,42 +14,6 @@ struct topic_in {
 struct queue_group_in {
     struct fieldset set;
     struct bytes topic, group;
-};
-struct put_in {
-    struct fieldset set;
-    struct bytes topic;
-    int64_t visibility_ms, max_attempts, retention_ms, max_messages, dedup_window_ms, partitions;
-    int overflow;
-    bool retain_acked;
-    int64_t idle_group_ms;
-    struct bytes publish, consume;
-    int64_t backoff_ms, backoff_max_ms;
-    int64_t max_bytes, backoff_jitter_percent;
-    struct bytes owner; /* a username or an account's id */
-    int64_t delay_ms, wait_ms, max_message_bytes;
-    bool dedup_by_body, dedup_per_key, batch_retries, keep_metadata;
-    struct bytes tags;
-    /* For facades. */
-    bool only_creates;               /* a topic that exists stays as it is */
-    const struct bytes *tags_before; /* unless NULL, ERR_CONFLICT if the topic has other tags by now */
-};
-struct topic_out {
-    struct fieldset set;
-    struct bytes name;
-    int64_t visibility_ms, max_attempts, retention_ms, max_messages, dedup_window_ms, partitions;
-    int overflow;
-    bool retain_acked;
-    int64_t idle_group_ms;
-    struct bytes publish, consume;
-    int64_t created_at, updated_at;
-    struct id owner;
-    int64_t messages, delayed, bytes, published, duplicates, dropped, groups;
-    int64_t max_bytes;
-    bool accepted;
-    int64_t backoff_ms, backoff_max_ms, backoff_jitter_percent;
-    int64_t delay_ms, wait_ms, max_message_bytes;
-    bool dedup_by_body, dedup_per_key, batch_retries, keep_metadata;
-    struct bytes tags;
 };
 struct queue_group_out {
     struct fieldset set;
@@ -168,12 +133,12 @@ struct backlogs_in {
     int64_t limit;
     struct bytes cursor;
 };
-extern const struct field topic_in_fields[], queue_group_in_fields[], put_in_fields[], topic_out_fields[],
-    queue_group_out_fields[], queue_message_in_fields[], publish_in_fields[], raw_in_fields[], ids_out_fields[],
-    receive_in_fields[], subscribe_in_fields[], queue_message_out_fields[], queue_messages_out_fields[],
-    ack_in_fields[], ack_one_fields[], nack_in_fields[], extend_in_fields[], results_out_fields[], browse_in_fields[],
-    queue_message_id_fields[], dead_in_fields[], redrive_in_fields[], seek_in_fields[], list_topics_fields[],
-    backlogs_in_fields[], backlog_fields[];
+extern const struct field topic_in_fields[], queue_group_in_fields[], queue_group_out_fields[],
+    queue_message_in_fields[], publish_in_fields[], raw_in_fields[], ids_out_fields[], receive_in_fields[],
+    subscribe_in_fields[], queue_message_out_fields[], queue_messages_out_fields[], ack_in_fields[], ack_one_fields[],
+    nack_in_fields[], extend_in_fields[], results_out_fields[], browse_in_fields[], queue_message_id_fields[],
+    dead_in_fields[], redrive_in_fields[], seek_in_fields[], list_topics_fields[], backlogs_in_fields[],
+    backlog_fields[];
 
 /* What a procedure keeps between its steps. */
 struct client {
@@ -304,7 +269,6 @@ bool client_skips(struct procedure *p, unsigned shard);
  * ERR_NO_QUORUM. */
 enum err client_require(struct procedure *p, unsigned shard) MUST_USE;
 enum err client_require_all(struct procedure *p, unsigned shards) MUST_USE;
-void client_settings(struct topic_out *out, const struct topic *topic);
 /* The topic as the operation's answer: its settings, what else was put into out, and the settings' tag. */
 void client_answer(struct procedure *p, struct topic_out *out, const struct topic *topic);
 enum err client_may(struct procedure *p, enum topic_use use);

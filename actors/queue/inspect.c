@@ -109,47 +109,6 @@ static enum err open_shard(struct procedure *p, uint64_t *out_tid, struct topic_
 
 #define OUT(member, value) FIELD_SET(topic_out_fields, out, struct topic_out, member, value)
 
-#define OUT_IF_SET(member)              \
-    do {                                \
-        if (topic->member != 0) {       \
-            OUT(member, topic->member); \
-        }                               \
-    } while (0)
-
-void client_settings(struct topic_out *out, const struct topic *topic)
-{
-    OUT(name, topic->name);
-    OUT(visibility_ms, topic->visibility_ms);
-    OUT(max_attempts, topic->max_attempts);
-    OUT(retention_ms, topic->retention_ms);
-    OUT(max_messages, topic->max_messages);
-    OUT(overflow, topic->overflow);
-    OUT(dedup_window_ms, topic->dedup_window_ms);
-    OUT(retain_acked, topic->retain_acked);
-    OUT(idle_group_ms, topic->idle_group_ms);
-    OUT(partitions, topic->partitions);
-    OUT(publish, topic->publish);
-    OUT(consume, topic->consume);
-    OUT(created_at, topic->created_at);
-    OUT(updated_at, topic->updated_at);
-    if (topic->backoff_ms > 0 || topic->backoff_max_ms > 0) { /* else a client could not send it back to 0.1.0 */
-        OUT(backoff_ms, topic->backoff_ms);
-        OUT(backoff_max_ms, topic_backoff_max_ms(topic));
-    }
-    OUT_IF_SET(backoff_jitter_percent);
-    OUT_IF_SET(max_bytes);
-    TOPIC_OPTIONS(OUT_IF_SET);
-    if (topic_tags(topic).len > 0) {
-        OUT(tags, topic->tags);
-    }
-    if (topic->is_given) {
-        OUT(accepted, false);
-    }
-    if (!id_is_none(topic->owner)) {
-        OUT(owner, topic->owner);
-    }
-}
-
 void client_answer(struct procedure *p, struct topic_out *out, const struct topic *topic)
 {
     struct buf row = {0};

@@ -53,32 +53,12 @@ static enum err patch_begin(struct procedure *p)
 
 #define SET_TOPIC(member, value) FIELD_SET(topic_fields, topic, struct topic, member, value)
 #define GIVEN(member) FIELD_HAS(put_in_fields, in, struct put_in, member)
-#define TAKE(member)                       \
-    do {                                   \
-        if (GIVEN(member)) {               \
-            SET_TOPIC(member, in->member); \
-        }                                  \
-    } while (0)
 
 /* What is not given stays as it is, or has its usual value: that the topic's actor knows (topic_complete). */
 static void fill_topic(const struct put_in *in, const struct caller *caller, struct topic *topic)
 {
     SET_TOPIC(name, in->topic);
-    TAKE(visibility_ms);
-    TAKE(max_attempts);
-    TAKE(retention_ms);
-    TAKE(max_messages);
-    TAKE(max_bytes);
-    TAKE(overflow);
-    TAKE(dedup_window_ms);
-    TAKE(retain_acked);
-    TAKE(idle_group_ms);
-    TAKE(partitions);
-    TAKE(backoff_ms);
-    TAKE(backoff_max_ms);
-    TAKE(backoff_jitter_percent);
-    TOPIC_OPTIONS(TAKE);
-    TAKE(tags);
+    topic_take_settings(topic, in);
     if (!id_is_none(caller->account)) {
         SET_TOPIC(owner, caller->account);
     }
@@ -248,28 +228,6 @@ static enum err put_resolve(struct procedure *p)
     return check_shards_and_quota(p);
 }
 
-static bool has_same_options(const struct topic *a, const struct topic *b)
-{
-    bool same = bytes_eq(topic_tags(a), topic_tags(b));
-#define COMPARE(member) same = same && a->member == b->member
-    TOPIC_OPTIONS(COMPARE);
-    return same;
-}
-
-/* The same again changes nothing; but whoever sent preconditions is to hear whether they hold. */
-static bool is_same(const struct topic *a, const struct topic *b)
-{
-    return a->visibility_ms == b->visibility_ms && a->max_attempts == b->max_attempts &&
-           a->retention_ms == b->retention_ms && a->max_messages == b->max_messages && a->overflow == b->overflow &&
-           a->max_bytes == b->max_bytes && a->dedup_window_ms == b->dedup_window_ms &&
-           a->retain_acked == b->retain_acked && a->partitions == b->partitions &&
-           a->idle_group_ms == b->idle_group_ms && bytes_eq(a->publish_ids, b->publish_ids) &&
-           bytes_eq(a->consume_ids, b->consume_ids) && a->publish_all == b->publish_all &&
-           a->consume_all == b->consume_all && id_eq(a->owner, b->owner) && a->backoff_ms == b->backoff_ms &&
-           a->backoff_jitter_percent == b->backoff_jitter_percent &&
-           topic_backoff_max_ms(a) == topic_backoff_max_ms(b) && has_same_options(a, b);
-}
-
 static bool is_user(const struct topic *topic, const struct caller *caller)
 {
     return topic_allows(topic, caller, USE_PUBLISH) || topic_allows(topic, caller, USE_CONSUME);
@@ -292,6 +250,7 @@ static enum err find_if_lowers(struct procedure *p)
     return OK;
 }
 
+/* The same again changes nothing; but whoever sent preconditions is to hear whether they hold. */
 static enum err put_same(struct procedure *p)
 {
     const struct client *st = p->state;
@@ -308,7 +267,7 @@ static enum err put_same(struct procedure *p)
         topic_complete(&wish, &before); /* of the home, which comes first */
         wish.owner = shard == 0 && id_is_none(st->put.owner) ? before.owner : wish.owner;
         bool may_accept = before.is_given && topic_allows(&before, &p->caller, USE_MANAGE);
-        if (may_accept || !is_same(&before, &wish)) {
+        if (may_accept || !topic_is_same(&before, &wish)) {
             return OK;
         }
     }

@@ -25,59 +25,6 @@ const struct field queue_group_in_fields[] = {FIELD_STRING(1, queue_group_in, to
                                               FIELD_STRING(2, queue_group_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                               FIELDS_END};
 
-#define SETTING_FIELDS                                                                                       \
-    FIELD_STRING(1, put_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),                                        \
-        FIELD_INT(2, put_in, visibility_ms, 0, LIMIT_VISIBILITY_MS, 0),                                      \
-        FIELD_INT(3, put_in, max_attempts, 0, LIMIT_ATTEMPTS, 0),                                            \
-        FIELD_INT(4, put_in, retention_ms, 1000, LIMIT_RETENTION_MS, 0),                                     \
-        FIELD_INT(5, put_in, max_messages, 1, LIMIT_TOPIC_MESSAGES, 0),                                      \
-        FIELD_ENUM(6, put_in, overflow, topic_overflows, 0),                                                 \
-        FIELD_INT(7, put_in, dedup_window_ms, 0, LIMIT_DEDUP_MS, 0), FIELD_BOOL(8, put_in, retain_acked, 0), \
-        FIELD_INT(12, put_in, idle_group_ms, 1000, LIMIT_RETENTION_MS, 0),                                   \
-        FIELD_INT(9, put_in, partitions, 1, ID_PARTITION_MAX, 0),                                            \
-        FIELD_LIST(10, put_in, publish, 0, LIMIT_TOPIC_USERS, 0),                                            \
-        FIELD_LIST(11, put_in, consume, 0, LIMIT_TOPIC_USERS, 0),                                            \
-        {FIELD_AT(TYPE_INT, 16, put_in, max_bytes, 0), .max = LIMIT_TOPIC_MAX_BYTES, .since = 3},            \
-        {FIELD_AT(TYPE_INT, 17, put_in, backoff_jitter_percent, 0), .max = 100, .since = 3},                 \
-        {FIELD_AT(TYPE_INT, 13, put_in, backoff_ms, 0), .max = LIMIT_BACKOFF_MS, .since = 2},                \
-    {                                                                                                        \
-        FIELD_AT(TYPE_INT, 14, put_in, backoff_max_ms, 0), .min = 1, .max = LIMIT_BACKOFF_MS, .since = 2     \
-    }
-const struct field put_in_fields[] = {SETTING_FIELDS, FIELD_STRING(15, put_in, owner, 0, 0, FIELD_NULLABLE),
-                                      TOPIC_OPTION_FIELDS(put_in, 3), FIELDS_NAMED("TopicSettings")};
-static const struct field patch_in_fields[] = {SETTING_FIELDS, FIELD_STRING(15, put_in, owner, 1, 0, 0),
-                                               TOPIC_OPTION_FIELDS(put_in, 3), FIELDS_NAMED("TopicPatch")};
-
-const struct field topic_out_fields[] = {FIELD_STRING(1, topic_out, name, 0, 0, FIELD_REQUIRED),
-                                         FIELD_INT(2, topic_out, visibility_ms, 0, INT64_MAX, FIELD_REQUIRED),
-                                         FIELD_INT(3, topic_out, max_attempts, 0, INT64_MAX, FIELD_REQUIRED),
-                                         FIELD_INT(4, topic_out, retention_ms, 0, INT64_MAX, FIELD_REQUIRED),
-                                         FIELD_INT(5, topic_out, max_messages, 0, INT64_MAX, FIELD_REQUIRED),
-                                         FIELD_ENUM(6, topic_out, overflow, topic_overflows, FIELD_REQUIRED),
-                                         FIELD_INT(7, topic_out, dedup_window_ms, 0, INT64_MAX, FIELD_REQUIRED),
-                                         FIELD_BOOL(8, topic_out, retain_acked, FIELD_REQUIRED),
-                                         FIELD_INT(15, topic_out, idle_group_ms, 0, INT64_MAX, FIELD_REQUIRED),
-                                         FIELD_INT(9, topic_out, partitions, 1, INT64_MAX, FIELD_REQUIRED),
-                                         FIELD_STRINGS(10, topic_out, publish, FIELD_REQUIRED),
-                                         FIELD_STRINGS(11, topic_out, consume, FIELD_REQUIRED),
-                                         FIELD_TIME(12, topic_out, created_at, FIELD_REQUIRED),
-                                         FIELD_TIME(13, topic_out, updated_at, FIELD_REQUIRED),
-                                         FIELD_ID(14, topic_out, owner, 0),
-                                         FIELD_INT(20, topic_out, messages, 0, INT64_MAX, 0),
-                                         FIELD_INT(21, topic_out, delayed, 0, INT64_MAX, 0),
-                                         FIELD_INT(22, topic_out, bytes, 0, INT64_MAX, 0),
-                                         FIELD_INT(23, topic_out, published, 0, INT64_MAX, 0),
-                                         FIELD_INT(24, topic_out, duplicates, 0, INT64_MAX, 0),
-                                         FIELD_INT(25, topic_out, dropped, 0, INT64_MAX, 0),
-                                         FIELD_INT(26, topic_out, groups, 0, INT64_MAX, 0),
-                                         FIELD_INT(16, topic_out, backoff_ms, 0, INT64_MAX, 0),
-                                         FIELD_INT(17, topic_out, backoff_max_ms, 0, INT64_MAX, 0),
-                                         FIELD_BOOL(18, topic_out, accepted, 0),
-                                         FIELD_INT(19, topic_out, max_bytes, 0, INT64_MAX, 0),
-                                         FIELD_INT(27, topic_out, backoff_jitter_percent, 0, 100, 0),
-                                         TOPIC_OPTION_FIELDS(topic_out, 0),
-                                         FIELDS_NAMED("Topic")};
-
 const struct field queue_group_out_fields[] = {
     FIELD_STRING(1, queue_group_out, group, 0, 0, FIELD_REQUIRED),
     FIELD_INT(2, queue_group_out, depth, 0, INT64_MAX, FIELD_REQUIRED),

@@ -9,17 +9,12 @@
 
 const char *const topic_overflows[] = {"reject", "drop_oldest", NULL};
 
+#define STORED(name, type, presence, usual, since_, row, in, out, ...) \
+    {FIELD_AT(TYPE_##type, row, topic, name, 0), .since = (since_), __VA_ARGS__},
+/* clang-format off */
 const struct field topic_fields[] = {
     FIELD_STRING(1, topic, name, 1, LIMIT_TOPIC_BYTES, 0),
-    FIELD_INT(2, topic, visibility_ms, 0, LIMIT_VISIBILITY_MS, 0),
-    FIELD_INT(3, topic, max_attempts, 0, LIMIT_ATTEMPTS, 0),
-    FIELD_INT(4, topic, retention_ms, 1000, LIMIT_RETENTION_MS, 0),
-    FIELD_INT(5, topic, max_messages, 1, LIMIT_TOPIC_MESSAGES, 0),
-    FIELD_ENUM(6, topic, overflow, topic_overflows, 0),
-    FIELD_INT(7, topic, dedup_window_ms, 0, LIMIT_DEDUP_MS, 0),
-    FIELD_BOOL(8, topic, retain_acked, 0),
-    FIELD_INT(9, topic, partitions, 1, ID_PARTITION_MAX, 0),
-    FIELD_INT(20, topic, idle_group_ms, 1000, LIMIT_RETENTION_MS, 0),
+    TOPIC_SETTINGS_FIRST(STORED) TOPIC_SETTINGS_PARTITIONS(STORED) TOPIC_SETTINGS_IDLE(STORED)
     FIELD_STRINGS(10, topic, publish, 0),
     FIELD_STRINGS(11, topic, consume, 0),
     FIELD_TIME(12, topic, created_at, 0),
@@ -30,14 +25,12 @@ const struct field topic_fields[] = {
     {FIELD_AT(TYPE_BOOL, 17, topic, publish_all, FIELD_HIDDEN)},
     {FIELD_AT(TYPE_BOOL, 18, topic, consume_all, FIELD_HIDDEN)},
     {FIELD_AT(TYPE_INT, 19, topic, tid, FIELD_HIDDEN), .min = 0, .max = INT64_MAX},
-    {FIELD_AT(TYPE_INT, 21, topic, backoff_ms, 0), .max = LIMIT_BACKOFF_MS, .since = 2},
-    {FIELD_AT(TYPE_INT, 22, topic, backoff_max_ms, 0), .min = 1, .max = LIMIT_BACKOFF_MS, .since = 2},
-    {FIELD_AT(TYPE_ID, 23, topic, giver, FIELD_HIDDEN), .since = 3},
-    {FIELD_AT(TYPE_BOOL, 24, topic, is_given, FIELD_HIDDEN), .since = 3},
-    {FIELD_AT(TYPE_INT, 25, topic, max_bytes, 0), .max = LIMIT_TOPIC_MAX_BYTES, .since = 3},
-    {FIELD_AT(TYPE_INT, 26, topic, backoff_jitter_percent, 0), .max = 100, .since = 3},
-    TOPIC_OPTION_FIELDS(topic, 3),
+    TOPIC_SETTINGS_BACKOFF(STORED)
+    {FIELD_AT(TYPE_ID, 23, topic, giver, FIELD_HIDDEN), .since = TOPIC_GIFTS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 24, topic, is_given, FIELD_HIDDEN), .since = TOPIC_GIFTS_SINCE},
+    TOPIC_SETTINGS_BYTES(STORED) TOPIC_SETTINGS_JITTER(STORED) TOPIC_SETTINGS_LATEST(STORED)
     FIELDS_END};
+/* clang-format on */
 
 static bool holds(struct bytes ids, struct id account)
 {
@@ -225,52 +218,37 @@ enum err topic_find(struct rows *rows, struct bytes name, struct topic *out)
         }                                                                       \
     } while (0)
 
-#define COMPLETE_IF_SET(member)  \
-    do {                         \
-        if (from->member != 0) { \
-            COMPLETE(member);    \
-        }                        \
-    } while (0)
+#define DEFAULT(name, type, presence, usual, ...) .name = usual, /* NOLINT(bugprone-macro-parentheses): may be {0} */
+#define COMPLETE_SETTING(name, type, presence, ...)                                                \
+    if (SETTING_##presence == SETTING_IF_GIVEN ? FIELD_HAS(topic_fields, from, struct topic, name) \
+                                               : SETTING_IS_IN_USE(from->name, type, presence)) {  \
+        COMPLETE(name);                                                                            \
+    }
 
 void topic_complete(struct topic *topic, const struct topic *as_it_is)
 {
-    static const struct topic usual = {.visibility_ms = LIMIT_VISIBILITY_DEFAULT_MS,
-                                       .max_attempts = LIMIT_ATTEMPTS_DEFAULT,
-                                       .retention_ms = LIMIT_RETENTION_DEFAULT_MS,
-                                       .max_messages = LIMIT_TOPIC_MESSAGES_DEFAULT,
-                                       .overflow = OVERFLOW_REJECT,
-                                       .dedup_window_ms = LIMIT_DEDUP_DEFAULT_MS,
-                                       .retain_acked = true,
-                                       .idle_group_ms = LIMIT_IDLE_GROUP_DEFAULT_MS,
-                                       .partitions = 1};
+    static const struct topic usual = {TOPIC_SETTINGS(DEFAULT)};
     const struct topic *from = as_it_is != NULL ? as_it_is : &usual;
-    COMPLETE(visibility_ms);
-    COMPLETE(max_attempts);
-    COMPLETE(retention_ms);
-    COMPLETE(max_messages);
-    COMPLETE(overflow);
-    COMPLETE(dedup_window_ms);
-    COMPLETE(retain_acked);
-    COMPLETE(idle_group_ms);
-    COMPLETE(partitions);
+    TOPIC_SETTINGS(COMPLETE_SETTING)
     COMPLETE(publish);
     COMPLETE(publish_ids);
     COMPLETE(publish_all);
     COMPLETE(consume);
     COMPLETE(consume_ids);
     COMPLETE(consume_all);
-    COMPLETE_IF_SET(backoff_jitter_percent);
-    COMPLETE_IF_SET(max_bytes);
-    TOPIC_OPTIONS(COMPLETE_IF_SET);
-    if (topic_tags(from).len > 0) {
-        COMPLETE(tags);
-    }
-    if (FIELD_HAS(topic_fields, from, struct topic, backoff_ms)) {
-        COMPLETE(backoff_ms);
-    }
-    if (FIELD_HAS(topic_fields, from, struct topic, backoff_max_ms)) {
-        COMPLETE(backoff_max_ms);
-    }
+}
+
+#define COMPARE(name, ...) is_same = is_same && SETTING_EQ(x.name, y.name);
+
+bool topic_is_same(const struct topic *a, const struct topic *b)
+{
+    struct topic x = *a, y = *b;
+    x.backoff_max_ms = topic_backoff_max_ms(a); /* as responses show it, which a client may send back */
+    y.backoff_max_ms = topic_backoff_max_ms(b);
+    bool is_same = bytes_eq(a->publish_ids, b->publish_ids) && bytes_eq(a->consume_ids, b->consume_ids) &&
+                   a->publish_all == b->publish_all && a->consume_all == b->consume_all && id_eq(a->owner, b->owner);
+    TOPIC_SETTINGS(COMPARE)
+    return is_same;
 }
 
 void state_row_add(struct buf *row, const void *state, size_t size, struct bytes name)

@@ -4,6 +4,7 @@
 
 #include "actors/kind.h"
 #include "actors/queue/message.h"
+#include "actors/queue/topic_settings.h"
 #include "actors/shared/topic_name.h"
 #include "node/base/walk.h"
 
@@ -26,24 +27,9 @@ enum {
 struct topic {
     struct fieldset set;
     struct bytes name;
-    int64_t visibility_ms;
-    int64_t max_attempts; /* 0: no limit */
-    int64_t retention_ms;
-    int64_t max_messages;
-    int overflow; /* enum overflow */
-    int64_t dedup_window_ms;
-    bool retain_acked;
-    int64_t idle_group_ms; /* without a sign of life for so long, a group does not keep a full topic closed */
-    int64_t partitions;
+    TOPIC_SETTINGS(SETTING_MEMBER)
     struct bytes publish, consume; /* usernames, as packed strings; "*": every account */
     int64_t created_at, updated_at;
-    int64_t backoff_ms, backoff_max_ms; /* missing until they are set: release 0.1.0 does not know them */
-    int64_t max_bytes;                  /* missing or 0: no limit */
-    int64_t backoff_jitter_percent;     /* the same */
-    /* Since command version 3, and missing until they are set. */
-    int64_t delay_ms, wait_ms, max_message_bytes;
-    bool dedup_by_body, dedup_per_key, batch_retries, keep_metadata;
-    struct bytes tags;
     /* Not shown. */
     struct id owner;                       /* none: only administrators manage it */
     struct bytes publish_ids, consume_ids; /* accounts, one behind another */
@@ -53,27 +39,6 @@ struct topic {
     struct id giver; /* none: that account was deleted */
 };
 extern const struct field topic_fields[];
-/* The settings above that are off at 0, for the tables of the row, the request and the response: tags 30 to 37. */
-#define TOPIC_OPTION_FIELDS(s, since_)                                                                          \
-    {FIELD_AT(TYPE_INT, 30, s, delay_ms, 0), .max = LIMIT_DELAY_MS, .since = (since_)},                         \
-        {FIELD_AT(TYPE_INT, 31, s, wait_ms, 0), .max = LIMIT_WAIT_MS, .since = (since_)},                       \
-        {FIELD_AT(TYPE_INT, 32, s, max_message_bytes, 0), .max = LIMIT_QUEUE_MESSAGE_BYTES, .since = (since_)}, \
-        {FIELD_AT(TYPE_BOOL, 33, s, dedup_by_body, 0), .since = (since_)},                                      \
-        {FIELD_AT(TYPE_BOOL, 34, s, dedup_per_key, 0), .since = (since_)},                                      \
-        {FIELD_AT(TYPE_BOOL, 35, s, batch_retries, 0), .since = (since_)},                                      \
-        {FIELD_AT(TYPE_BOOL, 36, s, keep_metadata, 0), .since = (since_)},                                      \
-    {                                                                                                           \
-        FIELD_AT(TYPE_MAP, 37, s, tags, 0), .max = LIMIT_TOPIC_TAGS, .since = (since_)                          \
-    }
-/* Calls X with each of them but the tags. */
-#define TOPIC_OPTIONS(X)  \
-    X(delay_ms);          \
-    X(wait_ms);           \
-    X(max_message_bytes); \
-    X(dedup_by_body);     \
-    X(dedup_per_key);     \
-    X(batch_retries);     \
-    X(keep_metadata)
 /* An empty map is one byte. */
 static inline struct bytes topic_tags(const struct topic *topic)
 {
@@ -246,6 +211,8 @@ bool state_row_read(struct bytes row, void *out, size_t size, struct bytes *out_
 enum err topic_find(struct rows *rows, struct bytes name, struct topic *out) MUST_USE;
 /* Settings that are not given become those of the topic as it is; NULL: the usual ones. */
 void topic_complete(struct topic *topic, const struct topic *as_it_is);
+/* Whether both have the same settings, users and owner. */
+bool topic_is_same(const struct topic *a, const struct topic *b);
 /* The name points into the row. */
 enum err topic_state_find(struct rows *rows, uint64_t tid, struct topic_state *out, struct bytes *out_name) MUST_USE;
 enum err topic_state_put(struct rows *rows, uint64_t tid, const struct topic_state *state, struct bytes name) MUST_USE;
