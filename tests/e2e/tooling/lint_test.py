@@ -209,6 +209,19 @@ def test_rules_reject_imports_of_suites_and_of_tests_by_benchmarks(repo):
         "tools/scan:3: imports the suite tls_test"]
 
 
+def test_rules_reject_command_versions_as_numbers(repo):
+    for path in "docs/internals/architecture.md", "docs/internals/write-path.md", "node/console/web/words.js":
+        repo.write(path, "")
+    bad = ["ctx->known >= 4", "3 < p->known", "upgrade_version(worker->node) < 2", "upgrade_check(node, 4)",
+           ".since = 4", "enum { UNDO_SINCE = 3 };", "#define UNDO_SINCE 3"]
+    good = ["ctx->known >= UNDO_SINCE", ".since = UNDO_SINCE", ".since = 3", "known == 0"]
+    repo.write("actors/gates.c", "\n".join(bad + good))
+    repo.write("actors/versions.h", "enum { UNDO_SINCE = 3 };\n")
+    _, output = repo.run("/usr/bin/python3", ROOT / "tools/rules")
+    assert [line.split(": ")[0] for line in output.splitlines() if "a command version" in line] == [
+        f"actors/gates.c:{number + 1}" for number in range(len(bad))]
+
+
 def test_markdown_faults_are_named_with_their_lines(repo):
     repo.write("build/ignored.md", "")
     repo.write("docs/other.md", "# Other\n\n```\n# Not a heading\n```\n")
