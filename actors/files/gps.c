@@ -218,8 +218,8 @@ static void erase_xmp_coordinate(struct scan *scan, int64_t at)
     }
 }
 
-/* Moves behind a number like +48.85, with at least so many digits before its point. */
-static bool skip_signed(struct scan *scan, int64_t *at, int64_t digits)
+/* Moves behind a number like +48.85. */
+static bool skip_signed(struct scan *scan, int64_t *at)
 {
     int64_t to = *at + 1;
     int sign = peek(scan, *at);
@@ -229,7 +229,10 @@ static bool skip_signed(struct scan *scan, int64_t *at, int64_t digits)
     while (to - *at < TEXT_BYTES_MAX && (to < 0 || is_digit(peek(scan, to)))) {
         to++;
     }
-    if (to - *at <= digits || peek(scan, to) != '.' || !is_digit(peek(scan, to + 1))) {
+    if (*at <= -(int64_t)strlen("+2.") && peek(scan, to) != '.') {
+        to = -1; /* the point may end the earlier part */
+    }
+    if (to - *at <= 1 || !HAS(scan, to, ".") || !is_digit(peek(scan, to + 1))) {
         return false;
     }
     do {
@@ -239,12 +242,17 @@ static bool skip_signed(struct scan *scan, int64_t *at, int64_t digits)
     return true;
 }
 
-/* +48.8584+002.2945+035.000/ */
+/* +48.8584+002.2945+035.000/, also without leading zeros. Short numbers count only with the slash. */
 static void erase_iso6709(struct scan *scan, int64_t at)
 {
     int64_t to = at;
-    if (skip_signed(scan, &to, 2) && skip_signed(scan, &to, 3)) {
-        (void)skip_signed(scan, &to, 1); /* the altitude */
+    bool has_latitude = skip_signed(scan, &to);
+    if (!has_latitude || !skip_signed(scan, &to)) {
+        return;
+    }
+    bool is_long = to - at >= (int64_t)strlen("+48.8+002.2");
+    (void)skip_signed(scan, &to); /* the altitude */
+    if (is_long || peek(scan, to) == '/') {
         fill(scan, at, to + (peek(scan, to) == '/'), ' ');
     }
 }
