@@ -183,6 +183,9 @@ static enum err answer(struct procedure *p)
         return OK;
     }
     TRY(message_sent(p));
+    if (in->is_exact && in->dialect == WEBHOOK_DISCORD) {
+        TRY(message_reply_as_discord(p->reply, buf_bytes(&p->answer.body)));
+    }
     p->reply->location = (struct id){{0}}; /* whoever has no token cannot read it */
     if (in->dialect == WEBHOOK_SLACK) {    /* its clients take any other JSON than Slack's for a failure */
         reply_close(p->reply);

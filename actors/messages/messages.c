@@ -134,8 +134,9 @@ static const struct op ops[] = {
      .steps = message_by_webhook_steps, .decode_body = message_by_webhook_decode},
     {MESSAGES_BY_DISCORD, OP_PROCEDURE, 0, ROLE_NONE, 200, "post_by_discord_webhook", METHOD_POST,
      "/v1/webhooks/{id}/{key}/discord", "Post to a channel as to a webhook of Discord",
-     IN(message_by_discord_in_fields, by_webhook_in), .out = message_fields, .also = 204, STATE(by_webhook_state),
-     .steps = message_by_webhook_steps, .decode_body = message_by_webhook_decode, .body_max = LIMIT_BODY_BYTES_MAX},
+     IN(message_by_discord_in_fields, by_webhook_in), .out = message_by_discord_out_fields, .also = 204,
+     STATE(by_webhook_state), .steps = message_by_webhook_steps, .decode_body = message_by_webhook_decode,
+     .body_max = LIMIT_BODY_BYTES_MAX},
     {MESSAGES_ERASE, OP_PROCEDURE, .name = "erase", .steps = message_erase_steps},
     {MESSAGES_SEAL, OP_PROCEDURE, .name = "seal", STATE(seal_state), .steps = message_seal_steps},
 

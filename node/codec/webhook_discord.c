@@ -20,11 +20,47 @@ static size_t add_link_line(struct webhook_writer *writer, struct bytes label, s
     return start;
 }
 
+/* Takes RFC 3339, and also a space for its T, an offset such as +0000 or +00, and no offset for UTC. */
+static bool parse_timestamp(struct bytes text, int64_t *out_ms)
+{
+    size_t time = WHEN_DAY_BYTES + 1, end = time;
+    if (text.len <= time || text.len > (size_t)2 * WHEN_TEXT_BYTES) {
+        return false;
+    }
+    while (end < text.len && strchr("0123456789:.", text.ptr[end]) != NULL) {
+        end++;
+    }
+    struct bytes offset = bytes_trim(bytes_of(text.ptr + end, text.len - end));
+    struct buf strict = {0};
+    buf_add(&strict, text.ptr, end);
+    strict.ptr[WHEN_DAY_BYTES] = 'T';
+    if (offset.len == strlen("+0000") || offset.len == strlen("+00")) {
+        const char *hours = (const char *)offset.ptr;
+        buf_printf(&strict, "%.3s:%.2s", hours, offset.len == strlen("+00") ? "00" : hours + strlen("+00"));
+    } else {
+        buf_add_bytes(&strict, offset.len > 0 ? offset : BYTES_LIT("Z"));
+    }
+    bool is_valid = when_parse(buf_bytes(&strict), out_ms);
+    buf_free(&strict);
+    return is_valid;
+}
+
+/* A time in any other form is shown as it was sent. */
+static void add_timestamp(struct webhook_writer *writer, struct bytes text)
+{
+    int64_t ms;
+    markdown_line(&writer->out);
+    if (parse_timestamp(text, &ms)) {
+        markdown_time(&writer->out, ms / 1000);
+    } else {
+        markdown_literal(&writer->out, text);
+    }
+}
+
 static void add_embed(struct webhook_writer *writer, const json_t *embed)
 {
     static const char *const media[] = {"image", "thumbnail", "video"};
     const json_t *author = json_object_get(embed, "author"), *fields = json_object_get(embed, "fields");
-    int64_t ms;
     (void)add_link_line(writer, MEMBER(author, "name"), MEMBER(author, "url"));
     markdown_style(&writer->out, add_link_line(writer, MEMBER(embed, "title"), MEMBER(embed, "url")), "**");
     add_line(writer, MEMBER(embed, "description"));
@@ -39,9 +75,8 @@ static void add_embed(struct webhook_writer *writer, const json_t *embed)
         webhook_media(writer, BYTES_NONE, MEMBER(json_object_get(embed, media[i]), "url"));
     }
     add_line(writer, MEMBER(embed, "footer"));
-    if (writer->is_exact && when_parse(MEMBER(embed, "timestamp"), &ms)) {
-        markdown_line(&writer->out);
-        markdown_time(&writer->out, ms / 1000);
+    if (writer->is_exact) {
+        add_timestamp(writer, bytes_trim(MEMBER(embed, "timestamp")));
     }
 }
 
