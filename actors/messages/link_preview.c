@@ -5,6 +5,7 @@
 #include "actors/messages/mention_syntax.h"
 #include "actors/services/rate_limit.h"
 #include "node/base/text.h"
+#include "node/base/words.h"
 #include "node/codec/markdown_out.h"
 
 #define LIMIT_PREVIEW_REQUESTS 600 /* of an account, on a node in a minute: 429 */
@@ -29,14 +30,35 @@ const struct field link_preview_fields[] = {FIELD_ENUM(1, link_preview, status, 
 
 /* ---- the link ---- */
 
-/* A link ends before a parenthesis that it has not opened, and before the punctuation or emphasis that follows it. */
-static struct bytes trim_link(struct bytes link)
+/* Returns the link up to a closing bracket that it has not opened. */
+static struct bytes cut_at_bracket(struct bytes link, uint8_t opening, uint8_t closing)
 {
     size_t len = 0;
-    for (int open = 0; len < link.len && (link.ptr[len] != ')' || open > 0); len++) {
-        open += (link.ptr[len] == '(') - (link.ptr[len] == ')');
+    for (int open = 0; len < link.len && (link.ptr[len] != closing || open > 0); len++) {
+        open += (link.ptr[len] == opening) - (link.ptr[len] == closing);
     }
-    while (len > 0 && strchr(".,:;!?*_~']", link.ptr[len - 1]) != NULL) {
+    return bytes_of(link.ptr, len);
+}
+
+static bool ends_bare_link(struct bytes rest)
+{
+    return rest.ptr[0] >= 0xc0 && (words_is_punctuation(rest) || bytes_start_with(rest, BYTES_LIT("｜")));
+}
+
+/* As in the console, a link in running text ends at punctuation outside ASCII, and before the punctuation or emphasis
+ * that follows it. The target in [label](target) ends only at its parenthesis. */
+static struct bytes trim_link(struct bytes text, struct bytes link)
+{
+    size_t len = 0;
+    link = cut_at_bracket(link, '(', ')');
+    if (link.ptr - text.ptr >= 2 && memcmp(link.ptr - 2, "](", 2) == 0) {
+        return link;
+    }
+    link = cut_at_bracket(cut_at_bracket(link, '[', ']'), '{', '}');
+    while (len < link.len && !ends_bare_link(bytes_of(link.ptr + len, link.len - len))) {
+        len++;
+    }
+    while (len > 0 && strchr(".,:;!?*_~'", link.ptr[len - 1]) != NULL) {
         len--;
     }
     return bytes_of(link.ptr, len);
@@ -58,7 +80,7 @@ struct bytes link_preview_url(struct bytes text)
         struct bytes span = bytes_of(text.ptr + at, end - at);
         bool is_link = markdown_url_end(span, 0) > 0 && (at == 0 || text.ptr[at - 1] != '<');
         if (is_link && markdown_url_end(skip_label(span), 0) > 0) {
-            struct bytes link = trim_link(skip_label(span));
+            struct bytes link = trim_link(text, skip_label(span));
             return link.len <= PAGE_URL_CHARS && !text_has_controls(link) ? link : BYTES_NONE;
         }
         at = end > at ? end : at + 1;

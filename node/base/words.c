@@ -94,6 +94,13 @@ enum char_class words_class(struct bytes text, size_t *out_len)
                                                                                                : CHAR_WORD;
 }
 
+bool words_is_punctuation(struct bytes text)
+{
+    utf8proc_int32_t code;
+    return utf8proc_iterate(text.ptr, (utf8proc_ssize_t)text.len, &code) > 0 &&
+           utf8proc_category_string(code)[0] == 'P';
+}
+
 size_t words_skip_ignoring_case(struct bytes text, struct bytes prefix)
 {
     size_t at = 0;

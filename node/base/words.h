@@ -35,6 +35,8 @@ enum char_class {
 };
 /* Of the first character, which has *out_len bytes. */
 enum char_class words_class(struct bytes text, size_t *out_len);
+/* Whether the first character is in one of Unicode's categories of punctuation. */
+bool words_is_punctuation(struct bytes text) MUST_USE;
 /* How many bytes of the text match the prefix, ignoring case; 0: it does not begin so. */
 size_t words_skip_ignoring_case(struct bytes text, struct bytes prefix);
 

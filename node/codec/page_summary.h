@@ -7,17 +7,16 @@
 
 enum { PAGE_TITLE_CHARS = 200, PAGE_DESCRIPTION_CHARS = 300, PAGE_SITE_CHARS = 100, PAGE_URL_CHARS = 2048 };
 
-/* Each text is one line without control characters. The image's URL may be relative. */
+/* Each text is one line without control characters. The image's URL may be relative to base_url, and that to
+ * the page's own. */
 struct page_summary {
     struct fieldset set;
-    struct bytes title, description, site_name, image_url;
+    struct bytes title, description, site_name, image_url, base_url;
 };
 extern const struct field page_summary_fields[];
 
-/* Returns a converter from the page's encoding, or NULL for UTF-8. It may open files of the C library. */
-void *page_decoder_open(struct bytes content_type, struct bytes page);
-void page_decoder_close(void *decoder);
-/* Appends a packed summary. It makes no system call but for memory, and its time and memory have no bound. */
+/* Appends a packed summary; the decoder is that of page_encoding.h. It makes no system call but for memory, and its
+ * time and memory have no bound. */
 void page_summary_read(void *decoder, struct bytes page, struct buf *out);
 /* Unpacks what another process has sent. False: page_summary_read cannot have written it. */
 bool page_summary_unpack(struct bytes packed, struct page_summary *out) MUST_USE;

@@ -102,6 +102,7 @@ static void prepare_get(CURL *handle)
     (void)curl_easy_setopt(handle, CURLOPT_FOLLOWLOCATION, 1L);
     (void)curl_easy_setopt(handle, CURLOPT_MAXREDIRS, (long)REDIRECTS_MAX);
     (void)curl_easy_setopt(handle, CURLOPT_ACCEPT_ENCODING, "gzip");
+    (void)curl_easy_setopt(handle, CURLOPT_COOKIEFILE, ""); /* no file: cookies end with this request's redirects */
 }
 
 static void note_document(struct http_post *post)
@@ -204,7 +205,10 @@ static void end(struct http_client *client, struct http_post *post, CURLcode cod
 {
     long status = 0;
     curl_off_t retry_after_s = 0;
-    if (code == CURLE_OK || code == CURLE_WRITE_ERROR || post->body_until_ms != 0) {
+    if (post->get_bytes_max > 0 && post->response.len > 0 && code != CURLE_OK) {
+        post->is_cut = true;
+    }
+    if (code == CURLE_OK || code == CURLE_WRITE_ERROR || post->is_cut || post->body_until_ms != 0) {
         (void)curl_easy_getinfo(post->handle, CURLINFO_RESPONSE_CODE, &status);
         (void)curl_easy_getinfo(post->handle, CURLINFO_RETRY_AFTER, &retry_after_s);
     } else {

@@ -3,7 +3,7 @@
 #define BELFRY_PREVIEWS_LIMITS_H
 
 #define LIMIT_PREVIEW_BYTES (1024UL * 1024) /* after decompression: a page is cut, and an image is left out */
-#define LIMIT_PREVIEW_FETCH_MS 5000         /* with all redirects: there is no preview */
+#define LIMIT_PREVIEW_FETCH_MS 5000         /* with all redirects: likewise */
 #define LIMIT_PREVIEW_FETCHES 32            /* under way on a worker: 503, */
 #define LIMIT_PREVIEW_FETCHES_EACH 6        /* and those that one account has begun */
 #define LIMIT_PREVIEW_CACHE_BYTES (16UL * 1024 * 1024) /* of a worker: the least recently used entry goes */

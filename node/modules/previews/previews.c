@@ -136,10 +136,16 @@ static void finish(struct entry *entry, enum err err)
 
 static void keep_summary(struct entry *entry, struct page_summary *summary, struct bytes image_url)
 {
-    struct buf absolute = {0};
-    if (image_url.len > 0) {
-        http_url_resolve((const char *)entry->http.final_url.ptr, image_url, &absolute);
+    const char *page_url = (const char *)entry->http.final_url.ptr;
+    struct buf base = {0}, absolute = {0};
+    if (summary->base_url.len > 0) {
+        http_url_resolve(page_url, summary->base_url, &base);
     }
+    buf_add_char(&base, 0);
+    if (image_url.len > 0) {
+        http_url_resolve(base.len > 1 ? (const char *)base.ptr : page_url, image_url, &absolute);
+    }
+    buf_free(&base);
     FIELD_SET(page_summary_fields, summary, struct page_summary, image_url,
               absolute.len <= PAGE_URL_CHARS ? buf_bytes(&absolute) : BYTES_NONE);
     if (summary->title.len + summary->image_url.len > 0) {

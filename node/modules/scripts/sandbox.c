@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "node/base/text.h"
+#include "node/codec/page_encoding.h"
 #include "node/codec/page_summary.h"
 
 /* ---- the door ---- */

@@ -13,11 +13,13 @@ class Site:
     def __init__(self, address: str = "127.0.0.1") -> None:
         self.pages: dict[str, Page | Callable[[], Page]] = {}
         self.requests: list[str] = []
+        self.cookies: list[str | None] = []  # of each request
         site = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
                 site.requests.append(self.path)
+                site.cookies.append(self.headers["Cookie"])
                 page = site.pages.get(self.path, (404, {"Content-Type": "text/html"}, b"<title>Not found</title>"))
                 status, headers, body = page() if callable(page) else page
                 with contextlib.suppress(ConnectionError):  # the node stops reading at its limits
@@ -26,6 +28,8 @@ class Site:
                         self.send_header(name, value)
                     self.end_headers()
                     self.wfile.write(body)
+                    if int(headers.get("Content-Length", 0)) > len(body):
+                        self.rfile.read(1)  # stalls until the node gives up
 
             def log_message(self, *_: object) -> None:
                 pass
