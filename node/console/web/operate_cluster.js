@@ -35,14 +35,15 @@ const order = (node, again) => {
 const clockIn = ahead => ahead === undefined ? "" : Math.abs(ahead) < 100 ? say("right") : say(ahead > 0 ? "ahead" : "behind", { span: span(Math.abs(ahead)) })
 
 function Node({ node, n, ahead, again, isLaidOut }) {
+  const live = node.state === "lost" ? {} : node // an unreachable node's last report is not its present state
   const number = (value, show = count, extra = "") => html`<td class=${"number" + extra}>${value === undefined ? "?" : show(value)}</td>`
   return html`<tr>
     <th scope="row"><${Dot} n=${n} /><bdi title=${node.id}>${nameOf(node)}</bdi></th>
     <td><span class=${"state " + (node.state === "up" ? "good" : "bad")}>${say("state_" + node.state)}</span>${node.role === "learner" && !isLaidOut ? " " + say("learner") : ""}
       ${node.health_reason && html`<br /><small>${say(node.health === "recovering" ? "recovering" : "fault_" + node.health_reason)}</small>`}</td>
-    ${number(node.leads)}${number(node.lag, count, " extra")}${number(node.cpu_percent, percent => count(percent) + " %", " extra")}
-    ${number(node.memory_bytes, bytes, " extra")}${number(node.disk_free_bytes, bytes, " extra")}<td class="number extra">${clockIn(ahead)}</td>
-    <td class="extra"><time title=${node.since && inFull(new Date(node.since))}>${node.since && past(new Date(node.since))}</time></td><td class="extra">${node.version}</td>
+    ${number(live.leads)}${number(live.lag, count, " extra")}${number(live.cpu_percent, percent => count(percent) + " %", " extra")}
+    ${number(live.memory_bytes, bytes, " extra")}${number(live.disk_free_bytes, bytes, " extra")}<td class="number extra">${clockIn(ahead)}</td>
+    <td class="extra"><time title=${live.since && inFull(new Date(live.since))}>${live.since && past(new Date(live.since))}</time></td><td class="extra">${node.version}</td>
     <td><${Menu} icon="more" label=${say("moreAbout", { name: nameOf(node) })} actions=${order(node, again)} /></td></tr>`
 }
 
@@ -56,8 +57,16 @@ function Nodes({ nodes, again, isLaidOut }) {
 
 // ---- what else an operator wants to know ----
 
-function Failures() {
-  const [lines, problem] = useFresh("/logs?limit=200&since=1h&q=" + encodeURIComponent("level>=warn"), 3 * LOOK_MS)
+/* The beginnings of the warnings that an ordinary start writes. They stay in the logs. */
+const AT_START = ["no administrator yet", "no --secret-file", "waiting to bootstrap", "startup is slow"]
+const FAILURES = ["level>=warn", ...AT_START.map(start => `msg!="${start}"*`)].join(" ")
+const START_MS = 10000 // nodes that start together do not reach each other immediately
+const awaitsStart = (line, nodes) => line.msg === "peer unreachable" &&
+  nodes.some(node => Math.abs(new Date(line.ts) - new Date(node.since)) < START_MS)
+
+function Failures({ nodes }) {
+  const [found, problem] = useFresh("/logs?limit=200&since=1h&q=" + encodeURIComponent(FAILURES), 3 * LOOK_MS)
+  const lines = found?.filter(line => !awaitsStart(line, nodes))
   return html`<section class="card"><h2><a href=${to("operate", "logs", "level>=warn")}>${say("newestErrors")}</a></h2>
     ${problem ? html`<p class="error">${explain(problem)}</p>` : !lines ? html`<${Waiting} />`
       : lines.length === 1 ? html`<p class="hint">${say("noErrors")}</p>`
@@ -115,6 +124,6 @@ export function Cluster() {
   return html`<${Banner} cluster=${cluster} /><${Nodes} nodes=${cluster.nodes} again=${again} isLaidOut=${hasLayout(cluster)} />
     <${Layout} cluster=${cluster} /><${Weights} cluster=${cluster} /><${Traffic} nodes=${cluster.nodes} />
     <div class="cards"><div><section class="card"><h2><a href=${to("operate", "queues")}>${say("longestWaits")}</a></h2><${Backlogs} limit=${5} /></section>
-      <${Availability} /></div><div><${Failures} /><${Mails} />
+      <${Availability} /></div><div><${Failures} nodes=${cluster.nodes} /><${Mails} />
       ${cluster.makes_backups ? html`<${Backup} />` : html`<section class="card"><h2>${say("backup")}</h2><p>${say("noBackups")}</p></section>`}</div></div>`
 }
