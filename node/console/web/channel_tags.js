@@ -1,8 +1,7 @@
 /* Writing channel tags: completes "#", and turns "#name" into <#ID> when a message is sent. text.js shows them. */
 import { channelsNear, isUnique } from "./text.js"
 import { communities } from "./unread.js"
-
-const VERBATIM = /(```[^]*?(?:```|$)|`[^`\n]+`|\S+:\/\/\S+)/ // code and addresses
+import { replaceInProse } from "./verbatim.js"
 
 const fold = text => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase()
 
@@ -26,7 +25,8 @@ export async function withTags(text, channel) {
   if (channels.length === 0) return text
   channels.sort((one, other) => other.name.length - one.name.length)
   const names = channels.map(one => `(${one.name.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&")})`).join("|")
-  const tag = new RegExp(`(?<![\\p{L}\\p{N}/&<\\\\#])#(?:${names})(?![\\p{L}\\p{N}\\p{M}]|[-_./][\\p{L}\\p{N}])`, "giu")
+  const tag = new RegExp(`(?<![\\p{L}\\p{N}/&<\\\\#"'{$=.])#(?:${names})` +
+    `(?![\\p{L}\\p{N}\\p{M}]|[-_./][\\p{L}\\p{N}])`, "giu")
   const replace = (all, ...groups) => `<#${channels[groups.findIndex(name => name !== undefined)].id}>`
-  return text.split(VERBATIM).map((part, i) => i % 2 === 1 ? part : part.replace(tag, replace)).join("")
+  return replaceInProse(text, tag, replace)
 }

@@ -10,6 +10,8 @@ learn({
   addFriend: ["Add a friend", "Ajouter un ami"],
   noFriends: ["No friends yet.", "Pas encore d’ami."],
   searchWords: ["Type a word or a filter.", "Saisissez un mot ou un filtre."],
+  unknownDay: ["“{filter}” names no day. Use today, yesterday or a date such as 2026-01-31.",
+    "« {filter} » ne désigne aucun jour. Utilisez aujourd’hui, hier ou une date comme 2026-01-31."],
   invitedBy: ["Invited by {name}", "Invitation de {name}"],
   ownStatus: ["Status", "Statut"],
   biography: ["Biography", "Biographie"],

@@ -63,6 +63,8 @@ function useNames(field, text, write, people, channel) {
       loading.current?.then(([first]) => first && take(first, at))
     } else if (!names.length) return false
     else if (step) choose((chosen + step + names.length) % names.length)
+    // A line of code may end in a parameter: "WHERE id = :id".
+    else if (event.key === "Enter" && chosen === 0 && /[=<>] :\w+$/.test(text)) return false
     else if (event.key === "Enter" || event.key === "Tab") take(names[chosen])
     else if (event.key === "Escape") setNames([])
     else return false

@@ -1,6 +1,7 @@
 /* Emoji: the picker (emoji-picker-element) and short codes such as :smile:. It is large: load this module on demand. */
 import { Picker, french } from "./emoji_picker_element.js"
 import { html, useEffect, useRef } from "./preact.js"
+import { replaceInProse } from "./verbatim.js"
 import { language } from "./words.js"
 
 const LOAD_MS = 60000
@@ -53,11 +54,12 @@ export const suggest = async (letters, count = 8) =>
     .sort(([a], [b]) => a.length - b.length)
     .slice(0, count)
 
-/** The text with emoji in place of short codes. Code, links and times such as 10:100:00 stay as they are. */
+/* Short codes that are a word of their own, unlike those in std::thread::spawn, fe80::a:b or items[:100:]. */
+const SHORT_CODES =
+  /(?=:)(?<=(?:^|[^!-~\p{L}\p{N}])[(*_~]{0,3})(?::[\w+-]+:)+(?=[)*_~.,!?]*(?:$|[^!-~\p{L}\p{N}]))/gu
+
+/** The text with emoji in place of short codes. */
 export async function withEmoji(text) {
   const known = await codes()
-  return text.replace(
-    /```[^]*?(?:```|$)|`[^`\n]*`|\w+:\/\/\S+|(?<![\p{L}\p{N}]):([\w+-]+):(?![\p{L}\p{N}])/gu,
-    (all, code) => known.get(code) ?? all,
-  )
+  return replaceInProse(text, SHORT_CODES, run => run.replace(/:([^:]+):/g, (all, code) => known.get(code) ?? all))
 }

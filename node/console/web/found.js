@@ -1,9 +1,9 @@
 /* Messages outside their channel: search results, mentions and pins. Each names its place, and leads there. */
 import { html, useEffect, useMemo, useState } from "./preact.js"
-import { call } from "./api.js"
-import { dayInWords, zone } from "./dates.js"
+import { dayInWords } from "./dates.js"
 import { Message } from "./message.js"
 import { Empty, Name, Waiting, complain } from "./parts.js"
+import { nextPage, parseQuery } from "./search.js"
 import { matcher } from "./search_marks.js"
 import { title } from "./talks.js"
 import { channelOf } from "./text.js"
@@ -22,7 +22,7 @@ function Place({ message }) {
 }
 
 const marker = query => {
-  const split = matcher(query)
+  const split = matcher(parseQuery(query).q)
   return text => split(text).map((part, i) => i % 2 === 1 ? html`<mark>${part}</mark>` : part)
 }
 
@@ -38,16 +38,17 @@ export function View({ path, query, address, empty }) {
   const put = message => change(list => list.map(one => one.id === message.id ? message : one))
   const mark = useMemo(() => query && marker(query), [query])
   const load = async cursor => {
-    const more = new URLSearchParams({ ...(query && { q: query, time_zone: zone }), ...(cursor && { cursor }) })
-    const { items, next_cursor } = await call("GET", [path, String(more)].filter(Boolean).join("&"))
-    setState(now => ({ list: [...(cursor ? now.list : []), ...items], cursor: next_cursor }))
-    if (items.length === 0 && next_cursor) await load(next_cursor) // a page may be empty before the end
+    const page = await nextPage(path, query, cursor)
+    setState(now => ({ list: [...(cursor ? now.list : []), ...page.items], cursor: page.cursor }))
   }
   useEffect(() => { load().catch(problem => setState({ problem })) }, [path])
   const { list, cursor, problem } = state
   if (problem) return html`<${Empty} title=${explainQuery(problem)} />`
   if (!list) return html`<${Waiting} />`
-  if (list.length === 0 && !cursor) return html`<${Empty} title=${empty} />`
+  if (list.length === 0 && !cursor) {
+    const filter = query && parseQuery(query).unknownDay
+    return html`<${Empty} title=${filter ? say("unknownDay", { filter }) : empty} />`
+  }
   const row = message => html`<li key=${message.id}>
     <a class="day" href=${address(message)} title=${say("show")}>
       <p><${Place} message=${message} />${dayInWords(new Date(message.created_at))}</p></a>

@@ -1,7 +1,6 @@
 /* Ctrl+K: to any place by a few letters of its name, and a new reminder from everywhere. */
 import { html, useEffect, useRef, useState } from "./preact.js"
-import { call } from "./api.js"
-import { dueInWords, dueOf, zone } from "./dates.js"
+import { dueInWords, dueOf } from "./dates.js"
 import { Icon } from "./icons.js"
 import { complain, tell } from "./parts.js"
 import { createReminder } from "./reminder_writes.js"
@@ -42,11 +41,10 @@ function useMessagesWith(typed) {
   const [found, setFound] = useState({})
   useEffect(() => {
     let left = false
-    const search = async cursor => {
-      const { items, next_cursor } = await call("GET", "/search?" + new URLSearchParams({ q: typed, time_zone: zone, limit: MESSAGES, ...(cursor && { cursor }) }))
-      if (left) return
-      setFound({ typed, items })
-      if (items.length === 0 && next_cursor) await search(next_cursor) // a page may be empty before the end
+    const search = async () => {
+      const { nextPage } = await import("./search.js")
+      const { items } = await nextPage("/search?limit=" + MESSAGES, typed, null, () => !left)
+      if (!left) setFound({ typed, items })
     }
     const timer = /[\p{L}\p{N}]{2}/u.test(typed) && setTimeout(() => search().catch(() => {}), PAUSE_MS) // without them it still leads elsewhere
     return () => {

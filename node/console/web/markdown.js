@@ -1,42 +1,14 @@
 /* Markdown as chats use it. markdown-it parses; its tokens become elements, so no HTML is ever made from a string. */
-import MarkdownIt from "./markdown_it.js"
 import { html } from "./preact.js"
+import { dress } from "./later.js"
+import { isEmphasis, parser } from "./markdown_syntax.js"
+
+await dress("markdown.css")
 
 const DEEPEST = 20 // levels of elements; what is nested deeper is shown without its markup
-const WORD = 256 // characters on each side of a backslash that can make it a part of a path
-const ELEMENTS = ["p", "blockquote", "ul", "ol", "li", "strong", "em", "s", "a"]
-
-/* Without HTML, images, headings and tables. Indented lines, "&amp;" and "[1]: …" stay as typed. */
-const parser = new MarkdownIt("zero", { linkify: true }).enable([
-  "blockquote",
-  "fence",
-  "list",
-  "escape",
-  "backticks",
-  "emphasis",
-  "strikethrough",
-  "link",
-  "autolink",
-  "linkify",
-])
-parser.validateLink = address => /^(?:https?:\/\/|mailto:)/i.test(address)
-parser.normalizeLinkText = text => text // a link shows its host as it was typed
-parser.linkify.set({ fuzzyLink: false, fuzzyEmail: false }) // README.md is no address
-// A quote ends with its last ">": the next line is the reply.
-parser.block.ruler.push("end_of_quote", (state, first, last, probing) => probing, { alt: ["blockquote"] })
-
-// A backslash that a user has typed escapes only markup, and nothing in a path or a regular expression.
-parser.inline.ruler.before("escape", "backslash", (state, silent) => {
-  const { src, pos } = state
-  if (src[pos] !== "\\" || state.env.isGenerated) return false
-  const before = /\S*$/.exec(src.slice(Math.max(0, pos - WORD), pos))[0], after = /^\S*/.exec(src.substr(pos, WORD))[0]
-  const isPath = /\\[\p{L}\p{N}\\]|[:.]\\[_*]\w|\//u.test(before + after) ||
-    /[a-z\d]\\.[a-z\d]/i.test(before.slice(-1) + after.slice(0, 3))
-  if (/^\\[*_`~>[\]@#+-]/.test(after) && !isPath) return false
-  if (!silent) state.pending += "\\"
-  state.pos++
-  return true
-})
+const CONTEXT = 16 // characters before a mark that decide whether it is one
+const EMPHASES = ["strong", "em", "s"]
+const ELEMENTS = [...EMPHASES, "p", "blockquote", "ul", "ol", "li", "a", "table", "thead", "tbody", "tr", "th", "td"]
 
 const linkTo = href => ({ href, title: href, target: "_blank", rel: "noopener noreferrer nofollow" })
 
@@ -49,6 +21,8 @@ function itemAttributes({ info, markup }, expected) {
 
 function attributes(token, parent) {
   if (token.tag === "ol") return { start: token.attrGet("start") ?? 1 }
+  if (token.tag === "table") return { tabindex: 0 } // it may scroll
+  if (token.attrGet("style")) return { style: { textAlign: token.attrGet("style").split(":")[1] } }
   if (token.tag === "li") {
     const found = itemAttributes(token, parent.next ?? Number(token.info))
     parent.next = found.style ? NaN : Number(token.info) + 1
@@ -74,28 +48,42 @@ function leaf(token, words, inLink) {
   return inLink ? words(token.content) : withHosts(token.content, words)
 }
 
-/** Whether the emphasis between these two tokens is a part of a formula, a path or a name: 2*3*4, a/_b_.c, __init__. */
-function isLiteral(tokens, from, to) {
+/** Whether the marks at these two tokens are shown as typed. */
+function isLiteral(tokens, from, to, inside) {
   const { tag, markup } = tokens[from], text = i => tokens[i]?.type === "text" ? tokens[i].content : ""
-  if (!["em", "strong", "s"].includes(tag)) return false
-  return /[a-z\d/\\]\**$/i.test(text(from - 1)) || /^[./\\]\w/.test(text(to + 1)) ||
-    (text(from + 1).startsWith("/") && text(to - 1).endsWith("/")) ||
-    (markup === "__" && to === from + 2 && /^\w+$/.test(text(from + 1)))
+  return EMPHASES.includes(tag) && !isEmphasis(markup, text(from - 1).slice(-CONTEXT), inside, text(to + 1))
 }
 
-function element({ token, children }, depth, parent) {
+/** Whether a link's label is blank, or looks like an address other than its target or a parent of that. */
+function hidesTarget(label, href) {
+  const seen = label.normalize("NFKC").replace(/\p{Default_Ignorable_Code_Point}/gu, "").trim()
+  const bare = address =>
+    parser.normalizeLink(address).toLowerCase().replace(/^(?:https?:\/\/|mailto:)?(?:www\.)?|\/$/g, "")
+  const isAddress = /:\/\/|\bwww\.|^(?:[^\s/]+\.\p{L}{2,}|\d+(?:\.\d+){3})\.?(?:[:/?#]\S*)?$/iu.test(seen)
+  return !seen || (isAddress && !["/", "?", "#"].some(end => (bare(href) + end).startsWith(bare(seen) + end)))
+}
+
+function element({ token, children, text }, depth, parent) {
   if (token.hidden || depth > DEEPEST || !ELEMENTS.includes(token.tag)) return children.flat()
-  return html`<${token.tag} ...${attributes(token, parent)}>${children}<//>`
+  const href = token.attrGet("href"), tag = token.tag === "th" && !text ? "td" : token.tag
+  if (href === "") return ["[", children, "]()"] // handlers[name]()
+  if (href && !token.markup && hidesTarget(text, href)) {
+    return html`<bdi>${children}</bdi> (<a ...${linkTo(href)}>${href}</a>)`
+  }
+  const drawn = html`<${tag} ...${attributes(token, parent)}>${token.meta?.indent}${children}<//>`
+  return token.markup === "autolink" && href.startsWith("mailto:") ? ["<", drawn, ">"] : drawn
 }
 
 function tree(tokens, words) {
-  const open = [{ children: [] }]
+  const open = [{ children: [], text: "" }]
   tokens.forEach((token, at) => {
-    if (token.nesting > 0) return open.push({ token, at, children: [] })
+    if (token.nesting > 0) return open.push({ token, at, children: [], text: "" })
     const closed = token.nesting < 0 && open.pop(), parent = open.at(-1)
+    parent.text += closed ? closed.text : token.content
     if (!closed) parent.children.push(leaf(token, words, open.some(one => one.token?.tag === "a")))
-    else if (isLiteral(tokens, closed.at, at)) parent.children.push([token.markup, closed.children, token.markup])
-    else parent.children.push(element(closed, open.length, parent))
+    else if (isLiteral(tokens, closed.at, at, closed.text)) {
+      parent.children.push([token.markup, closed.children, token.markup])
+    } else parent.children.push(element(closed, open.length, parent))
   })
   return open[0].children
 }
@@ -104,9 +92,12 @@ function tree(tokens, words) {
  * Markdown's escapes apply. */
 export function draw(text, words, isGenerated) {
   const tokens = parser.parse(text, { isGenerated }), lines = text.split(/\r\n?|\n/)
-  // An empty code block, "-" and ">" with nothing behind them, and ">= 5", ">5" or ">:(" stay as typed.
-  const isLost = token => token.type === "fence" ? !token.content
-    : token.type === "blockquote_open" && /^\s*>[=:\d]/.test(lines[token.map[0]])
+  for (const token of tokens) { // Markdown drops the indentation of a paragraph's first line
+    if (token.type !== "paragraph_open" || token.level > 0) continue
+    token.meta = { indent: /^\s+/.exec(lines[token.map[0]])?.[0] }
+  }
+  // An empty code block, and "-" and ">" with nothing behind them, stay as typed.
+  const isLost = token => token.type === "fence" && !token.content
   return tokens.some(token => token.content) && !tokens.some(isLost) && tokens.every(token => token.level < DEEPEST - 1)
     ? tree(tokens, words)
     : words(text)
@@ -114,7 +105,7 @@ export function draw(text, words, isGenerated) {
 
 function textOf(node) {
   if (Array.isArray(node)) return node.map(textOf).join("")
-  return node?.props ? textOf(node.props.children) + (/^(?:p|li|pre)$/.test(node.type) ? " " : "") : (node ?? "")
+  return node?.props ? textOf(node.props.children) + (/^(?:p|li|pre|th|td)$/.test(node.type) ? " " : "") : (node ?? "")
 }
 
 /** What draw() shows, as a string. */

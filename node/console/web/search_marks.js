@@ -11,6 +11,10 @@ const fold = word => word.normalize("NFKD").replace(/[\u0300-\u036f]/g, "").toLo
   .replace(/[^a-z]/gu, letter => PLAIN[letter] ?? letter)
 const apart = text => text.replace(JOINED, run => " ".repeat(run.length))
 
+/** Returns the folded words of a text, each between spaces. In a script without spaces, each character is one. */
+export const wordsOf = text =>
+  ` ${(text.replace(JOINED, run => ` ${[...run].join(" ")} `).match(WORD) ?? []).map(fold).join(" ")} `
+
 /** Returns a function that splits a text into parts, of which those with an odd index match. */
 export function matcher(query) {
   const terms = [...query.matchAll(TERM)].map(([, , phrase, word]) => ({ text: phrase ?? word ?? "", whole: !word }))

@@ -23,7 +23,8 @@ const SNOOZE_MS = 600000, RETRY_MS = [250, 1000, 3000], TIMEOUT_MS = 10000
 const MARKUP = new RegExp([
   /^```[^`\n]*\n([^]+?)(?:\n```$|(?![^]))|`+([^`\n]+)`+/.source,
   /(https?:\/\/\S*[^\s*_~]|(?<!\S)\S*\\\w\S*\\\S*|__\w+__)|\\([*_`~>[\]@#+-])/.source,
-  /\[([^\]\n]+)\]\((?:https?:|mailto:)[^\s)]+\)|(?<![\w*/])(\*{1,3}|_{1,3}|~~)(?=[^\s*_]|[*_]\w)(.*?\S)\6(?!\w)/.source,
+  /\[([^\]\n]+)\]\((?:https?:|mailto:)[^\s)]+\)/.source,
+  /(?<![\w*/.="'])(\*{1,3}|_{1,3}|~~)(?=[^\s*_.,;/)\]]|[*_]\w)(.*?\S)\6(?!\w)/.source,
 ].join("|"), "gm")
 const withoutMarkup = text => text.replace(MARKUP, (all, block, code, address, escaped, label, sign, inner) =>
   block ?? code ?? address ?? escaped ?? withoutMarkup(label ?? inner))

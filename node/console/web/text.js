@@ -8,7 +8,9 @@ import { say } from "./words.js"
 
 const LONG = 1500 // characters; the rest is shown when asked for
 const NAME = /<([@#][0-9a-f-]{36})>/
-const MARKUP = /[*_`~[\\]|:\/\/|www\.|<[^@#]|^\s*(?:[>+-]|\d+[.)])/im // other texts need no parser
+const MARKUP = /[*_`~|[\\]|:\/\/|www\.|<[^@#]|^\s*(?:[>+-]|\d+[.)])/im // other texts need no parser
+// A link, a mention or a character that is cut would become another one.
+const UNFINISHED = /(?:https?:\/\/|mailto:|www\.)[^\s，。]*$|<[@#][\w-]*$|[\ud800-\udbff]$/i
 
 /** markdown.js; null while it is not here. */
 const parser = store(null)
@@ -40,7 +42,7 @@ const withNames = (text, { mark = part => part, ...message }) => text.split(NAME
 
 export function Text({ message, whole, showWhole }) {
   const { text } = message, cut = !whole && text.length > LONG
-  const shown = cut ? text.slice(0, LONG) + "…" : text, markdown = parser.use(), marked = MARKUP.test(shown)
+  const shown = cut ? text.slice(0, LONG).replace(UNFINISHED, "") + "…" : text, markdown = parser.use(), marked = MARKUP.test(shown)
   if (marked) loadParser()
   return html`<div class="text" dir="auto">${marked && markdown ? markdown.draw(shown, part => withNames(part, message), !!message.webhook) : withNames(shown, message)}
     ${cut && html`<button type="button" class="quiet wide" onClick=${showWhole}>${say("showAll")}</button>`}</div>`

@@ -45,13 +45,14 @@ MARKDOWN = [
         "src/*.c and lib/*.h", "x**2 + y**2", "_notes_.txt", "if a_b:\n    c", "one\\\ntwo", r"dir\_drafts")),
     (r"\*a\* \_\_b\_\_ \@ada **and/or** __two words__",
      "<p>*a* __b__ @ada <strong>and/or</strong> <strong>two words</strong></p>"),
-    *((">" + rest, "&gt;" + rest) for rest in ("= 5", "5 items", ":(")),
+    *((">" + rest, f"<p>&gt;{rest}</p>") for rest in ("= 5", "5 items", ":(")),
     ("3. yes\n7. no\n8. maybe", '<ol start="3"><li>yes</li><li value="7">no</li><li>maybe</li></ol>'),
     ("2) b", '<ol start="2"><li style="list-style: outside &quot;2) &quot;;">b</li></ol>'),
     ("```see this\nline\n```", "<pre><code>see this\nline</code></pre>"),
     ("(www.example.org/a).", '<p>(<a href="https://www.example.org/a">www.example.org/a</a>).</p>'),
-    ("[www.example.org](https://example.com/)", '<p><a href="https://example.com/">www.example.org</a></p>'),
-    (">" * 500 + " deep", "&gt;" * 500 + " deep"),
+    ("[www.example.org](https://example.com/)",
+     '<p><bdi>www.example.org</bdi> (<a href="https://example.com/">https://example.com/</a>)</p>'),
+    ("> " * 500 + " deep", "&gt; " * 500 + " deep"),
 ]
 PICKER = "document.querySelector('emoji-picker')?.shadowRoot"
 
