@@ -2836,6 +2836,43 @@ export interface components {
     } & {
       [key: string]: unknown;
     };
+    PostedDiscordMessage: {
+      /** Format: uuid */
+      id: string;
+      /** Format: uuid */
+      channel: string;
+      author?: string;
+      /** Format: uuid */
+      author_id?: string;
+      /** @description At most 16384 bytes in UTF-8 */
+      text: string;
+      /** Format: uuid */
+      reply_to?: string;
+      /** @description At most 64 bytes in UTF-8 */
+      nonce?: string;
+      /** Format: date-time */
+      created_at: string;
+      /** Format: date-time */
+      edited_at?: string;
+      pinned?: boolean;
+      deleted?: boolean;
+      hidden?: boolean;
+      automatic?: boolean;
+      mentions?: components["schemas"]["Mention"][];
+      reactions?: components["schemas"]["ReactionCount"][];
+      files?: components["schemas"]["Attachment"][];
+      /** Format: uuid */
+      webhook?: string;
+      channels?: components["schemas"]["TaggedChannel"][];
+      /** @description At most 16384 bytes in UTF-8 */
+      content: string;
+      /** Format: uuid */
+      channel_id: string;
+      /** Format: uuid */
+      webhook_id: string;
+      /** Format: date-time */
+      timestamp: string;
+    };
     SlackMessage: {
       text?: string;
       /** @description At most 64 bytes in UTF-8 */
@@ -13699,17 +13736,7 @@ export interface operations {
       /** @description OK */
       200: {
         content: {
-          /**
-           * @example {
-           *     "id": "0194b70a-0c58-8005-8000-0005d47e1a88",
-           *     "channel": "0194b701-9d18-8005-8000-00046b29f0d3",
-           *     "author": "ada",
-           *     "author_id": "0194b6f2-1c40-8005-8000-00015f3a9c21",
-           *     "text": "The tomatoes are ripe",
-           *     "created_at": "2030-01-30T09:00:00.000Z"
-           *   }
-           */
-          "application/json": components["schemas"]["ChannelMessage"];
+          "application/json": components["schemas"]["PostedDiscordMessage"];
         };
       };
       /** @description No Content */

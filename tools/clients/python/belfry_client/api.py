@@ -1743,6 +1743,30 @@ DiscordMessage = TypedDict('DiscordMessage', {
     'content': NotRequired['str'],
     'nonce': NotRequired['str'],
 })
+PostedDiscordMessage = TypedDict('PostedDiscordMessage', {
+    'id': 'str',
+    'channel': 'str',
+    'author': NotRequired['str'],
+    'author_id': NotRequired['str'],
+    'text': 'str',
+    'reply_to': NotRequired['str'],
+    'nonce': NotRequired['str'],
+    'created_at': 'str',
+    'edited_at': NotRequired['str'],
+    'pinned': NotRequired['bool'],
+    'deleted': NotRequired['bool'],
+    'hidden': NotRequired['bool'],
+    'automatic': NotRequired['bool'],
+    'mentions': NotRequired['list[Mention]'],
+    'reactions': NotRequired['list[ReactionCount]'],
+    'files': NotRequired['list[Attachment]'],
+    'webhook': NotRequired['str'],
+    'channels': NotRequired['list[TaggedChannel]'],
+    'content': 'str',
+    'channel_id': 'str',
+    'webhook_id': 'str',
+    'timestamp': 'str',
+})
 SlackMessage = TypedDict('SlackMessage', {
     'text': NotRequired['str'],
     'nonce': NotRequired['str'],
@@ -4003,9 +4027,9 @@ class Api:
         'Post to a channel through an incoming webhook, without a token (POST /v1/webhooks/{id}/{key})'
         return cast('ChannelMessage', self._call('post_by_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
 
-    def post_by_discord_webhook(self, id: str, key: str, body: DiscordMessage | None = None, *, wait: bool | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessage | None:
+    def post_by_discord_webhook(self, id: str, key: str, body: DiscordMessage | None = None, *, wait: bool | None = None, headers: Mapping[str, str] | None = None) -> PostedDiscordMessage | None:
         'Post to a channel as to a webhook of Discord (POST /v1/webhooks/{id}/{key}/discord)'
-        return cast('ChannelMessage | None', self._call('post_by_discord_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
+        return cast('PostedDiscordMessage | None', self._call('post_by_discord_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
 
     def post_by_slack_webhook(self, id: str, key: str, body: SlackMessage | None = None, *, headers: Mapping[str, str] | None = None) -> bytes:
         'Post to a channel as to an incoming webhook of Slack (POST /v1/webhooks/{id}/{key}/slack)'
@@ -5413,9 +5437,9 @@ class AsyncApi:
         'Post to a channel through an incoming webhook, without a token (POST /v1/webhooks/{id}/{key})'
         return cast('ChannelMessage', await self._call('post_by_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
 
-    async def post_by_discord_webhook(self, id: str, key: str, body: DiscordMessage | None = None, *, wait: bool | None = None, headers: Mapping[str, str] | None = None) -> ChannelMessage | None:
+    async def post_by_discord_webhook(self, id: str, key: str, body: DiscordMessage | None = None, *, wait: bool | None = None, headers: Mapping[str, str] | None = None) -> PostedDiscordMessage | None:
         'Post to a channel as to a webhook of Discord (POST /v1/webhooks/{id}/{key}/discord)'
-        return cast('ChannelMessage | None', await self._call('post_by_discord_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
+        return cast('PostedDiscordMessage | None', await self._call('post_by_discord_webhook', {'id': id, 'key': key, 'wait': wait}, body, headers))
 
     async def post_by_slack_webhook(self, id: str, key: str, body: SlackMessage | None = None, *, headers: Mapping[str, str] | None = None) -> bytes:
         'Post to a channel as to an incoming webhook of Slack (POST /v1/webhooks/{id}/{key}/slack)'
