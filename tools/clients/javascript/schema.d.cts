@@ -13736,6 +13736,20 @@ export interface operations {
       /** @description OK */
       200: {
         content: {
+          /**
+           * @example {
+           *     "id": "0194b70a-0c58-8005-8000-0005d47e1a88",
+           *     "channel": "0194b701-9d18-8005-8000-00046b29f0d3",
+           *     "channel_id": "0194b701-9d18-8005-8000-00046b29f0d3",
+           *     "author": "ci",
+           *     "webhook": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "webhook_id": "0194b705-46f8-8005-8000-00087c12e93f",
+           *     "text": "Build passed",
+           *     "content": "Build passed",
+           *     "created_at": "2030-01-30T09:00:00.000Z",
+           *     "timestamp": "2030-01-30T09:00:00.000Z"
+           *   }
+           */
           "application/json": components["schemas"]["PostedDiscordMessage"];
         };
       };
