@@ -17,6 +17,15 @@ struct op;
 struct step;
 struct quotas; /* actors/shared/quota.h */
 
+/* Where a sub-procedure's caller goes on (procedure_call). */
+struct procedure_frame {
+    struct procedure_frame *outer;
+    const struct step *steps;
+    unsigned next;
+    void *state;
+    const struct id *payer;
+};
+
 /* A composite operation under way. */
 struct procedure {
     struct arena *arena;
@@ -50,6 +59,7 @@ struct procedure {
     const struct step *steps;
     unsigned next;
     bool done;
+    struct procedure_frame *frame; /* NULL outside a sub-procedure */
 };
 
 enum { PROCEDURE_ALL_PARTITIONS = UINT16_MAX }; /* of data; procedure_read takes it for a partition */
@@ -123,6 +133,12 @@ static inline void procedure_coalesce(struct procedure *p, uint8_t kind, uint8_t
 {
     p->services->coalesce(p, kind, op, address, item);
 }
+/* Before the next step: this query or procedure of a kind was carried out for the caller, as if he had sent it himself;
+ * p->answer has its reply. `in` must live as long as the procedure. */
+static inline void procedure_operate(struct procedure *p, const struct kind *kind, const struct op *op, const void *in)
+{
+    p->services->operate(p, kind, op, in);
+}
 /* From now on, until the procedure ends, it hears when this id is touched (context_touch); also of what was committed
  * since the step began. LIMIT_WATCHES ids at most. Who looks for what it waits for looks after this: in the same step
  * what rows show may be older, but then the next wait is over at once. */
@@ -188,5 +204,42 @@ struct step {
     enum err (*run)(struct procedure *procedure);
     bool catches; /* runs also when what was awaited failed; s->err says how */
 };
+
+/* Starts a sub-procedure, and runs its first step as the end of the caller's step, which must return the result. The
+ * caller's next step runs when `steps` have ended, with any error in p->err. A deadline or a failed read still ends the
+ * whole operation. `frame` and `state` must be parts of the operation's state, so that a step can be rolled back. */
+MUST_USE static inline enum err procedure_call(struct procedure *p, struct procedure_frame *frame,
+                                               const struct step *steps, unsigned first, void *state)
+{
+    *frame = (struct procedure_frame){p->frame, p->steps, p->next, p->state, p->payer};
+    p->frame = frame;
+    p->steps = steps;
+    p->next = first + 1;
+    p->state = state;
+    p->err = OK;
+    return steps[first].run(p);
+}
+
+/* For whoever runs steps: returns the next one, after leaving the sub-procedures that have ended. NULL: the operation
+ * has ended with p->err. */
+static inline const struct step *procedure_next_step(struct procedure *p)
+{
+    for (;;) {
+        const struct step *step = &p->steps[p->next];
+        if (step->name != NULL && !p->done && (p->err == OK || step->catches)) {
+            return step;
+        }
+        const struct procedure_frame *frame = p->frame;
+        if (frame == NULL) {
+            return NULL;
+        }
+        p->frame = frame->outer;
+        p->steps = frame->steps;
+        p->next = frame->next;
+        p->state = frame->state;
+        p->payer = frame->payer;
+        p->done = false;
+    }
+}
 
 #endif

@@ -14,13 +14,6 @@
 #include "actors/kind.h"
 #include "node/base/json_out.h"
 
-/* Before the next step: this query or procedure of a kind was carried out for the caller, as if he had sent it himself;
- * p->answer has its reply. `in` must live as long as the procedure. */
-static inline void procedure_operate(struct procedure *p, const struct kind *kind, const struct op *op, const void *in)
-{
-    p->services->operate(p, kind, op, in);
-}
-
 struct ask {
     struct procedure *p;
     const struct kind *kind;

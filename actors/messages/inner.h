@@ -72,14 +72,6 @@ bool mentions_possible(struct bytes text);
 
 /* ---- post.c ---- */
 
-struct send_in {
-    struct fieldset set;
-    struct id id; /* the channel */
-    struct bytes text, nonce;
-    struct id reply_to;
-    struct bytes files; /* TYPE_STRINGS: their ids */
-};
-extern const struct field message_send_in_fields[], message_send_post_in_fields[];
 struct send_state {
     struct message_post post;
     struct bytes text;                /* as the caller wrote it, or as his program has rewritten it */

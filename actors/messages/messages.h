@@ -211,6 +211,15 @@ enum message_op {
     MESSAGES_BY_DISCORD
 };
 
+struct send_in {
+    struct fieldset set;
+    struct id id; /* the channel */
+    struct bytes text, nonce;
+    struct id reply_to;
+    struct bytes files; /* TYPE_STRINGS: their ids */
+};
+extern const struct field message_send_in_fields[], message_send_post_in_fields[];
+
 /* Operations on one message: they begin alike. */
 struct message_in {
     struct fieldset set;

@@ -96,7 +96,7 @@ static enum err cancel_send(struct procedure *p)
         }
         FIELD_SET(cancel_ask_fields, &st->ask, struct cancel_ask, force, true);
     }
-    for (unsigned shard = 0; shard < st->client.shards; shard++) {
+    for (unsigned shard = 0; shard < st->client.handle.shards; shard++) {
         if (client_partition(p, shard) == partition) {
             procedure_command(p, KIND_QUEUE, QUEUE_DO_CANCEL, client_address(p, shard), &st->ask, true);
             return OK;

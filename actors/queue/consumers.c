@@ -141,7 +141,7 @@ static enum err add_shard(struct procedure *p, unsigned shard, struct buf *out)
 {
     const struct consumers_in *in = p->in;
     const struct client *client = p->state;
-    const size_t max = MAX(LIMIT_SCAN_ROWS / client->shards, LIMIT_CONSUMER_NAMES);
+    const size_t max = MAX(LIMIT_SCAN_ROWS / client->handle.shards, LIMIT_CONSUMER_NAMES);
     struct rows *rows = procedure_rows(p, client_partition(p, shard));
     struct topic topic;
     uint32_t gid;
@@ -230,7 +230,7 @@ static enum err consumers_read(struct procedure *p)
 {
     const struct client *client = p->state;
     TRY(inspect_found(p));
-    if (client->shards > 1) {
+    if (client->handle.shards > 1) {
         procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     }
     return OK;
@@ -241,7 +241,7 @@ static enum err consumers_list(struct procedure *p)
     const struct client *client = p->state;
     struct buf all = {0};
     enum err result = ERR_NOT_FOUND;
-    for (unsigned shard = 0; shard < client->shards && (result == OK || result == ERR_NOT_FOUND); shard++) {
+    for (unsigned shard = 0; shard < client->handle.shards && (result == OK || result == ERR_NOT_FOUND); shard++) {
         enum err err = add_shard(p, shard, &all);
         if (err != ERR_NOT_FOUND) {
             result = err;

@@ -51,19 +51,12 @@ enum err group_shares_check(struct rows *rows, bool repairs) MUST_USE;
 
 /* ---- the procedures ---- */
 
-struct put_group_in {
-    struct fieldset set;
-    struct bytes topic, group, dead_letter_topic;
-    int start;
-    bool paused;
-    int64_t max_in_flight, rate_limit, rate_window_ms;
-};
 struct pause_in {
     struct fieldset set;
     struct bytes topic, group;
     int64_t duration_ms;
 };
-extern const struct field put_group_in_fields[], pause_in_fields[];
+extern const struct field pause_in_fields[];
 
 struct control_state {
     struct queue_group_list list; /* a PUT ends with the steps of a GET */

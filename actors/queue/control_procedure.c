@@ -60,7 +60,8 @@ static enum err find_shares(struct procedure *p, const struct shard_view *home, 
     const struct queue_group_in *in = p->in;
     const struct client *client = p->state;
     *out = NULL;
-    enum err err = group_shares_find(home->rows, p->arena, (uint64_t)home->topic.tid, in->group, client->shards, out);
+    enum err err =
+        group_shares_find(home->rows, p->arena, (uint64_t)home->topic.tid, in->group, client->handle.shards, out);
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
@@ -82,7 +83,7 @@ static enum err spread_sent(struct procedure *p)
 {
     const struct control_state *st = p->state;
     if (p->err == ERR_FORBIDDEN) {
-        return client_refuse(p, client_may(p, USE_CONSUME) == OK ? USE_MANAGE : USE_CONSUME);
+        return topic_refuse(p, client_may(p, USE_CONSUME) == OK ? USE_MANAGE : USE_CONSUME);
     }
     if (p->err == ERR_LIMIT_REACHED) {
         return client_refuse_group(p);
@@ -126,7 +127,7 @@ static enum err spread_copy(struct procedure *p)
     struct group_share *shares;
     TRY(view_shard(p, 0, &home));
     TRY(find_shares(p, &home, &shares));
-    while (++client->shard < client->shards) {
+    while (++client->shard < client->handle.shards) {
         if (st->errand != NULL && client_skips(p, client->shard)) {
             continue;
         }
@@ -154,10 +155,10 @@ struct census {
 static enum err take_census(struct procedure *p, const struct group_share *shares, struct census *out)
 {
     const struct client *client = p->state;
-    *out = (struct census){.flights = arena_zalloc(p->arena, client->shards * sizeof *out->flights),
-                           .rates = arena_zalloc(p->arena, client->shards * sizeof *out->rates),
+    *out = (struct census){.flights = arena_zalloc(p->arena, client->handle.shards * sizeof *out->flights),
+                           .rates = arena_zalloc(p->arena, client->handle.shards * sizeof *out->rates),
                            .is_confirmed = true};
-    for (unsigned i = 0; i < client->shards; i++) {
+    for (unsigned i = 0; i < client->handle.shards; i++) {
         struct shard_view view = {0};
         enum err err = client_skips(p, i) ? ERR_NOT_FOUND : view_shard(p, i, &view);
         TRY(err == ERR_NOT_FOUND ? OK : err);
@@ -196,16 +197,16 @@ static void send_shares(struct procedure *p, struct group_share *shares, const s
     struct control_state *st = p->state;
     struct client *client = &st->list.client;
     bool differs = census->ahead > 0;
-    for (unsigned i = 0; i < client->shards; i++) {
+    for (unsigned i = 0; i < client->handle.shards; i++) {
         differs = differs || shares[i].flight != census->flights[i].next || shares[i].rate != census->rates[i].next;
         shares[i].flight = (uint32_t)census->flights[i].next;
         shares[i].rate = (uint32_t)census->rates[i].next;
     }
     if (differs) {
         st->ask = (struct control_ask){0};
-        ASK(version, (int64_t)group_shares_version(shares, client->shards));
+        ASK(version, (int64_t)group_shares_version(shares, client->handle.shards));
         ASK(above, (int64_t)census->ahead);
-        ASK(shares, bytes_of(shares, client->shards * sizeof *shares));
+        ASK(shares, bytes_of(shares, client->handle.shards * sizeof *shares));
         send_ask(p, CONTROL_DIVIDE, 0);
         st->divisions++;
         client->shard = 0;
@@ -218,7 +219,7 @@ static void send_shares(struct procedure *p, struct group_share *shares, const s
 static enum err spread_divide(struct procedure *p)
 {
     const struct control_state *st = p->state;
-    const size_t shards = st->list.client.shards;
+    const size_t shards = st->list.client.handle.shards;
     struct shard_view home;
     struct group_share *shares;
     struct census census;
@@ -372,7 +373,7 @@ static enum err check_target(struct procedure *p, struct bytes name)
                            "The API key lacks a scope: a dead-letter topic needs topics:write");
     }
     enum err err = topic_find(procedure_rows(p, partition_of_name(name, p->partitions)), name, &target);
-    if (err == ERR_NOT_FOUND || (err == OK && !id_eq(target.owner, client->topic.owner))) {
+    if (err == ERR_NOT_FOUND || (err == OK && !id_eq(target.owner, client->handle.topic.owner))) {
         return refuse_target(p, "no_such_topic", "Create that topic first, with the same owner as this topic");
     }
     return err;
@@ -384,7 +385,7 @@ static enum err change_read(struct procedure *p)
     const struct client *client = &st->list.client;
     if (client->shard == 0) {
         TRY(check_target(p, st->ask.dead_letter_topic));
-        TRY(client_require_all(p, client->shards));
+        TRY(client_require_all(p, client->handle.shards));
     }
     procedure_read(p, client_partition(p, client->shard));
     return OK;
@@ -400,7 +401,7 @@ static enum err change_send(struct procedure *p)
     enum err err = view_shard(p, client->shard, &view);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     st->exists = err == OK;
-    if (!st->exists && ++client->shard < client->shards) {
+    if (!st->exists && ++client->shard < client->handle.shards) {
         procedure_goto(p, CHANGE_READ);
         return OK;
     }

@@ -1,27 +1,32 @@
 /* Reads the messages of a delivery for whoever has received them. */
-#include "actors/queue/client.h"
+#include "actors/queue/delivered.h"
+
 #include "actors/queue/job_note.h"
 #include "actors/queue/probes.h"
 
-enum err client_each_delivered(struct procedure *p, struct rows *rows, const struct received *received,
-                               unsigned partition,
-                               enum err (*visit)(struct procedure *p, const struct delivered *one, void *data),
-                               void *data)
+enum err queue_each_delivered(struct procedure *p, const struct queue_lease *lease,
+                              enum err (*visit)(struct procedure *p, const struct delivered *one, void *data),
+                              void *data)
 {
-    const struct client *st = p->state;
+    if (queue_lease_is_empty(lease)) {
+        return OK;
+    }
+    const struct received *received = &lease->received;
+    struct rows *rows = procedure_rows(p, lease->partition);
     struct topic topic;
     struct delivery delivery;
     if (rows_often_miss(rows)) {
-        delivery_fetch(rows, p->arena, st->topic.name, received);
+        delivery_fetch(rows, p->arena, lease->topic, received);
     }
-    TRY(topic_find(rows, st->topic.name, &topic));
+    TRY(topic_find(rows, lease->topic, &topic));
     const uint64_t tid = (uint64_t)topic.tid;
     enum err err = delivery_find(rows, p->arena, tid, received->gid, received->smallest, received->id, &delivery);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err; /* somebody else gets them */
     }
     struct message_reader reader = {.rows = rows, .tid = tid};
-    struct delivered one = {.topic = &topic, .receipt = {partition, received->gid, received->smallest, received->id}};
+    struct delivered one = {
+        .rows = rows, .topic = &topic, .receipt = {lease->partition, received->gid, received->smallest, received->id}};
     for (size_t i = 0; i < delivery.len; i++) {
         one.entry = &delivery.entries[i];
         one.receipt.number = one.entry->number;

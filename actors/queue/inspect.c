@@ -24,7 +24,7 @@ enum err inspect_found(struct procedure *p)
 {
     TRY(client_found(p));
     if (client_may(p, USE_CONSUME) != OK) {
-        return client_may(p, USE_PUBLISH) == OK ? client_refuse(p, USE_CONSUME) : ERR_NOT_FOUND;
+        return client_may(p, USE_PUBLISH) == OK ? topic_refuse(p, USE_CONSUME) : ERR_NOT_FOUND;
     }
     return OK;
 }
@@ -45,7 +45,7 @@ static void hint_shards(struct procedure *p, enum probe_id probe, struct hint hi
     struct client *st = p->state;
     unsigned end = st->shard + 1;
     if (st->read_all && st->fetched <= st->shard) {
-        end = st->fetched = MIN(st->shard + ahead, st->shards);
+        end = st->fetched = MIN(st->shard + ahead, st->handle.shards);
     }
     for (unsigned shard = st->shard; shard < end; shard++) {
         struct rows *rows = procedure_rows(p, client_partition(p, shard));
@@ -87,7 +87,7 @@ static struct rows *shard_rows(struct procedure *p)
 bool inspect_next_shard(struct procedure *p)
 {
     struct client *st = p->state;
-    if (++st->shard == st->shards) {
+    if (++st->shard == st->handle.shards) {
         return false;
     }
     procedure_goto(p, INSPECT_READ);
@@ -188,7 +188,7 @@ static enum err topic_inspect(struct procedure *p)
     TRY(open_shard(p, &tid, &state));
     add_numbers(&st->out, &state);
     if (!inspect_next_shard(p)) {
-        client_answer(p, &st->out, &st->topic);
+        client_answer(p, &st->out, &st->handle.topic);
     }
     return OK;
 }
@@ -491,7 +491,7 @@ static void make_room(struct procedure *p, size_t of_shard)
         st->groups = copy;
         st->cap = st->len + of_shard;
     } else if (st->groups == NULL) {
-        st->cap = of_shard * st->client.shards;
+        st->cap = of_shard * st->client.handle.shards;
         st->groups = arena_zalloc(p->arena, st->cap * sizeof *st->groups);
     }
 }
@@ -624,10 +624,10 @@ enum err inspect_begin_list(struct procedure *p, struct bytes cursor)
     if (!queue_message_id_parse(cursor, &partition, &st->at)) {
         return ERR_INVALID_CURSOR;
     }
-    while (st->shard < st->shards && client_partition(p, st->shard) != partition) {
+    while (st->shard < st->handle.shards && client_partition(p, st->shard) != partition) {
         st->shard++;
     }
-    return st->shard < st->shards ? OK : ERR_INVALID_CURSOR;
+    return st->shard < st->handle.shards ? OK : ERR_INVALID_CURSOR;
 }
 
 enum err inspect_end_list(struct procedure *p)
@@ -703,10 +703,10 @@ enum err inspect_message_begin(struct procedure *p)
     if (!queue_message_id_parse(in->id, &partition, &st->at)) {
         return ERR_NOT_FOUND;
     }
-    while (st->shard < st->shards && client_partition(p, st->shard) != partition) {
+    while (st->shard < st->handle.shards && client_partition(p, st->shard) != partition) {
         st->shard++;
     }
-    return st->shard < st->shards ? OK : ERR_NOT_FOUND;
+    return st->shard < st->handle.shards ? OK : ERR_NOT_FOUND;
 }
 
 static enum err queue_message_inspect(struct procedure *p)

@@ -1,5 +1,6 @@
 /* Messages as JSON, written straight from their rows. */
-#include "actors/queue/client.h"
+#include "actors/queue/json.h"
+
 #include "actors/queue/last_error.h"
 #include "actors/queue/metadata.h"
 #include "actors/system/past_dates.h"
@@ -160,7 +161,6 @@ static enum err add_history(struct buf *out, struct rows *rows, const struct top
 }
 
 struct delivery_writer {
-    struct rows *rows;
     struct buf *out;
     bool events;
 };
@@ -181,7 +181,7 @@ static enum err add_delivered(struct procedure *p, const struct delivered *one, 
     receipt_add(out, &one->receipt);
     buf_add_lit(out, "\"}");
     if (UNLIKELY(one->entry->attempts > 1 || one->entry->crashes > 0 || one->topic->max_attempts == 1)) {
-        TRY(add_history(out, writer->rows, one->topic, one->receipt.gid, one->entry));
+        TRY(add_history(out, one->rows, one->topic, one->receipt.gid, one->entry));
     }
     if (writer->events) {
         event_list_end(out, event);
@@ -189,12 +189,11 @@ static enum err add_delivered(struct procedure *p, const struct delivered *one, 
     return OK;
 }
 
-enum err client_deliver(struct procedure *p, struct rows *rows, const struct received *received, unsigned partition,
-                        enum deliver_form form, struct buf *out)
+enum err json_delivery(struct procedure *p, const struct queue_lease *lease, enum deliver_form form, struct buf *out)
 {
-    struct delivery_writer writer = {rows, out, form == DELIVER_EVENTS};
+    struct delivery_writer writer = {out, form == DELIVER_EVENTS};
     buf_add_str(out, writer.events ? "" : "{\"messages\":[");
-    TRY(client_each_delivered(p, rows, received, partition, add_delivered, &writer));
+    TRY(queue_each_delivered(p, lease, add_delivered, &writer));
     buf_add_str(out, writer.events ? "" : "]}");
     return OK;
 }

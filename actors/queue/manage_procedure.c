@@ -36,7 +36,7 @@ static enum err begin(struct procedure *p, enum put_how how)
     if (in->tags_before != NULL) {
         FIELD_SET(put_topic_fields, &st->put, struct put_topic, tags_before, *in->tags_before);
     }
-    st->home = partition_of_name(in->topic, p->partitions);
+    TRY(topic_locate(p, &st->handle, in->topic));
     procedure_read(p, PROCEDURE_ALL_PARTITIONS); /* for the names of users */
     return OK;
 }
@@ -136,7 +136,7 @@ static enum err resolve(struct procedure *p, const char *pointer, struct bytes n
 static enum err resolve_owner(struct procedure *p, struct bytes name)
 {
     struct client *st = p->state;
-    struct topic *topic = &st->topic;
+    struct topic *topic = &st->handle.topic;
     struct account account = {0};
     struct id owner;
     enum err err = ERR_NOT_FOUND;
@@ -172,15 +172,15 @@ static enum err restrict_creation(struct procedure *p)
 static enum err check_transfer(struct procedure *p)
 {
     struct client *st = p->state;
-    struct id receiver = st->topic.owner;
+    struct id receiver = st->handle.topic.owner;
     struct topic before;
     if (p->caller.role == ROLE_ADMIN || id_eq(receiver, p->caller.account)) {
         return OK;
     }
     TRY(topic_apply_provisioners(p, &st->put));
-    enum err err = topic_find(procedure_rows(p, st->home), st->topic.name, &before);
+    enum err err = topic_find(procedure_rows(p, st->handle.home), st->handle.topic.name, &before);
     if (err == ERR_NOT_FOUND) {
-        return topic_check_receiver(p, receiver, st->topic.partitions > 1 ? st->topic.partitions : 1);
+        return topic_check_receiver(p, receiver, st->handle.topic.partitions > 1 ? st->handle.topic.partitions : 1);
     }
     TRY(err);
     bool transfers = topic_allows(&before, &p->caller, USE_MANAGE) && !id_eq(*topic_payer(&before), receiver);
@@ -194,22 +194,23 @@ static enum err check_shards_and_quota(struct procedure *p)
     struct client *st = p->state;
     struct topic before;
     int64_t quota;
-    enum err err = topic_find(procedure_rows(p, st->home), st->topic.name, &before);
+    enum err err = topic_find(procedure_rows(p, st->handle.home), st->handle.topic.name, &before);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     bool exists = err == OK;
     if (exists ? topic_allows(&before, &p->caller, USE_MANAGE) : st->put.how != PUT_CHANGE) {
-        TRY(client_require_all(p, (unsigned)(exists ? before.partitions : st->topic.partitions)));
+        TRY(client_require_all(p, (unsigned)(exists ? before.partitions : st->handle.topic.partitions)));
     }
-    struct id payer = p->known >= 3 && !st->put.owner_pays ? p->caller.account : st->topic.owner;
+    struct id payer = p->known >= 3 && !st->put.owner_pays ? p->caller.account : st->handle.topic.owner;
     if (exists && id_eq(*topic_payer(&before), payer) && id_is_none(st->put.owner) &&
-        st->topic.partitions <= before.partitions) {
+        st->handle.topic.partitions <= before.partitions) {
         return OK;
     }
     const struct quota_ask ask = {.quota = QUOTA_TOPICS,
                                   .table = TABLE_TOPIC_COUNT,
                                   .account = payer,
-                                  .home = st->home,
-                                  .adds = exists || st->put.how == PUT_CHANGE ? 0 : MAX(st->topic.partitions, 1)};
+                                  .home = st->handle.home,
+                                  .adds =
+                                      exists || st->put.how == PUT_CHANGE ? 0 : MAX(st->handle.topic.partitions, 1)};
     TRY(quota_left(p, &ask, &quota));
     if (quota != INT64_MAX) {
         FIELD_SET(put_topic_fields, &st->put, struct put_topic, quota, quota);
@@ -221,7 +222,7 @@ static enum err put_resolve(struct procedure *p)
 {
     const struct put_in *in = p->in;
     struct client *st = p->state;
-    struct topic *topic = &st->topic;
+    struct topic *topic = &st->handle.topic;
     struct bytes ids = BYTES_NONE;
     fill_topic(in, &p->caller, topic);
     if (GIVEN(publish)) {
@@ -279,8 +280,8 @@ static bool is_user(const struct topic *topic, const struct caller *caller)
 static enum err find_if_lowers(struct procedure *p)
 {
     struct client *st = p->state;
-    struct topic wish = st->topic, before;
-    enum err err = topic_find(procedure_rows(p, st->home), wish.name, &before);
+    struct topic wish = st->handle.topic, before;
+    enum err err = topic_find(procedure_rows(p, st->handle.home), wish.name, &before);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
@@ -295,13 +296,13 @@ static enum err find_if_lowers(struct procedure *p)
 static enum err put_same(struct procedure *p)
 {
     const struct client *st = p->state;
-    struct topic wish = st->topic, before = {.partitions = 1};
+    struct topic wish = st->handle.topic, before = {.partitions = 1};
     TRY(p->known >= 3 ? find_if_lowers(p) : OK);
     for (unsigned shard = 0; shard < (unsigned)before.partitions; shard++) {
         if (p->conditional) {
             return OK;
         }
-        enum err err = topic_find(procedure_rows(p, client_partition(p, shard)), st->topic.name, &before);
+        enum err err = topic_find(procedure_rows(p, client_partition(p, shard)), st->handle.topic.name, &before);
         if (err != OK || !is_user(&before, &p->caller)) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
@@ -328,7 +329,7 @@ static enum err put_sent(struct procedure *p)
 {
     struct client *st = p->state;
     if (p->err == ERR_FORBIDDEN) {
-        return p->answer.code != NULL ? p->err : client_refuse(p, USE_MANAGE); /* the reducer may have said why */
+        return p->answer.code != NULL ? p->err : topic_refuse(p, USE_MANAGE); /* the reducer may have said why */
     }
     if (p->err == ERR_NOT_FOUND && st->may_not_create) {
         return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
@@ -349,9 +350,9 @@ static enum err put_sent(struct procedure *p)
                   arena_copy(p->arena, buf_bytes(&p->answer.body)));
         FIELD_SET(put_topic_fields, &st->put, struct put_topic, how, PUT_ANY);
         TRY(field_unpack(topic_fields, st->put.topic, &topic));
-        st->shards = (unsigned)topic.partitions;
+        st->handle.shards = (unsigned)topic.partitions;
     }
-    if (++st->shard < st->shards) {
+    if (++st->shard < st->handle.shards) {
         procedure_goto(p, PUT_SEND);
     }
     return OK;
@@ -360,15 +361,15 @@ static enum err put_sent(struct procedure *p)
 static enum err put_read(struct procedure *p)
 {
     const struct client *st = p->state;
-    procedure_read(p, st->home);
+    procedure_read(p, st->handle.home);
     return OK;
 }
 
 static enum err put_answer(struct procedure *p)
 {
     struct client *st = p->state;
-    TRY(topic_find(procedure_rows(p, st->home), st->topic.name, &st->topic));
-    client_answer(p, &st->out, &st->topic);
+    TRY(topic_find(procedure_rows(p, st->handle.home), st->handle.topic.name, &st->handle.topic));
+    client_answer(p, &st->out, &st->handle.topic);
     p->reply->status = (uint16_t)st->count;
     return procedure_done(p);
 }
@@ -393,7 +394,7 @@ enum { EACH_SEND = 1, DELETE_SEND }; /* rows */
 static bool each_next(struct procedure *p, unsigned row)
 {
     struct client *st = p->state;
-    if (++st->shard == st->shards) {
+    if (++st->shard == st->handle.shards) {
         return false;
     }
     procedure_goto(p, row);
@@ -404,8 +405,8 @@ static enum err delete_found(struct procedure *p)
 {
     const struct client *st = p->state;
     TRY(client_found(p));
-    TRY(topic_allows_deletion(&st->topic, &p->caller) ? OK : client_refuse(p, USE_MANAGE));
-    TRY(client_require_all(p, st->shards));
+    TRY(topic_allows_deletion(&st->handle.topic, &p->caller) ? OK : topic_refuse(p, USE_MANAGE));
+    TRY(client_require_all(p, st->handle.shards));
     procedure_check(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->none);
     return OK;
 }
@@ -414,7 +415,7 @@ static enum err delete_found(struct procedure *p)
 static enum err delete_send(struct procedure *p)
 {
     const struct client *st = p->state;
-    unsigned shard = st->shards - 1 - st->shard;
+    unsigned shard = st->handle.shards - 1 - st->shard;
     procedure_command(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, shard), &st->none, shard == 0);
     return OK;
 }
@@ -422,7 +423,7 @@ static enum err delete_send(struct procedure *p)
 static enum err delete_sent(struct procedure *p)
 {
     struct client *st = p->state;
-    if (p->err != OK && (p->err != ERR_NOT_FOUND || st->shard + 1 == st->shards)) {
+    if (p->err != OK && (p->err != ERR_NOT_FOUND || st->shard + 1 == st->handle.shards)) {
         return p->err;
     }
     each_next(p, DELETE_SEND);
@@ -443,7 +444,7 @@ static enum err queue_group_send(struct procedure *p, enum queue_group_verb verb
 {
     const struct queue_group_in *in = p->in;
     struct client *st = p->state;
-    TRY(st->shard == 0 ? client_require_all(p, st->shards) : OK);
+    TRY(st->shard == 0 ? client_require_all(p, st->handle.shards) : OK);
     ASK(group, in->group);
     ASK(verb, (int64_t)verb);
     ASK(at, at);
@@ -622,11 +623,11 @@ static enum err delete_dead_letter_send(struct procedure *p)
     unsigned partition;
     uint64_t id;
     TRY(queue_message_id_parse(in->id, &partition, &id) ? OK : ERR_NOT_FOUND);
-    while (st->shard < st->shards && client_partition(p, st->shard) != partition) {
+    while (st->shard < st->handle.shards && client_partition(p, st->shard) != partition) {
         st->shard++;
     }
     DEAD(ids, arena_copy(p->arena, bytes_of(&id, sizeof id)));
-    return st->shard < st->shards ? dead_send(p, DEAD_PURGE, 1) : ERR_NOT_FOUND;
+    return st->shard < st->handle.shards ? dead_send(p, DEAD_PURGE, 1) : ERR_NOT_FOUND;
 }
 
 static enum err delete_dead_letter_sent(struct procedure *p)

@@ -3,6 +3,8 @@
 
 #include <sys/param.h>
 
+#include "actors/queue/append.h"
+#include "actors/queue/client.h"
 #include "actors/queue/dead_letter_topic.h"
 #include "actors/queue/inspect.h"
 #include "actors/queue/metadata.h"
@@ -241,11 +243,8 @@ enum err message_move_come_back(struct queue *queue, struct queue_message messag
 {
     struct history history;
     TRY(load(queue, &history));
-    message.id = 0;
     message.destinations = BYTES_NONE;
-    message.flags &= (uint8_t) ~(QUEUE_MESSAGE_UNIQUE | QUEUE_MESSAGE_TO_OWNER | QUEUE_MESSAGE_MOVED);
-    queue->state.published++;
-    TRY(queue_append(queue, message));
+    TRY(queue_store_forwarded(queue, message));
     if (history.newest.moved == 0) {
         return OK; /* it is from an earlier move */
     }
@@ -301,7 +300,7 @@ static enum err start_send(struct procedure *p)
     if (in->to.len > 0) {
         struct topic target;
         enum err err = topic_find(procedure_rows(p, partition_of_name(in->to, p->partitions)), in->to, &target);
-        if (err == ERR_NOT_FOUND || (err == OK && !id_eq(target.owner, st->client.topic.owner))) {
+        if (err == ERR_NOT_FOUND || (err == OK && !id_eq(target.owner, st->client.handle.topic.owner))) {
             return reply_invalid(p->reply, "/to", "no_such_topic",
                                  "Create that topic first, with the same owner as this topic");
         }
@@ -346,7 +345,7 @@ static enum err show_moves(struct procedure *p)
     const struct client *st = p->state;
     struct message_moves out = {0};
     struct bytes row;
-    TRY(find_row(procedure_rows(p, st->home), (uint64_t)st->topic.tid, &row));
+    TRY(find_row(procedure_rows(p, st->handle.home), (uint64_t)st->handle.topic.tid, &row));
     FIELD_SET(message_moves_fields, &out, struct message_moves, moves, row);
     reply_struct(p->reply, message_moves_fields, &out);
     return OK;

@@ -6,7 +6,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_MESSAGE_MOVE_H
 #define BELFRY_ACTORS_QUEUE_MESSAGE_MOVE_H
 
-#include "actors/queue/client.h"
+#include "actors/queue/queue.h"
 
 enum move_status { MOVE_RUNNING, MOVE_COMPLETED, MOVE_CANCELLED, MOVE_FAILED };
 enum move_failure { MOVE_UNDELIVERABLE, MOVE_UNKNOWN_ORIGIN, MOVE_SOURCE_CHANGED };
@@ -46,10 +46,6 @@ enum err message_move_check_time(struct queue *queue, int64_t at) MUST_USE;
 /* Gives a running move its time again. */
 enum err message_move_repair(struct queue *queue) MUST_USE;
 
-struct move_state {
-    struct client client;
-    struct move_in ask;
-};
 extern const struct step start_move_steps[], get_moves_steps[], cancel_move_steps[];
 
 #endif

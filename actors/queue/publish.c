@@ -272,7 +272,7 @@ static bool is_room_step(const struct queue *queue, struct bytes item)
 }
 
 /* A request: what may refuse it is looked at first. */
-static enum err publish(struct queue *queue, const struct caller *caller, struct bytes all, struct buf *out)
+enum err publish_messages(struct queue *queue, const struct caller *caller, struct bytes all, struct buf *out)
 {
     struct need need;
     struct publish_head head;
@@ -304,31 +304,7 @@ static enum err publish(struct queue *queue, const struct caller *caller, struct
 
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply)
 {
-    return queue_reduce_joined(ctx, in, publish, reply);
-}
-
-enum err publish_now(struct command_context *ctx, const struct caller *caller, struct bytes item, enum err *out_refusal,
-                     uint64_t *out_id)
-{
-    const struct caller publisher = {.account = caller->account, .role = caller->role};
-    struct queue queue;
-    struct buf runs = {0};
-    struct id_run run = {0};
-    *out_id = 0;
-    *out_refusal = queue_open(&queue, ctx, ctx->key);
-    if (*out_refusal != OK) {
-        return *out_refusal == ERR_NOT_FOUND ? OK : *out_refusal;
-    }
-    *out_refusal = publish(&queue, &publisher, item, &runs);
-    if (runs.len >= sizeof run) {
-        memcpy(&run, runs.ptr, sizeof run);
-    }
-    *out_id = run.first;
-    buf_free(&runs);
-    if (*out_refusal != OK && !queue_is_refusal(*out_refusal)) {
-        return *out_refusal == ERR_NOT_FOUND ? ERR_CORRUPT : *out_refusal; /* a row of the topic is missing */
-    }
-    return queue_save(&queue);
+    return queue_reduce_joined(ctx, in, publish_messages, reply);
 }
 
 /* ---- with an Idempotency-Key ---- */
@@ -432,7 +408,7 @@ static enum err repeat_or_publish(struct queue *queue, const struct caller *call
         buf_add_bytes(out, first);
         return OK;
     }
-    TRY(publish(queue, caller, item, out));
+    TRY(publish_messages(queue, caller, item, out));
     for (size_t i = 0; i < rows_len; i++) {
         TRY(keep_answer(queue, &rows[i], bytes_of(out->ptr + 1, out->len - 1)));
     }

@@ -113,7 +113,7 @@ enum { PURGE_SEND = 2 };
 static enum err purge_begin(struct procedure *p)
 {
     const struct client *client = p->state;
-    return client_require_all(p, client->shards);
+    return client_require_all(p, client->handle.shards);
 }
 
 static enum err purge_send(struct procedure *p)
@@ -129,7 +129,7 @@ static enum err purge_sent(struct procedure *p)
     struct purge_step step = {0}, total = {0};
     TRY(field_unpack(purge_step_fields, buf_bytes(&p->answer.body), &step));
     st->step = step;
-    if (step.end != 0 || ++st->client.shard < st->client.shards) {
+    if (step.end != 0 || ++st->client.shard < st->client.handle.shards) {
         procedure_goto(p, PURGE_SEND);
         return OK;
     }

@@ -8,9 +8,11 @@
 #include "actors/queue/job_state.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/message_move.h"
+#include "actors/queue/message_routes.h"
 #include "actors/queue/metadata.h"
 #include "actors/queue/purge.h"
 #include "actors/queue/routing_slip.h"
+#include "actors/queue/subscribe.h"
 #include "actors/queue/trim.h"
 #include "actors/queue/webhook.h"
 #include "actors/shared/coalesced.h"
@@ -360,7 +362,7 @@ static const struct op ops[] = {
      "Delete a consumer group", IN(queue_group_in_fields, queue_group_in), STATE, .steps = delete_group_steps},
     {QUEUE_RECEIVE, OP_PROCEDURE, OP_DELIVERS, ROLE_USER, 200, "receive_messages", METHOD_POST, GROUP "/receive",
      "Receive messages, with optional long polling", IN(receive_in_fields, receive_in),
-     .state_size = sizeof(struct settle_state), .out = queue_messages_out_fields, .steps = receive_steps},
+     .state_size = sizeof(struct receive_state), .out = queue_messages_out_fields, .steps = receive_steps},
     {QUEUE_ACK, OP_PROCEDURE, OP_SETTLES, ROLE_USER, 200, "ack_messages", METHOD_POST, GROUP "/ack",
      "Acknowledge messages (ack)", IN(ack_in_fields, settle_in), .state_size = sizeof(struct settle_state),
      .out = results_out_fields, .steps = ack_steps},
@@ -390,8 +392,9 @@ static const struct op ops[] = {
     {QUEUE_SEEK, OP_PROCEDURE, 0, ROLE_USER, 204, "seek_group", METHOD_POST, GROUP "/seek",
      "Seek a consumer group to another position", IN(seek_in_fields, seek_in), STATE, .steps = seek_steps},
     {QUEUE_SUBSCRIBE, OP_STREAM, OP_DELIVERS, ROLE_USER, 200, "stream_messages", METHOD_GET, GROUP "/stream",
-     "Subscribe to messages (text/event-stream)", IN(subscribe_in_fields, subscribe_in), STATE,
-     .steps = subscribe_steps, .watches = subscribe_watches, .left = QUEUE_LEFT},
+     "Subscribe to messages (text/event-stream)", IN(subscribe_in_fields, subscribe_in),
+     .state_size = sizeof(struct subscribe_state), .steps = subscribe_steps, .watches = subscribe_watches,
+     .left = QUEUE_LEFT},
     {QUEUE_WEBHOOK_PUT, OP_PROCEDURE, OP_TAGGED | OP_SECRET, ROLE_USER, 200, "put_webhook", METHOD_PUT,
      GROUP "/webhook", "Create or update a consumer group's webhook", IN(webhook_in_fields, webhook_in),
      .state_size = sizeof(struct webhook_state), .out = webhook_fields, .also = 201, .steps = put_webhook_steps},
@@ -405,7 +408,8 @@ static const struct op ops[] = {
      .steps = run_webhook_steps},
     {QUEUE_DIVIDE, OP_PROCEDURE, .name = "divide_limits", .state_size = sizeof(struct control_state),
      .steps = divide_steps, .since = 3},
-    {QUEUE_LEFT, OP_PROCEDURE, .name = "left", IN(subscribe_in_fields, subscribe_in), STATE, .steps = left_steps},
+    {QUEUE_LEFT, OP_PROCEDURE, .name = "left", IN(subscribe_in_fields, subscribe_in),
+     .state_size = sizeof(struct subscribe_state), .steps = left_steps},
     {QUEUE_RUN_DUE, OP_PROCEDURE, .name = "ring", .steps = run_due_steps},
     {QUEUE_RUN_DUE_DATES, OP_PROCEDURE, .name = "ring_dates", .steps = run_due_dates_steps},
     {QUEUE_DO_PUT, OP_COMMAND, .name = "do_put", IN(put_topic_fields, put_topic), .out = topic_fields,

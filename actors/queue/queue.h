@@ -140,10 +140,8 @@ enum err queue_release_dedup_id(struct queue *queue, uint64_t id) MUST_USE;
 /* The same for all messages so far. */
 enum err queue_release_dedup_ids(struct queue *queue) MUST_USE;
 enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply);
-/* Publishes one item to the command's topic, for the reducer of another kind: it is never deferred. *out_refusal is the
- * item's result, and *out_id its first id. */
-enum err publish_now(struct command_context *ctx, const struct caller *caller, struct bytes item, enum err *out_refusal,
-                     uint64_t *out_id) MUST_USE;
+/* One item of DO_PUBLISH; appends its answer. queue NULL: the topic does not exist. */
+enum err publish_messages(struct queue *queue, const struct caller *caller, struct bytes all, struct buf *out) MUST_USE;
 enum err publish_canonical_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 /* What the group would get next: nothing is written, but the open group's cursor may come further. Number 0: there is

@@ -1,8 +1,7 @@
-/* Receiving: the procedure that looks for messages, sends DO_RECEIVE, and waits. It may acknowledge first. */
-#include <sys/param.h>
+/* Receiving: the sub-procedure that looks for messages, sends DO_RECEIVE, and waits. It may acknowledge first. */
+#include "actors/queue/receive_procedure.h"
 
 #include "actors/hint.h"
-#include "actors/queue/client.h"
 #include "actors/queue/consumers.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/throttle.h"
@@ -10,159 +9,152 @@
 #include "actors/services/leaders.h"
 
 enum {
-    RECEIVE_FIND = 0,
-    RECEIVE_CHECK = 2,
-    RECEIVE_ASK = 4,
-    RECEIVE_DELIVER = 6,
-    RECEIVE_NEXT = 7,
-    RECEIVE_ANSWER = 8,
-    RECEIVE_WAIT = 9,
-    RECEIVE_ACK = 11,
-    RECEIVE_AFTER_ACK = 13,
+    RECEIVE_BEGIN,
+    RECEIVE_CHECK,
+    RECEIVE_CHECK_AGAIN,
+    RECEIVE_ASK,
+    RECEIVE_GOT,
+    RECEIVE_NEXT,
+    RECEIVE_WAITED,
+    RECEIVE_SCAN,
+    RECEIVE_ACK,
+    RECEIVE_ACKED
+};
+enum {
     TRIES_MAX = 1000,
     BATCHES_PER_SHARD = 8 /* on average, before a consumer that acknowledges moves on */
 };
-#define RECEIVE_HAS(member) FIELD_HAS(receive_in_fields, in, struct receive_in, member)
 
 /* Reads remote settings. The shards that the topic had last time are fetched in the same round trip, unless the receive
  * acknowledges, which goes straight to one of them. */
-static enum err load_with_shards(struct procedure *p)
+static enum err load_with_shards(struct procedure *p, struct topic_handle *handle, const struct receive_plan *plan)
 {
-    const struct receive_in *in = p->in;
-    const struct client *st = p->state;
-    unsigned shards = RECEIVE_HAS(ack) ? 0 : procedure_known_shards(p, in->topic);
+    unsigned shards = plan->acknowledges ? 0 : procedure_known_shards(p, handle->name);
     for (unsigned shard = 1; shard < shards; shard++) {
-        unsigned partition = client_partition(p, shard);
+        unsigned partition = topic_partition(p, handle, shard);
         if (!procedure_is_unreachable(p, partition)) {
-            PREFETCH(procedure_rows(p, partition), PROBE_GROUP, .topic = in->topic, .group = in->group);
+            PREFETCH(procedure_rows(p, partition), PROBE_GROUP, .topic = handle->name, .group = plan->group);
         }
     }
-    TRY(client_load_for(p, USE_CONSUME));
-    procedure_note_shards(p, in->topic, st->shards);
+    TRY(topic_open(p, handle, USE_CONSUME, TOPIC_ACCEPT));
+    procedure_note_shards(p, handle->name, handle->shards);
     return OK;
 }
 
 /* With remote rows one fetch brings the settings and the group's counters. A receive that may wait must look behind its
  * watch and a barrier, so both come first. */
-static enum err receive_find(struct procedure *p)
+enum err topic_open_to_receive(struct procedure *p, struct topic_handle *handle, const struct receive_plan *plan)
 {
-    const struct receive_in *in = p->in;
-    struct client *st = p->state;
-    TRY(client_find_home(p));
-    struct rows *rows = procedure_rows(p, st->home);
-    if (rows_are_remote(rows) && in->wait_ms > 0 && !st->watches) {
-        st->watches = st->asked = true;
-        procedure_watch(p, topic_watch_id(in->topic));
-        procedure_read(p, st->home);
-        procedure_goto(p, RECEIVE_FIND);
+    struct rows *rows = procedure_rows(p, handle->home);
+    if (!rows_are_remote(rows)) {
+        return topic_open(p, handle, USE_CONSUME, TOPIC_ACCEPT);
+    }
+    if (plan->waits && !handle->is_watched) {
+        handle->is_watched = handle->is_fresh = true;
+        procedure_watch(p, topic_watch_id(handle->name));
+        procedure_read(p, handle->home);
+        procedure_goto(p, p->next - 1); /* this step again */
         return OK;
     }
-    HINT(rows, PROBE_GROUP, .topic = in->topic, .group = in->group);
-    return rows_are_remote(rows) ? load_with_shards(p) : client_load_for(p, USE_CONSUME);
-}
-
-/* The name is ignored until all nodes know it: it is no reason to refuse a receive. */
-static struct bytes consumer_name(const struct procedure *p)
-{
-    return p->known >= 3 ? ((const struct receive_in *)p->in)->consumer : BYTES_NONE;
+    HINT(rows, PROBE_GROUP, .topic = handle->name, .group = plan->group);
+    return load_with_shards(p, handle, plan);
 }
 
 /* The item of DO_RECEIVE, or that of DO_ACK_RECEIVE. */
-static void make_item(struct procedure *p, bool with_acks)
+static struct bytes make_item(struct procedure *p, bool with_acks)
 {
-    const struct receive_in *in = p->in;
-    struct client *st = p->state;
+    const struct queue_receive *st = p->state;
+    const struct receive_request *request = &st->request;
     struct buf item = {0};
-    struct receive_ask ask = {.max = RECEIVE_HAS(max) ? (uint32_t)in->max : 1,
-                              .name_len = (uint32_t)consumer_name(p).len,
-                              .visibility_ms = RECEIVE_HAS(visibility_ms) ? in->visibility_ms : -1};
-    if (in->visibility_min_ms > 0) {
-        ask.visibility_ms =
-            MAX(in->visibility_min_ms, RECEIVE_HAS(visibility_ms) ? in->visibility_ms : st->topic.visibility_ms);
-    }
+    struct receive_ask ask = {.max = request->max,
+                              .name_len = (uint32_t)request->consumer_name.len,
+                              .visibility_ms = request->visibility_ms,
+                              .consumer = request->subscriber};
     buf_add(&item, &ask, sizeof ask);
-    buf_add_bytes(&item, consumer_name(p));
+    buf_add_bytes(&item, request->consumer_name);
     if (with_acks) {
-        settle_add_acks(p, &item);
+        (void)settle_add_item(request->acks, topic_partition(p, request->handle, st->shard), &item);
     } else {
-        buf_add_bytes(&item, in->group);
+        buf_add_bytes(&item, request->group);
     }
-    st->item = arena_copy(p->arena, buf_bytes(&item));
+    struct bytes copy = arena_copy(p->arena, buf_bytes(&item));
     buf_free(&item);
+    return copy;
 }
 
 static enum err receive_begin(struct procedure *p)
 {
-    const struct receive_in *in = p->in;
-    const struct settle_state *acks = p->state;
-    struct client *st = p->state;
-    if (!topic_name_is_good(in->group)) {
-        return reply_invalid(p->reply, "group", "not_a_name",
-                             "A name has 1 to 200 letters, digits or -+/;.$_() and does not start with -");
+    struct queue_receive *st = p->state;
+    const struct receive_request *request = &st->request;
+    st->until_ms = p->now_ms + request->wait_ms;
+    if (request->wait_ms > 0 && !request->handle->is_watched) {
+        procedure_watch(p, topic_watch_id(request->handle->name));
     }
-    TRY(settle_take_receipts(p, in->ack, "/ack"));
-    if (acks->len > 0) {
-        procedure_goto(p, RECEIVE_ACK);
-    } else {
-        make_item(p, false);
+    if (request->wait_ms > 0) {
+        procedure_stand_in_line(p, request->group);
     }
-    const int64_t wait_ms = RECEIVE_HAS(wait_ms) ? in->wait_ms : st->topic.wait_ms;
-    st->until_ms = p->now_ms + wait_ms;
-    st->shard = st->first = client_some_shard(p);
-    if (wait_ms > 0 && !st->watches) {
-        procedure_watch(p, topic_watch_id(in->topic));
+    procedure_goto(p, request->acks != NULL ? RECEIVE_ACK : RECEIVE_CHECK);
+    return OK;
+}
+
+static enum err receive_ask(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    if (st->item.len == 0) {
+        st->item = make_item(p, false);
     }
-    if (wait_ms > 0) {
-        procedure_stand_in_line(p, in->group);
-    }
+    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_RECEIVE, topic_address(p, st->request.handle, st->shard), st->item);
+    procedure_goto(p, RECEIVE_GOT);
     return OK;
 }
 
 /* The group, as this replica knows it. ERR_NOT_FOUND. */
-static enum err look_at_group(struct procedure *p, unsigned shard, struct bytes topic, struct bytes group,
-                              uint64_t consumer, uint64_t *out_tid, uint32_t *out_gid, struct topic_state *out_topic,
-                              struct queue_group_state *out)
+static enum err look_at_group(struct procedure *p, const struct topic_handle *handle, unsigned shard,
+                              struct bytes group, uint64_t subscriber, uint64_t *out_tid, uint32_t *out_gid,
+                              struct topic_state *out_topic, struct queue_group_state *out)
 {
-    struct rows *rows = procedure_rows(p, client_partition(p, shard));
+    struct rows *rows = procedure_rows(p, topic_partition(p, handle, shard));
     struct topic settings;
     struct bytes name;
-    HINT(rows, PROBE_GROUP, .topic = topic, .group = group, .number = (int64_t)consumer);
-    TRY(topic_find(rows, topic, &settings));
+    HINT(rows, PROBE_GROUP, .topic = handle->name, .group = group, .number = (int64_t)subscriber);
+    TRY(topic_find(rows, handle->name, &settings));
     *out_tid = (uint64_t)settings.tid;
     TRY(topic_state_find(rows, *out_tid, out_topic, &name));
     TRY(queue_group_find_gid(rows, *out_tid, group, out_gid));
     return queue_group_find(rows, *out_tid, *out_gid, out, &name);
 }
 
-enum err client_may_have(struct procedure *p, unsigned shard, struct bytes topic, struct bytes group, bool *out)
+/* Is there anything to get in a shard, as far as this replica knows? A group that is not there is to be made. */
+static enum err shard_may_have(struct procedure *p, const struct topic_handle *handle, unsigned shard,
+                               struct bytes group, bool *out)
 {
     struct topic_state state;
     struct queue_group_state found;
     uint64_t tid;
     uint32_t gid;
-    if (client_skips(p, shard)) {
+    if (topic_skips(p, handle, shard)) {
         *out = false;
         return OK;
     }
-    enum err err = look_at_group(p, shard, topic, group, 0, &tid, &gid, &state, &found);
+    enum err err = look_at_group(p, handle, shard, group, 0, &tid, &gid, &state, &found);
     *out = err != OK || (throttle_is_open(&found, p->now_ms) && (found.ready > 0 || found.passed < state.available));
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-enum err client_flying(struct procedure *p, unsigned shard, struct bytes topic, struct bytes group, uint64_t consumer,
-                       uint64_t *out)
+enum err queue_in_flight(struct procedure *p, const struct topic_handle *handle, unsigned shard, struct bytes group,
+                         uint64_t subscriber, uint64_t *out)
 {
     struct topic_state state;
     struct queue_group_state found;
     uint64_t tid;
     uint32_t gid;
     *out = 0;
-    if (client_skips(p, shard)) {
+    if (topic_skips(p, handle, shard)) {
         return OK;
     }
-    enum err err = look_at_group(p, shard, topic, group, consumer, &tid, &gid, &state, &found);
+    enum err err = look_at_group(p, handle, shard, group, subscriber, &tid, &gid, &state, &found);
     if (err == OK) {
-        err = consumer_flying(procedure_rows(p, client_partition(p, shard)), tid, gid, consumer, out);
+        err = consumer_flying(procedure_rows(p, topic_partition(p, handle, shard)), tid, gid, subscriber, out);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }
@@ -170,33 +162,33 @@ enum err client_flying(struct procedure *p, unsigned shard, struct bytes topic, 
 /* A named consumer that finds nothing still asks the first shard now and then, which keeps it listed. */
 static enum err should_ask(struct procedure *p, unsigned shard, bool *out)
 {
-    const struct receive_in *in = p->in;
-    const struct client *st = p->state;
+    const struct queue_receive *st = p->state;
     struct topic_state state;
     struct queue_group_state found;
     uint64_t tid;
     uint32_t gid;
-    TRY(client_may_have(p, shard, in->topic, in->group, out));
-    if (*out || shard != 0 || st->has_asked || consumer_name(p).len == 0) {
+    TRY(shard_may_have(p, st->request.handle, shard, st->request.group, out));
+    if (*out || shard != 0 || st->item.len > 0 || st->request.consumer_name.len == 0) {
         return OK;
     }
-    TRY(look_at_group(p, shard, in->topic, in->group, 0, &tid, &gid, &state, &found));
-    return consumer_is_stale(procedure_rows(p, st->home), tid, gid, consumer_label(in->consumer), p->now_ms, out);
+    TRY(look_at_group(p, st->request.handle, shard, st->request.group, 0, &tid, &gid, &state, &found));
+    return consumer_is_stale(procedure_rows(p, st->request.handle->home), tid, gid,
+                             consumer_label(st->request.consumer_name), p->now_ms, out);
 }
 
 static enum err may_have(struct procedure *p, bool *out)
 {
-    const struct client *st = p->state;
+    const struct queue_receive *st = p->state;
     return should_ask(p, st->shard, out);
 }
 
 /* Looks at all shards in one round trip, and asks the first that may have messages. */
 static enum err check_spread(struct procedure *p)
 {
-    struct client *st = p->state;
+    struct queue_receive *st = p->state;
     bool found = false;
-    for (unsigned i = 0; i < st->shards; i++) {
-        unsigned shard = (st->first + i) % st->shards;
+    for (unsigned i = 0; i < st->request.handle->shards; i++) {
+        unsigned shard = (st->first + i) % st->request.handle->shards;
         bool may;
         TRY(should_ask(p, shard, &may));
         st->shard = found ? st->shard : shard;
@@ -219,22 +211,25 @@ static enum err check_spread(struct procedure *p)
 /* Commands that would find nothing are not made; but who says so must know. */
 static enum err receive_check(struct procedure *p)
 {
-    const struct client *st = p->state;
+    const struct queue_receive *st = p->state;
     bool may;
-    if (st->shards > 1 && st->shard == st->first && client_is_spread(p)) {
+    if (st->request.handle->shards > 1 && st->shard == st->first && topic_is_spread(p, st->request.handle)) {
         return check_spread(p);
     }
     TRY(may_have(p, &may));
-    if (may || client_skips(p, st->shard)) {
-        procedure_goto(p, may ? RECEIVE_ASK : RECEIVE_NEXT);
+    if (may) {
+        return receive_ask(p);
+    }
+    if (topic_skips(p, st->request.handle, st->shard)) {
+        procedure_goto(p, RECEIVE_NEXT);
         return OK;
     }
-    if (st->woken || (st->watches && st->shard == 0)) {
+    if (st->woken || (st->request.handle->is_watched && st->shard == 0)) {
         procedure_goto(p,
                        RECEIVE_NEXT); /* it was woken, or has read behind a barrier: what this replica knows will do */
         return OK;
     }
-    procedure_read(p, client_partition(p, st->shard));
+    procedure_read(p, topic_partition(p, st->request.handle, st->shard));
     return OK;
 }
 
@@ -248,104 +243,90 @@ static enum err receive_check_again(struct procedure *p)
     return OK;
 }
 
-static enum err receive_ask(struct procedure *p)
+/* SEARCH_REPLICA: asks the next shard that may have messages. */
+static enum err receive_scan(struct procedure *p)
 {
-    struct client *st = p->state;
-    st->has_asked = true;
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_RECEIVE, client_address(p, st->shard), st->item);
-    return OK;
+    struct queue_receive *st = p->state;
+    do {
+        bool may;
+        TRY(may_have(p, &may));
+        if (may) {
+            return receive_ask(p);
+        }
+        st->shard = (st->shard + 1) % st->request.handle->shards;
+    } while (st->shard != st->first);
+    return procedure_done(p);
 }
 
 static enum err command_error(struct procedure *p)
 {
-    return p->err == ERR_LIMIT_REACHED ? client_refuse_group(p) : p->err;
+    const struct queue_receive *st = p->state;
+    return p->err == ERR_LIMIT_REACHED ? topic_refuse_group(p, st->request.handle) : p->err;
+}
+
+/* After a command: ends with its messages, or goes on looking. */
+static enum err take_lease(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    if (st->lease.received.id != 0) {
+        st->lease.partition = topic_partition(p, st->request.handle, st->shard);
+        procedure_applied(p, st->lease.partition, p->answer.index);
+        return procedure_done(p);
+    }
+    if (!st->lease.received.more) {
+        procedure_goto(p, RECEIVE_NEXT);
+        return OK;
+    }
+    st->has_given_up = st->tries++ == (st->request.subscriber != 0 ? LIMIT_CREDIT_TRIES : TRIES_MAX);
+    return st->has_given_up ? procedure_done(p) : receive_ask(p);
 }
 
 static enum err receive_got(struct procedure *p)
 {
-    const struct receive_in *in = p->in;
-    struct client *st = p->state;
+    struct queue_receive *st = p->state;
     TRY(command_error(p));
-    if (p->answer.body.len != sizeof st->received) {
+    if (p->answer.body.len != sizeof st->lease.received) {
         return ERR_INTERNAL;
     }
-    memcpy(&st->received, p->answer.body.ptr, sizeof st->received);
+    memcpy(&st->lease.received, p->answer.body.ptr, sizeof st->lease.received);
     if (st->woken) {
-        procedure_report_wake(p, topic_watch_id(in->topic), st->received.id != 0);
+        procedure_report_wake(p, topic_watch_id(st->lease.topic), st->lease.received.id != 0);
     }
-    if (st->received.id != 0) {
-        procedure_applied(p, client_partition(p, st->shard), p->answer.index);
-        return OK;
-    }
-    bool enough = st->received.more && st->tries++ == TRIES_MAX; /* there is more to look at: for the next receive */
-    procedure_goto(p, enough ? RECEIVE_ANSWER : st->received.more ? RECEIVE_ASK : RECEIVE_NEXT);
-    return OK;
-}
-
-static enum err receive_deliver(struct procedure *p)
-{
-    const struct client *st = p->state;
-    if (st->then != NULL) {
-        procedure_chain(p, st->then);
-        return OK;
-    }
-    struct rows *rows = procedure_rows(p, client_partition(p, st->shard));
-    TRY(client_deliver(p, rows, &st->received, client_partition(p, st->shard), DELIVER_LIST, &p->reply->body));
-    procedure_goto(p, RECEIVE_ANSWER);
-    return OK;
+    return take_lease(p);
 }
 
 /* This shard has nothing: the next one, or, after all of them, whatever comes within the time. */
 static enum err receive_next(struct procedure *p)
 {
-    struct client *st = p->state;
-    st->shard = (st->shard + 1) % st->shards;
-    if (st->shard != st->first) {
-        procedure_goto(p, RECEIVE_CHECK);
-    } else if (st->until_ms > p->now_ms && !p->draining) {
-        procedure_goto(p, RECEIVE_WAIT);
+    struct queue_receive *st = p->state;
+    if (st->request.search == SEARCH_SHARD) {
+        return procedure_done(p);
     }
-    return OK;
-}
-
-static enum err receive_answer(struct procedure *p)
-{
-    const struct receive_in *in = p->in;
-    const struct client *st = p->state;
-    struct buf *out = &p->reply->body;
-    if (st->then != NULL) { /* with received.id 0 */
-        procedure_chain(p, st->then);
+    st->shard = (st->shard + 1) % st->request.handle->shards;
+    if (st->shard != st->first) {
+        procedure_goto(p, st->request.search == SEARCH_REPLICA ? RECEIVE_SCAN : RECEIVE_CHECK);
         return OK;
     }
-    p->reply->type = "application/json";
-    if (out->len == 0) {
-        buf_add_lit(out, "{\"messages\":[]}");
+    if (st->request.wait_ms == 0 || st->until_ms <= p->now_ms || p->draining) {
+        return procedure_done(p);
     }
-    if (RECEIVE_HAS(ack)) {
-        out->ptr[out->len - 1] = ',';
-        settle_add_results(p, out);
-        buf_add_char(out, '}');
-    }
-    return procedure_done(p);
-}
-
-static enum err receive_wait(struct procedure *p)
-{
-    const struct client *st = p->state;
     procedure_wait(p, st->until_ms - p->now_ms);
     return OK;
 }
 
 static enum err receive_waited(struct procedure *p)
 {
-    struct client *st = p->state;
+    struct queue_receive *st = p->state;
     st->woken = true;
-    procedure_goto(p, (p->woken || p->foretold != 0) && !p->draining ? RECEIVE_CHECK : RECEIVE_ANSWER);
-    if (p->woken && !p->draining && st->watches && st->shards == 1) {
+    if (p->draining || (!p->woken && p->foretold == 0)) {
+        return procedure_done(p);
+    }
+    procedure_goto(p, RECEIVE_CHECK);
+    if (p->woken && st->request.handle->is_watched && st->request.handle->shards == 1) {
         procedure_goto(p, RECEIVE_ASK); /* to look at remote rows first would cost a round trip more */
     }
-    for (unsigned shard = 0; shard < st->shards && p->foretold != 0 && !p->draining; shard++) {
-        if (client_partition(p, shard) == p->foretold) { /* no replica shows the message yet */
+    for (unsigned shard = 0; shard < st->request.handle->shards && p->foretold != 0; shard++) {
+        if (topic_partition(p, st->request.handle, shard) == p->foretold) { /* no replica shows the message yet */
             st->shard = st->first = shard;
             procedure_goto(p, RECEIVE_ASK);
         }
@@ -358,15 +339,16 @@ static enum err receive_waited(struct procedure *p)
 /* False if the receipts name several partitions, or one that the topic lacks. */
 static bool find_acked_shard(const struct procedure *p, unsigned *out)
 {
-    const struct settle_state *acks = p->state;
+    const struct queue_receive *st = p->state;
+    const struct settle_request *acks = &st->request.acks->request;
     unsigned partition = acks->receipts[0].partition;
     for (size_t i = 1; i < acks->len; i++) {
         if (acks->receipts[i].partition != partition) {
             return false;
         }
     }
-    for (*out = 0; *out < acks->client.shards; (*out)++) {
-        if (client_partition(p, *out) == partition) {
+    for (*out = 0; *out < st->request.handle->shards; (*out)++) {
+        if (topic_partition(p, st->request.handle, *out) == partition) {
             return true;
         }
     }
@@ -376,9 +358,9 @@ static bool find_acked_shard(const struct procedure *p, unsigned *out)
 /* A consumer that always stayed with a busy shard would starve the others. */
 static bool moves_on(struct procedure *p)
 {
-    const struct client *st = p->state;
+    const struct queue_receive *st = p->state;
     uint8_t chance = 1;
-    if (st->shards > 1) {
+    if (st->request.handle->shards > 1) {
         p->services->random(p, &chance, sizeof chance);
     }
     return chance % BATCHES_PER_SHARD == 0;
@@ -389,70 +371,68 @@ static bool moves_on(struct procedure *p)
  * trip. */
 static enum err receive_ack(struct procedure *p)
 {
-    struct client *st = p->state;
+    struct queue_receive *st = p->state;
     unsigned shard;
-    bool combines = find_acked_shard(p, &shard) && !client_skips(p, shard);
+    bool combines = find_acked_shard(p, &shard) && !topic_skips(p, st->request.handle, shard);
     if (combines) {
         combines = !moves_on(p);
-        st->shard = st->first = combines ? shard : (shard + 1) % st->shards;
+        st->shard = st->first = combines ? shard : (shard + 1) % st->request.handle->shards;
     }
-    if (combines && (shard == 0 || !rows_are_remote(procedure_rows(p, client_partition(p, shard))))) {
+    if (combines &&
+        (shard == 0 || !rows_are_remote(procedure_rows(p, topic_partition(p, st->request.handle, shard))))) {
         TRY(may_have(p, &combines));
     }
     if (!combines) {
-        settle_then(p, RECEIVE_AFTER_ACK);
-        return OK;
+        procedure_goto(p, RECEIVE_CHECK);
+        return settle_rest(p, st->request.acks);
     }
-    make_item(p, true);
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_ACK_RECEIVE, client_address(p, shard), st->item);
+    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_ACK_RECEIVE, topic_address(p, st->request.handle, shard),
+                       make_item(p, true));
     return OK;
 }
 
 static enum err receive_acked(struct procedure *p)
 {
-    const struct settle_state *acks = p->state;
-    struct client *st = p->state;
+    struct queue_receive *st = p->state;
+    struct queue_settle *acks = st->request.acks;
     struct bytes answer = buf_bytes(&p->answer.body);
     TRY(command_error(p));
-    if (answer.len != acks->len + sizeof st->received) {
+    if (answer.len != acks->request.len + sizeof st->lease.received) {
         return ERR_INTERNAL;
     }
-    TRY(settle_take_results(p, answer));
-    memcpy(&st->received, answer.ptr + acks->len, sizeof st->received);
+    TRY(settle_take_results(acks, topic_partition(p, st->request.handle, st->shard), answer));
     if (acks->slips > 0) {
-        settle_then(p, RECEIVE_AFTER_ACK);
-    } else if (st->received.id != 0) {
-        procedure_applied(p, client_partition(p, st->shard), p->answer.index);
-        procedure_goto(p, RECEIVE_DELIVER);
-    } else {
-        make_item(p, false);
-        procedure_goto(p, st->received.more ? RECEIVE_ASK : RECEIVE_NEXT);
+        procedure_goto(p, RECEIVE_CHECK);
+        return settle_rest(p, acks);
     }
-    return OK;
+    memcpy(&st->lease.received, answer.ptr + acks->request.len, sizeof st->lease.received);
+    return take_lease(p);
 }
 
-static enum err receive_after_ack(struct procedure *p)
+static const struct step steps[] = {[RECEIVE_BEGIN] = {"begin", receive_begin, false},
+                                    [RECEIVE_CHECK] = {"check", receive_check, false},
+                                    [RECEIVE_CHECK_AGAIN] = {"check_again", receive_check_again, false},
+                                    [RECEIVE_ASK] = {"ask", receive_ask, false},
+                                    [RECEIVE_GOT] = {"got", receive_got, true},
+                                    [RECEIVE_NEXT] = {"next", receive_next, false},
+                                    [RECEIVE_WAITED] = {"waited", receive_waited, false},
+                                    [RECEIVE_SCAN] = {"scan", receive_scan, false},
+                                    [RECEIVE_ACK] = {"ack", receive_ack, false},
+                                    [RECEIVE_ACKED] = {"acked", receive_acked, true},
+                                    {0}};
+
+enum err queue_receive(struct procedure *p, struct queue_receive *receive, const struct receive_request *request)
 {
-    struct client *st = p->state;
-    st->shard = st->first;
-    st->tries = 0;
-    make_item(p, false);
-    procedure_goto(p, RECEIVE_CHECK);
-    return OK;
+    static const unsigned first_steps[] = {
+        [SEARCH_FRESH] = RECEIVE_BEGIN, [SEARCH_REPLICA] = RECEIVE_SCAN, [SEARCH_SHARD] = RECEIVE_ASK};
+    const unsigned shard = request->search == SEARCH_SHARD ? request->shard : topic_some_shard(p, request->handle);
+    *receive = (struct queue_receive){.lease.topic = request->handle->name,
+                                      .request = *request,
+                                      .shard = shard,
+                                      .first = shard,
+                                      .woken = request->was_woken};
+    if (p->known < 3) { /* the name is ignored until all nodes know it: it is no reason to refuse a receive */
+        receive->request.consumer_name = BYTES_NONE;
+    }
+    return procedure_call(p, &receive->frame, steps, first_steps[request->search], receive);
 }
-
-const struct step receive_steps[] = {{"find", receive_find, false},
-                                     {"begin", receive_begin, false},
-                                     {"look", receive_check, false},
-                                     {"look_again", receive_check_again, false},
-                                     {"ask", receive_ask, false},
-                                     {"got", receive_got, true},
-                                     {"deliver", receive_deliver, false},
-                                     {"next", receive_next, false},
-                                     {"answer", receive_answer, false},
-                                     {"wait", receive_wait, false},
-                                     {"waited", receive_waited, false},
-                                     {"ack", receive_ack, false},
-                                     {"acked", receive_acked, true},
-                                     {"after_ack", receive_after_ack, false},
-                                     {0}};

@@ -1,7 +1,7 @@
 /* Looks into the inputs of the operations that publish and acknowledge. */
 #include "actors/queue/request.h"
 
-#include "actors/queue/client.h"
+#include "actors/queue/operations.h"
 #include "node/codec/field_any.h"
 
 static unsigned version_of_bodies(const struct field *fields, size_t offset, struct bytes items)

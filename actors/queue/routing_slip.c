@@ -1,7 +1,7 @@
 #include "actors/queue/routing_slip.h"
 
 #include "actors/events/relay.h"
-#include "actors/queue/capacity.h"
+#include "actors/queue/append.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/message_move.h"
 #include "node/base/limits.h"
@@ -210,38 +210,17 @@ enum err routing_slip_all_returned(struct queue *queue, struct queue_group *grou
 
 /* ---- at the next topic ---- */
 
-/* Where messages with that key are. */
-static unsigned partition_of(const struct command_context *ctx, const struct topic *topic, uint64_t key_hash)
-{
-    unsigned home = partition_of_name(topic->name, ctx->partitions);
-    return (unsigned)((home - 1 + key_hash % (uint64_t)topic->partitions) % ctx->partitions) + 1;
-}
-
 static enum err take_in(struct command_context *ctx, const struct parcel *parcel)
 {
-    struct queue queue;
+    struct appended appended;
     struct queue_message message;
     struct routing_slip_publisher publisher;
     struct bytes *names;
     struct buf rest = {0};
     size_t len;
-    TRY(queue_open(&queue, ctx, parcel->topic));
     TRY(queue_message_read(parcel->image, &message));
     TRY(routing_slip_read(message.destinations, ctx->arena, &publisher, &names, &len));
     struct caller caller = {.account = publisher.account, .role = (enum role)publisher.role};
-    bool is_foreign = (message.flags & QUEUE_MESSAGE_TO_OWNER) != 0 && !id_eq(queue.topic.owner, caller.account);
-    if (is_foreign || !topic_allows(&queue.topic, &caller, USE_PUBLISH)) {
-        return ERR_FORBIDDEN;
-    }
-    unsigned right = partition_of(ctx, &queue.topic, message.key_hash);
-    if (right != ctx->partition && message.key_hash != 0) { /* sent by who did not know how wide it is */
-        return send(ctx, right, SLIP, parcel);
-    }
-    enum err room = queue_make_room(&queue, (struct room_need){.count = 1, .bytes = parcel->image.len}, NULL);
-    if (room == ERR_TOPIC_FULL) {
-        TRY(queue_save(&queue));
-    }
-    TRY(room);
     if (len > 1) {
         field_strings_begin(&rest, (uint32_t)(len - 1));
         for (size_t i = 1; i < len; i++) {
@@ -253,14 +232,14 @@ static enum err take_in(struct command_context *ctx, const struct parcel *parcel
     }
     buf_free(&rest);
     TRY((message.flags & QUEUE_MESSAGE_MOVED) != 0 ? message_move_arrive(ctx, &message) : OK);
-    message.id = 0;
-    message.flags &= (uint8_t) ~(QUEUE_MESSAGE_UNIQUE | QUEUE_MESSAGE_TO_OWNER);
-    if (message.expires_at > 0) { /* its time to live begins anew */
-        message.expires_at = ctx->now_ms + message.expires_at - message.available_at;
-    }
-    queue.state.published++;
-    TRY(queue_append(&queue, message));
-    return queue_save(&queue);
+    const struct append_request request = {.source = SOURCE_FORWARDED,
+                                           .topic = parcel->topic,
+                                           .publisher = caller,
+                                           .message = &message,
+                                           .bytes = parcel->image.len};
+    TRY(topic_append(ctx, &request, &appended));
+    /* Its sender may not have known how many partitions the topic has. */
+    return appended.elsewhere != 0 ? send(ctx, appended.elsewhere, SLIP, parcel) : appended.refusal;
 }
 
 static enum err arrive(struct command_context *ctx, struct id account, struct bytes data)

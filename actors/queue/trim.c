@@ -47,7 +47,7 @@ static enum err trim_sent(struct procedure *p)
     struct trim_step step = {0};
     TRY(field_unpack(trim_step_fields, buf_bytes(&p->answer.body), &step));
     st->step = step;
-    if (step.end != 0 || ++st->client.shard < st->client.shards) {
+    if (step.end != 0 || ++st->client.shard < st->client.handle.shards) {
         procedure_goto(p, TRIM_SEND);
         return OK;
     }

@@ -101,13 +101,28 @@ enum err webhook_find_pause(struct procedure *p, const struct topic *topic, stru
 
 #define ASK(member, value) FIELD_SET(webhook_ask_fields, &st->ask, struct webhook_ask, member, value)
 
+static enum err find_to_change(struct procedure *p)
+{
+    struct webhook_state *st = p->state;
+    TRY(topic_locate(p, &st->handle, ((const struct topic_in *)p->in)->topic));
+    return topic_open(p, &st->handle, USE_MANAGE, p->steps == put_webhook_steps ? TOPIC_ACCEPT : TOPIC_AS_IT_IS);
+}
+
+static enum err find_fresh(struct procedure *p)
+{
+    struct webhook_state *st = p->state;
+    TRY(topic_locate(p, &st->handle, ((const struct topic_in *)p->in)->topic));
+    procedure_read(p, st->handle.home);
+    return OK;
+}
+
 static void name_webhook(struct procedure *p, enum webhook_verb verb)
 {
     const struct webhook_in *in = p->in; /* that of the others begins like it */
     struct webhook_state *st = p->state;
-    st->key = webhook_key((uint64_t)st->client.topic.tid, in->group);
+    st->key = webhook_key((uint64_t)st->handle.topic.tid, in->group);
     ASK(verb, (int64_t)verb);
-    ASK(tid, st->client.topic.tid);
+    ASK(tid, st->handle.topic.tid);
     ASK(group, in->group);
 }
 
@@ -122,7 +137,7 @@ static enum err put_send(struct procedure *p)
     name_webhook(p, WEBHOOK_PUT);
     struct sealed_secret place = {.table = TABLE_QUEUE_WEBHOOK, .key = key_of(&st->key)};
     TRY(webhook_ask_put(p, in->url, in->secret, in->retry_ms, in->overlap_ms, &place, &st->ask, &st->secret));
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, client_address(p, 0), &st->ask, true);
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, topic_address(p, &st->handle, 0), &st->ask, true);
     return OK;
 }
 
@@ -136,13 +151,13 @@ static enum err get_load(struct procedure *p)
 {
     struct webhook_state *st = p->state;
     struct bytes packed;
-    TRY(client_found(p));
-    TRY(client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE));
+    TRY(topic_found(p, &st->handle));
+    TRY(topic_authorize(p, &st->handle, USE_MANAGE));
     name_webhook(p, WEBHOOK_PUT);
-    TRY(rows_get(procedure_rows(p, st->client.home), TABLE_QUEUE_WEBHOOK, key_of(&st->key), &packed));
+    TRY(rows_get(procedure_rows(p, st->handle.home), TABLE_QUEUE_WEBHOOK, key_of(&st->key), &packed));
     st->row = arena_copy(p->arena, packed);
     TRY(field_unpack(webhook_fields, st->row, &st->webhook));
-    delegation_read(p, webhook_account(&st->webhook, st->client.topic.owner));
+    delegation_read(p, webhook_account(&st->webhook, st->handle.topic.owner));
     return OK;
 }
 
@@ -150,7 +165,7 @@ static enum err get_load(struct procedure *p)
 static enum err get_answer(struct procedure *p)
 {
     struct webhook_state *st = p->state;
-    const struct topic *topic = &st->client.topic;
+    const struct topic *topic = &st->handle.topic;
     const char *pause = "paused: the account that set it up cannot be read now";
     if (p->err == OK) {
         TRY(webhook_find_pause(p, topic, webhook_account(&st->webhook, topic->owner), &pause));
@@ -170,12 +185,18 @@ static enum err delete_send(struct procedure *p)
 {
     struct webhook_state *st = p->state;
     name_webhook(p, WEBHOOK_DELETE);
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, client_address(p, 0), &st->ask, true);
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, topic_address(p, &st->handle, 0), &st->ask, true);
     return OK;
 }
 
-const struct step put_webhook_steps[] = {
-    {"find", client_find_to_manage, false}, {"send", put_send, false}, {"answer", put_answer, false}, {0}};
-const struct step get_webhook_steps[] = {
-    {"find", client_find_fresh, false}, {"load", get_load, false}, {"answer", get_answer, true}, {0}};
-const struct step delete_webhook_steps[] = {{"find", client_find_to_manage, false}, {"send", delete_send, false}, {0}};
+enum { STEP_FIND, STEP_RUN, STEP_RESPOND };
+const struct step put_webhook_steps[] = {[STEP_FIND] = {"find", find_to_change, false},
+                                         [STEP_RUN] = {"run", put_send, false},
+                                         [STEP_RESPOND] = {"respond", put_answer, false},
+                                         {0}};
+const struct step get_webhook_steps[] = {[STEP_FIND] = {"find", find_fresh, false},
+                                         [STEP_RUN] = {"run", get_load, false},
+                                         [STEP_RESPOND] = {"respond", get_answer, true},
+                                         {0}};
+const struct step delete_webhook_steps[] = {
+    [STEP_FIND] = {"find", find_to_change, false}, [STEP_RUN] = {"run", delete_send, false}, {0}};

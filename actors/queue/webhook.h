@@ -4,7 +4,7 @@
 #ifndef BELFRY_ACTORS_QUEUE_WEBHOOK_H
 #define BELFRY_ACTORS_QUEUE_WEBHOOK_H
 
-#include "actors/queue/client.h"
+#include "actors/queue/receive_procedure.h"
 #include "actors/services/posts.h"
 #include "actors/shared/webhook.h"
 
@@ -35,7 +35,7 @@ enum err webhook_reduce(struct command_context *ctx, const void *in, struct repl
 /* ---- the procedures ---- */
 
 struct webhook_state {
-    struct client client;
+    struct topic_handle handle;
     struct webhook_ask ask;
     struct bytes secret; /* as text */
     struct queue_key key;
@@ -43,8 +43,12 @@ struct webhook_state {
     struct webhook webhook;
 };
 struct webhook_run {
-    struct settle_state settle; /* for what acknowledging takes */
-    struct settle_in in;        /* names topic and group */
+    struct topic_handle handle;
+    struct bytes group;
+    struct queue_receive receive;
+    struct queue_settle settle;
+    struct left_ask left_ask;
+    unsigned shard; /* that it goes to */
     const struct errand_in *errand;
     struct webhook webhook;
     struct bytes row; /* the webhook as it was at the begin */

@@ -1,24 +1,31 @@
 /* The errand of a webhook: takes messages for its group, sends them to its server, and settles them by its answers. One
  * run sends what one receive gives. The topic's home partition runs it. */
 #include "actors/auth/delegation.h"
+#include "actors/queue/json.h"
 #include "actors/queue/limits.h"
-#include "actors/queue/probes.h"
 #include "actors/queue/webhook.h"
-#include "actors/shared/coalesced.h"
 #include "node/base/json_out.h"
 #include "node/codec/field_map.h"
 
 enum {
-    LEFT_LOOK = 3,
-    READ_ACCOUNT = 6,
-    LOOK = 8,
-    WAITED = 11,
-    JUDGE = 12,
-    REFUSE = 13,
-    NOTE = 15,
-    BUSY_MS = 1000,
-    GONE = 410
+    STEP_FIND,
+    STEP_OPEN_TOPIC,
+    STEP_BEGIN,
+    STEP_LEFT_LOOK,
+    STEP_LEFT_SEND,
+    STEP_LEFT_SENT,
+    STEP_READ_ACCOUNT,
+    STEP_AUTHORIZE,
+    STEP_RECEIVE,
+    STEP_SEND,
+    STEP_WAITED,
+    STEP_JUDGE,
+    STEP_REFUSE,
+    STEP_REFUSED,
+    STEP_NOTE,
+    STEP_ACKNOWLEDGE
 };
+enum { BUSY_MS = 1000, GONE = 410 };
 
 static struct webhook_run *run_of(struct procedure *p)
 {
@@ -41,10 +48,13 @@ static enum err find(struct procedure *p)
         return procedure_done(p);
     }
     TRY(topic_state_find(rows, key_read_u64(key.ptr), &topic, &name));
-    run->in.topic = arena_copy(p->arena, name);
-    run->in.group = bytes_of(key.ptr + sizeof(uint64_t), key.len - sizeof(uint64_t));
-    p->in = &run->in;
-    return OK;
+    run->group = bytes_of(key.ptr + sizeof(uint64_t), key.len - sizeof(uint64_t));
+    return topic_locate(p, &run->handle, arena_copy(p->arena, name));
+}
+
+static enum err open_topic(struct procedure *p)
+{
+    return topic_open(p, &run_of(p)->handle, USE_CONSUME, TOPIC_AS_IT_IS);
 }
 
 #define ASK(member, value) FIELD_SET(webhook_ask_fields, &run->ask, struct webhook_ask, member, value)
@@ -54,8 +64,8 @@ static void send_ask(struct procedure *p, enum webhook_verb verb)
     struct webhook_run *run = run_of(p);
     ASK(verb, (int64_t)verb);
     ASK(tid, (int64_t)key_read_u64(run->errand->key.ptr));
-    ASK(group, run->in.group);
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, client_address(p, 0), &run->ask, false);
+    ASK(group, run->group);
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, topic_address(p, &run->handle, 0), &run->ask, false);
 }
 
 static struct sealed_secret secret_of(const struct webhook_run *run)
@@ -66,9 +76,7 @@ static struct sealed_secret secret_of(const struct webhook_run *run)
 static enum err begin(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    struct client *client = &run->settle.client;
-    procedure_watch(p, topic_watch_id(run->in.topic));
-    client->first = client_some_shard(p);
+    procedure_watch(p, topic_watch_id(run->handle.name));
     return OK;
 }
 
@@ -78,45 +86,45 @@ static enum err flying(struct procedure *p, bool *out)
 {
     const struct webhook_run *run = run_of(p);
     uint64_t count;
-    TRY(client_flying(p, run->settle.client.shard, run->in.topic, run->in.group, WEBHOOK_CONSUMER, &count));
+    TRY(queue_in_flight(p, &run->handle, run->shard, run->group, WEBHOOK_CONSUMER, &count));
     *out = count > 0;
     return OK;
 }
 
 static enum err left_look(struct procedure *p)
 {
-    struct client *client = &run_of(p)->settle.client;
+    struct webhook_run *run = run_of(p);
     bool any = false;
-    for (; client->shard < client->shards && !any; client->shard += !any) {
+    for (; run->shard < run->handle.shards && !any; run->shard += !any) {
         TRY(flying(p, &any));
     }
     if (any) {
-        procedure_read(p, client_partition(p, client->shard)); /* this replica may not know yet what was settled */
+        procedure_read(
+            p, topic_partition(p, &run->handle, run->shard)); /* this replica may not know yet what was settled */
         return OK;
     }
-    client->shard = 0;
-    procedure_goto(p, READ_ACCOUNT);
+    procedure_goto(p, STEP_READ_ACCOUNT);
     return OK;
 }
 
 static enum err left_send(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    struct client *client = &run->settle.client;
     bool any;
     TRY(flying(p, &any));
     if (any) {
-        FIELD_SET(left_ask_fields, &client->left_ask, struct left_ask, group, run->in.group);
-        FIELD_SET(left_ask_fields, &client->left_ask, struct left_ask, consumer, WEBHOOK_CONSUMER);
-        procedure_command(p, KIND_QUEUE, QUEUE_DO_LEFT, client_address(p, client->shard), &client->left_ask, false);
+        FIELD_SET(left_ask_fields, &run->left_ask, struct left_ask, group, run->group);
+        FIELD_SET(left_ask_fields, &run->left_ask, struct left_ask, consumer, WEBHOOK_CONSUMER);
+        procedure_command(p, KIND_QUEUE, QUEUE_DO_LEFT, topic_address(p, &run->handle, run->shard), &run->left_ask,
+                          false);
     }
     return OK;
 }
 
 static enum err left_sent(struct procedure *p)
 {
-    run_of(p)->settle.client.shard += p->err != OK || p->answer.body.len == 0; /* else it holds more there */
-    procedure_goto(p, LEFT_LOOK);
+    run_of(p)->shard += p->err != OK || p->answer.body.len == 0; /* else it holds more there */
+    procedure_goto(p, STEP_LEFT_LOOK);
     return OK;
 }
 
@@ -125,7 +133,7 @@ static enum err left_sent(struct procedure *p)
 static enum err read_account(struct procedure *p)
 {
     const struct webhook_run *run = run_of(p);
-    delegation_read(p, webhook_account(&run->webhook, run->settle.client.topic.owner));
+    delegation_read(p, webhook_account(&run->webhook, run->handle.topic.owner));
     return OK;
 }
 
@@ -133,7 +141,7 @@ static enum err read_account(struct procedure *p)
 static enum err authorize(struct procedure *p)
 {
     const struct webhook_run *run = run_of(p);
-    const struct topic *topic = &run->settle.client.topic;
+    const struct topic *topic = &run->handle.topic;
     const char *pause;
     struct bytes row;
     TRY(rows_get(procedure_rows(p, run->errand->partition), TABLE_QUEUE_WEBHOOK, run->errand->key, &row));
@@ -145,34 +153,16 @@ static enum err authorize(struct procedure *p)
     return pause != NULL ? procedure_done(p) : OK;
 }
 
-static unsigned this_shard(const struct client *client)
-{
-    return (client->first + client->shard) % client->shards;
-}
-
-static enum err look(struct procedure *p)
+static enum err receive(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    struct client *client = &run->settle.client;
-    struct buf item = {0};
-    bool may = false;
-    for (; client->shard < client->shards && !may; client->shard += !may) {
-        TRY(client_may_have(p, this_shard(client), run->in.topic, run->in.group, &may));
-    }
-    if (!may) {
-        procedure_wait(p, LIMIT_WAIT_MS);
-        procedure_goto(p, WAITED);
-        return OK;
-    }
-    struct receive_ask ask = {.max = run->errand->memory->failures > 0 ? 1 : LIMIT_WEBHOOK_POSTS,
-                              .visibility_ms = LIMIT_WEBHOOK_LEASE_MS,
-                              .consumer = WEBHOOK_CONSUMER};
-    buf_add(&item, &ask, sizeof ask);
-    buf_add_bytes(&item, run->in.group);
-    client->item = arena_copy(p->arena, buf_bytes(&item));
-    buf_free(&item);
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_RECEIVE, client_address(p, this_shard(client)), client->item);
-    return OK;
+    const struct receive_request request = {.handle = &run->handle,
+                                            .group = run->group,
+                                            .max = run->errand->memory->failures > 0 ? 1 : LIMIT_WEBHOOK_POSTS,
+                                            .visibility_ms = LIMIT_WEBHOOK_LEASE_MS,
+                                            .search = SEARCH_REPLICA,
+                                            .subscriber = WEBHOOK_CONSUMER};
+    return queue_receive(p, &run->receive, &request);
 }
 
 /* Other groups have taken the place of the webhook's. Only the topic's owner can change that, so the webhook says it.
@@ -180,7 +170,7 @@ static enum err look(struct procedure *p)
 static enum err note_group_limit(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    const char *reason = queue_group_limit_text(&run->settle.client.topic);
+    const char *reason = queue_group_limit_text(&run->handle.topic);
     *run->errand->again_ms = WEBHOOK_LOOK_MS;
     if (!bytes_is(run->webhook.failure, reason)) {
         ASK(failure, bytes_str(reason));
@@ -189,32 +179,12 @@ static enum err note_group_limit(struct procedure *p)
     return procedure_done(p);
 }
 
-static enum err got(struct procedure *p)
-{
-    struct client *client = &run_of(p)->settle.client;
-    if (p->err != OK) {
-        return p->err == ERR_LIMIT_REACHED ? note_group_limit(p) : p->err;
-    }
-    TRY(p->answer.body.len == sizeof client->received ? OK : ERR_INTERNAL);
-    memcpy(&client->received, p->answer.body.ptr, sizeof client->received);
-    if (client->received.id != 0) {
-        procedure_applied(p, client_partition(p, this_shard(client)), p->answer.index);
-        return OK;
-    }
-    TRY(client->received.more && ++client->tries > LIMIT_CREDIT_TRIES ? ERR_OVERLOADED : OK);
-    client->shard += !client->received.more;
-    procedure_goto(p, LOOK);
-    return OK;
-}
-
 static enum err waited(struct procedure *p)
 {
-    struct webhook_run *run = run_of(p);
     if (!p->woken || p->draining) {
         return procedure_done(p);
     }
-    run->settle.client.shard = 0;
-    procedure_goto(p, READ_ACCOUNT);
+    procedure_goto(p, STEP_READ_ACCOUNT);
     return OK;
 }
 
@@ -242,8 +212,8 @@ static void write_post(struct procedure *p, uint64_t tid, unsigned partition, co
     json_out_open(text, NULL, '{');
     json_out_str(text, "type", "queue.message");
     json_out_time(text, "timestamp", message->published_date);
-    json_out_text(text, "topic", run->in.topic);
-    json_out_text(text, "group", run->in.group);
+    json_out_text(text, "topic", run->handle.name);
+    json_out_text(text, "group", run->group);
     json_out_key(text, "data");
     json_message(p, partition, message, NULL);
     buf_add_char(text, '}');
@@ -259,52 +229,40 @@ static void write_post(struct procedure *p, uint64_t tid, unsigned partition, co
     buf_free(&id);
 }
 
-static enum err add_post(struct procedure *p, struct rows *rows, uint64_t tid, const struct delivery_entry *entry)
+static enum err add_post(struct procedure *p, const struct delivered *one, void *data)
 {
-    struct webhook_run *run = run_of(p);
-    const struct received *received = &run->settle.client.received;
-    unsigned partition = client_partition(p, this_shard(&run->settle.client));
-    struct queue_message message;
-    enum err err = queue_message_find(rows, tid, entry->number, &message);
-    if (err == ERR_NOT_FOUND) {
-        return OK; /* retention has taken it */
+    struct webhook_run *run = data;
+    if (run->len == LIMIT_WEBHOOK_POSTS) {
+        return ERR_INTERNAL;
     }
-    TRY(err);
-    write_post(p, tid, partition, &message, &run->posts[run->len]);
-    run->receipts[run->len] =
-        (struct receipt){partition, received->gid, received->smallest, received->id, entry->number};
-    run->attempts[run->len++] = entry->attempts;
-    if (entry->attempts == 1) {
-        procedure_delivered(p, p->now_ms - message.available_at);
-    }
+    write_post(p, (uint64_t)one->topic->tid, one->receipt.partition, &one->message, &run->posts[run->len]);
+    run->receipts[run->len] = one->receipt;
+    run->attempts[run->len++] = one->entry->attempts;
     return OK;
 }
 
 static enum err send(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    const struct client *client = &run->settle.client;
-    struct rows *rows = procedure_rows(p, client_partition(p, this_shard(client)));
-    struct topic topic;
-    struct delivery delivery;
-    if (rows_often_miss(rows)) {
-        delivery_fetch(rows, p->arena, run->in.topic, &client->received);
+    if (p->err != OK) {
+        return p->err == ERR_LIMIT_REACHED ? note_group_limit(p) : p->err;
     }
-    TRY(topic_find(rows, run->in.topic, &topic));
-    enum err err = delivery_find(rows, p->arena, (uint64_t)topic.tid, client->received.gid, client->received.smallest,
-                                 client->received.id, &delivery);
-    if (err != OK) {
-        return err == ERR_NOT_FOUND ? procedure_done(p) : err; /* the group begins anew, or its lease is over */
+    if (run->receive.has_given_up) {
+        return ERR_OVERLOADED;
     }
-    uint64_t tid = (uint64_t)topic.tid;
-    run->receipts = arena_zalloc(p->arena, delivery.len * sizeof *run->receipts);
-    run->attempts = arena_zalloc(p->arena, delivery.len * sizeof *run->attempts);
-    run->posts = arena_zalloc(p->arena, delivery.len * sizeof *run->posts);
-    for (size_t i = 0; i < delivery.len; i++) {
-        TRY(add_post(p, rows, tid, &delivery.entries[i]));
+    if (queue_lease_is_empty(&run->receive.lease)) {
+        procedure_wait(p, LIMIT_WAIT_MS);
+        return OK;
+    }
+    run->receipts = arena_zalloc(p->arena, LIMIT_WEBHOOK_POSTS * sizeof *run->receipts);
+    run->attempts = arena_zalloc(p->arena, LIMIT_WEBHOOK_POSTS * sizeof *run->attempts);
+    run->posts = arena_zalloc(p->arena, LIMIT_WEBHOOK_POSTS * sizeof *run->posts);
+    TRY(queue_each_delivered(p, &run->receive.lease, add_post, run));
+    if (run->len == 0) {
+        return procedure_done(p); /* the group begins anew, or its lease is over */
     }
     procedure_post(p, run->posts, run->len);
-    procedure_goto(p, JUDGE);
+    procedure_goto(p, STEP_JUDGE);
     return OK;
 }
 
@@ -346,38 +304,29 @@ static enum err judge(struct procedure *p)
 static enum err refuse(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    struct client *client = &run->settle.client;
-    struct buf item = {0};
     while (run->at < run->len && webhook_has_taken(&run->posts[run->at])) {
         run->at++;
     }
     if (run->at == run->len) {
-        procedure_goto(p, NOTE);
+        procedure_goto(p, STEP_NOTE);
         return OK;
     }
-    const struct receipt *receipt = &run->receipts[run->at];
     bool counts = !run->posts[run->at].unsent && run->posts[run->at].status != GONE;
-    struct settle_ask ask = {
+    const struct settle_request request = {
+        .handle = &run->handle,
+        .group = run->group,
         .verb = counts ? SETTLE_NACK : SETTLE_RETURN,
-        .name_len = (uint32_t)run->in.group.len,
-        .ms = counts ? webhook_retry_ms(p, &run->webhook, run->attempts[run->at], &run->posts[run->at]) : 0,
-        .priority = -1};
-    struct settle_one one = {
-        .gid = receipt->gid, .smallest = receipt->smallest, .id = receipt->id, .number = receipt->number};
-    buf_add(&item, &ask, sizeof ask);
-    buf_add_bytes(&item, run->in.group);
-    buf_add(&item, &one, sizeof one);
-    client->item = arena_copy(p->arena, buf_bytes(&item));
-    buf_free(&item);
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_SETTLE, client_address(p, this_shard(client)), client->item);
-    return OK;
+        .receipts = &run->receipts[run->at],
+        .len = 1,
+        .ms = counts ? webhook_retry_ms(p, &run->webhook, run->attempts[run->at], &run->posts[run->at]) : 0};
+    return queue_settle(p, &run->settle, &request);
 }
 
 /* What could not be refused comes again when its lease ends. */
 static enum err refused(struct procedure *p)
 {
     run_of(p)->at++;
-    procedure_goto(p, REFUSE);
+    procedure_goto(p, STEP_REFUSE);
     return OK;
 }
 
@@ -395,45 +344,31 @@ static enum err note(struct procedure *p)
 static enum err acknowledge(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
-    struct buf all = {0}, receipt = {0};
-    uint32_t count = 0;
+    struct receipt *taken = arena_alloc(p->arena, run->len * sizeof *taken);
+    struct settle_request request = {
+        .handle = &run->handle, .group = run->group, .verb = SETTLE_ACK, .receipts = taken};
     for (size_t i = 0; i < run->len; i++) {
-        count += webhook_has_taken(&run->posts[i]);
-    }
-    if (count == 0) {
-        return procedure_done(p);
-    }
-    field_strings_begin(&all, count);
-    for (size_t i = 0; i < run->len; i++) {
-        receipt.len = 0;
-        receipt_add(&receipt, &run->receipts[i]);
         if (webhook_has_taken(&run->posts[i])) {
-            field_strings_add(&all, buf_bytes(&receipt));
+            taken[request.len++] = run->receipts[i];
         }
     }
-    run->in.receipts = arena_copy(p->arena, buf_bytes(&all));
-    buf_free(&all);
-    buf_free(&receipt);
-    run->settle.client.shard = 0;
-    procedure_chain(p, ack_steps);
-    return OK;
+    return queue_settle(p, &run->settle, &request);
 }
 
-const struct step run_webhook_steps[] = {{"find", find, false},
-                                         {"topic", client_find_to_consume, false},
-                                         {"begin", begin, false},
-                                         {"left_look", left_look, false},
-                                         {"left_send", left_send, false},
-                                         {"left_sent", left_sent, true},
-                                         {"read_account", read_account, false},
-                                         {"authorize", authorize, false},
-                                         {"look", look, false},
-                                         {"got", got, true},
-                                         {"send", send, false},
-                                         {"waited", waited, false},
-                                         {"judge", judge, false},
-                                         {"refuse", refuse, false},
-                                         {"refused", refused, true},
-                                         {"note", note, false},
-                                         {"acknowledge", acknowledge, true},
+const struct step run_webhook_steps[] = {[STEP_FIND] = {"find", find, false},
+                                         [STEP_OPEN_TOPIC] = {"open_topic", open_topic, false},
+                                         [STEP_BEGIN] = {"begin", begin, false},
+                                         [STEP_LEFT_LOOK] = {"left_look", left_look, false},
+                                         [STEP_LEFT_SEND] = {"left_send", left_send, false},
+                                         [STEP_LEFT_SENT] = {"left_sent", left_sent, true},
+                                         [STEP_READ_ACCOUNT] = {"read_account", read_account, false},
+                                         [STEP_AUTHORIZE] = {"authorize", authorize, false},
+                                         [STEP_RECEIVE] = {"receive", receive, false},
+                                         [STEP_SEND] = {"send", send, true},
+                                         [STEP_WAITED] = {"waited", waited, false},
+                                         [STEP_JUDGE] = {"judge", judge, false},
+                                         [STEP_REFUSE] = {"refuse", refuse, false},
+                                         [STEP_REFUSED] = {"refused", refused, true},
+                                         [STEP_NOTE] = {"note", note, false},
+                                         [STEP_ACKNOWLEDGE] = {"acknowledge", acknowledge, true},
                                          {0}};

@@ -1,15 +1,16 @@
 /* A message's way through the chat pipeline: it is published with a routing slip, and a background job delivers it from
  * the last topic. That job also empties the stages that were removed. */
+#include "actors/routing/chat_messages.h"
+
 #include "actors/auth/delegation.h"
-#include "actors/facades/ask.h"
 #include "actors/messages/messages.h"
-#include "actors/queue/client.h"
+#include "actors/queue/json.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
 #include "actors/services/leaders.h"
 #include "actors/shared/steps.h"
+#include "node/base/json_out.h"
 #include "node/base/text.h"
-#include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
 #include "node/codec/form.h"
 
@@ -20,17 +21,14 @@ enum { KEY_BYTES = 2 * ID_TEXT_BYTES + 1 };
 
 /* ---- publishing ---- */
 
+enum { SUBMIT_PUBLISH, SUBMIT_END };
+
 static void add_envelope(struct procedure *p, struct buf *out)
 {
     const struct chat_submission *message = p->in;
     struct id uid;
-    char key[KEY_BYTES];
     p->services->random(p, uid.b, sizeof uid.b);
-    id_format(p->caller.account, key);
-    key[ID_TEXT_BYTES] = '/';
-    id_format(message->channel, key + ID_TEXT_BYTES + 1);
-    json_out_word(out, "key", bytes_of(key, sizeof key));
-    json_out_open(out, "body", '{');
+    json_out_open(out, NULL, '{');
     json_out_id(out, "messageUid", uid);
     json_out_int(out, "senderId", message->sender);
     json_out_open(out, "recipientIds", '[');
@@ -65,19 +63,58 @@ static enum err plan_route(struct procedure *p, struct bytes *out, size_t *out_l
     return OK;
 }
 
-static struct ask *ask_to_send(struct procedure *p, struct id channel, struct bytes text)
+/* The nonce may be empty. */
+static enum err send_to_channel(struct procedure *p, struct id channel, struct bytes text, struct bytes nonce)
 {
-    char id[ID_TEXT_BYTES];
-    struct ask *ask = ask_begin(p, &messages_kind, MESSAGES_SEND);
-    id_format(channel, id);
-    ask_param(ask, "id", bytes_of(id, sizeof id));
-    json_out_text(&ask->body, "text", text);
-    return ask;
+    struct send_in *in = arena_zalloc(p->arena, sizeof *in);
+    FIELD_SET(message_send_in_fields, in, struct send_in, id, channel);
+    FIELD_SET(message_send_in_fields, in, struct send_in, text, text);
+    if (nonce.len > 0) {
+        FIELD_SET(message_send_in_fields, in, struct send_in, nonce, arena_copy(p->arena, nonce));
+    }
+    procedure_operate(p, &messages_kind, kind_op(&messages_kind, MESSAGES_SEND), in);
+    return OK;
 }
 
-static enum err check_text(struct procedure *p, struct id channel, struct bytes text)
+static enum err check_text(struct procedure *p, struct bytes text)
 {
-    return text.len > 0 ? ask_take(ask_to_send(p, channel, text)) : ERR_BAD_REQUEST;
+    const size_t max =
+        (size_t)message_send_in_fields[field_index(message_send_in_fields, offsetof(struct send_in, text))].max;
+    if (text.len > max) {
+        (void)reply_limit(p->reply, p->arena, ERR_INVALID_FIELDS, "The text is too long: at most %zu bytes", max);
+        return reply_invalid(p->reply, "/text", "too_long", p->reply->detail);
+    }
+    return text.len > 0 && text_utf8_prefix(text) == text.len ? OK : ERR_BAD_REQUEST;
+}
+
+/* Publishes to the first topic of the route, with the others as destinations. */
+static enum err publish_along(struct procedure *p, const struct bytes *route, size_t len)
+{
+    const struct chat_submission *submission = p->in;
+    struct chat_submit_state *st = p->state;
+    const struct publish_request request = {.handle = &st->handle, .source = SOURCE_PUBLISH, .count = 1};
+    struct buf body = {0}, destinations = {0};
+    char key[KEY_BYTES];
+    TRY(topic_locate(p, &st->handle, route[0]));
+    TRY(topic_load(p, &st->handle));
+    id_format(p->caller.account, key);
+    key[ID_TEXT_BYTES] = '/';
+    id_format(submission->channel, key + ID_TEXT_BYTES + 1);
+    add_envelope(p, &body);
+    field_strings_begin(&destinations, (uint32_t)len - 1);
+    for (size_t i = 1; i < len; i++) {
+        field_strings_add(&destinations, route[i]);
+    }
+    const struct queue_message_in message = {.body = buf_bytes(&body),
+                                             .form = BODY_JSON,
+                                             .key = bytes_of(key, sizeof key),
+                                             .destinations = buf_bytes(&destinations)};
+    p->caller = the_cluster;
+    queue_publish_init(p, &st->publish, &request);
+    enum err err = queue_publish_add(p, &st->publish, &message);
+    buf_free(&body);
+    buf_free(&destinations);
+    return err == OK ? queue_publish(p, &st->publish) : err;
 }
 
 static enum err publish(struct procedure *p)
@@ -87,83 +124,112 @@ static enum err publish(struct procedure *p)
     struct bytes route[LIMIT_CHAT_STAGES + 1];
     size_t len;
     bool skips;
-    TRY(check_text(p, message->channel, message->text));
+    TRY(check_text(p, message->text));
     TRY(plan_route(p, route, &len, &skips));
     if (skips && !st->is_fresh) { /* this node may not know a new topic yet */
         st->is_fresh = true;
-        procedure_goto(p, 0);
+        procedure_goto(p, SUBMIT_PUBLISH);
         return step_read_all(p);
     }
-    if (len <= 1) {
-        return ask_send(ask_to_send(p, message->channel, message->text));
+    return len > 1 ? publish_along(p, route, len) : send_to_channel(p, message->channel, message->text, BYTES_NONE);
+}
+
+const struct step chat_submit_steps[] = {
+    [SUBMIT_PUBLISH] = {"publish", publish, false}, [SUBMIT_END] = {"end", procedure_done, false}, {0}};
+
+/* ---- consuming ---- */
+
+enum { LEASE_MS = 10000 };
+
+static enum err consumer_open(struct procedure *p, struct chat_consumer *consumer, struct bytes topic)
+{
+    TRY(topic_locate(p, &consumer->handle, topic));
+    return topic_open_to_receive(p, &consumer->handle, &(struct receive_plan){.group = CHAT_GROUP});
+}
+
+static enum err consumer_receive(struct procedure *p, struct chat_consumer *consumer)
+{
+    const struct receive_request request = {
+        .handle = &consumer->handle, .group = CHAT_GROUP, .max = LIMIT_CHAT_BATCH, .visibility_ms = LEASE_MS};
+    return queue_receive(p, &consumer->receive, &request);
+}
+
+static enum err consumer_finish(struct chat_consumer *consumer, struct receipt receipt)
+{
+    if (consumer->receipts_len == LIMIT_CHAT_BATCH) {
+        return ERR_INTERNAL;
     }
-    struct ask *ask = ask_begin(p, &queue_kind, QUEUE_PUBLISH);
-    ask_param(ask, "topic", route[0]);
-    json_out_open(&ask->body, "messages", '[');
-    json_out_open(&ask->body, NULL, '{');
-    add_envelope(p, &ask->body);
-    json_out_open(&ask->body, "destinations", '[');
-    for (size_t i = 1; i < len; i++) {
-        json_out_text(&ask->body, NULL, route[i]);
-    }
-    buf_add_lit(&ask->body, "]}]");
-    p->caller = the_cluster;
-    return ask_send(ask);
-}
-
-const struct step chat_submit_steps[] = {{"publish", publish, false}, {"end", procedure_done, false}, {0}};
-
-/* ---- the background job ---- */
-
-enum { STEP_PASS = 1, STEP_RECEIVE = 3, STEP_NEXT = 5 };
-enum { LEASE_MS = 10000, IDLE_MS = 30000, REMOVED_POLL_MS = 1000, ELSEWHERE_MS = 3600 * 1000 };
-
-static struct ask *ask_group(struct procedure *p, uint8_t op, struct bytes topic)
-{
-    struct ask *ask = ask_begin(p, &queue_kind, op);
-    p->caller = the_cluster;
-    ask_param(ask, "topic", topic);
-    ask_param(ask, "group", CHAT_GROUP);
-    return ask;
-}
-
-static enum err ask_to_receive(struct procedure *p, struct bytes topic)
-{
-    struct ask *ask = ask_group(p, QUEUE_RECEIVE, topic);
-    json_out_int(&ask->body, "max", LIMIT_CHAT_BATCH);
-    json_out_int(&ask->body, "visibility_ms", LEASE_MS);
-    return ask_send(ask);
-}
-
-static enum err ask_to_acknowledge(struct procedure *p, struct bytes topic)
-{
-    struct chat_delivery_state *st = p->state;
-    struct ask *ask = ask_group(p, QUEUE_ACK, topic);
-    json_out_open(&ask->body, "receipts", '[');
-    for (size_t i = 0; i < st->receipts_len; i++) {
-        json_out_text(&ask->body, NULL, st->receipts[i]);
-    }
-    buf_add_char(&ask->body, ']');
-    st->receipts_len = 0;
-    return ask_send(ask);
-}
-
-static enum err take_deliveries(struct procedure *p)
-{
-    struct chat_delivery_state *st = p->state;
-    struct queue_messages_out response = {0};
-    struct field_errors errors = {0};
-    TRY(field_decode_json(queue_messages_out_fields, NULL, buf_bytes(&p->answer.body), p->arena, &response, &errors));
-    st->deliveries = response.messages;
+    consumer->receipts[consumer->receipts_len++] = receipt;
     return OK;
 }
 
-static bool next_delivery(struct chat_delivery_state *st, struct queue_message_out *out)
+static enum err consumer_acknowledge(struct procedure *p, struct chat_consumer *consumer)
 {
-    struct bytes item;
-    *out = (struct queue_message_out){0};
-    return field_objects_next(&st->deliveries, &item) && field_unpack(queue_messages_out_fields->sub, item, out) == OK;
+    const struct settle_request request = {.handle = &consumer->handle,
+                                           .group = CHAT_GROUP,
+                                           .verb = SETTLE_ACK,
+                                           .receipts = consumer->receipts,
+                                           .len = consumer->receipts_len};
+    p->caller = the_cluster;
+    return queue_settle(p, &consumer->settle, &request);
 }
+
+/* ---- emptying a removed stage ---- */
+
+enum { PASS_OPEN, PASS_RECEIVE, PASS_ACKNOWLEDGE };
+
+static enum err pass_open(struct procedure *p)
+{
+    return consumer_open(p, p->state, ((const struct topic_in *)p->in)->topic);
+}
+
+static enum err pass_receive(struct procedure *p)
+{
+    return consumer_receive(p, p->state);
+}
+
+static enum err pass_one(struct procedure *p, const struct delivered *one, void *data)
+{
+    (void)p;
+    return consumer_finish(data, one->receipt);
+}
+
+/* An acknowledgement sends each message on to its next topic. */
+static enum err pass_acknowledge(struct procedure *p)
+{
+    struct chat_consumer *consumer = p->state;
+    TRY(queue_each_delivered(p, &consumer->receive.lease, pass_one, consumer));
+    return consumer->receipts_len > 0 ? consumer_acknowledge(p, consumer) : ERR_NOT_FOUND;
+}
+
+/* An operation of its own, so that a timeout in the stage's partition does not end the delivery. It succeeds only if it
+ * has passed messages on. */
+const struct step chat_pass_steps[] = {[PASS_OPEN] = {"open", pass_open, false},
+                                       [PASS_RECEIVE] = {"receive", pass_receive, false},
+                                       [PASS_ACKNOWLEDGE] = {"acknowledge", pass_acknowledge, false},
+                                       {0}};
+
+/* ---- the background job ---- */
+
+enum {
+    STEP_BEGIN,
+    STEP_FIND_REMOVED,
+    STEP_PASSED,
+    STEP_OPEN_LAST,
+    STEP_RECEIVE,
+    STEP_RECEIVED,
+    STEP_NEXT_MESSAGE,
+    STEP_SEND,
+    STEP_SENT
+};
+enum { IDLE_MS = 30000, REMOVED_POLL_MS = 1000, ELSEWHERE_MS = 3600 * 1000 };
+
+struct chat_delivery {
+    struct receipt receipt;
+    bool is_dropped;
+    struct bytes key, json; /* the second is empty if the body is of another type */
+    struct digest digest;   /* the same for each delivery of the message, also by another release */
+};
 
 static enum err begin(struct procedure *p)
 {
@@ -176,6 +242,7 @@ static enum err begin(struct procedure *p)
     }
     procedure_watch(p, topic_watch_id(CHAT_DELIVERY_TOPIC));
     TRY(chat_pipeline_load(procedure_rows(p, in->partition), p->arena, &pipeline));
+    p->caller = the_cluster;
     st->stages = pipeline.stages;
     st->wait_ms = IDLE_MS;
     return OK;
@@ -198,26 +265,23 @@ static enum err find_removed(struct procedure *p)
             st->wait_ms = REMOVED_POLL_MS;
         }
         if (topic.tid == stage.tid && topic.has_group && topic.waiting > 0) {
-            st->topic = stage.topic;
-            return ask_to_receive(p, stage.topic);
+            st->removed.topic = stage.topic;
+            procedure_operate(p, &routing_kind, kind_op(&routing_kind, ROUTING_PASS_CHAT), &st->removed);
+            return OK;
         }
     }
-    procedure_goto(p, STEP_RECEIVE);
+    procedure_goto(p, STEP_OPEN_LAST);
     return OK;
 }
 
-/* An acknowledgement sends each message on to its next topic. */
-static enum err pass_on(struct procedure *p)
+static enum err passed(struct procedure *p)
 {
     struct chat_delivery_state *st = p->state;
-    struct queue_message_out delivery;
-    procedure_goto(p, STEP_PASS);
-    TRY(p->err == OK ? take_deliveries(p) : OK);
-    while (st->receipts_len < LIMIT_CHAT_BATCH && next_delivery(st, &delivery)) {
-        st->receipts[st->receipts_len++] = delivery.receipt;
+    if (p->err == OK) {
         st->wait_ms = 0;
     }
-    return st->receipts_len > 0 ? ask_to_acknowledge(p, st->topic) : OK;
+    procedure_goto(p, STEP_FIND_REMOVED);
+    return OK;
 }
 
 /* Whoever may publish to the last topic can write as any user, so it is judged before and after each receive. */
@@ -233,10 +297,10 @@ static enum err judge_delivery_topic(struct procedure *p, bool *out_is_trusted)
 static enum err end_run(struct procedure *p)
 {
     static const struct step last[] = {{"end", procedure_done, false}, {0}};
-    const struct chat_delivery_state *st = p->state;
+    struct chat_delivery_state *st = p->state;
     procedure_chain(p, last);
-    if (st->receipts_len > 0) {
-        return ask_to_acknowledge(p, CHAT_DELIVERY_TOPIC);
+    if (st->consumer.receipts_len > 0) {
+        return consumer_acknowledge(p, &st->consumer);
     }
     if (st->wait_ms > 0) {
         procedure_wait(p, st->wait_ms);
@@ -244,18 +308,18 @@ static enum err end_run(struct procedure *p)
     return OK;
 }
 
-static enum err receive(struct procedure *p)
+static enum err open_last(struct procedure *p)
 {
+    struct chat_delivery_state *st = p->state;
     bool is_trusted;
     TRY(judge_delivery_topic(p, &is_trusted));
-    return is_trusted ? ask_to_receive(p, CHAT_DELIVERY_TOPIC) : end_run(p);
+    return is_trusted ? consumer_open(p, &st->consumer, CHAT_DELIVERY_TOPIC) : end_run(p);
 }
 
-static enum err received(struct procedure *p)
+static enum err receive(struct procedure *p)
 {
-    bool is_trusted;
-    TRY(judge_delivery_topic(p, &is_trusted));
-    return is_trusted ? take_deliveries(p) : end_run(p);
+    struct chat_delivery_state *st = p->state;
+    return consumer_receive(p, &st->consumer);
 }
 
 static bool is_dropped(struct bytes headers)
@@ -270,52 +334,86 @@ static bool is_dropped(struct bytes headers)
     return false;
 }
 
+static enum err copy_delivery(struct procedure *p, const struct delivered *one, void *data)
+{
+    struct chat_delivery_state *st = data;
+    const struct queue_message *message = &one->message;
+    struct buf id = {0};
+    if (st->len == LIMIT_CHAT_BATCH) {
+        return ERR_INTERNAL;
+    }
+    queue_message_id_add(&id, one->receipt.partition, message->id);
+    st->deliveries[st->len++] = (struct chat_delivery){
+        .receipt = one->receipt,
+        .is_dropped = is_dropped(message->headers),
+        .key = arena_copy(p->arena, message->key),
+        .json = (message->flags & QUEUE_MESSAGE_JSON) != 0 ? arena_copy(p->arena, message->body) : BYTES_NONE,
+        .digest = digest_of(buf_bytes(&id), bytes_of(&message->published_date, sizeof message->published_date))};
+    buf_free(&id);
+    return OK;
+}
+
+static enum err received(struct procedure *p)
+{
+    struct chat_delivery_state *st = p->state;
+    bool is_trusted;
+    TRY(judge_delivery_topic(p, &is_trusted));
+    if (!is_trusted) {
+        return end_run(p);
+    }
+    st->deliveries = arena_alloc(p->arena, LIMIT_CHAT_BATCH * sizeof *st->deliveries);
+    return queue_each_delivered(p, &st->consumer.receive.lease, copy_delivery, st);
+}
+
+static const struct chat_delivery *at_hand(const struct chat_delivery_state *st)
+{
+    return &st->deliveries[st->next - 1];
+}
+
 /* Makes the message at hand a dead letter, and goes on with the next. */
 static enum err refuse(struct procedure *p, const char *reason)
 {
-    const struct chat_delivery_state *st = p->state;
-    struct ask *ask = ask_group(p, QUEUE_FAIL, CHAT_DELIVERY_TOPIC);
-    json_out_open(&ask->body, "receipts", '[');
-    json_out_text(&ask->body, NULL, st->receipt);
-    buf_add_char(&ask->body, ']');
-    json_out_str(&ask->body, "reason", reason);
-    procedure_goto(p, STEP_NEXT);
-    return ask_send(ask);
+    struct chat_delivery_state *st = p->state;
+    const struct settle_request request = {.handle = &st->consumer.handle,
+                                           .group = CHAT_GROUP,
+                                           .verb = SETTLE_FAIL,
+                                           .receipts = &at_hand(st)->receipt,
+                                           .len = 1,
+                                           .reason = bytes_str(reason)};
+    p->caller = the_cluster;
+    procedure_goto(p, STEP_NEXT_MESSAGE);
+    return queue_settle(p, &st->consumer.settle, &request);
 }
 
 static enum err skip(struct procedure *p)
 {
     struct chat_delivery_state *st = p->state;
-    CHECK(st->receipts_len < LIMIT_CHAT_BATCH);
-    st->receipts[st->receipts_len++] = st->receipt;
-    procedure_goto(p, STEP_NEXT);
-    return OK;
+    procedure_goto(p, STEP_NEXT_MESSAGE);
+    return consumer_finish(&st->consumer, at_hand(st)->receipt);
 }
 
 static enum err next_message(struct procedure *p)
 {
     struct chat_delivery_state *st = p->state;
-    struct queue_message_out delivery;
     struct form body;
     const char *why;
-    if (!next_delivery(st, &delivery)) {
+    if (st->next == st->len) {
         return end_run(p);
     }
     st->wait_ms = 0;
-    st->receipt = delivery.receipt;
-    if (is_dropped(delivery.headers)) {
+    const struct chat_delivery *delivery = &st->deliveries[st->next++];
+    if (delivery->is_dropped) {
         return skip(p);
     }
-    struct bytes channel = delivery.key, sender = bytes_cut(&channel, '/');
+    struct bytes channel = delivery->key, sender = bytes_cut(&channel, '/');
     if (!id_parse(sender, &st->sender) || !id_parse(channel, &st->channel) || id_is_none(st->sender)) {
         return refuse(p, "The key names no sender and conversation");
     }
-    bool is_json = field_any_take_json(&delivery.body) && form_decode_json(delivery.body, p->arena, &body, &why) == OK;
+    bool is_json = delivery->json.len > 0 && form_decode_json(delivery->json, p->arena, &body, &why) == OK;
     st->text = is_json ? form_text(&body, "messageBody") : BYTES_NONE;
-    if (check_text(p, st->channel, st->text) != OK) {
+    if (check_text(p, st->text) != OK) {
         return refuse(p, "A stage has left no object whose messageBody has 1 to 16384 bytes");
     }
-    st->digest = digest_of(delivery.id, bytes_of(&delivery.published_at, sizeof delivery.published_at));
     delegation_read(p, st->sender);
     return OK;
 }
@@ -327,19 +425,18 @@ static enum err send(struct procedure *p)
     struct caller sender;
     struct buf nonce = {0};
     if (p->err != OK) {
-        procedure_goto(p, STEP_NEXT); /* it comes again when its lease ends */
+        procedure_goto(p, STEP_NEXT_MESSAGE); /* it comes again when its lease ends */
         return OK;
     }
     enum err err = delegation_caller(p, st->sender, &sender);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? skip(p) : err;
     }
-    struct ask *ask = ask_to_send(p, st->channel, st->text);
-    text_base64url_add(&nonce, digest_bytes(&st->digest));
-    json_out_text(&ask->body, "nonce", buf_bytes(&nonce));
-    buf_free(&nonce);
+    text_base64url_add(&nonce, digest_bytes(&at_hand(st)->digest));
     p->caller = (struct caller){.account = sender.account, .role = ROLE_USER};
-    return ask_send(ask);
+    err = send_to_channel(p, st->channel, st->text, buf_bytes(&nonce));
+    buf_free(&nonce);
+    return err;
 }
 
 /* A recipient who cannot be written to is passed over, as without a pipeline. */
@@ -348,16 +445,17 @@ static enum err sent(struct procedure *p)
     if (p->err == OK || p->err == ERR_FORBIDDEN || p->err == ERR_NOT_FOUND || p->err == ERR_UNAUTHORIZED) {
         return skip(p);
     }
-    procedure_goto(p, STEP_NEXT);
+    procedure_goto(p, STEP_NEXT_MESSAGE);
     return err_retryable(p->err) ? OK : refuse(p, err_title(p->err));
 }
 
-const struct step chat_delivery_steps[] = {{"begin", begin, false},
-                                           {"find_removed", find_removed, true},
-                                           {"pass_on", pass_on, true},
-                                           {"receive", receive, false},
-                                           {"received", received, false},
-                                           {"next", next_message, true},
-                                           {"send", send, true},
-                                           {"sent", sent, true},
+const struct step chat_delivery_steps[] = {[STEP_BEGIN] = {"begin", begin, false},
+                                           [STEP_FIND_REMOVED] = {"find_removed", find_removed, false},
+                                           [STEP_PASSED] = {"passed", passed, true},
+                                           [STEP_OPEN_LAST] = {"open_last", open_last, false},
+                                           [STEP_RECEIVE] = {"receive", receive, false},
+                                           [STEP_RECEIVED] = {"received", received, false},
+                                           [STEP_NEXT_MESSAGE] = {"next_message", next_message, true},
+                                           [STEP_SEND] = {"send", send, true},
+                                           [STEP_SENT] = {"sent", sent, true},
                                            {0}};

@@ -1,6 +1,5 @@
 /* The stages of the chat pipeline: their row, and the operations with which administrators set and watch them. */
-#include "actors/facades/ask.h"
-#include "actors/queue/queue.h"
+#include "actors/queue/operations.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
 #include "actors/shared/packed_row.h"
@@ -236,6 +235,26 @@ static enum err check_topics(struct procedure *p)
     return inspect_topics(p, false);
 }
 
+static void create_topic(struct procedure *p, struct bytes name)
+{
+    struct put_in *put = arena_zalloc(p->arena, sizeof *put);
+    FIELD_SET(put_in_fields, put, struct put_in, topic, name);
+    FIELD_SET(put_in_fields, put, struct put_in, retain_acked, false);
+    FIELD_SET(put_in_fields, put, struct put_in, max_bytes, LIMIT_CHAT_TOPIC_BYTES);
+    if (bytes_eq(name, CHAT_DELIVERY_TOPIC)) { /* an outage of any length makes no dead letters */
+        FIELD_SET(put_in_fields, put, struct put_in, max_attempts, 0);
+    }
+    procedure_operate(p, &queue_kind, kind_op(&queue_kind, QUEUE_PUT), put);
+}
+
+static void create_group(struct procedure *p, struct bytes topic)
+{
+    struct put_group_in *put = arena_zalloc(p->arena, sizeof *put);
+    FIELD_SET(put_group_in_fields, put, struct put_group_in, topic, topic);
+    FIELD_SET(put_group_in_fields, put, struct put_group_in, group, CHAT_GROUP);
+    procedure_operate(p, &queue_kind, kind_op(&queue_kind, QUEUE_GROUP_PUT), put);
+}
+
 /* Creates one missing topic or group, and runs again. They are the cluster's, so they outlive the administrator. */
 static enum err create_missing(struct procedure *p)
 {
@@ -250,22 +269,16 @@ static enum err create_missing(struct procedure *p)
     }
     struct chat_topic *topic = &change->topics[i];
     bool lacks_topic = topic->status == ROUTE_TOPIC_MISSING;
-    struct ask *ask = ask_begin(p, &queue_kind, lacks_topic ? QUEUE_PUT : QUEUE_GROUP_PUT);
-    ask_param(ask, "topic", change->names[i]);
-    if (lacks_topic) {
-        json_out_bool(&ask->body, "retain_acked", false);
-        json_out_int(&ask->body, "max_bytes", LIMIT_CHAT_TOPIC_BYTES);
-    } else {
-        ask_param(ask, "group", CHAT_GROUP);
-    }
-    if (lacks_topic && i + 1 == change->len) { /* an outage of any length makes no dead letters */
-        json_out_int(&ask->body, "max_attempts", 0);
-    }
     topic->status = ROUTE_OK;
     topic->has_group = !lacks_topic;
     p->caller = (struct caller){.role = ROLE_ADMIN};
     procedure_goto(p, p->next - 1);
-    return ask_send(ask);
+    if (lacks_topic) {
+        create_topic(p, change->names[i]);
+    } else {
+        create_group(p, change->names[i]);
+    }
+    return OK;
 }
 
 static enum err make_pipeline(struct procedure *p)

@@ -1,6 +1,7 @@
 /* The alarm that empties a backlog. One command publishes events and deletes their rows, so each is published once. */
 #include "actors/auth/details.h"
-#include "actors/queue/queue.h"
+#include "actors/queue/append.h"
+#include "actors/queue/message_encode.h"
 #include "actors/reminders/record.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
@@ -41,42 +42,45 @@ static enum err add_body(struct buf *out, const struct routed_event *event)
     return OK;
 }
 
-static enum err add_message(struct buf *out, int64_t number, struct bytes packed)
+static enum err add_message(struct procedure *p, const struct topic *topic, struct buf *out, int64_t number,
+                            struct bytes packed)
 {
     struct routed_event event = {0};
     struct routed_message routed = {0};
-    struct buf body = {0}, item = {0};
+    struct encoded_message encoded = {0};
+    struct buf body = {0};
     char account[ID_TEXT_BYTES];
     TRY(field_unpack(routed_event_fields, packed, &event));
     id_format(event.account, account);
     enum err err = add_body(&body, &event);
     if (err == OK) {
-        struct bytes key = bytes_of(account, sizeof account);
-        const struct queue_message message = {.flags = QUEUE_MESSAGE_JSON,
-                                              .priority = PRIORITY_DEFAULT,
-                                              .key_hash = queue_message_key_hash(key),
-                                              .key = key,
-                                              .body = buf_bytes(&body)};
-        publish_add(&item, ROUTING_SINCE, (struct publish_head){0}, &message);
+        const struct message_encoder encoder = {.source = SOURCE_EVENT_ROUTE, .topic = topic};
+        const struct queue_message_in message = {
+            .body = buf_bytes(&body), .form = BODY_JSON, .key = bytes_of(account, sizeof account)};
+        err = message_encode(p, &encoder, &message, &encoded);
+    }
+    if (err == OK) {
         FIELD_SET(routed_message_fields, &routed, struct routed_message, number, number);
-        FIELD_SET(routed_message_fields, &routed, struct routed_message, item, buf_bytes(&item));
+        FIELD_SET(routed_message_fields, &routed, struct routed_message, item, encoded.item);
         field_objects_add(out, routed_message_fields, &routed);
     }
     buf_free(&body);
-    buf_free(&item);
     return err;
 }
 
-static enum err gather(struct procedure *p, struct rows *rows, unsigned max, struct route_drain *drain)
+static enum err gather(struct procedure *p, struct rows *rows, struct bytes name, unsigned max,
+                       struct route_drain *drain)
 {
     struct walk walk = walk_of(rows, TABLE_ROUTED_EVENT, BYTES_NONE);
     struct buf messages = {0};
+    struct topic topic;
+    TRY(topic_find(rows, name, &topic));
     enum err err = OK;
     for (unsigned n = 0; err == OK && n < max && messages.len < LIMIT_ROUTED_BATCH_BYTES; n++) {
         struct bytes key, event;
         err = walk_next(&walk, &key, &event);
         if (err == OK) {
-            err = add_message(&messages, (int64_t)key_u64(key), event);
+            err = add_message(p, &topic, &messages, (int64_t)key_u64(key), event);
         }
     }
     FIELD_SET(route_drain_fields, drain, struct route_drain, messages, arena_copy(p->arena, buf_bytes(&messages)));
@@ -103,7 +107,7 @@ static enum err send_drain(struct procedure *p)
     }
     if (target.status == ROUTE_OK) { /* one message finds out whether a full topic has room again */
         FIELD_SET(route_drain_fields, drain, struct route_drain, tag, (int64_t)target.tag);
-        TRY(gather(p, rows, backlog.is_full ? 1 : LIMIT_ROUTED_BATCH, drain));
+        TRY(gather(p, rows, route.topic, backlog.is_full ? 1 : LIMIT_ROUTED_BATCH, drain));
     }
     struct address address = {in->partition, route.topic.len > 0 ? route.topic : BYTES_LIT("*")};
     procedure_command(p, KIND_ROUTING, ROUTING_DO_DRAIN, address, drain, false);
@@ -162,10 +166,11 @@ static enum err publish_all(struct command_context *ctx, struct bytes messages, 
             continue; /* it was dropped meanwhile, or an earlier leader has published it */
         }
         TRY(err);
-        enum err refusal;
-        uint64_t id;
-        TRY(publish_now(ctx, &(struct caller){.role = ROLE_ADMIN}, message.item, &refusal, &id));
-        backlog->is_full = refusal != OK;
+        const struct append_request request = {
+            .source = SOURCE_EVENT_ROUTE, .topic = ctx->key, .publisher = {.role = ROLE_ADMIN}, .item = message.item};
+        struct appended appended;
+        TRY(topic_append(ctx, &request, &appended));
+        backlog->is_full = appended.refusal != OK;
         if (!backlog->is_full) {
             TRY(route_backlog_remove(ctx->rows, backlog, message.number));
             backlog->published++;

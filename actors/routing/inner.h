@@ -16,6 +16,7 @@ enum routing_op {
     ROUTING_GET_PIPELINE,
     ROUTING_PUT_PIPELINE,
     ROUTING_DELIVER_CHAT,
+    ROUTING_PASS_CHAT,
     /* 16: ROUTING_SUBMIT_CHAT */
     ROUTING_DO_SET = 32,
     ROUTING_DO_DRAIN,
@@ -131,23 +132,5 @@ extern const struct field chat_pipeline_in_fields[], chat_pipeline_out_fields[];
 extern const struct step chat_pipeline_put_steps[];
 enum err chat_pipeline_query(struct query_context *ctx, const void *in, struct reply *reply);
 enum err chat_pipeline_set_reduce(struct command_context *ctx, const void *in, struct reply *reply);
-
-/* ---- chat_messages.c ---- */
-
-struct chat_submit_state {
-    bool is_fresh; /* all partitions were read behind a barrier */
-};
-struct chat_delivery_state {
-    struct bytes stages, topic; /* those that are still to be looked at, and the removed one at hand */
-    int64_t wait_ms;            /* at the end of the run */
-    struct bytes deliveries;    /* the rest of a receive */
-    struct bytes receipts[LIMIT_CHAT_BATCH];
-    size_t receipts_len; /* to be acknowledged */
-    /* The message at hand. */
-    struct bytes receipt, text;
-    struct id sender, channel;
-    struct digest digest;
-};
-extern const struct step chat_submit_steps[], chat_delivery_steps[];
 
 #endif

@@ -1,4 +1,5 @@
 /* The kind's table, and the operations with which administrators set and watch the route. */
+#include "actors/routing/chat_messages.h"
 #include "actors/routing/inner.h"
 #include "actors/shared/steps.h"
 #include "actors/shared/topic_name.h"
@@ -268,6 +269,8 @@ static const struct op ops[] = {
      .steps = chat_submit_steps, .since = ROUTING_SINCE},
     {ROUTING_DELIVER_CHAT, OP_PROCEDURE, .name = "deliver_chat", .state_size = sizeof(struct chat_delivery_state),
      .steps = chat_delivery_steps, .since = ROUTING_SINCE},
+    {ROUTING_PASS_CHAT, OP_PROCEDURE, .name = "pass_chat", .state_size = sizeof(struct chat_consumer),
+     .steps = chat_pass_steps, .since = ROUTING_SINCE},
     {ROUTING_DO_SET_PIPELINE, OP_COMMAND, .name = "set_chat_pipeline", .in = chat_pipeline_fields,
      .in_size = sizeof(struct chat_pipeline), .reduce = chat_pipeline_set_reduce, .since = ROUTING_SINCE},
     {0}};

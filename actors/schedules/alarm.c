@@ -96,7 +96,7 @@ static enum err send_occurrences(struct procedure *p, const struct schedule_plan
     for (; i < plan->len && items.len <= LARGE_RUN_BYTES && err == OK; i++) {
         struct schedule_occurrence occurrence = {0};
         struct bytes item = BYTES_NONE;
-        err = schedule_encode_message(&alarm->schedule, plan->times[i], p->arena, p->reply, &item);
+        err = schedule_encode_message(p, &alarm->topic, SOURCE_SCHEDULE, &alarm->schedule, plan->times[i], &item);
         FIELD_SET(schedule_occurrence_fields, &occurrence, struct schedule_occurrence, at, plan->times[i]);
         FIELD_SET(schedule_occurrence_fields, &occurrence, struct schedule_occurrence, item, item);
         field_objects_add(&items, schedule_occurrence_fields, &occurrence);

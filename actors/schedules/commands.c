@@ -1,6 +1,8 @@
 /* The reducers of schedules. */
 #include <sys/param.h>
 
+#include "actors/queue/append.h"
+#include "actors/queue/json.h"
 #include "actors/queue/limits.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
@@ -111,18 +113,20 @@ enum err schedule_delete_reduce(struct command_context *ctx, const void *raw, st
 static enum err run_occurrence(struct command_context *ctx, struct topic_schedule *schedule,
                                const struct schedule_occurrence *occurrence)
 {
-    uint64_t id, last_id;
+    const struct append_request request = {
+        .source = SOURCE_SCHEDULE, .topic = ctx->key, .publisher = ctx->caller, .item = occurrence->item};
+    struct appended appended;
+    uint64_t last_id;
     unsigned partition;
-    enum err refusal;
-    TRY(publish_now(ctx, &ctx->caller, occurrence->item, &refusal, &id));
-    TRY(refusal);
+    TRY(topic_append(ctx, &request, &appended));
+    TRY(appended.refusal);
     SCHEDULE_SET(schedule, last_at, occurrence->at);
-    if (queue_message_id_parse(schedule->last_id, &partition, &last_id) && id <= last_id) {
+    if (queue_message_id_parse(schedule->last_id, &partition, &last_id) && appended.id <= last_id) {
         schedule->skipped++; /* that earlier message is not finished */
         return OK;
     }
     struct buf text = {0};
-    queue_message_id_add(&text, ctx->partition, id);
+    queue_message_id_add(&text, ctx->partition, appended.id);
     SCHEDULE_SET(schedule, last_id, arena_copy(ctx->arena, buf_bytes(&text)));
     schedule->published++;
     buf_free(&text);

@@ -80,7 +80,9 @@ static struct schedule_run plan_run(void)
     struct schedule_run run = {0};
     struct buf items = {0};
     struct bytes item;
-    assert_int_equal(schedule_encode_message(&schedule, schedule.next_at, &fixture.arena, NULL, &item), OK);
+    struct procedure p = {.arena = &fixture.arena, .known = SCHEDULES_SINCE};
+    const struct topic topic = {.partitions = 1};
+    assert_int_equal(schedule_encode_message(&p, &topic, SOURCE_SCHEDULE, &schedule, schedule.next_at, &item), OK);
     FIELD_SET(schedule_occurrence_fields, &occurrence, struct schedule_occurrence, at, schedule.next_at);
     FIELD_SET(schedule_occurrence_fields, &occurrence, struct schedule_occurrence, item, item);
     field_objects_add(&items, schedule_occurrence_fields, &occurrence);

@@ -2,7 +2,8 @@
 #ifndef BELFRY_ACTORS_SCHEDULES_INNER_H
 #define BELFRY_ACTORS_SCHEDULES_INNER_H
 
-#include "actors/queue/client.h"
+#include "actors/queue/message_encode.h"
+#include "actors/queue/topic_handle.h"
 #include "actors/schedules/schedules.h"
 
 /* DO_PUT and DO_DELETE. */
@@ -36,8 +37,10 @@ enum err schedule_delete_reduce(struct command_context *ctx, const void *raw, st
 enum err schedule_run_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 
 /* message.c: encodes the message of one occurrence, in the arena. Errors: ERR_INVALID_FIELDS. */
-enum err schedule_encode_message(const struct topic_schedule *schedule, int64_t at, struct arena *arena,
-                                 struct reply *reply, struct bytes *out_item) MUST_USE;
+enum err schedule_encode_message(struct procedure *p, const struct topic *topic, enum message_source source,
+                                 const struct topic_schedule *schedule, int64_t at, struct bytes *out_item) MUST_USE;
+/* The order of a JSON body's members does not count. */
+bool schedule_has_same_body(const struct schedule_message *a, const struct schedule_message *b);
 
 /* procedures.c */
 struct schedule_list_in {
@@ -46,7 +49,7 @@ struct schedule_list_in {
     int64_t limit;
 };
 struct schedule_request {
-    struct client client;
+    struct topic_handle handle;
     struct schedule_change change;
 };
 extern const struct step schedule_put_steps[], schedule_get_steps[], schedule_list_steps[], schedule_delete_steps[];

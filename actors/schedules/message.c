@@ -1,33 +1,13 @@
 /* Turns a schedule's message into that of one occurrence. */
 #include "actors/queue/limits.h"
-#include "actors/queue/publish_item.h"
 #include "actors/schedules/inner.h"
-#include "node/base/text.h"
 #include "node/base/when.h"
 #include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
-
-static enum err decode_body(const struct schedule_message *source, struct arena *arena, struct reply *reply,
-                            struct queue_message *out)
-{
-    out->body = source->body;
-    bool is_json = field_any_take_json(&out->body);
-    if (source->encoding == 0) {
-        out->flags = is_json ? QUEUE_MESSAGE_JSON : 0;
-        return OK;
-    }
-    size_t len, cap = out->body.len / 4 * 3 + 3;
-    uint8_t *raw = arena_alloc(arena, cap);
-    if (is_json || !text_base64_decode(out->body, raw, cap, &len)) {
-        return reply_invalid(reply, "/message/body", "not_base64", "The body is not base64 (RFC 4648 section 4)");
-    }
-    out->flags = QUEUE_MESSAGE_BASE64;
-    out->body = bytes_of(raw, len);
-    return OK;
-}
+#include "node/codec/json_canonical.h"
 
 static enum err add_headers(const struct topic_schedule *schedule, int64_t at, struct arena *arena, struct reply *reply,
-                            struct queue_message *out)
+                            struct queue_message_in *out)
 {
     static const struct field headers = {.max = LIMIT_QUEUE_MESSAGE_HEADERS, .flags = FIELD_TEXT};
     struct field_map_draft draft = {0};
@@ -50,27 +30,36 @@ static enum err add_headers(const struct topic_schedule *schedule, int64_t at, s
     return OK;
 }
 
-enum err schedule_encode_message(const struct topic_schedule *schedule, int64_t at, struct arena *arena,
-                                 struct reply *reply, struct bytes *out_item)
+enum err schedule_encode_message(struct procedure *p, const struct topic *topic, enum message_source source,
+                                 const struct topic_schedule *schedule, int64_t at, struct bytes *out_item)
 {
-    const struct schedule_message *source = &schedule->message;
-    bool has_priority = FIELD_HAS(schedule_message_fields, source, struct schedule_message, priority);
-    struct queue_message message = {.priority = has_priority ? (uint32_t)source->priority : PRIORITY_DEFAULT,
-                                    .expires_at = source->ttl_ms,
-                                    .key_hash = queue_message_key_hash(source->key),
-                                    .key = source->key};
-    struct publish_head head = {0};
-    struct buf item = {0};
-    TRY(decode_body(source, arena, reply, &message));
-    TRY(add_headers(schedule, at, arena, reply, &message));
-    if (schedule->overlap == OVERLAP_SKIP) { /* as a unique_id, but one that no client can send */
-        struct digest digest = digest_of(BYTES_LIT("schedule"), schedule->name);
-        memcpy(head.dedup, digest.b, sizeof head.dedup);
-        head.has_dedup = 1;
-        message.flags |= QUEUE_MESSAGE_UNIQUE;
+    const struct schedule_message *given = &schedule->message;
+    struct queue_message_in message = {.body = given->body,
+                                       .encoding = given->encoding,
+                                       .key = given->key,
+                                       .ttl_ms = given->ttl_ms,
+                                       .unique_id = schedule->overlap == OVERLAP_SKIP ? schedule->name : BYTES_NONE};
+    struct encoded_message encoded;
+    if (FIELD_HAS(schedule_message_fields, given, struct schedule_message, priority)) {
+        NEW_MESSAGE_SET(&message, priority, given->priority);
     }
-    publish_add(&item, SCHEDULES_SINCE, head, &message);
-    *out_item = arena_copy(arena, buf_bytes(&item));
-    buf_free(&item);
+    TRY(add_headers(schedule, at, p->arena, p->reply, &message));
+    TRY(message_encode(p, &(struct message_encoder){.source = source, .topic = topic}, &message, &encoded));
+    *out_item = encoded.item;
     return OK;
+}
+
+bool schedule_has_same_body(const struct schedule_message *a, const struct schedule_message *b)
+{
+    struct bytes json_a = a->body, json_b = b->body;
+    if (!field_any_take_json(&json_a) || !field_any_take_json(&json_b)) {
+        return a->encoding == b->encoding && bytes_eq(a->body, b->body);
+    }
+    struct buf canonical_a = {0}, canonical_b = {0};
+    json_canonical_add(&canonical_a, json_a);
+    json_canonical_add(&canonical_b, json_b);
+    bool is_same = bytes_eq(buf_bytes(&canonical_a), buf_bytes(&canonical_b));
+    buf_free(&canonical_a);
+    buf_free(&canonical_b);
+    return is_same;
 }

@@ -9,13 +9,38 @@
 #define CHANGE_SET(change, member, value) \
     FIELD_SET(schedule_change_fields, change, struct schedule_change, member, value)
 
+enum { STEP_FIND, STEP_RUN, STEP_RESPOND };
+
+static enum err find(struct procedure *p)
+{
+    struct schedule_request *request = p->state;
+    TRY(topic_locate(p, &request->handle, ((const struct topic_in *)p->in)->topic)); /* all inputs begin like it */
+    procedure_read(p, request->handle.home);
+    return OK;
+}
+
+static enum err authorize(struct procedure *p)
+{
+    struct schedule_request *request = p->state;
+    TRY(topic_load(p, &request->handle));
+    return topic_authorize(p, &request->handle, USE_MANAGE);
+}
+
+static enum err load_stored(struct procedure *p, struct topic_schedule *out)
+{
+    const struct topic_schedule *in = p->in;
+    const struct schedule_request *request = p->state;
+    struct queue_key key = schedule_key((uint64_t)request->handle.topic.tid, in->name);
+    return schedule_load(procedure_rows(p, request->handle.home), p->arena, key_of(&key), out);
+}
+
 static void send_change(struct procedure *p, enum schedule_op op)
 {
     const struct topic_schedule *in = p->in;
     struct schedule_request *request = p->state;
-    CHANGE_SET(&request->change, tid, request->client.topic.tid);
+    CHANGE_SET(&request->change, tid, request->handle.topic.tid);
     CHANGE_SET(&request->change, name, in->name);
-    procedure_command(p, KIND_SCHEDULES, (uint8_t)op, client_address(p, 0), &request->change, true);
+    procedure_command(p, KIND_SCHEDULES, (uint8_t)op, topic_address(p, &request->handle, 0), &request->change, true);
 }
 
 static enum err check_message(struct procedure *p, const struct topic_schedule *schedule)
@@ -25,11 +50,17 @@ static enum err check_message(struct procedure *p, const struct topic_schedule *
     if (!FIELD_HAS(schedule_message_fields, &schedule->message, struct schedule_message, body)) {
         return reply_invalid(p->reply, "/message/body", "required", "This field is required");
     }
-    if (schedule->message.key.len > 0 && request->client.shards > 1) {
+    if (schedule->message.key.len > 0 && request->handle.shards > 1) {
         return reply_invalid(p->reply, "/message/key", "conflict",
                              "A scheduled message can have a key only if the topic has one partition");
     }
-    return schedule_encode_message(schedule, p->wall_ms, p->arena, p->reply, &item);
+    /* A stored body stays valid under any limit: applications repeat their PUT at every start, and pause with it. */
+    struct topic_schedule stored;
+    enum err err = load_stored(p, &stored);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    bool is_stored = err == OK && schedule_has_same_body(&schedule->message, &stored.message);
+    return schedule_encode_message(p, &request->handle.topic, is_stored ? SOURCE_SCHEDULE : SOURCE_SCHEDULE_PUT,
+                                   schedule, p->wall_ms, &item);
 }
 
 static enum err send_put(struct procedure *p)
@@ -38,6 +69,7 @@ static enum err send_put(struct procedure *p)
     struct topic_schedule schedule = *(const struct topic_schedule *)p->in;
     struct buf packed = {0};
     int64_t next_at;
+    TRY(authorize(p));
     if (!topic_name_is_good(schedule.name)) {
         return reply_invalid(p->reply, "name", "not_a_name",
                              "A name has 1 to 200 letters, digits or -+/;.$_() and does not start with -");
@@ -59,24 +91,16 @@ static enum err send_put(struct procedure *p)
 
 static enum err send_delete(struct procedure *p)
 {
+    TRY(authorize(p));
     send_change(p, SCHEDULE_DO_DELETE);
     return OK;
 }
 
-static enum err authorize(struct procedure *p)
-{
-    TRY(client_found(p));
-    return client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE);
-}
-
 static enum err get(struct procedure *p)
 {
-    const struct topic_schedule *in = p->in;
-    const struct schedule_request *request = p->state;
     struct topic_schedule schedule;
     TRY(authorize(p));
-    struct queue_key key = schedule_key((uint64_t)request->client.topic.tid, in->name);
-    TRY(schedule_load(procedure_rows(p, request->client.home), p->arena, key_of(&key), &schedule));
+    TRY(load_stored(p, &schedule));
     reply_struct(p->reply, topic_schedule_fields, &schedule);
     return procedure_done(p);
 }
@@ -107,8 +131,8 @@ static enum err list(struct procedure *p)
     const struct schedule_list_in *in = p->in;
     const struct schedule_request *request = p->state;
     TRY(authorize(p));
-    struct walk walk = queue_rows(procedure_rows(p, request->client.home), TABLE_SCHEDULE,
-                                  schedule_key((uint64_t)request->client.topic.tid, BYTES_NONE));
+    struct walk walk = queue_rows(procedure_rows(p, request->handle.home), TABLE_SCHEDULE,
+                                  schedule_key((uint64_t)request->handle.topic.tid, BYTES_NONE));
     TRY(in->cursor.len > 0 ? seek_cursor(&walk, in->cursor) : OK);
     p->reply->fields = topic_schedule_fields;
     struct bytes name, packed;
@@ -124,8 +148,11 @@ static enum err list(struct procedure *p)
     return err == OK || err == ERR_NOT_FOUND ? procedure_done(p) : err;
 }
 
-const struct step schedule_put_steps[] = {
-    {"find", client_find_to_manage, false}, {"send", send_put, false}, {"answer", procedure_answer, false}, {0}};
-const struct step schedule_delete_steps[] = {{"find", client_find_to_manage, false}, {"send", send_delete, false}, {0}};
-const struct step schedule_get_steps[] = {{"find", client_find_fresh, false}, {"get", get, false}, {0}};
-const struct step schedule_list_steps[] = {{"find", client_find_fresh, false}, {"list", list, false}, {0}};
+const struct step schedule_put_steps[] = {[STEP_FIND] = {"find", find, false},
+                                          [STEP_RUN] = {"run", send_put, false},
+                                          [STEP_RESPOND] = {"respond", procedure_answer, false},
+                                          {0}};
+const struct step schedule_delete_steps[] = {
+    [STEP_FIND] = {"find", find, false}, [STEP_RUN] = {"run", send_delete, false}, {0}};
+const struct step schedule_get_steps[] = {[STEP_FIND] = {"find", find, false}, [STEP_RUN] = {"run", get, false}, {0}};
+const struct step schedule_list_steps[] = {[STEP_FIND] = {"find", find, false}, [STEP_RUN] = {"run", list, false}, {0}};

@@ -934,12 +934,8 @@ static void run_procedure(struct call *call)
 {
     struct procedure *procedure = &call->procedure;
     for (;;) {
-        const struct step *step = &procedure->steps[procedure->next];
-        if (step->name == NULL || procedure->done) {
-            finish(call, procedure->err);
-            return;
-        }
-        if (procedure->err != OK && !step->catches) {
+        const struct step *step = procedure_next_step(procedure);
+        if (step == NULL) {
             finish(call, procedure->err);
             return;
         }
@@ -963,7 +959,11 @@ static void run_procedure(struct call *call)
             return;
         }
         call->cold.rounds = 0;
-        if (err != OK) {
+        if (err != OK && procedure->frame != NULL) { /* the sub-procedure's caller may catch it */
+            call->engine->withdraw(call);
+            call->refused = err;
+            procedure->done = true;
+        } else if (err != OK) {
             finish(call, err);
             return;
         }

@@ -320,8 +320,8 @@ static enum err run_procedure(struct world *world, const struct op *op, const vo
                             .services = &services,
                             .steps = op->steps};
     for (int i = 0; i < STEPS_MAX; i++) {
-        const struct step *step = &p->steps[p->next];
-        if (step->name == NULL || p->done || (p->err != OK && !step->catches)) {
+        const struct step *step = procedure_next_step(p);
+        if (step == NULL) {
             reply_close(&p->answer);
             return p->err;
         }
@@ -329,10 +329,9 @@ static enum err run_procedure(struct world *world, const struct op *op, const vo
         enum err err = step->run(p);
         if (err != OK) {
             CHECK(!world->waiting);
-            reply_close(&p->answer);
-            return err;
+            p->done = true;
         }
-        p->err = OK;
+        p->err = err;
         if (world->waiting) {
             world->waiting = false;
             reply_close(&p->answer);

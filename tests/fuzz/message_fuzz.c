@@ -2,7 +2,7 @@
  * whole are refused. */
 #include <jansson.h>
 
-#include "actors/queue/client.h"
+#include "actors/queue/json.h"
 #include "node/base/text.h"
 #include "tests/fuzz/fuzz.h"
 

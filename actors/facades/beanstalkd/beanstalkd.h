@@ -115,8 +115,6 @@ struct tube_host {
 
 struct tube_in {
     struct fieldset set;
-    struct bytes topic;   /* the one at hand: as all inputs of the queue's procedures begin */
-    struct tube_in *self; /* which the procedure changes */
     struct tube_command command;
     struct tube_session *session;
     const struct tube_host *host;

@@ -3,13 +3,12 @@
 #include "actors/facades/limits.h"
 #include "actors/hint.h"
 #include "actors/queue/ownership.h"
-#include "actors/queue/probes.h"
 #include "actors/queue/throttle.h"
 #include "actors/services/leaders.h"
 
 enum { DUE_MS = 500, DUE_LOOK_MS = 10, DUE_LOOKS = 1000 };
 /* beanstalkd's second, and what the clock of the node that leased the job may be ahead of this one's. */
-enum { SOON_MS = 1000 + 50, CHECK_MS = 60000 /* without a ring, by then it is looked anew */, ROUNDS = 1000 };
+enum { SOON_MS = 1000 + 50, CHECK_MS = 60000 /* without a ring, by then it is looked anew */ };
 
 /* ---- what the procedures share ---- */
 
@@ -42,11 +41,13 @@ const struct tube_in *tube_input(const struct procedure *p)
     return p->in;
 }
 
-void tube_set_topic(struct procedure *p, struct bytes name)
+enum err tube_create(struct procedure *p)
 {
     struct tube_state *st = p->state;
-    tube_input(p)->self->topic = name;
-    st->client.home = partition_of_name(name, p->partitions);
+    TRY(topic_check_creator(p));
+    tube_settings(p, st->handle.name, &st->put);
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_PUT, topic_address(p, &st->handle, 0), &st->put, false);
+    return OK;
 }
 
 enum err tube_shard_find(struct query_context *ctx, struct bytes name, unsigned shard, struct tube_shard *out)
@@ -103,81 +104,72 @@ enum err tube_of_job(struct procedure *p, const struct job_name *job, struct byt
     return (uint64_t)out->tid == tid && topic_allows(out, &p->caller, USE_CONSUME) ? OK : ERR_NOT_FOUND;
 }
 
-enum err tube_deliver(struct procedure *p, unsigned partition, const struct received *received)
+static enum err hold_delivered(struct procedure *p, const struct delivered *one, void *data)
 {
-    const struct tube_in *in = tube_input(p);
-    struct rows *rows = procedure_rows(p, partition);
-    struct topic topic;
+    const struct queue_message *message = &one->message;
     struct topic_state state;
-    struct delivery delivery;
-    struct queue_message message;
     struct bytes name;
-    if (rows_often_miss(rows)) {
-        delivery_fetch(rows, p->arena, in->topic, received);
-    }
-    TRY(topic_find(rows, in->topic, &topic));
-    TRY(topic_state_find(rows, (uint64_t)topic.tid, &state, &name));
-    TRY(delivery_find(rows, p->arena, (uint64_t)topic.tid, received->gid, received->smallest, received->id, &delivery));
-    const struct delivery_entry *entry = &delivery.entries[0];
-    TRY(queue_message_find(rows, (uint64_t)topic.tid, entry->number, &message));
-    struct job_name job = {partition, state.ordinal, message.id};
+    TRY(topic_state_find(one->rows, (uint64_t)one->topic->tid, &state, &name));
+    struct job_name job = {one->receipt.partition, state.ordinal, message->id};
     struct held_job held = {.id = job_id(job, p->partitions),
-                            .receipt = {partition, received->gid, received->smallest, received->id, entry->number},
-                            .tube = {.len = (uint8_t)in->topic.len},
-                            .ttr_ms = message.lease_s > 0 ? (int64_t)message.lease_s * 1000 : topic.visibility_ms,
-                            .until_ms = entry->deadline};
-    memcpy(held.tube.text, in->topic.ptr, in->topic.len);
-    tube_hold(in->session, &held);
-    return tube_say_job(p, "RESERVED", held.id, message.body);
+                            .receipt = one->receipt,
+                            .tube = {.len = (uint8_t)name.len},
+                            .ttr_ms =
+                                message->lease_s > 0 ? (int64_t)message->lease_s * 1000 : one->topic->visibility_ms,
+                            .until_ms = one->entry->deadline};
+    memcpy(held.tube.text, name.ptr, name.len);
+    tube_hold(data, &held);
+    return tube_say_job(p, "RESERVED", held.id, message->body);
+}
+
+enum err tube_deliver(struct procedure *p, const struct queue_lease *lease)
+{
+    TRY(queue_each_delivered(p, lease, hold_delivered, tube_input(p)->session));
+    return p->done ? OK : ERR_NOT_FOUND;
 }
 
 /* ---- put ---- */
 
-enum { PUT_MAKE_IT = 1, PUT_NUMBER = 3, PUT_SEND = 4 };
+enum { PUT_BEGIN, PUT_ENCODE, PUT_MADE, PUT_NUMBER, PUT_SENT };
+enum { PUT_TRIES = 5 }; /* to create or find a topic that others may be deleting */
 
 static enum err put_begin(struct procedure *p)
 {
     struct tube_state *st = p->state;
-    const struct tube_command *command = &tube_input(p)->command;
-    struct buf item = {0};
-    struct publish_head head = {.delay_ms = (int64_t)command->delay_s * 1000};
-    struct queue_message message = {.flags = QUEUE_MESSAGE_BASE64,
-                                    .priority = command->priority,
-                                    .lease_s = command->ttr_s > 0 ? command->ttr_s : 1,
-                                    .body = command->body};
-    publish_add(&item, p->known, head, &message);
-    st->client.item = arena_copy(p->arena, buf_bytes(&item));
-    buf_free(&item);
-    tube_set_topic(p, tube_text(&tube_input(p)->session->used));
-    struct rows *rows = procedure_rows(p, st->client.home);
-    HINT(rows, PROBE_GROUP, .topic = tube_input(p)->topic);
-    return client_find(p);
+    TRY(topic_locate(p, &st->handle, tube_text(&tube_input(p)->session->used)));
+    struct rows *rows = procedure_rows(p, st->handle.home);
+    HINT(rows, PROBE_GROUP, .topic = st->handle.name);
+    return topic_look_up(p, &st->handle);
 }
 
-static enum err put_make(struct procedure *p)
+static enum err put_encode(struct procedure *p)
 {
     struct tube_state *st = p->state;
-    enum err err = client_found(p);
-    if (err == OK) {
-        p->payer = topic_storage_payer(&st->client.topic);
-        st->client.shard = client_some_shard(p);
-        procedure_goto(p, PUT_NUMBER);
-        return OK;
+    const struct tube_command *command = &tube_input(p)->command;
+    enum err err = st->tries == 0 ? topic_found(p, &st->handle) : topic_load(p, &st->handle);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND && st->tries++ < PUT_TRIES ? tube_create(p) : err;
     }
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    TRY(topic_check_creator(p));
-    tube_settings(p, tube_input(p)->topic, &st->client.put);
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_PUT, (struct address){st->client.home, tube_input(p)->topic},
-                      &st->client.put, false);
-    return OK;
+    const struct publish_request request = {.handle = &st->handle, .source = SOURCE_BEANSTALKD, .count = 1};
+    struct queue_message_in message = {
+        .body = command->body, .form = BODY_BYTES, .lease_s = command->ttr_s > 0 ? command->ttr_s : 1};
+    NEW_MESSAGE_SET(&message, priority, command->priority);
+    NEW_MESSAGE_SET(&message, delay_ms, (int64_t)command->delay_s * 1000);
+    queue_publish_init(p, &st->publish, &request);
+    err = queue_publish_add(p, &st->publish, &message);
+    if (err == ERR_INVALID_FIELDS) { /* only its size can be wrong */
+        TRY(topic_authorize(p, &st->handle, USE_PUBLISH));
+        return tube_say(p, "JOB_TOO_BIG\r\n");
+    }
+    procedure_goto(p, PUT_NUMBER);
+    return err;
 }
 
 static enum err put_made(struct procedure *p)
 {
-    struct tube_state *st = p->state;
-    st->client.shards = 1;
-    st->client.shard = 0;
-    procedure_applied(p, st->client.home, p->answer.index);
+    const struct tube_state *st = p->state;
+    procedure_applied(p, st->handle.home, p->answer.index);
+    procedure_goto(p, PUT_ENCODE);
     return OK;
 }
 
@@ -188,40 +180,29 @@ static enum err put_number(struct procedure *p)
     struct topic topic;
     struct topic_state state;
     struct bytes name;
-    unsigned partition = client_partition(p, st->client.shard);
-    enum err err = topic_find(procedure_rows(p, partition), tube_input(p)->topic, &topic);
+    unsigned partition = st->publish.messages[0].partition;
+    enum err err = topic_find(procedure_rows(p, partition), st->handle.name, &topic);
     err = err == OK ? topic_state_find(procedure_rows(p, partition), (uint64_t)topic.tid, &state, &name) : err;
     if (err == OK) {
         st->ordinal = state.ordinal;
-        return OK;
+        return queue_publish(p, &st->publish);
     }
-    TRY(err == ERR_NOT_FOUND && st->client.tries++ < 2 ? OK : err);
+    TRY(err == ERR_NOT_FOUND && st->tries++ < PUT_TRIES ? OK : err);
     procedure_read(p, partition);
     procedure_goto(p, PUT_NUMBER);
-    return OK;
-}
-
-static enum err put_send(struct procedure *p)
-{
-    const struct tube_state *st = p->state;
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_PUBLISH, client_address(p, st->client.shard), st->client.item);
     return OK;
 }
 
 static enum err put_sent(struct procedure *p)
 {
     struct tube_state *st = p->state;
-    struct id_run run;
-    if (p->err == ERR_NOT_FOUND && st->client.tries++ < 2) { /* it was deleted meanwhile */
-        st->client.shards = 0;
-        procedure_read(p, st->client.home);
-        procedure_goto(p, PUT_MAKE_IT);
+    if (p->err == ERR_NOT_FOUND && st->tries++ < PUT_TRIES) { /* it was deleted meanwhile */
+        procedure_read(p, st->handle.home);
+        procedure_goto(p, PUT_ENCODE);
         return OK;
     }
     TRY(p->err);
-    TRY(p->answer.body.len == sizeof run ? OK : ERR_INTERNAL);
-    memcpy(&run, p->answer.body.ptr, sizeof run);
-    struct job_name job = {client_partition(p, st->client.shard), st->ordinal, run.first};
+    struct job_name job = {st->publish.messages[0].partition, st->ordinal, st->publish.messages[0].id};
     uint64_t id = job_id(job, p->partitions);
     TRY(id != 0 ? OK : ERR_INTERNAL); /* there is no room for a number of it */
     buf_add_lit(&p->reply->body, "INSERTED ");
@@ -229,40 +210,25 @@ static enum err put_sent(struct procedure *p)
     return tube_say(p, "\r\n");
 }
 
-const struct step tube_put_steps[] = {{"begin", put_begin, false},
-                                      {"make", put_make, false},
-                                      {"made", put_made, false},
-                                      {"number", put_number, false},
-                                      {"send", put_send, false},
-                                      {"sent", put_sent, true},
-                                      {0}};
+const struct step tube_put_steps[] = {
+    [PUT_BEGIN] = {"begin", put_begin, false}, [PUT_ENCODE] = {"encode", put_encode, false},
+    [PUT_MADE] = {"made", put_made, false},    [PUT_NUMBER] = {"number", put_number, false},
+    [PUT_SENT] = {"sent", put_sent, true},     {0}};
 
 /* ---- reserve ---- */
 
-enum { RESERVE_CHECK = 1, RESERVE_ASK = 2, RESERVE_WAIT = 5 };
-
-static struct bytes group_item(struct procedure *p, const void *ask, size_t len)
-{
-    struct buf item = {0};
-    buf_add(&item, ask, len);
-    buf_add_str(&item, tube_group);
-    struct bytes out = arena_copy(p->arena, buf_bytes(&item));
-    buf_free(&item);
-    return out;
-}
+enum { RESERVE_BEGIN, RESERVE_CHECK, RESERVE_DELIVER, RESERVE_WAIT, RESERVE_WAITED };
 
 static enum err reserve_begin(struct procedure *p)
 {
     const struct tube_in *in = tube_input(p);
     struct tube_state *st = p->state;
-    const struct receive_ask ask = {.max = 1, .visibility_ms = -1};
     bool timed = in->command.verb == TUBE_RESERVE_TIMED;
     (void)tube_first_deadline(in->session, p->now_ms);
     if (in->session->held_len >= LIMIT_HELD_JOBS) {
         return tube_say(p, "OUT_OF_MEMORY\r\n");
     }
-    st->client.until_ms = timed ? p->now_ms + (int64_t)in->command.timeout_s * 1000 : INT64_MAX;
-    st->client.item = group_item(p, &ask, sizeof ask);
+    st->until_ms = timed ? p->now_ms + (int64_t)in->command.timeout_s * 1000 : INT64_MAX;
     st->tried = arena_zalloc(p->arena, in->session->watched_len);
     bool waits = !timed || in->command.timeout_s > 0;
     for (size_t i = 0; i < in->session->watched_len && waits; i++) {
@@ -381,47 +347,24 @@ static enum err reserve_check(struct procedure *p)
         return OK;
     }
     st->best = best.at;
-    tube_set_topic(p, tube_text(&session->watched[best.at]));
-    st->client.shard = best.shard;
-    st->client.shards = best.shards;
-    return OK;
-}
-
-static enum err reserve_ask(struct procedure *p)
-{
-    const struct tube_state *st = p->state;
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_RECEIVE, client_address(p, st->client.shard), st->client.item);
-    return OK;
-}
-
-static enum err reserve_got(struct procedure *p)
-{
-    struct tube_state *st = p->state;
-    struct received *received = &st->client.received;
-    bool refused = p->err == ERR_NOT_FOUND || p->err == ERR_FORBIDDEN || p->err == ERR_LIMIT_REACHED;
-    TRY(refused ? OK : p->err);
-    TRY(refused || p->answer.body.len == sizeof *received ? OK : ERR_INTERNAL);
-    *received = (struct received){0};
-    if (!refused) {
-        memcpy(received, p->answer.body.ptr, sizeof *received);
-    }
-    if (st->woken) {
-        procedure_report_wake(p, topic_watch_id(tube_input(p)->topic), received->id != 0);
-    }
-    if (received->id != 0) {
-        procedure_applied(p, client_partition(p, st->client.shard), p->answer.index);
-        return OK;
-    }
-    bool again = received->more && st->client.tries++ < ROUNDS;
-    st->tried[st->best] = !again;
-    procedure_goto(p, again ? RESERVE_ASK : RESERVE_CHECK);
-    return OK;
+    TRY(topic_locate(p, &st->handle, tube_text(&session->watched[best.at])));
+    const struct receive_request request = {.handle = &st->handle,
+                                            .group = bytes_str(tube_group),
+                                            .max = 1,
+                                            .visibility_ms = VISIBILITY_OF_TOPIC,
+                                            .search = SEARCH_SHARD,
+                                            .shard = best.shard,
+                                            .was_woken = st->woken};
+    return queue_receive(p, &st->receive, &request);
 }
 
 static enum err reserve_deliver(struct procedure *p)
 {
-    const struct tube_state *st = p->state;
-    enum err err = tube_deliver(p, client_partition(p, st->client.shard), &st->client.received);
+    struct tube_state *st = p->state;
+    bool refused = p->err == ERR_NOT_FOUND || p->err == ERR_FORBIDDEN || p->err == ERR_LIMIT_REACHED;
+    TRY(refused ? OK : p->err);
+    st->tried[st->best] = queue_lease_is_empty(&st->receive.lease);
+    enum err err = tube_deliver(p, &st->receive.lease);
     if (err == ERR_NOT_FOUND) {
         procedure_goto(p, RESERVE_CHECK);
         return OK;
@@ -485,7 +428,7 @@ static enum err reserve_wait(struct procedure *p)
     const struct tube_in *in = tube_input(p);
     const struct tube_state *st = p->state;
     bool due = false;
-    int64_t soon = deadline_soon(in->session, p->now_ms), until = st->client.until_ms;
+    int64_t soon = deadline_soon(in->session, p->now_ms), until = st->until_ms;
     if (soon <= p->now_ms) {
         return tube_say(p, "DEADLINE_SOON\r\n");
     }
@@ -511,12 +454,11 @@ static enum err reserve_waited(struct procedure *p)
     memset(st->tried, 0, in->session->watched_len);
     st->fresh = st->woken = p->woken; /* what rang is here already */
     st->reads = 0;
-    st->client.tries = 0;
     procedure_goto(p, p->draining ? RESERVE_WAIT : RESERVE_CHECK);
     return OK;
 }
 
-const struct step tube_reserve_steps[] = {{"begin", reserve_begin, false},     {"look", reserve_check, false},
-                                          {"ask", reserve_ask, false},         {"got", reserve_got, true},
-                                          {"deliver", reserve_deliver, false}, {"wait", reserve_wait, false},
-                                          {"waited", reserve_waited, false},   {0}};
+const struct step tube_reserve_steps[] = {
+    [RESERVE_BEGIN] = {"begin", reserve_begin, false},      [RESERVE_CHECK] = {"check", reserve_check, false},
+    [RESERVE_DELIVER] = {"deliver", reserve_deliver, true}, [RESERVE_WAIT] = {"wait", reserve_wait, false},
+    [RESERVE_WAITED] = {"waited", reserve_waited, false},   {0}};

@@ -3,8 +3,9 @@
 #define BELFRY_ACTORS_FACADES_BEANSTALKD_PROCEDURE_H
 
 #include "actors/facades/beanstalkd/beanstalkd.h"
-#include "actors/queue/client.h"
 #include "actors/queue/job.h"
+#include "actors/queue/publish_procedure.h"
+#include "actors/queue/receive_procedure.h"
 
 extern const char tube_group[]; /* the group that tubes have */
 
@@ -24,12 +25,23 @@ void tube_hold(struct tube_session *session, const struct held_job *job);
 void tube_unhold(struct tube_session *session, struct held_job *job);
 
 struct tube_state {
-    struct client client;
+    struct topic_handle handle; /* of the tube at hand */
+    union {                     /* a command needs one at a time */
+        struct queue_publish publish;
+        struct queue_receive receive;
+        struct queue_settle settle;
+        struct queue_lease lease; /* of reserve-job */
+        struct queue_group_ask pause;
+    };
+    struct put_topic put;
+    unsigned shard, tries;
+    int64_t until_ms; /* reserve waits until then */
     uint64_t ordinal; /* of the topic in the partition at hand */
     struct held_job *job;
-    uint8_t *tried; /* reserve: watched tubes that had nothing in this round */
-    size_t best;    /* which of them is asked */
-    size_t reads;   /* of them, whose partitions were read anew */
+    struct receipt *receipts; /* of the jobs that are given back in one command */
+    uint8_t *tried;           /* reserve: watched tubes that had nothing in this round */
+    size_t best;              /* which of them is asked */
+    size_t reads;             /* of them, whose partitions were read anew */
     bool fresh, woken, wide;
     struct job_name name;
     struct job_ask ask;
@@ -41,11 +53,11 @@ extern const struct step tube_put_steps[], tube_reserve_steps[], tube_settle_ste
 /* Settings of a topic that a tube makes. */
 void tube_settings(struct procedure *p, struct bytes name, struct put_topic *out);
 const struct tube_in *tube_input(const struct procedure *p);
-/* The topic that the client's functions are about. */
-void tube_set_topic(struct procedure *p, struct bytes name);
-/* A delivery of one job of that topic: it is the connection's, and the answer. Errors: ERR_NOT_FOUND: its time is over
+/* Creates the topic of the tube at hand, before the next step. */
+enum err tube_create(struct procedure *p) MUST_USE;
+/* A delivery of one job: it is the connection's, and the answer. Errors: ERR_NOT_FOUND: its time is over
  * already. */
-enum err tube_deliver(struct procedure *p, unsigned partition, const struct received *received) MUST_USE;
+enum err tube_deliver(struct procedure *p, const struct queue_lease *lease) MUST_USE;
 /* Answers with that. */
 enum err tube_say(struct procedure *p, const char *text);
 /* "WORD id bytes", and the body. */

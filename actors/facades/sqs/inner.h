@@ -1,12 +1,13 @@
 /* Amazon SQS over the queue: a queue is a topic, and its consumers are the group `sqs`. Each action is a procedure that
- * checks its request as SQS does, and then runs the queue's own steps or operations. */
+ * checks its request as SQS does, and then calls the queue's interface or operations. */
 #ifndef BELFRY_ACTORS_FACADES_SQS_INNER_H
 #define BELFRY_ACTORS_FACADES_SQS_INNER_H
 
-#include "actors/facades/ask.h"
 #include "actors/facades/sqs/sqs_request.h"
 #include "actors/facades/sqs/sqs_response.h"
-#include "actors/queue/client.h"
+#include "actors/queue/publish_procedure.h"
+#include "actors/queue/receive_procedure.h"
+#include "node/base/json_out.h"
 
 #define SQS_GROUP "sqs"
 /* For printf's %.*s, cut so that a message stays readable. */
@@ -16,15 +17,14 @@
 enum { SQS_ANY_SCOPE = 8, /* one of them is enough */ SQS_BATCH = 16 };
 
 struct sqs_state {
-    union { /* first, for the queue's steps */
-        struct client client;
-        struct publish_state publish;
-        struct settle_state settle;
-    };
+    struct topic_handle handle;
+    struct queue_publish publish;
+    struct queue_receive receive;
+    struct queue_settle settle;
     const struct facade_in *in;
     const struct sqs_request *request;
-    struct receive_in queue; /* the input of the queue's steps: at least topic and group */
-    struct bytes account;    /* the queue's owner, as the request names it */
+    struct queue_group_in queue; /* the input of the queue's operations */
+    struct bytes account;        /* the queue's owner, as the request names it */
     /* Of sqs_messages.c. A single message is a batch of one. */
     const struct sqs_entry *entries;
     size_t len;
@@ -50,10 +50,16 @@ enum err sqs_choose_queue(struct procedure *p, struct bytes name) MUST_USE;
 void sqs_choose_account(struct procedure *p, struct bytes account);
 /* The first step of an action with a QueueUrl: all of these. */
 enum err sqs_begin_with_queue(struct procedure *p);
-/* The step after client_find_fresh: the caller must be one of the queue's users. */
+/* Reads the queue's home partition behind a barrier. */
+enum err sqs_find(struct procedure *p);
+/* The step after sqs_find: the caller must be one of the queue's users. */
 enum err sqs_found(struct procedure *p);
 /* The last step of an action without a result. */
 enum err sqs_done(struct procedure *p);
+static inline const struct queue_group_in *sqs_queue_in(const struct procedure *p)
+{
+    return &((const struct sqs_state *)p->state)->queue;
+}
 static inline void sqs_operate(struct procedure *p, enum queue_op op, const void *in)
 {
     procedure_operate(p, &queue_kind, kind_op(&queue_kind, (uint8_t)op), in);

@@ -153,10 +153,9 @@ enum err sqs_choose_queue(struct procedure *p, struct bytes name)
                                                         : "topics:write",
                           SQS_QUOTE(name));
     }
-    FIELD_SET(receive_in_fields, &st->queue, struct receive_in, topic, name);
-    FIELD_SET(receive_in_fields, &st->queue, struct receive_in, group, BYTES_LIT(SQS_GROUP));
-    p->in = &st->queue;
-    return OK;
+    FIELD_SET(queue_group_in_fields, &st->queue, struct queue_group_in, topic, name);
+    FIELD_SET(queue_group_in_fields, &st->queue, struct queue_group_in, group, BYTES_LIT(SQS_GROUP));
+    return topic_locate(p, &st->handle, name);
 }
 
 bool sqs_is_own(const struct procedure *p, const struct topic *topic)
@@ -164,14 +163,14 @@ bool sqs_is_own(const struct procedure *p, const struct topic *topic)
     return id_eq(topic->owner, p->caller.account) && !topic->is_given;
 }
 
-static bool is_of_account(const struct procedure *p)
+static bool is_of_account(const struct procedure *p, const struct topic_handle *handle)
 {
     const struct sqs_state *st = p->state;
     char owner[ID_TEXT_BYTES];
-    if (sqs_is_own(p, &st->client.topic)) {
+    if (sqs_is_own(p, &handle->topic)) {
         return true;
     }
-    id_format(st->client.topic.owner, owner);
+    id_format(handle->topic.owner, owner);
     return bytes_eq(st->account, bytes_of(owner, sizeof owner));
 }
 
@@ -179,7 +178,7 @@ void sqs_choose_account(struct procedure *p, struct bytes account)
 {
     struct sqs_state *st = p->state;
     st->account = account;
-    st->client.is_meant = is_of_account;
+    st->handle.is_meant = is_of_account;
 }
 
 /* Removes the last segment of a path, with the slash before it, and returns it. */
@@ -219,11 +218,18 @@ bool sqs_may_use(const struct procedure *p, const struct topic *topic)
     return topic_allows(topic, &p->caller, USE_PUBLISH) || topic_allows(topic, &p->caller, USE_CONSUME);
 }
 
-enum err sqs_found(struct procedure *p)
+enum err sqs_find(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
-    TRY(client_found(p));
-    return sqs_may_use(p, &st->client.topic)
+    procedure_read(p, st->handle.home);
+    return OK;
+}
+
+enum err sqs_found(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    TRY(topic_load(p, &st->handle));
+    return sqs_may_use(p, &st->handle.topic)
                ? OK
                : sqs_refuse(p, SQS_ACCESS_DENIED, "Access to the queue is denied: it belongs to another account.");
 }

@@ -29,7 +29,7 @@ static struct bytes wanted_prefix(const struct sqs_state *st)
 static struct id listed_owner(const struct procedure *p)
 {
     const struct sqs_state *st = p->state;
-    return lists_sources(st) ? st->client.topic.owner : p->caller.account;
+    return lists_sources(st) ? st->handle.topic.owner : p->caller.account;
 }
 
 /* The first name in the key's scopes that sorts after the cursor; empty if there is none. */
@@ -180,8 +180,5 @@ static enum err list_respond(struct procedure *p)
         "respond", list_respond, false                        \
     }
 const struct step sqs_list_steps[] = {{"begin", sqs_begin, false}, PAGE_STEPS, {0}};
-const struct step sqs_sources_steps[] = {{"begin", sqs_begin_with_queue, false},
-                                         {"find", client_find_fresh, false},
-                                         {"found", sqs_found, false},
-                                         PAGE_STEPS,
-                                         {0}};
+const struct step sqs_sources_steps[] = {
+    {"begin", sqs_begin_with_queue, false}, {"find", sqs_find, false}, {"found", sqs_found, false}, PAGE_STEPS, {0}};

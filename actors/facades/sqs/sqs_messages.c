@@ -1,5 +1,6 @@
 /* Sending, receiving and deleting messages, and changing their visibility. */
 #include <md5.h>
+#include <sys/param.h>
 
 #include "actors/facades/sqs/inner.h"
 #include "actors/queue/metadata.h"
@@ -8,6 +9,8 @@
 #include "node/codec/field_map.h"
 
 enum { DELAY_MAX_S = 900, WAIT_MAX_S = 20, VISIBILITY_MAX_S = 43200, TOKEN_CHARS = 128 };
+enum { STEP_BEGIN, STEP_OPEN, STEP_CALL, STEP_RESPOND };
+enum { LEASE_MIN_MS = 1000 };
 #define TRACE_ATTRIBUTE "AWSTraceHeader"
 /* The headers of the queue's message that hold them. On a FIFO queue the group is the message's key. */
 #define TRACE_HEADER "x-amzn-trace-id"
@@ -214,8 +217,6 @@ static enum err respond(struct procedure *p, const char *xml_name,
 
 /* ---- SendMessage ---- */
 
-#define MESSAGE_SET(member, value) FIELD_SET(queue_message_in_fields, out, struct queue_message_in, member, value)
-
 static bool has_reserved_prefix(struct bytes name)
 {
     struct bytes first = bytes_cut(&name, '.');
@@ -275,7 +276,7 @@ static struct sqs_fault take_order(const struct topic *topic, const struct sqs_e
     }
     if (!sqs_is_fifo(topic->name)) {
         if (entry->delay_s.is_given) {
-            MESSAGE_SET(delay_ms, entry->delay_s.value * 1000);
+            NEW_MESSAGE_SET(out, delay_ms, entry->delay_s.value * 1000);
         }
         return entry->dedup_id.ptr == NULL
                    ? NO_FAULT
@@ -338,12 +339,12 @@ static struct sqs_fault take_message(struct procedure *p, size_t at, struct queu
     }
     struct sqs_fault fault = pack_attributes(p, &entry->attributes, &result->attributes, out_size);
     out->attributes = result->attributes;
-    fault = fault.error == SQS_OK ? take_order(&st->client.topic, entry, out) : fault;
+    fault = fault.error == SQS_OK ? take_order(&st->handle.topic, entry, out) : fault;
     fault = fault.error == SQS_OK ? take_headers(p, entry, result, out) : fault;
-    if (fault.error == SQS_OK && *out_size > topic_message_bytes_max(&st->client.topic)) {
+    if (fault.error == SQS_OK && *out_size > topic_message_bytes_max(&st->handle.topic)) {
         struct bytes why =
             sqs_format(p, "One or more parameters are invalid. Reason: Message must be shorter than %zu bytes.",
-                       topic_message_bytes_max(&st->client.topic));
+                       topic_message_bytes_max(&st->handle.topic));
         return FAULT(SQS_INVALID_PARAMETER, (const char *)why.ptr);
     }
     return fault;
@@ -365,9 +366,9 @@ static void take_invocation_id(struct procedure *p)
 static void write_sent(struct procedure *p, struct sqs_writer w, size_t at, size_t rank)
 {
     const struct sqs_state *st = p->state;
-    const uint64_t id = st->publish.ids[rank];
+    const uint64_t id = st->publish.messages[rank].id;
     struct attributes attributes;
-    write_message_id(w, message_uid(&st->client.topic, client_partition(p, st->publish.shards[rank]), id));
+    write_message_id(w, message_uid(&st->handle.topic, st->publish.messages[rank].partition, id));
     write_body_digest(w, "MD5OfMessageBody", st->entries[at].body);
     select_attributes(st->results[at].attributes, NULL, &attributes);
     write_attributes_digest(p, w, "MD5OfMessageAttributes", &attributes);
@@ -383,16 +384,14 @@ static enum err send_respond(struct procedure *p)
     return respond(p, "SendMessageBatchResultEntry", write_sent);
 }
 
-static enum err send_begin(struct procedure *p)
+static enum err send_open(struct procedure *p)
 {
     struct sqs_state *st = p->state;
-    st->client.accepts = true;
-    return begin_entries(p);
+    return topic_open(p, &st->handle, USE_PUBLISH, TOPIC_ACCEPT);
 }
 
 static enum err send_publish(struct procedure *p)
 {
-    static const struct step then[] = {{"respond", send_respond, false}, {0}};
     struct sqs_state *st = p->state;
     struct queue_message_in messages[SQS_BATCH_MAX];
     size_t count = 0, total = 0;
@@ -408,12 +407,20 @@ static enum err send_publish(struct procedure *p)
                           LIMIT_QUEUE_MESSAGE_BYTES, total);
     }
     take_invocation_id(p);
-    st->client.then = then;
-    return publish_for_facade(p, messages, count, &st->key);
+    const struct publish_request request = {
+        .handle = &st->handle, .source = SOURCE_PUBLISH, .count = count, .key = &st->key};
+    queue_publish_init(p, &st->publish, &request);
+    for (size_t i = 0; i < count; i++) {
+        TRY(queue_publish_add(p, &st->publish, &messages[i]));
+    }
+    return queue_publish(p, &st->publish);
 }
 
-const struct step sqs_send_steps[] = {
-    {"begin", send_begin, false}, {"find", client_find_to_publish, false}, {"publish", send_publish, false}, {0}};
+const struct step sqs_send_steps[] = {[STEP_BEGIN] = {"begin", begin_entries, false},
+                                      [STEP_OPEN] = {"open", send_open, false},
+                                      [STEP_CALL] = {"call", send_publish, false},
+                                      [STEP_RESPOND] = {"respond", send_respond, false},
+                                      {0}};
 
 /* ---- ReceiveMessage ---- */
 
@@ -542,58 +549,75 @@ static enum err write_received(struct procedure *p, const struct delivered *one,
     return OK;
 }
 
+static enum err settle(struct procedure *p, enum settle_verb verb, int64_t ms, const struct receipt *receipts,
+                       size_t len)
+{
+    struct sqs_state *st = p->state;
+    const struct settle_request request = {
+        .handle = &st->handle, .group = st->queue.group, .verb = verb, .receipts = receipts, .len = len, .ms = ms};
+    return queue_settle(p, &st->settle, &request);
+}
+
+static int64_t visibility_ms_of(const struct sqs_state *st)
+{
+    const struct sqs_number seconds = st->request->entry.visibility_s;
+    return seconds.is_given ? seconds.value * 1000 : st->handle.topic.visibility_ms;
+}
+
 /* A lease of 0 could end before its messages are read. So they are leased for a moment, and returned at once. */
 static enum err receive_respond(struct procedure *p)
 {
-    static const struct step nothing[] = {{0}};
-    const struct sqs_state *st = p->state;
+    struct sqs_state *st = p->state;
     struct receiving receiving = {.w = sqs_response_begin(p->reply, st->in)};
-    const unsigned partition = client_partition(p, st->client.shard);
-    if (st->client.received.id != 0) {
-        TRY(client_each_delivered(p, procedure_rows(p, partition), &st->client.received, partition, write_received,
-                                  &receiving));
-    }
+    TRY(queue_each_delivered(p, &st->receive.lease, write_received, &receiving));
     if (receiving.len > 0) {
         sqs_close(receiving.w, ']');
     }
     sqs_response_end(p->reply, st->in);
-    int64_t visibility_ms =
-        st->request->entry.visibility_s.is_given ? st->queue.visibility_ms : st->client.topic.visibility_ms;
-    if (visibility_ms > 0 || receiving.len == 0) {
+    if (visibility_ms_of(st) > 0 || receiving.len == 0) {
         return procedure_done(p);
     }
     struct receipt *receipts =
         memcpy(arena_alloc(p->arena, sizeof receiving.receipts), receiving.receipts, sizeof receiving.receipts);
-    settle_for_facade(p, SETTLE_NACK, 0, receipts, receiving.len, nothing);
-    return OK;
+    return settle(p, SETTLE_NACK, 0, receipts, receiving.len);
 }
-
-#define RECEIVE_SET(member, number, unit)                                                                \
-    do {                                                                                                 \
-        if ((number).is_given) {                                                                         \
-            FIELD_SET(receive_in_fields, &st->queue, struct receive_in, member, (number).value *(unit)); \
-        }                                                                                                \
-    } while (0)
 
 static enum err receive_begin(struct procedure *p)
 {
-    static const struct step then[] = {{"respond", receive_respond, false}, {0}};
     struct sqs_state *st = p->state;
     TRY(sqs_begin_with_queue(p));
     const struct sqs_request *request = st->request;
     TRY(sqs_check_range(p, "MaxNumberOfMessages", request->max_messages, 1, SQS_BATCH_MAX));
     TRY(sqs_check_range(p, "WaitTimeSeconds", request->wait_s, 0, WAIT_MAX_S));
     TRY(sqs_check_range(p, "VisibilityTimeout", request->entry.visibility_s, 0, VISIBILITY_MAX_S));
-    RECEIVE_SET(max, request->max_messages, 1);
-    RECEIVE_SET(wait_ms, request->wait_s, 1000);
-    RECEIVE_SET(visibility_ms, request->entry.visibility_s, 1000);
-    st->queue.visibility_min_ms = 1000;
-    st->client.then = then;
-    procedure_chain(p, receive_steps);
     return OK;
 }
 
-const struct step sqs_receive_steps[] = {{"begin", receive_begin, false}, {0}};
+static enum err receive_open(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    const struct receive_plan plan = {.group = st->queue.group, .waits = st->request->wait_s.value > 0};
+    return topic_open_to_receive(p, &st->handle, &plan);
+}
+
+static enum err receive_call(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    const struct sqs_number max = st->request->max_messages, wait_s = st->request->wait_s;
+    const struct receive_request request = {.handle = &st->handle,
+                                            .group = st->queue.group,
+                                            .max = max.is_given ? (uint32_t)max.value : 1,
+                                            .visibility_ms = MAX(LEASE_MIN_MS, visibility_ms_of(st)),
+                                            .wait_ms =
+                                                wait_s.is_given ? wait_s.value * 1000 : st->handle.topic.wait_ms};
+    return queue_receive(p, &st->receive, &request);
+}
+
+const struct step sqs_receive_steps[] = {[STEP_BEGIN] = {"begin", receive_begin, false},
+                                         [STEP_OPEN] = {"open", receive_open, false},
+                                         [STEP_CALL] = {"call", receive_call, false},
+                                         [STEP_RESPOND] = {"respond", receive_respond, false},
+                                         {0}};
 
 /* ---- DeleteMessage and ChangeMessageVisibility ---- */
 
@@ -650,10 +674,15 @@ static struct sqs_fault fault_of_gone(enum settle_verb verb)
                                    : FAULT(SQS_NOT_IN_FLIGHT, "The message is not in flight with this receipt handle.");
 }
 
+static enum err settle_open(struct procedure *p)
+{
+    struct sqs_state *st = p->state;
+    return topic_open(p, &st->handle, USE_CONSUME, TOPIC_AS_IT_IS);
+}
+
 /* Takes the results of the last round, and sends the next: all entries with the same timeout. */
 static enum err settle_round(struct procedure *p)
 {
-    static const struct step again[] = {{"settle", settle_round, false}, {0}};
     struct sqs_state *st = p->state;
     const struct sqs_result *first = NULL;
     struct receipt *receipts = NULL;
@@ -661,7 +690,7 @@ static enum err settle_round(struct procedure *p)
     for (struct sqs_result *result = st->results; result < st->results + st->len; result++) {
         if (result->stage == SENT) {
             result->stage = SETTLED;
-            result->fault = st->settle.results[answered++] == SETTLED_OK ? NO_FAULT : fault_of_gone(result->verb);
+            result->fault = queue_settled(&st->settle, answered++) ? NO_FAULT : fault_of_gone(result->verb);
         } else if (result->stage == UNSENT && result->fault.error == SQS_OK &&
                    (first == NULL || first->ms == result->ms)) {
             if (first == NULL) {
@@ -673,8 +702,8 @@ static enum err settle_round(struct procedure *p)
         }
     }
     if (first != NULL) {
-        settle_for_facade(p, first->verb, first->ms, receipts, len, again);
-        return OK;
+        procedure_goto(p, STEP_CALL);
+        return settle(p, first->verb, first->ms, receipts, len);
     }
     return respond(p,
                    st->in->route->op.steps == sqs_delete_steps ? "DeleteMessageBatchResultEntry"
@@ -682,7 +711,11 @@ static enum err settle_round(struct procedure *p)
                    NULL);
 }
 
-const struct step sqs_delete_steps[] = {
-    {"begin", delete_begin, false}, {"find", client_find_to_consume, false}, {"settle", settle_round, false}, {0}};
-const struct step sqs_visibility_steps[] = {
-    {"begin", visibility_begin, false}, {"find", client_find_to_consume, false}, {"settle", settle_round, false}, {0}};
+const struct step sqs_delete_steps[] = {[STEP_BEGIN] = {"begin", delete_begin, false},
+                                        [STEP_OPEN] = {"open", settle_open, false},
+                                        [STEP_CALL] = {"call", settle_round, false},
+                                        {0}};
+const struct step sqs_visibility_steps[] = {[STEP_BEGIN] = {"begin", visibility_begin, false},
+                                            [STEP_OPEN] = {"open", settle_open, false},
+                                            [STEP_CALL] = {"call", settle_round, false},
+                                            {0}};

@@ -20,7 +20,7 @@ static enum err begin_with_source(struct procedure *p)
     TRY(st->request->source_arn.ptr != NULL ? OK : sqs_missing(p, "SourceArn"));
     const struct bytes name = sqs_arn_name(st->request->source_arn);
     TRY(name.len > 0 ? sqs_choose_queue(p, name) : refuse_arn(p, "SourceArn"));
-    return client_find_fresh(p);
+    return sqs_find(p);
 }
 
 static enum err found_source(struct procedure *p)
@@ -126,7 +126,7 @@ static enum err list_ask(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
     TRY(sqs_check_range(p, "MaxResults", st->request->max_results, 1, LIMIT_MOVES_KEPT));
-    sqs_operate(p, QUEUE_MOVES, p->in);
+    sqs_operate(p, QUEUE_MOVES, sqs_queue_in(p));
     return OK;
 }
 

@@ -1,6 +1,5 @@
 /* Creating, finding, changing, describing, purging and deleting a queue. */
 #include "actors/facades/sqs/inner.h"
-#include "actors/queue/control.h"
 #include "actors/queue/dead_letter_topic.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/codec/field_map.h"
@@ -35,8 +34,8 @@ static enum err describe(struct procedure *p, struct sqs_queue *out)
 {
     const struct sqs_state *st = p->state;
     struct dead_letter_topic target = {0};
-    enum err err = dead_letter_topic_of(procedure_rows(p, st->client.home), st->queue.topic, st->queue.group, &target);
-    *out = (struct sqs_queue){&st->client.topic, err == OK ? target.name : BYTES_NONE, st->counts};
+    enum err err = dead_letter_topic_of(procedure_rows(p, st->handle.home), st->queue.topic, st->queue.group, &target);
+    *out = (struct sqs_queue){&st->handle.topic, err == OK ? target.name : BYTES_NONE, st->counts};
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
@@ -72,7 +71,7 @@ static enum err check_dead_letter_queue(struct procedure *p)
 static enum err respond_with_url(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
-    sqs_text(sqs_response_begin(p->reply, st->in), "QueueUrl", sqs_url(p, st->client.topic.owner, st->queue.topic));
+    sqs_text(sqs_response_begin(p->reply, st->in), "QueueUrl", sqs_url(p, st->handle.topic.owner, st->queue.topic));
     sqs_response_end(p->reply, st->in);
     return procedure_done(p);
 }
@@ -95,7 +94,7 @@ static enum err create_begin(struct procedure *p)
     TRY(sqs_choose_queue(p, name));
     TRY(sqs_settings_parse(p, true));
     procedure_read(p, PROCEDURE_ALL_PARTITIONS);
-    return client_find_home(p);
+    return OK;
 }
 
 /* Another request may be faster, so the next step looks again. */
@@ -122,15 +121,15 @@ static enum err create_topic(struct procedure *p)
 /* The topic and its dead-letter queue are two commands. A request that finds only the first completes the creation. */
 static enum err create_look(struct procedure *p)
 {
-    const struct sqs_state *st = p->state;
+    struct sqs_state *st = p->state;
     const struct sqs_settings *wanted = st->settings;
     struct sqs_queue queue;
-    enum err err = client_found(p);
+    enum err err = topic_load(p, &st->handle);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? create_topic(p) : err;
     }
     /* Also if it is shared: the caller would take it for their own, and its owner would read their messages. */
-    if (!sqs_is_own(p, &st->client.topic)) {
+    if (!sqs_is_own(p, &st->handle.topic)) {
         return sqs_refuse(
             p, SQS_QUEUE_EXISTS,
             "Another account has a queue with this name, and names are unique in the cluster: choose another.");
@@ -165,33 +164,32 @@ static enum err url_begin(struct procedure *p)
     TRY(st->request->queue_name.ptr != NULL ? sqs_choose_queue(p, st->request->queue_name)
                                             : sqs_missing(p, "QueueName"));
     sqs_choose_account(p, st->request->queue_owner);
-    return client_find_fresh(p);
+    return sqs_find(p);
 }
 
 static enum err url_respond(struct procedure *p)
 {
-    const struct sqs_state *st = p->state;
-    TRY(client_found(p));
-    return sqs_may_use(p, &st->client.topic) ? respond_with_url(p) : ERR_NOT_FOUND;
+    struct sqs_state *st = p->state;
+    TRY(topic_load(p, &st->handle));
+    return sqs_may_use(p, &st->handle.topic) ? respond_with_url(p) : ERR_NOT_FOUND;
 }
 
 const struct step sqs_url_steps[] = {{"begin", url_begin, false}, {"respond", url_respond, false}, {0}};
 
 /* ---- GetQueueAttributes and ListQueueTags ---- */
 
-#define FIND_STEPS                                                              \
-    {"begin", sqs_begin_with_queue, false}, {"find", client_find_fresh, false}, \
-    {                                                                           \
-        "found", sqs_found, false                                               \
-    }
-enum { GET_RESPOND = 6 };
+enum { STEP_BEGIN, STEP_FIND, STEP_FOUND, STEP_RUN, STEP_DONE };
+#define FIND_STEPS                                                                                  \
+    [STEP_BEGIN] = {"begin", sqs_begin_with_queue, false}, [STEP_FIND] = {"find", sqs_find, false}, \
+    [STEP_FOUND] = {"found", sqs_found, false}
+enum { GET_TOPIC = STEP_RUN, GET_GROUP, GET_COUNTED, GET_RESPOND };
 
 static enum err get_topic(struct procedure *p)
 {
     bool wants_counts;
     TRY(sqs_attribute_names_check(p, &wants_counts));
     if (wants_counts) {
-        sqs_operate(p, QUEUE_GET, p->in);
+        sqs_operate(p, QUEUE_GET, sqs_queue_in(p));
     } else {
         procedure_goto(p, GET_RESPOND);
     }
@@ -204,7 +202,7 @@ static enum err get_group(struct procedure *p)
     struct topic_out topic = {0};
     TRY(field_unpack(topic_out_fields, buf_bytes(&p->answer.body), &topic));
     st->counts = (struct sqs_counts){.visible = topic.messages, .delayed = topic.delayed};
-    sqs_operate(p, QUEUE_GROUP, p->in);
+    sqs_operate(p, QUEUE_GROUP, sqs_queue_in(p));
     return OK;
 }
 
@@ -233,17 +231,17 @@ static enum err get_respond(struct procedure *p)
 }
 
 const struct step sqs_get_steps[] = {FIND_STEPS,
-                                     {"topic", get_topic, false},
-                                     {"group", get_group, false},
-                                     {"counted", got_group, true},
-                                     {"respond", get_respond, false},
+                                     [GET_TOPIC] = {"topic", get_topic, false},
+                                     [GET_GROUP] = {"group", get_group, false},
+                                     [GET_COUNTED] = {"counted", got_group, true},
+                                     [GET_RESPOND] = {"respond", get_respond, false},
                                      {0}};
 
 static enum err tags_respond(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
     const struct sqs_writer w = sqs_response_begin(p->reply, st->in);
-    struct field_map tags = field_map_of(st->client.topic.tags);
+    struct field_map tags = field_map_of(st->handle.topic.tags);
     struct bytes key, value;
     bool is_open = false;
     while (field_map_next(&tags, &key, &value)) {
@@ -262,11 +260,11 @@ static enum err tags_respond(struct procedure *p)
     return OK;
 }
 
-const struct step sqs_tags_steps[] = {FIND_STEPS, {"respond", tags_respond, false}, {0}};
+const struct step sqs_tags_steps[] = {FIND_STEPS, [STEP_RUN] = {"run", tags_respond, false}, {0}};
 
 /* ---- SetQueueAttributes, TagQueue and UntagQueue ---- */
 
-enum { CHANGE_FIND = 1 };
+enum { CHANGE_BEGIN, CHANGE_FIND, CHANGE_FOUND, CHANGE_ADD_TARGET, CHANGE_TOPIC, CHANGE_REMOVE_TARGET, CHANGE_DONE };
 
 static enum err change_begin(struct procedure *p)
 {
@@ -286,7 +284,7 @@ static enum err change_found(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
     TRY(sqs_found(p));
-    TRY(client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE));
+    TRY(topic_authorize(p, &st->handle, USE_MANAGE));
     if (st->settings->dead_letter_queue.len > 0) {
         procedure_read(p, partition_of_name(st->settings->dead_letter_queue, p->partitions));
     }
@@ -297,7 +295,7 @@ static enum err change_found(struct procedure *p)
 static enum err change_add_target(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
-    TRY(sqs_settings_apply(p, st->client.topic.tags, put_new(p))); /* it may refuse */
+    TRY(sqs_settings_apply(p, st->handle.topic.tags, put_new(p))); /* it may refuse */
     if (st->settings->dead_letter_queue.len > 0) {
         TRY(check_dead_letter_queue(p));
         put_group(p);
@@ -309,10 +307,10 @@ static enum err change_topic(struct procedure *p)
 {
     const struct sqs_state *st = p->state;
     struct put_in *put = put_new(p);
-    TRY(sqs_settings_apply(p, st->client.topic.tags, put));
+    TRY(sqs_settings_apply(p, st->handle.topic.tags, put));
     if (st->settings->tags_len > 0) {
         struct bytes *before = arena_alloc(p->arena, sizeof *before);
-        *before = topic_tags(&st->client.topic);
+        *before = topic_tags(&st->handle.topic);
         put->tags_before = before;
     }
     sqs_operate(p, QUEUE_PATCH, put);
@@ -323,8 +321,6 @@ static enum err change_remove_target(struct procedure *p)
 {
     struct sqs_state *st = p->state;
     if (p->err == ERR_CONFLICT) { /* somebody else has changed the tags */
-        st->client.shards = 0;
-        st->client.topic = (struct topic){0};
         procedure_goto(p, CHANGE_FIND);
         return ++st->rounds < ROUNDS_MAX ? OK : ERR_OVERLOADED;
     }
@@ -335,13 +331,11 @@ static enum err change_remove_target(struct procedure *p)
     return OK;
 }
 
-#define CHANGE_STEPS                                                                                    \
-    {"begin", change_begin, false}, {"find", client_find_fresh, false}, {"found", change_found, false}, \
-        {"add_target", change_add_target, false}, {"change", change_topic, false},                      \
-        {"remove_target", change_remove_target, true},                                                  \
-    {                                                                                                   \
-        "done", sqs_done, false                                                                         \
-    }
+#define CHANGE_STEPS                                                                                                 \
+    [CHANGE_BEGIN] = {"begin", change_begin, false}, [CHANGE_FIND] = {"find", sqs_find, false},                      \
+    [CHANGE_FOUND] = {"found", change_found, false}, [CHANGE_ADD_TARGET] = {"add_target", change_add_target, false}, \
+    [CHANGE_TOPIC] = {"topic", change_topic, false},                                                                 \
+    [CHANGE_REMOVE_TARGET] = {"remove_target", change_remove_target, true}, [CHANGE_DONE] = {"done", sqs_done, false}
 const struct step sqs_set_steps[] = {CHANGE_STEPS, {0}};
 const struct step sqs_tag_steps[] = {CHANGE_STEPS, {0}};
 const struct step sqs_untag_steps[] = {CHANGE_STEPS, {0}};
@@ -350,15 +344,17 @@ const struct step sqs_untag_steps[] = {CHANGE_STEPS, {0}};
 
 static enum err purge(struct procedure *p)
 {
-    sqs_operate(p, QUEUE_TOPIC_PURGE, p->in);
+    sqs_operate(p, QUEUE_TOPIC_PURGE, sqs_queue_in(p));
     return OK;
 }
 
 static enum err remove_topic(struct procedure *p)
 {
-    sqs_operate(p, QUEUE_DELETE, p->in);
+    sqs_operate(p, QUEUE_DELETE, sqs_queue_in(p));
     return OK;
 }
 
-const struct step sqs_purge_steps[] = {FIND_STEPS, {"purge", purge, false}, {"done", sqs_done, false}, {0}};
-const struct step sqs_remove_steps[] = {FIND_STEPS, {"delete", remove_topic, false}, {"done", sqs_done, false}, {0}};
+const struct step sqs_purge_steps[] = {
+    FIND_STEPS, [STEP_RUN] = {"run", purge, false}, [STEP_DONE] = {"done", sqs_done, false}, {0}};
+const struct step sqs_remove_steps[] = {
+    FIND_STEPS, [STEP_RUN] = {"run", remove_topic, false}, [STEP_DONE] = {"done", sqs_done, false}, {0}};

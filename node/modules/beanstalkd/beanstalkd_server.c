@@ -286,8 +286,7 @@ static void start_call(struct tube_conn *conn, const struct op *op)
     /* The connection's bytes may be freed while the call goes on, and even its first step may run again later. */
     command.body = arena_copy(&conn->arena, command.body);
     command.tube = arena_copy(&conn->arena, command.tube);
-    conn->in = (struct tube_in){
-        .self = &conn->in, .command = command, .session = &conn->session, .host = &conn->of->tubes->host};
+    conn->in = (struct tube_in){.command = command, .session = &conn->session, .host = &conn->of->tubes->host};
     conn->call = (struct call){.worker = conn->of->worker,
                                .op = op,
                                .caller = tube_caller(),
