@@ -167,6 +167,8 @@ struct kind {
     enum err (*renamed)(struct command_context *ctx, struct id account, struct bytes username);
     /* Called in the reducer that changes an account or a reminder (actors/shared/routed_event.h). May be NULL. */
     enum err (*observe)(struct command_context *ctx, unsigned type, struct id account, struct bytes record);
+    /* Decides who may contact an account (actors/shared/privacy.h). Exactly one kind has it. */
+    const struct privacy_policy *privacy;
     /* A kind that forgets something must say what of that it exports, also if it is nothing (no_exports). */
     const struct export_part *exports;
     /* What is to be done at a time, as soon as there is any of it, or when whoever began it has had time enough (auth).

@@ -95,6 +95,7 @@ extern const struct field privacy_fields[], privacy_in_fields[];
 enum err privacy_query(struct query_context *ctx, const void *in, struct reply *reply);
 enum err privacy_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 extern const struct step put_privacy_steps[];
+extern const struct privacy_policy people_privacy_policy;
 enum err privacy_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased);
 /* In a step after all partitions were read. ERR_FORBIDDEN: the user refuses the caller; the reply says so. */
 enum err privacy_admit(struct procedure *p, const struct direct_member *user) MUST_USE;

@@ -121,6 +121,7 @@ const struct kind people_kind = {.id = KIND_PEOPLE,
                                  .parcels = parcels,
                                  .forget = forget,
                                  .renamed = people_renamed,
+                                 .privacy = &people_privacy_policy,
                                  .exports = exports,
                                  .check = check,
                                  .repair = repair};

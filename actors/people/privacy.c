@@ -95,7 +95,7 @@ static enum err check_setting(struct procedure *p, struct id account, struct id 
     return err == ERR_NOT_FOUND && privacy.direct_messages == FROM_FRIENDS ? ERR_FORBIDDEN : err;
 }
 
-enum err privacy_prepare(struct procedure *p, struct id account)
+static enum err prepare(struct procedure *p, struct id account)
 {
     enum err err = check_setting(p, account, p->caller.account);
     if (err == ERR_NOT_FOUND) {
@@ -104,7 +104,7 @@ enum err privacy_prepare(struct procedure *p, struct id account)
     return err == ERR_NOT_FOUND || err == ERR_FORBIDDEN ? OK : err;
 }
 
-enum err privacy_check(struct procedure *p, struct id account, struct id sender)
+static enum err check(struct procedure *p, struct id account, struct id sender)
 {
     enum err err = check_setting(p, account, sender);
     if (err == ERR_NOT_FOUND) {
@@ -113,9 +113,11 @@ enum err privacy_check(struct procedure *p, struct id account, struct id sender)
     return err == ERR_NOT_FOUND ? ERR_FORBIDDEN : err;
 }
 
+const struct privacy_policy people_privacy_policy = {.prepare = prepare, .check = check};
+
 enum err privacy_admit(struct procedure *p, const struct direct_member *user)
 {
-    enum err err = privacy_check(p, user->account, p->caller.account);
+    enum err err = check(p, user->account, p->caller.account);
     if (err != ERR_FORBIDDEN) {
         return err;
     }
