@@ -1,4 +1,5 @@
-/* Reads a page's summary with Gumbo, an HTML5 parser. */
+/* Reads a page's summary with Gumbo, an HTML5 parser. Debian 12 has Gumbo 0.10.1, whose upstream says that it is
+ * unmaintained. Keep it sandboxed: only node/modules/scripts/sandbox.c may call page_summary_read. */
 #include "node/codec/page_summary.h"
 
 #include <errno.h>
