@@ -12,7 +12,7 @@ if(BELFRY_CONSOLE)
   add_custom_command(OUTPUT ${bundled}/licences.txt
                      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bundle --esbuild=${ESBUILD} --downloads=${BELFRY_DOWNLOADS} ${bundled}
                      DEPENDS bundle libraries.json COMMENT "Bundling the console's libraries" VERBATIM)
-  file(GLOB inputs CONFIGURE_DEPENDS web/*)
+  file(GLOB_RECURSE inputs CONFIGURE_DEPENDS web/*)
   list(APPEND inputs ${bundled}/licences.txt)
   set(folders ${CMAKE_CURRENT_SOURCE_DIR}/web ${bundled}/modules)
 else()
