@@ -89,6 +89,33 @@ enum err session_find_live(struct rows *rows, struct id account, struct id sessi
                                                                                                      : OK;
 }
 
+enum err session_find_unrevoked(struct rows *rows, struct id account, struct id session)
+{
+    return session_find_live(rows, account, session, 0);
+}
+
+enum { SUBSCRIBED_SESSIONS_STAY_SINCE = 4 }; /* command version */
+
+/* Moves the sessions that have a push subscription to the end, so that sign-ins elsewhere silence no device. */
+static enum err put_subscribed_last(struct rows *rows, struct id account, struct id_pair *list, unsigned count)
+{
+    struct walk walk = walk_of(rows, TABLE_PUSH_SUBSCRIPTION, id_bytes(&account));
+    struct bytes rest, value;
+    enum err err;
+    while ((err = walk_next(&walk, &rest, &value)) == OK) {
+        struct push_subscription subscription = {0};
+        TRY(field_unpack(push_subscription_fields, value, &subscription));
+        struct id_pair key = id_pair(account, subscription.session);
+        for (unsigned i = 0; i + 1 < count; i++) {
+            if (memcmp(list[i].b, key.b, sizeof key.b) == 0) {
+                list[i] = list[i + 1];
+                list[i + 1] = key;
+            }
+        }
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 /* Deletes the account's sessions from the oldest on: all but `keep`, or down to `most`. */
 static enum err end_sessions(struct command_context *ctx, struct id account, struct id keep, unsigned most)
 {
@@ -103,6 +130,9 @@ static enum err end_sessions(struct command_context *ctx, struct id account, str
     }
     if (err != OK && err != ERR_NOT_FOUND) {
         return err;
+    }
+    if (most > 0 && count > most && ctx->known >= SUBSCRIBED_SESSIONS_STAY_SINCE) {
+        TRY(put_subscribed_last(ctx->rows, account, list, count));
     }
     for (unsigned i = 0; i < count && (most == 0 || count - i > most); i++) {
         struct id id;

@@ -6,5 +6,7 @@
 
 /* Errors: ERR_NOT_FOUND, the session has ended or expired, or its account is disabled or deleted. */
 enum err session_find_live(struct rows *rows, struct id account, struct id session, int64_t now_ms) MUST_USE;
+/* The same, but also finds a session that has merely expired. */
+enum err session_find_unrevoked(struct rows *rows, struct id account, struct id session) MUST_USE;
 
 #endif

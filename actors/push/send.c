@@ -123,7 +123,7 @@ static enum err look(struct procedure *p)
     }
     TRY(push_subscription_find(rows, errand->key, p->arena, &run->subscription));
     memcpy(run->account.b, errand->key.ptr, sizeof run->account.b);
-    enum err err = session_find_live(rows, run->account, run->subscription.session, p->now_ms);
+    enum err err = session_find_unrevoked(rows, run->account, run->subscription.session);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? settle(p, PUSH_GONE, BYTES_NONE) : err;
     }
@@ -135,9 +135,13 @@ static enum err look(struct procedure *p)
         return procedure_done(p);
     }
     TRY(err);
-    if (ms_left(p, run) <= 0 || is_silenced(&quiet, &run->notification)) {
+    if (run->notification.type != PUSH_REMINDER) { /* only reminders outlast the session's expiry */
+        err = session_find_live(rows, run->account, run->subscription.session, p->now_ms);
+    }
+    if (err == ERR_NOT_FOUND || ms_left(p, run) <= 0 || is_silenced(&quiet, &run->notification)) {
         return settle(p, PUSH_DROPPED, BYTES_NONE);
     }
+    TRY(err);
     procedure_read(p, id_partition(run->notification.about));
     return OK;
 }

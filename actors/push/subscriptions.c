@@ -107,12 +107,12 @@ const struct step push_subscribe_steps[] = {
 
 /* ---- reading ---- */
 
-/* A session that expires leaves its row, and so its subscription, until the next notification is due. */
+/* A session whose refresh token was reused leaves its row, and so its subscription, for a while. */
 static enum err check_session(struct query_context *ctx, struct rows *rows, struct bytes packed)
 {
     struct push_subscription subscription = {0};
     TRY(field_unpack(push_subscription_fields, packed, &subscription));
-    return session_find_live(rows, ctx->caller.account, subscription.session, ctx->now_ms);
+    return session_find_unrevoked(rows, ctx->caller.account, subscription.session);
 }
 
 enum err push_list_query(struct query_context *ctx, const void *in, struct reply *reply)

@@ -228,9 +228,7 @@ def test_a_subscription_ends_with_its_session_or_account(node, devices):
     signed_out.call("POST", "/auth/logout")
     phone.call("DELETE", "/auth/sessions/" + ended.subscription["session"])
     assert records(node, "push_subscriptions") == before + 2
-    for left in ([phone.subscription, idle.subscription], [phone.subscription]):
-        advance(node, days=16)
-        assert phone.subscriptions() == left
+    phone.call("DELETE", "/push/subscriptions/" + idle.subscription["id"])
     phone.remind("only here")
     phone.wait_for("only here")
     assert records(node, "push_subscriptions") == before + 1
