@@ -5,6 +5,8 @@
 
 #include "actors/reminders/ics.h"
 #include "actors/reminders/limits.h"
+#include "actors/reminders/order.h"
+#include "node/base/walk.h"
 
 enum rank { RANK_SERIES, RANK_UPCOMING, RANK_OVERDUE, RANK_DONE };
 
@@ -15,8 +17,8 @@ struct candidate {
 };
 
 struct candidates {
-    struct buf items; /* struct candidate, newest first */
-    bool incomplete;  /* the account has more than LIMIT_FEED_ROWS reminders */
+    struct buf items; /* struct candidate */
+    bool incomplete;  /* some of the account's reminders were not read */
 };
 
 static struct candidate candidate_of(const struct reminder *r)
@@ -25,6 +27,12 @@ static struct candidate candidate_of(const struct reminder *r)
         return (struct candidate){r->id, REMINDER_HAS(r, recurrence) ? RANK_SERIES : RANK_UPCOMING, r->armed_at};
     }
     return (struct candidate){r->id, r->completed ? RANK_DONE : RANK_OVERDUE, -r->due_at};
+}
+
+static int compare_newest_first(const void *left, const void *right)
+{
+    const struct candidate *a = left, *b = right;
+    return memcmp(b->id.b, a->id.b, sizeof a->id.b);
 }
 
 static int compare(const void *left, const void *right)
@@ -36,15 +44,72 @@ static int compare(const void *left, const void *right)
     if (a->order != b->order) {
         return a->order < b->order ? -1 : 1;
     }
-    return memcmp(b->id.b, a->id.b, sizeof a->id.b);
+    return compare_newest_first(a, b);
 }
 
-static enum err collect(struct rows *rows, struct id account, struct candidates *out)
+static size_t count_of(const struct candidates *list)
+{
+    return list->items.len / sizeof(struct candidate);
+}
+
+static void sort(struct candidates *list, int (*order)(const void *, const void *))
+{
+    if (count_of(list) > 1) {
+        qsort(list->items.ptr, count_of(list), sizeof(struct candidate), order);
+    }
+}
+
+static enum err add(struct rows *rows, struct id id, struct candidates *out)
+{
+    struct reminder r = {0};
+    struct bytes packed;
+    enum err err = reminder_load(rows, id, &r, &packed);
+    if (err == OK && REMINDER_HAS(&r, due_at)) {
+        struct candidate candidate = candidate_of(&r);
+        buf_add(&out->items, &candidate, sizeof candidate);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* Adds the dated reminders of an open status, newest first. */
+static enum err collect_open(struct rows *rows, struct id account, uint8_t status, struct candidates *out)
+{
+    struct order_key at = {account, ORDER_OWN, status, reminder_rank(RANK_DATED, (struct id){{0}})};
+    struct walk walk = walk_of(rows, TABLE_REMINDER_ORDER, bytes_of(&at, sizeof at - sizeof at.rank.id));
+    struct bytes rest, value;
+    enum err err;
+    while ((err = walk_next(&walk, &rest, &value)) == OK && count_of(out) < LIMIT_FEED_ROWS) {
+        TRY(rest.len == sizeof at.rank.id ? OK : ERR_CORRUPT);
+        memcpy(at.rank.id, rest.ptr, rest.len);
+        TRY(add(rows, reminder_rank_id(&at.rank), out));
+    }
+    out->incomplete |= err == OK;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* Adds done reminders, latest first, until there is one more than the feed holds. */
+static enum err collect_done(struct rows *rows, struct id account, struct candidates *out)
+{
+    const struct order_key end = {account, ORDER_OWN, DONE, reminder_rank(RANK_DATED, (struct id){{0}})};
+    struct order_key at = {account, ORDER_OWN, DONE, reminder_rank(RANK_UNDATED - 1, (struct id){{0}})};
+    while (count_of(out) <= LIMIT_FEED_EVENTS) {
+        struct bytes key, value;
+        enum err err = rows_seek_lt(rows, TABLE_REMINDER_ORDER, bytes_of(&at, sizeof at), &key, &value);
+        if (err != OK || key.len != sizeof at || memcmp(key.ptr, &end, sizeof end) <= 0) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        memcpy(&at, key.ptr, sizeof at);
+        TRY(add(rows, reminder_rank_id(&at.rank), out));
+    }
+    out->incomplete = true;
+    return OK;
+}
+
+static enum err collect_without_index(struct rows *rows, struct id account, struct candidates *out)
 {
     struct id id;
     memset(id.b, 0xff, sizeof id.b);
     for (unsigned seen = 0;; seen++) {
-        struct reminder r = {0};
         struct bytes key, value;
         struct id_pair before = id_pair(account, id);
         enum err err = rows_seek_lt(rows, TABLE_REMINDER_BY_OWNER, id_pair_bytes(&before), &key, &value);
@@ -56,15 +121,20 @@ static enum err collect(struct rows *rows, struct id account, struct candidates 
             return OK;
         }
         memcpy(id.b, key.ptr + sizeof account.b, sizeof id.b);
-        err = reminder_load(rows, id, &r, &value);
-        if (err != OK && err != ERR_NOT_FOUND) {
-            return err;
-        }
-        if (err == OK && REMINDER_HAS(&r, due_at)) {
-            struct candidate candidate = candidate_of(&r);
-            buf_add(&out->items, &candidate, sizeof candidate);
-        }
+        TRY(add(rows, id, out));
     }
+}
+
+static enum err collect(struct rows *rows, struct id account, struct candidates *out)
+{
+    bool has_index;
+    TRY(index_is_complete(rows, &reminder_order, &has_index));
+    if (!has_index) {
+        return collect_without_index(rows, account, out);
+    }
+    TRY(collect_open(rows, account, DOING, out));
+    TRY(collect_open(rows, account, TODO, out));
+    return collect_done(rows, account, out);
 }
 
 /* In the order of the list. *out_all: whether all fitted. */
@@ -96,14 +166,15 @@ enum err feed_choice_write(struct rows *rows, struct id account, int64_t wall_ms
 {
     struct candidates list = {0};
     enum err err = collect(rows, account, &list);
-    size_t count = list.items.len / sizeof(struct candidate), start = out->len;
+    size_t count = count_of(&list), start = out->len;
     bool all = false;
     if (err == OK && count <= LIMIT_FEED_EVENTS) { /* newest first: firing then changes neither order nor ETag */
+        sort(&list, compare_newest_first);
         err = write_in_order(rows, &list, wall_ms, out, &all);
     }
     if (err == OK && !all) {
         out->len = start;
-        qsort(list.items.ptr, count, sizeof(struct candidate), compare);
+        sort(&list, compare);
         err = write_in_order(rows, &list, wall_ms, out, &all);
     }
     buf_free(&list.items);
