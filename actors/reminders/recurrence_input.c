@@ -8,6 +8,7 @@
 #include "actors/reminders/recur.h"
 #include "actors/reminders/rule.h"
 #include "actors/reminders/schedule.h"
+#include "actors/reminders/zone_link.h"
 #include "actors/reminders/zones.h"
 #include "node/base/when.h"
 
@@ -52,6 +53,13 @@ static enum err refuse(struct conversion *c, struct bytes culprit, const char *w
 }
 
 /* ---- dates and times ---- */
+
+/* Corrects the case of a zone's name. The result is stored, because calendars and older nodes need it. */
+static struct bytes respell_zone(struct bytes name, struct arena *arena)
+{
+    char spelling[LIMIT_ZONE_BYTES + 1];
+    return !zone_is_known(name) && zone_spelling(name, spelling) ? arena_copy(arena, bytes_str(spelling)) : name;
+}
 
 static int64_t time_of_day(int64_t seconds)
 {
@@ -308,6 +316,7 @@ static enum err take_lines(struct conversion *c, struct bytes lines)
         if (is_rule(&line)) {
             TRY(take_rule(c, &line));
         } else if (bytes_is_nocase(line.name, "EXDATE")) {
+            line.tzid = respell_zone(line.tzid, c->arena);
             TRY(take_excluded(c, &line));
         } else if (!bytes_is_nocase(line.name, "DTSTART")) {
             return refuse(c, line.name, "Not supported: a recurrence has the lines RRULE, EXDATE and DTSTART");
@@ -324,6 +333,7 @@ static enum err convert(struct conversion *c, struct bytes text, struct reminder
     struct bytes lines = arena_copy(c->arena, buf_bytes(&unfolded));
     buf_free(&unfolded);
     TRY(find_start(c, lines));
+    c->start.tzid = respell_zone(c->start.tzid, c->arena);
     if (c->zone_name.len == 0 && !BODY_IS_NULL(body, time_zone) && zone_is_known(c->start.tzid)) {
         c->zone_name = c->start.tzid;
         BODY_SET(body, time_zone, c->zone_name);
@@ -358,17 +368,20 @@ enum err recurrence_input_schedule(const struct reminder *before, const struct r
                                    int64_t wall_ms, struct arena *arena, struct reminder *out, struct reply *reply)
 {
     struct bytes text = text_to_convert(before, in, whole);
-    if (text.len == 0) {
-        return schedule_change(before, in, whole, wall_ms, out, reply);
-    }
     struct reminder_body body = *in;
+    if (BODY_HAS(in, time_zone)) {
+        body.time_zone = respell_zone(in->time_zone, arena);
+    }
+    if (text.len == 0) {
+        return schedule_change(before, &body, whole, wall_ms, out, reply);
+    }
     struct conversion c = {.arena = arena,
                            .reply = reply,
                            .all_day = BODY_HAS(in, due_at) ? in->all_day : before->all_day,
                            .due = floor_div(BODY_HAS(in, due_at) ? in->due_at : before->due_at, 1000)};
     c.series_start = REMINDER_HAS(before, starts_at) ? floor_div(before->starts_at, 1000) : c.due;
     if (BODY_HAS(in, time_zone)) {
-        c.zone_name = in->time_zone;
+        c.zone_name = body.time_zone;
     } else if (!whole && !BODY_IS_NULL(in, time_zone) && REMINDER_HAS(before, time_zone)) {
         c.zone_name = before->time_zone;
     }

@@ -10,5 +10,7 @@
 
 /* Returns false if `name` is no link. `name` may point into `out`. */
 bool zone_link_target(struct bytes name, char out[LIMIT_ZONE_BYTES + 1]) MUST_USE;
+/* Finds how the database spells a zone or link, ignoring the case. Returns false if it has none of that name. */
+bool zone_spelling(struct bytes name, char out[LIMIT_ZONE_BYTES + 1]) MUST_USE;
 
 #endif

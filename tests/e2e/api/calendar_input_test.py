@@ -18,7 +18,7 @@ ZONES = "/usr/share/zoneinfo"
 def node(tmp_path_factory):
     """Sees a tz database without the files of old names, like that of Debian 13 without tzdata-legacy."""
     zones = tmp_path_factory.mktemp("zones")
-    for name in ("tzdata.zi", "Asia/Kolkata", "Europe/Paris"):
+    for name in ("tzdata.zi", "Asia/Kolkata", "Europe/Paris", "Europe/Lisbon", "UTC", "Factory"):
         (zones / name).parent.mkdir(exist_ok=True)
         shutil.copy(f"{ZONES}/{name}", zones / name)
     with contextlib.closing(Node("--partitions", "2")) as started:
@@ -114,3 +114,13 @@ def test_the_first_release_evaluates_what_this_one_stores(monkeypatch):
         made = answered(lambda: post(holidays(13))).json
         assert answered(lambda: finish(made)).json["due_at"] == "2130-01-21T08:00:00.000Z"
         assert answered(lambda: post(holidays(120))).code == "upgrading"
+
+
+def test_the_case_of_a_zone_is_ignored_and_corrected(node):
+    ada, body = node.signup("lisboeta"), {"title": "x", "due_at": "2099-07-01T08:00:00Z"}
+    rule = "DTSTART;TZID=Europe/lisbon:20990701T090000\nRRULE:FREQ=DAILY\nEXDATE;TZID=EUROPE/LISBON:20990702T090000"
+    made = ada.post("/v1/reminders", {**body, "recurrence": rule}).json
+    assert made["time_zone"] == "Europe/Lisbon" and "TZID=Europe/Lisbon:20990702" in made["recurrence"]
+    assert ada.patch("/v1/reminders/" + made["id"], {"completed": True}).json["due_at"] == "2099-07-03T08:00:00.000Z"
+    for sent, stored in (("utc", "UTC"), ("asia/calcutta", "Asia/Calcutta"), ("factory", None), ("europe/lisbo", None)):
+        assert ada.post("/v1/reminders", {**body, "time_zone": sent}).json.get("time_zone") == stored
