@@ -78,6 +78,7 @@ struct send_in {
     struct bytes text, nonce;
     struct id reply_to;
     struct bytes files; /* TYPE_STRINGS: their ids */
+    struct id read_to;
 };
 extern const struct field message_send_in_fields[], message_send_post_in_fields[];
 struct send_state {
@@ -94,9 +95,9 @@ struct send_state {
 };
 extern const struct step message_send_steps[];
 enum err message_post_reduce(struct command_context *ctx, const void *in, struct reply *reply);
-/* Writes a message that check has let pass, and what goes with it. */
+/* Writes a message that check has let pass, and what goes with it. Its author has read up to read_to. */
 enum err message_write(struct command_context *ctx, const struct channel_access *access, const struct message *message,
-                       struct bytes packed) MUST_USE;
+                       struct bytes packed, struct id read_to) MUST_USE;
 /* The step behind message_send: answers with the record. */
 enum err message_sent(struct procedure *p) MUST_USE;
 /* The caller's username as this node's rows have it, which is never another one. ERR_NOT_FOUND: they may be old. */

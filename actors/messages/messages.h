@@ -103,6 +103,7 @@ struct message_post {
     struct bytes ran;         /* of struct message_program */
     struct bytes called;      /* ids, one behind the other: those named whose programs want to know */
     int64_t space_quota;      /* message_send sets it */
+    struct id read_to;        /* the last message that the author has seen, or none; absent: all */
 };
 /* What somebody's program, which saw the message before it was written, wants done with it (actors/shared/script.h). */
 struct message_program {

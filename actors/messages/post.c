@@ -14,12 +14,17 @@
 #include "node/base/endian.h"
 #include "node/codec/field_list.h"
 
+enum { READ_TO_SINCE = 4 }; /* command version */
+
 #define SEND_FIELDS                                                                                               \
     FIELD_STRING(2, send_in, text, 0, LIMIT_MESSAGE_BYTES, FIELD_IN_BYTES | FIELD_TEXT),                          \
         FIELD_STRING(3, send_in, nonce, 1, LIMIT_NONCE_BYTES, FIELD_IN_BYTES), FIELD_ID(4, send_in, reply_to, 0), \
         FIELD_LIST(5, send_in, files, 0, LIMIT_MESSAGE_FILES, 0)
-const struct field message_send_in_fields[] = {FIELD_ID(1, send_in, id, FIELD_QUERY | FIELD_REQUIRED), SEND_FIELDS,
-                                               FIELDS_NAMED("NewChannelMessage")};
+const struct field message_send_in_fields[] = {
+    FIELD_ID(1, send_in, id, FIELD_QUERY | FIELD_REQUIRED),
+    SEND_FIELDS,
+    {FIELD_AT(TYPE_ID, 6, send_in, read_to, FIELD_NULLABLE), .since = READ_TO_SINCE},
+    FIELDS_NAMED("NewChannelMessage")};
 const struct field message_send_post_in_fields[] = {FIELD_ID(1, send_in, id, FIELD_HIDDEN), SEND_FIELDS, FIELDS_END};
 const struct field message_post_fields[] = {
     FIELD_STRING(1, message_post, text, 0, 0, 0),
@@ -36,6 +41,7 @@ const struct field message_post_fields[] = {
     FIELD_BLOB(15, message_post, called, 0),
     SPACE_QUOTA_FIELD(16, message_post),
     {FIELD_AT(TYPE_BYTES, 30, message_post, dropped_for, FIELD_HIDDEN), .since = 3},
+    {FIELD_AT(TYPE_ID, 31, message_post, read_to, 0), .since = READ_TO_SINCE},
     FIELDS_END};
 #define POST_HAS(ptr, member) FIELD_HAS(message_post_fields, ptr, struct message_post, member)
 
@@ -121,8 +127,19 @@ static enum err keep_nonce(struct command_context *ctx, const struct message *me
 
 /* ---- the command ---- */
 
+/* A mention that an edit has added after read_to stays as it is, read or unread. */
+static enum err mark_read(struct rows *rows, const struct message *message, struct id read_to)
+{
+    struct marker read = {message->id, message->id};
+    if (id_less(read_to, message->id)) {
+        TRY(marker_find(rows, message->author_id, message->channel, &read));
+        read = (struct marker){read_to, id_less(read.at, read_to) ? read_to : read.at};
+    }
+    return marker_move(rows, message->author_id, message->channel, &read);
+}
+
 enum err message_write(struct command_context *ctx, const struct channel_access *access, const struct message *message,
-                       struct bytes packed)
+                       struct bytes packed, struct id read_to)
 {
     struct id_pair key = id_pair(message->channel, message->id);
     TRY(rows_put(ctx->rows, TABLE_MESSAGE, id_pair_bytes(&key), packed));
@@ -133,9 +150,8 @@ enum err message_write(struct command_context *ctx, const struct channel_access 
     TRY(access->type == CHANNEL_DIRECT ? direct_index_message(ctx->rows, access->space, message->id) : OK);
     TRY(announce_message(ctx, access, message));
     bool in_person = !id_is_none(message->author_id) && (!message->automatic || ctx->known < 2);
-    if (access->type != CHANNEL_WALL && in_person) { /* who writes has read what was before */
-        struct marker read = {message->id, message->id};
-        TRY(marker_move(ctx->rows, message->author_id, message->channel, &read));
+    if (access->type != CHANNEL_WALL && in_person) {
+        TRY(mark_read(ctx->rows, message, read_to));
         TRY(access->type == CHANNEL_DIRECT ? direct_note_writer(ctx, access->space, message->author_id) : OK);
     }
     TRY(files_show(ctx, message->files, message->id));
@@ -266,7 +282,7 @@ static enum err post_one(struct command_context *ctx, struct id channel, const s
         MESSAGE_SET(&message, files, files);
     }
     field_pack(out, message_fields, &message);
-    TRY(message_write(ctx, &access, &message, buf_bytes(out)));
+    TRY(message_write(ctx, &access, &message, buf_bytes(out), POST_HAS(&post, read_to) ? post.read_to : message.id));
     if (access.unheard) {
         return OK;
     }
@@ -531,6 +547,10 @@ static enum err send_command(struct procedure *p)
     }
     if (FIELD_HAS(message_send_in_fields, in, struct send_in, reply_to)) {
         POST_SET(&st->post, reply_to, in->reply_to);
+    }
+    if (p->known >= READ_TO_SINCE && (FIELD_HAS(message_send_in_fields, in, struct send_in, read_to) ||
+                                      FIELD_IS_NULL(message_send_in_fields, in, struct send_in, read_to))) {
+        POST_SET(&st->post, read_to, in->read_to);
     }
     if (!st->direct) { /* there his program has seen it already */
         message_find_called(p, &st->post);

@@ -199,7 +199,7 @@ static enum err write_reply(struct command_context *ctx, const struct channel_ac
     MESSAGE_SET(&message, created_at, ctx->wall_ms);
     MESSAGE_SET(&message, automatic, true);
     field_pack(&packed, message_fields, &message);
-    enum err err = message_write(ctx, access, &message, buf_bytes(&packed));
+    enum err err = message_write(ctx, access, &message, buf_bytes(&packed), message.id);
     buf_free(&packed);
     return err;
 }

@@ -47,7 +47,9 @@ struct reminder_body {
     struct reminder times; /* what schedule_copy copies: as they are afterwards */
     int64_t based_on;      /* the version that they were computed for */
     bool of_tasks;         /* comes through the tasks facade */
+    int64_t entered_at;    /* when the user made a request that was sent later */
 };
+enum { ENTERED_AT_SINCE = 4 }; /* command version */
 extern const struct field reminder_create_in[], reminder_put_in[], reminder_patch_in[];
 #define BODY_HAS(in, member) FIELD_HAS(reminder_patch_in, in, struct reminder_body, member)
 #define BODY_IS_NULL(in, member) FIELD_IS_NULL(reminder_patch_in, in, struct reminder_body, member)

@@ -177,7 +177,7 @@ enum err reminder_check_rights(const struct reminder *r, const struct caller *ca
         offsetof(struct reminder_body, id),        offsetof(struct reminder_body, status),
         offsetof(struct reminder_body, completed), offsetof(struct reminder_body, whole_series),
         offsetof(struct reminder_body, times),     offsetof(struct reminder_body, based_on),
-        offsetof(struct reminder_body, of_tasks)};
+        offsetof(struct reminder_body, of_tasks),  offsetof(struct reminder_body, entered_at)};
     uint64_t bits = 0;
     if (id_eq(r->owner, caller->account) || (r->of_tasks && in->of_tasks && !whole)) {
         return OK;

@@ -79,6 +79,21 @@ static bool is_done_again(const struct procedure *p, const struct reminder *befo
            schedule_says_done(in) && !says_when(in) && !HAS(in, whole_series) && !p->conditional;
 }
 
+/* Schedules a late request as of the time when it was entered, so that what has become due since then fires. */
+static enum err schedule_as_entered(struct procedure *p, const struct reminder *before, bool whole,
+                                    const struct reminder_body *in, struct reminder *out)
+{
+    struct reminder seen = *before;
+    int64_t wall_ms = p->wall_ms;
+    if (HAS(in, entered_at) && in->entered_at < wall_ms) {
+        wall_ms = in->entered_at;
+        if (seen.fired_at > wall_ms) {
+            CLEAR(&seen, fired_at); /* a move ends that ringing, which its author has not heard */
+        }
+    }
+    return recurrence_input_schedule(&seen, in, whole, wall_ms, p->arena, out, p->reply);
+}
+
 enum err reminder_schedule(struct procedure *p, const struct reminder *before, bool whole,
                            const struct reminder_body *in, struct reminder_body *body)
 {
@@ -95,10 +110,10 @@ enum err reminder_schedule(struct procedure *p, const struct reminder *before, b
         return OK;
     }
     bool finishes = (HAS(in, status) || HAS(in, completed)) && REMINDER_HAS(before, recurrence);
-    if (!whole && !says_when(in) && !finishes) {
+    if (!whole && !says_when(in) && !finishes && !HAS(in, entered_at)) {
         return OK; /* the reducer needs no help */
     }
-    TRY(recurrence_input_schedule(before, in, whole, p->wall_ms, p->arena, &after, p->reply));
+    TRY(schedule_as_entered(p, before, whole, in, &after));
     schedule_copy(&times, &after);
     times.time_zone = arena_copy(p->arena, times.time_zone); /* of the rows, perhaps */
     times.recurrence = arena_copy(p->arena, times.recurrence);

@@ -34,7 +34,9 @@ static const char *const sorts[] = {"created", "due", NULL};
         FIELD_ID(13, reminder_body, assignee_id, FIELD_HIDDEN),                                                        \
         FIELD_OBJECT(14, reminder_body, times, reminder_fields, FIELD_HIDDEN),                                         \
         FIELD_INT(16, reminder_body, based_on, 0, INT64_MAX, FIELD_HIDDEN),                                            \
-        FIELD_BOOL(40, reminder_body, of_tasks, FIELD_HIDDEN), FIELDS_NAMED(title_of_schema)
+        FIELD_BOOL(40, reminder_body, of_tasks, FIELD_HIDDEN),                                                         \
+        {FIELD_AT(TYPE_TIME, 41, reminder_body, entered_at, FIELD_QUERY), .since = ENTERED_AT_SINCE},                  \
+        FIELDS_NAMED(title_of_schema)
 const struct field reminder_create_in[] = {FIELD_ID(1, reminder_body, id, FIELD_HIDDEN),
                                            BODY_FIELDS(FIELD_REQUIRED, FIELD_HIDDEN, "NewReminder")};
 const struct field reminder_put_in[] = {FIELD_ID(1, reminder_body, id, FIELD_QUERY | FIELD_REQUIRED),
