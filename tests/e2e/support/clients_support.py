@@ -143,7 +143,7 @@ class MockHandler(BaseHTTPRequestHandler):
             for text in reply.body if streams else [json.dumps(reply.body)]:
                 self.wfile.write(text.encode())
 
-    do_GET = do_POST = do_PUT = do_DELETE = do_OPTIONS = respond
+    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = respond
 
 
 class Mock(ThreadingHTTPServer):

@@ -15,6 +15,7 @@ class Operation:
 
     safe    repeat the request
     delete  the same, and then take 404 for success
+    edit    repeat it; each attempt has If-Match, so one that arrives late changes nothing
     key     repeat it with the same Idempotency-Key
     nonce   repeat it with the same `nonce` in the body
     once    fail; so it first checks that the node is alive
@@ -56,6 +57,16 @@ def retry_of(document: Any, operation: Operation, has_key: bool) -> str:
     return "nonce" if {"nonce", "text"} <= set(fields) else "once"
 
 
+def is_edit(document: Any, operation: Operation, headers: list[str]) -> bool:
+    """Whether it changes a resource that GET returns with a tag. Not in the queue, whose GETs read every shard."""
+    getter = document["paths"][operation.path].get("get")
+    changes = operation.method in ("PATCH", "PUT") and not operation.path.startswith("/v1/topics/")
+    if not changes or not getter or operation.sends != JSON or "If-Match" not in headers:
+        return False
+    reading = read(document, "get", operation.path, getter)
+    return reading is not None and reading.results[0] == operation.results[0]
+
+
 def read(document: Any, method: str, path: str, source: Any) -> Operation | None:
     """Returns None for an event stream."""
     parameters = [resolve(document, parameter) for parameter in source.get("parameters", [])]
@@ -77,6 +88,8 @@ def read(document: Any, method: str, path: str, source: Any) -> Operation | None
     if operation.method == "GET" and isinstance(operation.results[0], dict):
         operation.item = resolve(document, operation.results[0]).get("properties", {}).get("items", {}).get("items")
     operation.retry = retry_of(document, operation, any(one["name"] == "Idempotency-Key" for one in parameters))
+    if is_edit(document, operation, [one["name"] for one in parameters]):
+        operation.retry = "edit"
     return operation
 
 

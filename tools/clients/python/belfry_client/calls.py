@@ -10,6 +10,7 @@ from urllib.parse import quote, urlencode
 from belfry_client import bodies
 from belfry_client.api import OPERATIONS
 from belfry_client.credentials import Credentials
+from belfry_client.edits import send_edit
 from belfry_client.errors import BelfryError
 from belfry_client.transport import Request, Response, Transport
 
@@ -66,8 +67,9 @@ class Caller:
                 body = json.dumps(body, allow_nan=False).encode()
         target = target_of(name, path, parameters or {})
         request = Request(target, method, own, body, retry, timeout, retry_for, returns_json)
+        is_edit = retry == "edit" and not own.keys() & {"if-match", "if-none-match"}
         try:
-            response = await self._attempt(request)
+            response = await (send_edit(request, self._attempt) if is_edit else self._attempt(request))
         except BelfryError as error:
             if not makes_key or not is_out_of_keys(error):
                 raise
