@@ -56,7 +56,8 @@ export function renewCopies() {
     if (reached.get()) reminderLists.forEach(path => call("GET", path).catch(() => {}))
   }
   const changed = name => { if (name.startsWith("reminder")) timer ??= setTimeout(renew, RENEW_MS) }
-  const stops = [listen("events", changed), onSent(entry => changed(entry.kind)), () => clearTimeout(timer)]
+  const stops = [listen("events", changed), listen("reminders/new", changed), onSent(entry => changed(entry.kind)),
+    () => clearTimeout(timer)]
   return () => stops.forEach(stop => stop())
 }
 

@@ -50,7 +50,7 @@ export const isOverdue = ({ at, allDay }) => (allDay ? later(at, 1) : at) < new 
 
 export const WEEKDAYS = ["SU", "MO", "TU", "WE", "TH", "FR", "SA"]
 const UNITS = { HOURLY: "hour", DAILY: "day", WEEKLY: "week", MONTHLY: "month", YEARLY: "year" }
-const dayName = day => shortWeekday.format(new Date(2023, 0, 1 + WEEKDAYS.indexOf(day))) // that was a Sunday
+export const dayName = day => day.length > 2 ? say("workingDay") : shortWeekday.format(new Date(2023, 0, 1 + WEEKDAYS.indexOf(day))) // that was a Sunday
 const list = new Intl.ListFormat(locale, { type: "conjunction" })
 
 /** What a monthly rule needs for this day of the month (-1: the last), so that it skips no shorter month. */
@@ -60,13 +60,14 @@ export const monthlyOn = day => day < 0 || day === 31 ? ";BYMONTHDAY=-1" : day >
 export function repeatInWords(rule) {
   const parts = Object.fromEntries(rule.replace(/^RRULE:/i, "").split(/[;\n]/).map(part => part.toUpperCase().split("=")))
   const { FREQ: unit, INTERVAL: count = "1", BYDAY: days, BYMONTHDAY: dates, BYSETPOS: position, UNTIL: until, COUNT: times, ...rest } = parts
-  const [, nth, day] = unit === "MONTHLY" && /^(-1|[1-4])(\w\w)$/.exec(days) || []
+  const [, nth, day] = unit === "MONTHLY" && /^(-1|[1-4])(\w\w|MO,TU,WE,TH,FR)$/.exec((position ?? "") + days) || []
   const atEnd = unit === "MONTHLY" && !days && [29, 30, 31].some(last => monthlyOn(last) === `;BYMONTHDAY=${dates}${position ? ";BYSETPOS=" + position : ""}`)
-  const simple = UNITS[unit] && (!days || nth || (unit === "WEEKLY" && days.split(",").every(day => WEEKDAYS.includes(day)))) && (atEnd || !(dates || position))
+  const onDates = unit === "MONTHLY" && !days && !position && /^[\d,]+$/.test(dates) && say("onDates", { dates: list.format(dates.split(",")) })
+  const simple = UNITS[unit] && (!days || nth || (unit === "WEEKLY" && days.split(",").every(day => WEEKDAYS.includes(day)))) && (atEnd || onDates || !(dates || position && !nth))
   if (!simple || Object.keys(rest).some(name => name !== "WKST")) return say("repeats")
   const every = say("every_" + UNITS[unit], { n: Number(count) })
-  const on = nth ? say(nth < 0 ? "lastWeekday" : "nthWeekday", { nth: say("ordinals").split(" ")[nth - 1], day: dayName(day) }) : days ? list.format(days.split(",").map(dayName)) : dates === "-1" && say("lastDay")
+  const on = nth ? say(nth < 0 ? "lastWeekday" : "nthWeekday", { nth: say("ordinals").split(" ")[nth - 1], day: dayName(day) }) : days ? list.format(days.split(",").map(dayName)) : dates === "-1" ? say("lastDay") : onDates
   const last = until && new Date(until.replace(/^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)\d\d)?/, (all, y, m, d, h = "00", min = "00") => `${y}-${m}-${d}T${h}:${min}`))
-  return (days === "MO,TU,WE,TH,FR" && count === "1" ? say("everyWeekday") : on ? say("everyOn", { every, days: on }) : every) +
+  return (days === "MO,TU,WE,TH,FR" && count === "1" && !nth ? say("everyWeekday") : on ? say("everyOn", { every, days: on }) : every) +
     (last > 0 ? say("repeatsUntil", { day: dayInWords(last) }) : times ? say("repeatsTimes", { n: Number(times) }) : "")
 }

@@ -35,7 +35,7 @@ function Change({ message, opened, close }) {
   const save = event => {
     event.preventDefault()
     try {
-      editMessage(message, field.current.value)
+      editMessage(message, field.current.value, draftOf("seen." + draftName(message)) || message.text)
       close()
     } catch (problem) {
       complain(problem)
@@ -138,12 +138,14 @@ export function Message({ message, first, answered, found, tools }) {
   const rewrite = tools.rewrite && (() => tools.rewrite({ ...entry, label: shown.text }))
   const edit = () => {
     if (entry?.problem) return rewrite?.()
+    if (!draftOf(draftName(message))) saveDraft("seen." + draftName(message), amended?.problem ? amended.seen?.text : shown.text)
     const text = draftOf(draftName(message)) || plain(shown, true)
     saveDraft(draftName(message), text)
     setEditing({ text, takesFocus: true })
   }
   const close = () => {
     saveDraft(draftName(message), "")
+    saveDraft("seen." + draftName(message), "")
     setEditing(null)
     tools.focus?.()
   }

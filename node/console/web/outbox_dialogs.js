@@ -1,6 +1,7 @@
 /* Dialogs about the outbox: its list, which also has what no view shows any more, and the warning at sign-out. */
 import { html } from "./preact.js"
 import { leave } from "./api.js"
+import { ConflictChoice } from "./conflict_choice.js"
 import { confirmFirst, openDialog } from "./dialog.js"
 import { discard, entryOf, outbox, retry } from "./outbox.js"
 import { complain, copy } from "./parts.js"
@@ -12,16 +13,18 @@ import "./outbox_words.js"
 const SHOWN_CHARACTERS = 120
 
 function Entry({ entry }) {
-  const { id, kind, label, problem, channel, needs = [] } = entry
+  const { id, kind, problem, channel, needs = [] } = entry
+  const label = problem?.theirs ? entry.label.split("\n")[0] : entry.label // a conflict shows the rest itself
   const button = (text, act) => html`<button type="button" class="second" onClick=${act}>${text}</button>`
   return html`<li><div>
     <p dir="auto">${label ? label.slice(0, SHOWN_CHARACTERS) : list(needs.map(file => entryOf(file)?.label ?? ""))}</p>
     <p class=${problem ? "error" : "hint"}>
       ${problem ? explain(problem) : say(kind === "file" ? "inDraft" : "stillWaiting")}</p>
+    ${problem?.theirs ? html`<${ConflictChoice} entry=${entry} />` : html`
     <p class="buttons">${problem && button(say("tryAgain"), () => retry(id))}
       ${label && kind !== "file" && button(say("copy"), () => copy(label))}${button(say("discard"), () => discard(id))}
       ${channel && html`<a class="second button" href=${entry.address ?? to("spaces", "at", channel)}>
-        ${say("openChannel")}</a>`}</p></div></li>`
+        ${say("openChannel")}</a>`}</p>`}</div></li>`
 }
 
 function Entries() {

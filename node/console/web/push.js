@@ -1,5 +1,5 @@
 /* This browser's service worker and Web Push subscription. It is loaded only where notifications are allowed. */
-import { call, hasSession, user } from "./api.js"
+import { call, hasSession, owner, user } from "./api.js"
 import { store } from "./store.js"
 import { language } from "./words.js"
 
@@ -35,17 +35,24 @@ async function subscribe() {
   subscription.set(await call("POST", "/push/subscriptions", { endpoint, keys }))
 }
 
-/** Also closes the notifications that are shown: the next user of this browser must not read them. */
+/** The next user of this browser must not read them. */
+async function closeNotifications() {
+  const registration = await navigator.serviceWorker.getRegistration()
+  for (const shown of await registration?.getNotifications() ?? []) shown.close()
+}
+
 async function unsubscribe() {
   const registration = await navigator.serviceWorker.getRegistration()
   subscription.set(null)
-  for (const shown of await registration?.getNotifications() ?? []) shown.close()
+  await closeNotifications()
   await (await registration?.pushManager?.getSubscription())?.unsubscribe()
 }
 
 async function reconcile(wanted) {
   const account = user.get()?.id ?? "", known = subscription.get()
   if (!account && hasSession()) return // it is not known yet who is signed in
+  // A session has ended without a sign-out. If it has merely expired, the server goes on pushing reminders.
+  if (!account && owner()?.id === localStorage.getItem(OWNER)) return closeNotifications()
   const isOwn = account === localStorage.getItem(OWNER)
   if (!isOwn || wanted === false) await unsubscribe()
   localStorage.setItem(OWNER, account)
@@ -56,5 +63,6 @@ async function reconcile(wanted) {
 let last = Promise.resolve()
 
 /** Ends a subscription of another account. wanted: true subscribes for whoever is signed in, false ends theirs, null
- * leaves it. Calls run one after the other. */
+ * leaves it. Calls run one after the other. Returns whether push is wanted but fails. */
 export const sync = wanted => last = last.then(() => reconcile(wanted)).catch(() => subscription.set(false))
+  .then(() => Boolean(wanted && (subscription.get() === false || subscription.get()?.failure)))

@@ -1,7 +1,7 @@
 /* The field for a new reminder. It marks the words that quick.js takes for the schedule; a click turns them back into
  * text. */
 import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
-import { dueInWords, dueOf, isOverdue, repeatInWords, timeInWords } from "./dates.js"
+import { dueInWords, dueOf, isOverdue, repeatInWords, timeInWords, zone } from "./dates.js"
 import { draftOf, saveDraft } from "./drafts.js"
 import { Icon } from "./icons.js"
 import { complain, tell } from "./parts.js"
@@ -26,10 +26,12 @@ function usualTimeOf({ recurrence, due_at, occurrence_at, snoozed_until }) {
 
 export function When({ reminder }) {
   const due = dueOf(reminder), usual = usualTimeOf(reminder)
+  const ownZone = reminder.time_zone ?? (reminder.id ? "UTC" : zone)
   return html`
     ${due && html`<span class=${isOverdue(due) && !reminder.completed ? "overdue" : ""}><${Icon} name="clock" />
       ${dueInWords(due)}</span>`}
     ${reminder.recurrence && html`<span><${Icon} name="repeat" />${repeatInWords(reminder.recurrence)}</span>`}
+    ${reminder.recurrence && ownZone !== zone && html`<span>${ownZone}</span>`}
     ${usual && html`<span>${say("movedFrom", { when: dueInWords(usual) })}</span>`}`
 }
 

@@ -1,10 +1,15 @@
 /* Turns the fields of the reminder editor into the body of a PATCH. */
-import { WEEKDAYS, dayFrom, dueOf, isoDay, isoTime, later, monthlyOn, zone } from "./dates.js"
+import { WEEKDAYS, dayFrom, isoDay, isoTime, later, monthlyOn, zone } from "./dates.js"
+import { clockIn, momentIn } from "./quick_zones.js"
+
+/** A series is edited in its own time zone, where its weekdays count. */
+export const zoneOf = ({ recurrence, time_zone }) => recurrence ? time_zone ?? "UTC" : zone
 
 /** {day: "2030-01-31", time: "09:00"}, each perhaps empty. A snooze is not shown. */
-export function fieldsOf({ due_at }) {
-  const due = dueOf({ due_at })
-  return { day: due ? isoDay(due.at) : "", time: due && !due.allDay ? isoTime(due.at) : "" }
+export function fieldsOf(reminder, due_at = reminder.due_at) {
+  if (!reminder.due_at?.includes("T")) return { day: due_at?.slice(0, 10) ?? "", time: "" }
+  const clock = clockIn(zoneOf(reminder), new Date(due_at))
+  return { day: isoDay(clock), time: isoTime(clock) }
 }
 
 /** The first day from today on that has this time ahead, and is one of the rule's weekdays. */
@@ -29,25 +34,43 @@ function ruleOn(rule, date) {
   return /;BY/.test(plain) ? rule : plain + monthlyOn(staysLast ? -1 : date.getDate())
 }
 
-/** {all, one?, asks}: the body that changes the reminder or its whole series, and the one that moves only the open
- * occurrence. asks: the user must choose, or learn that there is no choice. */
-export function changesOf(reminder, { title, content, day, time, recurrence, assignee }, now = new Date()) {
-  const before = fieldsOf(reminder), rule = reminder.recurrence ?? "", body = {}
+function detailsOf(reminder, fields) {
+  const { title, content, assignee } = fields, body = {}
   if (title !== reminder.title) body.title = title
   if (content !== reminder.content.replace(/\r\n?/g, "\n")) body.content = content
   if (assignee.trim() !== (reminder.assignee ?? "")) body.assignee = assignee.trim().replace(/^@/, "") || null
-  const needsDay = (time && time !== before.time) || (recurrence && recurrence !== rule)
-  if (!day && needsDay) day = nextDay(time, recurrence, now)
-  if (!day) return { all: before.day ? { ...body, due_at: null, time_zone: null, recurrence: null } : body }
-  const moves = day !== before.day || time !== before.time
-  if (moves) body.due_at = time ? new Date(day + "T" + time).toISOString() : day
-  const all = { ...body, ...moves && { time_zone: zone } }
-  if (recurrence !== rule) return { all: { ...all, recurrence: recurrence ? ruleOn(recurrence, dayFrom(day)) : null } }
-  if (!rule || !moves) return { all }
-  const moved = day === before.day && !reminder.occurrence_at ? rule : ruleOn(rule, dayFrom(day))
-  return {
-    asks: true,
-    all: { ...all, whole_series: true, ...moved !== rule && { recurrence: moved } },
-    one: !time === !before.time ? body : undefined, // a series has times or days, never both
+  for (const name of ["public", "status"]) {
+    if (name in fields && fields[name] !== reminder[name]) body[name] = fields[name]
   }
+  return body
+}
+
+/** {all, afterAll?, one?, asks}: the body that changes the reminder or its whole series, one that then puts a moved
+ * occurrence back, and the one that moves only the open occurrence. asks: the user must choose, or learn that there is
+ * no choice. A custom rule (fields.isCustom) is taken as it is. */
+export function changesOf(reminder, fields, now = new Date()) {
+  const { time, recurrence, isCustom, time_zone = zoneOf(reminder) } = fields
+  const before = fieldsOf(reminder), rule = reminder.recurrence ?? "", body = detailsOf(reminder, fields)
+  const needsDay = (time && time !== before.time) || (recurrence && recurrence !== rule)
+  const day = fields.day || needsDay && nextDay(time, recurrence, clockIn(time_zone, now))
+  if (!day) return { all: before.day ? { ...body, due_at: null, time_zone: null, recurrence: null } : body }
+  const isAsBefore = (day, time) => day === before.day && time === before.time && time_zone === zoneOf(reminder)
+  const dueAt = (day, time) => isAsBefore(day, time) ? reminder.due_at // with its seconds
+    : time ? momentIn(time_zone, new Date(day + "T" + time)).toISOString() : day
+  const due_at = dueAt(day, time), moves = day !== before.day || time !== before.time
+  const zoned = (!rule || time_zone !== zoneOf(reminder)) && { time_zone }
+  if (!recurrence) return { all: { ...body, ...moves && { due_at, time_zone }, ...rule && { recurrence: null } } }
+  if (recurrence === rule && !moves) return { all: { ...body, ...rule && zoned } }
+
+  // What was not touched stays as the series has it, wherever the open occurrence was moved.
+  const usual = fieldsOf(reminder, reminder.occurrence_at), firstDay = day === before.day ? usual.day : day
+  const start = dueAt(firstDay, time === before.time ? usual.time : time)
+  const next = isCustom || recurrence === rule && day === before.day ? recurrence
+    : ruleOn(recurrence, dayFrom(firstDay))
+  const all = { ...body, ...zoned, due_at: start, ...rule && { whole_series: true },
+    ...next !== rule && { recurrence: next } }
+  const changes = { all, ...start !== due_at && { afterAll: { due_at } } }
+  if (recurrence !== rule || zoned) return changes
+  // A series has times or days, never both.
+  return { ...changes, asks: true, one: !time === !before.time ? { ...body, due_at } : undefined }
 }

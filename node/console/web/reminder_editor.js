@@ -1,11 +1,13 @@
 import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
 import { Problem } from "./api.js"
-import { repeatInWords } from "./dates.js"
+import { dayFrom, repeatInWords, zone } from "./dates.js"
 import { openDialog } from "./dialog.js"
-import { entryOf, update } from "./outbox.js"
 import { Field, useSubmit } from "./parts.js"
-import { changesOf, fieldsOf } from "./reminder_changes.js"
+import { changesOf, fieldsOf, zoneOf } from "./reminder_changes.js"
 import { changeReminder, outcomeOf } from "./reminder_writes.js"
+import { RepeatForm } from "./repeat_form.js"
+import { repeatOf, ruleOf } from "./repeat_rule.js"
+import { showOutbox } from "./unsent.js"
 import { explain, explainField, say } from "./words.js"
 import "./reminder_words.js"
 
@@ -23,25 +25,44 @@ function WhichOccurrences({ one, all, count, chosen, close }) {
       <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p>`
 }
 
-async function bodyOf(reminder, fields) {
-  const { one, all, asks } = changesOf(reminder, fields), count = /COUNT=(\d+)/.exec(reminder.recurrence)?.[1]
-  return asks ? new Promise(chosen => openDialog(say("changeSeries"), WhichOccurrences, { one, all, count, chosen })) : all
+/** Returns false if the user cancels. */
+async function save(reminder, fields) {
+  const { one, all, afterAll, asks } = changesOf(reminder, fields), count = /COUNT=(\d+)/.exec(reminder.recurrence)?.[1]
+  const body = asks ? await new Promise(chosen => openDialog(say("changeSeries"), WhichOccurrences, { one, all, count, chosen })) : all
+  if (!body || Object.keys(body).length === 0) return Boolean(body)
+  const { whole_series, ...expected } = body, entry = changeReminder(reminder, "PATCH", "", body, expected)
+  if (whole_series && afterAll) changeReminder({ ...reminder, ...expected }, "PATCH", "", afterAll, afterAll, { amends: entry.id })
+  if (await outcomeOf(entry)) showOutbox()
+  return true
 }
 
-export function View({ reminder: current, close }) {
-  const [reminder] = useState(current) // what the fields began with: others' changes since are not undone
+function ZoneField({ own, error }) {
+  const names = [...new Set([own, zone, "UTC", ...Intl.supportedValuesOf("timeZone")])]
+  return html`<${Field} as="select" name="time_zone" label=${say("seriesZone")} error=${error}>
+    ${names.map(name => html`<option value=${name}>${name}</option>`)}<//>`
+}
+
+export function View({ reminder, close }) {
+  const form = useRef(), { day, time } = fieldsOf(reminder)
+  const [rule, setRule] = useState(reminder.recurrence ?? ""), [custom, setCustom] = useState(null)
   const [busy, problem, submit] = useSubmit(async (fields, { elements }) => {
     if (elements.day.validity.badInput || elements.time.validity.badInput) throw new Problem({ detail: say("incompleteDate") })
-    const body = await bodyOf(reminder, fields)
-    if (!body) return
-    if (Object.keys(body).length > 0) {
-      const entry = changeReminder(reminder, "PATCH", "", body, {}) // the row must not move yet: that closes the editor
-      await outcomeOf(entry)
-      if (entryOf(entry.id)) update(entry.id, { expected: { ...body, ..."due_at" in body && { snoozed_until: null } } })
-    }
-    close()
+    if (custom && !form.current.reportValidity()) return
+    if (await save(reminder, { ...fields, public: "public" in fields, recurrence: rule, isCustom: Boolean(custom) })) close()
   })
-  const form = useRef(), { day, time } = fieldsOf(reminder)
+  const customize = repeat => {
+    setCustom(repeat)
+    setRule(ruleOf(repeat))
+  }
+  const chooseRule = ({ target: { value } }) => {
+    if (value !== "custom") {
+      setCustom(null)
+      return setRule(value)
+    }
+    const typed = form.current.elements.day.value, start = typed === day ? fieldsOf(reminder, reminder.occurrence_at).day : typed
+    const repeat = repeatOf(rule, start ? dayFrom(start) : new Date(), zoneOf(reminder))
+    return rule ? setCustom(repeat) : customize(repeat) // opening the form changes no rule
+  }
   const rules = reminder.recurrence && !RULES.includes(reminder.recurrence) ? [reminder.recurrence, ...RULES] : RULES
   useEffect(() => form.current.elements.title.focus(), [])
   const key = event => event.key === "Escape" && close()
@@ -50,14 +71,24 @@ export function View({ reminder: current, close }) {
     <div class="row">
       <${Field} name="day" type="date" label=${say("day")} defaultValue=${day} error=${explainField(problem, "due_at")} />
       <${Field} name="time" type="time" label=${say("time")} defaultValue=${time} />
-      <${Field} as="select" name="recurrence" label=${say("repeat")} error=${explainField(problem, "recurrence")}>
+      <${Field} as="select" name="recurrence" value=${custom ? "custom" : rule} onChange=${chooseRule}
+        label=${say("repeat")} error=${explainField(problem, "recurrence")}>
         <option value="">${say("never")}</option>
-        ${rules.map(rule => html`<option value=${rule} defaultSelected=${rule === reminder.recurrence}>${repeatInWords(rule)}</option>`)}
+        ${rules.map(rule => html`<option value=${rule}>${repeatInWords(rule)}</option>`)}
+        <option value="custom">${say("repeatCustom")}</option>
       <//>
     </div>
-    <${Field} name="assignee" label=${say("assignTo")} placeholder=${say("username")} defaultValue=${reminder.assignee} autocomplete="off" autocapitalize="none"
-      error=${explainField(problem, "assignee")} />
+    ${custom && html`<${RepeatForm} repeat=${custom} setRepeat=${customize} />`}
+    ${(rule || reminder.recurrence) && html`<${ZoneField} own=${zoneOf(reminder)} error=${explainField(problem, "time_zone")} />`}
+    <div class="row">
+      <${Field} name="assignee" label=${say("assignTo")} placeholder=${say("username")} defaultValue=${reminder.assignee} autocomplete="off" autocapitalize="none"
+        error=${explainField(problem, "assignee")} />
+      ${!reminder.completed && html`<${Field} as="select" name="status" label=${say("reminderStatus")}>
+        ${["todo", "doing"].map(one => html`<option value=${one} defaultSelected=${one === reminder.status}>${say("reminderStatus_" + one)}</option>`)}
+      <//>`}
+    </div>
     <${Field} as="textarea" name="content" label=${say("note")} rows="3" dir="auto" defaultValue=${reminder.content} />
+    <label class="choice"><input type="checkbox" name="public" defaultChecked=${reminder.public} /> ${say("publicReminder")}</label>
     ${problem && !problem.errors && html`<p class="error" role="alert">${explain(problem)}</p>`}
     <p class="buttons"><button disabled=${busy}>${say("save")}</button>
       <button type="button" class="second" onClick=${close}>${say("cancel")}</button></p>

@@ -1,5 +1,5 @@
-import { html, useEffect, useRef, useState } from "./preact.js"
-import { call, user } from "./api.js"
+import { html, useEffect, useLayoutEffect, useRef, useState } from "./preact.js"
+import { call, reached, user } from "./api.js"
 import { dueInWords, dueOf, isOverdue, later, midnight, timeInWords, zone } from "./dates.js"
 import { Icon } from "./icons.js"
 import { later as onDemand } from "./later.js"
@@ -8,8 +8,9 @@ import { onSent } from "./outbox.js"
 import { Empty, Menu, Waiting, complain, tell } from "./parts.js"
 import { QuickEntry, When } from "./quick_entry.js"
 import { Links, contains, isOnlyMessageLink, marked } from "./reminder_text.js"
-import { changeReminder, deleteReminder, finishReminder, undoFinish, useWithUnsent } from "./reminder_writes.js"
+import { changeReminder, deleteReminder, finishReminder, keyOf, snoozeReminder, undoFinish, useWithUnsent } from "./reminder_writes.js"
 import { Offer } from "./ring.js"
+import { store } from "./store.js"
 import { say } from "./words.js"
 
 const Editor = onDemand(() => import("./reminder_editor.js"))
@@ -26,7 +27,10 @@ const byDue = (a, b) => (dueOf(a)?.at ?? Infinity) - (dueOf(b)?.at ?? Infinity) 
 /** The ids of reminders that the user has created: created_by is the username of that time. */
 const created = new Set()
 /** Whether someone else has assigned it. Then the user can only finish, snooze and decline it. */
-const isAssigned = one => Boolean(one.assignee) && one.created_by !== user.get().username && !created.has(one.id)
+const isAssigned = one => Boolean(one.assignee) && !one.isNew && one.created_by !== user.get().username && !created.has(one.id)
+
+/** The reminders whose editors are open, as they were then. A change must not move the row: that would close the editor. */
+const edited = store([])
 
 /** A new map of these entries, after the changes. */
 function changed(entries, changes) {
@@ -36,7 +40,9 @@ function changed(entries, changes) {
 }
 
 /** The open reminders, or those that are done, with these words, as they change: [list, more]. */
-function useReminders(completed, words) {
+function useReminders(completed, typed) {
+  // Without a node, this page searches the copy.
+  const words = reached.use() ? typed : ""
   const [all, setAll] = useState(null), cursors = useRef({})
   const meanwhile = useRef(null) // the changes since the list was asked for: its answer may be older than they are
   const change = how => {
@@ -77,7 +83,8 @@ function useReminders(completed, words) {
       stops.forEach(stop => stop())
     }
   }, [words])
-  const shown = useWithUnsent(all).filter(one => one.completed === completed && (!one.isNew || contains(one, words)))
+  const found = useWithUnsent(all).filter(one => words && !one.isNew || contains(one, typed))
+  const shown = [...new Map([...found, ...edited.use()].map(one => [keyOf(one), one])).values()].filter(one => one.completed === completed)
   return [(all || shown.length > 0) && shown, more]
 }
 
@@ -91,8 +98,12 @@ const attempt = act => () => {
 }
 
 function finish(reminder) {
-  const entry = finishReminder(reminder, !isAssigned(reminder))
-  const stop = onSent(({ id }, now) => id === entry.id && !now.completed && tell(say("doneNext", { when: dueInWords(dueOf(now)) }), undo))
+  const entry = finishReminder(reminder)
+  const stop = onSent(({ id }, now) => {
+    if (id !== entry.id || !now) return
+    reminder = now
+    if (!now.completed && now.due_at) tell(say("doneNext", { when: dueInWords(dueOf(now)) }), undo)
+  })
   const undo = attempt(() => {
     stop()
     undoFinish(reminder)
@@ -106,7 +117,7 @@ function decline(reminder) {
 }
 
 const putOff = (reminder, until) => reminder.due_at
-  ? changeReminder(reminder, "POST", "/snooze", { until }, { snoozed_until: until })
+  ? snoozeReminder(reminder, { until })
   : changeReminder(reminder, "PATCH", "", { due_at: until, time_zone: zone })
 
 function Summary({ reminder, words, assigned }) {
@@ -115,13 +126,18 @@ function Summary({ reminder, words, assigned }) {
     ${content && !isOnlyMessageLink(content) && html`<span class="note" dir="auto">${marked(content, words)}</span>`}
     <span class="when"><${When} reminder=${reminder} />
       ${assignee && html`<span><${Icon} name="person" />${say(assigned ? "assignedBy" : "assignedTo")} <bdi>${assigned ? created_by : assignee}</bdi></span>`}
+      ${reminder.status === "doing" && html`<span>${say("reminderStatus_doing")}</span>`}
       ${isUnsent && html`<span class="not-saved">${say("notSavedYet")}</span>`}</span>`
 }
 
 function Reminder({ reminder, words }) {
   const [editing, setEditing] = useState(false), assigned = isAssigned(reminder)
   const summary = html`<${Summary} reminder=${reminder} words=${words} assigned=${assigned} />`
-  if (reminder.isNew) return html`<li><div class="new-reminder">${summary}</div></li>`
+  useLayoutEffect(() => {
+    if (!editing || assigned) return
+    edited.set([...edited.get(), reminder])
+    return () => edited.set(edited.get().filter(one => one !== reminder))
+  }, [editing])
   if (editing && !assigned) return html`<li class="editing"><${Editor} reminder=${reminder} close=${() => setEditing(false)} /></li>`
   const puts = SNOOZES.map(([name, when]) => {
     const until = when(new Date())
@@ -132,7 +148,7 @@ function Reminder({ reminder, words }) {
   return html`<li>
     <button type="button" class="tick" role="checkbox" aria-checked=${String(reminder.completed)} aria-label=${say("finish", { title: reminder.title })}
       onClick=${attempt(tick)}><${Icon} name="check" /></button>
-    <div class="summary"><button type="button" class="what" aria-expanded=${assigned ? String(editing) : null} onClick=${() => setEditing(!editing)}>
+    <div class="summary"><button type="button" class=${reminder.isNew ? "new-reminder" : "what"} aria-expanded=${assigned ? String(editing) : null} onClick=${() => setEditing(!editing)}>
       ${summary}</button><${Links} note=${reminder.content} /></div>
     ${assigned && html`<button type="button" name="decline" class="second" onClick=${attempt(() => decline(reminder))}>${say("declineReminder")}</button>`}
     ${!reminder.completed && (reminder.due_at || !assigned) && html`<${Menu} label=${say("putOff")} icon="clock" actions=${puts} />`}
@@ -164,7 +180,7 @@ function useMinutes() {
 function Done({ words }) {
   const [all, more] = useReminders(true, words)
   if (!all) return html`<${Waiting} />`
-  return html`<ul class="reminders done">${all.map(one => html`<${Reminder} key=${one.id} reminder=${one} words=${words} />`)}</ul>
+  return html`<ul class="reminders done">${all.map(one => html`<${Reminder} key=${keyOf(one)} reminder=${one} words=${words} />`)}</ul>
     ${all.length === 0 && html`<p class="hint">${say(words ? "nothingFound" : "nothingDone")}</p>`}
     ${more && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
 }
@@ -185,10 +201,10 @@ export function Reminders() {
       : html`<${Empty} title=${say("noReminders")}><p>${say("noRemindersNext")}</p><//>`)}
     ${list && groups(list).map(([name, members]) => html`<section key=${name} aria-labelledby=${"group-" + name}>
       <h2 id=${"group-" + name} class=${name}>${say(name)}</h2>
-      <ul class="reminders">${members.map(one => html`<${Reminder} key=${one.id} reminder=${one} words=${words} />`)}</ul>
+      <ul class="reminders">${members.map(one => html`<${Reminder} key=${keyOf(one)} reminder=${one} words=${words} />`)}</ul>
     </section>`)}
     ${more && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}
-    ${list && list.some(one => one.due_at) && html`<${Offer} text=${say("mayRing")} />`}
+    ${list && list.some(one => one.due_at) && html`<${Offer} text=${say("mayRing")} otherwise=${say("cannotPush")} />`}
     <p><button type="button" class="quiet wide" aria-expanded=${String(showDone)} onClick=${() => setShowDone(!showDone)}>
       ${say(showDone ? "hideDone" : "showDone")}</button></p>
     ${showDone && html`<${Done} words=${words} />`}

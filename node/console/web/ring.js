@@ -2,7 +2,7 @@
  * shows those, whether a page or Web Push brings them. The subscription (push.js) and the list of ringing reminders
  * (ringing.js) are loaded when they are needed. */
 import { html } from "./preact.js"
-import { call, user } from "./api.js"
+import { call, reached, user } from "./api.js"
 import { listen } from "./live.js"
 import { tell } from "./parts.js"
 import { store } from "./store.js"
@@ -18,8 +18,9 @@ export const permission = () =>
 export const choice = store(null)
 const choiceKey = () => "belfry.notifications." + user.get()?.id
 
+const pushFails = store(false)
 const syncPush = wanted =>
-  permission() === "granted" && import("./push.js").then(({ sync }) => sync(wanted), () => {})
+  permission() === "granted" && import("./push.js").then(({ sync }) => sync(wanted).then(pushFails.set), () => {})
 
 let account
 function followUser() {
@@ -41,9 +42,14 @@ export async function choose(wanted) {
   await syncPush(isOn)
 }
 
-/** Offers notifications to a user who has not chosen yet. */
-export function Offer({ text }) {
-  if (choice.use() !== null || !["default", "granted"].includes(permission())) return null
+/** Offers notifications to a user who has not chosen yet. `otherwise` is shown where push cannot work. */
+export function Offer({ text, otherwise }) {
+  const chosen = choice.use(), fails = pushFails.use()
+  if (chosen === false) return null
+  if (fails || permission() !== "granted" && (chosen || permission() !== "default")) {
+    return otherwise && html`<p class="hint"><a href="#/me">${otherwise}</a></p>`
+  }
+  if (chosen) return null
   return html`<p class="offer">${text}
     <button type="button" class="second" onClick=${() => choose(true)}>${say("allow")}</button></p>`
 }
@@ -96,17 +102,23 @@ function apply(map, event, reminder) {
   else map.delete(reminder.id)
 }
 
-function replace(map) {
+export function replace(map) {
   for (const id of ringing.get().keys()) if (!map.has(id)) unnotify(id)
   ringing.set(map)
+}
+
+const titles = () => [...ringing.get().values()].map(one => "🔔 " + one.title).join(" ")
+const view = () => import("./ringing.js").catch(() => tell(titles() || say("unloaded")))
+
+export function announce({ id, title, content, due_at }) {
+  view().then(module => document.hasFocus() && !isSilenced("reminder") && module?.chime())
+  show({ type: "reminder", id, title, body: content, due_at, tag: id, address: "#/reminders" })
 }
 
 /** Keeps `ringing` up to date and on the screen, until the function that it returns is called. */
 export function ring() {
   let meanwhile = null // the events since the list was asked for
   let isCut = false // more ring than the list had
-  const titles = () => [...ringing.get().values()].map(one => "🔔 " + one.title).join(" ")
-  const view = () => import("./ringing.js").catch(() => tell(titles() || say("unloaded")))
   const load = async () => {
     const events = meanwhile = []
     const page = await call("GET", "/reminders?scope=ringing&limit=" + RINGING_PAGE).catch(() => null)
@@ -128,14 +140,16 @@ export function ring() {
     apply(map, event, reminder)
     replace(map)
     if (isCut && map.size < RINGING_PAGE / 2 && !meanwhile) load()
-    if (event !== "reminder.fired") return
-    const { id, title, content, due_at } = reminder
-    view().then(module => document.hasFocus() && !isSilenced("reminder") && module?.chime())
-    show({ type: "reminder", id, title, body: content, due_at, tag: id, address: "#/reminders" })
+    if (event === "reminder.fired") announce(reminder)
   })
-  load()
+  // After the first response or failure, so that it does not delay the first view.
+  let stopWaiting
+  const offline = Promise.race([load(), new Promise(done => { stopWaiting = reached.get() ? reached.hear(done) : done() })])
+    .then(() => import("./ring_offline.js")).then(module => user.get() && module.ringOffline(load), () => {})
   return () => {
     stop()
+    stopWaiting?.()
+    offline.then(end => end?.())
     meanwhile = null
     setQuiet({})
     ringing.set(new Map())

@@ -1,13 +1,13 @@
 /* The reminders that ring, in a bar above every view. Loading this module puts the bar there. */
 import { html, render } from "./preact.js"
-import { user } from "./api.js"
+import { reached, user } from "./api.js"
 import { dueInWords, dueOf } from "./dates.js"
 import { Icon } from "./icons.js"
 import { dress } from "./later.js"
 import { outbox } from "./outbox.js"
 import { complain } from "./parts.js"
 import { Links } from "./reminder_text.js"
-import { changeReminder, finishReminder } from "./reminder_writes.js"
+import { dismissReminder, finishReminder, snoozeReminder } from "./reminder_writes.js"
 import { ringing } from "./ring.js"
 import { say } from "./words.js"
 import "./ring_words.js"
@@ -30,22 +30,22 @@ export function chime() {
 /** It leaves the bar when its event comes, in all tabs alike. */
 function Ringing({ reminder }) {
   const { id, title, content, created_by, assignee } = reminder
-  const busy = outbox.use().some(entry => entry.reminder === id && !entry.problem)
+  const isReached = reached.use()
+  const busy = outbox.use().some(entry => entry.reminder === id && !entry.problem) && isReached
   const act = write => () => Promise.resolve().then(write).catch(complain)
-  const post = (action, body) => act(() => changeReminder(reminder, "POST", action, body, {}))
   const isAssigned = assignee === user.get()?.username && created_by !== assignee
-  const isOwn = created_by === user.get()?.username
   const from = isAssigned && " · " + say("ringingFrom", { name: created_by })
   return html`<li><${Icon} name="bell" />
     <p id=${"ringing-" + id}><strong dir="auto">${title}</strong>
       <small>${dueInWords(dueOf(reminder))}${from}</small></p><${Links} note=${content} />
     <span role="group" aria-labelledby=${"ringing-" + id}>
       <button type="button" name="done" disabled=${busy}
-        onClick=${act(() => finishReminder(reminder, isOwn))}>${say("ringingDone")}</button>
+        onClick=${act(() => finishReminder(reminder))}>${say("ringingDone")}</button>
       <button type="button" name="snooze" class="second" disabled=${busy}
-        onClick=${post("/snooze", { for_ms: SNOOZE_MS })}>${say("ringingSnooze")}</button>
+        onClick=${act(() => snoozeReminder(reminder, { for_ms: SNOOZE_MS }))}>${say("ringingSnooze")}</button>
       <button type="button" name="dismiss" class="quiet" disabled=${busy} aria-label=${say("ringingDismiss")}
-        title=${say("ringingDismiss")} onClick=${post("/dismiss")}><${Icon} name="close" /></button></span></li>`
+        title=${say("ringingDismiss")} onClick=${act(() => dismissReminder(reminder))}>
+        <${Icon} name="close" /></button></span></li>`
 }
 
 function Bar() {

@@ -2,7 +2,9 @@
 import { useEffect, useMemo, useState } from "./preact.js"
 import { Problem, call, user } from "./api.js"
 import { draftFiles } from "./attachments.js"
+import { checkSeen, isTooNew, readAndWrite } from "./conflicts.js"
 import { enqueue, entryOf, kinds, onSent, outbox, remove, update } from "./outbox.js"
+import { plain } from "./text.js"
 import { say } from "./words.js"
 
 const NONCE_MS = 6.5 * 86400000 // the server remembers a nonce for a week
@@ -22,14 +24,19 @@ async function textOf(typed, channel) {
 
 const post = (channel, body, options) => call("POST", `/channels/${channel}/messages`, body, {}, options)
 
-async function send({ id, channel, label, answers, needs, isRenewed }, options) {
+async function send({ id, channel, label, answers, needs, isRenewed, read_to }, options) {
   const files = needs.map(entryOf), failed = files.findIndex(file => !file?.response)
   if (failed >= 0) throw new Problem(files[failed]?.problem ?? { detail: say("fileUnreadable") })
-  const body = { text: await textOf(label, channel), nonce: id, reply_to: answers?.id }
+  const body = { text: await textOf(label, channel), nonce: id, reply_to: answers?.id, read_to }
   if (files.length > 0) body.files = files.map(file => file.response.id)
   try {
     return await post(channel, body, options)
   } catch (problem) {
+    if (read_to !== undefined && isTooNew(problem, "read_to")) return update(id, { read_to: undefined })
+    if (problem.errors?.[0]?.code === "no_such_message") {
+      update(id, { answers: null })
+      throw new Problem({ detail: say("replyGone") })
+    }
     if (problem.errors?.[0]?.code !== "no_such_file" || isRenewed) throw problem
     needs.forEach(file => update(file, { upload: null, response: null })) // unattached files expire after a day
     update(id, { isRenewed: true })
@@ -37,9 +44,17 @@ async function send({ id, channel, label, answers, needs, isRenewed }, options) 
 }
 
 /** A message that had no id when it was edited is found by repeating its nonce. */
-async function sendEdit({ channel, label, message, amends }, options) {
+async function sendEdit({ channel, label, message, amends, seen, overruled }, options) {
   const text = await textOf(label, channel), id = message ?? (await post(channel, { text, nonce: amends }, options)).id
-  return call("PATCH", `/channels/${channel}/messages/${id}`, { text }, {}, options)
+  const path = `/channels/${channel}/messages/${id}`
+  return readAndWrite(path, options, async (found, headers) => {
+    // The server turns names into ids.
+    const shown = text => ({ text: plain({ ...found, text }, true) })
+    if (seen && found.edited_at && seen.text !== found.text) {
+      checkSeen({ seen: shown(await textOf(seen.text, channel)), body: shown(text), overruled }, shown(found.text))
+    }
+    return call("PATCH", path, { text }, headers, options)
+  })
 }
 
 kinds.message = { send, repeatMs: NONCE_MS }
@@ -47,18 +62,22 @@ kinds.edit = { send: sendEdit, repeatMs: NONCE_MS }
 
 const enqueueIn = (channel, fields) => enqueue({ channel, lane: channel, address: location.hash, ...fields })
 
+/** By channel: the id of the last message that this page has shown at its end. Sending marks no later one as read. */
+export const lastSeen = new Map()
+
 /** Takes the draft's files along. answers: {id, author, text} of the message that it replies to. Throws a Problem. */
 export const sendMessage = (channel, text, answers) =>
-  enqueueIn(channel, { kind: "message", label: text, answers, needs: draftFiles(channel).map(file => file.id) })
+  enqueueIn(channel, { kind: "message", label: text, answers, needs: draftFiles(channel).map(file => file.id),
+    read_to: lastSeen.get(channel) ?? null })
 
 const isEditOf = (entry, { id, nonce, author_id }) => entry.kind === "edit" &&
   (entry.message ? entry.message === id : entry.amends === nonce && author_id === user.get()?.id)
 
-/** Also for a message that waits. Throws a Problem. */
-export function editMessage(message, text) {
+/** Also for a message that waits. seen: the text that the user began with. Throws a Problem. */
+export function editMessage(message, text, seen) {
   const refused = outbox.get().filter(entry => entry.problem && isEditOf(entry, message))
   const target = message.id ? { message: message.id } : { amends: message.nonce }
-  enqueueIn(message.channel, { kind: "edit", label: text, ...target })
+  enqueueIn(message.channel, { kind: "edit", label: text, seen: { text: seen }, ...target })
   if (refused.length > 0) remove(refused.map(entry => entry.id))
 }
 

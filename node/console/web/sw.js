@@ -102,7 +102,7 @@ async function act(action, note) {
   if (reminder.completed || reminder.due_at !== note.due_at) return true
   const tag = found.headers.get("ETag").replace(/^W\//, "") // a proxy that compresses makes it weak
   const response = action === "done" ? await call("PATCH", path, { completed: true }, { "If-Match": tag })
-    : await call("POST", path + "/snooze", { for_ms: SNOOZE_MS })
+    : await call("POST", path + "/snooze", { for_ms: SNOOZE_MS }, { "If-Match": tag })
   return response.ok
 }
 

@@ -12,6 +12,7 @@ import { keyOf, placeOf, useMessages } from "./messages.js"
 import { useDisplayNames } from "./names.js"
 import { Empty, Waiting, complain } from "./parts.js"
 import { go, to } from "./route.js"
+import { lastSeen } from "./sending.js"
 import { markRead, markUnread, setReading } from "./unread.js"
 import { explain, list as listed, say } from "./words.js"
 
@@ -94,13 +95,15 @@ function useDrop(add) {
 
 /** Marks what the user has seen: all, while the list is at its end and the window has the focus.
  * Returns a ref that holds this off, for a user who has marked a message as unread. */
-function useReadMark(channel, newest, atEnd) {
-  const held = useRef(false)
+function useReadMark(channel, known, atEnd) {
+  const held = useRef(false), marked = useRef(), newest = known?.at(-1)
   useEffect(() => {
     const read = () => {
       const reads = atEnd && newest && !held.current && !document.hidden && document.hasFocus()
       setReading(channel, reads)
-      if (reads && newest.author_id !== user.get()?.id) markRead(channel, newest.id)
+      // Another's message may have overtaken the user's own.
+      const theirs = reads && known.findLast(one => one.author_id !== user.get()?.id)
+      if (theirs && (theirs === newest || theirs.id !== marked.current)) markRead(channel, marked.current = theirs.id)
     }
     read()
     FOCUS_EVENTS.forEach(name => addEventListener(name, read))
@@ -127,7 +130,9 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
   const [over, drops] = useDrop(files => attach(channel.id, files)), composer = useRef(), begin = at ?? start
   const list = useLongList(keys, begin && keys[placeOf(known, begin)], begin, !!newer)
   const manages = (channel.rights & MANAGES) !== 0
-  const held = useReadMark(channel.id, known?.at(-1), list.atEnd && !newer && !isCopy)
+  const held = useReadMark(channel.id, known, list.atEnd && !newer && !isCopy)
+  // Sending scrolls to the end.
+  if (!newer) lastSeen.set(channel.id, known?.at(-1)?.id)
   usePartlyRead(channel.id, () => {
     const id = start && !held.current && !(list.atEnd && !newer) && known[list.passed() - 1]?.id
     return id && id >= start && id

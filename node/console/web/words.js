@@ -144,6 +144,13 @@ const WORDS = {
   assignedBy: ["assigned by", "attribué par"],
   ringsNot: ["no alert today: it is past {time}", "pas d’alerte aujourd’hui : il est plus de {time}"],
   ringsAt: ["alert at {time}", "alerte à {time}"],
+  workingDay: ["working day", "jour ouvré"],
+  onDates: ["day {dates}", "le {dates}"],
+  reminderStatus_doing: ["Doing", "En cours"],
+  changedElsewhere: ["This was changed elsewhere.", "Cela a été modifié ailleurs."],
+  replyGone: ["The message that you replied to is gone. Try again to send yours without it.",
+    "Le message cité n’existe plus. Réessayez pour envoyer le vôtre sans lui."],
+  cannotPush: ["This device rings only while belfry is open.", "Cet appareil ne sonne que si belfry est ouvert."],
   mayRing: ["Get a notification when a reminder is due.", "Recevez une notification à l’échéance d’un rappel."],
   allow: ["Allow notifications", "Autoriser les notifications"],
 

@@ -247,6 +247,22 @@ def test_the_switch_and_signing_out_end_the_subscription(user, worker):
     worker.shows_nothing()
 
 
+def test_an_expired_session_keeps_the_subscription(user):
+    user.turn_on()
+    user.expected = ("401", "WebSocket")
+    user.browser.call("Storage.clearCookies")
+    user.page.arrive(lambda: user.page.call("Page.reload"), "the reload")
+    user.module("push", "sync(null)")
+    assert user.page.js("'subscribed' in localStorage")
+
+
+def test_the_reminders_say_when_push_fails(user):
+    user.remind("rent")
+    user.page.js("PushManager.prototype.subscribe = () => Promise.reject(new Error()); location.hash = '#/reminders'")
+    user.module("ring", "choose(true)")
+    user.page.sees("This device rings only while belfry is open.")
+
+
 def test_reminders_ring_until_they_are_handled(user):
     page = user.page
     paths = {title: user.remind(title) for title in ("dismiss", "done", "elsewhere", "snooze")}

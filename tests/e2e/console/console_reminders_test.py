@@ -247,7 +247,7 @@ def test_writes_outlast_a_reload_and_arrive_once(server, tab, trouble):
             page.type(".quick input", text)
             page.press("Enter")
             page.has(".new-reminder", text[:3])
-        page.push("", ".tick")
+        page.push("", "li:has(.what) .tick")
         page.lacks(".what")
         page.type(".quick input", "half a thought")
         page.js(STORED)
