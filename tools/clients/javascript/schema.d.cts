@@ -1354,6 +1354,8 @@ export interface components {
       /** Format: uuid */
       reply_to?: string;
       files?: string[];
+      /** Format: uuid */
+      read_to?: string | null;
       readonly id?: unknown;
       readonly channel?: unknown;
       readonly author?: unknown;
@@ -5681,7 +5683,9 @@ export interface operations {
   };
   createReminder: {
     parameters: {
-      query?: never;
+      query?: {
+        entered_at?: string;
+      };
       header?: {
         /** @description A retry with the same key returns the first response and has no second effect */
         "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
@@ -9054,7 +9058,9 @@ export interface operations {
   };
   putReminder: {
     parameters: {
-      query?: never;
+      query?: {
+        entered_at?: string;
+      };
       header?: {
         /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
         "If-Match"?: components["parameters"]["IfMatch"];
@@ -9127,7 +9133,9 @@ export interface operations {
   };
   patchReminder: {
     parameters: {
-      query?: never;
+      query?: {
+        entered_at?: string;
+      };
       header?: {
         /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
         "If-Match"?: components["parameters"]["IfMatch"];

@@ -940,6 +940,7 @@ NewChannelMessage = TypedDict('NewChannelMessage', {
     'nonce': NotRequired['str'],
     'reply_to': NotRequired['str'],
     'files': NotRequired['list[str]'],
+    'read_to': NotRequired['str | None'],
     'id': NotRequired['Any'],
     'channel': NotRequired['Any'],
     'author': NotRequired['Any'],
@@ -2651,12 +2652,12 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'list_users': ('GET', '/v1/users', 'safe', None, True),
     'make_user': ('POST', '/v1/users', 'once', 'application/json', True),
     'get_me': ('GET', '/v1/users/me', 'safe', None, True),
-    'patch_me': ('PATCH', '/v1/users/me', 'safe', 'application/json', True),
+    'patch_me': ('PATCH', '/v1/users/me', 'edit', 'application/json', True),
     'delete_me': ('DELETE', '/v1/users/me', 'delete', None, False),
     'list_app_passwords': ('GET', '/v1/users/me/app-passwords', 'safe', None, True),
     'make_app_password': ('POST', '/v1/users/me/app-passwords', 'once', 'application/json', True),
     'get_auto_reply': ('GET', '/v1/users/me/auto-reply', 'safe', None, True),
-    'put_auto_reply': ('PUT', '/v1/users/me/auto-reply', 'safe', 'application/json', True),
+    'put_auto_reply': ('PUT', '/v1/users/me/auto-reply', 'edit', 'application/json', True),
     'delete_auto_reply': ('DELETE', '/v1/users/me/auto-reply', 'delete', None, False),
     'get_do_not_disturb': ('GET', '/v1/users/me/do-not-disturb', 'safe', None, True),
     'put_do_not_disturb': ('PUT', '/v1/users/me/do-not-disturb', 'safe', 'application/json', True),
@@ -2682,14 +2683,14 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'make_recovery_codes': ('POST', '/v1/users/me/second-factor/recovery-codes', 'once', 'application/json', True),
     'put_username': ('PUT', '/v1/users/me/username', 'safe', 'application/json', True),
     'get_event_webhook': ('GET', '/v1/users/me/webhook', 'safe', None, True),
-    'put_event_webhook': ('PUT', '/v1/users/me/webhook', 'safe', 'application/json', True),
+    'put_event_webhook': ('PUT', '/v1/users/me/webhook', 'edit', 'application/json', True),
     'delete_event_webhook': ('DELETE', '/v1/users/me/webhook', 'delete', None, False),
     'get_account': ('GET', '/v1/accounts/{id}', 'safe', None, True),
     'revoke_api_key': ('DELETE', '/v1/api-keys/{id}', 'delete', None, False),
     'end_signup_invitation': ('DELETE', '/v1/auth/invitations/{id}', 'delete', None, False),
     'end_session': ('DELETE', '/v1/auth/sessions/{id}', 'delete', None, False),
     'get_channel': ('GET', '/v1/channels/{id}', 'safe', None, True),
-    'patch_channel': ('PATCH', '/v1/channels/{id}', 'safe', 'application/json', True),
+    'patch_channel': ('PATCH', '/v1/channels/{id}', 'edit', 'application/json', True),
     'delete_channel': ('DELETE', '/v1/channels/{id}', 'delete', None, False),
     'list_channel_messages': ('GET', '/v1/channels/{id}/messages', 'safe', None, True),
     'send_channel_message': ('POST', '/v1/channels/{id}/messages', 'nonce', 'application/json', True),
@@ -2730,15 +2731,15 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_push_subscription': ('GET', '/v1/push/subscriptions/{id}', 'safe', None, True),
     'delete_push_subscription': ('DELETE', '/v1/push/subscriptions/{id}', 'delete', None, False),
     'get_reminder': ('GET', '/v1/reminders/{id}', 'safe', None, True),
-    'put_reminder': ('PUT', '/v1/reminders/{id}', 'safe', 'application/json', True),
-    'patch_reminder': ('PATCH', '/v1/reminders/{id}', 'safe', 'application/json', True),
+    'put_reminder': ('PUT', '/v1/reminders/{id}', 'edit', 'application/json', True),
+    'patch_reminder': ('PATCH', '/v1/reminders/{id}', 'edit', 'application/json', True),
     'delete_reminder': ('DELETE', '/v1/reminders/{id}', 'delete', None, False),
     'decline_reminder': ('POST', '/v1/reminders/{id}/decline', 'key', None, False),
     'dismiss_reminder': ('POST', '/v1/reminders/{id}/dismiss', 'key', None, False),
     'snooze_reminder': ('POST', '/v1/reminders/{id}/snooze', 'key', 'application/json', True),
     'undo_reminder_completion': ('POST', '/v1/reminders/{id}/undo', 'key', None, True),
     'get_space': ('GET', '/v1/spaces/{id}', 'safe', None, True),
-    'patch_space': ('PATCH', '/v1/spaces/{id}', 'safe', 'application/json', True),
+    'patch_space': ('PATCH', '/v1/spaces/{id}', 'edit', 'application/json', True),
     'delete_space': ('DELETE', '/v1/spaces/{id}', 'delete', None, False),
     'list_space_audit': ('GET', '/v1/spaces/{id}/audit', 'safe', None, True),
     'list_bans': ('GET', '/v1/spaces/{id}/bans', 'safe', None, True),
@@ -2776,7 +2777,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'end_app_password': ('DELETE', '/v1/users/me/app-passwords/{id}', 'delete', None, False),
     'end_identity': ('DELETE', '/v1/users/me/identities/{id}', 'delete', None, False),
     'get_script': ('GET', '/v1/users/me/scripts/{event}', 'safe', None, True),
-    'put_script': ('PUT', '/v1/users/me/scripts/{event}', 'safe', 'application/json', True),
+    'put_script': ('PUT', '/v1/users/me/scripts/{event}', 'edit', 'application/json', True),
     'delete_script': ('DELETE', '/v1/users/me/scripts/{event}', 'delete', None, False),
     'try_script': ('POST', '/v1/users/me/scripts/{event}/try', 'key', 'application/json', True),
     'get_user': ('GET', '/v1/users/{username}', 'safe', None, True),
@@ -2800,7 +2801,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'end_user_sessions': ('DELETE', '/v1/users/{username}/sessions', 'delete', None, False),
     'put_user_username': ('PUT', '/v1/users/{username}/username', 'safe', 'application/json', True),
     'get_channel_message': ('GET', '/v1/channels/{id}/messages/{message}', 'safe', None, True),
-    'patch_channel_message': ('PATCH', '/v1/channels/{id}/messages/{message}', 'safe', 'application/json', True),
+    'patch_channel_message': ('PATCH', '/v1/channels/{id}/messages/{message}', 'edit', 'application/json', True),
     'delete_channel_message': ('DELETE', '/v1/channels/{id}/messages/{message}', 'delete', None, False),
     'pin_channel_message': ('PUT', '/v1/channels/{id}/messages/{message}/pin', 'safe', None, True),
     'unpin_channel_message': ('DELETE', '/v1/channels/{id}/messages/{message}/pin', 'safe', None, True),
@@ -3143,9 +3144,9 @@ class Api:
         'List reminders, newest first or by due time (GET /v1/reminders)'
         return cast('ReminderPage', self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'consistency': consistency}, None, headers))
 
-    def create_reminder(self, body: NewReminder, *, headers: Mapping[str, str] | None = None) -> Reminder:
+    def create_reminder(self, body: NewReminder, *, entered_at: str | None = None, headers: Mapping[str, str] | None = None) -> Reminder:
         'Create a reminder (POST /v1/reminders)'
-        return cast('Reminder', self._call('create_reminder', {}, body, headers))
+        return cast('Reminder', self._call('create_reminder', {'entered_at': entered_at}, body, headers))
 
     def get_calendar(self, *, token: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Get your scheduled reminders as iCalendar (RFC 5545) (GET /v1/reminders.ics)'
@@ -3523,13 +3524,13 @@ class Api:
         'Get a reminder (GET /v1/reminders/{id})'
         return cast('Reminder', self._call('get_reminder', {'id': id, 'consistency': consistency}, None, headers))
 
-    def put_reminder(self, id: str, body: WholeReminder, *, headers: Mapping[str, str] | None = None) -> Reminder:
+    def put_reminder(self, id: str, body: WholeReminder, *, entered_at: str | None = None, headers: Mapping[str, str] | None = None) -> Reminder:
         'Replace a reminder (PUT /v1/reminders/{id})'
-        return cast('Reminder', self._call('put_reminder', {'id': id}, body, headers))
+        return cast('Reminder', self._call('put_reminder', {'id': id, 'entered_at': entered_at}, body, headers))
 
-    def patch_reminder(self, id: str, body: ReminderPatch | None = None, *, headers: Mapping[str, str] | None = None) -> Reminder:
+    def patch_reminder(self, id: str, body: ReminderPatch | None = None, *, entered_at: str | None = None, headers: Mapping[str, str] | None = None) -> Reminder:
         'Update a reminder (PATCH /v1/reminders/{id})'
-        return cast('Reminder', self._call('patch_reminder', {'id': id}, body, headers))
+        return cast('Reminder', self._call('patch_reminder', {'id': id, 'entered_at': entered_at}, body, headers))
 
     def delete_reminder(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Delete a reminder (DELETE /v1/reminders/{id})'
@@ -4553,9 +4554,9 @@ class AsyncApi:
         'List reminders, newest first or by due time (GET /v1/reminders)'
         return cast('ReminderPage', await self._call('list_reminders', {'limit': limit, 'cursor': cursor, 'q': q, 'scope': scope, 'status': status, 'completed': completed, 'due_before': due_before, 'due_after': due_after, 'sort': sort, 'consistency': consistency}, None, headers))
 
-    async def create_reminder(self, body: NewReminder, *, headers: Mapping[str, str] | None = None) -> Reminder:
+    async def create_reminder(self, body: NewReminder, *, entered_at: str | None = None, headers: Mapping[str, str] | None = None) -> Reminder:
         'Create a reminder (POST /v1/reminders)'
-        return cast('Reminder', await self._call('create_reminder', {}, body, headers))
+        return cast('Reminder', await self._call('create_reminder', {'entered_at': entered_at}, body, headers))
 
     async def get_calendar(self, *, token: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         'Get your scheduled reminders as iCalendar (RFC 5545) (GET /v1/reminders.ics)'
@@ -4933,13 +4934,13 @@ class AsyncApi:
         'Get a reminder (GET /v1/reminders/{id})'
         return cast('Reminder', await self._call('get_reminder', {'id': id, 'consistency': consistency}, None, headers))
 
-    async def put_reminder(self, id: str, body: WholeReminder, *, headers: Mapping[str, str] | None = None) -> Reminder:
+    async def put_reminder(self, id: str, body: WholeReminder, *, entered_at: str | None = None, headers: Mapping[str, str] | None = None) -> Reminder:
         'Replace a reminder (PUT /v1/reminders/{id})'
-        return cast('Reminder', await self._call('put_reminder', {'id': id}, body, headers))
+        return cast('Reminder', await self._call('put_reminder', {'id': id, 'entered_at': entered_at}, body, headers))
 
-    async def patch_reminder(self, id: str, body: ReminderPatch | None = None, *, headers: Mapping[str, str] | None = None) -> Reminder:
+    async def patch_reminder(self, id: str, body: ReminderPatch | None = None, *, entered_at: str | None = None, headers: Mapping[str, str] | None = None) -> Reminder:
         'Update a reminder (PATCH /v1/reminders/{id})'
-        return cast('Reminder', await self._call('patch_reminder', {'id': id}, body, headers))
+        return cast('Reminder', await self._call('patch_reminder', {'id': id, 'entered_at': entered_at}, body, headers))
 
     async def delete_reminder(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Delete a reminder (DELETE /v1/reminders/{id})'
