@@ -103,6 +103,7 @@ struct message_post {
     struct bytes ran;         /* of struct message_program */
     struct bytes called;      /* ids, one behind the other: those named whose programs want to know */
     int64_t space_quota;      /* message_send sets it */
+    struct id read_to;        /* the last message that the author has seen, or none; absent: all */
 };
 /* What somebody's program, which saw the message before it was written, wants done with it (actors/shared/script.h). */
 struct message_program {
@@ -217,6 +218,7 @@ struct send_in {
     struct bytes text, nonce;
     struct id reply_to;
     struct bytes files; /* TYPE_STRINGS: their ids */
+    struct id read_to;
 };
 extern const struct field message_send_in_fields[], message_send_post_in_fields[];
 

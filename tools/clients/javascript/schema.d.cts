@@ -1355,6 +1355,8 @@ export interface components {
       /** Format: uuid */
       reply_to?: string;
       files?: string[];
+      /** Format: uuid */
+      read_to?: string | null;
       readonly id?: unknown;
       readonly channel?: unknown;
       readonly author?: unknown;
@@ -5720,7 +5722,9 @@ export interface operations {
   };
   createReminder: {
     parameters: {
-      query?: never;
+      query?: {
+        entered_at?: string;
+      };
       header?: {
         /** @description A retry with the same key returns the first response and has no second effect */
         "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
@@ -9093,7 +9097,9 @@ export interface operations {
   };
   putReminder: {
     parameters: {
-      query?: never;
+      query?: {
+        entered_at?: string;
+      };
       header?: {
         /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
         "If-Match"?: components["parameters"]["IfMatch"];
@@ -9166,7 +9172,9 @@ export interface operations {
   };
   patchReminder: {
     parameters: {
-      query?: never;
+      query?: {
+        entered_at?: string;
+      };
       header?: {
         /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
         "If-Match"?: components["parameters"]["IfMatch"];
