@@ -28,6 +28,34 @@ const struct op *kind_op(const struct kind *kind, uint8_t tag)
     return NULL;
 }
 
+const struct table *table_next(struct table_cursor *cursor)
+{
+    for (; kinds[cursor->kind] != NULL; cursor->kind++, cursor->table = 0) {
+        const struct table *table = &kinds[cursor->kind]->tables[cursor->table++];
+        if (table->id != 0) {
+            return table;
+        }
+    }
+    return NULL;
+}
+
+int64_t growth_of_insert(const void *in, size_t size)
+{
+    (void)in;
+    return (int64_t)size;
+}
+
+int64_t growth_of_edit(const void *in, size_t size)
+{
+    (void)in;
+    return growth_between(0, size);
+}
+
+int64_t growth_between(size_t before, size_t after)
+{
+    return after >= GROWTH_SMALL_EDIT_BYTES && after > before ? (int64_t)(after - before) : 0;
+}
+
 const struct event_type *event_type_find(int64_t id)
 {
     for (size_t i = 0; kinds[i] != NULL; i++) {

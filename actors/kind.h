@@ -15,6 +15,7 @@
 #ifndef BELFRY_ACTORS_KIND_H
 #define BELFRY_ACTORS_KIND_H
 #include "actors/procedure.h"
+#include "actors/table.h"
 
 enum op_type { OP_COMMAND, OP_QUERY, OP_PROCEDURE, OP_STREAM };
 enum op_flags {
@@ -41,6 +42,23 @@ struct idempotency_key {
     struct bytes key, body; /* digests: of the method, path, key and account; of the account and body */
     unsigned known;         /* the cluster's command version (versions.h) */
 };
+
+/* What a command adds to its payer's storage. The entry node may refuse it for that (node/exec/storage_admission.h). */
+struct op_growth {
+    enum usage_category category;
+    /* An estimate; 0 is never refused. `size` is that of the encoded command. Of a coalesced one, `in` points to the
+     * bytes of an item, and `size` is the item's. */
+    int64_t (*bytes)(const void *in, size_t size);
+    size_t (*item_size)(struct bytes item); /* what an item counts as; NULL: its length */
+    unsigned exempt;                        /* bits of the categories that its quota check leaves out */
+};
+/* A full account can still complete a reminder, or shorten a text. */
+enum { GROWTH_SMALL_EDIT_BYTES = 1024 };
+/* For op_growth.bytes: the size; and the size unless it is that of a small edit. */
+int64_t growth_of_insert(const void *in, size_t size);
+int64_t growth_of_edit(const void *in, size_t size);
+/* For a procedure that has read what it replaces: the difference, unless the result is small. */
+int64_t growth_between(size_t before, size_t after);
 
 struct op {
     uint8_t tag; /* never reused; 0 ends the table */
@@ -78,6 +96,7 @@ struct op {
     enum err (*etag)(const struct command_context *ctx, const void *in, uint64_t *out);
     /* OP_COMMAND: it will probably touch this id, which follows from the actor's key (procedure_stand_in_line). */
     struct id (*brings)(struct bytes key);
+    struct op_growth growth; /* OP_COMMAND that adds to a table with a payer */
     enum err (*query)(struct query_context *ctx, const void *in, struct reply *reply);
     const struct step *steps;
     /* OP_STREAM: it is asked again whenever a commit touches one of these ids (context_touch). False: there is no n-th
@@ -102,12 +121,6 @@ struct op {
     uint8_t since;     /* command version (versions.h); 0: 1. Of an alarm's procedure: it waits until then */
 };
 #define STREAM_BEGIN UINT64_MAX
-
-struct table {
-    uint8_t id; /* over all kinds, never reused; 0 ends the list */
-    const char *name;
-    bool record; /* counted in belfry_records */
-};
 
 /* What an account is told of, live and later (actors/events/events.h). */
 struct event_type {

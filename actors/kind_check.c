@@ -67,6 +67,70 @@ static void check_numbers(const struct kind *const list[], struct buf *faults)
     name_free(&parcels);
 }
 
+/* ---- tables ---- */
+
+static const struct table *table_of(const struct kind *kind, uint8_t id)
+{
+    for (const struct table *table = kind->tables; table->id != 0; table++) {
+        if (table->id == id) {
+            return table;
+        }
+    }
+    return NULL;
+}
+
+static bool leads_to_payer_or_bound(const struct kind *kind, const struct table *table)
+{
+    for (unsigned hops = 0; table != NULL && table->follows != 0; hops++) {
+        table = hops < TABLE_LAST ? table_of(kind, table->follows) : NULL;
+    }
+    if (table == NULL || table->paid_through == 0) {
+        return table != NULL;
+    }
+    table = table_of(kind, table->paid_through);
+    return table != NULL && table->payer.measure != NULL;
+}
+
+static bool has_growth(const struct kind *kind, unsigned categories)
+{
+    unsigned grown = 0;
+    for (const struct op *op = kind->ops; op->tag != 0; op++) {
+        if (op->growth.bytes != NULL) {
+            grown |= 1U << op->growth.category;
+        }
+    }
+    return categories != 0 && (categories & ~grown) == 0;
+}
+
+/* Returns NULL if there is none. */
+static const char *table_fault(const struct kind *kind, const struct table *table)
+{
+    bool has_payer = table->payer.measure != NULL;
+    if (has_payer + (table->paid_through != 0) + (table->follows != 0) + (table->bound != NULL) != 1) {
+        return "must declare exactly one of payer, paid_through, follows and bound";
+    }
+    if (!leads_to_payer_or_bound(kind, table)) {
+        return "does not lead to a payer or bound in its kind";
+    }
+    if (has_payer && !has_growth(kind, table->payer.categories)) {
+        return "has a payer, but no command declares growth in its categories";
+    }
+    if (table->acts != NULL && table->parent.type == PARENT_TOPIC && table->erase == NULL) {
+        return "acts for a topic's owner, so it needs an erase function";
+    }
+    return NULL;
+}
+
+static void check_tables(const struct kind *kind, struct buf *faults)
+{
+    for (const struct table *table = kind->tables; table->id != 0; table++) {
+        const char *fault = table_fault(kind, table);
+        if (fault != NULL) {
+            buf_printf(faults, "table %s.%s %s\n", kind->name, table->name, fault);
+        }
+    }
+}
+
 /* ---- operations ---- */
 
 /* NULL: nothing. */
@@ -160,6 +224,7 @@ void kinds_check(const struct kind *const list[], struct buf *out_faults)
     check_numbers(list, out_faults);
     for (; *list != NULL; list++) {
         check_ops(*list, out_faults);
+        check_tables(*list, out_faults);
         check_alarms(*list, out_faults);
         check_errands(*list, out_faults);
         check_exports(*list, out_faults);

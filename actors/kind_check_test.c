@@ -32,7 +32,9 @@ static const struct op ops_a[] = {
     {OWN_STEPS, OP_PROCEDURE, .name = "own", .steps = steps},
     {GET, OP_PROCEDURE, 0, ROLE_USER, 200, "get_a", METHOD_GET, "/v1/a", "It", .steps = steps},
     {0}};
-static const struct table tables_a[] = {{TABLE_FIRST, "ones", true}, {TABLE_FIRST + 2, "twos", true}, {0}};
+static const struct table tables_a[] = {{TABLE_FIRST, "ones", true, .bound = "only tests write it"},
+                                        {TABLE_FIRST + 2, "twos", true, .bound = "only tests write it"},
+                                        {0}};
 static const struct event_type events_a[] = {{EVENT_FIRST, "a.made"}, {0}};
 static const struct parcel_type parcels_a[] = {{PARCEL_FIRST, "letter", take}, {0}};
 static const struct alarm alarms_a[] = {{"ring", OWN_STEPS}, {0}};
@@ -60,7 +62,7 @@ static void expect(const struct kind *b, const char *faults)
 
 static void test_claims_of_the_same_number_are_named(void **unused)
 {
-    static const struct table same[] = {{TABLE_FIRST + 2, "threes", false}, {0}};
+    static const struct table same[] = {{TABLE_FIRST + 2, "threes", false, .bound = "only tests write it"}, {0}};
     static const struct event_type made[] = {{EVENT_FIRST, "b.made"}, {0}};
     static const struct parcel_type letter[] = {{PARCEL_FIRST, "card", take}, {0}};
     static const struct op twice[] = {
@@ -81,7 +83,7 @@ static void test_claims_of_the_same_number_are_named(void **unused)
 
 static void test_numbers_out_of_range_are_named(void **unused)
 {
-    static const struct table of_the_node[] = {{TABLE_FIRST - 1, "mine", false}, {0}};
+    static const struct table of_the_node[] = {{TABLE_FIRST - 1, "mine", false, .bound = "only tests write it"}, {0}};
     static const struct event_type high[] = {{EVENT_LAST + 1, "b.made"}, {0}};
     (void)unused;
     expect(&(struct kind){.id = 2, .name = "b", .tables = of_the_node, .ops = no_ops},
@@ -124,10 +126,43 @@ static void test_a_kind_that_exports_nothing_says_so(void **unused)
         "");
 }
 
+static enum err measure_nothing(struct row_usage *row)
+{
+    (void)row;
+    return OK;
+}
+
+static void expect_table(struct table table, const char *faults)
+{
+    table.id = TABLE_LAST;
+    table.name = "trial";
+    const struct table tables[] = {table, {0}};
+    expect(&(struct kind){.id = 2, .name = "b", .tables = tables, .ops = no_ops}, faults);
+}
+
+static void test_a_table_declares_its_payer_or_bound(void **unused)
+{
+    const char *not_one = "table b.trial must declare exactly one of payer, paid_through, follows and bound\n";
+    const char *dead_end = "table b.trial does not lead to a payer or bound in its kind\n";
+    const struct table_delegation acts = {0};
+    (void)unused;
+    expect_table((struct table){.bound = "one row"}, "");
+    expect_table((struct table){0}, not_one);
+    expect_table((struct table){.bound = "one row", .follows = TABLE_FIRST}, not_one);
+    expect_table((struct table){.follows = TABLE_FIRST}, dead_end);
+    expect_table((struct table){.follows = TABLE_LAST}, dead_end);
+    expect_table((struct table){.paid_through = TABLE_LAST}, dead_end);
+    expect_table((struct table){.payer = {1U << USAGE_FILES, measure_nothing}},
+                 "table b.trial has a payer, but no command declares growth in its categories\n");
+    expect_table((struct table){.bound = "one row", .parent = {KEY_PARENT(TOPIC, 0)}, .acts = &acts},
+                 "table b.trial acts for a topic's owner, so it needs an erase function\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_kinds_that_are_there_fit),
                                        cmocka_unit_test(test_claims_of_the_same_number_are_named),
+                                       cmocka_unit_test(test_a_table_declares_its_payer_or_bound),
                                        cmocka_unit_test(test_numbers_out_of_range_are_named),
                                        cmocka_unit_test(test_a_kind_that_exports_nothing_says_so),
                                        cmocka_unit_test(test_operations_that_cannot_run_are_named)};

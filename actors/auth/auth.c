@@ -70,24 +70,6 @@ static enum err auth_check(struct rows *rows, struct arena *arena)
     return admins_check(rows);
 }
 
-static const struct table tables[] = {{TABLE_ACCOUNT, "accounts", true},
-                                      {TABLE_SESSION, "sessions", true},
-                                      {TABLE_ABORTED, "aborted_signups", true},
-                                      {TABLE_NAME, "names", true},
-                                      {TABLE_PENDING, "pending_names", true},
-                                      {TABLE_DELETING, "deleting_accounts", true},
-                                      {TABLE_ALIAS, "aliases", true},
-                                      {TABLE_ADMIN, "administrators", false},
-                                      {TABLE_SECOND_FACTOR, "second_factors", true},
-                                      {TABLE_APP_PASSWORD, "app_passwords", true},
-                                      {TABLE_FACTOR_SEALS, "factor_seals", false},
-                                      {TABLE_EMAIL, "emails", true},
-                                      {TABLE_FORGOTTEN, "forgotten", true},
-                                      {TABLE_INVITE, "signup_invitations", true},
-                                      {TABLE_FORMER_NAME, "former_names", true},
-                                      {TABLE_IDENTITY, "identities", true},
-                                      {0}};
-
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define IDENTITY_STATE .state_size = sizeof(struct identity_state)
 #define KEY_STATE .state_size = sizeof(struct api_key_state)
@@ -360,7 +342,7 @@ static const struct sealed_field sealed[] = {
 
 const struct kind auth_kind = {.id = KIND_AUTH,
                                .name = "auth",
-                               .tables = tables,
+                               .tables = auth_tables,
                                .ops = ops,
                                .sealed = sealed,
                                .alarms = alarms,

@@ -6,6 +6,7 @@
 #include "actors/kind.h"
 
 extern const struct kind auth_kind;
+extern const struct table auth_tables[];
 
 /* Never reused. */
 enum { KIND_AUTH = 2 };

@@ -109,7 +109,8 @@ static const struct op ops[] = {{.tag = BACKFILL_RUN,
                                  .reduce = step_reduce,
                                  .since = 3},
                                 {0}};
-static const struct table tables[] = {{TABLE_INDEX_STATE, "index_states", false}, {0}};
+static const struct table tables[] = {{TABLE_INDEX_STATE, "index_states", false, .bound = "one for each late index"},
+                                      {0}};
 static const struct alarm alarms[] = {{.name = "backfill", .op = BACKFILL_RUN, .due = due}, {0}};
 
 const struct kind backfill_kind = {

@@ -107,16 +107,20 @@ static enum err repair(struct rows *rows)
 }
 
 enum { RELAY = 1 /* 2: once the stream, now in messages */, WEBHOOK_SET = 3, WEBHOOK_GET, WEBHOOK_END, WEBHOOK_RUN };
-static const struct table tables[] = {{TABLE_EVENT, "events", true},
-                                      {TABLE_EVENT_HEAD, "event_logs", false},
-                                      {TABLE_EVENT_AGE, "events_by_age", false},
-                                      {TABLE_OUTBOX, "outbox", false},
-                                      {TABLE_INBOX, "inbox", false},
-                                      {TABLE_EVENT_WEBHOOK, "event_webhooks", true},
-                                      {TABLE_ACTIVITY, "activities", false},
-                                      {TABLE_ACTIVITY_AGE, "activities_by_age", false},
-                                      {TABLE_ACTIVITY_HEAD, "activity_head", false},
-                                      {0}};
+static const struct table_delegation webhooks = {DELEGATION_ACCOUNT_WEBHOOK, "/v1/users/me/webhook", "event webhook"};
+static const struct table tables[] = {
+    {TABLE_EVENT, "events", true, .bound = "LIMIT_EVENTS_BYTES of an account", .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_EVENT_HEAD, "event_logs", false, .bound = "one for each account", .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_EVENT_AGE, "events_by_age", false, .follows = TABLE_EVENT},
+    {TABLE_OUTBOX, "outbox", false, .bound = "until the target partition has taken them"},
+    {TABLE_INBOX, "inbox", false, .bound = "one for each partition"},
+    {TABLE_EVENT_WEBHOOK, "event_webhooks", true, .bound = "one for each account", .parent = {KEY_PARENT(ACCOUNT, 0)},
+     .acts = &webhooks},
+    {TABLE_ACTIVITY, "activities", false, .bound = "LIMIT_EVENTS_MS",
+     .stays = "a community's, until they expire: its members are told of the deletion"},
+    {TABLE_ACTIVITY_AGE, "activities_by_age", false, .follows = TABLE_ACTIVITY},
+    {TABLE_ACTIVITY_HEAD, "activity_head", false, .bound = "one row"},
+    {0}};
 static const struct op ops[] = {
     {RELAY, OP_PROCEDURE, .name = "relay", .state_size = sizeof(struct relay_state), .steps = relay_steps},
     {WEBHOOK_SET, OP_PROCEDURE, OP_TAGGED | OP_SECRET, ROLE_USER, 200, "put_event_webhook", METHOD_PUT,

@@ -2,15 +2,6 @@
 
 #include "actors/files/inner.h"
 
-static const struct table tables[] = {{TABLE_FILE, "files", true},
-                                      {TABLE_FILE_BY_OWNER, "files_by_owner", false},
-                                      {TABLE_FILE_LOOSE, "files_loose", false},
-                                      {TABLE_FILE_BYTES, "file_bytes", false},
-                                      {TABLE_FILE_LOG, "file_log", false},
-                                      {TABLE_PICTURE, "pictures", false},
-                                      {TABLE_SPACE_FILE_BYTES, "space_file_bytes", false},
-                                      {0}};
-
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 static const struct op ops[] = {
     {FILES_UPLOAD, OP_PROCEDURE, OP_RAW, ROLE_USER, 201, "upload_file", METHOD_POST, "/v1/files",
@@ -36,7 +27,8 @@ static const struct op ops[] = {
      .out = pictures_fields, .address = picture_address, .query = pictures_query},
     {FILES_EXPIRE, OP_PROCEDURE, .name = "expire", .steps = files_expire_steps},
 
-    {FILES_RESERVE, OP_COMMAND, .name = "reserve", IN(file_add_fields, file_add_in), .reduce = file_reserve_reduce},
+    {FILES_RESERVE, OP_COMMAND, .name = "reserve", IN(file_add_fields, file_add_in), .reduce = file_reserve_reduce,
+     .growth = {USAGE_FILES, file_reserved_bytes}},
     {FILES_RELEASE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "release", IN(file_in_fields, file_in),
      .reduce = file_release_reduce},
     {FILES_ADD, OP_COMMAND, .name = "add", IN(file_add_fields, file_add_in), .out = file_fields,
@@ -66,7 +58,7 @@ static const struct export_part exports[] = {{"file", TABLE_FILE_BY_OWNER, file_
 
 const struct kind files_kind = {.id = KIND_FILES,
                                 .name = "files",
-                                .tables = tables,
+                                .tables = files_tables,
                                 .ops = ops,
                                 .alarms = alarms,
                                 .forget = files_forget,

@@ -10,6 +10,7 @@
 #include "actors/kind.h"
 
 extern const struct kind files_kind;
+extern const struct table files_tables[];
 
 /* Never reused. */
 enum { KIND_FILES = 9 };
@@ -127,6 +128,6 @@ struct upload_in {
 extern const struct field file_upload_fields[], file_go_on_fields[];
 
 /* The size of the file in the input of FILES_RESERVE. */
-int64_t file_reserved_bytes(const void *in);
+int64_t file_reserved_bytes(const void *in, size_t size);
 
 #endif

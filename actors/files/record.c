@@ -233,8 +233,9 @@ void file_answer(struct query_context *ctx, const struct file *file, struct repl
     buf_add_lit(&reply->headers, "\r\nX-Content-Type-Options: nosniff\r\nContent-Security-Policy: sandbox\r\n");
 }
 
-int64_t file_reserved_bytes(const void *in)
+int64_t file_reserved_bytes(const void *in, size_t size)
 {
     struct file file = {0};
+    (void)size;
     return field_unpack(file_fields, ((const struct file_add_in *)in)->file, &file) == OK ? file.size : 0;
 }

@@ -46,7 +46,11 @@ const struct field thing_fields[] = {
     {FIELD_AT(TYPE_INT, 31, thing, rights, 0), .max = INT32_MAX, .alias = "permissions"},
     FIELDS_NAMED("ImportedThing")};
 
-static const struct table tables[] = {{TABLE_ORIGIN, "imported_things", true}, {TABLE_OLD_ID, "old_ids", false}, {0}};
+static const struct table tables[] = {
+    {TABLE_ORIGIN, "imported_things", true, .bound = "administrators import them",
+     .stays = "a repeated import must not bring back what was deleted"},
+    {TABLE_OLD_ID, "old_ids", false, .follows = TABLE_ORIGIN, .stays = "as its origin does"},
+    {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 static const struct op ops[] = {

@@ -36,11 +36,13 @@ static enum err mail_put_reduce(struct command_context *ctx, const void *raw, st
     return mail_put(ctx, account, (enum mail_type)in->type, (struct id){{0}});
 }
 
-static const struct table tables[] = {{TABLE_MAIL, "mails", true},
-                                      {TABLE_MAIL_BY_ACCOUNT, "mails_by_account", false},
-                                      {TABLE_MAIL_DUE, "mails_due", false},
-                                      {TABLE_MAIL_QUEUE, "mail_queues", false},
-                                      {0}};
+static const struct table tables[] = {
+    {TABLE_MAIL, "mails", true, .bound = "LIMIT_MAILS of a partition",
+     .parent = {RECORD_PARENT(ACCOUNT, mail, account)}},
+    {TABLE_MAIL_BY_ACCOUNT, "mails_by_account", false, .follows = TABLE_MAIL, .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_MAIL_DUE, "mails_due", false, .follows = TABLE_MAIL},
+    {TABLE_MAIL_QUEUE, "mail_queues", false, .bound = "one row"},
+    {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 static const struct op ops[] = {

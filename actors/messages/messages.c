@@ -9,24 +9,6 @@
 #include "actors/messages/search.h"
 #include "actors/shared/coalesced.h"
 
-static const struct table tables[] = {{TABLE_MESSAGE, "channel_messages", true},
-                                      {TABLE_MESSAGE_LOG, "message_log", false},
-                                      {TABLE_MESSAGE_PUBLIC, "messages_public", false},
-                                      {TABLE_MESSAGE_BY_AUTHOR, "messages_by_author", false},
-                                      {TABLE_MESSAGE_NONCE, "message_nonces", false},
-                                      {TABLE_REACTION_BY_ACCOUNT, "reactions_by_account", false},
-                                      {TABLE_MESSAGE_PIN, "message_pins", false},
-                                      {TABLE_REACTION, "reactions", true},
-                                      {TABLE_MENTION, "mentions", false},
-                                      {TABLE_READ_MARKER, "read_markers", true},
-                                      {TABLE_MESSAGE_ERASE, "messages_to_erase", false},
-                                      {TABLE_SPACE_MESSAGES, "space_messages", false},
-                                      {TABLE_SEARCH_BLOCK, "search_blocks", true},
-                                      {TABLE_SEARCH_EDITED, "search_edited", true},
-                                      {TABLE_SEARCH_DUE, "search_due", false},
-                                      {TABLE_SEARCH_RENEWED, "search_renewed", false},
-                                      {0}};
-
 _Static_assert(offsetof(struct list_in, id) == offsetof(struct message_in, id) &&
                    offsetof(struct react_in, id) == offsetof(struct message_in, id) &&
                    offsetof(struct read_in, id) == offsetof(struct message_in, id) &&
@@ -140,9 +122,10 @@ static const struct op ops[] = {
     {MESSAGES_SEAL, OP_PROCEDURE, .name = "seal", STATE(seal_state), .steps = message_seal_steps},
 
     {MESSAGES_POST, OP_COMMAND, .name = "post", IN(coalesced_fields, coalesced), .out = message_fields,
-     .reduce = message_post_reduce},
+     .reduce = message_post_reduce, .growth = {USAGE_MESSAGES, growth_of_insert}},
     {MESSAGES_DO_CHANGE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "change", IN(message_change_fields, message_in),
-     .out = message_fields, .etag = message_tag, .reduce = message_change_reduce},
+     .out = message_fields, .etag = message_tag, .reduce = message_change_reduce,
+     .growth = {USAGE_MESSAGES, growth_of_edit}},
     {MESSAGES_DO_REACT, OP_COMMAND, .name = "do_react", IN(message_react_fields, react_in),
      .reduce = message_react_reduce},
     {MESSAGES_DO_READ, OP_COMMAND, .name = "read", IN(coalesced_fields, coalesced), .reduce = message_read_reduce},
@@ -164,7 +147,7 @@ static const struct alarm alarms[] = {
 
 const struct kind messages_kind = {.id = KIND_MESSAGES,
                                    .name = "messages",
-                                   .tables = tables,
+                                   .tables = messages_tables,
                                    .ops = ops,
                                    .parcels = parcels,
                                    .alarms = alarms,

@@ -11,6 +11,7 @@
 #include "actors/spaces/spaces.h"
 
 extern const struct kind messages_kind;
+extern const struct table messages_tables[];
 
 /* Never reused. */
 enum { KIND_MESSAGES = 7 };

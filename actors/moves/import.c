@@ -8,6 +8,7 @@
 #include "actors/moves/inner.h"
 #include "actors/shared/steps.h"
 #include "actors/spaces/limits.h"
+#include "actors/spaces/membership_quota.h"
 #include "node/base/endian.h"
 
 const struct field move_match_fields[] = {
@@ -243,10 +244,10 @@ static enum err added(struct procedure *p)
         (void)reply_limit(
             p->reply, p->arena, ERR_LIMIT_REACHED,
             "The item exceeds a limit: %d members, %d channels, %d roles or %d bans per community, %d roles per "
-            "member, %d overrides per channel, %d communities per account, %d files "
+            "member, %d overrides per channel, %d communities per account and partition, %d files "
             "or %d reactions per message",
             LIMIT_SPACE_MEMBERS, LIMIT_SPACE_CHANNELS, LIMIT_SPACE_ROLES, LIMIT_SPACE_BANS, LIMIT_ROLES_OF_MEMBER,
-            LIMIT_CHANNEL_OVERRIDES, LIMIT_SPACES_OF_ACCOUNT, LIMIT_MESSAGE_FILES, LIMIT_REACTIONS);
+            LIMIT_CHANNEL_OVERRIDES, membership_bound(p->known), LIMIT_MESSAGE_FILES, LIMIT_REACTIONS);
         return reply_invalid(p->reply, pointer, "limit_reached", p->reply->detail);
     default: return reply_invalid(p->reply, pointer, "not_possible", "The item is incomplete or not valid");
     }

@@ -1,6 +1,9 @@
 #include "actors/moves/inner.h"
 
-static const struct table tables[] = {{TABLE_MOVE, "moves", true}, {TABLE_MOVE_SERIAL, "move_serial", false}, {0}};
+static const struct table tables[] = {
+    {TABLE_MOVE, "moves", true, .bound = "administrators import them", .stays = "a repeated import finds it"},
+    {TABLE_MOVE_SERIAL, "move_serial", false, .bound = "one row"},
+    {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define BEGIN IN(move_begin_fields, move_in), .out = move_fields

@@ -4,15 +4,21 @@
 #include "actors/people/inner.h"
 #include "actors/shared/coalesced.h"
 
-static const struct table tables[] = {{TABLE_FOLLOW, "follows", true},
-                                      {TABLE_FOLLOWER, "followers", false},
-                                      {TABLE_FOLLOW_COUNTS, "follow_counts", false},
-                                      {TABLE_LATEST, "latest_requests", false},
-                                      {TABLE_PAIR, "pairs", false},
-                                      {TABLE_CONTACT, "contacts", true},
-                                      {TABLE_BLOCKED, "blocked_contacts", false},
-                                      {TABLE_PRIVACY, "privacy_settings", false},
-                                      {0}};
+static const struct table tables[] = {
+    {TABLE_FOLLOW, "follows", true, .bound = "LIMIT_FOLLOWS of an account", .parent = {KEY_PARENT(ACCOUNT, 0)},
+     .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
+    {TABLE_FOLLOWER, "followers", false, .follows = TABLE_FOLLOW, .parent = {KEY_PARENT(ACCOUNT, 0)},
+     .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
+    {TABLE_FOLLOW_COUNTS, "follow_counts", false, .bound = "one for each account", .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_LATEST, "latest_requests", false, .bound = "one row"},
+    {TABLE_PAIR, "pairs", false, .bound = "two for each pair of accounts", .parent = {KEY_PARENT(ACCOUNT, 0)},
+     .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}, .contents = "friendships, blocks or conversations"},
+    {TABLE_CONTACT, "contacts", true, .follows = TABLE_PAIR, .parent = {KEY_PARENT(ACCOUNT, 0)},
+     .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
+    {TABLE_BLOCKED, "blocked_contacts", false, .follows = TABLE_CONTACT, .parent = {KEY_PARENT(ACCOUNT, 0)},
+     .second_parent = {KEY_PARENT(ACCOUNT, sizeof(struct id))}},
+    {TABLE_PRIVACY, "privacy_settings", false, .bound = "one for each account", .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define PERSON IN(person_fields, person_in), .state_size = sizeof(struct person_state)

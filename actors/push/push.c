@@ -30,14 +30,18 @@ static enum err forget(struct command_context *ctx, struct id account, unsigned 
     return do_not_disturb_forget(ctx, account, limit, out_erased);
 }
 
-static const struct table tables[] = {{TABLE_PUSH_SUBSCRIPTION, "push_subscriptions", true},
-                                      {TABLE_PUSH_OUTBOX, "push_outbox", true},
-                                      {TABLE_PUSH_QUEUE, "push_queues", false},
-                                      {TABLE_PUSH_KEY, "push_keys", false},
-                                      {TABLE_PUSH_BROADCAST, "push_broadcasts", false},
-                                      {TABLE_DO_NOT_DISTURB, "do_not_disturb", false},
-                                      {TABLE_PUSH_CHANNEL, "push_channels", false},
-                                      {0}};
+static const struct table tables[] = {
+    {TABLE_PUSH_SUBSCRIPTION, "push_subscriptions", true, .bound = "one for each session",
+     .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_PUSH_OUTBOX, "push_outbox", true, .bound = "LIMIT_PUSH_WAITING of a subscription",
+     .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_PUSH_QUEUE, "push_queues", false, .follows = TABLE_PUSH_SUBSCRIPTION, .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_PUSH_KEY, "push_keys", false, .bound = "one row"},
+    {TABLE_PUSH_BROADCAST, "push_broadcasts", false, .bound = "until a background job has notified all accounts"},
+    {TABLE_DO_NOT_DISTURB, "do_not_disturb", false, .bound = "one for each account",
+     .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_PUSH_CHANNEL, "push_channels", false, .bound = "one for each channel", .parent = {KEY_PARENT(CHANNEL, 0)}},
+    {0}};
 
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define STEPS(table, type) .steps = table, .state_size = sizeof(struct type), .since = PUSH_SINCE

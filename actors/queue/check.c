@@ -7,6 +7,7 @@
 #include "actors/queue/message_rows.h"
 #include "actors/queue/ownership.h"
 #include "actors/queue/parked_runs.h"
+#include "actors/queue/returned.h"
 #include "actors/queue/unique.h"
 #include "actors/queue/webhook.h"
 
@@ -396,7 +397,6 @@ static enum err count_untaken(struct queue *queue, struct queue_group *group, ui
 static enum err check_group(struct queue *queue, struct bytes name, uint32_t gid)
 {
     struct tally tally = {0};
-    uint64_t returned;
     struct queue_group *group;
     uint64_t untaken;
     TRY(queue_group_load(queue, gid, &group));
@@ -406,9 +406,6 @@ static enum err check_group(struct queue *queue, struct bytes name, uint32_t gid
     TRY(check_pending(queue, group, &tally));
     TRY(check_deliveries(queue, group, &tally));
     TRY(check_dead(queue, group, &tally));
-    TRY(queue_rows_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, group->gid, ROW_RETURNED),
-                         &returned));
-    MUST(returned == group->state.returned);
     TRY(check_job_stats(queue, group));
     TRY(job_notes_check(queue, group));
     TRY(control_check(queue, group));
@@ -455,7 +452,7 @@ static enum err check_topic(struct rows *rows, struct arena *arena, struct bytes
         memcpy(&gid, value.ptr, sizeof gid);
         TRY(check_group(&queue, rest, gid));
     }
-    return err == ERR_NOT_FOUND ? OK : err;
+    return err == ERR_NOT_FOUND ? returned_check(&queue) : err;
 }
 
 /* Each row leads to a topic that names the account; what is lost of them is not missed here. */

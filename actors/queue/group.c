@@ -2,6 +2,7 @@
 #include "actors/queue/group.h"
 
 #include "actors/queue/message_rows.h"
+#include "actors/queue/returned.h"
 #include "actors/queue/throttle.h"
 
 const char *const death_names[] = {"", "attempts", "buried", "undeliverable", "failed", NULL};
@@ -236,6 +237,7 @@ enum err queue_group_end(struct queue *queue, struct queue_group *group)
             break;
         }
     }
+    TRY(returned_end_group(queue, group));
     queue->state.groups--;
     TRY(queue_look_anew(queue, false)); /* some was kept for it alone */
     return rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&sweep), BYTES_NONE);

@@ -166,7 +166,7 @@ static void add_numbers(struct topic_out *out, const struct topic_state *state)
     int64_t groups = state->groups;
     OUT(messages, out->messages + (int64_t)state->retained);
     OUT(delayed, out->delayed + (int64_t)state->delayed);
-    OUT(bytes, out->bytes + (int64_t)state->bytes);
+    OUT(bytes, out->bytes + (int64_t)(state->bytes + state->returned_bytes));
     OUT(published, out->published + (int64_t)state->published);
     OUT(duplicates, out->duplicates + (int64_t)state->duplicates);
     OUT(dropped, out->dropped + (int64_t)state->dropped);

@@ -105,23 +105,6 @@ enum err job_notes_forget(struct queue *queue, uint64_t number)
     return OK;
 }
 
-enum err job_notes_bytes(struct rows *rows, uint64_t tid, uint64_t *out)
-{
-    struct walk walk = queue_rows(rows, TABLE_QUEUE, queue_key(tid, ROW_GROUP_NAME));
-    struct bytes name, value;
-    enum err err;
-    *out = 0;
-    while ((err = walk_next(&walk, &name, &value)) == OK) {
-        struct queue_group_state state;
-        uint32_t gid;
-        TRY(value.len == sizeof gid ? OK : ERR_CORRUPT);
-        memcpy(&gid, value.ptr, sizeof gid);
-        TRY(queue_group_find(rows, tid, gid, &state, &name));
-        *out += state.note_bytes;
-    }
-    return err == ERR_NOT_FOUND ? OK : err;
-}
-
 /* Adds up the notes. One without its message is erased if `repairs`, and else an error. */
 static enum err count(struct queue *queue, const struct queue_group *group, bool repairs, uint64_t *out)
 {

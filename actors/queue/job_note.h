@@ -26,8 +26,6 @@ enum err job_note_first_date(struct queue *queue, struct queue_group *group, uin
 /* In all groups that are open. */
 enum err job_notes_forget(struct queue *queue, uint64_t number) MUST_USE;
 
-/* The size of the notes of all groups of a topic. */
-enum err job_notes_bytes(struct rows *rows, uint64_t tid, uint64_t *out) MUST_USE;
 /* Errors: ERR_CORRUPT. */
 enum err job_notes_check(struct queue *queue, const struct queue_group *group) MUST_USE;
 enum err job_notes_repair(struct queue *queue, struct queue_group *group) MUST_USE;

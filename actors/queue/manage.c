@@ -10,7 +10,6 @@
 #include "actors/queue/webhook.h"
 #include "actors/shared/chat_pipeline.h"
 #include "actors/shared/quota.h"
-#include "actors/shared/topic_schedules.h"
 #include "node/base/limits.h"
 
 const struct field put_topic_fields[] = {
@@ -80,15 +79,27 @@ static enum err write_topic(struct command_context *ctx, struct topic *topic, st
 
 #define TOPIC_GIVEN(settings, member) FIELD_HAS(topic_fields, settings, struct topic, member)
 
+enum topic_children { ALL_CHILDREN, OWNERS_DELEGATIONS };
+
+/* Erases the topic's rows in the tables that declare how. */
+static enum err erase_children(struct queue *queue, enum topic_children which)
+{
+    const struct table *table;
+    for (struct table_cursor at = {0}; (table = table_next(&at)) != NULL;) {
+        if (table->erase != NULL && (which == ALL_CHILDREN || table->acts != NULL)) {
+            TRY(table->erase(queue->ctx->rows, queue->tid));
+        }
+    }
+    return OK;
+}
+
 static enum err erase_topic(struct command_context *ctx, struct queue *queue)
 {
     struct queue_key sweep = time_key(ctx->now_ms, TIME_SWEEP, queue->tid), state = queue_key(queue->tid, ROW_STATE);
     TRY(queue_retain_at(queue, 0));
     TRY(queue_dedup_at(queue, 0));
     TRY(queue_room_at(queue, 0));
-    TRY(webhooks_erase(ctx->rows, queue->tid));
-    TRY(group_shares_erase(ctx->rows, queue->tid, BYTES_NONE));
-    TRY(schedules_erase(ctx->rows, queue->tid));
+    TRY(erase_children(queue, ALL_CHILDREN));
     TRY(topic_index_users(ctx->rows, &queue->topic, false));
     TRY(topic_count(ctx->rows, &queue->topic, -1));
     TRY(ordinal_forget(ctx->rows, queue->state.ordinal));
@@ -123,8 +134,7 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
         TRY(topic_count(ctx->rows, topic, 1));
     }
     if (!id_eq(queue->topic.owner, topic->owner)) {
-        TRY(ctx->known >= 2 ? webhooks_erase(ctx->rows, queue->tid) : OK); /* the former owner's servers */
-        TRY(schedules_erase(ctx->rows, queue->tid));
+        TRY(ctx->known >= 2 ? erase_children(queue, OWNERS_DELEGATIONS) : OK);
     }
     TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
     TRY(ctx->known >= 3 && topic_is_over_capacity(topic, &queue->state) ? queue_room_at(queue, ctx->now_ms) : OK);
@@ -298,8 +308,7 @@ enum err queue_forget(struct command_context *ctx, struct id account, unsigned l
             TRY(topic_count(ctx->rows, &queue.topic, -1));
             queue.topic.owner = nobody;
             topic_set_payer(&queue.topic, nobody);
-            TRY(webhooks_erase(ctx->rows, queue.tid)); /* its servers get no more messages */
-            TRY(schedules_erase(ctx->rows, queue.tid));
+            TRY(erase_children(&queue, OWNERS_DELEGATIONS));
         }
         err = write_topic(ctx, &queue.topic, &ignored);
         reply_close(&ignored);

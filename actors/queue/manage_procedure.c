@@ -4,6 +4,7 @@
 
 #include "actors/auth/auth.h"
 #include "actors/queue/client.h"
+#include "actors/queue/growth.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/ownership.h"
 #include "actors/shared/quota.h"
@@ -200,6 +201,7 @@ static enum err check_shards_and_quota(struct procedure *p)
     if (exists ? topic_allows(&before, &p->caller, USE_MANAGE) : st->put.how != PUT_CHANGE) {
         TRY(client_require_all(p, (unsigned)(exists ? before.partitions : st->topic.partitions)));
     }
+    put_topic_charge(p, &st->put, &st->topic, exists ? &before : NULL);
     struct id payer = p->known >= 3 && !st->put.owner_pays ? p->caller.account : st->topic.owner;
     if (exists && id_eq(*topic_payer(&before), payer) && id_is_none(st->put.owner) &&
         st->topic.partitions <= before.partitions) {
@@ -334,7 +336,7 @@ static enum err put_sent(struct procedure *p)
         return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
                            "You may not create topics (--topic-creators): ask an administrator to create it for you");
     }
-    if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL) {
+    if (p->err == ERR_LIMIT_REACHED && p->quotas != NULL && p->reply->detail == NULL) { /* not the storage quota */
         return reply_limit(p->reply, p->arena, p->err,
                            "The account's quota is %lld topics, counted once per partition: delete one first. A topic "
                            "that you gave away counts until its owner accepts it (GET /v1/topics?given=true)",

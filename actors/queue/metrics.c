@@ -39,7 +39,7 @@ NUMBER(dropped, of->g->dropped)
 NUMBER(died, of->g->died)
 NUMBER(messages, of->state->retained)
 NUMBER(delayed, of->state->delayed)
-NUMBER(bytes, of->state->bytes)
+NUMBER(bytes, of->state->bytes + of->state->returned_bytes)
 NUMBER(published, of->state->published)
 NUMBER(duplicates, of->state->duplicates)
 

@@ -4,6 +4,7 @@
 #include "actors/queue/client.h"
 #include "actors/queue/consumers.h"
 #include "actors/queue/control.h"
+#include "actors/queue/growth.h"
 #include "actors/queue/job.h"
 #include "actors/queue/job_state.h"
 #include "actors/queue/limits.h"
@@ -266,18 +267,6 @@ const struct field list_topics_fields[] = {
     {FIELD_AT(TYPE_STRING, 4, list_topics, prefix, FIELD_QUERY | FIELD_IN_BYTES), .max = LIMIT_TOPIC_BYTES, .since = 3},
     FIELDS_END};
 
-static const struct table tables[] = {{TABLE_TOPIC, "topics", true},
-                                      {TABLE_TOPIC_USER, "topic_users", false},
-                                      {TABLE_TOPIC_COUNT, "topic_counts", false},
-                                      {TABLE_QUEUE, "queue_rows", false},
-                                      {TABLE_QUEUE_MESSAGE, "messages", true},
-                                      {TABLE_QUEUE_GROUP, "group_rows", false},
-                                      {TABLE_QUEUE_TIME, "queue_times", false},
-                                      {TABLE_QUEUE_DATE, "queue_dates", false},
-                                      {TABLE_QUEUE_WEBHOOK, "webhooks", true},
-                                      {TABLE_QUEUE_SHARES, "group_shares", false},
-                                      {0}};
-
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define STATE .state_size = sizeof(struct client)
 #define TOPIC "/v1/topics/{topic}"
@@ -409,7 +398,7 @@ static const struct op ops[] = {
     {QUEUE_RUN_DUE, OP_PROCEDURE, .name = "ring", .steps = run_due_steps},
     {QUEUE_RUN_DUE_DATES, OP_PROCEDURE, .name = "ring_dates", .steps = run_due_dates_steps},
     {QUEUE_DO_PUT, OP_COMMAND, .name = "do_put", IN(put_topic_fields, put_topic), .out = topic_fields,
-     .etag = topic_tag, .reduce = put_topic_reduce},
+     .etag = topic_tag, .reduce = put_topic_reduce, .growth = {USAGE_TOPIC_EXTRAS, put_topic_growth}},
     {QUEUE_DO_LOWER, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_lower", IN(put_topic_fields, put_topic),
      .out = topic_fields, .etag = topic_tag, .reduce = put_topic_reduce, .since = 3},
     {QUEUE_DO_TRIM, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_trim", IN(trim_step_fields, trim_step),
@@ -423,17 +412,19 @@ static const struct op ops[] = {
     {QUEUE_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", IN(no_input_fields, no_input),
      .etag = topic_tag, .reduce = delete_topic_reduce},
     {QUEUE_DO_PUBLISH, OP_COMMAND, .name = "do_publish", IN(coalesced_fields, coalesced), .reduce = publish_reduce,
-     .brings = topic_watch_id},
+     .growth = {USAGE_TOPICS, growth_of_insert, publish_long_bytes}, .brings = topic_watch_id},
     {QUEUE_DO_PUBLISH_ONCE, OP_COMMAND, .name = "do_publish_once", IN(coalesced_fields, coalesced),
-     .reduce = publish_once_reduce, .brings = topic_watch_id, .since = 2},
+     .reduce = publish_once_reduce, .growth = {USAGE_TOPICS, growth_of_insert, publish_once_size},
+     .brings = topic_watch_id, .since = 2},
     {QUEUE_DO_PUBLISH_CANONICAL, OP_COMMAND, .name = "do_publish_canonical", IN(coalesced_fields, coalesced),
-     .reduce = publish_canonical_reduce, .brings = topic_watch_id, .since = PUBLISH_CANONICAL_SINCE},
+     .reduce = publish_canonical_reduce, .growth = {USAGE_TOPICS, growth_of_insert, publish_canonical_size},
+     .brings = topic_watch_id, .since = PUBLISH_CANONICAL_SINCE},
     {QUEUE_DO_CANCEL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_cancel", IN(cancel_ask_fields, cancel_ask),
      .reduce = cancel_reduce, .since = 2},
     {QUEUE_DO_RECEIVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_receive", IN(coalesced_fields, coalesced),
      .reduce = receive_reduce},
     {QUEUE_DO_SETTLE, OP_COMMAND, .flags = OP_WHEN_FULL | OP_PATIENT, .name = "do_settle",
-     IN(coalesced_fields, coalesced), .reduce = settle_reduce},
+     IN(coalesced_fields, coalesced), .reduce = settle_reduce, .growth = {USAGE_TOPICS, settle_growth}},
     {QUEUE_DO_ACK_RECEIVE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_ack_receive", IN(coalesced_fields, coalesced),
      .reduce = ack_receive_reduce, .since = 2},
     {QUEUE_DO_DEAD, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_dead", IN(dead_ask_fields, dead_ask),
@@ -477,7 +468,7 @@ static const struct sealed_field sealed[] = {
 const struct kind queue_kind = {.id = KIND_QUEUE,
                                 .name = "queue",
                                 .repeatable = true, /* dedup_id, receipts; and see request.h */
-                                .tables = tables,
+                                .tables = queue_tables,
                                 .ops = ops,
                                 .sealed = sealed,
                                 .parcels = slip_parcels,

@@ -6,6 +6,7 @@
 #include "actors/queue/publish_item.h"
 
 extern const struct kind queue_kind;
+extern const struct table queue_tables[];
 
 /* In logs for ever: never reused. */
 enum queue_op {
@@ -207,6 +208,7 @@ struct put_topic {
     struct id owner;          /* the topic passes to this account */
     struct bytes tags_before; /* if given: ERR_CONFLICT unless the topic has these */
     bool owner_pays;          /* the caller is one of --topic-provisioners */
+    int64_t growth;           /* for op.growth; not logged */
 };
 enum { TOPIC_PROVISIONERS_SINCE = 4 }; /* command version */
 extern const struct field put_topic_fields[];

@@ -101,20 +101,7 @@ static enum err visit_topic(struct reconcile *r, const struct reconcile_row *row
     return OK;
 }
 
-static enum err visit_webhook(struct reconcile *r, const struct reconcile_row *row, void *data)
-{
-    struct topic_state state;
-    struct bytes name;
-    (void)data;
-    TRY(row->key.len > sizeof(uint64_t) ? OK : ERR_CORRUPT);
-    TRY(topic_state_find(reconcile_rows(r, row->partition), key_read_u64(row->key.ptr), &state, &name));
-    struct bytes group = bytes_of(row->key.ptr + sizeof(uint64_t), row->key.len - sizeof(uint64_t));
-    reconcile_report(r, "key: webhook of group %s of topic %s", reconcile_text(r, group), reconcile_text(r, name));
-    return OK;
-}
-
 enum err queue_reconcile(struct reconcile *r)
 {
-    TRY(reconcile_each(r, RECONCILE_BOTH, TABLE_TOPIC, visit_topic, NULL));
-    return reconcile_each(r, RECONCILE_OLDER, TABLE_QUEUE_WEBHOOK, visit_webhook, NULL);
+    return reconcile_each(r, RECONCILE_BOTH, TABLE_TOPIC, visit_topic, NULL);
 }

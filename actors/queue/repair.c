@@ -11,6 +11,7 @@
 #include "actors/queue/parked_runs.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/receipts.h"
+#include "actors/queue/returned.h"
 #include "actors/queue/unique.h"
 
 /* Deliveries that were lost: what they held is at or behind these numbers. */
@@ -626,8 +627,7 @@ static enum err repair_numbers(struct repair *repair)
     state->in_flight = repair->flying.len / sizeof(uint64_t);
     TRY(queue_rows_count(repair->rows, TABLE_QUEUE_GROUP,
                          queue_group_key(repair->queue->tid, repair->group->gid, ROW_DEAD), &state->dead));
-    TRY(queue_rows_count(repair->rows, TABLE_QUEUE_GROUP,
-                         queue_group_key(repair->queue->tid, repair->group->gid, ROW_RETURNED), &state->returned));
+    TRY(returned_repair(repair->queue, repair->group));
     state->paused_until = 0;
     TRY(queue_resume_at(repair->queue, repair->group, paused_until));
     next_is_behind(repair->queue, state->cursor - 1);
@@ -670,6 +670,7 @@ static enum err repair_groups(struct repair *repair)
     struct bytes rest, value;
     enum err err;
     queue->state.groups = 0;
+    queue->state.returned_bytes = 0;
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         struct queue_key name = queue_key(queue->tid, ROW_GROUP_NAME);
         uint32_t gid = key_read_u32(rest.ptr);

@@ -4,6 +4,7 @@
 #include "actors/queue/capacity.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/message_move.h"
+#include "actors/queue/returned.h"
 #include "node/base/limits.h"
 
 enum { PUBLISHER_BYTES = 17, SENDS_MOST = 200 /* of one command */ };
@@ -103,45 +104,6 @@ static bool is_full(struct queue *queue, size_t bytes)
     return false;
 }
 
-static struct queue_key returned_key(const struct queue *queue, const struct queue_group *group, uint64_t number)
-{
-    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_RETURNED);
-    key_u64_add(&key, number);
-    return key;
-}
-
-/* There are many: the oldest of them is forgotten. */
-static enum err forget_returned(struct queue *queue, struct queue_group *group)
-{
-    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_RETURNED);
-    struct bytes found, value;
-    TRY(queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value));
-    key_u64_add(&key, key_read_u64(found.ptr + key.len));
-    group->state.returned--;
-    group->state.dropped++;
-    return rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
-}
-
-static enum err put_returned(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image)
-{
-    struct queue_key key = returned_key(queue, group, number);
-    TRY(group->state.returned >= LIMIT_RETURNED ? forget_returned(queue, group) : OK);
-    struct dead dead = {.at = queue->ctx->now_ms, .reason = DEATH_UNDELIVERABLE};
-    struct buf value = {0};
-    struct bytes before;
-    enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &before);
-    bool again = err == OK; /* after damage a message may be acknowledged twice */
-    TRY(again || err == ERR_NOT_FOUND ? OK : err);
-    buf_add(&value, &dead, sizeof dead);
-    buf_add_bytes(&value, image);
-    err = rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), buf_bytes(&value));
-    buf_free(&value);
-    group->state.returned += !again;
-    group->state.died++;
-    group->changed = true;
-    return err;
-}
-
 enum err routing_slip_go_on(struct queue *queue, struct queue_group *group, const struct settle_one *one,
                             struct bytes image, bool *out_waits)
 {
@@ -159,7 +121,7 @@ enum err routing_slip_go_on(struct queue *queue, struct queue_group *group, cons
         return OK;
     }
     if (one->target == ROUTING_SLIP_NOWHERE || one->target > queue->ctx->partitions) {
-        return put_returned(queue, group, one->number, image);
+        return returned_put(queue, group, one->number, image);
     }
     return routing_slip_send(queue, group, one->number, one->target, image);
 }
@@ -181,9 +143,7 @@ enum err routing_slip_settle_returned(struct queue *queue, struct queue_group *g
     struct bytes image = in->verb == DEAD_PURGE
                              ? BYTES_NONE
                              : arena_copy(queue->ctx->arena, bytes_of(value.ptr + sizeof(struct dead), len));
-    TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
-    group->state.returned--;
-    group->changed = true;
+    TRY(returned_erase(queue, group, number, value));
     if (in->verb == DEAD_PURGE) {
         return OK;
     }
@@ -296,7 +256,7 @@ static enum err come_back(struct command_context *ctx, struct id account, struct
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err; /* the topic or group was deleted meanwhile */
     }
-    TRY(put_returned(&queue, group, (uint64_t)parcel.number, parcel.image));
+    TRY(returned_put(&queue, group, (uint64_t)parcel.number, parcel.image));
     return queue_save(&queue);
 }
 

@@ -126,6 +126,8 @@ struct topic_state {
     uint64_t sized_delayed, delayed_bytes;
     uint64_t spans;       /* ROW_SPAN rows */
     struct key_span span; /* that the newest message is in; len 0: none */
+    /* Since command version 4. */
+    uint64_t returned_bytes; /* of all groups (returned.h) */
 };
 
 /* ---- keys ---- */
@@ -162,6 +164,7 @@ enum queue_group_row { /* in TABLE_QUEUE_GROUP, behind tid and gid */
                        ROW_PRIORITY_CURSOR = 'l',   /* priority -> number of the last one taken from there */
                        ROW_LAST_ERROR = 'n',        /* number -> text (last_error.h) */
                        ROW_REVOKED = 'x',           /* delivery, number (receipts.h) */
+                       ROW_RETURNED_SIZE = 's',     /* returned.h */
                        ROW_NOTE = 'o',              /* number -> struct job_note */
                        ROW_DEAD_LETTER_TOPIC = 't', /* dead_letter_topic.h */
                        ROW_CONSUMER_NAME = 'w',     /* label (consumers.h) */

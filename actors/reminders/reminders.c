@@ -209,16 +209,6 @@ static enum err list_query(struct query_context *ctx, const void *raw, struct re
     return err;
 }
 
-static const struct table tables[] = {{TABLE_REMINDER, "reminders", true},
-                                      {TABLE_REMINDER_BY_OWNER, "reminders_by_owner", false},
-                                      {TABLE_REMINDER_PUBLIC, "reminders_public", false},
-                                      {TABLE_REMINDER_BY_ASSIGNEE, "reminders_by_assignee", false},
-                                      {TABLE_REMINDER_DUE, "reminders_due", false},
-                                      {TABLE_FEED, "reminder_feeds", true},
-                                      {TABLE_REMINDER_RINGING, "reminders_ringing", false},
-                                      {TABLE_REMINDER_ORDER, "reminders_by_status", false},
-                                      {0}};
-
 _Static_assert(offsetof(struct reminder_body, id) == offsetof(struct reminder_id, id) &&
                    offsetof(struct reminder_snooze, id) == offsetof(struct reminder_id, id),
                "all changes name their reminder in one place");
@@ -262,11 +252,11 @@ static const struct op ops[] = {
     {REMINDER_FIRE, OP_PROCEDURE, .name = "fire", .state_size = sizeof(struct fire_state),
      .steps = reminder_fire_steps},
     {REMINDER_DO_CREATE, OP_COMMAND, .name = "do_create", IN(reminder_create_in, reminder_body),
-     .reduce = reminder_create},
+     .reduce = reminder_create, .growth = {USAGE_REMINDERS, growth_of_insert}},
     {REMINDER_DO_PUT, OP_COMMAND, .name = "do_put", IN(reminder_put_in, reminder_body), .etag = reminder_tag,
-     .reduce = reminder_put},
+     .reduce = reminder_put, .growth = {USAGE_REMINDERS, growth_of_edit}},
     {REMINDER_DO_PATCH, OP_COMMAND, .name = "do_patch", IN(reminder_patch_in, reminder_body), .etag = reminder_tag,
-     .reduce = reminder_patch},
+     .reduce = reminder_patch, .growth = {USAGE_REMINDERS, growth_of_edit}},
     {REMINDER_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", .in = reminder_id_in,
      .in_size = sizeof(struct reminder_id), .etag = reminder_tag, .reduce = reminder_delete},
     {REMINDER_DO_SNOOZE, OP_COMMAND, .name = "do_snooze", IN(reminder_snooze_in, reminder_snooze), .etag = reminder_tag,
@@ -333,7 +323,7 @@ static enum err repair(struct rows *rows)
 
 const struct kind reminders_kind = {.id = KIND_REMINDERS,
                                     .name = "reminders",
-                                    .tables = tables,
+                                    .tables = reminders_tables,
                                     .ops = ops,
                                     .events = events,
                                     .parcels = assignment_parcels,

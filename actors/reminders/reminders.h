@@ -5,6 +5,7 @@
 #include "actors/kind.h"
 
 extern const struct kind reminders_kind;
+extern const struct table reminders_tables[];
 
 /* Never reused. */
 enum { KIND_REMINDERS = 3 };

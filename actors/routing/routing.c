@@ -271,9 +271,9 @@ static const struct op ops[] = {
     {ROUTING_DO_SET_PIPELINE, OP_COMMAND, .name = "set_chat_pipeline", .in = chat_pipeline_fields,
      .in_size = sizeof(struct chat_pipeline), .reduce = chat_pipeline_set_reduce, .since = ROUTING_SINCE},
     {0}};
-static const struct table tables[] = {{TABLE_EVENT_ROUTE, "event_route", false},
-                                      {TABLE_ROUTED_EVENT, "routed_events", false},
-                                      {TABLE_CHAT_PIPELINE, "chat_pipeline", false},
+static const struct table tables[] = {{TABLE_EVENT_ROUTE, "event_route", false, .bound = "a fixed number of rows"},
+                                      {TABLE_ROUTED_EVENT, "routed_events", false, .bound = "LIMIT_ROUTED_BYTES"},
+                                      {TABLE_CHAT_PIPELINE, "chat_pipeline", false, .bound = "one row"},
                                       {0}};
 static const struct parcel_type parcels[] = {{PARCEL_ROUTED_EVENT, "routed_event", routed_event_take}, {0}};
 static const struct alarm alarms[] = {{"route events", ROUTING_RUN, route_backlog_due}, {0}};

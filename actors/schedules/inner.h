@@ -11,6 +11,7 @@ struct schedule_change {
     int64_t tid;
     struct bytes name;
     struct bytes settings; /* a packed struct topic_schedule, with the next_at of a new timing */
+    int64_t growth;        /* for op.growth; not logged */
 };
 
 struct schedule_occurrence {

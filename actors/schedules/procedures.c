@@ -1,5 +1,6 @@
 /* The requests of clients. All need the permission to manage the topic. */
 #include "actors/queue/limits.h"
+#include "actors/queue/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/shared/page.h"
@@ -32,12 +33,43 @@ static enum err check_message(struct procedure *p, const struct topic_schedule *
     return schedule_encode_message(schedule, p->wall_ms, p->arena, p->reply, &item);
 }
 
+static enum err authorize(struct procedure *p)
+{
+    TRY(client_found(p));
+    return client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE);
+}
+
+/* The parts whose length the client chooses. */
+static size_t content_bytes(const struct topic_schedule *schedule)
+{
+    const struct schedule_message *message = &schedule->message;
+    return schedule->cron.len + schedule->recurrence.len + message->body.len + message->key.len + message->headers.len;
+}
+
+/* A replacement is charged only for what it adds, so an account over its quota can repeat or pause a schedule. */
+static enum err charge(struct procedure *p, const struct topic_schedule *schedule)
+{
+    struct schedule_request *request = p->state;
+    struct topic_schedule stored;
+    struct queue_key key = schedule_key((uint64_t)request->client.topic.tid, schedule->name);
+    enum err err = schedule_load(procedure_rows(p, request->client.home), p->arena, key_of(&key), &stored);
+    p->payer = topic_storage_payer(&request->client.topic);
+    if (err == ERR_NOT_FOUND) {
+        request->change.growth = (int64_t)(key.len + request->change.settings.len);
+        return OK;
+    }
+    TRY(err);
+    request->change.growth = growth_between(content_bytes(&stored), content_bytes(schedule));
+    return OK;
+}
+
 static enum err send_put(struct procedure *p)
 {
     struct schedule_request *request = p->state;
     struct topic_schedule schedule = *(const struct topic_schedule *)p->in;
     struct buf packed = {0};
     int64_t next_at;
+    TRY(authorize(p));
     if (!topic_name_is_good(schedule.name)) {
         return reply_invalid(p->reply, "name", "not_a_name",
                              "A name has 1 to 200 letters, digits or -+/;.$_() and does not start with -");
@@ -53,6 +85,7 @@ static enum err send_put(struct procedure *p)
     field_pack(&packed, topic_schedule_fields, &schedule);
     CHANGE_SET(&request->change, settings, arena_copy(p->arena, buf_bytes(&packed)));
     buf_free(&packed);
+    TRY(charge(p, &schedule));
     send_change(p, SCHEDULE_DO_PUT);
     return OK;
 }
@@ -61,12 +94,6 @@ static enum err send_delete(struct procedure *p)
 {
     send_change(p, SCHEDULE_DO_DELETE);
     return OK;
-}
-
-static enum err authorize(struct procedure *p)
-{
-    TRY(client_found(p));
-    return client_may(p, USE_MANAGE) == OK ? OK : client_refuse(p, USE_MANAGE);
 }
 
 static enum err get(struct procedure *p)
@@ -125,7 +152,7 @@ static enum err list(struct procedure *p)
 }
 
 const struct step schedule_put_steps[] = {
-    {"find", client_find_to_manage, false}, {"send", send_put, false}, {"answer", procedure_answer, false}, {0}};
+    {"find", client_find_fresh, false}, {"send", send_put, false}, {"answer", procedure_answer, false}, {0}};
 const struct step schedule_delete_steps[] = {{"find", client_find_to_manage, false}, {"send", send_delete, false}, {0}};
 const struct step schedule_get_steps[] = {{"find", client_find_fresh, false}, {"get", get, false}, {0}};
 const struct step schedule_list_steps[] = {{"find", client_find_fresh, false}, {"list", list, false}, {0}};

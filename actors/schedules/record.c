@@ -4,7 +4,6 @@
 #include "actors/queue/limits.h"
 #include "actors/reminders/limits.h"
 #include "actors/shared/packed_row.h"
-#include "actors/shared/topic_schedules.h"
 #include "node/codec/field_any.h"
 
 static const char *const encodings[] = {"utf8", "base64", NULL};

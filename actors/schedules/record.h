@@ -50,6 +50,8 @@ enum err schedule_load(struct rows *rows, struct arena *arena, struct bytes key,
 /* Writes the record and its index row. It must not be stored yet. */
 enum err schedule_insert(struct rows *rows, struct bytes key, const struct topic_schedule *schedule) MUST_USE;
 enum err schedule_remove(struct rows *rows, struct bytes key, const struct topic_schedule *stored) MUST_USE;
+/* Removes all schedules of a topic. */
+enum err schedules_erase(struct rows *rows, uint64_t tid) MUST_USE;
 
 enum err schedules_check(struct rows *rows, struct arena *arena);
 enum err schedules_repair(struct rows *rows);

@@ -10,8 +10,11 @@ static const struct field list_fields[] = {
     FIELD_STRING(1, schedule_list_in, topic, 1, LIMIT_TOPIC_BYTES, PATH_PARAMETER), FIELD_CURSOR(2, schedule_list_in),
     FIELD_INT(3, schedule_list_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
 
-static const struct table tables[] = {
-    {TABLE_SCHEDULE, "schedules", true}, {TABLE_SCHEDULE_DUE, "schedules_due", false}, {0}};
+static int64_t put_growth(const void *in, size_t size)
+{
+    (void)size;
+    return ((const struct schedule_change *)in)->growth;
+}
 
 #define IN(table, type) .in = (table), .in_size = sizeof(struct type), .since = SCHEDULES_SINCE
 #define STEPS(table) .steps = (table), .state_size = sizeof(struct schedule_request)
@@ -30,11 +33,12 @@ static const struct op ops[] = {
     {SCHEDULE_ALARM, OP_PROCEDURE, .name = "run_schedules", .steps = schedule_alarm_steps,
      .state_size = sizeof(struct schedule_alarm), .since = SCHEDULES_SINCE},
     {SCHEDULE_DO_PUT, OP_COMMAND, .name = "do_put", IN(schedule_change_fields, schedule_change),
-     .out = topic_schedule_fields, .reduce = schedule_put_reduce},
+     .out = topic_schedule_fields, .reduce = schedule_put_reduce, .growth = {USAGE_TOPIC_EXTRAS, put_growth}},
     {SCHEDULE_DO_DELETE, OP_COMMAND, OP_WHEN_FULL, .name = "do_delete", IN(schedule_change_fields, schedule_change),
      .reduce = schedule_delete_reduce},
+    /* Schedules keep publishing if they themselves exceed the quota, as they may after an upgrade. */
     {SCHEDULE_DO_RUN, OP_COMMAND, .name = "do_run", IN(schedule_run_fields, schedule_run),
-     .reduce = schedule_run_reduce},
+     .reduce = schedule_run_reduce, .growth = {USAGE_TOPICS, growth_of_insert, .exempt = 1U << USAGE_TOPIC_EXTRAS}},
     {SCHEDULE_DO_POSTPONE, OP_COMMAND, OP_WHEN_FULL, .name = "do_postpone", IN(schedule_run_fields, schedule_run),
      .reduce = schedule_run_reduce},
     {0}};
@@ -44,7 +48,7 @@ static const struct alarm alarms[] = {{"schedules", SCHEDULE_ALARM, schedules_ne
 const struct kind schedules_kind = {.id = KIND_SCHEDULES,
                                     .name = "schedules",
                                     .repeatable = true, /* PUT and DELETE are idempotent */
-                                    .tables = tables,
+                                    .tables = schedules_tables,
                                     .ops = ops,
                                     .alarms = alarms,
                                     .check = schedules_check,

@@ -5,6 +5,7 @@
 #include "actors/schedules/record.h"
 
 extern const struct kind schedules_kind;
+extern const struct table schedules_tables[];
 
 enum { SCHEDULES_SINCE = 3 }; /* the command version */
 

@@ -63,13 +63,6 @@ static enum err runs_query(struct query_context *ctx, const void *raw, struct re
     return page_fill(&page, script_ran_fields, page_want_all, NULL, reply);
 }
 
-static const struct table tables[] = {{TABLE_SCRIPT, "scripts", true},
-                                      {TABLE_SCRIPT_STORE, "script_stores", false},
-                                      {TABLE_SCRIPT_LOG, "script_runs", false},
-                                      {TABLE_AUTO_REPLY, "auto_replies", false},
-                                      {TABLE_SCRIPT_WAITING, "script_events", false},
-                                      {0}};
-
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define PATH "/v1/users/me/scripts/{event}"
 #define AUTO_REPLY "/v1/users/me/auto-reply"
@@ -121,7 +114,7 @@ static const struct export_part exports[] = {{"script", TABLE_SCRIPT, script_fie
 
 static enum err forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)
 {
-    for (const struct table *table = tables; table->id != 0; table++) {
+    for (const struct table *table = scripts_tables; table->id != 0; table++) {
         struct walk walk = walk_of(ctx->rows, table->id, id_bytes(&account));
         struct bytes key, value;
         enum err err = OK;
@@ -136,7 +129,7 @@ static enum err forget(struct command_context *ctx, struct id account, unsigned 
 
 const struct kind scripts_kind = {.id = KIND_SCRIPTS,
                                   .name = "scripts",
-                                  .tables = tables,
+                                  .tables = scripts_tables,
                                   .ops = ops,
                                   .errands = errands,
                                   .parcels = parcels,

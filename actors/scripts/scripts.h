@@ -6,5 +6,6 @@
 #include "actors/shared/script.h"
 
 extern const struct kind scripts_kind;
+extern const struct table scripts_tables[];
 
 #endif

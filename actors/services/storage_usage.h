@@ -6,7 +6,15 @@
 
 enum { SERVICE_USAGE_REFRESH = SERVICE_ID('u', 's', 'g', 'm'), SERVICE_USAGE_REPORT = SERVICE_ID('u', 's', 'g', 'r') };
 
-enum usage_category { USAGE_TOPICS, USAGE_REMINDERS, USAGE_MESSAGES, USAGE_FILES, USAGE_CATEGORIES };
+/* Peers exchange these numbers: add at the end. */
+enum usage_category {
+    USAGE_TOPICS,
+    USAGE_REMINDERS,
+    USAGE_MESSAGES,
+    USAGE_FILES,
+    USAGE_TOPIC_EXTRAS, /* what topics hold without a byte counter, such as tags and schedules */
+    USAGE_CATEGORIES
+};
 
 struct account_usage {
     struct id account; /* none: data without an owner */

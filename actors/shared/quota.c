@@ -17,7 +17,8 @@ static const struct {
                       [QUOTA_SPACE_CHANNELS] = {"space-channels", OFF, 1},
                       [QUOTA_SPACE_MESSAGES] = {"space-messages", OFF, 1},
                       [QUOTA_SPACE_FILE_MIB] = {"space-file-mib", OFF, 1 << 20},
-                      [QUOTA_STORAGE_MIB] = {"storage-mib", OFF, 1 << 20}};
+                      [QUOTA_STORAGE_MIB] = {"storage-mib", OFF, 1 << 20},
+                      [QUOTA_SPACES] = {"spaces", QUOTA_BY_PARTITIONS, 1}};
 
 static bool set_one(struct bytes word, struct quotas *out, struct buf *why)
 {
@@ -52,7 +53,7 @@ bool quotas_parse(const char *text, struct quotas *out, struct buf *why)
             buf_printf(why, "'%.*s' is not valid: use off, or quotas such as", (int)word.len, (const char *)word.ptr);
             for (size_t i = 0; i < QUOTAS; i++) {
                 buf_printf(why, " %s=", settings[i].name);
-                if (settings[i].usual == OFF) {
+                if (settings[i].usual < 0) {
                     buf_add_lit(why, "off");
                 } else {
                     buf_add_i64(why, settings[i].usual);

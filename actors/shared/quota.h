@@ -27,8 +27,10 @@ enum quota {
     QUOTA_SPACE_MESSAGES,
     QUOTA_SPACE_FILE_MIB, /* counted in bytes */
     QUOTA_STORAGE_MIB,    /* all that an account stores; measured, not counted (actors/usage/usage.md) */
+    QUOTA_SPACES,         /* that an account belongs to (actors/spaces/membership_quota.h) */
     QUOTAS
 };
+enum { QUOTA_BY_PARTITIONS = -2 }; /* in quotas.list: the default, which depends on the partition count */
 
 enum topic_creators { TOPIC_CREATORS_ALL, TOPIC_CREATORS_BOTS, TOPIC_CREATORS_ADMINS };
 

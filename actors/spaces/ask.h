@@ -2,6 +2,7 @@
 #ifndef BELFRY_ACTORS_SPACES_ASK_H
 #define BELFRY_ACTORS_SPACES_ASK_H
 
+#include "actors/spaces/membership_quota.h"
 #include "actors/spaces/spaces.h"
 
 /* All that is asked of something that exists begins like this: spaces_send and spaces_address rely on it. */
@@ -18,6 +19,7 @@ struct space_in {
     bool public;
     int reactions;
     struct bytes owner; /* the caller's username, if the command may go to another partition than the account's */
+    struct membership_quota memberships;
 };
 extern const struct field space_create_fields[], space_create_command_fields[], space_patch_fields[];
 
@@ -39,6 +41,7 @@ struct member_in {
     struct id id, member;
     struct bytes nickname;
     struct bytes username; /* of who joins */
+    struct membership_quota memberships;
     int64_t space_quota;
 };
 extern const struct field member_join_fields[], member_ask_fields[], member_patch_fields[];
@@ -87,6 +90,7 @@ struct invitation_in {
     struct id id, invitation;
     int64_t max_uses, expires_at;
     struct bytes code, digest, username; /* of who accepts, or is invited */
+    struct membership_quota memberships;
     int64_t space_quota;
     struct id invitee;
     bool unheard;

@@ -23,7 +23,7 @@ static enum err read_other_rule(struct procedure *p)
     struct bytes row = procedure_idempotency(p).row;
     TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &home));
     if (p->known >= SPREAD_SPACES_SINCE) {
-        procedure_read(p, home.partition);
+        membership_quota_read(p, home.partition);
     } else if (row.len > 0 && !procedure_is_down(p, partition_of_name(row, p->partitions))) {
         st->other = partition_of_name(row, p->partitions);
         procedure_read(p, st->other);
@@ -61,6 +61,7 @@ static enum err send_create(struct procedure *p)
     } else if (st->other != 0 && find_response(p, st->other) == OK) {
         address.partition = st->other;
     }
+    MEMBERSHIP_QUOTA_SEND(space_create_command_fields, &st->in, struct space_in, p, address.partition);
     procedure_command(p, KIND_SPACES, SPACES_DO + SPACE_CREATE, address, &st->in, true);
     return OK;
 }

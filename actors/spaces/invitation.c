@@ -27,7 +27,8 @@ const struct field invitation_code_fields[] = {
     FIELD_STRING(6, invitation_in, code, 0, 0, FIELD_QUERY | FIELD_REQUIRED | FIELD_SECRET), FIELDS_END};
 const struct field invitation_accept_fields[] = {FIELD_BLOB(4, invitation_in, digest, DIGEST_BYTES),
                                                  FIELD_STRING(7, invitation_in, username, 0, LIMIT_USERNAME_CHARS, 0),
-                                                 SPACE_QUOTA_FIELD(12, invitation_in), FIELDS_END};
+                                                 SPACE_QUOTA_FIELD(12, invitation_in),
+                                                 MEMBERSHIP_QUOTA_FIELD(invitation_in), FIELDS_END};
 
 /* ---- the rows ---- */
 
@@ -297,6 +298,7 @@ enum err invitation_accept(struct command_context *ctx, const void *raw, struct 
     TRY(find(ctx->rows, ctx->arena, in->digest, ctx->wall_ms, &space, &invitation));
     bool is_personal = invitation_is_personal(&invitation); /* then member_enter erases it */
     TRY(is_personal && !id_eq(invitation.invitee_id, ctx->caller.account) ? ERR_NOT_FOUND : OK);
+    TRY(membership_quota_check(ctx, &in->memberships, &space));
     TRY(member_enter(ctx, space, in->username, SPACE_QUOTA_SENT(invitation_accept_fields, in, struct invitation_in),
                      &new));
     TRY(new && !is_personal ? use(ctx, space, &invitation) : OK);
@@ -410,7 +412,7 @@ static enum err accept_read(struct procedure *p)
 {
     struct address address;
     TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &address));
-    procedure_read(p, address.partition);
+    membership_quota_read(p, address.partition);
     return OK;
 }
 
@@ -425,6 +427,7 @@ static enum err accept_send(struct procedure *p)
     FIELD_SET(invitation_accept_fields, &st->in, struct invitation_in, username,
               arena_copy(p->arena, account.username));
     SPACE_QUOTA_SEND(invitation_accept_fields, &st->in, struct invitation_in, p, QUOTA_SPACE_MEMBERS);
+    MEMBERSHIP_QUOTA_SEND(invitation_accept_fields, &st->in, struct invitation_in, p, address.partition);
     procedure_command(p, KIND_SPACES, SPACES_DO + INVITATION_ACCEPT, address, &st->in, true);
     return OK;
 }

@@ -4,9 +4,10 @@
 
 #include "node/base/limits.h"
 
-#define LIMIT_SPACE_NAME_CHARS 100  /* of a space, a channel, a role; and a nickname */
-#define LIMIT_SPACE_TEXT_BYTES 4096 /* a space's description, a channel's topic */
-#define LIMIT_SPACES_OF_ACCOUNT 200 /* memberships of an account in one partition, its own spaces among them */
+#define LIMIT_SPACE_NAME_CHARS 100     /* of a space, a channel, a role; and a nickname */
+#define LIMIT_SPACE_TEXT_BYTES 4096    /* a space's description, a channel's topic */
+#define LIMIT_SPACES_OF_ACCOUNT 200    /* times the partition count: the default quota of memberships */
+#define LIMIT_SPACES_IN_PARTITION 5000 /* memberships of an account in one partition, whatever its quota */
 #define LIMIT_SPACE_MEMBERS 100000
 #define LIMIT_MEMBER_IDS 100     /* that one request for members names */
 #define LIMIT_MEMBER_NAMES 1000  /* accounts that a page searches by full name; then it is short, and has a cursor */

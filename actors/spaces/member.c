@@ -100,13 +100,7 @@ enum err member_row_put(struct rows *rows, uint8_t table, struct bytes key)
 
 static enum err check_room(struct command_context *ctx, const struct standing *who, struct id account)
 {
-    uint64_t spaces;
-    TRY(walk_count(ctx->rows, TABLE_SPACE_BY_MEMBER, id_bytes(&account), &spaces));
-    if (spaces >= LIMIT_SPACES_OF_ACCOUNT) {
-        return context_limit(ctx, ERR_LIMIT_REACHED,
-                             "An account can belong to at most %d communities per partition: leave one first",
-                             LIMIT_SPACES_OF_ACCOUNT);
-    }
+    TRY(membership_check_bound(ctx, account));
     if (who->state.members >= LIMIT_SPACE_MEMBERS) {
         return context_limit(ctx, ERR_LIMIT_REACHED, "A community can have at most %d members", LIMIT_SPACE_MEMBERS);
     }
@@ -170,6 +164,7 @@ enum err member_join(struct command_context *ctx, const void *raw, struct reply 
     struct bytes value;
     bool new;
     TRY(rows_get(ctx->rows, TABLE_SPACE_PUBLIC, id_bytes(&in->id), &value));
+    TRY(membership_quota_check(ctx, &in->memberships, &in->id));
     TRY(member_enter(ctx, in->id, in->username, SPACE_QUOTA_SENT(member_join_fields, in, struct member_in), &new));
     return space_answer(ctx->rows, ctx->arena, in->id, &ctx->caller, reply);
 }

@@ -11,7 +11,8 @@
     FIELD_ID(1, member_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELD_ID(2, member_in, member, FIELD_QUERY | member_flags)
 const struct field member_join_fields[] = {FIELD_ID(1, member_in, id, FIELD_QUERY | FIELD_REQUIRED),
                                            FIELD_STRING(4, member_in, username, 0, LIMIT_USERNAME_CHARS, FIELD_HIDDEN),
-                                           SPACE_QUOTA_FIELD(12, member_in), FIELDS_END};
+                                           SPACE_QUOTA_FIELD(12, member_in), MEMBERSHIP_QUOTA_FIELD(member_in),
+                                           FIELDS_END};
 const struct field member_ask_fields[] = {MEMBER_PATH(FIELD_REQUIRED), FIELDS_END};
 const struct field member_patch_fields[] = {
     MEMBER_PATH(FIELD_REQUIRED), FIELD_STRING(3, member_in, nickname, 1, LIMIT_SPACE_NAME_CHARS, FIELD_NULLABLE),
@@ -343,7 +344,7 @@ static enum err join_read(struct procedure *p)
 {
     struct address address;
     TRY(caller_address(&p->caller, p->in, p->arena, p->partitions, &address));
-    procedure_read(p, address.partition);
+    membership_quota_read(p, address.partition);
     return OK;
 }
 
@@ -358,6 +359,7 @@ static enum err join_send(struct procedure *p)
     st->in = *(const struct member_in *)p->in;
     FIELD_SET(member_join_fields, &st->in, struct member_in, username, arena_copy(p->arena, account.username));
     SPACE_QUOTA_SEND(member_join_fields, &st->in, struct member_in, p, QUOTA_SPACE_MEMBERS);
+    MEMBERSHIP_QUOTA_SEND(member_join_fields, &st->in, struct member_in, p, address.partition);
     procedure_command(p, KIND_SPACES, SPACES_DO + MEMBER_JOIN, address, &st->in, true);
     return OK;
 }

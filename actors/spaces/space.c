@@ -14,6 +14,7 @@ const struct field space_create_fields[] = {SPACE_BODY(FIELD_REQUIRED), FIELDS_N
 const struct field space_create_command_fields[] = {
     SPACE_BODY(FIELD_REQUIRED),
     {FIELD_AT(TYPE_STRING, 6, space_in, owner, 0), .since = SPREAD_SPACES_SINCE},
+    MEMBERSHIP_QUOTA_FIELD(space_in),
     FIELDS_END};
 const struct field space_patch_fields[] = {FIELD_ID(1, space_in, id, FIELD_QUERY | FIELD_REQUIRED), SPACE_BODY(0),
                                            FIELDS_NAMED("SpacePatch")};
@@ -243,6 +244,7 @@ enum err space_create(struct command_context *ctx, const void *raw, struct reply
     if (err != OK) {
         return err == ERR_NOT_FOUND ? ERR_UNAUTHORIZED : err;
     }
+    TRY(membership_quota_check(ctx, &in->memberships, NULL));
     SPACE_SET(&space, id, context_new_id(ctx));
     SPACE_SET(&space, name, in->name);
     SPACE_SET(&space, description, in->description);

@@ -4,37 +4,6 @@
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/notify.h"
 
-static const struct table tables[] = {{TABLE_SPACE, "spaces", true},
-                                      {TABLE_SPACE_MEMBER, "space_members", true},
-                                      {TABLE_SPACE_BY_MEMBER, "spaces_by_member", false},
-                                      {TABLE_SPACE_ROLE, "space_roles", true},
-                                      {TABLE_CHANNEL, "channels", true},
-                                      {TABLE_SPACE_CHANNEL, "space_channels", false},
-                                      {TABLE_INVITATION, "invitations", true},
-                                      {TABLE_SPACE_BAN, "space_bans", true},
-                                      {TABLE_SPACE_PUBLIC, "spaces_public", false},
-                                      {TABLE_SPACE_AUDIT, "space_audit", false},
-                                      {TABLE_CHANNEL_ERASED, "channels_erased", false},
-                                      {TABLE_SPACE_STATE, "space_states", false},
-                                      {TABLE_SPACE_HOLDER, "space_role_holders", false},
-                                      {TABLE_SPACE_ERASE, "spaces_erased", false},
-                                      {TABLE_SPACE_NAME, "space_member_names", false},
-                                      {TABLE_SPACE_INVITATION, "space_invitations", false},
-                                      {TABLE_SPACE_INVITEE, "invitations_by_invitee", false},
-                                      {TABLE_SPACE_BANNED, "spaces_by_banned", false},
-                                      {TABLE_SPACE_GONE, "spaces_gone_accounts", false},
-                                      {TABLE_SPACE_GONE_AGE, "spaces_gone_by_age", false},
-                                      {TABLE_SPACE_DIRECT, "direct_by_member", false},
-                                      {TABLE_DIRECT_BOUND, "direct_bounds", false},
-                                      {TABLE_DIRECT_RECENT, "direct_by_activity", false},
-                                      {TABLE_DIRECT_NAME, "direct_by_name", false},
-                                      {TABLE_NOTIFY_ALL, "members_notified_of_all", false},
-                                      {TABLE_CHANNEL_WEBHOOK, "channel_webhooks", true},
-                                      {TABLE_CHANNEL_WEBHOOKS, "webhooks_by_channel", false},
-                                      {TABLE_SPACE_LEFT, "space_leavers", false},
-                                      {TABLE_SPACE_LEFT_BY, "spaces_by_leaver", false},
-                                      {0}};
-
 #define IN(table, type) .in = table, .in_size = sizeof(struct type)
 #define ASK IN(space_ask_fields, space_ask)
 #define CREATE_SPACE IN(space_create_fields, space_in), .out = space_fields
@@ -262,7 +231,7 @@ static const struct sealed_field sealed[] = {
 
 const struct kind spaces_kind = {.id = KIND_SPACES,
                                  .name = "spaces",
-                                 .tables = tables,
+                                 .tables = spaces_tables,
                                  .ops = ops,
                                  .sealed = sealed,
                                  .events = events,

@@ -8,6 +8,7 @@
 #include "actors/shared/quota.h"
 
 extern const struct kind spaces_kind;
+extern const struct table spaces_tables[];
 
 /* Never reused. */
 enum { KIND_SPACES = 6 };

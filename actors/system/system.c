@@ -355,11 +355,17 @@ static const struct step remove_node_steps[] = {[REMOVE_READ] = {"read", remove_
                                                 {0}};
 
 static const struct table tables[] = {
-    {TABLE_REVOKED, "revocations", true}, {TABLE_REVOKED_TIME, "revocations_by_time", false},
-    {TABLE_KEYS, "signing_keys", true},   {TABLE_RETIRED, "retired_nodes", true},
-    {TABLE_DATES, "dates", false},        {TABLE_VERSION, "cluster_version", false},
-    {TABLE_RUNS, "runs", false},          {TABLE_LAYOUT, "layout", false},
-    {TABLE_API_KEY, "api_keys", true},    {0}};
+    {TABLE_REVOKED, "revocations", true, .bound = "until the revoked tokens have expired",
+     .stays = "a deleted account's tokens must be refused"},
+    {TABLE_REVOKED_TIME, "revocations_by_time", false, .follows = TABLE_REVOKED, .stays = "as the row that it indexes"},
+    {TABLE_KEYS, "signing_keys", true, .bound = "a replaced key goes after LIMIT_OLD_KEY_MS"},
+    {TABLE_RETIRED, "retired_nodes", true, .bound = "one for each node that has left"},
+    {TABLE_DATES, "dates", false, .bound = "one row, and one for each restore"},
+    {TABLE_VERSION, "cluster_version", false, .bound = "only the cluster writes it"},
+    {TABLE_RUNS, "runs", false, .bound = "only the cluster writes it"},
+    {TABLE_LAYOUT, "layout", false, .bound = "only the cluster writes it"},
+    {TABLE_API_KEY, "api_keys", true, .bound = "LIMIT_API_KEYS of an account", .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {0}};
 
 static const struct op ops[] = {
     {SYSTEM_REVOKE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "revoke", .in = revoke_fields,

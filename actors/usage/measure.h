@@ -8,6 +8,7 @@ struct measure_in {
     struct fieldset set;
     int64_t partition, category;
     struct bytes from; /* the first key */
+    int64_t table;     /* of that key; missing for the category's first table, as in release 0.3.0 */
 };
 struct usage_sum {
     struct fieldset set;
@@ -16,10 +17,11 @@ struct usage_sum {
 };
 struct usage_slice {
     struct fieldset set;
-    struct bytes sums; /* of struct usage_sum; an account may have several */
-    struct bytes next; /* where the next slice begins; empty: this was the last */
-    int64_t cost;      /* in rows; a large row counts as several */
-    int64_t accounts;  /* in the last slice: how many the partition has, up to 2 */
+    struct bytes sums;  /* of struct usage_sum; an account may have several */
+    struct bytes next;  /* where the next slice begins; empty: this was the last */
+    int64_t cost;       /* in rows; a large row counts as several */
+    int64_t accounts;   /* in the last slice: how many the partition has, up to 2 */
+    int64_t next_table; /* for measure_in.table */
 };
 extern const struct field measure_in_fields[], usage_sum_fields[], usage_slice_fields[];
 

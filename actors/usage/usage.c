@@ -71,7 +71,7 @@ static void add_item(struct procedure *p, const struct account_usage *usage, str
         ITEM_SET(username, account.username);
     }
     ITEM_SET(bytes, usage->total);
-    ITEM_SET(topic_bytes, usage->bytes[USAGE_TOPICS]);
+    ITEM_SET(topic_bytes, usage->bytes[USAGE_TOPICS] + usage->bytes[USAGE_TOPIC_EXTRAS]);
     ITEM_SET(reminder_bytes, usage->bytes[USAGE_REMINDERS]);
     ITEM_SET(message_bytes, usage->bytes[USAGE_MESSAGES]);
     ITEM_SET(file_bytes, usage->bytes[USAGE_FILES]);

@@ -8,6 +8,7 @@ extern const struct kind usage_kind;
 
 /* Never reused. */
 enum { KIND_USAGE = 40, USAGE_SINCE = 3 };
+enum { USAGE_TOPIC_EXTRAS_SINCE = 4 }; /* command version */
 enum usage_op { USAGE_LIST = 1, USAGE_MEASURE };
 
 #endif

@@ -1,20 +1,12 @@
-/* Runs the kinds' reconciliation on a restored state, and reports what a key alone tells: rows that name a lost
- * account, and credentials that are back. */
+/* Runs the kinds' reconciliation on a restored state, and reports what the tables declare: rows that name a lost
+ * account, and delegations that are back. */
 #include "node/backup/restore_reconcile.h"
 
 #include <stdio.h>
 
-#include "actors/auth/auth.h"
 #include "actors/auth/reconcile.h"
-#include "actors/events/events.h"
-#include "actors/files/files.h"
-#include "actors/messages/messages.h"
 #include "actors/people/reconcile.h"
 #include "actors/queue/reconcile.h"
-#include "actors/queue/topic.h"
-#include "actors/reminders/reminders.h"
-#include "actors/shared/pairs.h"
-#include "actors/spaces/spaces.h"
 #include "actors/versions.h"
 #include "node/backup/restore_epoch.h"
 
@@ -79,8 +71,7 @@ static void job_report(struct reconcile *r, struct bytes line)
 /* ---- rows whose keys begin with an account of another partition ---- */
 
 struct reference {
-    uint8_t table;
-    const char *what;
+    const char *what; /* NULL: not worth a line */
     /* The last row's, so that an account is looked at once in each partition. */
     struct id account;
     unsigned partition;
@@ -98,7 +89,7 @@ static enum err visit_reference(struct reconcile *r, const struct reconcile_row 
     reference->account = account;
     reference->partition = row->partition;
     TRY(auth_reconcile_reference(r, account, &is_lost));
-    if (is_lost) {
+    if (is_lost && reference->what != NULL) {
         reconcile_report(r, "lost: the account %s no longer exists, but has %s in partition %u",
                          reconcile_id_text(r, account), reference->what, row->partition);
     }
@@ -107,50 +98,40 @@ static enum err visit_reference(struct reconcile *r, const struct reconcile_row 
 
 static enum err check_references(struct reconcile *r)
 {
-    struct reference references[] = {{.table = TABLE_SPACE_BY_MEMBER, .what = "memberships"},
-                                     {.table = TABLE_SPACE_DIRECT, .what = "conversations"},
-                                     {.table = TABLE_MESSAGE_BY_AUTHOR, .what = "messages"},
-                                     {.table = TABLE_FILE_BY_OWNER, .what = "files"},
-                                     {.table = TABLE_TOPIC_USER, .what = "topics"},
-                                     {.table = TABLE_PAIR, .what = "friendships, blocks or conversations"}};
-    for (size_t i = 0; i < ARRAY_LEN(references); i++) {
-        TRY(reconcile_each(r, RECONCILE_BOTH, references[i].table, visit_reference, &references[i]));
+    const struct table *table;
+    for (struct table_cursor at = {0}; (table = table_next(&at)) != NULL;) {
+        struct reference reference = {.what = table->contents};
+        if (table_is_by_account(table)) {
+            TRY(reconcile_each(r, RECONCILE_BOTH, table->id, visit_reference, &reference));
+        }
     }
     return OK;
 }
 
-/* ---- credentials, whose keys are an owner's id and their own ---- */
+/* ---- rows that act for an account ---- */
 
-struct credential {
-    uint8_t table;
-    const char *what, *owner; /* owner NULL: an account */
-};
-
-static enum err visit_credential(struct reconcile *r, const struct reconcile_row *row, void *data)
+static enum err visit_delegation(struct reconcile *r, const struct reconcile_row *row, void *data)
 {
-    const struct credential *credential = data;
-    struct id first = reconcile_key_id(row->key, 0), second = reconcile_key_id(row->key, 1);
-    const char *id = id_is_none(second) ? "" : reconcile_id_text(r, second);
-    if (credential->table == TABLE_INVITE) {
-        reconcile_report(r, "key: %s %s", credential->what, reconcile_id_text(r, first));
-    } else if (credential->owner != NULL) {
-        reconcile_report(r, "key: %s %s of %s %s", credential->what, id, credential->owner,
-                         reconcile_id_text(r, first));
-    } else {
-        reconcile_report(r, "key: %s%s%s of %s", credential->what, id[0] != 0 ? " " : "", id,
-                         reconcile_account_text(r, first));
+    const struct table *table = *(const struct table **)data;
+    struct delegation_row found = {.rows = reconcile_rows(r, row->partition), .key = row->key, .value = row->value};
+    enum err err = delegation_row_describe(table, &found);
+    if (err == OK) {
+        if (table_is_by_account(table)) {
+            buf_printf(&found.label, " of %s", reconcile_account_text(r, found.account));
+        }
+        reconcile_report(r, "key: %s", reconcile_text(r, buf_bytes(&found.label)));
     }
-    return OK;
+    delegation_row_close(&found);
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static enum err list_credentials(struct reconcile *r)
+static enum err list_delegations(struct reconcile *r)
 {
-    struct credential credentials[] = {
-        {TABLE_APP_PASSWORD, "app password", NULL},          {TABLE_FEED, "calendar feed", NULL},
-        {TABLE_EVENT_WEBHOOK, "event webhook", NULL},        {TABLE_CHANNEL_WEBHOOKS, "incoming webhook", "channel"},
-        {TABLE_SPACE_INVITATION, "invitation", "community"}, {TABLE_INVITE, "sign-up invitation", NULL}};
-    for (size_t i = 0; i < ARRAY_LEN(credentials); i++) {
-        TRY(reconcile_each(r, RECONCILE_OLDER, credentials[i].table, visit_credential, &credentials[i]));
+    const struct table *table;
+    for (struct table_cursor at = {0}; (table = table_next(&at)) != NULL;) {
+        if (table->acts != NULL) {
+            TRY(reconcile_each(r, RECONCILE_OLDER, table->id, visit_delegation, &table));
+        }
     }
     return OK;
 }
@@ -163,7 +144,7 @@ static enum err run(struct job *job)
     TRY(check_references(r));
     TRY(people_reconcile(r));
     TRY(queue_reconcile(r));
-    TRY(list_credentials(r));
+    TRY(list_delegations(r));
     CHECK(job->command.sends == 0);
     return state_commit(job->state);
 }

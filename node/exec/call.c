@@ -1,7 +1,6 @@
 #include "node/exec/call.h"
 
 #include "actors/long_query.h"
-#include "actors/usage/growth.h"
 #include "actors/versions.h"
 #include "node/base/activity.h"
 #include "node/base/trace.h"
@@ -540,9 +539,10 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8
     }
     call->coalesced_partition = address.partition;
     CHECK(op != NULL && op->type == OP_COMMAND && op->in == coalesced_fields && !call->coalescing);
+    size_t weight = op->growth.item_size != NULL ? op->growth.item_size(item) : item.len;
     call->coalesced = (struct coalesced_ask){.caller = procedure->caller,
                                              .item = item,
-                                             .weight = usage_item_size(kind_id, op_tag, item),
+                                             .weight = weight,
                                              .trace = call->trace,
                                              .done = coalesced_done,
                                              .deferred = coalesced_deferred};

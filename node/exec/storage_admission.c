@@ -5,7 +5,6 @@
 #include <sys/param.h>
 
 #include "actors/auth/ask.h"
-#include "actors/usage/growth.h"
 #include "actors/usage/usage.h"
 #include "node/core/disk_reserve.h"
 #include "node/core/metrics.h"
@@ -18,6 +17,12 @@ enum {
     MIB = 1 << 20,
     ROOM_MULTIPLE = 8,
     SMALL_ACCOUNT_BYTES = MIB /* only a full disk refuses a smaller one */
+};
+
+struct usage_growth {
+    enum usage_category category;
+    unsigned exempt;
+    int64_t bytes;
 };
 
 struct storage_charge {
@@ -55,10 +60,16 @@ static int64_t space_left(const struct storage_admission *admission, const struc
 }
 
 /* Data without an owner, and the tubes of beanstalkd, have no quota. */
-static int64_t quota_bytes_left(const struct node_worker *worker, const struct account_usage *usage)
+static int64_t quota_bytes_left(const struct node_worker *worker, const struct account_usage *usage, unsigned exempt)
 {
+    int64_t used = 0;
+    for (unsigned i = 0; i < USAGE_CATEGORIES; i++) {
+        if ((exempt & 1U << i) == 0) {
+            used += usage->bytes[i];
+        }
+    }
     bool has_quota = id_is_placed(usage->account, worker->node->data_partitions);
-    return has_quota ? worker->quotas.list[QUOTA_STORAGE_MIB] - usage->total : INT64_MAX;
+    return has_quota ? worker->quotas.list[QUOTA_STORAGE_MIB] - used : INT64_MAX;
 }
 
 /* The only account may fill the disk. A node with peers may have missed their sign-ups. */
@@ -75,7 +86,7 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
     struct ledger_entry *entry = ledger_entry(&admission->ledger, payer);
     const struct account_usage usage = ledger_usage(entry);
     const char *whose = id_eq(payer, p->caller.account) ? "Your account" : "The topic's account";
-    int64_t quota = p->caller.role == ROLE_ADMIN ? INT64_MAX : quota_bytes_left(call->worker, &usage);
+    int64_t quota = p->caller.role == ROLE_ADMIN ? INT64_MAX : quota_bytes_left(call->worker, &usage, growth.exempt);
     int64_t space = space_left(admission, &usage, partition, growth.category);
     int64_t *admitted = &entry->of[growth.category].admitted;
     if (*admitted > 0 && *admitted + 2 * growth.bytes > MIN(quota, space)) { /* the estimate will soon decide */
@@ -84,7 +95,8 @@ static enum err charge(struct storage_admission *admission, struct call *call, u
     if (growth.bytes > quota) {
         admission->refused_for_quota++;
         return reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
-                           "%s has a storage quota of %lld MiB: delete messages, reminders or files, or trim a topic",
+                           "%s has a storage quota of %lld MiB: delete messages, dead letters, schedules, reminders or "
+                           "files, or trim a topic",
                            whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB));
     }
     if (growth.bytes > space && !has_one_account(admission)) {
@@ -118,7 +130,9 @@ void storage_release(struct call *call)
 bool storage_admit(struct call *call, unsigned partition, uint8_t kind, uint8_t op, const void *in, size_t size)
 {
     struct storage_admission *admission = storage_admission_of(call->worker->node);
-    struct usage_growth growth = usage_growth_of(kind, op, in, size);
+    const struct op_growth *declared = &kind_op(kind_find(kind), op)->growth;
+    struct usage_growth growth = {declared->category, declared->exempt,
+                                  declared->bytes != NULL ? declared->bytes(in, size) : 0};
     if (kind == KIND_AUTH && op == AUTH_CREATE) {
         admission->accounts++;
     }
@@ -191,7 +205,7 @@ static void serve_report(struct call *call, void *request)
     for (size_t i = 0; i < report->len; i++) {
         struct account_usage *usage = &report->items[i];
         int64_t space = has_one_account(admission) ? INT64_MAX : space_left(admission, usage, 0, USAGE_TOPICS);
-        int64_t left = MIN(quota_bytes_left(call->worker, usage), space);
+        int64_t left = MIN(quota_bytes_left(call->worker, usage, 0), space);
         usage->is_refused = left < MIN(usage->total, MIB);
     }
     report->measured_at = INT64_MAX;

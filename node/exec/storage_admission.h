@@ -37,7 +37,7 @@ static inline bool storage_is_limited(const struct node *node)
 }
 
 /* Charges a command to the procedure's payer, or sets call->refused and the reply's detail. Call it only if
- * storage_is_limited. `in` and `size` are as for usage_growth_of. */
+ * storage_is_limited. `in` and `size` are as for op_growth.bytes. */
 bool storage_admit(struct call *call, unsigned partition, uint8_t kind, uint8_t op, const void *in,
                    size_t size) MUST_USE;
 /* The command of call->storage_charge is no longer in flight. */

@@ -40,6 +40,8 @@ static void on_request(void *ctx, struct http_conn *conn, struct http_request *r
         on_advance(worker->node, conn);
     } else if (operator_post && bytes_is(request->path, "/test/settle")) {
         on_settle(worker->node, conn, request->query);
+    } else if (operator_post && bytes_is(request->path, "/test/rows")) {
+        rows_respond(worker, conn);
     } else {
         product.request(ctx, conn, request);
     }

@@ -1,6 +1,6 @@
 # Links the test hooks (hooks.h) into the binaries that only tests run. The modules are the shipped ones.
 add_library(test_hooks OBJECT EXCLUDE_FROM_ALL hooks/hooks.c hooks/advance.c hooks/cold.c hooks/hold.c hooks/settle.c
-                                               hooks/stall.c)
+                                               hooks/rows.c hooks/stall.c)
 target_compile_options(test_hooks PRIVATE ${BELFRY_WARNINGS})
 target_link_libraries(test_hooks PUBLIC belfry_core)
 foreach(symbol node_start node_stop request_handler stamp_now clocks_open listener_shown page_cache_has

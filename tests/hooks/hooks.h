@@ -2,6 +2,7 @@
  *
  *   POST /test/advance              applies the clock offset in the file DATA.advanced
  *   POST /test/settle?timeout_ms=N  responds when the node is quiescent, or with 504 and what is still busy
+ *   POST /test/rows                 lists all stored rows
  *
  * The linker puts them between the product's modules (--wrap, in hooks.cmake), so the shipped binary has neither their
  * code nor a branch for them. */
@@ -24,6 +25,8 @@ void settle_begin(struct node *node, struct http_conn *conn, int64_t timeout_ms)
 void settle_forget(const struct http_conn *conn);
 /* Ends all waits, and returns when they no longer need the workers. */
 void settle_stop(void);
+
+void rows_respond(struct node_worker *worker, struct http_conn *conn);
 
 /* This thread is about to apply an entry with this payload (fault.c). */
 void fault_arm(struct bytes payload);

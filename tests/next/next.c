@@ -153,7 +153,9 @@ static enum err forget(struct command_context *ctx, struct id account, unsigned 
     return OK;
 }
 
-static const struct table tables[] = {{TABLE_COUNT, "next_counts", true}, {TABLE_MARK, "next_marks", true}, {0}};
+static const struct table tables[] = {{TABLE_COUNT, "next_counts", true, .bound = "only tests write it"},
+                                      {TABLE_MARK, "next_marks", true, .bound = "only tests write it"},
+                                      {0}};
 #define NEW .since = SINCE
 static const struct op ops[] = {
     {DO_ADD, OP_COMMAND, .name = "do_add", NEW, .reduce = do_add},

@@ -124,6 +124,7 @@ static const struct {
                MEMBER(topic_state, delayed_bytes),
                MEMBER(topic_state, spans),
                MEMBER(topic_state, span),
+               MEMBER(topic_state, returned_bytes),
                MEMBER(key_span, first),
                MEMBER(key_span, last),
                MEMBER(key_span, len),

@@ -152,7 +152,9 @@ static enum err forget(struct command_context *ctx, struct id account, unsigned 
     return OK;
 }
 
-static const struct table tables[] = {{TABLE_TALLY, "tallies", true}, {TABLE_TALLY_DATA, "tally_data", false}, {0}};
+static const struct table tables[] = {{TABLE_TALLY, "tallies", true, .bound = "only tests write it"},
+                                      {TABLE_TALLY_DATA, "tally_data", false, .bound = "only tests write it"},
+                                      {0}};
 #define IN \
     .in = in_fields, .in_size = sizeof(struct tally_in), .out = out_fields, .state_size = sizeof(struct tally_state)
 static const struct op ops[] = {

@@ -6,6 +6,7 @@
 #include "actors/usage/measure.h"
 #include "actors/usage/usage.h"
 #include "node/codec/field_list.h"
+#include "node/core/upgrade.h"
 #include "node/exec/call.h"
 #include "node/exec/storage_admission.h"
 #include "node/time/stamp.h"
@@ -30,6 +31,7 @@ struct meter {
     bool is_urgent, is_complete;
     int64_t began_at, accounts;
     unsigned partition;
+    int64_t table;
     struct buf from;
     struct timer next;
     struct measure_in in;
@@ -85,6 +87,7 @@ static void on_slice(struct call *call)
     meter->debt += SLICE_COST + slice.cost;
     meter->accounts += slice.accounts;
     meter->partition += slice.next.len == 0;
+    meter->table = slice.next_table;
     meter->from.len = 0;
     buf_add_bytes(&meter->from, slice.next);
     CHECK(pthread_mutex_lock(&admission->mutex) == 0);
@@ -104,6 +107,10 @@ static void start_slice(struct timer *timer)
 {
     struct meter *meter = container_of(timer, struct meter, next);
     arena_reset(&meter->arena);
+    meter->in = (struct measure_in){0};
+    if (meter->table != 0) {
+        IN_SET(table, meter->table);
+    }
     IN_SET(partition, meter->partition);
     IN_SET(category, meter->category);
     IN_SET(from, buf_bytes(&meter->from));
@@ -131,7 +138,13 @@ static void begin_pass(struct meter *meter, struct storage_admission *admission)
     meter->accounts = meter->ticks = 0;
     meter->partition = 1;
     meter->next.fire = start_slice;
-    start_slice(&meter->next);
+    if (meter->category != USAGE_TOPIC_EXTRAS || upgrade_version(meter->worker->node) >= USAGE_TOPIC_EXTRAS_SINCE) {
+        start_slice(&meter->next);
+        return;
+    }
+    CHECK(pthread_mutex_lock(&admission->mutex) == 0);
+    end_pass(meter, admission); /* some node does not know the category */
+    CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
 }
 
 static void tick(struct node_worker *worker)

@@ -85,6 +85,9 @@ def before_the_backup(w):
     w.old_orders = publish(w.ada, w.orders, "old")
     w.dropped, w.restricted = wide_topic(w, "dropped", kept), wide_topic(w, "restricted", lost, consume=["*"])
     publish(w.ada, w.dropped, "dropped")
+    ok(w.ada.put(w.restricted + "/schedules/nightly", {"cron": "0 3 * * *", "paused": True, "message": {"body": 1}}))
+    ok(w.bob.put("/v1/users/me/scripts/mention", {"source": "log(1)"}))
+    ok(w.bob.put("/v1/users/me/auto-reply", {"text": "away"}))
 
 
 def in_the_lost_time(w):
@@ -341,6 +344,8 @@ def test_the_lost_partitions_sign_ins_end_and_no_others(restored):
 def test_keys_that_are_back_are_listed_and_revoked_ones_stay_so(restored):
     w = restored
     assert all(reported(w, "key", key["id"]) for key in (w.kept_key, w.app_password, w.hook))
+    assert reported(w, "key", "schedule nightly of topic " + w.restricted.rpartition("/")[2])
+    assert reported(w, "key", "script mention", id_of(w.bob)) and reported(w, "key", "auto-reply", id_of(w.bob))
     assert reported(w, "revoked", w.fays_key["id"]) and w.revoked_key["id"] not in w.report
     for key, status in ((w.kept_key, 200), (w.revoked_key, 401), (w.fays_key, 401)):
         expect(w.node.client(key["key"]).get("/v1/topics"), status)

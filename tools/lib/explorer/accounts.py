@@ -3,6 +3,7 @@ import base64
 import itertools
 import random
 import time
+import urllib.parse
 from typing import Any
 
 from explorer.memory import User
@@ -35,7 +36,7 @@ class Accounts:
 
     def _send(self, api: str, method: str, path: str, user: User | None = None, **body: Any) -> Response:
         operation = Operation(api, method, path, encoding="form" if api == "minitwit" else "json")
-        return self.monitor.send(Request(operation, body=body), self.credentials(user, api) if user else {})
+        return self.monitor.send(Request(operation, body=body or None), self.credentials(user, api) if user else {})
 
     def sign_up(self) -> User:
         for _ in range(SIGNUP_ATTEMPTS):
@@ -53,6 +54,20 @@ class Accounts:
     def pair(self) -> list[User]:
         self.regulars = [self.sign_up() if user.is_locked_out else user for user in self.regulars]
         return self.rng.sample(self.regulars, 2)
+
+    def _delete_half_of(self, user: User, collection: str, key: str) -> None:
+        listed = self._send(NATIVE, "GET", collection, user)
+        for item in listed.json["items"][::2] if listed.status == 200 else []:
+            self._send(NATIVE, "DELETE", f"{collection}/{urllib.parse.quote(item[key], safe='')}", user)
+
+    def delete_half(self) -> None:
+        """Deletes topics, communities and accounts that a whole run has filled."""
+        for user in self.regulars:
+            user.credentials.clear()
+            self._delete_half_of(user, "/v1/topics", "name")
+            self._delete_half_of(user, "/v1/spaces", "id")
+        for user in self.regulars[::2]:
+            self._send(NATIVE, "DELETE", "/v1/users/me", user)
 
     def credentials(self, user: User, api: str) -> dict[str, str]:
         """Signs in if necessary. A user who is locked out has none."""

@@ -56,6 +56,7 @@ def run_phase(session: Session, operations: Sequence[Operation], reached: set[Op
 
 def run_phases(job: Job, session: Session, operations: Sequence[Operation]) -> None:
     monitor, phase = session.monitor, 0
+    can_audit = monitor.lab.lists_rows()
     reached = [operation for operation in operations
                if monitor.outcome.requests < job.requests and tactics.reach(session, operation)]
     session.style = Style()
@@ -65,6 +66,8 @@ def run_phases(job: Job, session: Session, operations: Sequence[Operation]) -> N
     while monitor.outcome.requests < job.requests:
         phase += 1
         if phase % VERIFY_PHASES == 0:
+            if can_audit:
+                monitor.audit_rows()
             monitor.stop_and_verify()
             monitor.start()
         end = min(job.requests, monitor.outcome.requests + PHASE_REQUESTS)
@@ -72,6 +75,10 @@ def run_phases(job: Job, session: Session, operations: Sequence[Operation]) -> N
     time.sleep(QUIET_S)
     monitor.stop_and_verify()
     monitor.start()
+    if can_audit:
+        monitor.audit_rows()
+        session.accounts.delete_half()
+        monitor.audit_rows()
     monitor.lab.advance(EXPIRY_S)
     time.sleep(5)
     monitor.stop_and_verify()

@@ -50,6 +50,15 @@ class Lab:
             hooks.advance(self.cluster, seconds=seconds)
             self.advanced_s += seconds
 
+    def lists_rows(self) -> bool:
+        try:
+            hooks.post_as_operator(self.nodes[0], "/test/rows", 0)
+        except hooks.HookError as error:
+            if "has no test hooks" not in str(error):
+                raise
+            return False
+        return True
+
     def start(self) -> None:
         self.cluster.start()
         self.cluster.wait_upgraded()

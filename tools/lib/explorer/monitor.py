@@ -5,7 +5,7 @@ import time
 from collections.abc import Iterable, Sequence
 from typing import NoReturn
 
-from explorer import oracles
+from explorer import audit, oracles
 from explorer.encoding import Message, encode
 from explorer.job import Job, Outcome, signature
 from explorer.lab import Lab
@@ -18,6 +18,8 @@ HISTORY_FILE = "requests.log"
 HISTORY_BYTES = 1500  # of each target and body
 RESTARTS_MAX = 20
 COMPARISONS_MAX = 3
+AUDITS_MAX = 4
+AUDIT_PAUSE_S = 6.3
 
 
 class RunEnded(Exception):
@@ -41,6 +43,7 @@ class Monitor:
         self.history = open(HISTORY_FILE, "w", buffering=1)
         self.last_operation = "the start"
         self.restarts = 0
+        self.leftovers = audit.Leftovers()
 
     def report(self, oracle: str, texts: Iterable[str]) -> None:
         is_note = oracle == oracles.CostlyCommand.name and not self.job.fail_on_costly
@@ -111,6 +114,20 @@ class Monitor:
         except AssertionError:
             self._read_logs()
             self.give_up("the cluster does not get ready again")
+
+    def audit_rows(self) -> None:
+        """Erasures and schedules run in the background, so only a fault that lasts is a finding."""
+        self.watch()
+        node = self.lab.nodes[0]
+        for _ in range(AUDITS_MAX):
+            usage, rows = audit.read_usage(node), audit.read_rows(node)
+            faults = {"usage": list(audit.usage_faults(rows, usage)), "leftover": self.leftovers.faults(rows)}
+            if not any(faults.values()):
+                return
+            time.sleep(AUDIT_PAUSE_S)
+        for name, texts in faults.items():
+            self.report(name, texts)
+        self._end_at_finding()
 
     def stop_and_verify(self) -> None:
         """Only a graceful stop reports leaks, but its elections can leave replicas at different entries."""

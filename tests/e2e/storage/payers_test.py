@@ -1,0 +1,180 @@
+"""What the tables declare: each paid row counts for its account, and a deletion leaves nothing behind."""
+import contextlib
+
+import pytest
+from accounts import administrator
+from releases import release_binary
+
+from explorer import audit
+from harness import Node, wait
+from harness.client import expect, ok
+from harness.hooks import advance, settle
+from topics import HOUR_MS, Topic
+
+LARGE = "x" * 400_000
+SCHEDULE = {"every_ms": 24 * HOUR_MS, "message": {"body": "x" * 16_000}}
+TAGS = {f"tag{n}": "x" * 250 for n in range(50)}
+
+
+@contextlib.contextmanager
+def running(quotas, **options):
+    with contextlib.closing(Node("--partitions", "2", "--workers", "2", "--quotas", quotas, **options)) as node:
+        node.start()
+        wait("the node measures", lambda: audit.read_usage(node) == {})
+        yield node
+
+
+def stored(node, user):
+    return audit.read_usage(node).get(user.user["id"].replace("-", ""), 0)
+
+
+def accepted_until_refused(send, detail="storage quota"):
+    for count in range(500):
+        response = send(count)
+        if response.status != 201:
+            assert detail in expect(response, 422)["detail"]
+            return count
+    raise AssertionError("nothing was refused")
+
+
+def misroute(topic):
+    topic.publish(LARGE, destinations=["typo"])
+    topic.finish(1)
+
+
+@pytest.mark.parametrize("cause", ["destination", "dead_letter_topic"])
+def test_undeliverable_messages_count_for_the_topic_and_its_owner(cause):
+    with running("storage-mib=2") as node:
+        ada = node.signup("ada")
+        topic, grave = Topic(ada, retain_acked=False, max_attempts=1), Topic(ada)
+        ok(ada.put(topic.path + "/groups/g", {"dead_letter_topic": grave.name}))
+        ok(ada.delete(grave.path))
+        for _ in range(5):
+            if cause == "destination":
+                misroute(topic)
+            else:
+                topic.publish(LARGE)
+                topic.settle("nack", topic.take())
+            settle(node)
+        assert stored(node, ada) == topic.get()["bytes"] == pytest.approx(5 * len(LARGE), rel=0.01)
+        assert "storage quota" in expect(topic.send(LARGE), 422)["detail"]
+        Topic(node.signup("bob")).publish(LARGE)
+        ok(ada.delete(topic.path + ("/groups/g" if cause == "destination" else "/groups/g/dead-letters")))
+        assert stored(node, ada) == topic.get()["bytes"] == 0
+        topic.publish(LARGE)
+
+
+def test_schedules_stop_at_the_quota():
+    with running("storage-mib=1") as node:
+        ada = node.signup("ada")
+        path = Topic(ada).path + "/schedules/s"
+        ok(ada.put(path, SCHEDULE | {"message": {"body": "small"}}))
+        assert 60 <= accepted_until_refused(lambda n: ada.put(f"{path}{n}", SCHEDULE)) <= 66
+        expect(ada.put(path, SCHEDULE | {"message": {"body": "x" * 16_384}}), 422)
+        ok(ada.delete(path + "0"))
+        wait("the space is free again", lambda: ada.put(path, SCHEDULE).status == 200)
+
+
+def test_tags_stop_at_the_quota():
+    with running("storage-mib=1") as node:
+        ada, settings = node.signup("ada"), {"tags": TAGS, "partitions": 2}
+        assert 38 <= accepted_until_refused(lambda n: ada.put(f"/v1/topics/t{n}", settings)) <= 41
+        expect(ada.patch(Topic(ada, partitions=2).path, {"tags": TAGS}), 422)
+        expect(node.signup("bob").patch("/v1/topics/t0", {"tags": TAGS}), 403)
+
+
+@pytest.mark.parametrize("release", [None, pytest.param("0.3.0", marks=pytest.mark.needs("history"))])
+def test_what_is_stored_over_the_quota_keeps_working(release):
+    with running("off", binary=release and release_binary(release)) as node:
+        ada = node.signup("ada")
+        topic = Topic(ada, tags=TAGS, retain_acked=False)
+        misroute(topic)
+        for n in range(250):  # more than one slice
+            expect(ada.put(f"{topic.path}/schedules/s{n}", SCHEDULE), 201)
+        ok(ada.put(topic.path + "/schedules/tick", {"every_ms": 60_000, "message": {"body": "tick"}}))
+        node.stop()
+        node.binary = None
+        ada = topic.owner = node.start("--quotas", "storage-mib=1").client(ada.token)
+        wait("all is counted", lambda: sum(audit.read_usage(node).values()) == pytest.approx(4_450_000, rel=0.02))
+        expect(topic.send("more"), 422)
+        expect(ada.put(topic.path + "/schedules/new", SCHEDULE), 422)
+        for change in ({}, {"paused": True}, {}):
+            expect(ada.put(topic.path + "/schedules/s0", SCHEDULE | change), 200)
+        for change in ({}, {"retention_ms": 1000 * HOUR_MS}):
+            expect(ada.put(topic.path, {"tags": TAGS} | change), 200)
+        published = topic.get()["published"]
+        advance(node, minutes=1)
+        wait("the schedule publishes", lambda: topic.get()["published"] > published)
+        ok(ada.delete(topic.path + "/groups/g/dead-letters"))
+        assert topic.get()["bytes"] < 10_000
+
+
+def settle_all(topic, verb, **body):
+    topic.publish(*range(20))
+    for message in topic.receive(max=20):
+        assert topic.settle(verb, message, **body) == "ok"
+
+
+GROWTH = {  # about so many bytes, and how
+    "messages": (400_000, lambda user: Topic(user).publish(LARGE)),
+    "delayed": (400_000, lambda user: Topic(user).publish(LARGE, delay_ms=HOUR_MS)),
+    "returned": (400_000, lambda user: misroute(Topic(user, retain_acked=False))),
+    "progress": (22_000, lambda user: settle_all(Topic(user), "extend", progress="x" * 1000)),
+    "reasons": (22_000, lambda user: settle_all(Topic(user), "nack", reason="x" * 1000)),
+    "tags": (13_000, lambda user: Topic(user, tags=TAGS)),
+    "schedules": (16_000, lambda user: ok(user.put(Topic(user).path + "/schedules/s", SCHEDULE))),
+    "reminders": (60_000, lambda user: ok(user.post("/v1/reminders", {"title": "t", "content": "x" * 60_000}))),
+    "chat": (9000, lambda user: ok(user.post(f"/v1/channels/{user.user['id']}/messages", {"text": "x" * 9000}))),
+    "files": (90_000, lambda user: ok(user.post("/v1/files?name=a.bin", b"x" * 90_000, raw=True))),
+}
+
+
+def test_the_usage_agrees_with_the_rows_and_deletions_leave_none():
+    with running("off") as node:
+        root, leftovers = administrator(node), audit.Leftovers()
+        users = {name: node.signup("has-" + name) for name in GROWTH}
+        for name, (size, grow) in GROWTH.items():
+            grow(users[name])
+            assert stored(node, users[name]) == pytest.approx(size, rel=0.05), name
+        rows = audit.read_rows(node)
+        assert [*audit.usage_faults(rows, audit.read_usage(node)), *leftovers.faults(rows)] == []
+        for topic in root.items("/v1/topics"):
+            ok(root.delete("/v1/topics/" + topic["name"]))
+        for user in users.values():
+            ok(user.delete("/v1/users/me"))
+        settle(node)
+        assert leftovers.faults(audit.read_rows(node)) == [] and audit.read_usage(node) == {}
+
+
+def test_the_audit_notices_wrong_usage_and_leftovers():
+    ada = audit.Row("accounts", key=b"a" * 16)
+    paid = audit.Row("reminders", is_paid=True, size=10_000, account="ada")
+    for usage, faults in (({"ada": 9000}, 0), ({}, 1), ({"ada": 12_000}, 1), ({"ada": 9000, "bob": 1}, 1)):
+        assert len(list(audit.usage_faults([ada, paid], usage))) == faults
+    leftovers, child = audit.Leftovers(), audit.Row("follows", key=b"1" + ada.key)
+    assert leftovers.faults([ada, child]) == leftovers.faults([child._replace(stays=True)]) == []
+    assert len(leftovers.faults([child, paid._replace(is_orphan=True)])) == 2
+
+
+def create(user):
+    return user.post("/v1/spaces", {"name": "club", "public": True})
+
+
+def test_the_default_quota_of_communities_is_200_times_the_partitions():
+    with running("topics=1") as node:
+        ada = node.signup("ada")
+        assert accepted_until_refused(lambda _: create(ada), "at most 400 communities") == 400
+
+
+def test_the_quota_of_communities_covers_creating_and_joining():
+    with running("spaces=3") as node:
+        root, ada = administrator(node), node.signup("ada")
+        first, *others = ("/v1/spaces/" + ok(create(root))["id"] for _ in range(5))
+        ok(ada.post(first + "/join"))
+        assert accepted_until_refused(lambda _: create(ada), "at most 3 communities") == 2
+        invitation = f"/v1/invitations/{ok(root.post(others[0] + '/invitations', {}))['code']}"
+        for path in (invitation, *(other + "/join" for other in others)):
+            expect(ada.post(path), 422)
+        ok(ada.post(first + "/join"))
+        ok(ada.delete(f"{first}/members/{ada.user['id']}"))
+        ok(ada.post(invitation))
