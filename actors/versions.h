@@ -81,15 +81,21 @@ enum {
 
     /* Release 0.4.0 */
     BUDGET_SINCE = 4, /* commands stop when their work budget is spent */
+    ENTERED_AT_SINCE = 4,
     EXPIRY_SINCE = 4,
     GRANTS_SINCE = 4,    /* actors/spaces/grant.h */
     LINKS_END_SINCE = 4, /* mailed links end when the credentials or the address change */
+    MEMBERSHIP_QUOTA_SINCE = 4,
     PUBLISH_CANONICAL_SINCE = 4,
+    READ_TO_SINCE = 4,
     REIMPORT_SINCE = 4,
+    RETURNED_SIZE_SINCE = 4,
     ROTATION_SINCE = 4, /* of the cluster's secret */
     SKIP_SINCE = 4,     /* of log entries */
+    SUBSCRIBED_SESSIONS_STAY_SINCE = 4,
     SYSTEM_DEPART_SINCE = 4,
     TOPIC_PROVISIONERS_SINCE = 4,
+    USAGE_TOPIC_EXTRAS_SINCE = 4,
     WEBHOOK_GROUP_CHECK_SINCE = 4,
     WEBHOOK_TAKE_OVER_SINCE = 4,
 };

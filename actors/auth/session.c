@@ -94,8 +94,6 @@ enum err session_find_unrevoked(struct rows *rows, struct id account, struct id 
     return session_find_live(rows, account, session, 0);
 }
 
-enum { SUBSCRIBED_SESSIONS_STAY_SINCE = 4 }; /* command version */
-
 /* Moves the sessions that have a push subscription to the end, so that sign-ins elsewhere silence no device. */
 static enum err put_subscribed_last(struct rows *rows, struct id account, struct id_pair *list, unsigned count)
 {

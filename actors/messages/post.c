@@ -14,8 +14,6 @@
 #include "node/base/endian.h"
 #include "node/codec/field_list.h"
 
-enum { READ_TO_SINCE = 4 }; /* command version */
-
 #define SEND_FIELDS                                                                                               \
     FIELD_STRING(2, send_in, text, 0, LIMIT_MESSAGE_BYTES, FIELD_IN_BYTES | FIELD_TEXT),                          \
         FIELD_STRING(3, send_in, nonce, 1, LIMIT_NONCE_BYTES, FIELD_IN_BYTES), FIELD_ID(4, send_in, reply_to, 0), \

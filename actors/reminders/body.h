@@ -49,7 +49,6 @@ struct reminder_body {
     bool of_tasks;         /* comes through the tasks facade */
     int64_t entered_at;    /* when the user made a request that was sent later */
 };
-enum { ENTERED_AT_SINCE = 4 }; /* command version */
 extern const struct field reminder_create_in[], reminder_put_in[], reminder_patch_in[];
 #define BODY_HAS(in, member) FIELD_HAS(reminder_patch_in, in, struct reminder_body, member)
 #define BODY_IS_NULL(in, member) FIELD_IS_NULL(reminder_patch_in, in, struct reminder_body, member)

@@ -1,5 +1,6 @@
 /* The requests of clients. All need the permission to manage the topic. */
 #include "actors/queue/limits.h"
+#include "actors/queue/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/shared/page.h"
@@ -63,6 +64,30 @@ static enum err check_message(struct procedure *p, const struct topic_schedule *
                                    schedule, p->wall_ms, &item);
 }
 
+/* The parts whose length the client chooses. */
+static size_t content_bytes(const struct topic_schedule *schedule)
+{
+    const struct schedule_message *message = &schedule->message;
+    return schedule->cron.len + schedule->recurrence.len + message->body.len + message->key.len + message->headers.len;
+}
+
+/* A replacement is charged only for what it adds, so an account over its quota can repeat or pause a schedule. */
+static enum err charge(struct procedure *p, const struct topic_schedule *schedule)
+{
+    struct schedule_request *request = p->state;
+    struct topic_schedule stored;
+    struct queue_key key = schedule_key((uint64_t)request->handle.topic.tid, schedule->name);
+    enum err err = load_stored(p, &stored);
+    p->payer = topic_storage_payer(&request->handle.topic);
+    if (err == ERR_NOT_FOUND) {
+        request->change.growth = (int64_t)(key.len + request->change.settings.len);
+        return OK;
+    }
+    TRY(err);
+    request->change.growth = growth_between(content_bytes(&stored), content_bytes(schedule));
+    return OK;
+}
+
 static enum err send_put(struct procedure *p)
 {
     struct schedule_request *request = p->state;
@@ -85,6 +110,7 @@ static enum err send_put(struct procedure *p)
     field_pack(&packed, topic_schedule_fields, &schedule);
     CHANGE_SET(&request->change, settings, arena_copy(p->arena, buf_bytes(&packed)));
     buf_free(&packed);
+    TRY(charge(p, &schedule));
     send_change(p, SCHEDULE_DO_PUT);
     return OK;
 }

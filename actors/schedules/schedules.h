@@ -5,6 +5,7 @@
 #include "actors/schedules/record.h"
 
 extern const struct kind schedules_kind;
+extern const struct table schedules_tables[];
 
 /* In logs for ever: never reused. */
 enum schedule_op {

@@ -1,7 +1,6 @@
 #include "node/exec/call.h"
 
 #include "actors/long_query.h"
-#include "actors/usage/growth.h"
 #include "actors/versions.h"
 #include "node/base/activity.h"
 #include "node/base/trace.h"
@@ -578,9 +577,10 @@ static void service_coalesce(struct procedure *procedure, uint8_t kind_id, uint8
     }
     CHECK(op != NULL && op->type == OP_COMMAND && op->in == coalesced_fields && call->awaited.type == CALL_WAIT_NONE);
     struct coalesced_ask *ask = &call->awaited.coalesced.ask;
+    size_t weight = op->growth.item_size != NULL ? op->growth.item_size(item) : item.len;
     *ask = (struct coalesced_ask){.caller = procedure->caller,
                                   .item = item,
-                                  .weight = usage_item_size(kind_id, op_tag, item),
+                                  .weight = weight,
                                   .trace = call->trace,
                                   .done = coalesced_done,
                                   .deferred = coalesced_deferred};
@@ -986,7 +986,7 @@ static void run_procedure(struct call *call)
         }
         call->cold.rounds = 0;
         if (err != OK && procedure->frame != NULL) { /* the sub-procedure's caller may catch it */
-            call->engine->withdraw(call);
+            cancel_wait(call);
             call->refused = err;
             procedure->done = true;
         } else if (err != OK) {
