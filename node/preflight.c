@@ -14,6 +14,7 @@
 #include "node/base/wipe.h"
 #include "node/core/format.h"
 #include "node/core/identity.h"
+#include "node/core/mail_templates.h"
 #include "node/core/otlp_headers.h"
 #include "node/core/sealed.h"
 #include "node/crypto/key_file.h"
@@ -210,6 +211,18 @@ static void check_tls(struct flight *flight)
     tls_unload(tls);
 }
 
+static void check_mail_templates(struct flight *flight)
+{
+    struct mail_templates templates;
+    struct buf why = {0};
+    if (mail_templates_load(flight->config->mail_templates, &templates, &why)) {
+        mail_templates_close(&templates);
+    } else {
+        config_refuse(flight->config, flight->refused, "mail-templates", "%.*s", (int)why.len, (const char *)why.ptr);
+    }
+    buf_free(&why);
+}
+
 static void check_web_root(struct flight *flight)
 {
     const char *root = flight->config->web_root;
@@ -341,6 +354,7 @@ enum err preflight(const struct config *config, struct buf *refused, struct buf 
     check_backups(&flight);
     check_secrets(&flight);
     check_tls(&flight);
+    check_mail_templates(&flight);
     check_facades(&flight);
     check_identity(&flight);
     try_addresses(&flight);

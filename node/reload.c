@@ -108,7 +108,7 @@ void reload(struct node *node, struct config *in_force, int argc, char **argv)
         bool any = config_change(in_force, fresh, &changed, &fixed);
         reload_log(node->log, in_force);
         tls_reload_now(node, in_force);
-        if (any) {
+        if (any || in_force->mail_templates[0] != 0) { /* their files may have changed */
             pass_on(node, in_force);
         }
         log_text(node->log, LOG_INFO, "settings reloaded", "%s%.*s", any ? "changed: " : "none has changed",

@@ -6,6 +6,7 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/links.h"
+#include "actors/auth/notices.h"
 #include "actors/auth/username.h"
 #include "actors/shared/routed_event.h"
 #include "actors/system/api_key_scopes.h"
@@ -330,6 +331,7 @@ enum err account_set_password(struct command_context *ctx, const void *raw, stru
     TRY(app_passwords_erase(ctx->rows, account.id));
     FIELD_CLEAR(account_fields, &account, struct account, link); /* in every command version */
     TRY(links_end(ctx, &account));
+    TRY(account_notify(ctx, &account, MAIL_PASSWORD_CHANGED));
     FIELD_SET(account_fields, &account, struct account, password, in->password);
     enum err err = store(ctx, &account, &packed);
     buf_free(&packed);

@@ -51,7 +51,8 @@ enum auth_op {
     AUTH_USER_SESSIONS,
     AUTH_END_USER_SESSIONS,
     AUTH_MAKE_USER,
-    AUTH_FIRST_ADMIN
+    AUTH_FIRST_ADMIN,
+    AUTH_DELETE_CONFIRMED
 };
 
 /* A session row: TABLE_SESSION, key = account | session id. The refresh token holds the account and

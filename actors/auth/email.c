@@ -4,6 +4,7 @@
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/links.h"
+#include "actors/auth/notices.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/rate_limit.h"
@@ -170,7 +171,10 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
                     !bytes_eq(to_verify(account, email), in->email))) {
         return ERR_INVALID_LINK;
     }
-    TRY(bytes_eq(account->email, in->email) ? OK : links_end(ctx, account));
+    if (!bytes_eq(account->email, in->email)) {
+        TRY(links_end(ctx, account));
+        TRY(account_notify(ctx, account, MAIL_ADDRESS_CHANGED));
+    }
     struct email fresh = {0};
     FIELD_SET(email_fields, &fresh, struct email, verified, by_link);
     FIELD_SET(email_fields, &fresh, struct email, reminders, email->reminders);
@@ -235,9 +239,10 @@ enum err email_find(struct rows *rows, struct id id, enum mail_type type, struct
     struct email email;
     TRY(load_account(rows, id, arena, &account));
     TRY(load(rows, id, arena, &email));
-    TRY(type == MAIL_PASSWORD ? check_may_reset(rows, &account, arena) : OK);
+    TRY(type == MAIL_PASSWORD || type == MAIL_UNVERIFIED ? check_may_reset(rows, &account, arena) : OK);
     out->username = account.username;
-    bool wanted = email.verified && (type != MAIL_REMINDER || email.reminders);
+    bool wanted =
+        type == MAIL_UNVERIFIED ? !email.verified : email.verified && (type != MAIL_REMINDER || email.reminders);
     out->address = type == MAIL_ADDRESS ? to_verify(&account, &email) : wanted ? account.email : BYTES_NONE;
     return mail_can_reach(out->address) && !account.disabled ? OK : ERR_NOT_FOUND;
 }
@@ -334,29 +339,20 @@ static enum err put_read(struct procedure *p)
     return OK;
 }
 
-/* An account that was made for an identity has no password to ask for, so its session is enough. */
 static enum err put_verify(struct procedure *p)
 {
     const struct email_in *in = p->in;
     struct email_state *st = p->state;
     struct rows *rows = procedure_rows(p, id_partition(p->caller.account));
     struct account account;
-    struct identity identity;
     TRY(load_account(rows, p->caller.account, p->arena, &account));
     st->old = account.email;
     st->shared.username = account.username;
     if (p->known >= LINKS_END_SINCE) {
         ASK(password, account.password);
     }
-    st->shared.job.matches = account.password.len == 0 && !id_is_none(p->caller.session) &&
-                             identity_first(rows, account.id, p->arena, &identity) == OK;
-    if (st->shared.job.matches) {
-        return OK;
-    }
-    if (!FIELD_HAS(put_email_fields, in, struct email_in, password)) {
-        return reply_invalid(p->reply, "/password", "required", "Enter your password to change the address");
-    }
-    return change_verify(p, in->password, &account);
+    bool has_password = FIELD_HAS(put_email_fields, in, struct email_in, password);
+    return change_confirm(p, has_password ? &in->password : NULL, "Enter your password to change the address");
 }
 
 /* Without mails nobody can verify anything: the address is taken at its word, if it is free. */
@@ -522,7 +518,8 @@ int64_t email_asks_due(struct rows *rows)
     return rows_seek_ge(rows, TABLE_FORGOTTEN, BYTES_NONE, &key, &value) == OK ? 0 : INT64_MAX;
 }
 
-/* The alarm: one address after the other gets its mail, if an account has verified it. */
+/* The alarm: one address after the other gets its mail. An unverified one gets no link: it may be a typing
+ * mistake, and its reader would get the account. */
 enum { ANSWER_DROP = 3, ASKS_PASSED_MAX = 1000 };
 
 static unsigned home_of(struct procedure *p)
@@ -568,9 +565,14 @@ static enum err answer_mail(struct procedure *p)
     struct email_state *st = p->state;
     struct rows *rows = procedure_rows(p, id_partition(st->shared.account));
     struct email_to to;
-    enum err err = email_find(rows, st->shared.account, MAIL_PASSWORD, p->arena, &to);
+    enum mail_type type = MAIL_PASSWORD;
+    enum err err = email_find(rows, st->shared.account, type, p->arena, &to);
+    if (err == ERR_NOT_FOUND && p->known >= MAIL_NOTICES_SINCE) {
+        type = MAIL_UNVERIFIED;
+        err = email_find(rows, st->shared.account, type, p->arena, &to);
+    }
     if (err == OK && bytes_eq(name_key(NAME_EMAIL, to.address, p->arena), st->shared.key)) {
-        mail_ask(p, st->shared.account, MAIL_PASSWORD);
+        mail_ask(p, st->shared.account, type);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }

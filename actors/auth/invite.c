@@ -84,6 +84,25 @@ static enum err key_id(struct command_context *ctx, struct id *out)
     return OK;
 }
 
+enum err invite_add(struct command_context *ctx, struct id id, const struct invite_in *in, struct invite *out)
+{
+    *out = (struct invite){0};
+    SET(out, id, id);
+    if (!id_is_none(ctx->caller.account)) {
+        SET(out, by, ctx->caller.account);
+    }
+    if (in->note.len > 0) {
+        SET(out, note, in->note);
+    }
+    SET(out, created_at, ctx->wall_ms);
+    SET(out, expires_at, in->expires_at);
+    SET(out, max_uses, in->max_uses);
+    SET(out, uses, 0);
+    SET(out, digest, in->digest);
+    TRY(drop_old(ctx));
+    return store(ctx->rows, out);
+}
+
 enum err invite_put(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct invite_in *in = raw;
@@ -96,21 +115,18 @@ enum err invite_put(struct command_context *ctx, const void *raw, struct reply *
         return reply_invalid(reply, "/expires_at", "not_soon",
                              "An invitation must expire in the future, at most 366 days from now");
     }
-    SET(&invite, id, id);
-    if (!id_is_none(ctx->caller.account)) {
-        SET(&invite, by, ctx->caller.account);
-    }
-    if (in->note.len > 0) {
-        SET(&invite, note, in->note);
-    }
-    SET(&invite, created_at, ctx->wall_ms);
-    SET(&invite, expires_at, expires_at);
-    SET(&invite, max_uses, in->max_uses > 0 ? in->max_uses : 1);
-    SET(&invite, uses, 0);
-    SET(&invite, digest, in->digest);
-    TRY(drop_old(ctx));
+    struct invite_in complete = *in;
+    complete.expires_at = expires_at;
+    complete.max_uses = in->max_uses > 0 ? in->max_uses : 1;
+    TRY(invite_add(ctx, id, &complete, &invite));
     reply_struct(reply, invite_fields, &invite);
-    return store(ctx->rows, &invite);
+    return OK;
+}
+
+enum err invite_erase(struct rows *rows, struct id id)
+{
+    enum err err = rows_del(rows, TABLE_INVITE, id_bytes(&id));
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
 enum err invite_drop(struct command_context *ctx, const void *in, struct reply *reply)
@@ -176,7 +192,7 @@ enum err invite_give_back(struct command_context *ctx)
 
 /* ---- a sign-up looks before it hashes ---- */
 
-static struct digest digest_of_code(const struct invite_code *code)
+struct digest invite_code_digest(const struct invite_code *code)
 {
     return digest_of(BYTES_LIT("sign-up"), bytes_of(code, sizeof *code));
 }
@@ -196,7 +212,7 @@ enum err invite_read(struct procedure *p, struct bytes text, struct invite_code 
 enum err invite_check(struct procedure *p, const struct invite_code *code, struct id *out_creator)
 {
     struct invite invite;
-    struct digest digest = digest_of_code(code);
+    struct digest digest = invite_code_digest(code);
     enum err err = load(procedure_rows(p, id_partition(code->id)), code->id, p->arena, &invite);
     bool good = err == OK && digest_same(invite.digest, digest_bytes(&digest)) && is_good(&invite, p->wall_ms);
     TRY(err == ERR_NOT_FOUND ? OK : err);
@@ -215,15 +231,23 @@ enum err invite_authorize(struct procedure *p, struct id creator)
 
 /* ---- what administrators do ---- */
 
+struct invite_code invite_code_new(struct procedure *p, unsigned partition)
+{
+    uint64_t chance;
+    p->services->random(p, &chance, sizeof chance);
+    struct invite_code code = {.id = id_make(p->now_ms, partition, chance)};
+    p->services->random(p, code.secret, sizeof code.secret);
+    return code;
+}
+
 static enum err make_put(struct procedure *p)
 {
     const struct invite_in *in = p->in;
     struct invite_state *st = p->state;
-    uint64_t chance[2];
-    p->services->random(p, chance, sizeof chance);
-    st->code.id = id_make(p->now_ms, placement_pick_any(p, chance[0]), chance[1]);
-    p->services->random(p, st->code.secret, sizeof st->code.secret);
-    st->digest = digest_of_code(&st->code);
+    uint64_t chance;
+    p->services->random(p, &chance, sizeof chance);
+    st->code = invite_code_new(p, placement_pick_any(p, chance));
+    st->digest = invite_code_digest(&st->code);
     st->in = *in;
     PUT(digest, digest_bytes(&st->digest));
     procedure_command(p, KIND_AUTH, AUTH_PUT_INVITE,

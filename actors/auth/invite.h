@@ -50,6 +50,16 @@ enum err invite_list_query(struct query_context *ctx, const void *in, struct rep
 enum err invite_put(struct command_context *ctx, const void *in, struct reply *reply);
 enum err invite_drop(struct command_context *ctx, const void *in, struct reply *reply);
 
+/* ---- for a community's invitation that also admits to the server ---- */
+
+/* Draws a code whose row will be in this partition. */
+struct invite_code invite_code_new(struct procedure *p, unsigned partition);
+struct digest invite_code_digest(const struct invite_code *code);
+/* Stores the caller's invitation; `in` has a valid `expires_at` and `max_uses`. */
+enum err invite_add(struct command_context *ctx, struct id id, const struct invite_in *in, struct invite *out) MUST_USE;
+/* Succeeds also if there is none. */
+enum err invite_erase(struct rows *rows, struct id id) MUST_USE;
+
 /* ---- for a sign-up ---- */
 
 /* Reads the code, and asks for the rows that invite_check needs. Errors: ERR_INVALID_INVITATION. */

@@ -142,7 +142,7 @@ static enum err signup_hash(struct procedure *p)
     }
     TRY(st->is_invited ? invite_authorize(p, st->inviter) : OK);
     st->job.password = st->signup->password;
-    procedure_password(p, &st->job, false);
+    procedure_new_password(p, &st->job, (struct password_choice){"/password", st->signup->username, st->signup->email});
     return OK;
 }
 

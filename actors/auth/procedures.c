@@ -16,6 +16,10 @@ const struct field password_fields[] = {
 const struct field username_fields[] = {
     FIELD_STRING(1, username_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
 const struct field delete_fields[] = {FIELD_BOOL(1, delete_in, keep_messages, FIELD_QUERY), FIELDS_END};
+const struct field delete_confirmed_fields[] = {
+    FIELD_BOOL(1, delete_in, keep_messages, 0),
+    FIELD_STRING(2, delete_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_IN_BYTES | FIELD_SECRET),
+    FIELDS_NAMED("AccountDeletion")};
 const struct field session_id_fields[] = {FIELD_ID(1, session_id_in, id, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
 
 static void revoke_session(struct procedure *p, struct id session)
@@ -133,11 +137,30 @@ enum err change_verify(struct procedure *p, struct bytes password, struct accoun
     return OK;
 }
 
+enum err change_confirm(struct procedure *p, const struct bytes *password, const char *if_missing)
+{
+    struct change_state *st = p->state;
+    struct rows *rows = procedure_rows(p, id_partition(p->caller.account));
+    struct account account;
+    struct identity identity;
+    TRY(account_find(rows, p->caller.account, &account));
+    st->job.matches = account.password.len == 0 && !id_is_none(p->caller.session) &&
+                      identity_first(rows, account.id, p->arena, &identity) == OK;
+    if (st->job.matches) {
+        return OK;
+    }
+    if (password == NULL) {
+        return reply_invalid(p->reply, "/password", "required", if_missing);
+    }
+    return change_verify(p, *password, &account);
+}
+
 static enum err password_verify(struct procedure *p)
 {
     struct change_state *st = p->state;
     struct account account;
     TRY(change_verify(p, ((const struct password_in *)p->in)->old, &account));
+    st->email = arena_copy(p->arena, account.email);
     FIELD_SET(set_password_fields, &st->set_password, struct set_password, old, arena_copy(p->arena, account.password));
     return OK;
 }
@@ -150,7 +173,7 @@ static enum err password_hash(struct procedure *p)
         return ERR_INVALID_CREDENTIALS;
     }
     st->job.password = in->new_;
-    procedure_password(p, &st->job, false);
+    procedure_new_password(p, &st->job, (struct password_choice){"/new", st->username, st->email});
     return OK;
 }
 
@@ -464,7 +487,31 @@ static enum err delete_check(struct procedure *p)
     return OK;
 }
 
-const struct step delete_steps[] = {{"check", delete_check, false}, {0}};
+static enum err delete_unconfirmed(struct procedure *p)
+{
+    if (procedure_has_strict_passwords(p)) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                           "Deleting an account needs its password: use POST /v1/users/me/deletion");
+    }
+    return delete_check(p);
+}
+
+const struct step delete_steps[] = {{"check", delete_unconfirmed, false}, {0}};
+
+static enum err delete_verify(struct procedure *p)
+{
+    const struct delete_in *in = p->in;
+    return change_confirm(p, in->password.len > 0 ? &in->password : NULL, "Enter your password to delete the account");
+}
+
+static enum err delete_confirmed(struct procedure *p)
+{
+    const struct change_state *st = p->state;
+    return st->job.matches ? delete_check(p) : ERR_INVALID_CREDENTIALS;
+}
+
+const struct step delete_confirmed_steps[] = {
+    {"read", password_read, false}, {"verify", delete_verify, false}, {"check", delete_confirmed, false}, {0}};
 
 /* ---- what a procedure that died has left: an alarm looks again whether it is due ---- */
 

@@ -1,6 +1,7 @@
 /* The row of a second factor: which codes are good, and what becomes of them. */
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
+#include "actors/auth/notices.h"
 #include "actors/services/secrets.h"
 #include "node/base/endian.h"
 
@@ -218,6 +219,7 @@ static enum err load_verified(struct command_context *ctx, const struct factor_c
 static enum err mark_account(struct command_context *ctx, struct account *account, bool on)
 {
     struct buf packed = {0};
+    TRY(account_notify(ctx, account, on ? MAIL_FACTOR_ENABLED : MAIL_FACTOR_DISABLED));
     FIELD_SET(account_fields, account, struct account, second_factor, on);
     FIELD_SET(account_fields, account, struct account, updated_at, ctx->wall_ms);
     field_pack(&packed, account_fields, account);
@@ -274,6 +276,7 @@ enum err factor_put_codes(struct command_context *ctx, const void *raw, struct r
     TRY(take_code(&factor, &in->code, ctx->arena));
     SET(&factor, recovery, in->recovery);
     SET(&factor, recovery_codes, (int64_t)(in->recovery.len / DIGEST_BYTES));
+    TRY(account_notify(ctx, &account, MAIL_RECOVERY_CHANGED));
     return store(ctx->rows, account.id, &factor);
 }
 

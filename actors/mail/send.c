@@ -3,6 +3,7 @@
 #include "actors/auth/email.h"
 #include "actors/mail/inner.h"
 #include "actors/reminders/reminders.h"
+#include "actors/shared/mail_template.h"
 #include "actors/shared/mail_text.h"
 
 enum { JUDGE = 5, SETTLED = 6, LOOK_MS = 1000 /* while nothing is to be sent */ };
@@ -40,12 +41,26 @@ static enum err end_without_sending(struct procedure *p, enum mail_verb verb, co
     return OK;
 }
 
+/* Errors: ERR_NOT_FOUND, the email is obsolete. Reducers queue notices also in a cluster that sends no email. */
+static enum err find_recipient(struct procedure *p, struct rows *rows, struct email_to *out)
+{
+    struct mail_run *run = p->state;
+    struct account account;
+    if (run->mail.recipient.len == 0) {
+        return email_find(rows, run->mail.account, (enum mail_type)run->mail.type, p->arena, out);
+    }
+    TRY(account_find(rows, run->mail.account, &account));
+    *out = (struct email_to){run->mail.recipient, arena_copy(p->arena, account.username)};
+    run->new_address = arena_copy(p->arena, account.email);
+    return procedure_mail_sender(p) != NULL ? OK : ERR_NOT_FOUND;
+}
+
 /* A mail that is due, and what is to be done with it. */
 static enum err begin(struct procedure *p)
 {
     struct mail_run *run = p->state;
     struct bytes value;
-    struct email_to to;
+    struct email_to to = {0};
     struct id id;
     int64_t due_ms;
     run->errand = p->in;
@@ -57,7 +72,7 @@ static enum err begin(struct procedure *p)
     }
     TRY(mail_find(rows, id, p->arena, &run->mail));
     bool reminds = run->mail.type == MAIL_REMINDER;
-    enum err err = email_find(rows, run->mail.account, (enum mail_type)run->mail.type, p->arena, &to);
+    enum err err = find_recipient(p, rows, &to);
     if (err == OK && reminds) {
         err = reminder_mail(rows, run->mail.about, p->arena, &run->subject, &run->body);
     }
@@ -80,62 +95,46 @@ static enum err begin(struct procedure *p)
     run->username = to.username;
     if (run->mail.type == MAIL_CODE) {
         run->token = email_code(p, run->mail.account, 0);
-    } else if (!reminds) {
+    } else if (run->mail.type == MAIL_PASSWORD || run->mail.type == MAIL_ADDRESS) {
         run->token = email_make_link(p, run->mail.account, (enum mail_type)run->mail.type, run->to);
     }
     return OK;
 }
 
-static void write_body(const struct mail_run *run, const struct mail_sender *sender, struct buf *out)
+static struct mail_render compose(struct procedure *p)
 {
-    bool password = run->mail.type == MAIL_PASSWORD;
-    buf_printf(out, "Hello %.*s,\n\n", (int)run->username.len, (const char *)run->username.ptr);
-    if (run->mail.type == MAIL_REMINDER) {
-        buf_add_bytes(out, run->body);
-        return;
+    const struct mail_run *run = p->state;
+    struct mail_render render = {.type = (enum mail_type)run->mail.type,
+                                 .values = {[MAIL_VAR_USERNAME] = run->username,
+                                            [MAIL_VAR_EMAIL] = run->to,
+                                            [MAIL_VAR_NEW_EMAIL] = run->new_address,
+                                            [MAIL_VAR_TOKEN] = run->token,
+                                            [MAIL_VAR_CODE] = run->token}};
+    if (render.type == MAIL_REMINDER) {
+        buf_add_bytes(&render.subject, run->subject);
+        buf_printf(&render.body, "Hello %.*s,\n\n", (int)run->username.len, (const char *)run->username.ptr);
+        buf_add_bytes(&render.body, run->body);
+    } else {
+        procedure_mail_render(p, &render);
     }
-    if (run->mail.type == MAIL_CODE) {
-        buf_printf(out,
-                   "Your code is %.*s. It is valid for ten minutes.\n\nIf you did not request it, you can ignore this "
-                   "email.\n",
-                   (int)run->token.len, (const char *)run->token.ptr);
-        return;
-    }
-    buf_printf(out, "%s\n\n",
-               password ? "Open this link to reset your password. It works once and is valid for one day:"
-                        : "Open this link to verify your email address. It is valid for one day:");
-    buf_add_bytes(out, sender->public_url);
-    buf_printf(out, "/link#%s=%.*s\n\n", password ? "password" : "email", (int)run->token.len,
-               (const char *)run->token.ptr);
-    buf_add_str(out, password ? "If you did not request this, you can ignore this email: your password is unchanged.\n"
-                              : "If you did not create this account, you can ignore this email.\n");
-}
-
-static struct bytes subject_of(const struct mail_run *run)
-{
-    switch ((enum mail_type)run->mail.type) {
-    case MAIL_PASSWORD: return BYTES_LIT("Reset your password");
-    case MAIL_ADDRESS: return BYTES_LIT("Verify your email address");
-    case MAIL_CODE: return BYTES_LIT("Your verification code");
-    case MAIL_REMINDER: break;
-    }
-    return run->subject;
+    return render;
 }
 
 /* The account knows the link now. */
 static enum err linked(struct procedure *p)
 {
     struct mail_run *run = p->state;
-    struct buf body = {0}, text = {0};
-    write_body(run, procedure_mail_sender(p), &body);
+    struct buf text = {0};
+    struct mail_render render = compose(p);
     mail_text_write(&text, &(struct mail_text){.id = run->mail.id,
                                                .from = procedure_mail_sender(p)->from,
                                                .to = run->to,
-                                               .subject = subject_of(run),
-                                               .body = buf_bytes(&body),
+                                               .subject = buf_bytes(&render.subject),
+                                               .body = buf_bytes(&render.body),
                                                .wall_ms = p->wall_ms});
     run->post = (struct mail_post){.to = run->to, .text = arena_copy(p->arena, buf_bytes(&text))};
-    buf_free(&body);
+    buf_free(&render.subject);
+    buf_free(&render.body);
     buf_free(&text);
     procedure_mail(p, &run->post);
     return OK;

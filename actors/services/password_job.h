@@ -5,6 +5,12 @@
 #include "actors/procedure.h"
 #include "node/base/limits.h"
 
+/* A password that a user has just chosen, which --password-policy may refuse. */
+struct password_choice {
+    const char *pointer; /* of the request's field; NULL: the password is not new */
+    struct bytes username, email;
+};
+
 /* Runs on the compute pool (Argon2id, PHC string). */
 struct password_job {
     struct bytes password;
@@ -19,6 +25,7 @@ struct password_job {
     struct bytes whose; /* the id of the account, or a name that has no account */
     struct bytes from;  /* says who sent the password; if it is empty, the client's address does */
     bool known;         /* the account is signed in there, so guesses from elsewhere do not count */
+    struct password_choice choice;
 };
 
 enum { SERVICE_HASH = SERVICE_ID('h', 'a', 's', 'h'), SERVICE_VERIFY = SERVICE_ID('v', 'r', 'f', 'y') };
@@ -27,6 +34,22 @@ enum { SERVICE_HASH = SERVICE_ID('h', 'a', 's', 'h'), SERVICE_VERIFY = SERVICE_I
 static inline void procedure_password(struct procedure *p, struct password_job *job, bool verify)
 {
     procedure_ask(p, verify ? SERVICE_VERIFY : SERVICE_HASH, job);
+}
+
+/* Hashes a password that a user has chosen. Errors, before the next step: ERR_INVALID_FIELDS, it is too weak. */
+static inline void procedure_new_password(struct procedure *p, struct password_job *job, struct password_choice choice)
+{
+    job->choice = choice;
+    procedure_password(p, job, false);
+}
+
+enum { SERVICE_PASSWORD_POLICY = SERVICE_ID('p', 'w', 'p', 'o') };
+
+static inline bool procedure_has_strict_passwords(struct procedure *p)
+{
+    bool is_strict = false;
+    procedure_ask(p, SERVICE_PASSWORD_POLICY, &is_strict);
+    return is_strict;
 }
 
 #endif

@@ -22,8 +22,7 @@ struct webhook_post {
 
 /* What this node's mails have in common. */
 struct mail_sender {
-    struct bytes from;       /* the address */
-    struct bytes public_url; /* their links begin with it */
+    struct bytes from; /* the address */
 };
 
 /* A mail to one address. */

@@ -4,21 +4,33 @@
 #include "node/base/mail_end.h"
 #include "node/base/walk.h"
 
-static const char *const types[] = {"password", "address", "reminder", "code", NULL};
+static const char *const types[] = {"password",
+                                    "address",
+                                    "reminder",
+                                    "code",
+                                    "unverified",
+                                    "address_changed",
+                                    "password_changed",
+                                    "second_factor_enabled",
+                                    "second_factor_disabled",
+                                    "recovery_codes_changed",
+                                    NULL};
 static const char *const statuses[] = {"waiting", "sending", "given_up", NULL};
 
-const struct field mail_fields[] = {FIELD_ID(1, mail, id, FIELD_REQUIRED),
-                                    FIELD_ID(2, mail, account, FIELD_REQUIRED),
-                                    FIELD_ENUM(3, mail, type, types, FIELD_REQUIRED),
-                                    FIELD_ENUM(4, mail, status, statuses, FIELD_REQUIRED),
-                                    FIELD_TIME(5, mail, created_at, FIELD_REQUIRED),
-                                    FIELD_INT(6, mail, attempts, 0, INT64_MAX, 0),
-                                    FIELD_STRING(7, mail, failure, 0, 0, 0),
-                                    FIELD_TIME(8, mail, failed_at, 0),
-                                    FIELD_INT(9, mail, created_ms, 0, INT64_MAX, FIELD_HIDDEN),
-                                    FIELD_INT(10, mail, due_ms, 0, INT64_MAX, FIELD_HIDDEN),
-                                    FIELD_ID(11, mail, about, FIELD_HIDDEN),
-                                    FIELDS_NAMED("Mail")};
+const struct field mail_fields[] = {
+    FIELD_ID(1, mail, id, FIELD_REQUIRED),
+    FIELD_ID(2, mail, account, FIELD_REQUIRED),
+    FIELD_ENUM(3, mail, type, types, FIELD_REQUIRED),
+    FIELD_ENUM(4, mail, status, statuses, FIELD_REQUIRED),
+    FIELD_TIME(5, mail, created_at, FIELD_REQUIRED),
+    FIELD_INT(6, mail, attempts, 0, INT64_MAX, 0),
+    FIELD_STRING(7, mail, failure, 0, 0, 0),
+    FIELD_TIME(8, mail, failed_at, 0),
+    FIELD_INT(9, mail, created_ms, 0, INT64_MAX, FIELD_HIDDEN),
+    FIELD_INT(10, mail, due_ms, 0, INT64_MAX, FIELD_HIDDEN),
+    FIELD_ID(11, mail, about, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_STRING, 12, mail, recipient, FIELD_HIDDEN), .since = MAIL_NOTICES_SINCE},
+    FIELDS_NAMED("Mail")};
 const struct field mail_ask_fields[] = {FIELD_ENUM(1, mail_ask, type, types, FIELD_REQUIRED), FIELDS_END};
 const struct field mail_settle_fields[] = {FIELD_INT(1, mail_settle, verb, MAIL_BEGIN, MAIL_GIVE_UP, 0),
                                            FIELD_INT(2, mail_settle, ms, 0, LIMIT_MAIL_PAUSE_MS, 0),
@@ -117,7 +129,8 @@ struct own_mails {
     struct mail given_up; /* the oldest one; without an id: none */
 };
 
-static enum err look(struct command_context *ctx, struct id account, int type, struct id about, struct own_mails *out)
+static enum err look(struct command_context *ctx, struct id account, int type, struct id about, struct bytes recipient,
+                     struct own_mails *out)
 {
     struct walk walk = walk_of(ctx->rows, TABLE_MAIL_BY_ACCOUNT, id_bytes(&account));
     struct bytes key, value;
@@ -129,7 +142,8 @@ static enum err look(struct command_context *ctx, struct id account, int type, s
         memcpy(id.b, key.ptr, sizeof id.b);
         TRY(mail_find(ctx->rows, id, ctx->arena, &mail));
         out->number++;
-        if (mail.type == type && id_eq(mail.about, about) && mail.status == MAIL_WAITING) {
+        if (mail.type == type && id_eq(mail.about, about) && bytes_eq(mail.recipient, recipient) &&
+            mail.status == MAIL_WAITING) {
             out->waiting = mail;
         }
         if (mail.status == MAIL_GIVEN_UP && id_is_none(out->given_up.id)) {
@@ -139,11 +153,12 @@ static enum err look(struct command_context *ctx, struct id account, int type, s
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-enum err mail_put(struct command_context *ctx, struct id account, enum mail_type type, struct id about)
+static enum err put(struct command_context *ctx, struct id account, enum mail_type type, struct id about,
+                    struct bytes recipient)
 {
     struct own_mails own;
     uint64_t number;
-    TRY(look(ctx, account, (int)type, about, &own));
+    TRY(look(ctx, account, (int)type, about, recipient, &own));
     TRY(count(ctx->rows, &number));
     /* A new mail takes the place of the one that waits. A node may be sending that one just now, to the address that
      * was the account's before: then it finds no row any more, and hands nothing over. */
@@ -167,10 +182,23 @@ enum err mail_put(struct command_context *ctx, struct id account, enum mail_type
     if (!id_is_none(about)) {
         SET(about, about);
     }
+    if (recipient.len > 0) {
+        SET(recipient, recipient);
+    }
     struct id_pair key = id_pair(account, mail->id);
     TRY(rows_put(ctx->rows, TABLE_MAIL_BY_ACCOUNT, id_pair_bytes(&key), BYTES_NONE));
     TRY(put_count(ctx->rows, number + 1));
     return store(ctx->rows, mail);
+}
+
+enum err mail_put(struct command_context *ctx, struct id account, enum mail_type type, struct id about)
+{
+    return put(ctx, account, type, about, BYTES_NONE);
+}
+
+enum err mail_put_notice(struct command_context *ctx, struct id account, enum mail_type type, struct bytes recipient)
+{
+    return put(ctx, account, type, (struct id){{0}}, recipient);
 }
 
 void mail_ask(struct procedure *p, struct id account, enum mail_type type)

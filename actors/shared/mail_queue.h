@@ -1,26 +1,23 @@
 /* The queue of mails to the owners of accounts, as all kinds may use it. A mail is a row of the account's partition,
- * and the leader of that partition sends it (actors/mail/mail.md). It names an account, never an address: where it
- * goes, and what it says, are found out when it is sent. */
+ * and the leader of that partition sends it (actors/mail/mail.md). Only a notice names an address: for the others,
+ * where it goes, and what it says, are found out when it is sent. */
 #ifndef BELFRY_ACTORS_MAIL_QUEUE_H
 #define BELFRY_ACTORS_MAIL_QUEUE_H
 
 #include "actors/kind.h"
+#include "actors/shared/mail_type.h"
 
 /* Never reused. */
 enum { KIND_MAIL = 20 };
 enum { TABLE_MAIL = 160, TABLE_MAIL_BY_ACCOUNT = 161, TABLE_MAIL_DUE = 162, TABLE_MAIL_QUEUE = 163 };
 
-enum mail_type {
-    MAIL_PASSWORD, /* a link for a new password */
-    MAIL_ADDRESS,  /* a link that shows that the address is the account's */
-    MAIL_REMINDER, /* a reminder rings */
-    MAIL_CODE      /* digits that show that somebody reads the account's mails */
-};
-
 /* In a reducer, in the partition of the account: queues a mail. `about` is the reminder's id, or none. One that waits
  * already is enough, and beyond the bounds none is taken: no reducer fails for a mail's sake. */
 enum err mail_put(struct command_context *ctx, struct id account, enum mail_type type, struct id about) MUST_USE;
-/* Before the next step of a procedure: the same. */
+/* The same for a notice, which goes to `recipient` even if the account has another address by then. */
+enum err mail_put_notice(struct command_context *ctx, struct id account, enum mail_type type,
+                         struct bytes recipient) MUST_USE;
+/* Before the next step of a procedure: as mail_put. */
 void mail_ask(struct procedure *p, struct id account, enum mail_type type);
 
 /* ---- for the kind `mail` ---- */
@@ -50,6 +47,7 @@ struct mail {
     struct bytes failure;
     int64_t failed_at;
     int64_t created_ms, due_ms; /* by now_ms. It is due to be sent, or to be forgotten if it was given up */
+    struct bytes recipient;     /* of a notice */
 };
 extern const struct field mail_fields[];
 enum err mail_find(struct rows *rows, struct id id, struct arena *arena, struct mail *out) MUST_USE;

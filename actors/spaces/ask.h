@@ -79,6 +79,7 @@ struct list_members_in {
     int64_t limit;
     struct bytes cursor, q, ids;
     bool names;
+    struct id channel;
 };
 extern const struct field list_members_fields[];
 
@@ -90,6 +91,8 @@ struct invitation_in {
     int64_t space_quota;
     struct id invitee;
     bool unheard;
+    bool signup;
+    struct id signup_id;
 };
 extern const struct field invitation_create_fields[], invitation_ask_fields[], invitation_code_fields[],
     invitation_accept_fields[];

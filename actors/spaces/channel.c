@@ -35,18 +35,18 @@ struct seen {
     struct channel channel;
     unsigned rights;
     uint64_t tag;
+    int64_t from_ms;
 };
 
 /* ERR_NOT_FOUND: there is none, or he may not view it. */
 static enum err see(struct rows *rows, struct arena *arena, struct id id, const struct standing *who, struct seen *out)
 {
     struct bytes packed;
-    int64_t from_ms;
     *out = (struct seen){0};
     TRY(rows_get(rows, TABLE_CHANNEL, id_bytes(&id), &packed));
     out->tag = tag_of(id_bytes(&id), packed);
     TRY(field_unpack(channel_fields, arena == NULL ? packed : arena_copy(arena, packed), &out->channel));
-    TRY(standing_in(rows, who, &out->channel, &out->rights, &from_ms));
+    TRY(standing_in(rows, who, &out->channel, &out->rights, &out->from_ms));
     CHANNEL_SET(&out->channel, rights, out->rights);
     return out->rights != 0 ? OK : ERR_NOT_FOUND;
 }
@@ -68,12 +68,23 @@ static void answer(const struct seen *seen, struct reply *reply)
     reply->live = true; /* the caller's rights may change without the channel */
 }
 
+static enum err note_hidden_history(struct rows *rows, struct seen *seen)
+{
+    bool is_hidden;
+    TRY(channel_has_messages(rows, seen->channel.id, 0, seen->from_ms, &is_hidden));
+    if (is_hidden) {
+        CHANNEL_SET(&seen->channel, history_hidden, true);
+    }
+    return OK;
+}
+
 enum err channel_get_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct space_ask *in = raw;
     struct standing who;
     struct seen seen;
     TRY(find(ctx->rows(ctx, id_partition(in->id)), ctx->arena, in->id, &ctx->caller, &who, &seen));
+    TRY(note_hidden_history(ctx->rows(ctx, id_partition(in->id)), &seen));
     answer(&seen, reply);
     return OK;
 }
@@ -104,6 +115,7 @@ enum err channel_list_query(struct query_context *ctx, const void *raw, struct r
         memcpy(id.b, rest.ptr, sizeof id.b);
         err = see(rows, NULL, id, &who, &seen);
         if (err == OK) {
+            TRY(note_hidden_history(rows, &seen));
             list[len++] = seen.channel;
         } else if (err != ERR_NOT_FOUND) {
             return err;

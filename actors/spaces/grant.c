@@ -64,8 +64,7 @@ static enum err find_reach(struct rows *rows, const struct standing *who, const 
     return OK;
 }
 
-/* Whether the channel has a message in [from_ms, until_ms). */
-static enum err has_messages(struct rows *rows, struct id channel, int64_t from_ms, int64_t until_ms, bool *out)
+enum err channel_has_messages(struct rows *rows, struct id channel, int64_t from_ms, int64_t until_ms, bool *out)
 {
     struct bytes key, value;
     struct id message;
@@ -92,7 +91,7 @@ enum err grant_history_from(struct command_context *ctx, const struct standing *
         return OK; /* what is hidden from an administrator is sealed for all (seal.h) */
     }
     TRY(find_reach(ctx->rows, giver, channel, &own));
-    TRY(has_messages(ctx->rows, channel->id, 0, own.from_ms, &has_hidden));
+    TRY(channel_has_messages(ctx->rows, channel->id, 0, own.from_ms, &has_hidden));
     *out_ms = has_hidden ? own.from_ms : 0;
     return OK;
 }
@@ -275,7 +274,7 @@ static enum err compare_in(struct review *review, const struct risk *risk, const
     if ((has.permissions & ~had.permissions & risk->lacking) != 0) {
         return refuse_permission(review);
     }
-    TRY(has_messages(ctx->rows, channel->id, has.from_ms, MIN(had.from_ms, risk->hidden_until_ms), &reveals));
+    TRY(channel_has_messages(ctx->rows, channel->id, has.from_ms, MIN(had.from_ms, risk->hidden_until_ms), &reveals));
     if (reveals) {
         return context_limit(ctx, ERR_FORBIDDEN,
                              "This would grant earlier messages that you cannot read: ask an administrator");

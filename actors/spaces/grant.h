@@ -34,5 +34,8 @@ enum err grant_check(struct command_context *ctx, const struct standing *giver, 
 /* The earliest time from which the giver may let others read this channel; 0 if no message is hidden from them. */
 enum err grant_history_from(struct command_context *ctx, const struct standing *giver, const struct channel *channel,
                             int64_t *out_ms) MUST_USE;
+/* Whether the channel has a message in [from_ms, until_ms). */
+enum err channel_has_messages(struct rows *rows, struct id channel, int64_t from_ms, int64_t until_ms,
+                              bool *out) MUST_USE;
 
 #endif

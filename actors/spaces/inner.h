@@ -53,7 +53,7 @@ extern const struct step channel_create_steps[], channel_patch_steps[], channel_
 /* Takes the row and its index away; its messages are left to be erased. */
 enum err channel_erase(struct rows *rows, const struct channel *channel) MUST_USE;
 
-/* A channel that the caller may manage. Errors: ERR_NOT_FOUND, ERR_FORBIDDEN. */
+/* A channel that the caller may manage. Errors: ERR_NOT_FOUND; ERR_FORBIDDEN, after which the results are set too. */
 enum err channel_manage(struct command_context *ctx, struct id id, struct standing *who, struct channel *out,
                         unsigned *out_rights) MUST_USE;
 /* Writes it, and answers with what the caller sees of it. */
@@ -159,7 +159,7 @@ enum err invitation_check_valid(struct rows *rows, struct id space, const struct
 enum { INVITATION_CODE_BYTES = 2 + 16 };
 struct invitation_state {
     struct invitation_in in;
-    uint8_t code[INVITATION_CODE_BYTES]; /* partition (2), secret */
+    struct bytes code; /* partition (2) and secret, or that of signup_link.h */
     struct digest digest;
     struct address address;
     struct id space, creator;

@@ -5,6 +5,7 @@
 #include "actors/auth/limits.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/invitee.h"
+#include "actors/spaces/signup_link.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -19,6 +20,8 @@ const struct field invitation_create_fields[] = {
      .since = INVITEES_SINCE},
     {FIELD_AT(TYPE_ID, 8, invitation_in, invitee, FIELD_HIDDEN), .since = INVITEES_SINCE},
     {FIELD_AT(TYPE_BOOL, 9, invitation_in, unheard, FIELD_HIDDEN), .since = INVITEES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 13, invitation_in, signup, 0), .since = SIGNUP_LINKS_SINCE},
+    {FIELD_AT(TYPE_ID, 14, invitation_in, signup_id, FIELD_HIDDEN), .since = SIGNUP_LINKS_SINCE},
     FIELDS_NAMED("NewInvitation")};
 const struct field invitation_ask_fields[] = {
     INVITATION_SPACE, FIELD_ID(5, invitation_in, invitation, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
@@ -42,6 +45,7 @@ enum err invitation_erase(struct rows *rows, struct id space, const struct invit
     struct id_pair key = id_pair(space, invitation->id);
     struct id_pair back = id_pair(invitation->invitee_id, invitation->id);
     TRY(rows_del(rows, TABLE_INVITATION, invitation->digest));
+    TRY(signup_link_erase(rows, invitation));
     TRY(invitation_is_personal(invitation) ? rows_del(rows, TABLE_SPACE_INVITEE, id_pair_bytes(&back)) : OK);
     return rows_del(rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key));
 }
@@ -178,6 +182,7 @@ enum err invitation_create(struct command_context *ctx, const void *raw, struct 
         INVITATION_SET(&invitation, max_uses, in->max_uses);
     }
     struct id_pair key = id_pair(who.space, invitation.id);
+    TRY(signup_link_add(ctx, in, &invitation));
     TRY(store(ctx->rows, who.space, &invitation));
     TRY(rows_put(ctx->rows, TABLE_INVITATION, in->digest, id_pair_bytes(&key)));
     STATE_SET(&who.state, invitations, who.state.invitations + 1);
@@ -256,11 +261,12 @@ static bool parse_code(struct bytes text, unsigned partitions, struct digest *ou
 {
     uint8_t code[INVITATION_CODE_BYTES];
     size_t len;
-    if (!text_base64url_decode(text, code, sizeof code, &len) || len != sizeof code) {
+    if (text_base64url_decode(text, code, sizeof code, &len) && len == sizeof code) {
+        *out_digest = digest_of_code(code);
+        *out_partition = (unsigned)get_be(code, 2);
+    } else if (!signup_link_parse(text, out_digest, out_partition)) {
         return false;
     }
-    *out_digest = digest_of_code(code);
-    *out_partition = (unsigned)get_be(code, 2);
     return *out_partition >= 1 && *out_partition <= partitions;
 }
 
@@ -314,10 +320,15 @@ static enum err create_send(struct procedure *p)
         return OK;
     }
     TRY(spaces_address(&p->caller, p->in, p->arena, p->partitions, &address));
-    put_be(st->code, 2, address.partition);
-    p->services->random(p, st->code + 2, sizeof st->code - 2);
-    st->digest = digest_of_code(st->code);
     st->in = *(const struct invitation_in *)p->in;
+    TRY(signup_link_draw(p, address.partition, st));
+    if (st->code.len == 0) {
+        uint8_t *code = arena_alloc(p->arena, INVITATION_CODE_BYTES);
+        put_be(code, 2, address.partition);
+        p->services->random(p, code + 2, INVITATION_CODE_BYTES - 2);
+        st->code = bytes_of(code, INVITATION_CODE_BYTES);
+        st->digest = digest_of_code(code);
+    }
     FIELD_SET(invitation_create_fields, &st->in, struct invitation_in, digest, digest_bytes(&st->digest));
     procedure_command(p, KIND_SPACES, SPACES_DO + INVITATION_CREATE, address, &st->in, true);
     return OK;
@@ -330,7 +341,10 @@ static enum err create_answer(struct procedure *p)
     struct buf code = {0};
     TRY(procedure_answer(p));
     TRY(field_unpack(invitation_fields, arena_copy(p->arena, buf_bytes(&p->reply->body)), &invitation));
-    text_base64url_add(&code, bytes_of(st->code, sizeof st->code));
+    text_base64url_add(&code, st->code);
+    if (p->signup != SIGNUP_OPEN && !invitation.signup) {
+        INVITATION_SET(&invitation, signup, false);
+    }
     INVITATION_SET(&invitation, code, buf_bytes(&code));
     reply_struct(p->reply, invitation_fields, &invitation);
     buf_free(&code);

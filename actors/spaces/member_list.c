@@ -23,6 +23,7 @@ const struct field list_members_fields[] = {
     FIELD_STRING(4, list_members_in, q, 1, LIMIT_SPACE_NAME_CHARS, FIELD_QUERY),
     FIELD_STRING(5, list_members_in, ids, 1, LIMIT_MEMBER_IDS *(ID_TEXT_BYTES + 1LL) - 1, FIELD_QUERY),
     FIELD_BOOL(6, list_members_in, names, FIELD_QUERY),
+    FIELD_ID(7, list_members_in, channel, FIELD_QUERY),
     FIELDS_END};
 const struct field member_out_fields[] = {
     FIELD_ID(1, member_out, id, FIELD_REQUIRED),
@@ -113,6 +114,7 @@ struct member_page {
     struct id space;
     struct bytes by_username, by_nickname; /* prefixes of the keys that were asked for */
     bool has_names;                        /* it shows what the members' accounts say */
+    struct channel channel;                /* if it has an id, only its readers are listed */
     size_t left, rows_left;
     struct bytes last; /* the last key that was looked at */
     bool more;
@@ -147,10 +149,29 @@ static enum err show_names(struct query_context *ctx, struct member_out *out)
     return OK;
 }
 
+/* Errors: ERR_NOT_FOUND, the member cannot view the page's channel. */
+static enum err check_reader(const struct member_page *page, const struct standing *member)
+{
+    unsigned rights;
+    int64_t from_ms;
+    TRY(standing_in(page->rows, member, &page->channel, &rights, &from_ms));
+    return rights != 0 ? OK : ERR_NOT_FOUND;
+}
+
+static enum err select_channel(struct member_page *page, const struct standing *caller, struct id id)
+{
+    TRY(record_load(page->rows, page->ctx->arena, TABLE_CHANNEL, id_bytes(&id), channel_fields, &page->channel));
+    return id_eq(page->channel.space, page->space) ? check_reader(page, caller) : ERR_NOT_FOUND;
+}
+
 static enum err add_item(struct member_page *page, const struct standing *member)
 {
     struct member_out out;
     struct buf packed = {0};
+    enum err err = id_is_none(page->channel.id) ? OK : check_reader(page, member);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
     member_show(page->ctx->arena, member, &out);
     TRY(page->has_names ? show_names(page->ctx, &out) : OK);
     field_pack(&packed, member_out_fields, &out);
@@ -313,6 +334,9 @@ enum err member_list_query(struct query_context *ctx, const void *raw, struct re
     }
     TRY(read_cursor(ctx->arena, in->cursor, in->id, &after));
     TRY(standing_check(page.rows, NULL, in->id, &ctx->caller, 0, &who));
+    if (FIELD_HAS(list_members_fields, in, struct list_members_in, channel)) {
+        TRY(select_channel(&page, &who, in->channel));
+    }
     reply->fields = member_out_fields;
     if (in->ids.len > 0) {
         return list_by_ids(&page, in->ids);

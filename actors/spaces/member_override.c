@@ -58,6 +58,31 @@ enum err member_override_check(struct command_context *ctx, const struct standin
                          "This member's highest role is not below yours: ask somebody with a higher role");
 }
 
+/* A member gives up their own override or, if a role admits them, denies themselves the view. */
+enum err member_override_is_exit(struct command_context *ctx, const struct channel *channel,
+                                 const struct override_in *in, bool *out)
+{
+    struct override own, to_all;
+    struct bytes rest = channel->overrides, item;
+    size_t count = 0;
+    *out = false;
+    if (ctx->known < PRIVATE_CHANNELS_SINCE || !id_eq(in->role, ctx->caller.account) || in->allow != 0 || in->history) {
+        return OK;
+    }
+    TRY(find_own(channel, in->role, &own));
+    TRY(override_find(channel->overrides, channel->space, &to_all));
+    bool gives_up = (own.allow & RIGHT_VIEW) != 0 && in->deny == own.deny;
+    *out = gives_up || ((to_all.deny & RIGHT_VIEW) != 0 && in->deny == (own.deny | RIGHT_VIEW));
+    while (field_objects_next(&rest, &item)) {
+        count++;
+    }
+    if (*out && !own.member && count >= LIMIT_CHANNEL_OVERRIDES / 2) { /* the rest is kept for managers */
+        return context_limit(ctx, ERR_LIMIT_REACHED,
+                             "This channel has too many overrides: ask a manager to remove you");
+    }
+    return OK;
+}
+
 enum err member_overrides_note(struct rows *rows, struct id space, struct id account)
 {
     struct id_pair key = id_pair(space, account);

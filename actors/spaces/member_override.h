@@ -14,6 +14,10 @@ enum { MEMBER_OVERRIDES_SINCE = 3 }; /* command version */
  * ERR_FORBIDDEN. */
 enum err member_override_check(struct command_context *ctx, const struct standing *who, const struct channel *channel,
                                const struct override_in *in, bool is_new, int64_t *out_ms) MUST_USE;
+/* Whether the request only takes the caller out of a private channel, which needs no permission. Errors:
+ * ERR_LIMIT_REACHED. */
+enum err member_override_is_exit(struct command_context *ctx, const struct channel *channel,
+                                 const struct override_in *in, bool *out) MUST_USE;
 /* The member goes. Call it after member_erase. */
 enum err member_overrides_leave(struct command_context *ctx, struct id space, struct id account) MUST_USE;
 /* The account is deleted. */

@@ -202,6 +202,27 @@ static void set_history(struct command_context *ctx, const struct override_in *i
     }
 }
 
+/* Whether `history` also applies to those who view the channel already. */
+static bool extends_history(const struct command_context *ctx, const struct override_in *in)
+{
+    return ctx->known >= PRIVATE_CHANNELS_SINCE && in->history && (in->deny & RIGHT_VIEW) == 0;
+}
+
+/* It never takes history away: the giver may read less than the override's holders. */
+static void extend_history(int64_t history_ms, struct channel *channel, struct override *said)
+{
+    if (id_eq(said->role, channel->space)) {
+        CHANNEL_SET(channel, from_ms, MIN(channel->from_ms, history_ms));
+        return;
+    }
+    if ((said->allow & RIGHT_VIEW) != 0 && said->from_ms > history_ms) {
+        OVERRIDE_SET(said, from_ms, history_ms);
+    }
+    if (said->again_ms > history_ms) {
+        OVERRIDE_SET(said, again_ms, history_ms);
+    }
+}
+
 /* Whom an override is for. */
 struct target {
     bool is_member;
@@ -255,6 +276,9 @@ static enum err say(struct command_context *ctx, const struct override_in *in, c
         viewed_ms = viewed_from(&everybody, &target->role, channel, &before->to_all);
     }
     set_history(ctx, in, viewed_ms, target->history_ms, &before->said, channel, &said);
+    if (extends_history(ctx, in)) {
+        extend_history(target->history_ms, channel, &said);
+    }
     if (said.allow != 0 || said.deny != 0 || said.again_ms != 0) {
         field_objects_add(&before->others, override_fields, &said);
     }
@@ -268,20 +292,27 @@ enum err override_put(struct command_context *ctx, const void *raw, struct reply
     const struct override_in *in = raw;
     struct standing who;
     struct channel channel;
-    struct target target;
+    struct target target = {.is_member = true};
     struct before before = {.others_len = 0};
     unsigned rights;
-    TRY(channel_manage(ctx, in->id, &who, &channel, &rights));
-    TRY(find_target(ctx, &who, &channel, in, false, &target));
-    TRY(check_words(in, reply));
-    TRY(guard_folder_command(ctx, in));
-    TRY(grant_history_from(ctx, &who, &channel, &target.history_ms));
-    enum err err = say(ctx, in, &target, rights, &before, &channel);
+    bool is_exit;
+    enum err err = channel_manage(ctx, in->id, &who, &channel, &rights);
+    TRY(err == ERR_FORBIDDEN ? OK : err);
+    TRY(member_override_is_exit(ctx, &channel, in, &is_exit));
+    if (!is_exit) {
+        TRY(err);
+        TRY(find_target(ctx, &who, &channel, in, false, &target));
+        TRY(check_words(in, reply));
+        TRY(guard_folder_command(ctx, in));
+        TRY(grant_history_from(ctx, &who, &channel, &target.history_ms));
+    }
+    err = say(ctx, in, &target, rights, &before, &channel);
     buf_free(&before.others);
     TRY(err);
     unsigned gained = gained_by(in, &before.said);
     struct grant grant = {GRANT_CHANNEL, in->role, .permissions = gained,
-                          .has_history = in->history && (gained & RIGHT_VIEW) != 0, .channel = &channel};
+                          .has_history = extends_history(ctx, in) || (in->history && (gained & RIGHT_VIEW) != 0),
+                          .channel = &channel};
     TRY(grant_check(ctx, &who, &grant));
     return channel_store(ctx, &channel, &who, AUDIT_CHANNEL_CHANGED, reply);
 }

@@ -88,20 +88,24 @@ const struct field channel_fields[] = {
     FIELD_INT(11, channel, from_ms, 0, INT64_MAX, FIELD_HIDDEN),
     FIELD_PERMISSIONS(12, channel, FIELD_REQUIRED),
     {FIELD_AT(TYPE_BYTES, 13, channel, seals, FIELD_HIDDEN), .since = SEALS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 14, channel, history_hidden, 0), .since = PRIVATE_CHANNELS_SINCE},
     FIELDS_NAMED("Channel")};
 
-const struct field invitation_fields[] = {FIELD_ID(1, invitation, id, FIELD_REQUIRED),
-                                          FIELD_ID(2, invitation, by, FIELD_HIDDEN),
-                                          FIELD_BLOB(3, invitation, digest, DIGEST_BYTES),
-                                          FIELD_TIME(4, invitation, created_at, FIELD_REQUIRED),
-                                          FIELD_TIME(5, invitation, expires_at, 0),
-                                          FIELD_INT(6, invitation, max_uses, 1, LIMIT_SPACE_MEMBERS, 0),
-                                          FIELD_INT(7, invitation, uses, 0, INT64_MAX, FIELD_REQUIRED),
-                                          FIELD_STRING(8, invitation, code, 0, 0, 0),
-                                          {FIELD_AT(TYPE_ID, 9, invitation, invitee_id, 0), .since = 3},
-                                          {FIELD_AT(TYPE_STRING, 10, invitation, invitee, 0), .since = 3},
-                                          {FIELD_AT(TYPE_BOOL, 11, invitation, unheard, FIELD_HIDDEN), .since = 3},
-                                          FIELDS_NAMED("Invitation")};
+const struct field invitation_fields[] = {
+    FIELD_ID(1, invitation, id, FIELD_REQUIRED),
+    FIELD_ID(2, invitation, by, FIELD_HIDDEN),
+    FIELD_BLOB(3, invitation, digest, DIGEST_BYTES),
+    FIELD_TIME(4, invitation, created_at, FIELD_REQUIRED),
+    FIELD_TIME(5, invitation, expires_at, 0),
+    FIELD_INT(6, invitation, max_uses, 1, LIMIT_SPACE_MEMBERS, 0),
+    FIELD_INT(7, invitation, uses, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_STRING(8, invitation, code, 0, 0, 0),
+    {FIELD_AT(TYPE_ID, 9, invitation, invitee_id, 0), .since = 3},
+    {FIELD_AT(TYPE_STRING, 10, invitation, invitee, 0), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 11, invitation, unheard, FIELD_HIDDEN), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 12, invitation, signup, 0), .since = SIGNUP_LINKS_SINCE},
+    {FIELD_AT(TYPE_ID, 13, invitation, signup_id, FIELD_HIDDEN), .since = SIGNUP_LINKS_SINCE},
+    FIELDS_NAMED("Invitation")};
 
 const struct field ban_fields[] = {FIELD_ID(1, ban, id, FIELD_REQUIRED),
                                    FIELD_STRING(2, ban, username, 0, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),

@@ -104,10 +104,12 @@ struct channel {
     int64_t position;
     struct bytes overrides; /* TYPE_OBJECTS of struct override */
     int64_t created_at, updated_at;
-    int64_t from_ms;    /* when it was opened to everybody the last time: they read messages from then on */
-    int64_t rights;     /* added to each answer, not stored: what the caller may do here */
-    struct bytes seals; /* a list of struct history_seal (seal.h) */
+    int64_t from_ms;     /* when it was opened to everybody the last time: they read messages from then on */
+    int64_t rights;      /* added to each answer, not stored: what the caller may do here */
+    struct bytes seals;  /* a list of struct history_seal (seal.h) */
+    bool history_hidden; /* added by queries, not stored: it has messages that the caller cannot read */
 };
+enum { PRIVATE_CHANNELS_SINCE = 4 }; /* command version: members leave them, and get history later */
 extern const struct field channel_fields[];
 
 /* What a channel gives a role beyond its rights in the space, and what it takes. */
@@ -142,7 +144,10 @@ struct invitation {
     struct id invitee_id;
     struct bytes invitee; /* the username, as it was */
     bool unheard;         /* the invitee blocks its creator, and never sees it */
+    bool signup;          /* its code also admits to the server (signup_link.h) */
+    struct id signup_id;
 };
+enum { SIGNUP_LINKS_SINCE = 4 }; /* command version */
 extern const struct field invitation_fields[];
 #define INVITATION_SET(row, which, value) FIELD_SET(invitation_fields, row, struct invitation, which, value)
 

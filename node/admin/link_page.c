@@ -33,8 +33,8 @@ static const char script[] =
     "  const answer = await fetch(link.path, request).catch(() => null)\n"
     "  form.hidden = answer !== null && (answer.ok || answer.status === 401)\n"
     "  said.textContent = answer === null ? 'The server cannot be reached. Try again.' : answer.ok ? link.done :\n"
-    "    answer.status === 401 ? 'This link has expired or was already used. Request a new one.' : (await "
-    "answer.json()).title\n"
+    "    answer.status === 401 ? 'This link has expired or was already used. Request a new one.' :\n"
+    "    await answer.json().then(problem => problem.errors?.[0].detail ?? problem.title)\n"
     "}\n";
 
 int link_page(struct node *node, const struct http_request *request, struct page_out *out)

@@ -203,6 +203,11 @@ static int delete_path(struct session *session, const struct bench_account *acco
     char path[BENCH_PATH_BYTES];
     bench_workload_path(pattern, account->resource, path);
     int status = call(session, (struct bench_request){"DELETE", path, account->token});
+    if (status == 403 && strcmp(path, "/v1/users/me") == 0) { /* --password-policy strict */
+        char body[sizeof account->password + sizeof "{'password':''}"];
+        (void)snprintf(body, sizeof body, "{\"password\":\"%s\"}", account->password);
+        status = call(session, (struct bench_request){"POST", "/v1/users/me/deletion", account->token, body});
+    }
     bool is_gone = status == 404 || (status == 401 && session->is_repeat);
     return bench_is_success(session->response) || is_gone ? END_GOOD : report(session);
 }

@@ -159,10 +159,7 @@ static void add_value(struct buf *out, const struct field *field, enum schema_si
         return;
     case TYPE_ID: add_text(out, "uuid", null); return;
     case TYPE_ENUM: add_choices(out, field, side); return;
-    case TYPE_OBJECT:
-        CHECK(!null || side == SCHEMA_ANSWER);
-        add_object(out, field, side, null);
-        return;
+    case TYPE_OBJECT: add_object(out, field, side, null); return;
     case TYPE_STRINGS:
         open_type(out, "array", null);
         if (field->max > 0) {

@@ -96,6 +96,13 @@ static const struct flag flags[] = {
             "NAME that this node gives in EHLO; default: the host name if it is a full one, else the node's IP address",
             smtp_hello_name_is_good),
     CHECKED("mail-from", mail_from, "", "ADDRESS: the sender of the cluster's emails", setting_mail_from),
+    TEXT("mail-templates", mail_templates, "",
+         "DIR with the subjects and texts of account emails; default: the built-in ones"),
+    CHECKED("mail-link-url", mail_link_url, "",
+            "URL of the page that links in account emails open; default: /link at --public-url", setting_mail_link_url),
+    CHECKED("password-policy", password_policy, "basic",
+            "basic: any 8 characters; strict: refuse guessable passwords, and deleting an account needs its password",
+            setting_password_policy),
     {"found", FLAG_SWITCH, MEMBER(found), .help = "deprecated: use --bootstrap", .successor = "bootstrap"},
     SWITCH("bootstrap", found,
            "bootstrap the cluster now, without waiting for the other nodes of --join; use it on one node, once"),
@@ -312,10 +319,11 @@ _Static_assert(ARRAY_LEN(flags) <= CONFIG_SETTINGS, "each has its place in said"
 
 /* These are read again on SIGHUP (node/reload.h). */
 static const char *const live[] = {
-    "log-level",       "log-file",           "cors-origins",      "mailbox-limit",  "actor-idle-ms",
-    "max-connections", "backup-every-s",     "backup-keep",       "verify-backups", "limits",
-    "quotas",          "trusted-proxies",    "hsts-max-age-s",    "signup",         "topic-creators",
-    "queue-target-ms", "topic-provisioners", "disable-operations"};
+    "log-level",       "log-file",           "cors-origins",       "mailbox-limit",  "actor-idle-ms",
+    "max-connections", "backup-every-s",     "backup-keep",        "verify-backups", "limits",
+    "quotas",          "trusted-proxies",    "hsts-max-age-s",     "signup",         "topic-creators",
+    "queue-target-ms", "topic-provisioners", "disable-operations", "mail-templates", "mail-link-url",
+    "password-policy"};
 
 static void *member(struct config *config, const struct flag *flag)
 {

@@ -36,7 +36,8 @@ struct config {
     char signup[CONFIG_TEXT];     /* open, invite or closed */
     char public_url[CONFIG_TEXT]; /* public_url.h */
     char smtp_url[CONFIG_TEXT], smtp_user[CONFIG_TEXT], smtp_password_file[CONFIG_PATH], mail_from[CONFIG_TEXT];
-    char smtp_hello_name[CONFIG_TEXT];
+    char smtp_hello_name[CONFIG_TEXT], mail_templates[CONFIG_PATH], mail_link_url[CONFIG_TEXT];
+    char password_policy[CONFIG_TEXT]; /* basic or strict */
     char oidc_issuer[CONFIG_TEXT], oidc_client_id[CONFIG_TEXT], oidc_client_secret_file[CONFIG_PATH];
     char oidc_name[CONFIG_TEXT], oidc_admin_group[CONFIG_TEXT], oidc_scopes[CONFIG_TEXT];
     char oidc_signup[CONFIG_TEXT]; /* as-signup or open */

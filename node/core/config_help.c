@@ -22,7 +22,7 @@ static const struct {
     {"Backup retention and S3", "backup-* verify-backups s3-*"},
     {"Limits and quotas", "limits quotas topic-* memory-mib max-connections state-quota-mib disk-*"},
     {"Logs and traces", "log-file log-mask log-history-* otlp-* trace-*"},
-    {"Tokens and passwords", "token-* signing-* refresh-* argon2-*"},
+    {"Tokens and passwords", "token-* signing-* refresh-* password-* argon2-*"},
     {"OpenID Connect", "oidc-*"},
     {"LDAP", "ldap-*"},
     {"Email", "smtp-* mail-*"},

@@ -192,6 +192,30 @@ bool setting_quotas(const char *value, struct buf *why)
     return quotas_parse(value, &quotas, why);
 }
 
+/* Any scheme, for the deep links of apps. */
+bool setting_mail_link_url(const char *value, struct buf *why)
+{
+    size_t scheme = strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789+-.");
+    if (value[0] == 0) {
+        return true;
+    }
+    if (scheme == 0 || strncmp(value + scheme, "://", 3) != 0 || value[scheme + 3] == 0 ||
+        strpbrk(value, "#{}") != NULL) {
+        buf_printf(why,
+                   "'%s' is not a URL without # like https://app.example.org/account; "
+                   "for other links, use {{token}} in --mail-templates",
+                   value);
+        return false;
+    }
+    return is_claim(value, why);
+}
+
+bool setting_password_policy(const char *value, struct buf *why)
+{
+    buf_printf(why, "'%s' is not basic or strict", value);
+    return strcmp(value, "basic") == 0 || strcmp(value, "strict") == 0;
+}
+
 bool setting_mail_from(const char *value, struct buf *why)
 {
     buf_printf(why, "'%s' is not an address like belfry@example.org", value);

@@ -20,6 +20,8 @@ bool setting_limits(const char *value, struct buf *why) MUST_USE;
 bool setting_topic_creators(const char *value, struct buf *why) MUST_USE;
 bool setting_signup(const char *value, struct buf *why) MUST_USE;
 bool signup_mode_find(const char *value, enum signup_mode *out) MUST_USE;
+bool setting_mail_link_url(const char *value, struct buf *why) MUST_USE;
+bool setting_password_policy(const char *value, struct buf *why) MUST_USE;
 bool setting_oidc_signup(const char *value, struct buf *why) MUST_USE;
 bool setting_issuer(const char *value, struct buf *why) MUST_USE;
 bool setting_token_issuer(const char *value, struct buf *why) MUST_USE;

@@ -288,6 +288,8 @@ static void say(struct model *m, struct m_space *space, int who, bool *out_share
     if (run_grant(m, space, OVERRIDE_PUT, who, &in, allowed, rights == 0)) {
         if (role > 0 && (channel->deny[role] & ~deny & RIGHT_VIEW) != 0) {
             channel->hides[role] = !in.history || !has_all;
+        } else if (in.history && has_all && (deny & RIGHT_VIEW) == 0) {
+            channel->hides[role] = false;
         }
         channel->allow[role] = allow;
         channel->deny[role] = deny;

@@ -432,7 +432,9 @@ static void fail(const struct facade_failure *why, struct reply *reply)
                                  .error = taken                          ? MINITWIT_TAKEN
                                           : why->err == ERR_UNAUTHORIZED ? "Sign in first"
                                           : why->err == ERR_CROSS_SITE   ? "Reload the page and submit the form again"
-                                                                         : err_title(why->err)};
+                                          : why->err == ERR_INVALID_FIELDS && why->detail != NULL
+                                              ? why->detail
+                                              : err_title(why->err)};
     minitwit_page_end(minitwit_page_begin(reply, taken ? 200 : reply->status, &page));
 }
 

@@ -560,6 +560,12 @@ static void fail(const struct facade_failure *why, struct reply *reply)
         buf_add_lit(out, "{\"erro\":\"error 404\",\"message\":\"not found\"}");
         return;
     }
+    case ERR_INVALID_FIELDS:
+        if (why->pointer != NULL && strcmp(why->pointer, "/password") == 0) {
+            tasks_error(reply, 400, "error 400", why->detail);
+            return;
+        }
+        break;
     default: break;
     }
     (void)snprintf(error, sizeof error, "error %d", reply->status);

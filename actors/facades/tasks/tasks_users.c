@@ -162,7 +162,7 @@ static enum err signup_begin(struct procedure *p)
     }
     /* Upstream's hash looks at 72 bytes; what is beyond this does not count either. */
     st->shared.job.password = facade_cut(password, LIMIT_PASSWORD_BYTES);
-    procedure_password(p, &st->shared.job, false);
+    procedure_new_password(p, &st->shared.job, (struct password_choice){"/password", st->username, st->email});
     return OK;
 }
 

@@ -1,6 +1,6 @@
 /* Keeps the unread counts, the chats and the communities current from the account's event stream. Nothing polls.
  * A hidden tab delays timers, so none stands between a direct message or a mention and its badge or notification. */
-import { user } from "./api.js"
+import { reached, user } from "./api.js"
 import { listen } from "./live.js"
 import { notify, unnotify } from "./ring.js"
 import { to } from "./route.js"
@@ -82,9 +82,20 @@ function watchChannels() {
   return [talks.hear(update), communities.hear(update), () => follow([])]
 }
 
+/** A view that closes saves its copy once more, so this waits a moment. */
+function watchCopies() {
+  let timer = null
+  const drop = () => {
+    timer = null
+    if (reached.get()) import("./stale_copies.js").then(({ dropStaleCopies }) => dropStaleCopies()).catch(() => {})
+  }
+  const changed = () => { timer ??= setTimeout(drop, REST_MS) }
+  return [talks.hear(changed), communities.hear(changed), () => clearTimeout(timer)]
+}
+
 /** Runs until the function that it returns is called. */
 export function watchAccount() {
-  const stops = [listen("events", hearAccount), ...watchChannels()]
+  const stops = [listen("events", hearAccount), ...watchChannels(), ...watchCopies()]
   hearAccount("stream.gap")
   return () => {
     stops.forEach(stop => stop())

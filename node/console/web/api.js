@@ -21,6 +21,8 @@ const PATIENCE_MS = 20000, FIRST_WAIT_MS = 150, LONGEST_WAIT_MS = 2000
 const EARLY_MS = 60000 // so long before its end the session is renewed
 // A cookie beside those of the session, which this page can read: it says when they end, and whose they are. Without it nobody is signed in here.
 const UNTIL = "belfry_until", MONTH_S = 30 * 86400
+// A cookie that says: the user has signed out, but no node has ended the session yet.
+const LEAVING = "belfry_leaving", isLeaving = () => document.cookie.includes(LEAVING + "=")
 
 export class Problem extends Error {
   constructor(about) {
@@ -107,7 +109,7 @@ async function patiently(work, mayRepeat = problem => problem.retryable && probl
 export const LEFT = "belfry.left"
 /** In localStorage: the user whose drafts and outbox this browser has. Only the id outlasts an expired session. */
 const OWNER = "belfry.user"
-let renewing = null, endings = 0
+let renewing = null, revoking = null, endings = 0
 
 export const owner = () => JSON.parse(localStorage.getItem(OWNER))
 function setOwner(fields) {
@@ -130,12 +132,13 @@ function identify(found) {
 export const until = () => Number(new RegExp(UNTIL + "=(\\d+)").exec(document.cookie)?.[1] ?? 0)
 /** The id of the account that the cookies belong to, if it is known. */
 const holder = () => new RegExp(UNTIL + "=\\d+\\.([\\w-]+)").exec(document.cookie)?.[1]
-const remember = (value, seconds) => { document.cookie = `${UNTIL}=${value}; Path=/; SameSite=Strict; Max-Age=${seconds}` }
+const remember = (value, seconds, name = UNTIL) => { document.cookie = `${name}=${value}; Path=/; SameSite=Strict; Max-Age=${seconds}` }
 
 function keep(refresh_token) {
+  refuseIfLeaving()
   const before = endings
   renewing ??= patiently(() => send("POST", "/auth/cookie", refresh_token && { refresh_token }, {}, { timeoutMs: READ_MS })).then(session => {
-    if (endings !== before && !refresh_token) return // a sign-out revokes the token first, so a renewal can slip in before the session ends
+    if ((endings !== before || isLeaving()) && !refresh_token) return // a sign-out revokes the token first, so a renewal can slip in before the session ends
     remember(`${Date.now() + session.expires_in * 1000}.${session.user.id}`, MONTH_S)
     identify(session.user)
   }, problem => {
@@ -167,6 +170,7 @@ export const renew = () => hasSession() && Date.now() > until() - EARLY_MS ? kee
 /** As renew(), but throws if the cookies are another account's by now. The ports of a host share their cookies, but
  * not their storage, so no event tells this page of a sign-in at another node. */
 async function renewAs(account) {
+  if (account) refuseIfLeaving()
   const isOther = () => account && (holder() ?? account) !== account
   await (isOther() ? keep() : renew())
   if (!isOther()) return
@@ -199,13 +203,37 @@ export async function resume() {
 export async function enter(action, fields) {
   const session = await patiently(() => send("POST", "/auth/" + action, fields), problem => problem.code === "overloaded")
   while (renewing) await renewing.catch(() => {}) // that of an earlier session, which keep() would join
+  await revoke().catch(() => remember(0, 0, LEAVING)) // its response clears the cookies, so it goes first
   await keep(session.refresh_token)
 }
 
+/** Signs out here immediately, and at the cluster when a node responds. For other devices, it waits for that first. */
 export async function leave(everywhere = false) {
-  await call("POST", "/auth/logout" + (everywhere ? "?everywhere=true" : ""))
+  if (everywhere) await call("POST", "/auth/logout?everywhere=true")
+  else remember(1, MONTH_S, LEAVING)
   forget()
   location.hash = "" // whoever comes next begins at the beginning
+  await finishLeaving()
+}
+
+/** One attempt. Another tab may finish first and sign in, so each request checks again. */
+function revoke() {
+  const post = async path => isLeaving() && send("POST", "/auth/" + path, undefined, {}, { keepalive: true, timeoutMs: READ_MS })
+  const if401 = next => problem => problem.status === 401 ? next() : Promise.reject(problem)
+  return revoking ??= post("logout").catch(if401(() => post("cookie").then(() => post("logout"), if401(() => {}))))
+    .then(() => remember(0, 0, LEAVING)).finally(() => { revoking = null })
+}
+
+async function finishLeaving() {
+  while (isLeaving()) await revoke().catch(problem => backOff(problem, LONGEST_WAIT_MS))
+}
+finishLeaving()
+
+/** The cookies of a session that awaits its end still work, and must not be used. */
+function refuseIfLeaving() {
+  if (!isLeaving()) return
+  if (user.get()) forget()
+  throw new Problem({ status: 401, code: "unauthorized" })
 }
 
 addEventListener("storage", ({ key }) => {

@@ -3,7 +3,7 @@ import { html, useState } from "./preact.js"
 import { call, user } from "./api.js"
 import { DialogForm, confirmFirst, openDialog } from "./dialog.js"
 import { MemberPicker } from "./member_picker.js"
-import { Field, Name, Waiting, copy, useLoaded, useSubmit } from "./parts.js"
+import { Field, Name, Waiting, complain, copy, useLoaded, useSubmit } from "./parts.js"
 import { ALL, VIEW, isPrivate, may } from "./permissions.js"
 import { communities } from "./unread.js"
 import { explain, say } from "./words.js"
@@ -72,6 +72,8 @@ async function setAccess(channel, { closed, history }, form) {
     const now = overrideOf(channel, role), path = `/channels/${channel.id}/overrides/${role}`
     const allow = now.allow & ~VIEW | allowed, deny = now.deny & ~VIEW | denied
     if (allow !== now.allow || deny !== now.deny) return call("PUT", path, { allow, deny, history: !!history })
+    // This is refused for those who do not rank below the user, which must not keep the history from the others.
+    if (history && allowed) return call("PUT", path, { allow, deny, history: true }).catch(complain)
   }
   const boxes = roleBoxes(form)
   for (const box of boxes.filter(box => box.checked)) await set(box.value, VIEW, 0)

@@ -4,7 +4,7 @@ import { call, user } from "./api.js"
 import { DialogForm, confirmFirst, openDialog } from "./dialog.js"
 import { NameField } from "./name_field.js"
 import { forgetNames } from "./names.js"
-import { Field, Share, complain, tell, useSubmit } from "./parts.js"
+import { Field, Share, complain, tell, useOptions, useSubmit } from "./parts.js"
 import { go, to } from "./route.js"
 import { allOf } from "./unread.js"
 import { explain, say } from "./words.js"
@@ -33,18 +33,21 @@ function InviteUser({ space }) {
 }
 
 function Invite({ space, close }) {
-  const [code, setCode] = useState(null)
-  const act = async ({ hours, uses }) => setCode((await call("POST", `/spaces/${space.id}/invitations`, {
+  const [made, setMade] = useState(null), mayAdmit = useOptions().signup === "invite" && user.get().role === "admin"
+  const act = async ({ hours, uses, signup }) => setMade(await call("POST", `/spaces/${space.id}/invitations`, {
     ...(hours && { expires_at: new Date(Date.now() + hours * HOUR_MS) }), ...(uses && { max_uses: Number(uses) }),
-  })).code)
-  if (code) {
-    return html`<${Share} address=${`${location.origin}/${to("spaces", "join", code)}`} text=${say("invitation")}
-      close=${close} />`
+    ...(mayAdmit && !signup && { signup: false }),
+  }))
+  if (made) {
+    return html`<${Share} address=${`${location.origin}/${to("spaces", "join", made.code)}`}
+      text=${say(made.signup === false ? "inviteMembersOnly" : "invitation")} close=${close} />`
   }
   return html`<${InviteUser} space=${space} /><h3>${say("inviteByLink")}</h3>
     <${DialogForm} act=${act} button=${say("makeAddress")} close=${close} stays>
     <${Period} label=${say("inviteExpires")} none=${say("noLimit")} />
     <${Field} name="uses" type="number" min="1" max="100000" label=${say("inviteUses")} placeholder=${say("noLimit")} />
+    ${mayAdmit && html`<label class="choice"><input type="checkbox" name="signup" defaultChecked />
+      ${say("inviteNewUsers")}</label>`}
   <//>`
 }
 

@@ -6,7 +6,7 @@ import { later } from "./later.js"
 import { listen } from "./live.js"
 import { Message } from "./message.js"
 import { onSent } from "./outbox.js"
-import { Empty, Face, Field, Menu, Name, Waiting, complain, tell } from "./parts.js"
+import { Empty, Face, Field, Menu, Name, Waiting, complain, tell, useOptions } from "./parts.js"
 import { go, to } from "./route.js"
 import { sendMessage, useWaiting, withdraw } from "./sending.js"
 import { explain, say } from "./words.js"
@@ -74,6 +74,7 @@ function Write({ posts, put }) {
     setText(next)
     saveDraft(wall, next)
   }
+  const audience = say(useOptions().private ? "readByUsers" : "readByAll")
   const rewrite = entry => {
     write([entry.label, text].filter(Boolean).join("\n"))
     withdraw(entry)
@@ -88,7 +89,7 @@ function Write({ posts, put }) {
     }
   }
   return html`<form class="post" onSubmit=${submit}>
-    <${Field} as="textarea" name="text" rows="2" dir="auto" label=${say("whatIsNew")} value=${text} onInput=${event => write(event.target.value)} />
+    <${Field} as="textarea" name="text" rows="2" dir="auto" label=${say("whatIsNew")} hint=${audience} value=${text} onInput=${event => write(event.target.value)} />
     <button>${say("publish")}</button>
   </form>
   ${waiting.length > 0 && html`<ol class="posts">${waiting.reverse().map(post => html`<li key=${post.nonce}><${Message} message=${post} first=${true} tools=${{ rewrite }} /></li>`)}</ol>`}`

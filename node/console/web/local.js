@@ -45,6 +45,7 @@ export function table(name) {
   return {
     get: id => run("readonly", (rows, key) => rows.get(key(id))),
     all: () => run("readonly", (rows, key, whole) => rows.getAll(whole)),
+    names: () => run("readonly", (rows, key, whole) => rows.getAllKeys(whole)).then(keys => keys.map(key => key[2])),
     count: () => run("readonly", (rows, key, whole) => rows.count(whole)),
     put: (id, value) => write((rows, key) => rows.put(value, key(id))),
     remove: ids => write((rows, key) => ids.forEach(id => rows.delete(key(id)))),

@@ -1,6 +1,7 @@
 /* The own account. */
 import { html, useEffect, useState } from "./preact.js"
 import { AutoReply, Privacy, changeUsername } from "./account_chat.js"
+import { AccountMenu } from "./account_menu.js"
 import { View as Banner } from "./banner.js"
 import { call, forget, user } from "./api.js"
 import { signOut } from "./outbox_dialogs.js"
@@ -124,7 +125,10 @@ function Data() {
     setBusy(true)
     takeAlong().catch(complain).finally(() => setBusy(false))
   }
-  const remove = () => confirmFirst({ title: say("endAccount"), text: say("deletingAccount"), act: () => call("DELETE", "/users/me").then(forget) })
+  const act = ({ password }) => call("POST", "/users/me/deletion", { password })
+    .then(forget, problem => { throw problem.code === "invalid_credentials" ? new Error(say("wrongPassword")) : problem })
+  const remove = () => confirmFirst({ title: say("endAccount"), text: say("deletingAccount"), act,
+    children: html`<${Field} name="password" type="password" label=${say("password")} hint=${say("passwordIfAny")} autocomplete="current-password" />` })
   return html`<section class="card"><h2>${say("yourData")}</h2><p class="hint">${say("yourDataHint")}</p>
     <p class="buttons"><button type="button" class="second" disabled=${busy} onClick=${take}>${say("takeAlong")}</button>
       <button type="button" class="second bad" onClick=${remove}>${say("endAccount")}</button></p></section>`
@@ -133,7 +137,7 @@ function Data() {
 export function View({ at: [part, event] }) {
   if (part === "topics") return html`<${Topics} />`
   if (part === "scripts") return html`<${Scripts} event=${event} />`
-  return html`<div class="column"><h1>${say("me")}</h1>
+  return html`<div class="column"><div class="account"><h1>${say("me")}</h1><${AccountMenu} /></div>
     <${Profile} /><p class="buttons"><a class="second button" href=${to("me", "scripts")}>${say("programs")}</a>
       <a class="second button" href=${to("me", "topics")}>${say("ownTopics")}</a></p>
     <${Notifications} /><${Privacy} /><${AutoReply} />

@@ -1,11 +1,12 @@
 /* The account's cards for notifications: do-not-disturb, the switch for this device, and the other devices. */
 import { html, useEffect, useState } from "./preact.js"
+import { editQuietHours } from "./account_menu.js"
 import { call } from "./api.js"
 import { past } from "./dates.js"
 import { DurationField, untilOf, withEnd } from "./duration_field.js"
 import { complain, useLoaded, useSubmit } from "./parts.js"
 import { subscription } from "./push.js"
-import { choice, choose, permission, quiet } from "./ring.js"
+import { choice, choose, loadQuiet, permission, quiet } from "./ring.js"
 import { explain, say } from "./words.js"
 import "./ring_words.js"
 
@@ -18,10 +19,11 @@ function status(isOn, own) {
 }
 
 function DoNotDisturb() {
-  const { enabled, until, allow_reminders } = quiet.use()
+  const { isPaused: enabled, until, allow_reminders, daily } = quiet.use()
   const [busy, problem, submit] = useSubmit(async ({ duration, reminders }) => {
     const next = enabled ? { allow_reminders } : { until: untilOf(duration), allow_reminders: reminders === "on" }
-    quiet.set(await call("PUT", "/users/me/do-not-disturb", { enabled: !enabled, ...next }))
+    await call("PUT", "/users/me/do-not-disturb", { enabled: !enabled, ...next })
+    await loadQuiet()
   })
   const state = withEnd(say("quietOn"), until) + ". " +
     say(allow_reminders ? "quietRemindersCome" : "quietRemindersWait")
@@ -30,7 +32,9 @@ function DoNotDisturb() {
     ${!enabled && html`<${DurationField} /><label class="choice">
       <input type="checkbox" name="reminders" defaultChecked=${allow_reminders} /> ${say("quietAllow")}</label>`}
     ${problem && html`<p class="error" role="alert">${explain(problem)}</p>`}
-    <p class="buttons"><button disabled=${busy}>${say(enabled ? "quietStop" : "quietStart")}</button></p>
+    ${daily && html`<p class="hint">${say("quietDaily", daily)}</p>`}
+    <p class="buttons"><button disabled=${busy}>${say(enabled ? "quietStop" : "quietStart")}</button>
+      <button type="button" class="second" onClick=${editQuietHours}>${say("quietHours")}</button></p>
   </form>`
 }
 

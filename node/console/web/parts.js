@@ -116,8 +116,9 @@ export function useLoaded(path) {
   return [state.content, state.problem, again]
 }
 
-/** Whether this server sends email; undefined until that is known. */
-export const useEmailDelivery = () => useLoaded("/auth/options")[0]?.email_delivery
+/** What this server offers; empty until that is known. */
+export const useOptions = () => useLoaded("/auth/options")[0] ?? {}
+export const useEmailDelivery = () => useOptions().email_delivery
 
 export function copy(text) {
   if (navigator.clipboard) return navigator.clipboard.writeText(text).then(() => tell(say("copied")), complain)

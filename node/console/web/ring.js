@@ -48,7 +48,7 @@ export function Offer({ text }) {
     <button type="button" class="second" onClick=${() => choose(true)}>${say("allow")}</button></p>`
 }
 
-/** The account's do-not-disturb setting. */
+/** The account's do-not-disturb setting. `enabled` includes its daily hours, and `isPaused` does not. */
 export const quiet = store({})
 const QUIET_CHECK_MS = 3000
 let quietEnds = 0
@@ -57,10 +57,11 @@ let quietEnds = 0
  * then on asks until the cluster agrees. */
 function setQuiet(setting) {
   clearInterval(quietEnds)
-  quiet.set(setting)
-  if (setting.until) quietEnds = setInterval(() => Date.parse(setting.until) <= Date.now() && loadQuiet(), QUIET_CHECK_MS)
+  quiet.set({ ...setting, isPaused: setting.enabled, enabled: setting.enabled || setting.daily_active })
+  const ends = [setting.until, setting.daily_changes_at].filter(Boolean).map(Date.parse)
+  if (ends.length > 0) quietEnds = setInterval(() => Math.min(...ends) <= Date.now() && loadQuiet(), QUIET_CHECK_MS)
 }
-const loadQuiet = () => call("GET", "/users/me/do-not-disturb").then(setQuiet, () => {})
+export const loadQuiet = () => call("GET", "/users/me/do-not-disturb").then(setQuiet, () => {})
 const isSilenced = type => quiet.get().enabled && !(type === "reminder" && quiet.get().allow_reminders)
 
 function show(note) {

@@ -2,7 +2,7 @@
 import { html, useEffect, useState } from "./preact.js"
 import { LEFT, call, enter } from "./api.js"
 import { Bell } from "./icons.js"
-import { Field, useEmailDelivery, useSubmit } from "./parts.js"
+import { Field, useOptions, useSubmit } from "./parts.js"
 import { Providers, useProviders } from "./providers.js"
 import { go, route } from "./route.js"
 import { explain, explainField, say } from "./words.js"
@@ -10,6 +10,7 @@ import { explain, explainField, say } from "./words.js"
 /** Refusals that mean one field. */
 const FIELD_OF = { username_taken: "username", email_taken: "email", invalid_code: "code", invitation_required: "invitation", invalid_invitation: "invitation" }
 const INVITED = /^#\/(talks\/with|spaces\/join)\// // addresses that friends give each other
+const SIGNUP_LINK = /^#\/spaces\/join\/([\w-]{43})$/ // the code of an invitation for existing users is shorter
 const NEEDS_CODE = ["second_factor_required", "invalid_code"]
 
 /** A node looks at the lengths of all fields, and only then at name and address, one after the other. When it refuses, the page adds what it would
@@ -30,13 +31,14 @@ function useForm(action, slips = () => []) {
 
 /** invitation: the code of the address that brought somebody here. Others are asked for one if they need it. */
 function SignUp({ invitation, mails }) {
-  const { busy, submit, wrong, alert } = useForm("signup", slipsOf)
+  const { busy, problem, submit, wrong, alert } = useForm("signup", slipsOf)
   const [invited, setInvited] = useState(false)
   useEffect(() => { if (invitation || wrong("invitation")) setInvited(true) })
   return html`<form onSubmit=${submit} novalidate>
     <${Field} name="username" label=${say("username")} error=${wrong("username")} autocomplete="username" autocapitalize="none"
       spellcheck=${false} required />
     <${Field} name="email" type="email" label=${say("emailIfWanted")} error=${wrong("email")} hint=${mails === undefined ? "\u00a0" : say(mails ? "emailHint" : "emailHintNoMail")} autocomplete="email" />
+    ${mails && problem?.code === "email_taken" && html`<p class="hint">${say("claimEmail")}</p>`}
     <${Field} name="password" type="password" label=${say("password")} error=${wrong("password")} hint=${say("passwordHint")}
       autocomplete="new-password" required />
     ${invited && html`<${Field} name="invitation" label=${say("signupCode")} error=${wrong("invitation")} defaultValue=${invitation}
@@ -77,7 +79,8 @@ function Forgot({ back, mails }) {
 }
 
 export function Door() {
-  const [isNew, setNew] = useState(!localStorage.getItem(LEFT)), [forgot, setForgot] = useState(false)
+  const { email_delivery: mails, signup } = useOptions(), isClosed = signup === "closed"
+  const [wantsNew, setNew] = useState(!localStorage.getItem(LEFT)), [forgot, setForgot] = useState(false)
   const [place, code] = route.use(), [invitation, setInvitation] = useState()
   useEffect(() => {
     if (place !== "signup") return
@@ -85,20 +88,23 @@ export function Door() {
     setNew(true)
     go() // the address of an invitation does not stay in sight
   }, [place, code])
-  const providers = useProviders(), mails = useEmailDelivery(), directory = providers.find(({ provider }) => provider === "ldap")
+  const providers = useProviders(), directory = providers.find(({ provider }) => provider === "ldap")
+  const isNew = wantsNew && !isClosed, linked = SIGNUP_LINK.exec(location.hash)?.[1]
+  const lead = !INVITED.test(location.hash) ? "lead" : isClosed || signup === "invite" && !linked ? "leadMembers" : "leadInvited"
   const other = event => {
     event.preventDefault()
     setNew(!isNew)
   }
   return html`<main class="door">
     <h1><${Bell} />belfry</h1>
-    <p class="lead">${say(INVITED.test(location.hash) ? "leadInvited" : "lead")}</p>
+    <p class="lead">${say(lead)}</p>
     ${forgot ? html`<${Forgot} mails=${mails} back=${() => setForgot(false)} />` : html`
       <h2>${say(isNew ? "signUp" : "signIn")}</h2>
-      ${isNew ? html`<${SignUp} key=${invitation} invitation=${invitation} mails=${mails} />` : html`<${SignIn} directory=${directory} />
+      ${isNew ? html`<${SignUp} key=${invitation ?? linked} invitation=${invitation ?? linked} mails=${mails} />` : html`<${SignIn} directory=${directory} />
         <p><button type="button" class="quiet wide" onClick=${() => setForgot(true)}>${say("forgot")}</button></p>`}
       <${Providers} all=${providers} />
-      <p>${say(isNew ? "haveAccount" : "noAccount")} <a href="#" onClick=${other}>${say(isNew ? "signIn" : "signUp")}</a></p>`}
+      <p>${isClosed ? explain({ code: "signup_closed" })
+        : html`${say(isNew ? "haveAccount" : "noAccount")} <a href="#" onClick=${other}>${say(isNew ? "signIn" : "signUp")}</a>`}</p>`}
     <footer><a href="/start">${say("forPrograms")}</a> <a href="/readyz?verbose">${say("status")}</a></footer>
   </main>`
 }

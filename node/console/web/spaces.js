@@ -7,8 +7,9 @@ import { openLater } from "./dialog.js"
 import { Icon } from "./icons.js"
 import { later } from "./later.js"
 import { listen } from "./live.js"
+import { onSent } from "./outbox.js"
 import { Empty, Face, Field, Menu, Name, Waiting, complain, useLoaded, useSubmit } from "./parts.js"
-import { CHANGE, CHANNELS, INVITE, MANAGE_ROLES, OWN_NICKNAME, THROW_OUT, WEBHOOKS, WRITE, isPrivate, may } from "./permissions.js"
+import { ALL, CHANGE, CHANNELS, INVITE, MANAGE_ROLES, OWN_NICKNAME, THROW_OUT, WEBHOOKS, WRITE, isPrivate, may } from "./permissions.js"
 import { go, to } from "./route.js"
 import { Count, communities, requests } from "./unread.js"
 import { explain, say } from "./words.js"
@@ -82,12 +83,15 @@ function Lead({ channel, message }) {
 // ---- one community ----
 
 const channelDialog = (name, ...more) => () => openLater(import("./channel_dialogs.js"), name, ...more)
+const readersDialog = (name, ...more) => () => openLater(import("./channel_readers.js"), name, ...more)
 const communityDialog = (name, ...more) => () => openLater(import("./community_dialogs.js"), name, ...more)
 
-/** What can be done with a channel or a folder by those who manage it. */
+/** What can be done with a channel or a folder. */
 function channelActions(channel, folders, again) {
-  const isFolder = channel.type === "folder"
+  const isFolder = channel.type === "folder", isClosed = isPrivate(channel)
   return [
+    ...(isClosed || isPrivate(folders.find(({ id }) => id === channel.parent)) ? [[say("readers"), readersDialog("showReaders", channel)]] : []),
+    ...(isClosed && !may(channel, ALL) ? [[say(isFolder ? "leave" : "leaveChannel"), readersDialog("leaveChannel", channel, again)]] : []),
     ...(may(channel, CHANNELS) ? [[say(isFolder ? "editFolder" : "editChannel"), channelDialog("editChannel", channel, folders, again)]] : []),
     ...(may(channel, WEBHOOKS) && channel.type === "text" ? [[say("channelWebhooks"), channelDialog("showWebhooks", channel)]] : []),
     ...(may(channel, CHANNELS) ? [[say(isFolder ? "deleteFolder" : "deleteChannel"), channelDialog("deleteChannel", channel, again)]] : []),
@@ -116,17 +120,21 @@ const PANELS = new Map([
 ])
 const Voice = later(() => import("./voice_view.js"))
 
+const checkMentions = ({ label, channel }) => channel && label?.includes("@") &&
+  import("./channel_readers.js").then(readers => readers.checkMentions(label, channel)).catch(() => {}) // it is only advice
+
 function Space({ id, at, around }) {
   const [space, problem, spaceAgain] = useLoaded("/spaces/" + id), [channels, unlisted, channelsAgain] = useLoaded(`/spaces/${id}/channels`)
   const again = () => Promise.all([spaceAgain(), channelsAgain()])
   useEffect(() => listen("events", (event, data) => (event === "stream.gap" || communityOf(event, data) === id) && again()), [])
+  useEffect(() => onSent(checkMentions), [])
   if (problem ?? unlisted) return html`<${Empty} title=${explain(problem ?? unlisted)} />`
   if (!space || !channels) return html`<${Waiting} />`
   const folders = channels.items.filter(one => one.type === "folder"), readable = channels.items.filter(one => one.type !== "folder"), Panel = PANELS.get(at)?.[1]
   const channel = Panel ? null : at ? readable.find(one => one.id === at) : matchMedia("(min-width: 50rem)").matches && readable.find(one => one.type === "text")
   const made = one => channelsAgain().then(() => one.type !== "folder" && go("spaces", id, one.id))
   const actions = [...(may(space, CHANNELS) ? [[say("newChannel"), channelDialog("createChannel", id, folders, made)]] : []), levelAction(id, id), ...(may(space, OWN_NICKNAME) ? [[say("nickname"), communityDialog("setOwnNickname", space)]] : []), [say("leave"), communityDialog("leave", space, again)]]
-  const people = async start => (await call("GET", `/spaces/${id}/members?limit=6&names=true` + (start && "&q=" + encodeURIComponent(start)))).items
+  const people = async start => (await call("GET", `/spaces/${id}/members?limit=6&names=true&channel=${channel.id}` + (start && "&q=" + encodeURIComponent(start)))).items
   const place = ([name, [icon, , needs]]) => (!needs || may(space, needs)) && html`<li key=${name}><a href=${to("spaces", id, name)} aria-current=${at === name ? "true" : null}>
     <${Icon} name=${icon} />${say(name)}</a></li>`
   const back = html`<a class="back quiet button" href=${to("spaces", id)} aria-label=${say("back")}><${Icon} name="back" /></a>`
@@ -139,7 +147,7 @@ function Space({ id, at, around }) {
     ${Panel ? html`<section class="pane" key=${at}><header>${back}<h2>${say(at)}</h2></header>
         <div class="panel whole"><${Panel} space=${space} again=${again} /></div></section>`
       : channel?.type === "voice" ? html`<${Voice} key=${channel.id} channel=${channel} back=${to("spaces", id)} actions=${channelActions(channel, folders, again)} />`
-      : channel ? html`<${Channel} key=${channel.id} channel=${channel} place=${["spaces", id, channel.id]} back=${to("spaces", id)} space=${id} around=${around} people=${people}
+      : channel ? html`<${Channel} key=${channel.id + channel.history_hidden} channel=${channel} place=${["spaces", id, channel.id]} back=${to("spaces", id)} space=${id} around=${around} people=${people}
           mayWrite=${may(channel, WRITE)} title=${html`# <${Name}>${channel.name}<//>`} about=${html`<bdi title=${channel.topic}>${channel.topic}</bdi>`} actions=${channelActions(channel, folders, again)} />`
         : html`<section class="pane"><${Empty} title=${say("noChannels")}>${back}<//></section>`}
   </div>`

@@ -9,7 +9,7 @@ import { later } from "./later.js"
 import { listen } from "./live.js"
 import { NameField } from "./name_field.js"
 import { isNamed, useDisplayNames, withNames } from "./names.js"
-import { Empty, Face, Name, Share, Waiting, complain, useSubmit } from "./parts.js"
+import { Empty, Face, Name, Share, Waiting, complain, useOptions, useSubmit } from "./parts.js"
 import { Offer } from "./ring.js"
 import { go, to } from "./route.js"
 import { Preview } from "./text.js"
@@ -77,8 +77,9 @@ function Talk({ id, talk, around }) {
 
 /** The address that the user gives to a friend. */
 function Invite() {
-  const [open, setOpen] = useState(false)
-  return open ? html`<${Share} address=${location.origin + "/" + to("talks", WITH, user.get().username)} text=${say("inviteFriendHint")} close=${() => setOpen(false)} />`
+  const [open, setOpen] = useState(false), { signup = "open" } = useOptions()
+  return open ? html`<${Share} address=${location.origin + "/" + to("talks", WITH, user.get().username)}
+      text=${say(signup === "open" ? "inviteFriendHint" : "leadMembers")} close=${() => setOpen(false)} />`
     : html`<p class="begin"><button type="button" class="second" onClick=${() => setOpen(true)}><${Icon} name="plus" />${say("inviteFriend")}</button></p>`
 }
 

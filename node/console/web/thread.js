@@ -158,7 +158,8 @@ export function Thread({ channel, place, around, mayWrite = true, pins, people }
   if (problem) return html`<${Empty} title=${explain(problem)} />`
   return html`<div class=${over ? "thread over" : "thread"} ...${mayWrite ? drops : {}}>
     <div class="messages" ref=${list.box} tabindex="0" role="log" aria-label=${say("messages")}>
-      ${!all ? html`<${Waiting} />` : all.length === 0 ? html`<${Empty} title=${say("noMessages")}><p>${say("noMessagesNext")}</p><//>`
+      ${!all ? html`<${Waiting} />` : all.length === 0 ? html`<${Empty} title=${say(channel.history_hidden ? "historyHidden" : "noMessages")}>
+          ${!channel.history_hidden && html`<p>${say("noMessagesNext")}</p>`}<//>`
         : html`<ol><li class="space" aria-hidden="true" />${rows}<li class="space" aria-hidden="true" /></ol>`}
     </div>
     ${all?.length > 0 && (!list.atEnd || newer) && html`<button type="button" class="newest second" onClick=${toNewest}>${say("toNewest")}</button>`}

@@ -65,6 +65,9 @@ const WORDS = {
   // the door
   lead: ["Reminders, conversations and communities, on your own servers.", "Rappels, conversations et communautés, sur vos propres serveurs."],
   leadInvited: ["You have been invited. Create an account to join.", "Vous avez reçu une invitation. Créez un compte pour l’accepter."],
+  leadMembers: ["This link is for users who have an account.", "Ce lien est pour les utilisateurs qui ont un compte."],
+  claimEmail: ["Not your account? Sign up without the address, then add and verify it.",
+    "Ce n’est pas votre compte ? Inscrivez-vous sans l’adresse, puis ajoutez-la et vérifiez-la."],
   signUp: ["Create an account", "Créer un compte"],
   signIn: ["Sign in", "Se connecter"],
   haveAccount: ["Already have an account?", "Vous avez déjà un compte ?"],
@@ -167,6 +170,9 @@ const WORDS = {
   online: ["online", "en ligne"],
   messages: ["Messages", "Messages"],
   noMessages: ["No messages yet.", "Pas encore de message."],
+  historyHidden: ["Earlier messages are hidden from you.", "Les messages précédents vous sont masqués."],
+  readers: ["Who can read this", "Qui peut lire"],
+  leaveChannel: ["Leave channel", "Quitter le canal"],
   noMessagesNext: ["Write the first one below.", "Écrivez le premier ci-dessous."],
   write: ["Write a message", "Écrire un message"],
   send: ["Send", "Envoyer"],
@@ -230,6 +236,8 @@ const WORDS = {
   everybody: ["Everyone", "Tout le monde"],
   whatIsNew: ["What is new?", "Quoi de neuf ?"],
   publish: ["Publish", "Publier"],
+  readByAll: ["Anyone can read this, even without an account.", "Tout le monde peut le lire, même sans compte."],
+  readByUsers: ["All users of this server can read this.", "Tous les utilisateurs de ce serveur peuvent le lire."],
   noPosts: ["No posts yet.", "Pas encore de message."],
   noPostsNext: ["Write one, or find users to follow under “Everyone”.",
     "Écrivez-en un, ou trouvez des utilisateurs à suivre sous « Tout le monde »."],
@@ -403,6 +411,7 @@ const PROBLEMS = {
   too_long: ["This is too long.", "C’est trop long."],
   not_a_username: ["A username cannot contain @ or /.", "Un nom d’utilisateur ne peut contenir ni @ ni /."],
   reserved_username: ["This username is reserved.", "Ce nom d’utilisateur est réservé."],
+  weak_password: ["This is easy to guess. Use several unrelated words.", "C’est facile à deviner. Utilisez plusieurs mots sans rapport."],
   not_an_email: ["Enter a valid email address.", "Saisissez une adresse e-mail valide."],
 }
 

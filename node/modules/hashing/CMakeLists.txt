@@ -1,1 +1,1 @@
-belfry_module(USES node/exec)
+belfry_module(USES node/exec LIBRARIES ${LIB_ZXCVBN})

@@ -14,6 +14,7 @@
 #include "node/exec/call.h"
 #include "node/modules/hashing/guesses.h"
 #include "node/modules/hashing/hashers.h"
+#include "node/modules/hashing/password_policy.h"
 #include "node/peers/peers.h"
 #include "node/peers/tickets.h"
 
@@ -65,6 +66,8 @@ struct compute {
     uv_work_t work;
     atomic_bool given_up; /* set while it is on the compute pool: nobody waits any more */
     struct hash_job hash;
+    bool judges; /* a weak password is refused. PEER_HASH cannot ask for that, so this node computes it */
+    struct password_hints hints;
     int64_t began_ms, until_ms, queued_ns; /* queued_ns: on the compute pool */
     double service_ms;                     /* 0: it was not computed here */
     uint64_t ticket;                       /* this worker's; if `origin` is set, the other node's */
@@ -169,6 +172,10 @@ static void run(uv_work_t *work)
     queue_delay_served(&hashing_of(node)->delay, 1, hashes_waiting(), (began_ns - compute->queued_ns) / 1000000,
                        began_ns / 1000000);
     CHECK(pthread_mutex_unlock(&hashing_of(node)->mutex) == 0);
+    if (compute->judges && password_is_weak(bytes_of(hash->password, hash->password_len), &compute->hints)) {
+        hash->err = ERR_INVALID_FIELDS;
+        return;
+    }
     if (nobody) {
         memcpy(hash->phc, hashing_of(node)->dummy_phc, sizeof hash->phc);
     }
@@ -288,10 +295,10 @@ static bool place(struct compute *compute)
 {
     struct node_worker *worker = compute->worker;
     struct node *node = worker->node;
-    uint64_t candidates[LIMIT_PEERS];
+    uint64_t candidates[LIMIT_PEERS] = {0};
     unsigned own = (unsigned)atomic_load(&hashing_of(node)->computing);
     for (;;) {
-        size_t len = list_candidates(compute, candidates);
+        size_t len = compute->judges ? 0 : list_candidates(compute, candidates);
         int64_t now = now_ms(worker);
         struct balance_choice choice =
             balance_choose(hashing_of(node)->balance, candidates, len, own, now, &worker->worker.random);
@@ -316,11 +323,15 @@ static bool place(struct compute *compute)
     }
 }
 
-static struct compute *compute_start(struct node_worker *worker, bool verify, struct bytes password, const char *phc,
+static struct compute *compute_start(struct node_worker *worker, bool verify, const struct password_job *job,
                                      compute_done *done, void *data)
 {
-    struct compute *compute = compute_new(worker, verify, password);
-    memcpy(compute->hash.phc, phc, sizeof compute->hash.phc);
+    struct compute *compute = compute_new(worker, verify, job->password);
+    compute->judges = !verify && job->choice.pointer != NULL && password_policy_is_strict(worker->node);
+    if (compute->judges) {
+        compute->hints = password_hints_of(&job->choice);
+    }
+    memcpy(compute->hash.phc, job->phc, sizeof compute->hash.phc);
     compute->until_ms = compute->began_ms + LIMIT_COMPUTE_MS;
     compute->done = done;
     compute->data = data;
@@ -499,6 +510,11 @@ static void password_done(void *data, const struct hash_job *result, uint64_t by
     job->rehash = result->rehash;
     call->by = by;
     call->hashed = true;
+    if (result->err == ERR_INVALID_FIELDS) {
+        call_resume(call, reply_invalid(&call->reply, job->choice.pointer, "weak_password",
+                                        "This password is easy to guess: use several unrelated words"));
+        return;
+    }
     call_resume(call, judge_guess(asked, result));
 }
 
@@ -521,8 +537,8 @@ static void serve_password(struct call *call, struct password_job *job, bool ver
             return;
         }
     }
-    call_await_job(call, compute_start(call->worker, verify, job->password, job->phc, password_done, asked),
-                   compute_abandon, LIMIT_COMPUTE_MS);
+    call_await_job(call, compute_start(call->worker, verify, job, password_done, asked), compute_abandon,
+                   LIMIT_COMPUTE_MS);
 }
 
 static void serve_hash(struct call *call, void *job)

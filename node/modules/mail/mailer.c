@@ -6,7 +6,6 @@
 #include "actors/services/posts.h"
 #include "actors/shared/mail_text.h"
 #include "node/core/module.h"
-#include "node/core/public_url.h"
 #include "node/crypto/key_file.h"
 #include "node/exec/call.h"
 #include "node/outbound/smtp.h"
@@ -38,8 +37,7 @@ static enum err mailer_open(struct node *node, char *why, size_t why_cap)
     if (config->smtp_password_file[0] != 0) {
         TRY(key_file_read_password(config->smtp_password_file, mailer->password, sizeof mailer->password));
     }
-    mailer->sender =
-        (struct mail_sender){.from = bytes_str(config->mail_from), .public_url = public_url_origin(config->public_url)};
+    mailer->sender = (struct mail_sender){.from = bytes_str(config->mail_from)};
     mailer->client = smtp_client_new(node->jobs, &(struct smtp_server){.url = config->smtp_url,
                                                                        .user = config->smtp_user,
                                                                        .password = mailer->password,

@@ -22,10 +22,10 @@ def test_pictures_are_named_to_those_who_may_see_them(node):
     assert bob.call("GET", "/pictures/" + space) == {}
     ada.call("DELETE", "/files/" + profile)
     assert bob.call("GET", "/pictures/" + ada.id) == {}
-    assert node.client().get("/v1/auth/options").json == {"email_delivery": False}
+    assert node.client().get("/v1/auth/options").json["email_delivery"] is False
 
 
 def test_a_node_with_a_mail_server_says_so():
     with contextlib.closing(Node("--public-url", "https://belfry.example", "--mail-from", "bell@belfry.example",
                                  "--smtp-url", f"smtp://127.0.0.1:{free_ports(1)[0]}")) as node:
-        assert node.start().client().get("/v1/auth/options").json == {"email_delivery": True}
+        assert node.start().client().get("/v1/auth/options").json["email_delivery"] is True

@@ -115,8 +115,9 @@ class Mails(NodeTest):
         for address in ("bob@example.org", "nobody@example.org"):  # there, too, both are answered alike
             again = [self.node.client().post("/v1/auth/forgot", {"email": address}).status for _ in range(3)]
             self.assertEqual(again, [204, 204, 429])
-        settle(self.node)  # the one mail is that of his sign-up
-        self.assertEqual((len(self.server.to("unsure@example.org")), self.server.to("nobody@example.org")), (1, []))
+        self.assertNotIn("#password", self.server.wait("unsure@example.org", 2).get_content())
+        settle(self.node)
+        self.assertEqual(self.server.to("nobody@example.org"), [])
 
     def test_who_verifies_an_address_has_it(self):
         self.node.signup("squatter")

@@ -15,7 +15,7 @@ def test_only_an_administrator_gives_a_directory_account_a_password(tmp_path):
     def emails_after_a_request():
         assert node.client().post("/v1/auth/forgot", {"email": "ada@example.org"}).status == 204
         settle(node)
-        return len(smtp.messages("ada@example.org"))
+        return sum(mail["Subject"] != "Your password was changed" for mail in smtp.messages("ada@example.org"))
     with contextlib.closing(StrictSmtp()) as smtp, contextlib.closing(Slapd(tmp_path)) as slapd, \
             contextlib.closing(Node("--partitions", "2")) as node:
         wait("slapd listens", slapd.is_up)

@@ -9,7 +9,8 @@ from explorer.operations import NATIVE, Operation
 # These stop nodes or change the membership, which is the subject of tools/simulate.
 EXCLUDED = re.compile(r"/cluster/nodes/|POST /v1/cluster/compaction")
 # These can lock a user out, so they mostly get new accounts.
-LOCKS_OUT = re.compile(r"second-factor|/totp|^(DELETE|PATCH) /v1/users/\{username\}$|^DELETE /v1/users/me$")
+LOCKS_OUT = re.compile(r"second-factor|/totp|^(DELETE|PATCH) /v1/users/\{username\}$|^DELETE /v1/users/me$"
+                       r"|/me/deletion$")
 # The second user of a context calls these.
 BY_GUEST = re.compile(r"/join|POST .*/invitations/\{|/members/me|/decline|PATCH /invitations/")
 

@@ -75,6 +75,8 @@ class Generator:
             return None
         if "oneOf" in schema:
             return self.value(name, self._choose(schema["oneOf"]))
+        if "anyOf" in schema and "type" not in schema:  # an object or null
+            return None if self._is_extreme() else self.value(name, schema["anyOf"][0])
         if "enum" in schema:
             return self._choose(schema["enum"])
         match types if isinstance(types, str) else types[0]:

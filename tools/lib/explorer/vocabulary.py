@@ -28,6 +28,7 @@ CHOICES: dict[str, list[Any]] = {
     "number": ["1", "0", "2", "30", "1024"], "delay": ["0", "0", "1"], "type": ["String", "Number", "Binary"],
     "email": ["{new_name}@example.org"] * 3 + ["{word}@example.org", "x" * 64 + "@" + ("d" * 58 + ".") * 3 + "test"],
     "time_zone": ["UTC", "Europe/Berlin", "Pacific/Kiritimati", "Australia/Lord_Howe", "Pacific/Apia"],
+    "start": ["22:00", "00:00", "02:30"], "end": ["07:00", "23:59"],
     "cron": ["@yearly", "* * * * * *", "0 0 29 2 *", "0 0 L * 5#5", "30 2 * * *"],
     "recurrence": ["FREQ=HOURLY", "FREQ=DAILY;COUNT=2", "FREQ=YEARLY;BYWEEKNO=53,-53", "FREQ=YEARLY;INTERVAL=999",
                    "FREQ=MONTHLY;BYDAY=MO,FR;BYSETPOS=-1,1", "RRULE:FREQ=DAILY\nEXDATE:99991231,19700101"],

@@ -1,0 +1,197 @@
+/* Checks and renders the templates of account emails, and holds the built-in ones. */
+#include "actors/shared/mail_template.h"
+
+static const char *const variables[MAIL_VARIABLES] = {
+    [MAIL_VAR_USERNAME] = "username", [MAIL_VAR_EMAIL] = "email", [MAIL_VAR_NEW_EMAIL] = "new_email",
+    [MAIL_VAR_LINK] = "link",         [MAIL_VAR_TOKEN] = "token", [MAIL_VAR_CODE] = "code"};
+
+/* Sets of variables. */
+enum {
+    COMMON = 1 << MAIL_VAR_USERNAME | 1 << MAIL_VAR_EMAIL,
+    LINK = 1 << MAIL_VAR_LINK | 1 << MAIL_VAR_TOKEN,
+    CODE = 1 << MAIL_VAR_CODE,
+    NEW_EMAIL = 1 << MAIL_VAR_NEW_EMAIL
+};
+
+#define TEMPLATE(subject, body) "Subject: " subject "\n\nHello {{username}},\n\n" body "\n"
+#define NOTICE(subject, body) TEMPLATE(subject, body "\n\nIf you did not expect this, contact an administrator now.")
+
+static const struct {
+    const char *file;
+    unsigned variables; /* besides COMMON */
+    const char *text;
+} templates[MAIL_TYPES] = {
+    [MAIL_PASSWORD] = {"reset-password.txt", LINK,
+                       TEMPLATE("Reset your password",
+                                "Open this link to reset your password. It works once and is valid for one day:\n\n"
+                                "{{link}}\n\n"
+                                "If you did not request this, you can ignore this email: your password is unchanged.")},
+    [MAIL_ADDRESS] = {"verify-email.txt", LINK,
+                      TEMPLATE("Verify your email address",
+                               "Open this link to verify your email address. It is valid for one day:\n\n{{link}}\n\n"
+                               "If you did not create this account, you can ignore this email.")},
+    [MAIL_CODE] = {"code.txt", CODE,
+                   TEMPLATE("Your verification code", "Your code is {{code}}. It is valid for ten minutes.\n\n"
+                                                      "If you did not request it, you can ignore this email.")},
+    [MAIL_UNVERIFIED] = {"reset-unverified.txt", 0,
+                         TEMPLATE("Your password cannot be reset yet",
+                                  "A password reset was requested, but this address is not verified.\n\n"
+                                  "Open the link in your verification email, then request the reset again.\n"
+                                  "If that link has expired, send a new one from a device that is signed in,\n"
+                                  "or ask an administrator for a reset link.\n\n"
+                                  "If this is not your account, you can still use the address:\n"
+                                  "sign up without one, then add and verify it.")},
+    [MAIL_ADDRESS_CHANGED] = {"email-changed.txt", NEW_EMAIL,
+                              NOTICE("Your email address was changed", "Your account's address is now {{new_email}}.")},
+    [MAIL_PASSWORD_CHANGED] = {"password-changed.txt", 0,
+                               NOTICE("Your password was changed", "Your account has a new password.")},
+    [MAIL_FACTOR_ENABLED] = {"second-factor-enabled.txt", 0,
+                             NOTICE("Two-factor authentication was turned on", "Signing in now needs a code.")},
+    [MAIL_FACTOR_DISABLED] = {"second-factor-disabled.txt", 0,
+                              NOTICE("Two-factor authentication was turned off", "Signing in no longer needs a code.")},
+    [MAIL_RECOVERY_CHANGED] = {"recovery-codes-changed.txt", 0,
+                               NOTICE("Your recovery codes were replaced", "Your earlier codes no longer work.")},
+};
+
+const char *mail_template_file(enum mail_type type)
+{
+    return templates[type].file;
+}
+
+/* Checking is rendering with empty values, so the two cannot disagree. */
+struct expansion {
+    struct mail_render *render;
+    struct bytes link_url;
+    unsigned line, used;
+    struct buf *why;
+};
+
+static bool refuse(const struct expansion *expansion, const char *reason)
+{
+    buf_printf(expansion->why, "line %u: %s", expansion->line, reason);
+    return false;
+}
+
+static bool refuse_variable(const struct expansion *expansion, struct bytes name, unsigned allowed)
+{
+    buf_printf(expansion->why, "line %u: unknown variable {{%.*s}}; this email has", expansion->line, (int)name.len,
+               (const char *)name.ptr);
+    for (unsigned i = 0; i < MAIL_VARIABLES; i++) {
+        if ((allowed & 1U << i) != 0) {
+            buf_printf(expansion->why, " {{%s}}", variables[i]);
+        }
+    }
+    return false;
+}
+
+static bool expand_variable(struct expansion *expansion, struct bytes name, struct buf *out)
+{
+    const struct mail_render *render = expansion->render;
+    unsigned allowed = COMMON | templates[render->type].variables, i = 0;
+    while (i < MAIL_VARIABLES && !bytes_is(name, variables[i])) {
+        i++;
+    }
+    if (i == MAIL_VARIABLES || (allowed & 1U << i) == 0) {
+        return refuse_variable(expansion, name, allowed);
+    }
+    expansion->used |= 1U << i;
+    if (i == MAIL_VAR_LINK) { /* browsers send a fragment to no server, so no log gets the token */
+        buf_add_bytes(out, expansion->link_url);
+        buf_add_str(out, render->type == MAIL_PASSWORD ? "#password=" : "#email=");
+        i = MAIL_VAR_TOKEN;
+    }
+    buf_add_bytes(out, render->values[i]);
+    return true;
+}
+
+/* Takes what precedes the pair of braces, and the pair, off `rest`. Without the pair it takes all, and returns false.
+ */
+static bool cut_at(struct bytes *rest, const char *pair, struct bytes *out_before)
+{
+    const uint8_t *at = rest->len > 0 ? memmem(rest->ptr, rest->len, pair, 2) : NULL;
+    *out_before = at == NULL ? *rest : bytes_of(rest->ptr, (size_t)(at - rest->ptr));
+    *rest = at == NULL ? BYTES_NONE : bytes_of(at + 2, rest->len - out_before->len - 2);
+    return at != NULL;
+}
+
+static bool expand_line(struct expansion *expansion, struct bytes rest, struct buf *out)
+{
+    while (rest.len > 0) {
+        struct bytes text, literal, name;
+        bool has_variable = cut_at(&rest, "{{", &text);
+        if (cut_at(&text, "}}", &literal)) {
+            return refuse(expansion, "}} has no {{");
+        }
+        buf_add_bytes(out, literal);
+        if (has_variable && !cut_at(&rest, "}}", &name)) {
+            return refuse(expansion, "{{ has no }}");
+        }
+        if (has_variable && !expand_variable(expansion, bytes_trim(name), out)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static struct bytes next_line(struct expansion *expansion, struct bytes *rest)
+{
+    expansion->line++;
+    return rest->len > 0 ? bytes_cut(rest, '\n') : BYTES_LIT("");
+}
+
+static bool expand_subject(struct expansion *expansion, struct bytes *rest)
+{
+    struct bytes line;
+    do {
+        line = bytes_trim(next_line(expansion, rest));
+    } while (line.len == 0 && rest->len > 0);
+    if (!bytes_is_nocase(bytes_trim(bytes_cut(&line, ':')), "subject") || line.len == 0) {
+        return refuse(expansion, "the file must begin with \"Subject: \" and a text");
+    }
+    if (!expand_line(expansion, bytes_trim(line), &expansion->render->subject)) {
+        return false;
+    }
+    return bytes_trim(next_line(expansion, rest)).len == 0 ||
+           refuse(expansion, "an empty line must follow the subject; other headers are not supported");
+}
+
+static bool expand_body(struct expansion *expansion, struct bytes rest)
+{
+    struct mail_render *render = expansion->render;
+    unsigned needed = templates[render->type].variables & (LINK | CODE);
+    bool has_text = false;
+    expansion->used = 0;
+    while (rest.len > 0) {
+        struct bytes line = next_line(expansion, &rest);
+        has_text |= bytes_trim(line).len > 0;
+        if (!expand_line(expansion, line, &render->body)) {
+            return false;
+        }
+        buf_add_char(&render->body, '\n');
+    }
+    if (needed != 0 && (expansion->used & needed) == 0) {
+        return refuse(expansion, needed == CODE ? "the text lacks {{code}}" : "the text lacks {{link}} or {{token}}");
+    }
+    return has_text || refuse(expansion, "the text is empty");
+}
+
+static bool expand(struct bytes text, struct bytes link_url, struct mail_render *render, struct buf *why)
+{
+    struct expansion expansion = {.render = render, .link_url = link_url, .why = why};
+    return expand_subject(&expansion, &text) && expand_body(&expansion, text);
+}
+
+bool mail_template_check(enum mail_type type, struct bytes text, struct buf *why)
+{
+    struct mail_render render = {.type = type};
+    bool is_valid = expand(text, BYTES_NONE, &render, why);
+    buf_free(&render.subject);
+    buf_free(&render.body);
+    return is_valid;
+}
+
+void mail_template_render(struct bytes text, struct bytes link_url, struct mail_render *render)
+{
+    struct buf why = {0};
+    CHECK(expand(text.len > 0 ? text : bytes_str(templates[render->type].text), link_url, render, &why));
+}

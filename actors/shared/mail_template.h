@@ -1,0 +1,40 @@
+/* The texts of account emails. A template is a line "Subject: ...", an empty line, and plain text with {{variables}}.
+ * It has no logic and no escaping, so it needs no template engine. */
+#ifndef BELFRY_ACTORS_SHARED_MAIL_TEMPLATE_H
+#define BELFRY_ACTORS_SHARED_MAIL_TEMPLATE_H
+
+#include "actors/procedure.h"
+#include "actors/shared/mail_type.h"
+
+enum mail_variable {
+    MAIL_VAR_USERNAME,
+    MAIL_VAR_EMAIL,
+    MAIL_VAR_NEW_EMAIL,
+    MAIL_VAR_LINK,
+    MAIL_VAR_TOKEN,
+    MAIL_VAR_CODE,
+    MAIL_VARIABLES
+};
+
+struct mail_render {
+    enum mail_type type;
+    struct bytes values[MAIL_VARIABLES]; /* the link is made from the token */
+    struct buf subject, body;            /* out; the caller frees them */
+};
+
+/* The name of the type's file; NULL if it has no template. */
+const char *mail_template_file(enum mail_type type);
+/* Checks a template whose lines end with LF. `why` gets "line N: ...". */
+bool mail_template_check(enum mail_type type, struct bytes text, struct buf *why) MUST_USE;
+/* Renders a checked template, or the built-in one if `text` is empty. Values are never read as templates. */
+void mail_template_render(struct bytes text, struct bytes link_url, struct mail_render *render);
+
+enum { SERVICE_MAIL_RENDER = SERVICE_ID('t', 'm', 'p', 'l') };
+
+/* Renders with this node's templates, immediately. The node must have a procedure_mail_sender. */
+static inline void procedure_mail_render(struct procedure *p, struct mail_render *render)
+{
+    procedure_ask(p, SERVICE_MAIL_RENDER, render);
+}
+
+#endif

@@ -1,0 +1,67 @@
+/* Pairs a community's invitation with a sign-up invitation. */
+#include "actors/spaces/signup_link.h"
+
+#include <sys/param.h>
+
+#include "actors/auth/invite.h"
+#include "actors/auth/limits.h"
+#include "actors/system/api_key_scopes.h"
+#include "node/base/text.h"
+
+enum err signup_link_draw(struct procedure *p, unsigned partition, struct invitation_state *st)
+{
+    /* No API key may create sign-up invitations. */
+    bool may_admit = p->caller.role == ROLE_ADMIN && !caller_has_key(&p->caller);
+    bool is_default = may_admit && p->signup == SIGNUP_INVITE && p->known >= SIGNUP_LINKS_SINCE;
+    bool is_given = FIELD_HAS(invitation_create_fields, &st->in, struct invitation_in, signup);
+    if (!(is_given ? st->in.signup : is_default)) {
+        return OK;
+    }
+    if (!may_admit) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                           "Only a signed-in administrator of the server can invite users who have no account");
+    }
+    if (p->signup == SIGNUP_CLOSED) {
+        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN, "Sign-up is closed, also with an invitation");
+    }
+    struct invite_code code = invite_code_new(p, partition);
+    st->code = arena_copy(p->arena, bytes_of(&code, sizeof code));
+    st->digest = invite_code_digest(&code);
+    FIELD_SET(invitation_create_fields, &st->in, struct invitation_in, signup_id, code.id);
+    return OK;
+}
+
+bool signup_link_parse(struct bytes text, struct digest *out_digest, unsigned *out_partition)
+{
+    struct invite_code code;
+    size_t len;
+    if (!text_base64url_decode(text, (uint8_t *)&code, sizeof code, &len) || len != sizeof code) {
+        return false;
+    }
+    *out_digest = invite_code_digest(&code);
+    *out_partition = id_partition(code.id);
+    return true;
+}
+
+enum err signup_link_add(struct command_context *ctx, const struct invitation_in *in, struct invitation *invitation)
+{
+    struct space space = {0};
+    struct invite stored;
+    if (id_is_none(in->signup_id)) {
+        return OK;
+    }
+    TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE, id_bytes(&in->id), space_fields, &space));
+    int64_t latest = ctx->wall_ms + LIMIT_INVITE_MS;
+    struct invite_in invite = {.note = space.name,
+                               .digest = in->digest,
+                               .expires_at = in->expires_at > 0 ? MIN(in->expires_at, latest) : latest,
+                               .max_uses = in->max_uses > 0 ? MIN(in->max_uses, LIMIT_INVITE_USES) : LIMIT_INVITE_USES};
+    INVITATION_SET(invitation, signup, true);
+    INVITATION_SET(invitation, signup_id, in->signup_id);
+    return invite_add(ctx, in->signup_id, &invite, &stored);
+}
+
+enum err signup_link_erase(struct rows *rows, const struct invitation *invitation)
+{
+    return invitation->signup ? invite_erase(rows, invitation->signup_id) : OK;
+}

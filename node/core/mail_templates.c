@@ -1,0 +1,92 @@
+/* Reads the operator's email templates. */
+#include "node/core/mail_templates.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#include "node/base/text_file.h"
+
+enum { TEMPLATE_BYTES_MAX = 64 << 10 };
+
+/* Not editors' backups, nor the hidden entries of a Kubernetes volume. */
+static bool is_meant_as_template(const char *name)
+{
+    const char *suffix = strrchr(name, '.');
+    return name[0] != '.' && suffix != NULL && (strcasecmp(suffix, ".txt") == 0 || strcasecmp(suffix, ".html") == 0);
+}
+
+static bool find_type(const char *name, enum mail_type *out, struct buf *why)
+{
+    size_t before = why->len;
+    buf_add_str(why, "unknown template; the names are");
+    for (unsigned i = 0; i < MAIL_TYPES; i++) {
+        const char *file = mail_template_file((enum mail_type)i);
+        if (file == NULL) {
+            continue;
+        }
+        if (strcmp(file, name) == 0) {
+            *out = (enum mail_type)i;
+            why->len = before;
+            return true;
+        }
+        buf_printf(why, " %s", file);
+    }
+    return false;
+}
+
+static bool load_file(const char *directory, const char *name, struct mail_templates *out, struct buf *why)
+{
+    char path[PATH_MAX], reason[TEXT_FILE_WHY_BYTES];
+    struct stat status;
+    enum mail_type type;
+    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
+    why->len = 0;
+    buf_printf(why, "%s: ", path);
+    if (!find_type(name, &type, why)) {
+        return false;
+    }
+    if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) { /* a pipe would block the reload */
+        buf_add_str(why, "it is not a regular file");
+        return false;
+    }
+    struct buf *text = &out->texts[type];
+    buf_free(text); /* readdir may return a file twice while it is replaced */
+    if (text_file_read(path, TEMPLATE_BYTES_MAX, TEXT_FILE_LF, text, reason, sizeof reason) != OK) {
+        buf_add_str(why, reason);
+        return false;
+    }
+    return mail_template_check(type, buf_bytes(text), why);
+}
+
+bool mail_templates_load(const char *directory, struct mail_templates *out, struct buf *why)
+{
+    *out = (struct mail_templates){0};
+    if (directory[0] == 0) {
+        return true;
+    }
+    DIR *entries = opendir(directory);
+    if (entries == NULL) {
+        buf_printf(why, "cannot read the directory %s: %s", directory, strerror(errno));
+        return false;
+    }
+    bool is_valid = true;
+    for (const struct dirent *entry; is_valid && (entry = readdir(entries)) != NULL;) {
+        is_valid = !is_meant_as_template(entry->d_name) || load_file(directory, entry->d_name, out, why);
+    }
+    (void)closedir(entries);
+    if (!is_valid) {
+        mail_templates_close(out);
+    }
+    return is_valid;
+}
+
+void mail_templates_close(struct mail_templates *templates)
+{
+    for (size_t i = 0; i < ARRAY_LEN(templates->texts); i++) {
+        buf_free(&templates->texts[i]);
+    }
+}

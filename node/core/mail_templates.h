@@ -1,0 +1,16 @@
+/* The files of --mail-templates. */
+#ifndef BELFRY_CORE_MAIL_TEMPLATES_H
+#define BELFRY_CORE_MAIL_TEMPLATES_H
+
+#include "actors/shared/mail_template.h"
+
+struct mail_templates {
+    struct buf texts[MAIL_TYPES]; /* empty: the built-in text */
+};
+
+/* Reads and checks all templates of a directory; "" has none. After a failure `why` names the file and line, and *out
+ * needs no closing. */
+bool mail_templates_load(const char *directory, struct mail_templates *out, struct buf *why) MUST_USE;
+void mail_templates_close(struct mail_templates *templates);
+
+#endif
