@@ -6,6 +6,15 @@ target_link_libraries(belfry_support PUBLIC belfry_core ${LIB_CMOCKA})
 file(GLOB BELFRY_TESTS CONFIGURE_DEPENDS */*_test.c)
 belfry_tests(${BELFRY_TESTS})
 
+# The queue's model (queue_model/model.h), and the unit tests that use it.
+file(GLOB BELFRY_QUEUE_MODEL CONFIGURE_DEPENDS queue_model/*.c)
+add_library(queue_model OBJECT ${BELFRY_QUEUE_MODEL})
+target_compile_options(queue_model PRIVATE ${BELFRY_WARNINGS} $<$<CONFIG:Release>:-g0>)
+target_link_libraries(queue_model PRIVATE belfry_support)
+foreach(test actors_queue_queue_test actors_queue_scenarios_test actors_queue_shared_rows_test)
+  target_sources(${test} PRIVATE $<TARGET_OBJECTS:queue_model>)
+endforeach()
+
 # A node with a kind that only tests want: its kinds.c stands before that of the library.
 belfry_program(belfry_waits ../node/main.c ../actors/kinds.c waits/tally.c)
 target_compile_definitions(belfry_waits PRIVATE TEST_KIND=tally_kind)
