@@ -4,7 +4,7 @@
 #include "actors/events/stream.h"
 #include "actors/messages/probes.h"
 #include "actors/moves/moves.h"
-#include "actors/queue/probes.h"
+#include "actors/queue/procedures/probes.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/spaces.h"
 

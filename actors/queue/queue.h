@@ -2,8 +2,8 @@
 #ifndef BELFRY_ACTORS_QUEUE_QUEUE_H
 #define BELFRY_ACTORS_QUEUE_QUEUE_H
 
-#include "actors/queue/delivery.h"
-#include "actors/queue/publish_item.h"
+#include "actors/queue/reducers/publish_item.h"
+#include "actors/queue/rows/delivery.h"
 
 extern const struct kind queue_kind;
 extern const struct table queue_tables[];

@@ -2,8 +2,8 @@
 #ifndef BELFRY_ACTORS_ROUTING_CHAT_MESSAGES_H
 #define BELFRY_ACTORS_ROUTING_CHAT_MESSAGES_H
 
-#include "actors/queue/publish_procedure.h"
-#include "actors/queue/receive_procedure.h"
+#include "actors/queue/interface/publish_procedure.h"
+#include "actors/queue/interface/receive_procedure.h"
 #include "actors/routing/limits.h"
 
 struct chat_submit_state {

@@ -1,6 +1,6 @@
 /* Decides whether a topic may get everybody's events: no ordinary user may read, forge or redirect them. */
 #include "actors/auth/auth.h"
-#include "actors/queue/topic.h"
+#include "actors/queue/rows/topic.h"
 #include "actors/routing/inner.h"
 
 const char *const route_status_names[] = {"ok", "incomplete", "topic_missing", "topic_unsuitable", "topic_full", NULL};

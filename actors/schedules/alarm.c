@@ -1,6 +1,6 @@
 /* The alarm of schedules: on a partition's leader, it sends one command for each schedule that is due. */
 #include "actors/auth/delegation.h"
-#include "actors/queue/ownership.h"
+#include "actors/queue/rows/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/services/leaders.h"

@@ -1,9 +1,9 @@
 /* The reducers of schedules. */
 #include <sys/param.h>
 
-#include "actors/queue/append.h"
-#include "actors/queue/json.h"
+#include "actors/queue/interface/append.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/procedures/json.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 

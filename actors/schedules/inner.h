@@ -2,8 +2,8 @@
 #ifndef BELFRY_ACTORS_SCHEDULES_INNER_H
 #define BELFRY_ACTORS_SCHEDULES_INNER_H
 
-#include "actors/queue/message_encode.h"
-#include "actors/queue/topic_handle.h"
+#include "actors/queue/interface/message_encode.h"
+#include "actors/queue/interface/topic_handle.h"
 #include "actors/schedules/schedules.h"
 
 /* DO_PUT and DO_DELETE. */

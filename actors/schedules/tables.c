@@ -1,6 +1,6 @@
 /* Declares the tables of schedules. */
-#include "actors/queue/ownership.h"
-#include "actors/queue/topic_usage.h"
+#include "actors/queue/rows/ownership.h"
+#include "actors/queue/rows/topic_usage.h"
 #include "actors/schedules/record.h"
 #include "actors/schedules/schedules.h"
 #include "node/base/text.h"

@@ -9,7 +9,7 @@
  * several partitions at the same moment, it may exceed its quota by as many.
  *
  * To limit another kind of thing, add a value to `enum quota` and a line to the table in quota.c, and do what
- * actors/queue/manage.c does for topics.
+ * actors/queue/reducers/manage.c does for topics.
  *
  * A community has quotas, too. All that it has is in one partition, so they are exact: the procedure sends along the
  * setting itself (quota_of_spaces), and the reducer asks space_has_room (actors/spaces/spaces.h). */

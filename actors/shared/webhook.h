@@ -1,5 +1,5 @@
 /* What webhooks have in common, whatever they send: the row, the changes of it, and what an answer means. A webhook
- * belongs to a consumer group (queue/webhook.h) or to an account (events/webhook.h). */
+ * belongs to a consumer group (queue/webhooks/webhook.h) or to an account (events/webhook.h). */
 #ifndef BELFRY_ACTORS_WEBHOOK_H
 #define BELFRY_ACTORS_WEBHOOK_H
 

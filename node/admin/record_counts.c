@@ -1,7 +1,7 @@
 /* Counts records from the partitions' metadata, without reading the records. */
 #include "node/admin/record_counts.h"
 
-#include "actors/queue/message_rows.h"
+#include "actors/queue/rows/message_rows.h"
 #include "node/partition/partition.h"
 
 bool record_counts_take(struct node *node, struct record_counts *out)

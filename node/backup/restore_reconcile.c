@@ -6,7 +6,7 @@
 
 #include "actors/auth/reconcile.h"
 #include "actors/people/reconcile.h"
-#include "actors/queue/reconcile.h"
+#include "actors/queue/recovery/reconcile.h"
 #include "actors/versions.h"
 #include "node/backup/restore_epoch.h"
 

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "actors/queue/topic.h"
+#include "actors/queue/rows/topic.h"
 #include "node/base/clock.h"
 #include "node/base/limits.h"
 #include "node/core/format.h"

@@ -7,7 +7,7 @@
 #include "actors/auth/ask.h"
 #include "actors/auth/first_admin.h"
 #include "actors/events/events.h"
-#include "actors/queue/topic.h"
+#include "actors/queue/rows/topic.h"
 #include "actors/reminders/reminders.h"
 #include "actors/shared/packed_row.h"
 #include "actors/system/system.h"

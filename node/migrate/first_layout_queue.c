@@ -4,9 +4,9 @@
 #include "node/migrate/first_layout_queue.h"
 
 #include "actors/events/events.h"
-#include "actors/queue/delivery.h"
-#include "actors/queue/group.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/rows/delivery.h"
+#include "actors/queue/rows/group.h"
 #include "actors/shared/quota.h"
 
 /* Offsets in keys: tid (8), then a row type in TABLE_QUEUE, or gid (4) and a row type in TABLE_QUEUE_GROUP; time (8),
@@ -307,7 +307,7 @@ static enum err convert_returned(const struct group_row *row)
     return put_buf(row->rows, TABLE_QUEUE_GROUP, row->key, &value);
 }
 
-/* Marks an in-flight message that has a time to live, so that its expiry finds it (actors/queue/delivery.h). */
+/* Marks an in-flight message that has a time to live, so that its expiry finds it (actors/queue/rows/delivery.h). */
 static enum err mark_if_expiring(const struct group_row *row, struct delivery_entry *entry)
 {
     const uint8_t redriven = 0;

@@ -2,7 +2,7 @@
  * whole are refused. */
 #include <jansson.h>
 
-#include "actors/queue/json.h"
+#include "actors/queue/procedures/json.h"
 #include "node/base/text.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,5 +1,5 @@
 /* The texts of receipts and of messages' ids: what is taken is written again as the same text. */
-#include "actors/queue/json.h"
+#include "actors/queue/procedures/json.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_receipt(struct bytes text)

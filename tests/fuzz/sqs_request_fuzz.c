@@ -5,7 +5,7 @@
 #include "actors/facades/sqs/sqs_request.h"
 #include "actors/facades/sqs/sqs_response.h"
 #include "actors/queue/limits.h"
-#include "actors/queue/metadata.h"
+#include "actors/queue/rows/metadata.h"
 #include "node/base/text.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -3,10 +3,10 @@
 
 #include <stdio.h>
 
-#include "actors/queue/control.h"
-#include "actors/queue/delivery.h"
-#include "actors/queue/group.h"
-#include "actors/queue/publish_item.h"
+#include "actors/queue/control/control.h"
+#include "actors/queue/reducers/publish_item.h"
+#include "actors/queue/rows/delivery.h"
+#include "actors/queue/rows/group.h"
 #include "actors/spaces/spaces.h"
 #include "actors/system/skips.h"
 #include "node/partition/apply.h"

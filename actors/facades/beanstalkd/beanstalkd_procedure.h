@@ -3,9 +3,9 @@
 #define BELFRY_ACTORS_FACADES_BEANSTALKD_PROCEDURE_H
 
 #include "actors/facades/beanstalkd/beanstalkd.h"
-#include "actors/queue/job.h"
-#include "actors/queue/publish_procedure.h"
-#include "actors/queue/receive_procedure.h"
+#include "actors/queue/interface/publish_procedure.h"
+#include "actors/queue/interface/receive_procedure.h"
+#include "actors/queue/reducers/job.h"
 
 extern const char tube_group[]; /* the group that tubes have */
 

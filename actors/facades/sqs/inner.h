@@ -5,8 +5,8 @@
 
 #include "actors/facades/sqs/sqs_request.h"
 #include "actors/facades/sqs/sqs_response.h"
-#include "actors/queue/publish_procedure.h"
-#include "actors/queue/receive_procedure.h"
+#include "actors/queue/interface/publish_procedure.h"
+#include "actors/queue/interface/receive_procedure.h"
 #include "node/base/json_out.h"
 
 #define SQS_GROUP "sqs"

@@ -1,0 +1,109 @@
+/* The reducer and the procedure that cancel a delayed message. */
+#include "actors/queue/control/cancel.h"
+
+#include "actors/queue/reducers/routing_slip.h"
+#include "actors/system/api_key_scopes.h"
+
+const struct field cancel_ask_fields[] = {FIELD_INT(1, cancel_ask, message, 0, INT64_MAX, 0),
+                                          {FIELD_AT(TYPE_BOOL, 2, cancel_ask, force, 0), .since = 3},
+                                          FIELDS_END};
+
+/* The row of a delayed message's time names its publisher, unless release 0.1.0 or a repair wrote it. */
+static enum err check_publisher(struct queue *queue, struct bytes row)
+{
+    const struct caller *caller = &queue->ctx->caller;
+    struct queue_message message;
+    struct bytes publisher;
+    uint8_t table;
+    TRY(queue_message_read(row, &message));
+    struct queue_key time = delayed_time(queue->tid, &message, &table);
+    TRY(rows_get(queue->rows, table, key_of(&time), &publisher));
+    if (bytes_eq(publisher, id_bytes(&caller->account)) || topic_allows(&queue->topic, caller, USE_MANAGE)) {
+        return OK;
+    }
+    return context_limit(queue->ctx, ERR_FORBIDDEN,
+                         "Only the message's publisher, the topic's owner or an administrator can cancel it");
+}
+
+/* With the copies that came back from another topic. */
+static enum err erase_available(struct queue *queue, uint64_t number)
+{
+    static const struct dead_ask deletion = {.verb = DEAD_PURGE};
+    TRY(queue_erase_now(queue, number));
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        enum err err = group->state.returned > 0 ? routing_slip_settle_returned(queue, group, &deletion, number) : OK;
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+    }
+    return OK;
+}
+
+static enum err cancel_undelayed(struct queue *queue, uint64_t id, bool force)
+{
+    struct queue_message message;
+    uint64_t number;
+    TRY(queue_number_of(queue->rows, queue->tid, id, &number));
+    TRY(queue_message_load(queue, number, &message));
+    TRY(message.id == id ? OK : ERR_NOT_FOUND);
+    if (!force) {
+        return context_limit(queue->ctx, ERR_CONFLICT,
+                             "The message is already available to consumers: only a delayed message can be cancelled. "
+                             "The topic's owner can erase it with ?force=true");
+    }
+    if (!topic_allows(&queue->topic, &queue->ctx->caller, USE_MANAGE)) {
+        return context_limit(queue->ctx, ERR_FORBIDDEN,
+                             "Only the topic's owner or an administrator can erase a message that is available");
+    }
+    enum err err = erase_available(queue, number);
+    return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* half of it may be written */
+}
+
+enum err cancel_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct cancel_ask *in = raw;
+    uint64_t id = (uint64_t)in->message;
+    struct queue queue;
+    struct bytes row;
+    (void)reply;
+    TRY(queue_open(&queue, ctx, ctx->key));
+    TRY(topic_allows(&queue.topic, &ctx->caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
+    struct queue_key key = queue_key(queue.tid, ROW_DELAYED);
+    key_u64_add(&key, id);
+    enum err err = rows_get(ctx->rows, TABLE_QUEUE, key_of(&key), &row);
+    if (err == OK) {
+        TRY(check_publisher(&queue, row));
+        TRY(queue_delete_delayed(&queue, id));
+    } else {
+        TRY(err == ERR_NOT_FOUND ? cancel_undelayed(&queue, id, in->force) : err);
+    }
+    TRY(queue_release_dedup_id(&queue, id));
+    return queue_save(&queue);
+}
+
+static enum err cancel_send(struct procedure *p)
+{
+    const struct cancel_in *in = p->in;
+    struct cancel_state *st = p->state;
+    unsigned partition;
+    uint64_t id;
+    if (!queue_message_id_parse(in->id, &partition, &id) || id > INT64_MAX) {
+        return ERR_NOT_FOUND;
+    }
+    FIELD_SET(cancel_ask_fields, &st->ask, struct cancel_ask, message, (int64_t)id);
+    if (in->force) {
+        if (!caller_has_scope(procedure_rows(p, 0), &p->caller, in->topic, NEEDS_THIS_TOPIC_BOTH)) {
+            return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                               "The API key lacks a scope: force needs topics:read and topics:write");
+        }
+        FIELD_SET(cancel_ask_fields, &st->ask, struct cancel_ask, force, true);
+    }
+    for (unsigned shard = 0; shard < st->client.handle.shards; shard++) {
+        if (client_partition(p, shard) == partition) {
+            procedure_command(p, KIND_QUEUE, QUEUE_DO_CANCEL, client_address(p, shard), &st->ask, true);
+            return OK;
+        }
+    }
+    return ERR_NOT_FOUND;
+}
+
+const struct step cancel_steps[] = {
+    {"find", client_find_to_publish, false}, {"send", cancel_send, false}, {"answer", procedure_answer, false}, {0}};

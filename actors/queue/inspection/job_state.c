@@ -1,0 +1,298 @@
+/* GET …/jobs/{id} and GET …/delayed-messages. */
+#include "actors/queue/inspection/job_state.h"
+
+#include "actors/hint.h"
+#include "actors/queue/inspection/inspect.h"
+#include "actors/queue/reducers/job.h"
+#include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/last_error.h"
+#include "actors/system/past_dates.h"
+#include "node/base/json_out.h"
+#include "node/codec/field_any.h"
+
+#define NAME_QUERY (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)
+const struct field job_in_fields[] = {FIELD_STRING(1, job_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                      FIELD_STRING(2, job_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+                                      FIELD_STRING(3, job_in, id, 1, 64, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
+const struct field delayed_in_fields[] = {
+    FIELD_STRING(1, delayed_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_STRING(2, delayed_in, group, 1, LIMIT_TOPIC_BYTES, FIELD_QUERY | FIELD_IN_BYTES), FIELD_CURSOR(3, delayed_in),
+    FIELD_INT(4, delayed_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
+
+enum shown_state {
+    SHOWN_DELAYED,
+    SHOWN_READY,
+    SHOWN_PARKED,
+    SHOWN_WAITING,
+    SHOWN_IN_FLIGHT,
+    SHOWN_DONE,
+    SHOWN_DEAD,
+    SHOWN_MOVED,
+    SHOWN_SKIPPED
+};
+static const char *const states[] = {"delayed", "ready", "parked", "waiting", "in_flight",
+                                     "done",    "dead",  "moved",  "skipped", NULL};
+struct job_out {
+    struct fieldset set;
+    struct bytes id, last_error, progress, result;
+    int state, reason;
+    int64_t attempts, deliver_at, lease_until, died_at;
+};
+const struct field job_out_fields[] = {FIELD_STRING(1, job_out, id, 0, 0, FIELD_REQUIRED),
+                                       FIELD_ENUM(2, job_out, state, states, FIELD_REQUIRED),
+                                       FIELD_INT(3, job_out, attempts, 0, INT64_MAX, 0),
+                                       FIELD_TIME(4, job_out, deliver_at, 0),
+                                       FIELD_TIME(5, job_out, lease_until, 0),
+                                       FIELD_TIME(6, job_out, died_at, 0),
+                                       FIELD_ENUM(7, job_out, reason, death_names + 1, 0),
+                                       FIELD_STRING(8, job_out, last_error, 0, 0, FIELD_TEXT),
+                                       FIELD_ANY(9, job_out, progress, 0, FIELD_TEXT),
+                                       FIELD_ANY(10, job_out, result, 0, FIELD_TEXT),
+                                       FIELDS_NAMED("JobState")};
+#define OUT(member, value) FIELD_SET(job_out_fields, out, struct job_out, member, value)
+
+/* The topic in the partition at hand, opened as a reducer does it, but only to read. */
+struct reading {
+    struct command_context ctx;
+    struct queue queue;
+    struct queue_group *group; /* NULL: none is named, or the partition does not have it */
+};
+
+static enum err open_reading(struct procedure *p, struct bytes group, struct reading *out)
+{
+    const struct topic_in *in = p->in;
+    const struct client *client = p->state;
+    out->ctx = (struct command_context){.rows = procedure_rows(p, client_partition(p, client->shard)),
+                                        .arena = p->arena,
+                                        .now_ms = p->now_ms,
+                                        .wall_ms = p->wall_ms};
+    out->group = NULL;
+    HINT(out->ctx.rows, PROBE_GROUP, .topic = in->topic, .group = group);
+    TRY(queue_open(&out->queue, &out->ctx, in->topic));
+    enum err err = group.len > 0 ? queue_group_named(&out->queue, group, &out->group) : OK;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* ---- one job ---- */
+
+/* Only its delivery knows that a message is in flight. Errors: ERR_NOT_FOUND. */
+static enum err find_in_flight(struct procedure *p, struct reading *reading, uint64_t number,
+                               struct delivery_entry *out)
+{
+    struct queue *queue = &reading->queue;
+    struct walk walk =
+        queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, reading->group->gid, ROW_DELIVERY));
+    for (unsigned looks = 0; looks < LIMIT_JOB_STATE_LOOKS; looks++) {
+        struct bytes rest, row, entries;
+        struct delivery delivery;
+        TRY(walk_next(&walk, &rest, &row));
+        TRY(key_read_u64(rest.ptr) <= number ? delivery_read(row, &delivery, &entries) : ERR_NOT_FOUND);
+        for (size_t i = 0; i < delivery.len; i++) {
+            memcpy(out, entries.ptr + i * sizeof *out, sizeof *out);
+            if (out->number == number) {
+                return OK;
+            }
+        }
+    }
+    return reply_limit(p->reply, p->arena, ERR_OVERLOADED,
+                       "The group has over %d receives of older messages in flight: retry when it has fewer",
+                       LIMIT_JOB_STATE_LOOKS);
+}
+
+static void show_dead(struct procedure *p, const struct dead *dead, struct job_out *out)
+{
+    OUT(state, SHOWN_DEAD);
+    OUT(attempts, dead->attempts);
+    OUT(reason, (int)dead->reason - 1);
+    OUT(died_at, past_date(p, dead->at));
+}
+
+/* Of a message that the group has taken, and that is neither pending nor an ordinary dead letter. */
+static enum err show_away(struct procedure *p, struct reading *reading, uint64_t number, enum job_end end,
+                          struct job_out *out)
+{
+    static const enum shown_state ends[] = {
+        [JOB_END_NONE] = SHOWN_DONE, [JOB_END_SKIPPED] = SHOWN_SKIPPED, [JOB_END_MOVED] = SHOWN_MOVED};
+    CHECK(reading->group != NULL); /* else nothing is taken */
+    const struct queue_group_state *state = &reading->group->state;
+    struct queue_key key = queue_group_key(reading->queue.tid, reading->group->gid, ROW_RETURNED);
+    struct delivery_entry entry = {0};
+    struct bytes row;
+    struct dead dead;
+    key_u64_add(&key, number);
+    OUT(state, (int)(number < state->start ? SHOWN_SKIPPED : ends[end]));
+    enum err err =
+        state->returned > 0 ? rows_get(reading->ctx.rows, TABLE_QUEUE_GROUP, key_of(&key), &row) : ERR_NOT_FOUND;
+    if (err == OK) {
+        TRY(row.len >= sizeof dead ? OK : ERR_CORRUPT);
+        memcpy(&dead, row.ptr, sizeof dead);
+        show_dead(p, &dead, out);
+        return OK;
+    }
+    if (err == ERR_NOT_FOUND && state->in_flight > 0) {
+        err = find_in_flight(p, reading, number, &entry);
+    }
+    if (err == OK) {
+        OUT(state, SHOWN_IN_FLIGHT);
+        OUT(attempts, entry.attempts);
+        OUT(lease_until, procedure_date(p, entry.deadline));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err show_place(struct procedure *p, struct reading *reading, const struct job_found *job, enum job_end end,
+                           struct job_out *out)
+{
+    OUT(attempts, job->pending.attempts);
+    switch (job->state) {
+    case JOB_DELAYED:
+        OUT(state, SHOWN_DELAYED);
+        OUT(deliver_at, procedure_date(p, job->message.available_at));
+        break;
+    case JOB_UNTAKEN:
+        OUT(state, queue_message_has_expired(&reading->queue, &job->message) ? SHOWN_SKIPPED : SHOWN_READY);
+        break;
+    case JOB_READY: OUT(state, SHOWN_READY); break;
+    case JOB_PARKED: OUT(state, SHOWN_PARKED); break;
+    case JOB_WAITING:
+        OUT(state, SHOWN_WAITING);
+        OUT(deliver_at, procedure_date(p, job->pending.until));
+        break;
+    case JOB_DEAD: show_dead(p, &job->dead, out); break;
+    case JOB_AWAY:
+        FIELD_CLEAR(job_out_fields, out, struct job_out, attempts);
+        return show_away(p, reading, job->number, end, out);
+    }
+    return OK;
+}
+
+/* As a FIELD_ANY has it. */
+static struct bytes any_of(struct bytes value)
+{
+    return value.ptr[0] == JOB_NOTE_STRING_MARK ? bytes_of(value.ptr + 1, value.len - 1) : value;
+}
+
+static enum err job_look(struct procedure *p)
+{
+    const struct job_in *in = p->in;
+    const struct client *client = p->state;
+    struct job_out shown = {0}, *out = &shown;
+    struct reading reading;
+    struct job_found job;
+    struct job_note note = {0};
+    struct bytes error = BYTES_NONE;
+    TRY(topic_name_is_good(in->group) ? open_reading(p, in->group, &reading) : ERR_NOT_FOUND);
+    TRY(job_find(&reading.queue, reading.group, client->at, &job));
+    if (reading.group != NULL && job.state != JOB_DELAYED) {
+        TRY(job_note_find(reading.ctx.rows, reading.queue.tid, reading.group->gid, job.number, &note));
+        TRY(last_error_find(reading.ctx.rows, reading.queue.tid, reading.group->gid, job.number, &error));
+    }
+    OUT(id, in->id);
+    TRY(show_place(p, &reading, &job, (enum job_end)note.end, out));
+    if (error.len > 0) {
+        OUT(last_error, error);
+    }
+    if (note.progress.len > 0) {
+        OUT(progress, any_of(note.progress));
+    }
+    if (note.result.len > 0) {
+        OUT(result, any_of(note.result));
+    }
+    reply_struct(p->reply, job_out_fields, out);
+    return procedure_done(p);
+}
+
+const struct step job_steps[] = {{"find", client_find_fresh, false},
+                                 {"begin", inspect_message_begin, false},
+                                 {"read", inspect_read, false},
+                                 {"look", job_look, false},
+                                 {0}};
+
+/* ---- delayed messages ---- */
+
+static enum err delayed_begin(struct procedure *p)
+{
+    return inspect_begin_list(p, ((const struct delayed_in *)p->in)->cursor);
+}
+
+static void add_delayed(struct procedure *p, const struct queue_message *message, int64_t date)
+{
+    struct client *client = p->state;
+    struct buf *out = &p->reply->body;
+    client->count++;
+    json_message(p, client_partition(p, client->shard), message, NULL);
+    out->len--; /* reopen the object */
+    json_out_time(out, "deliver_at", date);
+    buf_add_char(out, '}');
+}
+
+/* Takes a ROW_DELAYED, or with a group a ROW_PENDING. */
+static enum err add_row(struct procedure *p, struct reading *reading, uint64_t number, struct bytes row)
+{
+    struct queue_message message;
+    struct pending pending;
+    if (reading->group == NULL) {
+        TRY(queue_message_read(row, &message));
+        bool is_dated = (message.flags & QUEUE_MESSAGE_DATED) != 0;
+        add_delayed(p, &message, is_dated ? message.available_at : procedure_date(p, message.available_at));
+        return OK;
+    }
+    TRY(row.len == sizeof pending ? OK : ERR_CORRUPT);
+    memcpy(&pending, row.ptr, sizeof pending);
+    enum err err =
+        pending.state == PENDING_WAITING ? queue_message_load(&reading->queue, number, &message) : ERR_NOT_FOUND;
+    if (err == OK) {
+        add_delayed(p, &message, procedure_date(p, pending.until));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* A page that has looked at many other pending messages ends early. */
+static enum err add_rows(struct procedure *p, struct reading *reading, struct walk walk)
+{
+    const struct delayed_in *in = p->in;
+    struct client *client = p->state;
+    const size_t limit = in->limit > 0 ? (size_t)in->limit : LIMIT_PAGE_DEFAULT;
+    struct queue_key from = {.len = 0};
+    struct bytes rest, row;
+    enum err err;
+    key_u64_add(&from, client->at);
+    walk_begin(&walk, key_of(&from));
+    while ((err = walk_next(&walk, &rest, &row)) == OK) {
+        if (inspect_page_ends(p, client->tries++ < LIMIT_SCAN_ROWS ? limit : 0, key_read_u64(rest.ptr))) {
+            return OK;
+        }
+        TRY(add_row(p, reading, key_read_u64(rest.ptr), row));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err delayed_look(struct procedure *p)
+{
+    const struct delayed_in *in = p->in;
+    struct client *client = p->state;
+    struct reading reading;
+    if (in->group.len == 0) {
+        inspect_hint_delayed(p, in->limit > 0 ? (size_t)in->limit : LIMIT_PAGE_DEFAULT);
+    }
+    TRY(open_reading(p, in->group, &reading));
+    const struct queue *queue = &reading.queue;
+    if (in->group.len == 0) {
+        TRY(add_rows(p, &reading, queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_DELAYED))));
+    } else if (reading.group != NULL && reading.group->state.waiting > 0) {
+        struct queue_key prefix = queue_group_key(queue->tid, reading.group->gid, ROW_PENDING);
+        TRY(add_rows(p, &reading, queue_rows(queue->rows, TABLE_QUEUE_GROUP, prefix)));
+    }
+    client->fresh = client->fresh || reading.group != NULL || in->group.len == 0 || in->cursor.len > 0;
+    client->at = 0;
+    if (p->done || inspect_next_shard(p)) {
+        return OK;
+    }
+    return client->fresh ? inspect_end_list(p) : ERR_NOT_FOUND;
+}
+
+const struct step delayed_steps[] = {{"find", client_find_fresh, false},
+                                     {"begin", delayed_begin, false},
+                                     {"read", inspect_read, false},
+                                     {"look", delayed_look, false},
+                                     {0}};

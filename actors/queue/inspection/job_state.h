@@ -1,0 +1,19 @@
+/* Shows where one message is in a group, and lists the messages that wait for a time. */
+#ifndef BELFRY_ACTORS_QUEUE_JOB_STATE_H
+#define BELFRY_ACTORS_QUEUE_JOB_STATE_H
+
+#include "actors/queue/procedures/client.h"
+
+struct job_in { /* begins as struct queue_message_id_in */
+    struct fieldset set;
+    struct bytes topic, id, group;
+};
+struct delayed_in {
+    struct fieldset set;
+    struct bytes topic, group, cursor;
+    int64_t limit;
+};
+extern const struct field job_in_fields[], job_out_fields[], delayed_in_fields[];
+extern const struct step job_steps[], delayed_steps[];
+
+#endif

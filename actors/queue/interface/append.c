@@ -1,0 +1,70 @@
+/* Stores the messages that reducers bring to a topic. */
+#include "actors/queue/interface/append.h"
+
+#include "actors/queue/reducers/capacity.h"
+
+/* Where messages with that key are. */
+static unsigned partition_of(const struct command_context *ctx, const struct topic *topic, uint64_t key_hash)
+{
+    unsigned home = partition_of_name(topic->name, ctx->partitions);
+    return (unsigned)((home - 1 + key_hash % (uint64_t)topic->partitions) % ctx->partitions) + 1;
+}
+
+enum err queue_store_forwarded(struct queue *queue, struct queue_message message)
+{
+    message.id = 0;
+    message.flags &= (uint8_t) ~(QUEUE_MESSAGE_UNIQUE | QUEUE_MESSAGE_TO_OWNER | QUEUE_MESSAGE_MOVED);
+    queue->state.published++;
+    return queue_append(queue, message);
+}
+
+static enum err append_forwarded(struct queue *queue, const struct append_request *request, struct appended *out)
+{
+    struct queue_message message = *request->message;
+    bool is_foreign =
+        (message.flags & QUEUE_MESSAGE_TO_OWNER) != 0 && !id_eq(queue->topic.owner, request->publisher.account);
+    if (is_foreign || !topic_allows(&queue->topic, &request->publisher, USE_PUBLISH)) {
+        return ERR_FORBIDDEN;
+    }
+    unsigned partition = partition_of(queue->ctx, &queue->topic, message.key_hash);
+    if (partition != queue->ctx->partition && message.key_hash != 0) {
+        out->elsewhere = partition;
+        return OK;
+    }
+    TRY(queue_make_room(queue, (struct room_need){.count = 1, .bytes = request->bytes}, NULL));
+    if (message.expires_at > 0) { /* its time to live begins anew */
+        message.expires_at = queue->ctx->now_ms + message.expires_at - message.available_at;
+    }
+    return queue_store_forwarded(queue, message);
+}
+
+static enum err append_item(struct queue *queue, const struct append_request *request, struct appended *out)
+{
+    const struct caller publisher = {.account = request->publisher.account, .role = request->publisher.role};
+    struct buf runs = {0};
+    struct id_run run = {0};
+    enum err err = publish_messages(queue, &publisher, request->item, &runs);
+    if (runs.len >= sizeof run) {
+        memcpy(&run, runs.ptr, sizeof run);
+    }
+    out->id = run.first;
+    buf_free(&runs);
+    return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* a row of the topic is missing */
+}
+
+enum err topic_append(struct command_context *ctx, const struct append_request *request, struct appended *out)
+{
+    struct queue queue;
+    *out = (struct appended){0};
+    enum err err = queue_open(&queue, ctx, request->topic);
+    if (err == OK) {
+        err = request->source == SOURCE_FORWARDED ? append_forwarded(&queue, request, out)
+                                                  : append_item(&queue, request, out);
+        if (err == OK || queue_is_refusal(err)) {
+            out->refusal = err;
+            return queue_save(&queue);
+        }
+    }
+    out->refusal = err;
+    return err == ERR_NOT_FOUND ? OK : err;
+}

@@ -1,0 +1,29 @@
+/* The way into a topic for reducers: schedules, the event route, and messages from other topics. */
+#ifndef BELFRY_ACTORS_QUEUE_APPEND_H
+#define BELFRY_ACTORS_QUEUE_APPEND_H
+
+#include "actors/queue/interface/message_source.h"
+#include "actors/queue/queue.h"
+
+struct append_request {
+    enum message_source source;
+    struct bytes topic; /* in the command's partition */
+    struct caller publisher;
+    struct bytes item; /* from message_encode, which a procedure runs, so that a later release may change it */
+    /* SOURCE_FORWARDED has these in place of an item. */
+    const struct queue_message *message;
+    size_t bytes; /* that it had on its way, and needs room for */
+};
+struct appended {
+    enum err refusal;   /* such as ERR_NOT_FOUND, ERR_FORBIDDEN or ERR_TOPIC_FULL: the command can go on */
+    uint64_t id;        /* of an item's message, or of the one that it duplicates */
+    unsigned elsewhere; /* unless 0, nothing was stored: a forwarded message's key belongs to this partition */
+};
+/* Checks the permission and the topic's capacity, and stores one message. It is never deferred. The topic must not be
+ * open. An error must fail the command. */
+enum err topic_append(struct command_context *ctx, const struct append_request *request, struct appended *out) MUST_USE;
+
+/* Its last part, without the checks: for a forwarded message that returns to the open topic that it has left. */
+enum err queue_store_forwarded(struct queue *queue, struct queue_message message) MUST_USE;
+
+#endif

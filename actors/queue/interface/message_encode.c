@@ -1,0 +1,268 @@
+/* Builds every new message, and applies the topic's settings as its source declares. */
+#include "actors/queue/interface/message_encode.h"
+
+#include <sodium.h>
+
+#include "actors/queue/limits.h"
+#include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/rows/metadata.h"
+#include "actors/system/api_key_scopes.h"
+#include "node/base/digest.h"
+#include "node/base/text.h"
+#include "node/codec/field_any.h"
+#include "node/codec/field_map.h"
+
+#define HAS(in, member) FIELD_HAS(queue_message_in_fields, in, struct queue_message_in, member)
+#define APPLIES(setting) (encoder->topic->setting != 0 && source_rules[encoder->source].setting)
+
+static bool is_schedule(const struct message_encoder *encoder)
+{
+    return encoder->source == SOURCE_SCHEDULE || encoder->source == SOURCE_SCHEDULE_PUT;
+}
+
+static enum err refuse_message(struct procedure *p, const struct message_encoder *encoder, const char *member,
+                               const char *code, const char *why)
+{
+    struct buf pointer = {0};
+    if (is_schedule(encoder)) {
+        buf_printf(&pointer, "/message/%s", member);
+    } else {
+        buf_printf(&pointer, "/messages/%zu/%s", encoder->at, member);
+    }
+    buf_add_char(&pointer, 0);
+    const char *text = arena_text(p->arena, (const char *)pointer.ptr);
+    buf_free(&pointer);
+    return reply_invalid(p->reply, text, code, why);
+}
+
+static enum err decode_base64(struct procedure *p, const struct message_encoder *encoder, struct bytes *body)
+{
+    size_t len, cap = body->len / 4 * 3 + 3;
+    uint8_t *raw = arena_alloc(p->arena, cap);
+    if (!text_base64_decode(*body, raw, cap, &len)) {
+        return refuse_message(p, encoder, "body", "not_base64", "The body is not base64 (RFC 4648 section 4)");
+    }
+    *body = bytes_of(raw, len);
+    return OK;
+}
+
+static enum err encode_destinations(struct procedure *p, const struct message_encoder *encoder, struct bytes names,
+                                    struct bytes *out)
+{
+    struct bytes *list;
+    size_t len;
+    TRY(field_strings(names, p->arena, &list, &len));
+    if (len > LIMIT_DESTINATIONS) {
+        return refuse_message(p, encoder, "destinations", "too_many", "A message can have at most 16 destinations");
+    }
+    for (size_t i = 0; i < len; i++) {
+        if (!topic_name_is_good(list[i])) {
+            return refuse_message(p, encoder, "destinations", "not_a_name",
+                                  "One of the destinations is not a valid topic name");
+        }
+        if (!caller_may_publish(procedure_rows(p, 0), &p->caller, list[i])) {
+            return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
+                               "The API key lacks a scope: a destination needs topics:write");
+        }
+    }
+    *out = len == 0 ? BYTES_NONE : routing_slip_make(names, p->arena);
+    return OK;
+}
+
+/* Whoever gets the message can go on with the trace of whoever published it. A traceparent of the publisher's own
+ * counts more: field_map_add refuses a second one. */
+static struct bytes with_trace(struct procedure *p, struct bytes headers)
+{
+    static const struct field any = {.max = LIMIT_QUEUE_MESSAGE_HEADERS, .flags = FIELD_TEXT};
+    struct field_map_draft draft = {0};
+    struct field_map map = field_map_of(headers);
+    struct bytes name, value;
+    enum map_fault fault = MAP_GOOD;
+    if (LIKELY(p->traceparent.len == 0)) {
+        return headers;
+    }
+    while (field_map_next(&map, &name, &value) && fault == MAP_GOOD) {
+        fault = field_map_add(&draft, &any, name, value);
+    }
+    if (fault == MAP_GOOD) {
+        fault = field_map_add(&draft, &any, BYTES_LIT("traceparent"), p->traceparent);
+    }
+    if (fault == MAP_GOOD && p->tracestate.len > 0) {
+        fault = field_map_add(&draft, &any, BYTES_LIT("tracestate"), p->tracestate);
+        (void)fault; /* the message goes without it */
+    }
+    return field_map_end(&draft, p->arena);
+}
+
+/* The request's body is part of the id, so that a reused key loses no message. */
+static void dedup_by_key(const struct publish_key *key, uint64_t at, struct publish_head *head)
+{
+    struct digest request = digest_of(digest_bytes(&key->key), digest_bytes(&key->body));
+    struct digest digest = digest_of(digest_bytes(&request), bytes_of(&at, sizeof at));
+    head->has_dedup = 1;
+    memcpy(head->dedup, digest.b, sizeof head->dedup);
+}
+
+/* The digest of its dedup_id or unique_id. The field table gives the second no `since`, because finding that out would
+ * unpack every message once more. */
+static enum err encode_identity(struct procedure *p, const struct message_encoder *encoder,
+                                const struct queue_message_in *in, struct bytes dedup_id, struct publish_head *head)
+{
+    const bool is_unique = in->unique_id.len > 0;
+    if (is_unique && in->dedup_id.len > 0) {
+        return refuse_message(p, encoder, "unique_id", "conflict", "Set dedup_id or unique_id, not both");
+    }
+    TRY(is_unique && p->known < JOB_CONTROL_SINCE ? ERR_UPGRADING : OK);
+    /* No client can send the id of a schedule. */
+    const struct bytes scope = is_schedule(encoder) ? BYTES_LIT("schedule") : BYTES_LIT("unique");
+    struct digest digest = is_unique ? digest_of(scope, in->unique_id) : digest_of(BYTES_LIT("dedup"), dedup_id);
+    head->has_dedup = 1;
+    memcpy(head->dedup, digest.b, sizeof head->dedup);
+    /* Keys are spread over partitions, which do not know each other's ids: there an id is one of its key, whether
+     * two keys share a partition or not. */
+    uint64_t of_key = encoder->topic->partitions > 1 || (encoder->topic->dedup_per_key && !is_unique)
+                          ? queue_message_key_hash(in->key)
+                          : 0;
+    for (size_t i = 0; i < sizeof of_key; i++) {
+        head->dedup[i] ^= (uint8_t)(of_key >> 8 * i);
+    }
+    return OK;
+}
+
+/* The one that was given, or with dedup_by_body the body's SHA-256 in hexadecimal. */
+static struct bytes dedup_id_of(struct procedure *p, const struct message_encoder *encoder,
+                                const struct queue_message_in *in, struct bytes body)
+{
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    if (LIKELY(!APPLIES(dedup_by_body)) || in->dedup_id.len > 0 || in->unique_id.len > 0) {
+        return in->dedup_id;
+    }
+    char *hex = arena_alloc(p->arena, 2 * sizeof hash + 1);
+    CHECK(crypto_hash_sha256(hash, body.ptr, body.len) == 0);
+    return bytes_str(sodium_bin2hex(hex, 2 * sizeof hash + 1, hash, sizeof hash));
+}
+
+/* The attributes have no `since`, for the same reason as unique_id. */
+static enum err check_content(struct procedure *p, const struct message_encoder *encoder, struct bytes attributes,
+                              size_t size)
+{
+    if (size > LIMIT_QUEUE_MESSAGE_BYTES) {
+        return refuse_message(p, encoder, "body", "too_long", "A message body can have at most 1 MiB");
+    }
+    if (attributes.len > 0) {
+        const char *fault = message_attributes_fault(attributes, p->arena, &size);
+        TRY(p->known < MESSAGE_ATTRIBUTES_SINCE ? ERR_UPGRADING : OK);
+        TRY(fault != NULL ? refuse_message(p, encoder, "attributes", "not_an_attribute", fault) : OK);
+    }
+    if (source_rules[encoder->source].max_message_bytes && size > topic_message_bytes_max(encoder->topic)) {
+        (void)reply_limit(p->reply, p->arena, ERR_INVALID_FIELDS,
+                          "Body and attributes can have at most %zu bytes together (the topic's max_message_bytes)",
+                          topic_message_bytes_max(encoder->topic));
+        return refuse_message(p, encoder, "body", "too_long", p->reply->detail);
+    }
+    return OK;
+}
+
+static struct bytes headers_of(struct procedure *p, const struct message_encoder *encoder,
+                               const struct queue_message_in *in, struct bytes dedup_id)
+{
+    const bool keeps_metadata = APPLIES(keep_metadata);
+    const struct bytes headers = encoder->source == SOURCE_PUBLISH ? with_trace(p, in->headers) : in->headers;
+    if (LIKELY(in->attributes.len == 0 && !keeps_metadata)) {
+        return headers;
+    }
+    struct message_metadata metadata = {0};
+    if (in->attributes.len > 0) {
+        METADATA_SET(&metadata, attributes, in->attributes);
+    }
+    if (keeps_metadata && !id_is_none(p->caller.account)) {
+        METADATA_SET(&metadata, sender, p->caller.account);
+    }
+    if (keeps_metadata && dedup_id.len > 0) {
+        METADATA_SET(&metadata, dedup_id, dedup_id);
+    }
+    return message_headers_with(headers, &metadata, p->arena);
+}
+
+static enum err decode_body(struct procedure *p, const struct message_encoder *encoder,
+                            const struct queue_message_in *in, struct queue_message *out)
+{
+    out->body = in->body;
+    if (in->form != BODY_AS_SENT) {
+        out->flags |= in->form == BODY_JSON ? QUEUE_MESSAGE_JSON : QUEUE_MESSAGE_BASE64;
+        return OK;
+    }
+    const bool is_json = field_any_take_json(&out->body);
+    if (in->encoding == 0) {
+        out->flags |= is_json ? QUEUE_MESSAGE_JSON : 0;
+        return OK;
+    }
+    if (is_json) {
+        return refuse_message(p, encoder, "body", "not_base64", "A body in base64 must be a string");
+    }
+    out->flags |= QUEUE_MESSAGE_BASE64;
+    return decode_base64(p, encoder, &out->body);
+}
+
+static enum err encode_delay(struct procedure *p, const struct message_encoder *encoder,
+                             const struct queue_message_in *in, struct publish_head *head)
+{
+    head->delay_ms = in->delay_ms;
+    head->deliver_at = in->deliver_at;
+    if (!HAS(in, deliver_at)) {
+        if (APPLIES(delay_ms) && !HAS(in, delay_ms)) {
+            head->delay_ms = encoder->topic->delay_ms;
+        }
+        return OK;
+    }
+    if (HAS(in, delay_ms)) {
+        return refuse_message(p, encoder, "deliver_at", "conflict", "Set delay_ms or deliver_at, not both");
+    }
+    if (in->deliver_at > p->wall_ms + LIMIT_DELAY_MS) {
+        return refuse_message(p, encoder, "deliver_at", "out_of_range", "A delay can be at most 136 years");
+    }
+    return OK;
+}
+
+/* The same for what is sent again: one key, or one deduplication id, is in one shard. */
+static void choose_shard(const struct topic *topic, uint64_t hash, const struct publish_head *head,
+                         struct encoded_message *out)
+{
+    out->has_shard = topic->partitions > 1 && (hash != 0 || head->has_dedup != 0);
+    if (hash == 0) {
+        memcpy(&hash, head->dedup, sizeof hash);
+    }
+    out->shard = out->has_shard ? (unsigned)(hash % (uint64_t)topic->partitions) : 0;
+}
+
+enum err message_encode(struct procedure *p, const struct message_encoder *encoder, const struct queue_message_in *in,
+                        struct encoded_message *out)
+{
+    struct publish_head head = {0};
+    struct queue_message message = {.flags = in->unique_id.len > 0 ? QUEUE_MESSAGE_UNIQUE : 0,
+                                    .priority = HAS(in, priority) ? (uint32_t)in->priority : PRIORITY_DEFAULT,
+                                    .expires_at = in->ttl_ms,
+                                    .lease_s = in->lease_s,
+                                    .key_hash = queue_message_key_hash(in->key),
+                                    .key = in->key};
+    TRY(decode_body(p, encoder, in, &message));
+    TRY(check_content(p, encoder, in->attributes, message.body.len));
+    TRY(encode_delay(p, encoder, in, &head));
+    const struct bytes dedup_id = dedup_id_of(p, encoder, in, message.body);
+    if (dedup_id.len > 0 || in->unique_id.len > 0) {
+        TRY(encode_identity(p, encoder, in, dedup_id, &head));
+    }
+    if (in->destinations.len > 0) {
+        TRY(encode_destinations(p, encoder, in->destinations, &message.destinations));
+    }
+    message.headers = headers_of(p, encoder, in, dedup_id);
+    choose_shard(encoder->topic, message.key_hash, &head, out);
+    if (encoder->key != NULL && encoder->key->use == PUBLISH_KEY_OF_MESSAGES && head.has_dedup == 0) {
+        dedup_by_key(encoder->key, encoder->at, &head);
+    }
+    size_t size = sizeof head + queue_message_bytes(&message);
+    struct buf item = {.ptr = arena_alloc(p->arena, size), .cap = size}; /* the longest form, so it never grows */
+    publish_add(&item, p->known, head, &message);
+    out->item = buf_bytes(&item);
+    return OK;
+}

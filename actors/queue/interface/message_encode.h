@@ -1,0 +1,23 @@
+/* Checks a new message of any source, and encodes it for a command. */
+#ifndef BELFRY_ACTORS_QUEUE_MESSAGE_ENCODE_H
+#define BELFRY_ACTORS_QUEUE_MESSAGE_ENCODE_H
+
+#include "actors/queue/interface/message_source.h"
+#include "actors/queue/interface/operations.h"
+
+struct message_encoder {
+    enum message_source source;
+    const struct topic *topic;
+    const struct publish_key *key; /* of the request, or NULL */
+    size_t at;                     /* the message's index in the request */
+};
+struct encoded_message {
+    struct bytes item; /* arena memory (publish_item.h) */
+    bool has_shard;    /* its key or its deduplication id decides the shard */
+    unsigned shard;
+};
+/* Errors: ERR_INVALID_FIELDS and ERR_FORBIDDEN, with the reason in p->reply; ERR_UPGRADING. */
+enum err message_encode(struct procedure *p, const struct message_encoder *encoder, const struct queue_message_in *in,
+                        struct encoded_message *out) MUST_USE;
+
+#endif

@@ -1,0 +1,13 @@
+/* Declares which topic settings apply to which source. */
+#include "actors/queue/interface/message_source.h"
+
+/* A size is checked only where a client is there to be refused: elsewhere accepted work would stall or be lost. */
+const struct source_rules source_rules[MESSAGE_SOURCES] = {
+    [SOURCE_PUBLISH] = {.max_message_bytes = true, .delay_ms = true, .dedup_by_body = true, .keep_metadata = true},
+    /* A put always names its delay, makes a new job, and has no account. */
+    [SOURCE_BEANSTALKD] = {.max_message_bytes = true},
+    [SOURCE_SCHEDULE_PUT] = {.max_message_bytes = true},
+    /* All occurrences have the same body, and each has its time. */
+    [SOURCE_SCHEDULE] = {0},
+    [SOURCE_EVENT_ROUTE] = {0},
+    [SOURCE_FORWARDED] = {0}};

@@ -1,0 +1,160 @@
+/* The inputs and outputs of the queue's operations. */
+#ifndef BELFRY_ACTORS_QUEUE_OPERATIONS_H
+#define BELFRY_ACTORS_QUEUE_OPERATIONS_H
+
+#include "actors/queue/procedures/request.h"
+#include "actors/queue/procedures/topic_body.h"
+#include "actors/queue/queue.h"
+
+struct topic_in {
+    struct fieldset set;
+    struct bytes topic;
+};
+struct queue_group_in {
+    struct fieldset set;
+    struct bytes topic, group;
+};
+struct put_group_in {
+    struct fieldset set;
+    struct bytes topic, group, dead_letter_topic;
+    int start;
+    bool paused;
+    int64_t max_in_flight, rate_limit, rate_window_ms;
+};
+struct queue_group_out {
+    struct fieldset set;
+    struct bytes group, busy_key, busy_id, oldest_id;
+    int64_t depth, parked, in_flight, waiting, dead_letters, oldest_at, oldest_age_ms;
+    int64_t delivered, redelivered, acked, expired, dropped, died;
+    int64_t created_at, active_at, paused_until;
+    bool paused;
+    int64_t max_in_flight, rate_limit, rate_window_ms;
+    struct bytes dead_letter_topic;
+};
+enum body_form {
+    BODY_AS_SENT, /* a FIELD_ANY, which `encoding` may declare as base64 */
+    BODY_BYTES,
+    BODY_JSON /* the text of a value that is no string */
+};
+/* delay_ms, deliver_at and priority have defaults, so they must be given with NEW_MESSAGE_SET. */
+struct queue_message_in {
+    struct fieldset set;
+    struct bytes body, key, headers, destinations, dedup_id, unique_id, attributes;
+    int encoding;
+    int64_t delay_ms, deliver_at, ttl_ms, priority;
+    /* Not in requests. */
+    enum body_form form;
+    uint32_t lease_s; /* as in struct queue_message */
+};
+#define NEW_MESSAGE_SET(ptr, member, value) \
+    FIELD_SET(queue_message_in_fields, ptr, struct queue_message_in, member, value)
+struct publish_in {
+    struct fieldset set;
+    struct bytes topic, messages;
+    struct publish_key idempotency;
+};
+struct raw_in {
+    struct fieldset set;
+    struct bytes topic, body, headers, key, dedup_id, unique_id;
+    int64_t delay_ms, deliver_at, ttl_ms, priority;
+    struct publish_key idempotency;
+};
+struct ids_out {
+    struct fieldset set;
+    struct bytes ids;
+};
+struct receive_in {
+    struct fieldset set;
+    struct bytes topic, group;
+    int64_t max, wait_ms, visibility_ms;
+    struct bytes ack, consumer;
+};
+struct queue_message_out { /* for the description of the API; answers are written by json.c */
+    struct fieldset set;
+    struct bytes id, body, key, headers, receipt, last_error, attributes, dedup_id;
+    struct id sender;
+    int encoding, reason;
+    int64_t attempt, attempts, published_at, priority, expires_at, died_at, deliver_at, first_delivered_at;
+    bool alone, last_attempt;
+};
+struct queue_messages_out {
+    struct fieldset set;
+    struct bytes messages, results;
+};
+struct subscribe_in {
+    struct fieldset set;
+    struct bytes topic, group;
+    int64_t credit, visibility_ms;
+};
+struct settle_in {
+    struct fieldset set;
+    struct bytes topic, group, receipts, acks, reason, progress;
+    int64_t delay_ms, visibility_ms;
+    bool late;
+};
+struct ack_one { /* and how the message goes on */
+    struct fieldset set;
+    struct bytes receipt, body, headers, result;
+    int encoding;
+    bool is_json; /* found by the procedure */
+};
+#define ACK_HAS(ack, member) FIELD_HAS(ack_one_fields, ack, struct ack_one, member)
+struct results_out {
+    struct fieldset set;
+    struct bytes results;
+};
+struct browse_in {
+    struct fieldset set;
+    struct bytes topic, from, cursor;
+    int64_t limit;
+};
+struct queue_message_id_in {
+    struct fieldset set;
+    struct bytes topic, id;
+};
+struct dead_letter_in {
+    struct fieldset set;
+    struct bytes topic, group, id;
+};
+struct dead_in {
+    struct fieldset set;
+    struct bytes topic, group, cursor;
+    int64_t limit;
+};
+struct redrive_in {
+    struct fieldset set;
+    struct bytes topic, group, ids;
+    int64_t max;
+};
+struct seek_in {
+    struct fieldset set;
+    struct bytes topic, group;
+    int to;
+    int64_t time;
+};
+struct queue_groups_in {
+    struct fieldset set;
+    struct bytes topic, cursor;
+    int64_t limit;
+};
+struct list_topics {
+    struct fieldset set;
+    int64_t limit;
+    struct bytes cursor;
+    bool given; /* those that the caller gave away, and that are not accepted yet */
+    struct bytes prefix;
+};
+struct backlogs_in {
+    struct fieldset set;
+    struct bytes topic; /* a part of its name */
+    int64_t limit;
+    struct bytes cursor;
+};
+extern const struct field topic_in_fields[], queue_group_in_fields[], queue_group_out_fields[],
+    queue_message_in_fields[], publish_in_fields[], raw_in_fields[], ids_out_fields[], receive_in_fields[],
+    subscribe_in_fields[], queue_message_out_fields[], queue_messages_out_fields[], ack_in_fields[], ack_one_fields[],
+    nack_in_fields[], extend_in_fields[], results_out_fields[], browse_in_fields[], queue_message_id_fields[],
+    dead_in_fields[], redrive_in_fields[], seek_in_fields[], list_topics_fields[], backlogs_in_fields[],
+    backlog_fields[], put_group_in_fields[];
+
+#endif

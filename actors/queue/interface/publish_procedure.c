@@ -1,0 +1,201 @@
+/* Publishing: the sub-procedure that sends DO_PUBLISH to each shard. */
+#include "actors/queue/interface/publish_procedure.h"
+
+#include "actors/queue/limits.h"
+#include "actors/queue/procedures/publish_digest.h"
+#include "actors/queue/rows/ownership.h"
+#include "actors/services/storage_usage.h"
+
+enum { PUBLISH_SEND, PUBLISH_SENT };
+
+/* A request with an Idempotency-Key goes to the same shards each time, also if they are down: an earlier attempt may
+ * have been stored there. */
+void queue_publish_init(struct procedure *p, struct queue_publish *publish, const struct publish_request *request)
+{
+    const struct publish_key *key = request->key;
+    *publish = (struct queue_publish){.messages = arena_alloc(p->arena, request->count * sizeof *publish->messages),
+                                      .request = *request,
+                                      .op = QUEUE_DO_PUBLISH};
+    if (key == NULL || key->use == PUBLISH_KEY_NONE) {
+        publish->default_shard = topic_some_shard(p, request->handle);
+        return;
+    }
+    publish->default_shard = key_read_u32(key->key.b) % request->handle->shards;
+    if (key->use == PUBLISH_KEY_OF_REQUEST) {
+        bool is_canonical = request->may_vary && p->known >= PUBLISH_CANONICAL_SINCE;
+        publish->op = is_canonical ? QUEUE_DO_PUBLISH_CANONICAL : QUEUE_DO_PUBLISH_ONCE;
+        publish->is_replay = true;
+    }
+}
+
+enum err queue_publish_add(struct procedure *p, struct queue_publish *publish, const struct queue_message_in *message)
+{
+    const struct publish_request *request = &publish->request;
+    const struct message_encoder encoder = {request->source, &request->handle->topic, request->key, publish->len};
+    struct encoded_message encoded;
+    CHECK(publish->len < request->count);
+    TRY(message_encode(p, &encoder, message, &encoded));
+    const unsigned shard = encoded.has_shard ? encoded.shard : publish->default_shard;
+    unsigned partition = request->handle->home;
+    if (shard > 0) {
+        TRY(topic_require(p, request->handle, shard));
+        partition = topic_partition(p, request->handle, shard);
+    }
+    if (publish->op == QUEUE_DO_PUBLISH_CANONICAL) {
+        publish_digest_add(&publish->digest, message, message->form == BODY_BYTES);
+    }
+    publish->messages[publish->len++] = (struct published){.partition = partition, .item = encoded.item};
+    return OK;
+}
+
+/* The messages for the present shard, in one piece. A single one is not copied. */
+static struct bytes join_items(struct procedure *p)
+{
+    const struct queue_publish *st = p->state;
+    const unsigned partition = topic_partition(p, st->request.handle, st->shard);
+    struct bytes last = BYTES_NONE;
+    size_t size = 0, at = 0;
+    for (size_t i = 0; i < st->len; i++) {
+        if (st->messages[i].partition == partition) {
+            last = st->messages[i].item;
+            size += last.len;
+        }
+    }
+    if (size == last.len) {
+        return last;
+    }
+    uint8_t *all = arena_alloc(p->arena, size);
+    for (size_t i = 0; i < st->len; i++) {
+        if (st->messages[i].partition == partition) {
+            memcpy(all + at, st->messages[i].item.ptr, st->messages[i].item.len);
+            at += st->messages[i].item.len;
+        }
+    }
+    return bytes_of(all, size);
+}
+
+static struct bytes with_key(struct procedure *p, struct bytes messages)
+{
+    const struct queue_publish *st = p->state;
+    const struct publish_canonical head = {{st->request.key->key, st->request.key->body}, st->digest};
+    size_t head_len = st->op == QUEUE_DO_PUBLISH_CANONICAL ? sizeof head : sizeof head.once;
+    uint8_t *item = arena_alloc(p->arena, head_len + messages.len);
+    memcpy(item, &head, head_len);
+    memcpy(item + head_len, messages.ptr, messages.len);
+    return bytes_of(item, head_len + messages.len);
+}
+
+/* Sends the next shard its messages. */
+static enum err publish_send(struct procedure *p)
+{
+    struct queue_publish *st = p->state;
+    const struct topic_handle *handle = st->request.handle;
+    for (; st->shard < handle->shards; st->shard++) {
+        struct bytes all = join_items(p);
+        if (all.len > 0) {
+            p->payer = handle->has_accepted ? &p->caller.account : topic_storage_payer(&handle->topic);
+            procedure_coalesce(p, KIND_QUEUE, (uint8_t)st->op, topic_address(p, handle, st->shard),
+                               st->op == QUEUE_DO_PUBLISH ? all : with_key(p, all));
+            return OK;
+        }
+    }
+    return procedure_done(p);
+}
+
+/* The entry node's refusal comes with a detail; that of a coalesced command never does. */
+static bool lacks_storage(const struct procedure *p)
+{
+    return (p->err == ERR_LIMIT_REACHED || p->err == ERR_DISK_FULL) && p->reply->detail != NULL;
+}
+
+/* A request that could never fit is too large, so that clients do not retry it. */
+static enum err refuse_bytes(struct procedure *p)
+{
+    const struct queue_publish *st = p->state;
+    const struct topic *topic = &st->request.handle->topic;
+    const unsigned partition = topic_partition(p, st->request.handle, st->shard);
+    size_t bytes = 0;
+    for (size_t i = 0; i < st->len; i++) {
+        bytes += st->messages[i].partition == partition
+                     ? publish_long_bytes(st->messages[i].item) - sizeof(struct publish_head)
+                     : 0;
+    }
+    if (bytes > (size_t)topic->max_bytes) {
+        return reply_limit(p->reply, p->arena, ERR_TOO_LARGE,
+                           "The messages take %zu bytes, but the topic's max_bytes is %lld: send less, or raise it",
+                           bytes, (long long)topic->max_bytes);
+    }
+    return reply_limit(p->reply, p->arena, ERR_TOPIC_FULL,
+                       "The topic can hold at most %lld bytes and %lld messages per partition: consume some, or raise "
+                       "max_bytes or max_messages",
+                       (long long)topic->max_bytes, (long long)topic->max_messages);
+}
+
+/* Names the limit behind a failed publish, which a coalesced command cannot do itself. */
+static enum err publish_refuse(struct procedure *p)
+{
+    const struct queue_publish *st = p->state;
+    if (p->err == ERR_TOPIC_FULL && st->request.handle->topic.max_bytes > 0) {
+        return refuse_bytes(p);
+    }
+    if (p->err == ERR_TOPIC_FULL) {
+        return reply_limit(
+            p->reply, p->arena, p->err,
+            "The topic can hold at most %lld messages per partition: consume some, or raise max_messages",
+            (long long)st->request.handle->topic.max_messages);
+    }
+    if (p->err == ERR_LIMIT_REACHED && !lacks_storage(p)) {
+        return reply_limit(p->reply, p->arena, p->err, "A topic's messages can have at most %d different priorities",
+                           LIMIT_PRIORITIES);
+    }
+    return p->err;
+}
+
+/* The ids of what went to that shard, in order. */
+static enum err publish_sent(struct procedure *p)
+{
+    struct queue_publish *st = p->state;
+    const unsigned partition = topic_partition(p, st->request.handle, st->shard);
+    struct bytes runs = buf_bytes(&p->answer.body);
+    struct id_run run = {0};
+    if (lacks_storage(p) && !st->has_refreshed_usage) { /* the node may not know yet what was erased */
+        st->has_refreshed_usage = true;
+        p->reply->code = p->reply->detail = NULL;
+        procedure_refresh_usage(p, 1U << USAGE_TOPICS);
+        procedure_goto(p, PUBLISH_SEND);
+        return OK;
+    }
+    TRY(p->err == OK ? OK : publish_refuse(p));
+    if (st->op != QUEUE_DO_PUBLISH) {
+        TRY(runs.len > 0 ? OK : ERR_INTERNAL);
+        st->is_replay = st->is_replay && runs.ptr[0] != 0;
+        runs = bytes_of(runs.ptr + 1, runs.len - 1);
+    }
+    for (size_t i = 0; i < st->len; i++) {
+        if (st->messages[i].partition != partition) {
+            continue;
+        }
+        if (run.count == 0) {
+            if (runs.len < sizeof run) {
+                return ERR_INTERNAL;
+            }
+            memcpy(&run, runs.ptr, sizeof run);
+            runs = bytes_of(runs.ptr + sizeof run, runs.len - sizeof run);
+        }
+        st->messages[i].id = run.first++;
+        run.count--;
+    }
+    st->shard++;
+    if (st->shard < st->request.handle->shards) {
+        procedure_goto(p, PUBLISH_SEND);
+    }
+    return OK;
+}
+
+static const struct step steps[] = {
+    [PUBLISH_SEND] = {"send", publish_send, false}, [PUBLISH_SENT] = {"sent", publish_sent, true}, {0}};
+
+enum err queue_publish(struct procedure *p, struct queue_publish *publish)
+{
+    return procedure_call(p, &publish->frame, steps, PUBLISH_SEND, publish);
+}

@@ -1,0 +1,43 @@
+/* Publishing, as a sub-procedure: queue_publish_init, queue_publish_add for each message, then queue_publish. */
+#ifndef BELFRY_ACTORS_QUEUE_PUBLISH_PROCEDURE_H
+#define BELFRY_ACTORS_QUEUE_PUBLISH_PROCEDURE_H
+
+#include "actors/queue/interface/message_encode.h"
+#include "actors/queue/interface/topic_handle.h"
+
+struct publish_request {
+    const struct topic_handle *handle; /* with its settings */
+    enum message_source source;
+    size_t count;
+    const struct publish_key *key; /* optional; it must outlive the procedure */
+    bool may_vary;                 /* a retry with that key can have the same messages in other bytes */
+};
+
+struct published {
+    unsigned partition; /* known after queue_publish_add */
+    uint64_t id;
+    struct bytes item; /* private */
+};
+
+/* A part of the caller's state. */
+struct queue_publish {
+    struct published *messages;
+    size_t len;
+    bool is_replay; /* all shards knew the request's key */
+    /* Private. */
+    struct procedure_frame frame;
+    struct publish_request request;
+    unsigned default_shard, shard;
+    enum queue_op op;
+    struct digest digest; /* of DO_PUBLISH_CANONICAL (publish_digest.h) */
+    bool has_refreshed_usage;
+};
+
+void queue_publish_init(struct procedure *p, struct queue_publish *publish, const struct publish_request *request);
+/* Copies the message. Errors: those of message_encode, and ERR_NO_QUORUM if its shard is down. */
+enum err queue_publish_add(struct procedure *p, struct queue_publish *publish,
+                           const struct queue_message_in *message) MUST_USE;
+/* Ends a step (procedure_call). Each shard stores all of its messages or none. */
+enum err queue_publish(struct procedure *p, struct queue_publish *publish) MUST_USE;
+
+#endif

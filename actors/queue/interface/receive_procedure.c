@@ -1,0 +1,438 @@
+/* Receiving: the sub-procedure that looks for messages, sends DO_RECEIVE, and waits. It may acknowledge first. */
+#include "actors/queue/interface/receive_procedure.h"
+
+#include "actors/hint.h"
+#include "actors/queue/control/consumers.h"
+#include "actors/queue/control/throttle.h"
+#include "actors/queue/limits.h"
+#include "actors/services/known_topics.h"
+#include "actors/services/leaders.h"
+
+enum {
+    RECEIVE_BEGIN,
+    RECEIVE_CHECK,
+    RECEIVE_CHECK_AGAIN,
+    RECEIVE_ASK,
+    RECEIVE_GOT,
+    RECEIVE_NEXT,
+    RECEIVE_WAITED,
+    RECEIVE_SCAN,
+    RECEIVE_ACK,
+    RECEIVE_ACKED
+};
+enum {
+    TRIES_MAX = 1000,
+    BATCHES_PER_SHARD = 8 /* on average, before a consumer that acknowledges moves on */
+};
+
+/* Reads remote settings. The shards that the topic had last time are fetched in the same round trip, unless the receive
+ * acknowledges, which goes straight to one of them. */
+static enum err load_with_shards(struct procedure *p, struct topic_handle *handle, const struct receive_plan *plan)
+{
+    unsigned shards = plan->acknowledges ? 0 : procedure_known_shards(p, handle->name);
+    for (unsigned shard = 1; shard < shards; shard++) {
+        unsigned partition = topic_partition(p, handle, shard);
+        if (!procedure_is_unreachable(p, partition)) {
+            PREFETCH(procedure_rows(p, partition), PROBE_GROUP, .topic = handle->name, .group = plan->group);
+        }
+    }
+    TRY(topic_open(p, handle, USE_CONSUME, TOPIC_ACCEPT));
+    procedure_note_shards(p, handle->name, handle->shards);
+    return OK;
+}
+
+/* With remote rows one fetch brings the settings and the group's counters. A receive that may wait must look behind its
+ * watch and a barrier, so both come first. */
+enum err topic_open_to_receive(struct procedure *p, struct topic_handle *handle, const struct receive_plan *plan)
+{
+    struct rows *rows = procedure_rows(p, handle->home);
+    if (!rows_are_remote(rows)) {
+        return topic_open(p, handle, USE_CONSUME, TOPIC_ACCEPT);
+    }
+    if (plan->waits && !handle->is_watched) {
+        handle->is_watched = handle->is_fresh = true;
+        procedure_watch(p, topic_watch_id(handle->name));
+        procedure_read(p, handle->home);
+        procedure_goto(p, p->next - 1); /* this step again */
+        return OK;
+    }
+    HINT(rows, PROBE_GROUP, .topic = handle->name, .group = plan->group);
+    return load_with_shards(p, handle, plan);
+}
+
+/* The item of DO_RECEIVE, or that of DO_ACK_RECEIVE. */
+static struct bytes make_item(struct procedure *p, bool with_acks)
+{
+    const struct queue_receive *st = p->state;
+    const struct receive_request *request = &st->request;
+    struct buf item = {0};
+    struct receive_ask ask = {.max = request->max,
+                              .name_len = (uint32_t)request->consumer_name.len,
+                              .visibility_ms = request->visibility_ms,
+                              .consumer = request->subscriber};
+    buf_add(&item, &ask, sizeof ask);
+    buf_add_bytes(&item, request->consumer_name);
+    if (with_acks) {
+        (void)settle_add_item(request->acks, topic_partition(p, request->handle, st->shard), &item);
+    } else {
+        buf_add_bytes(&item, request->group);
+    }
+    struct bytes copy = arena_copy(p->arena, buf_bytes(&item));
+    buf_free(&item);
+    return copy;
+}
+
+static enum err receive_begin(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    const struct receive_request *request = &st->request;
+    st->until_ms = p->now_ms + request->wait_ms;
+    if (request->wait_ms > 0 && !request->handle->is_watched) {
+        procedure_watch(p, topic_watch_id(request->handle->name));
+    }
+    if (request->wait_ms > 0) {
+        procedure_stand_in_line(p, request->group);
+    }
+    procedure_goto(p, request->acks != NULL ? RECEIVE_ACK : RECEIVE_CHECK);
+    return OK;
+}
+
+static enum err receive_ask(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    if (st->item.len == 0) {
+        st->item = make_item(p, false);
+    }
+    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_RECEIVE, topic_address(p, st->request.handle, st->shard), st->item);
+    procedure_goto(p, RECEIVE_GOT);
+    return OK;
+}
+
+/* The group, as this replica knows it. ERR_NOT_FOUND. */
+static enum err look_at_group(struct procedure *p, const struct topic_handle *handle, unsigned shard,
+                              struct bytes group, uint64_t subscriber, uint64_t *out_tid, uint32_t *out_gid,
+                              struct topic_state *out_topic, struct queue_group_state *out)
+{
+    struct rows *rows = procedure_rows(p, topic_partition(p, handle, shard));
+    struct topic settings;
+    struct bytes name;
+    HINT(rows, PROBE_GROUP, .topic = handle->name, .group = group, .number = (int64_t)subscriber);
+    TRY(topic_find(rows, handle->name, &settings));
+    *out_tid = (uint64_t)settings.tid;
+    TRY(topic_state_find(rows, *out_tid, out_topic, &name));
+    TRY(queue_group_find_gid(rows, *out_tid, group, out_gid));
+    return queue_group_find(rows, *out_tid, *out_gid, out, &name);
+}
+
+/* Is there anything to get in a shard, as far as this replica knows? A group that is not there is to be made. */
+static enum err shard_may_have(struct procedure *p, const struct topic_handle *handle, unsigned shard,
+                               struct bytes group, bool *out)
+{
+    struct topic_state state;
+    struct queue_group_state found;
+    uint64_t tid;
+    uint32_t gid;
+    if (topic_skips(p, handle, shard)) {
+        *out = false;
+        return OK;
+    }
+    enum err err = look_at_group(p, handle, shard, group, 0, &tid, &gid, &state, &found);
+    *out = err != OK || (throttle_is_open(&found, p->now_ms) && (found.ready > 0 || found.passed < state.available));
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err queue_in_flight(struct procedure *p, const struct topic_handle *handle, unsigned shard, struct bytes group,
+                         uint64_t subscriber, uint64_t *out)
+{
+    struct topic_state state;
+    struct queue_group_state found;
+    uint64_t tid;
+    uint32_t gid;
+    *out = 0;
+    if (topic_skips(p, handle, shard)) {
+        return OK;
+    }
+    enum err err = look_at_group(p, handle, shard, group, subscriber, &tid, &gid, &state, &found);
+    if (err == OK) {
+        err = consumer_flying(procedure_rows(p, topic_partition(p, handle, shard)), tid, gid, subscriber, out);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* A named consumer that finds nothing still asks the first shard now and then, which keeps it listed. */
+static enum err should_ask(struct procedure *p, unsigned shard, bool *out)
+{
+    const struct queue_receive *st = p->state;
+    struct topic_state state;
+    struct queue_group_state found;
+    uint64_t tid;
+    uint32_t gid;
+    TRY(shard_may_have(p, st->request.handle, shard, st->request.group, out));
+    if (*out || shard != 0 || st->item.len > 0 || st->request.consumer_name.len == 0) {
+        return OK;
+    }
+    TRY(look_at_group(p, st->request.handle, shard, st->request.group, 0, &tid, &gid, &state, &found));
+    return consumer_is_stale(procedure_rows(p, st->request.handle->home), tid, gid,
+                             consumer_label(st->request.consumer_name), p->now_ms, out);
+}
+
+static enum err may_have(struct procedure *p, bool *out)
+{
+    const struct queue_receive *st = p->state;
+    return should_ask(p, st->shard, out);
+}
+
+/* Looks at all shards in one round trip, and asks the first that may have messages. */
+static enum err check_spread(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    bool found = false;
+    for (unsigned i = 0; i < st->request.handle->shards; i++) {
+        unsigned shard = (st->first + i) % st->request.handle->shards;
+        bool may;
+        TRY(should_ask(p, shard, &may));
+        st->shard = found ? st->shard : shard;
+        found = found || may;
+    }
+    if (found) {
+        st->first = st->shard;
+        procedure_goto(p, RECEIVE_ASK);
+    } else if (st->woken || st->read_all) {
+        procedure_goto(p, RECEIVE_NEXT); /* from the last shard */
+    } else {
+        st->shard = st->first;
+        st->read_all = true;
+        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+        procedure_goto(p, RECEIVE_CHECK);
+    }
+    return OK;
+}
+
+/* Commands that would find nothing are not made; but who says so must know. */
+static enum err receive_check(struct procedure *p)
+{
+    const struct queue_receive *st = p->state;
+    bool may;
+    if (st->request.handle->shards > 1 && st->shard == st->first && topic_is_spread(p, st->request.handle)) {
+        return check_spread(p);
+    }
+    TRY(may_have(p, &may));
+    if (may) {
+        return receive_ask(p);
+    }
+    if (topic_skips(p, st->request.handle, st->shard)) {
+        procedure_goto(p, RECEIVE_NEXT);
+        return OK;
+    }
+    if (st->woken || (st->request.handle->is_watched && st->shard == 0)) {
+        procedure_goto(p,
+                       RECEIVE_NEXT); /* it was woken, or has read behind a barrier: what this replica knows will do */
+        return OK;
+    }
+    procedure_read(p, topic_partition(p, st->request.handle, st->shard));
+    return OK;
+}
+
+static enum err receive_check_again(struct procedure *p)
+{
+    bool may;
+    TRY(may_have(p, &may));
+    if (!may) {
+        procedure_goto(p, RECEIVE_NEXT);
+    }
+    return OK;
+}
+
+/* SEARCH_REPLICA: asks the next shard that may have messages. */
+static enum err receive_scan(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    do {
+        bool may;
+        TRY(may_have(p, &may));
+        if (may) {
+            return receive_ask(p);
+        }
+        st->shard = (st->shard + 1) % st->request.handle->shards;
+    } while (st->shard != st->first);
+    return procedure_done(p);
+}
+
+static enum err command_error(struct procedure *p)
+{
+    const struct queue_receive *st = p->state;
+    return p->err == ERR_LIMIT_REACHED ? topic_refuse_group(p, st->request.handle) : p->err;
+}
+
+/* After a command: ends with its messages, or goes on looking. */
+static enum err take_lease(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    if (st->lease.received.id != 0) {
+        st->lease.partition = topic_partition(p, st->request.handle, st->shard);
+        procedure_applied(p, st->lease.partition, p->answer.index);
+        return procedure_done(p);
+    }
+    if (!st->lease.received.more) {
+        procedure_goto(p, RECEIVE_NEXT);
+        return OK;
+    }
+    st->has_given_up = st->tries++ == (st->request.subscriber != 0 ? LIMIT_CREDIT_TRIES : TRIES_MAX);
+    return st->has_given_up ? procedure_done(p) : receive_ask(p);
+}
+
+static enum err receive_got(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    TRY(command_error(p));
+    if (p->answer.body.len != sizeof st->lease.received) {
+        return ERR_INTERNAL;
+    }
+    memcpy(&st->lease.received, p->answer.body.ptr, sizeof st->lease.received);
+    if (st->woken) {
+        procedure_report_wake(p, topic_watch_id(st->lease.topic), st->lease.received.id != 0);
+    }
+    return take_lease(p);
+}
+
+/* This shard has nothing: the next one, or, after all of them, whatever comes within the time. */
+static enum err receive_next(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    if (st->request.search == SEARCH_SHARD) {
+        return procedure_done(p);
+    }
+    st->shard = (st->shard + 1) % st->request.handle->shards;
+    if (st->shard != st->first) {
+        procedure_goto(p, st->request.search == SEARCH_REPLICA ? RECEIVE_SCAN : RECEIVE_CHECK);
+        return OK;
+    }
+    if (st->request.wait_ms == 0 || st->until_ms <= p->now_ms || p->draining) {
+        return procedure_done(p);
+    }
+    procedure_wait(p, st->until_ms - p->now_ms);
+    return OK;
+}
+
+static enum err receive_waited(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    st->woken = true;
+    if (p->draining || (!p->woken && p->foretold == 0)) {
+        return procedure_done(p);
+    }
+    procedure_goto(p, RECEIVE_CHECK);
+    if (p->woken && st->request.handle->is_watched && st->request.handle->shards == 1) {
+        procedure_goto(p, RECEIVE_ASK); /* to look at remote rows first would cost a round trip more */
+    }
+    for (unsigned shard = 0; shard < st->request.handle->shards && p->foretold != 0; shard++) {
+        if (topic_partition(p, st->request.handle, shard) == p->foretold) { /* no replica shows the message yet */
+            st->shard = st->first = shard;
+            procedure_goto(p, RECEIVE_ASK);
+        }
+    }
+    return OK;
+}
+
+/* ---- acknowledging the previous batch ---- */
+
+/* False if the receipts name several partitions, or one that the topic lacks. */
+static bool find_acked_shard(const struct procedure *p, unsigned *out)
+{
+    const struct queue_receive *st = p->state;
+    const struct settle_request *acks = &st->request.acks->request;
+    unsigned partition = acks->receipts[0].partition;
+    for (size_t i = 1; i < acks->len; i++) {
+        if (acks->receipts[i].partition != partition) {
+            return false;
+        }
+    }
+    for (*out = 0; *out < st->request.handle->shards; (*out)++) {
+        if (topic_partition(p, st->request.handle, *out) == partition) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A consumer that always stayed with a busy shard would starve the others. */
+static bool moves_on(struct procedure *p)
+{
+    const struct queue_receive *st = p->state;
+    uint8_t chance = 1;
+    if (st->request.handle->shards > 1) {
+        p->services->random(p, &chance, sizeof chance);
+    }
+    return chance % BATCHES_PER_SHARD == 0;
+}
+
+/* One command does both if the receipts' shard may have more messages. Otherwise DO_SETTLE is better: it can wait for
+ * the next publish and share its sync (OP_PATIENT). A look at a remote shard other than the first would cost a round
+ * trip. */
+static enum err receive_ack(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    unsigned shard;
+    bool combines = find_acked_shard(p, &shard) && !topic_skips(p, st->request.handle, shard);
+    if (combines) {
+        combines = !moves_on(p);
+        st->shard = st->first = combines ? shard : (shard + 1) % st->request.handle->shards;
+    }
+    if (combines &&
+        (shard == 0 || !rows_are_remote(procedure_rows(p, topic_partition(p, st->request.handle, shard))))) {
+        TRY(may_have(p, &combines));
+    }
+    if (!combines) {
+        procedure_goto(p, RECEIVE_CHECK);
+        return settle_rest(p, st->request.acks);
+    }
+    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_ACK_RECEIVE, topic_address(p, st->request.handle, shard),
+                       make_item(p, true));
+    return OK;
+}
+
+static enum err receive_acked(struct procedure *p)
+{
+    struct queue_receive *st = p->state;
+    struct queue_settle *acks = st->request.acks;
+    struct bytes answer = buf_bytes(&p->answer.body);
+    TRY(command_error(p));
+    if (answer.len != acks->request.len + sizeof st->lease.received) {
+        return ERR_INTERNAL;
+    }
+    TRY(settle_take_results(acks, topic_partition(p, st->request.handle, st->shard), answer));
+    if (acks->slips > 0) {
+        procedure_goto(p, RECEIVE_CHECK);
+        return settle_rest(p, acks);
+    }
+    memcpy(&st->lease.received, answer.ptr + acks->request.len, sizeof st->lease.received);
+    return take_lease(p);
+}
+
+static const struct step steps[] = {[RECEIVE_BEGIN] = {"begin", receive_begin, false},
+                                    [RECEIVE_CHECK] = {"check", receive_check, false},
+                                    [RECEIVE_CHECK_AGAIN] = {"check_again", receive_check_again, false},
+                                    [RECEIVE_ASK] = {"ask", receive_ask, false},
+                                    [RECEIVE_GOT] = {"got", receive_got, true},
+                                    [RECEIVE_NEXT] = {"next", receive_next, false},
+                                    [RECEIVE_WAITED] = {"waited", receive_waited, false},
+                                    [RECEIVE_SCAN] = {"scan", receive_scan, false},
+                                    [RECEIVE_ACK] = {"ack", receive_ack, false},
+                                    [RECEIVE_ACKED] = {"acked", receive_acked, true},
+                                    {0}};
+
+enum err queue_receive(struct procedure *p, struct queue_receive *receive, const struct receive_request *request)
+{
+    static const unsigned first_steps[] = {
+        [SEARCH_FRESH] = RECEIVE_BEGIN, [SEARCH_REPLICA] = RECEIVE_SCAN, [SEARCH_SHARD] = RECEIVE_ASK};
+    const unsigned shard = request->search == SEARCH_SHARD ? request->shard : topic_some_shard(p, request->handle);
+    *receive = (struct queue_receive){.lease.topic = request->handle->name,
+                                      .request = *request,
+                                      .shard = shard,
+                                      .first = shard,
+                                      .woken = request->was_woken};
+    if (p->known < JOB_CONTROL_SINCE) { /* the name is ignored until then: it is no reason to refuse a receive */
+        receive->request.consumer_name = BYTES_NONE;
+    }
+    return procedure_call(p, &receive->frame, steps, first_steps[request->search], receive);
+}

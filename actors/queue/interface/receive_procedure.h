@@ -1,0 +1,62 @@
+/* Receiving, as a sub-procedure. */
+#ifndef BELFRY_ACTORS_QUEUE_RECEIVE_PROCEDURE_H
+#define BELFRY_ACTORS_QUEUE_RECEIVE_PROCEDURE_H
+
+#include "actors/queue/interface/delivered.h"
+#include "actors/queue/interface/settle_procedure.h"
+
+enum receive_search {
+    SEARCH_FRESH,   /* all shards, behind a barrier before it finds nothing. Only this one waits or acknowledges */
+    SEARCH_REPLICA, /* the shards in which this replica shows messages: for a caller that watches the topic */
+    SEARCH_SHARD    /* the one that the caller has chosen; the handle needs no settings */
+};
+enum { VISIBILITY_OF_TOPIC = -1 };
+
+/* What it points to must outlive the procedure. */
+struct receive_request {
+    const struct topic_handle *handle;
+    struct bytes group;
+    uint32_t max;
+    int64_t visibility_ms; /* or VISIBILITY_OF_TOPIC */
+    /* Optional. */
+    enum receive_search search;
+    unsigned shard;
+    bool was_woken; /* by the caller's own watch: the outcome goes to procedure_report_wake */
+    int64_t wait_ms;
+    struct bytes consumer_name;
+    uint64_t subscriber;       /* under which DO_LEFT finds the messages */
+    struct queue_settle *acks; /* of the same group, from queue_settle_init: they are settled first */
+};
+
+/* A part of the caller's state. */
+struct queue_receive {
+    struct queue_lease lease;
+    bool has_given_up; /* the lease is empty after many commands, and there is more to look at */
+    /* Private. */
+    struct procedure_frame frame;
+    struct receive_request request;
+    struct bytes item;     /* of DO_RECEIVE, once one was sent */
+    unsigned shard, first; /* the one at hand, and the one at which this round began */
+    unsigned tries;
+    int64_t until_ms;
+    bool woken;    /* it has waited */
+    bool read_all; /* all partitions were read behind one barrier, because some shards are remote */
+};
+
+/* What the receive will do, as far as that is known without the settings. */
+struct receive_plan {
+    struct bytes group;
+    bool waits, acknowledges;
+};
+/* topic_open for SEARCH_FRESH, which saves round trips if the rows are remote. */
+enum err topic_open_to_receive(struct procedure *p, struct topic_handle *handle,
+                               const struct receive_plan *plan) MUST_USE;
+/* Ends a step (procedure_call). The next one reads the lease with queue_each_delivered. Errors, among others:
+ * ERR_LIMIT_REACHED, the topic can have no further group. */
+enum err queue_receive(struct procedure *p, struct queue_receive *receive,
+                       const struct receive_request *request) MUST_USE;
+/* How many unsettled messages a subscriber has in a shard, as far as this replica knows; 0 if the shard is skipped. */
+enum err queue_in_flight(struct procedure *p, const struct topic_handle *handle, unsigned shard, struct bytes group,
+                         uint64_t subscriber, uint64_t *out) MUST_USE;
+
+#endif

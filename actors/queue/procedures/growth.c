@@ -1,0 +1,60 @@
+/* Estimates what commands add to the bytes that topic_usage.c measures. */
+#include "actors/queue/procedures/growth.h"
+
+#include "actors/queue/rows/ownership.h"
+#include "actors/queue/rows/topic_usage.h"
+
+static size_t size_with_head(struct bytes item, size_t head)
+{
+    return item.len < head ? item.len : head + publish_long_bytes(bytes_of(item.ptr + head, item.len - head));
+}
+
+size_t publish_once_size(struct bytes item)
+{
+    return size_with_head(item, sizeof(struct publish_once));
+}
+
+size_t publish_canonical_size(struct bytes item)
+{
+    return size_with_head(item, sizeof(struct publish_canonical));
+}
+
+int64_t settle_growth(const void *in, size_t size)
+{
+    const struct bytes item = *(const struct bytes *)in;
+    struct settle_ask ask;
+    struct settle_one one;
+    struct bytes image;
+    int64_t bytes = 0;
+    (void)size;
+    CHECK(item.len >= sizeof ask);
+    memcpy(&ask, item.ptr, sizeof ask);
+    struct bytes rest = bytes_of(item.ptr + sizeof ask + ask.name_len, item.len - sizeof ask - ask.name_len);
+    while (settle_next(&rest, &one, &image)) {
+        bytes += one.note_len;
+    }
+    return bytes;
+}
+
+void put_topic_charge(struct procedure *p, struct put_topic *put, const struct topic *given, const struct topic *before)
+{
+    const bool stores =
+        before == NULL ? put->how != PUT_CHANGE : put->how != PUT_MAKE && topic_allows(before, &p->caller, USE_MANAGE);
+    struct topic after = *given;
+    put->growth = 0;
+    if (!stores) {
+        return;
+    }
+    topic_complete(&after, before);
+    put->growth = after.partitions *
+                  growth_between(before == NULL ? 0 : topic_settings_bytes(before), topic_settings_bytes(&after));
+    if (put->owner_pays) {
+        p->payer = &given->owner;
+    }
+}
+
+int64_t put_topic_growth(const void *in, size_t size)
+{
+    (void)size;
+    return ((const struct put_topic *)in)->growth;
+}

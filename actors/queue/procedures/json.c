@@ -1,0 +1,199 @@
+/* Messages as JSON, written straight from their rows. */
+#include "actors/queue/procedures/json.h"
+
+#include "actors/queue/rows/last_error.h"
+#include "actors/queue/rows/metadata.h"
+#include "actors/system/past_dates.h"
+#include "node/base/event_list.h"
+#include "node/base/json_out.h"
+#include "node/base/json_text.h"
+#include "node/base/text.h"
+#include "node/codec/field_map.h"
+
+void queue_message_id_add(struct buf *out, unsigned partition, uint64_t id)
+{
+    buf_add_u64(out, partition);
+    buf_add_char(out, '-');
+    buf_add_u64(out, id);
+}
+
+bool queue_message_id_parse(struct bytes text, unsigned *out_partition, uint64_t *out_id)
+{
+    uint64_t partition;
+    const uint8_t *dash = text.len == 0 ? NULL : memchr(text.ptr, '-', text.len);
+    size_t len = dash == NULL ? 0 : (size_t)(dash - text.ptr);
+    if (dash == NULL || !text_parse_u64(bytes_of(text.ptr, len), &partition) || partition > ID_PARTITION_MAX ||
+        !text_parse_u64(bytes_of(dash + 1, text.len - len - 1), out_id)) {
+        return false;
+    }
+    *out_partition = (unsigned)partition;
+    return true;
+}
+
+static void add_headers(struct buf *out, struct bytes packed)
+{
+    struct field_map map = field_map_of(packed);
+    struct bytes name, value;
+    if (map.entries == 0) {
+        return;
+    }
+    json_out_open(out, "headers", '{');
+    while (field_map_next(&map, &name, &value)) {
+        json_out_key(out, NULL);
+        json_text_add(out, name);
+        buf_add_char(out, ':');
+        json_text_add(out, value);
+    }
+    buf_add_char(out, '}');
+}
+
+static void add_metadata(struct buf *out, const struct queue_message *message)
+{
+    struct message_metadata metadata;
+    struct message_attribute attribute;
+    message_metadata_read(message, &metadata);
+    if (metadata.attributes.len > 0) {
+        json_out_open(out, "attributes", '[');
+        while (message_attribute_next(&metadata.attributes, &attribute)) {
+            json_out_open(out, NULL, '{');
+            json_out_text(out, "name", attribute.name);
+            json_out_text(out, "type", attribute.type);
+            json_out_text(out, "value", attribute.value);
+            buf_add_char(out, '}');
+        }
+        buf_add_char(out, ']');
+    }
+    if (!id_is_none(metadata.sender)) {
+        json_out_id(out, "sender", metadata.sender);
+    }
+    if (metadata.dedup_id.len > 0) {
+        json_out_text(out, "dedup_id", metadata.dedup_id);
+    }
+}
+
+static void add_body(struct buf *out, const struct queue_message *message)
+{
+    json_out_key(out, "body");
+    if ((message->flags & QUEUE_MESSAGE_BASE64) != 0) {
+        buf_add_char(out, '"');
+        text_base64_add(out, message->body);
+        buf_add_char(out, '"');
+        json_out_word(out, "encoding", BYTES_LIT("base64"));
+    } else if (UNLIKELY((message->flags & QUEUE_MESSAGE_JSON) != 0)) {
+        buf_add_bytes(out, message->body);
+    } else {
+        json_text_add(out, message->body);
+    }
+}
+
+void json_message_id(struct buf *out, const char *name, unsigned partition, uint64_t id)
+{
+    json_out_key(out, name);
+    buf_add_char(out, '"');
+    queue_message_id_add(out, partition, id);
+    buf_add_char(out, '"');
+}
+
+static void add_members(struct buf *out, const struct procedure *p, unsigned partition,
+                        const struct queue_message *message)
+{
+    json_message_id(out, "id", partition, message->id);
+    add_body(out, message);
+    if (message->key.len > 0) {
+        json_out_key(out, "key");
+        json_text_add(out, message->key);
+    }
+    if (message->headers.len > 1) {
+        add_headers(out, message->headers);
+        add_metadata(out, message);
+    }
+    if (message->priority != PRIORITY_DEFAULT) {
+        json_out_int(out, "priority", message->priority);
+    }
+    json_out_time(out, "published_at", message->published_date);
+    if (message->expires_at > 0) {
+        bool dated = (message->flags & QUEUE_MESSAGE_DATED) != 0;
+        json_out_time(out, "expires_at", dated ? message->expires_at : procedure_date(p, message->expires_at));
+    }
+}
+
+void json_message(struct procedure *p, unsigned partition, const struct queue_message *message, const struct dead *dead)
+{
+    struct buf *out = &p->reply->body;
+    json_out_open(out, NULL, '{');
+    add_members(out, p, partition, message);
+    if (dead != NULL) {
+        json_out_int(out, "attempts", dead->attempts);
+        json_out_str(out, "reason", death_names[dead->reason]);
+        json_out_time(out, "died_at", past_date(p, dead->at));
+    }
+    buf_add_char(out, '}');
+}
+
+void json_last_error(struct procedure *p, struct bytes text)
+{
+    struct buf *out = &p->reply->body;
+    if (text.len > 0) {
+        out->len--; /* reopen the object */
+        json_out_text(out, "last_error", text);
+        buf_add_char(out, '}');
+    }
+}
+
+/* Adds what applies only to some deliveries to the one that was just written. */
+static enum err add_history(struct buf *out, struct rows *rows, const struct topic *topic, uint32_t gid,
+                            const struct delivery_entry *entry)
+{
+    struct bytes error = BYTES_NONE;
+    TRY(entry->attempts > 1 ? last_error_find(rows, (uint64_t)topic->tid, gid, entry->number, &error) : OK);
+    out->len--; /* reopen the object */
+    if (delivery_is_suspect(topic, entry->attempts - 1U, entry->crashes)) {
+        json_out_bool(out, "alone", true);
+    }
+    if (topic->max_attempts > 0 && entry->attempts >= topic->max_attempts) {
+        json_out_bool(out, "last_attempt", true);
+    }
+    if (error.len > 0) {
+        json_out_text(out, "last_error", error);
+    }
+    buf_add_char(out, '}');
+    return OK;
+}
+
+struct delivery_writer {
+    struct buf *out;
+    bool events;
+};
+
+static enum err add_delivered(struct procedure *p, const struct delivered *one, void *data)
+{
+    const struct delivery_writer *writer = data;
+    struct buf *out = writer->out;
+    size_t event = writer->events ? event_list_begin(out, "message", BYTES_NONE) : 0;
+    json_out_open(out, NULL, '{');
+    add_members(out, p, one->receipt.partition, &one->message);
+    json_out_int(out, "attempt", one->entry->attempts);
+    if (one->first_date != 0) {
+        json_out_time(out, "first_delivered_at", one->first_date);
+    }
+    json_out_key(out, "receipt");
+    buf_add_char(out, '"');
+    receipt_add(out, &one->receipt);
+    buf_add_lit(out, "\"}");
+    if (UNLIKELY(one->entry->attempts > 1 || one->entry->crashes > 0 || one->topic->max_attempts == 1)) {
+        TRY(add_history(out, one->rows, one->topic, one->receipt.gid, one->entry));
+    }
+    if (writer->events) {
+        event_list_end(out, event);
+    }
+    return OK;
+}
+
+enum err json_delivery(struct procedure *p, const struct queue_lease *lease, enum deliver_form form, struct buf *out)
+{
+    struct delivery_writer writer = {out, form == DELIVER_EVENTS};
+    buf_add_str(out, writer.events ? "" : "{\"messages\":[");
+    TRY(queue_each_delivered(p, lease, add_delivered, &writer));
+    buf_add_str(out, writer.events ? "" : "]}");
+    return OK;
+}

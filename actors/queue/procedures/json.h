@@ -1,0 +1,22 @@
+/* Messages and their ids as text. */
+#ifndef BELFRY_ACTORS_QUEUE_JSON_H
+#define BELFRY_ACTORS_QUEUE_JSON_H
+
+#include "actors/queue/interface/delivered.h"
+
+/* What a delivery holds, as {"messages": [...]}, or as events. */
+enum deliver_form { DELIVER_LIST, DELIVER_EVENTS };
+enum err json_delivery(struct procedure *p, const struct queue_lease *lease, enum deliver_form form,
+                       struct buf *out) MUST_USE;
+/* One message that is only looked at: the members, in braces. dead NULL: it is no dead letter. */
+void json_message(struct procedure *p, unsigned partition, const struct queue_message *message,
+                  const struct dead *dead);
+/* Adds a member to the dead letter that was just written, unless the text is empty. */
+void json_last_error(struct procedure *p, struct bytes text);
+/* A message's id: "partition-number", the number that it was published with. */
+void queue_message_id_add(struct buf *out, unsigned partition, uint64_t id);
+/* The same as a member, or with the name NULL as an element. */
+void json_message_id(struct buf *out, const char *name, unsigned partition, uint64_t id);
+bool queue_message_id_parse(struct bytes text, unsigned *out_partition, uint64_t *out_id);
+
+#endif

@@ -1,0 +1,193 @@
+/* What the queue's procedures read of a partition that another node holds. */
+#include "actors/queue/procedures/probes.h"
+
+#include "actors/queue/limits.h"
+#include "actors/queue/procedures/client.h"
+#include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/last_error.h"
+#include "actors/shared/page.h"
+
+/* A topic in one of its partitions. */
+struct shard {
+    struct rows *rows;
+    uint64_t tid;
+    struct topic_state state;
+};
+
+static enum err open_shard(struct rows *rows, const struct hint *hint, struct shard *out)
+{
+    struct topic topic;
+    struct bytes name;
+    TRY(topic_name_is_good(hint->topic) && hint->group.len <= LIMIT_TOPIC_BYTES ? OK : ERR_BAD_REQUEST);
+    TRY(topic_find(rows, hint->topic, &topic));
+    out->rows = rows;
+    out->tid = (uint64_t)topic.tid;
+    return topic_state_find(rows, out->tid, &out->state, &name);
+}
+
+enum err probe_group(const struct probe *probe, const struct hint *hint)
+{
+    struct shard shard;
+    struct queue_group_state group;
+    struct bytes name;
+    uint64_t flying;
+    uint32_t gid;
+    TRY(open_shard(probe->rows, hint, &shard));
+    if (hint->group.len == 0) {
+        return OK;
+    }
+    TRY(queue_group_find_gid(shard.rows, shard.tid, hint->group, &gid));
+    TRY(queue_group_find(shard.rows, shard.tid, gid, &group, &name));
+    return hint->number == 0 ? OK : consumer_flying(shard.rows, shard.tid, gid, (uint64_t)hint->number, &flying);
+}
+
+/* ---- deliveries ---- */
+
+enum err probe_delivery(const struct probe *probe, const struct hint *hint)
+{
+    struct shard shard;
+    struct delivery delivery;
+    TRY(open_shard(probe->rows, hint, &shard));
+    TRY(delivery_find(shard.rows, probe->arena, shard.tid, (uint32_t)hint->gid, (uint64_t)hint->smallest,
+                      (uint64_t)hint->number, &delivery));
+    struct message_reader reader = {.rows = shard.rows, .tid = shard.tid};
+    for (size_t i = 0; i < delivery.len; i++) {
+        struct queue_message message;
+        enum err err = message_reader_get(&reader, delivery.entries[i].number, &message);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (delivery.entries[i].attempts > 1) {
+            struct bytes error;
+            struct job_note note;
+            TRY(last_error_find(shard.rows, shard.tid, (uint32_t)hint->gid, delivery.entries[i].number, &error));
+            TRY(delivery.date != 0
+                    ? job_note_find(shard.rows, shard.tid, (uint32_t)hint->gid, delivery.entries[i].number, &note)
+                    : OK);
+        }
+    }
+    return OK;
+}
+
+void delivery_fetch(struct rows *rows, struct arena *arena, struct bytes topic, const struct received *received)
+{
+    struct hint hint = {
+        .topic = topic, .gid = received->gid, .smallest = (int64_t)received->smallest, .number = (int64_t)received->id};
+    hint_give(rows, PROBE_DELIVERY, false, &hint);
+    enum err err = probe_delivery(&(struct probe){.rows = rows, .arena = arena}, &hint);
+    (void)err; /* the step meets it again */
+}
+
+/* ---- statistics ---- */
+
+static enum err read_stats(const struct shard *shard, uint32_t gid, unsigned *looks)
+{
+    struct queue_group_state group;
+    struct oldest_message oldest;
+    struct queue_message busy;
+    struct bytes name;
+    TRY(queue_group_find(shard->rows, shard->tid, gid, &group, &name));
+    TRY(queue_group_oldest(shard->rows, shard->tid, gid, &group, &shard->state, &oldest));
+    enum err err = group.parked > 0 ? queue_group_busy(shard->rows, shard->tid, gid, looks, &busy) : OK;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err probe_group_stats(const struct probe *probe, const struct hint *hint)
+{
+    struct shard shard;
+    struct bytes name, value;
+    unsigned looks = 0;
+    uint32_t gid;
+    TRY(open_shard(probe->rows, hint, &shard));
+    if (hint->group.len > 0) {
+        TRY(queue_group_find_gid(shard.rows, shard.tid, hint->group, &gid));
+        return read_stats(&shard, gid, &looks);
+    }
+    struct walk walk = queue_rows(shard.rows, TABLE_QUEUE, queue_key(shard.tid, ROW_GROUP_NAME));
+    for (;;) {
+        TRY(walk_next(&walk, &name, &value));
+        TRY(value.len == sizeof gid ? OK : ERR_CORRUPT);
+        memcpy(&gid, value.ptr, sizeof gid);
+        TRY(read_stats(&shard, gid, &looks));
+    }
+}
+
+/* ---- lists of messages ---- */
+
+/* What a page still takes. It reads one row more, for its cursor. */
+struct room {
+    int64_t rows, bytes;
+};
+
+static enum err read_messages(const struct shard *shard, uint64_t from, struct room *room)
+{
+    struct message_reader reader = {.rows = shard->rows, .tid = shard->tid};
+    for (; room->rows >= 0 && room->bytes >= 0; room->rows--, from++) {
+        struct queue_message message;
+        enum err err = message_reader_seek(&reader, from, &from, &message);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        room->bytes -= (int64_t)queue_message_bytes(&message);
+    }
+    return OK;
+}
+
+/* Reads the rows below the prefix from that number on. A dead letter that is only a head has its message elsewhere. */
+static enum err read_dead(const struct shard *shard, struct queue_key prefix, uint64_t from, struct room *room)
+{
+    struct message_reader reader = {.rows = shard->rows, .tid = shard->tid};
+    struct walk walk = queue_rows(shard->rows, TABLE_QUEUE_GROUP, prefix);
+    struct queue_key number = {.len = 0};
+    struct bytes rest, value;
+    key_u64_add(&number, from);
+    walk_begin(&walk, key_of(&number));
+    for (; room->rows >= 0 && room->bytes >= 0; room->rows--) {
+        enum err err = walk_next(&walk, &rest, &value);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        if (value.len == sizeof(struct dead) && rest.len == sizeof from) {
+            uint64_t dead = key_read_u64(rest.ptr);
+            struct queue_message message;
+            TRY(last_error_find(shard->rows, shard->tid, key_read_u32(prefix.b + sizeof shard->tid), dead, &value));
+            TRY(message_reader_get(&reader, dead, &message));
+            room->bytes -= (int64_t)queue_message_bytes(&message);
+        }
+        room->bytes -= (int64_t)value.len;
+    }
+    return OK;
+}
+
+static enum err read_delayed(const struct shard *shard, uint64_t from, struct room *room)
+{
+    struct walk walk = queue_rows(shard->rows, TABLE_QUEUE, queue_key(shard->tid, ROW_DELAYED));
+    struct queue_key id = {.len = 0};
+    struct bytes rest, value;
+    key_u64_add(&id, from);
+    walk_begin(&walk, key_of(&id));
+    for (; room->rows >= 0 && room->bytes >= 0; room->rows--) {
+        enum err err = walk_next(&walk, &rest, &value);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        room->bytes -= (int64_t)value.len;
+    }
+    return OK;
+}
+
+enum err probe_browse(const struct probe *probe, const struct hint *hint)
+{
+    struct room room = {hint->limit, LIMIT_PAGE_BYTES};
+    uint64_t from = (uint64_t)hint->number;
+    struct shard shard;
+    uint32_t gid;
+    TRY(open_shard(probe->rows, hint, &shard));
+    if (hint->group.len == 0) {
+        return hint->table == TABLE_QUEUE ? read_delayed(&shard, from, &room) : read_messages(&shard, from, &room);
+    }
+    TRY(queue_group_find_gid(shard.rows, shard.tid, hint->group, &gid));
+    if (from < DEAD_CURSOR_RETURNED) {
+        TRY(read_dead(&shard, queue_group_key(shard.tid, gid, ROW_DEAD), from, &room));
+        from = DEAD_CURSOR_RETURNED;
+    }
+    return read_dead(&shard, queue_group_key(shard.tid, gid, ROW_RETURNED), from - DEAD_CURSOR_RETURNED, &room);
+}

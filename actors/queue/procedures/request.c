@@ -1,0 +1,39 @@
+/* Looks into the inputs of the operations that publish and acknowledge. */
+#include "actors/queue/procedures/request.h"
+
+#include "actors/queue/interface/operations.h"
+#include "node/codec/field_any.h"
+
+static unsigned version_of_bodies(const struct field *fields, size_t offset, struct bytes items)
+{
+    return items.len > 0 && field_any_has_json(&fields[field_index(fields, offset)], items) ? JSON_BODIES_SINCE : 1;
+}
+
+unsigned publish_values_since(const void *in)
+{
+    const struct publish_in *publish = in;
+    return version_of_bodies(publish_in_fields, offsetof(struct publish_in, messages), publish->messages);
+}
+
+unsigned ack_values_since(const void *in)
+{
+    const struct settle_in *settle = in;
+    return version_of_bodies(ack_in_fields, offsetof(struct settle_in, acks), settle->acks);
+}
+
+static void take_key(struct publish_key *out, const struct idempotency_key *key)
+{
+    out->use = key->known < PUBLISH_ONCE_SINCE ? PUBLISH_KEY_OF_MESSAGES : PUBLISH_KEY_OF_REQUEST;
+    memcpy(out->key.b, key->key.ptr, sizeof out->key.b);
+    memcpy(out->body.b, key->body.ptr, sizeof out->body.b);
+}
+
+void publish_take_key(void *in, const struct idempotency_key *key)
+{
+    take_key(&((struct publish_in *)in)->idempotency, key);
+}
+
+void publish_raw_take_key(void *in, const struct idempotency_key *key)
+{
+    take_key(&((struct raw_in *)in)->idempotency, key);
+}

@@ -1,0 +1,34 @@
+/* A topic in the bodies of requests and responses. */
+#ifndef BELFRY_ACTORS_QUEUE_TOPIC_BODY_H
+#define BELFRY_ACTORS_QUEUE_TOPIC_BODY_H
+
+#include "actors/queue/rows/topic.h"
+
+struct put_in {
+    struct fieldset set;
+    struct bytes topic;
+    TOPIC_SETTINGS(SETTING_MEMBER)
+    struct bytes publish, consume;
+    struct bytes owner; /* a username or an account's id */
+    /* For facades. */
+    bool only_creates;               /* a topic that exists stays as it is */
+    const struct bytes *tags_before; /* unless NULL, ERR_CONFLICT if the topic has other tags by now */
+};
+struct topic_out {
+    struct fieldset set;
+    struct bytes name;
+    TOPIC_SETTINGS(SETTING_MEMBER)
+    struct bytes publish, consume;
+    int64_t created_at, updated_at;
+    struct id owner;
+    int64_t messages, delayed, bytes, published, duplicates, dropped, groups;
+    bool accepted;
+};
+extern const struct field put_in_fields[], patch_in_fields[], topic_out_fields[];
+
+/* Copies the settings that the request has. The reducer adds the others (topic_complete). */
+void topic_take_settings(struct topic *topic, const struct put_in *in);
+/* Sets all members of a response but the counters. */
+void client_settings(struct topic_out *out, const struct topic *topic);
+
+#endif

@@ -1,0 +1,524 @@
+/* What is done with topics and groups as a whole: settings, dead letters, beginning anew. */
+#include "actors/queue/control/control.h"
+#include "actors/queue/limits.h"
+#include "actors/queue/queue.h"
+#include "actors/queue/recovery/renumber.h"
+#include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/ownership.h"
+#include "actors/queue/webhooks/webhook.h"
+#include "actors/shared/chat_pipeline.h"
+#include "actors/shared/quota.h"
+#include "node/base/limits.h"
+
+const struct field put_topic_fields[] = {
+    FIELD_BLOB(1, put_topic, topic, LIMIT_BODY_BYTES),
+    FIELD_INT(2, put_topic, how, PUT_ANY, PUT_MAKE, 0),
+    FIELD_INT(3, put_topic, quota, 0, INT64_MAX, 0),
+    {FIELD_AT(TYPE_ID, 4, put_topic, owner, 0), .since = 2},
+    {FIELD_AT(TYPE_BYTES, 5, put_topic, tags_before, FIELD_HIDDEN), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 6, put_topic, owner_pays, 0), .since = TOPIC_PROVISIONERS_SINCE},
+    FIELDS_END};
+const struct field no_input_fields[] = {FIELDS_END};
+const struct field dead_ask_fields[] = {FIELD_STRING(1, dead_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
+                                        FIELD_BLOB(2, dead_ask, ids, LIMIT_BODY_BYTES),
+                                        FIELD_INT(3, dead_ask, verb, DEAD_REDRIVE, DEAD_PURGE, 0),
+                                        FIELD_INT(4, dead_ask, max, 0, LIMIT_QUEUE_DUE_MOVES, 0), FIELDS_END};
+const struct field dead_done_fields[] = {FIELD_INT(1, dead_done, count, 0, INT64_MAX, FIELD_REQUIRED),
+                                         FIELD_INT(2, dead_done, left, 0, INT64_MAX, FIELD_REQUIRED),
+                                         FIELDS_NAMED("DeadLettersDone")};
+const struct field queue_group_ask_fields[] = {
+    FIELD_STRING(1, queue_group_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
+    FIELD_INT(2, queue_group_ask, verb, QUEUE_GROUP_END, QUEUE_GROUP_PAUSE, 0), FIELD_TIME(3, queue_group_ask, at, 0),
+    FIELDS_END};
+
+/* ---- settings ---- */
+
+static struct bytes user_key(struct id account, struct bytes name, struct queue_key *key)
+{
+    key->len = 0;
+    key_bytes_add(key, id_bytes(&account));
+    key_bytes_add(key, name);
+    return key_of(key);
+}
+
+enum err topic_index_users(struct rows *rows, const struct topic *topic, bool add)
+{
+    const struct bytes lists[] = {id_bytes(&topic->owner), topic->publish_ids, topic->consume_ids};
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        for (size_t at = 0; at + sizeof(struct id) <= lists[i].len; at += sizeof(struct id)) {
+            struct id account;
+            struct queue_key key;
+            memcpy(account.b, lists[i].ptr + at, sizeof account.b);
+            if (id_is_none(account)) {
+                continue;
+            }
+            struct bytes row = user_key(account, topic->name, &key);
+            enum err err =
+                add ? rows_put(rows, TABLE_TOPIC_USER, row, BYTES_NONE) : rows_del(rows, TABLE_TOPIC_USER, row);
+            TRY(!add && err == ERR_NOT_FOUND ? OK : err); /* in two of the lists */
+        }
+    }
+    return OK;
+}
+
+static enum err write_topic(struct command_context *ctx, struct topic *topic, struct reply *reply)
+{
+    struct buf packed = {0};
+    FIELD_SET(topic_fields, topic, struct topic, updated_at, ctx->wall_ms);
+    field_pack(&packed, topic_fields, topic);
+    enum err err = rows_put(ctx->rows, TABLE_TOPIC, topic->name, buf_bytes(&packed));
+    if (err == OK) {
+        reply_struct(reply, topic_fields, topic);
+    }
+    buf_free(&packed);
+    TRY(err);
+    return topic_index_users(ctx->rows, topic, true);
+}
+
+#define TOPIC_GIVEN(settings, member) FIELD_HAS(topic_fields, settings, struct topic, member)
+
+enum topic_children { ALL_CHILDREN, OWNERS_DELEGATIONS };
+
+/* Erases the topic's rows in the tables that declare how. */
+static enum err erase_children(struct queue *queue, enum topic_children which)
+{
+    const struct table *table;
+    for (struct table_cursor at = {0}; (table = table_next(&at)) != NULL;) {
+        if (table->erase != NULL && (which == ALL_CHILDREN || table->acts != NULL)) {
+            TRY(table->erase(queue->ctx->rows, queue->tid));
+        }
+    }
+    return OK;
+}
+
+static enum err erase_topic(struct command_context *ctx, struct queue *queue)
+{
+    struct queue_key sweep = time_key(ctx->now_ms, TIME_SWEEP, queue->tid), state = queue_key(queue->tid, ROW_STATE);
+    TRY(queue_retain_at(queue, 0));
+    TRY(queue_dedup_at(queue, 0));
+    TRY(queue_room_at(queue, 0));
+    TRY(erase_children(queue, ALL_CHILDREN));
+    TRY(topic_index_users(ctx->rows, &queue->topic, false));
+    TRY(topic_count(ctx->rows, &queue->topic, -1));
+    TRY(ordinal_forget(ctx->rows, queue->state.ordinal));
+    TRY(rows_del(ctx->rows, TABLE_TOPIC, ctx->key));
+    TRY(rows_del(ctx->rows, TABLE_QUEUE, key_of(&state)));
+    context_touch(ctx, topic_watch_id(queue->name));
+    return rows_put(ctx->rows, TABLE_QUEUE_TIME, key_of(&sweep), BYTES_NONE);
+}
+
+static enum err create_topic(struct command_context *ctx, struct topic *topic, struct reply *reply)
+{
+    struct topic_state state = {.next = queue_first_number(ctx), .first = queue_first_number(ctx)};
+    topic_complete(topic, NULL);
+    TRY(ordinal_give(ctx->rows, ctx->version, &state.ordinal));
+    if (!TOPIC_GIVEN(topic, created_at)) {
+        FIELD_SET(topic_fields, topic, struct topic, created_at, ctx->wall_ms);
+    }
+    FIELD_SET(topic_fields, topic, struct topic, tid, (int64_t)ctx->version);
+    reply->status = 201;
+    TRY(topic_count(ctx->rows, topic, 1));
+    TRY(topic_state_put(ctx->rows, ctx->version, &state, topic->name));
+    return write_topic(ctx, topic, reply);
+}
+
+static enum err change_topic(struct command_context *ctx, struct queue *queue, struct topic *topic, struct reply *reply)
+{
+    FIELD_SET(topic_fields, topic, struct topic, created_at, queue->topic.created_at);
+    FIELD_SET(topic_fields, topic, struct topic, tid, queue->topic.tid);
+    TRY(topic_index_users(ctx->rows, &queue->topic, false));
+    if (!id_eq(*topic_payer(&queue->topic), *topic_payer(topic)) || queue->topic.is_given != topic->is_given) {
+        TRY(topic_count(ctx->rows, &queue->topic, -1));
+        TRY(topic_count(ctx->rows, topic, 1));
+    }
+    if (!id_eq(queue->topic.owner, topic->owner)) {
+        TRY(ctx->known >= TOPIC_TRANSFER_SINCE ? erase_children(queue, OWNERS_DELEGATIONS) : OK);
+    }
+    TRY(topic->retention_ms != queue->topic.retention_ms ? queue_look_anew(queue, true) : OK);
+    TRY(ctx->known >= TOPIC_LOWERING_SINCE && topic_is_over_capacity(topic, &queue->state)
+            ? queue_room_at(queue, ctx->now_ms)
+            : OK);
+    TRY(queue_save(queue));
+    return write_topic(ctx, topic, reply);
+}
+
+/* ERR_LIMIT_REACHED if its payer may not have another topic here (actors/shared/quota.h). */
+static enum err is_in_quota(struct command_context *ctx, const struct put_topic *in, const struct topic *topic)
+{
+    int64_t used, wanted = TOPIC_GIVEN(topic, partitions) ? topic->partitions : 1;
+    if (!FIELD_HAS(put_topic_fields, in, struct put_topic, quota)) {
+        return OK;
+    }
+    TRY(quota_used(ctx->rows, TABLE_TOPIC_COUNT, *topic_payer(topic), &used));
+    return wanted <= in->quota - used ? OK : ERR_LIMIT_REACHED;
+}
+
+/* Chat messages that are under way go to whatever topic has the name, whose owner could read and rewrite them. */
+static enum err may_take_name(struct command_context *ctx)
+{
+    struct chat_pipeline pipeline;
+    if (ctx->known < ROUTING_SINCE || ctx->caller.role == ROLE_ADMIN) {
+        return OK;
+    }
+    TRY(chat_pipeline_load(ctx->rows, ctx->arena, &pipeline));
+    if (chat_pipeline_names(&pipeline, ctx->key)) {
+        return context_limit(ctx, ERR_FORBIDDEN,
+                             "The chat pipeline has used this name, so only an administrator can create the topic");
+    }
+    return OK;
+}
+
+/* At the home partition of a topic, who made it decides. At its other partitions the home's settings come, with the
+ * time at which it was made there: what is left there of another topic of that name goes. */
+enum err put_topic_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct put_topic *in = raw;
+    struct topic topic = {0};
+    struct queue queue;
+    if (field_unpack(topic_fields, in->topic, &topic) != OK || !bytes_eq(topic.name, ctx->key)) {
+        return ERR_BAD_REQUEST;
+    }
+    bool from_home = TOPIC_GIVEN(&topic, created_at);
+    enum err err = queue_open(&queue, ctx, ctx->key);
+    if (err == ERR_NOT_FOUND && in->how != PUT_CHANGE) {
+        if (!from_home) {
+            TRY(may_take_name(ctx));
+            topic_choose_payer(ctx, NULL, in, &topic);
+        }
+        TRY(is_in_quota(ctx, in, &topic));
+        return create_topic(ctx, &topic, reply);
+    }
+    TRY(err);
+    if (in->how == PUT_MAKE) {
+        reply_struct(reply, topic_fields, &queue.topic);
+        return OK;
+    }
+    if (from_home && topic.created_at != queue.topic.created_at) {
+        TRY(erase_topic(ctx, &queue));
+        return create_topic(ctx, &topic, reply);
+    }
+    if (!from_home && !topic_allows(&queue.topic, &ctx->caller, USE_MANAGE)) {
+        return ERR_FORBIDDEN;
+    }
+    if (FIELD_HAS(put_topic_fields, in, struct put_topic, tags_before) &&
+        !bytes_eq(in->tags_before, topic_tags(&queue.topic))) {
+        return ERR_CONFLICT;
+    }
+    topic_complete(&topic, &queue.topic);
+    if (topic.partitions != queue.topic.partitions ||
+        (!topic.retain_acked && (queue.state.groups > 1 || topic.partitions > 1))) {
+        return context_limit(ctx, ERR_CONFLICT,
+                             "A topic's partitions cannot change, and retain_acked can be false only with one "
+                             "partition and one group");
+    }
+    if (!from_home) {
+        struct id owner = id_is_none(in->owner) ? queue.topic.owner : in->owner;
+        FIELD_SET(topic_fields, &topic, struct topic, owner, owner);
+        topic_choose_payer(ctx, &queue.topic, in, &topic);
+        TRY(id_eq(*topic_payer(&topic), *topic_payer(&queue.topic)) ? OK : is_in_quota(ctx, in, &topic));
+    }
+    return change_topic(ctx, &queue, &topic, reply);
+}
+
+enum err topic_tag(const struct command_context *ctx, const void *in, uint64_t *out)
+{
+    (void)in;
+    return context_tag(ctx, TABLE_TOPIC, ctx->key, out);
+}
+
+enum err delete_topic_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    struct queue queue;
+    (void)in;
+    (void)reply;
+    TRY(queue_open(&queue, ctx, ctx->key));
+    if (!topic_allows_deletion(&queue.topic, &ctx->caller)) {
+        return ERR_FORBIDDEN;
+    }
+    return erase_topic(ctx, &queue);
+}
+
+/* ---- an account is erased: it is named nowhere any more. What it owned goes on, in the hands of administrators ----
+ */
+
+static bool is_at(struct bytes ids, size_t n, struct id account)
+{
+    size_t at = n * sizeof account;
+    return at + sizeof account <= ids.len && memcmp(ids.ptr + at, account.b, sizeof account.b) == 0;
+}
+
+/* Each name but "*" stands for the id in the same place. */
+static enum err without_name(struct command_context *ctx, struct bytes ids, struct bytes *names, struct id account)
+{
+    struct bytes *list;
+    struct buf left = {0}, all = {0};
+    size_t len, n = 0;
+    uint32_t count = 0;
+    TRY(field_strings(*names, ctx->arena, &list, &len));
+    for (size_t i = 0; i < len; i++) {
+        bool everybody = bytes_is(list[i], "*");
+        if (everybody || !is_at(ids, n, account)) {
+            field_strings_add(&left, list[i]);
+            count++;
+        }
+        n += !everybody;
+    }
+    field_strings_begin(&all, count);
+    buf_add_bytes(&all, buf_bytes(&left));
+    *names = len == 0 ? *names : arena_copy(ctx->arena, buf_bytes(&all));
+    buf_free(&left);
+    buf_free(&all);
+    return OK;
+}
+
+static enum err without(struct command_context *ctx, struct bytes *ids, struct bytes *names, struct id account)
+{
+    struct buf left = {0};
+    TRY(without_name(ctx, *ids, names, account));
+    for (size_t n = 0; n * sizeof account < ids->len; n++) {
+        if (!is_at(*ids, n, account)) {
+            buf_add(&left, ids->ptr + n * sizeof account, sizeof account);
+        }
+    }
+    *ids = arena_copy(ctx->arena, buf_bytes(&left));
+    buf_free(&left);
+    return OK;
+}
+
+enum err queue_forget(struct command_context *ctx, struct id account, unsigned limit, unsigned *out_erased)
+{
+    const struct id nobody = {{0}};
+    *out_erased = 0;
+    TRY(topic_forget_giver(ctx, account, limit, out_erased));
+    while (*out_erased < limit) {
+        struct bytes key, value;
+        struct queue queue;
+        struct reply ignored = {0};
+        enum err err = rows_seek_ge(ctx->rows, TABLE_TOPIC_USER, id_bytes(&account), &key, &value);
+        if (err == ERR_NOT_FOUND || (err == OK && !bytes_start_with(key, id_bytes(&account)))) {
+            return OK;
+        }
+        TRY(err);
+        struct bytes copy = arena_copy(ctx->arena, key);
+        TRY(rows_del(ctx->rows, TABLE_TOPIC_USER, copy));
+        TRY(queue_open(&queue, ctx, bytes_of(copy.ptr + sizeof account, copy.len - sizeof account)));
+        TRY(without(ctx, &queue.topic.publish_ids, &queue.topic.publish, account));
+        TRY(without(ctx, &queue.topic.consume_ids, &queue.topic.consume, account));
+        if (id_eq(queue.topic.owner, account)) {
+            TRY(topic_count(ctx->rows, &queue.topic, -1));
+            queue.topic.owner = nobody;
+            topic_set_payer(&queue.topic, nobody);
+            TRY(erase_children(&queue, OWNERS_DELEGATIONS));
+        }
+        err = write_topic(ctx, &queue.topic, &ignored);
+        reply_close(&ignored);
+        TRY(err);
+        (*out_erased)++;
+    }
+    return OK;
+}
+
+/* ---- dead letters ---- */
+
+enum err queue_settle_dead(struct queue *queue, struct queue_group *group, enum dead_verb verb, uint64_t number)
+{
+    struct dead dead;
+    if (verb == DEAD_REDRIVE) {
+        return queue_group_revive(queue, group, number);
+    }
+    TRY(queue_group_undead(queue, group, number, &dead));
+    queue->moves++;
+    TRY(queue->topic.retain_acked ? queue_let_go(queue, number) : queue_erase(queue, number));
+    return job_note_end(queue, group, number, JOB_END_SKIPPED);
+}
+
+static enum err first_dead(struct queue *queue, const struct queue_group *group, uint64_t *out)
+{
+    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_DEAD);
+    struct bytes found, value;
+    TRY(queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value));
+    *out = key_read_u64(found.ptr + key.len);
+    return OK;
+}
+
+static enum err settle_this(struct queue *queue, struct queue_group *group, const struct dead_ask *in, uint64_t number)
+{
+    enum err err = queue_settle_dead(queue, group, (enum dead_verb)in->verb, number);
+    return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* it is a dead letter: all that belongs to it must be there */
+}
+
+static enum err all_dead(struct queue *queue, struct queue_group *group, const struct dead_ask *in, int64_t *out)
+{
+    for (*out = 0; *out < in->max && !budget_is_spent(queue->ctx); (*out)++) {
+        uint64_t number;
+        if (queue->ctx->known >= LARGE_MESSAGE_WORK_SINCE &&
+            queue->moves >= LIMIT_QUEUE_DUE_ALONE) { /* large messages: the procedure asks again */
+            return OK;
+        }
+        enum err err = first_dead(queue, group, &number);
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? routing_slip_all_returned(queue, group, in, out) : err;
+        }
+        TRY(settle_this(queue, group, in, number));
+    }
+    return OK;
+}
+
+static enum err named_dead(struct queue *queue, struct queue_group *group, const struct dead_ask *in, int64_t *out)
+{
+    for (size_t at = 0; at + sizeof(uint64_t) <= in->ids.len; at += sizeof(uint64_t)) {
+        uint64_t id, number;
+        struct dead dead;
+        memcpy(&id, in->ids.ptr + at, sizeof id);
+        TRY(queue_number_of(queue->rows, queue->tid, id, &number));
+        enum err err = queue_group_dead(queue, group, number, &dead);
+        if (err == OK) {
+            TRY(settle_this(queue, group, in, number));
+        } else if (err == ERR_NOT_FOUND) {
+            err = routing_slip_settle_returned(queue, group, in, number);
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        *out += err == OK;
+    }
+    return OK;
+}
+
+enum err dead_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct dead_ask *in = raw;
+    struct queue queue;
+    struct queue_group *group;
+    struct dead_done done = {0};
+    int64_t count = 0;
+    TRY(queue_open(&queue, ctx, ctx->key));
+    if (!topic_allows(&queue.topic, &ctx->caller, USE_CONSUME)) {
+        return ERR_FORBIDDEN;
+    }
+    TRY(queue_group_named(&queue, in->group, &group));
+    TRY(in->ids.len > 0 ? named_dead(&queue, group, in, &count) : all_dead(&queue, group, in, &count));
+    FIELD_SET(dead_done_fields, &done, struct dead_done, count, count);
+    FIELD_SET(dead_done_fields, &done, struct dead_done, left, (int64_t)(group->state.dead + group->state.returned));
+    reply_struct(reply, dead_done_fields, &done);
+    return queue_save(&queue);
+}
+
+/* ---- groups ---- */
+
+/* Places rise with dates: the first message that became available at that date or later. If dates were set back, a date
+ * may have been passed twice; then it is one of these places. */
+static enum err find_time(struct queue *queue, int64_t at, uint64_t *out)
+{
+    uint64_t low = queue->state.first, high = queue->state.next;
+    while (low < high) {
+        uint64_t middle = low + (high - low) / 2;
+        struct queue_message message;
+        uint64_t number;
+        enum err err = queue_message_seek(queue, middle, &number, &message);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (err == OK && message.available_date < at) {
+            low = number + 1;
+        } else {
+            high = middle;
+        }
+    }
+    *out = low;
+    return OK;
+}
+
+static enum err first_from(struct queue *queue, uint64_t number, uint64_t *out, uint64_t *out_ordinal)
+{
+    struct queue_message message;
+    enum err err = queue_message_seek(queue, number, &number, &message);
+    *out = queue->state.next;
+    *out_ordinal = queue->state.available;
+    if (err == OK) {
+        *out = number;
+        *out_ordinal = message.ordinal;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* How many messages a group that begins with the first one at or behind that number is through with. Behind a hole
+ * nobody knows, unless it is all that is kept. */
+static enum err passed_before(struct queue *queue, uint64_t number, uint64_t *out)
+{
+    uint64_t oldest, ordinal, from;
+    TRY(first_from(queue, queue->state.first, &oldest, &ordinal));
+    TRY(first_from(queue, number, &from, out));
+    if (from == oldest) {
+        *out = queue->state.available - queue->state.retained;
+        return OK;
+    }
+    return from < queue->state.holes ? ERR_CONFLICT : OK;
+}
+
+/* A new group of that name takes its place; dead letters and numbers of old go with the old one. */
+static enum err begin_anew(struct queue *queue, struct queue_group *old, uint64_t start, uint64_t passed)
+{
+    struct queue_group *group;
+    struct bytes name = old->name;
+    TRY(queue_group_end(queue, old));
+    TRY(queue_group_new(queue, name, &group));
+    group->state.start = group->state.cursor = start;
+    group->state.passed = passed;
+    queue->touched = true;
+    return control_inherit(queue, group, old);
+}
+
+static enum err seek(struct queue *queue, struct queue_group *group, const struct queue_group_ask *in)
+{
+    uint64_t number = queue->state.first, passed = queue->state.available - queue->state.retained;
+    if (in->verb == QUEUE_GROUP_SEEK_END) {
+        number = queue->state.next;
+        passed = queue->state.available;
+    } else if (in->verb == QUEUE_GROUP_SEEK_TIME) {
+        TRY(queue->topic.retain_acked ? OK : ERR_CONFLICT); /* there are gaps: nobody knows how many are left */
+        TRY(find_time(queue, in->at, &number));
+        TRY(passed_before(queue, number, &passed));
+    }
+    return begin_anew(queue, group, number, passed);
+}
+
+static enum err pause(struct queue *queue, struct queue_group *group, int64_t until)
+{
+    bool over = until <= queue->ctx->now_ms;
+    queue->touched = over;
+    group->state.pauses++;
+    group->state.paused_at = queue->ctx->now_ms;
+    return queue_resume_at(queue, group, over ? 0 : until);
+}
+
+enum err queue_group_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct queue_group_ask *in = raw;
+    struct queue queue;
+    struct queue_group *group;
+    (void)reply;
+    TRY(queue_open(&queue, ctx, ctx->key));
+    if (!topic_allows(&queue.topic, &ctx->caller, in->verb == QUEUE_GROUP_END ? USE_MANAGE : USE_CONSUME)) {
+        return ERR_FORBIDDEN;
+    }
+    enum err err = queue_group_named(&queue, in->group, &group);
+    if (in->verb == QUEUE_GROUP_END && (err == OK || err == ERR_NOT_FOUND)) {
+        struct queue_key key = webhook_key(queue.tid, in->group);
+        enum err webhook = rows_del(ctx->rows, TABLE_QUEUE_WEBHOOK, key_of(&key));
+        TRY(webhook == ERR_NOT_FOUND ? OK : webhook);
+        if (webhook == OK && err == ERR_NOT_FOUND) {
+            return OK; /* its webhook was all that there was of it here */
+        }
+    }
+    TRY(err);
+    switch ((enum queue_group_verb)in->verb) {
+    case QUEUE_GROUP_END:
+        TRY(group_shares_erase(ctx->rows, queue.tid, group->name));
+        TRY(queue_group_end(&queue, group));
+        break;
+    case QUEUE_GROUP_PAUSE: TRY(pause(&queue, group, in->at)); break;
+    case QUEUE_GROUP_SEEK_START:
+    case QUEUE_GROUP_SEEK_END:
+    case QUEUE_GROUP_SEEK_TIME: TRY(seek(&queue, group, in)); break;
+    }
+    return queue_save(&queue);
+}

@@ -1,0 +1,466 @@
+/* Where a message is in a group, and its moves from place to place (queue.md). */
+#include "actors/queue/rows/delivery.h"
+#include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/last_error.h"
+#include "actors/queue/rows/parked_runs.h"
+
+bool queue_message_is_out_of_order(const struct queue_message *message)
+{
+    return (message->flags & QUEUE_MESSAGE_OUT_OF_ORDER) != 0;
+}
+
+static enum err priority_cursor(struct queue *queue, const struct queue_group *group, uint32_t priority, uint64_t *out)
+{
+    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_PRIORITY_CURSOR);
+    struct bytes value;
+    key_u32(&key, priority);
+    enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value);
+    *out = group->state.start - 1;
+    if (err == OK) {
+        TRY(value.len == sizeof *out ? OK : ERR_CORRUPT);
+        memcpy(out, value.ptr, sizeof *out);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err queue_group_advance_priority(struct queue *queue, struct queue_group *group, uint32_t priority,
+                                      uint64_t number)
+{
+    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_PRIORITY_CURSOR);
+    key_u32(&key, priority);
+    return rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&number, sizeof number));
+}
+
+enum err queue_group_has_taken(struct queue *queue, struct queue_group *group, uint64_t number,
+                               const struct queue_message *message, bool *out)
+{
+    uint64_t at;
+    *out = number < group->state.cursor;
+    if (queue_message_is_out_of_order(message)) {
+        TRY(priority_cursor(queue, group, message->priority, &at));
+        *out = number <= at;
+    }
+    return OK;
+}
+
+static struct queue_key number_key(const struct queue *queue, const struct queue_group *group, enum queue_group_row row,
+                                   uint64_t number)
+{
+    struct queue_key key = queue_group_key(queue->tid, group->gid, row);
+    key_u64_add(&key, number);
+    return key;
+}
+
+static struct queue_key ready_key(const struct queue *queue, const struct queue_group *group, uint32_t priority,
+                                  uint64_t number)
+{
+    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_READY);
+    key_u32(&key, priority);
+    key_u64_add(&key, number);
+    return key;
+}
+
+struct queue_key parked_key(const struct queue *queue, const struct queue_group *group, uint64_t key_hash,
+                            uint64_t number)
+{
+    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_PARKED);
+    key_u64_add(&key, key_hash);
+    key_u64_add(&key, number);
+    return key;
+}
+
+static struct queue_key wait_key(const struct queue *queue, const struct queue_group *group, int64_t until,
+                                 uint64_t number)
+{
+    struct queue_key key = time_key(until, TIME_WAIT, queue->tid);
+    key_u32(&key, group->gid);
+    key_u64_add(&key, number);
+    return key;
+}
+
+static enum err held_by(struct queue *queue, const struct queue_group *group, uint64_t key_hash, uint64_t *out)
+{
+    struct queue_key key = number_key(queue, group, ROW_HOLD, key_hash);
+    struct bytes value;
+    enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value);
+    *out = 0;
+    if (err == OK) {
+        TRY(value.len == sizeof *out ? OK : ERR_CORRUPT);
+        memcpy(out, value.ptr, sizeof *out);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* The first that is parked with that key; 0: none. */
+static enum err first_parked(struct queue *queue, const struct queue_group *group, uint64_t key_hash, uint64_t *out)
+{
+    struct queue_key key = parked_key(queue, group, key_hash, 0);
+    struct bytes found, value;
+    *out = 0;
+    if (group->state.parked == 0) {
+        return OK;
+    }
+    enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &key, key.len - 8, &found, &value);
+    if (err == OK) {
+        *out = key_read_u64(found.ptr + key.len - 8);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* The one before it with its key is not taken yet: it stands in another lane. (What is taken and waits itself is
+ * parked: then all before it that are not taken are ahead of that.) */
+static enum err waits_for_untaken(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash,
+                                  bool *out)
+{
+    struct queue_message message;
+    uint64_t before;
+    bool taken;
+    *out = false;
+    if (queue->state.out_of_order == 0) {
+        return OK;
+    }
+    TRY(queue_before_in_key(queue, key_hash, number, &before));
+    if (before == 0 || before < group->state.start) {
+        return OK;
+    }
+    TRY(queue_message_load(queue, before, &message));
+    TRY(queue_group_has_taken(queue, group, before, &message, &taken));
+    *out = !taken;
+    return OK;
+}
+
+enum err queue_group_must_wait(struct queue *queue, struct queue_group *group, uint64_t number,
+                               const struct queue_message *message, bool *out)
+{
+    uint64_t holder, parked;
+    *out = false;
+    if (message->key_hash == 0) {
+        return OK;
+    }
+    TRY(held_by(queue, group, message->key_hash, &holder));
+    TRY(first_parked(queue, group, message->key_hash, &parked));
+    *out = holder != 0 || (parked != 0 && parked < number);
+    return *out ? OK : waits_for_untaken(queue, group, number, message->key_hash, out);
+}
+
+/* ---- pending ---- */
+
+enum err queue_group_pend(struct queue *queue, struct queue_group *group, uint64_t number,
+                          const struct pending *pending)
+{
+    struct queue_key key = number_key(queue, group, ROW_PENDING, number);
+    TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(pending, sizeof *pending)));
+    budget_spend(queue->ctx, 4);
+    group->changed = true;
+    switch ((enum pending_state)pending->state) {
+    case PENDING_READY:
+        group->state.ready++;
+        queue->touched = true;
+        key = ready_key(queue, group, pending->priority, number);
+        return rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), BYTES_NONE);
+    case PENDING_PARKED:
+        group->state.parked++;
+        key = parked_key(queue, group, pending->key_hash, number);
+        return rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), BYTES_NONE);
+    case PENDING_WAITING: break;
+    }
+    group->state.waiting++;
+    key = wait_key(queue, group, pending->until, number);
+    return rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&key), BYTES_NONE);
+}
+
+enum err queue_group_pending(struct queue *queue, struct queue_group *group, uint64_t number, struct pending *out)
+{
+    struct queue_key key = number_key(queue, group, ROW_PENDING, number);
+    struct bytes value;
+    enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value);
+    if (err == ERR_NOT_FOUND && group->state.parked > 0) {
+        struct queue_message message;
+        TRY(queue_message_load(queue, number, &message));
+        return parked_run_find(queue, group, number, message.key_hash, out);
+    }
+    TRY(err);
+    if (value.len != sizeof *out) {
+        return ERR_CORRUPT;
+    }
+    memcpy(out, value.ptr, sizeof *out);
+    return OK;
+}
+
+enum err queue_group_unpend(struct queue *queue, struct queue_group *group, uint64_t number,
+                            const struct pending *pending)
+{
+    budget_spend(queue->ctx, 4);
+    if (parked_run_end(pending) != 0) {
+        return parked_run_leave(queue, group, number, pending);
+    }
+    struct queue_key key = number_key(queue, group, ROW_PENDING, number);
+    TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
+    group->changed = true;
+    switch ((enum pending_state)pending->state) {
+    case PENDING_READY:
+        group->state.ready--;
+        key = ready_key(queue, group, pending->priority, number);
+        return rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
+    case PENDING_PARKED:
+        group->state.parked--;
+        key = parked_key(queue, group, pending->key_hash, number);
+        return rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
+    case PENDING_WAITING: break;
+    }
+    group->state.waiting--;
+    key = wait_key(queue, group, pending->until, number);
+    return rows_del(queue->rows, TABLE_QUEUE_TIME, key_of(&key));
+}
+
+enum err queue_group_park(struct queue *queue, struct queue_group *group, uint64_t number,
+                          const struct queue_message *message)
+{
+    struct pending pending = {.state = PENDING_PARKED, .priority = message->priority, .key_hash = message->key_hash};
+    return queue_group_pend(queue, group, number, &pending);
+}
+
+enum err queue_group_hold(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash)
+{
+    struct queue_key key = number_key(queue, group, ROW_HOLD, key_hash);
+    return key_hash == 0 ? OK
+                         : rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&number, sizeof number));
+}
+
+/* If its key is free, the first that is parked becomes ready, unless what it waits for is not even taken. */
+static enum err advance_key(struct queue *queue, struct queue_group *group, uint64_t key_hash)
+{
+    uint64_t number;
+    struct pending pending;
+    bool waits;
+    TRY(first_parked(queue, group, key_hash, &number));
+    if (number == 0) {
+        return OK;
+    }
+    TRY(waits_for_untaken(queue, group, number, key_hash, &waits));
+    if (waits) {
+        return OK;
+    }
+    TRY(queue_group_pending(queue, group, number, &pending));
+    TRY(queue_group_unpend(queue, group, number, &pending));
+    if (parked_run_end(&pending) != 0) {
+        pending.until = 0;
+    }
+    pending.state = PENDING_READY;
+    TRY(queue_group_pend(queue, group, number, &pending));
+    return queue_group_hold(queue, group, number, key_hash);
+}
+
+enum err queue_group_release(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash)
+{
+    uint64_t holder;
+    if (key_hash == 0) {
+        return OK;
+    }
+    TRY(held_by(queue, group, key_hash, &holder));
+    if (holder == number) {
+        struct queue_key key = number_key(queue, group, ROW_HOLD, key_hash);
+        TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
+        holder = 0;
+    }
+    return holder == 0 ? advance_key(queue, group, key_hash) : OK;
+}
+
+static enum err leave_flight(struct queue *queue, struct queue_group *group, const struct taken *taken)
+{
+    const struct group_control *control = &group->state.control;
+    if (control->max_in_flight > 0 && group->state.in_flight >= control->flight_share) {
+        queue->touched = true;
+    }
+    group->state.in_flight--;
+    group->changed = true;
+    queue->moves++;
+    return taken->marked ? flight_unmark(queue, group, taken->number) : OK;
+}
+
+enum err queue_group_expire(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash)
+{
+    group->state.expired++;
+    group->changed = true;
+    TRY(last_error_forget(queue, group, number));
+    TRY(queue_group_release(queue, group, number, key_hash));
+    TRY(queue_let_go(queue, number));
+    return job_note_end(queue, group, number, JOB_END_SKIPPED);
+}
+
+struct queue_key buried_key(const struct queue *queue, const struct queue_group *group, uint64_t order, uint64_t number)
+{
+    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_BURIED);
+    key_u64_add(&key, order);
+    key_u64_add(&key, number);
+    return key;
+}
+
+struct queue_key dead_time_key(uint64_t tid, uint32_t gid, uint64_t number, const struct dead *dead)
+{
+    struct queue_key key = time_key(dead->until, TIME_DEAD, tid);
+    key_u32(&key, gid);
+    key_u64_add(&key, number);
+    return key;
+}
+
+enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct taken taken, enum death reason)
+{
+    struct queue_key key = number_key(queue, group, ROW_DEAD, taken.number);
+    struct dead dead = {.attempts = taken.attempts,
+                        .priority = taken.priority,
+                        .at = queue->ctx->now_ms,
+                        .reason = (uint32_t)reason,
+                        .crashes = reason == DEATH_ATTEMPTS ? taken.crashes : 0,
+                        .until = queue->ctx->now_ms + queue->topic.retention_ms};
+    if (group->state.control.moves_dead && reason != DEATH_BURIED) {
+        dead.until = dead.at; /* dead_letter_topic.h */
+    }
+    dead.order = reason == DEATH_BURIED ? queue->ctx->version : 0;
+    struct queue_key buried = buried_key(queue, group, dead.order, taken.number);
+    struct queue_key time = dead_time_key(queue->tid, group->gid, taken.number, &dead);
+    struct queue_message message;
+    TRY(leave_flight(queue, group, &taken));
+    enum err err = queue_message_load(queue, taken.number, &message);
+    if (err == OK) {
+        group->state.dead++;
+        group->state.died++;
+        TRY(reason == DEATH_BURIED ? job_stats_note(queue, group, taken.number, &message, JOB_EVENT_BURY, 0) : OK);
+        TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&dead, sizeof dead)));
+        TRY(rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE));
+        TRY(dead.order != 0 ? rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&buried), BYTES_NONE) : OK);
+    } else if (err == ERR_NOT_FOUND) {
+        group->state.dropped++; /* retention took it while it was in flight */
+        TRY(last_error_forget(queue, group, taken.number));
+    } else {
+        return err;
+    }
+    return queue_group_release(queue, group, taken.number, taken.key_hash);
+}
+
+static enum err requeue(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,
+                        enum job_event why, bool used_up)
+{
+    struct queue_message message;
+    enum err err = queue_message_load(queue, taken.number, &message);
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    bool crash = why == JOB_EVENT_TIMEOUT;
+    if (used_up || err == ERR_NOT_FOUND) {
+        return queue_group_bury(queue, group, taken, DEATH_ATTEMPTS);
+    }
+    TRY(leave_flight(queue, group, &taken));
+    if (!taken.redriven && queue_message_has_expired(queue, &message)) {
+        return queue_group_expire(queue, group, taken.number, taken.key_hash);
+    }
+    struct pending pending = {.state = delay_ms > 0 ? PENDING_WAITING : PENDING_READY,
+                              .attempts = taken.attempts,
+                              .priority = taken.priority,
+                              .crashes = (uint16_t)taken.crashes,
+                              .redriven = taken.redriven,
+                              .until = queue->ctx->now_ms + delay_ms,
+                              .key_hash = taken.key_hash};
+    group->state.timeouts += crash;
+    TRY(job_stats_note(queue, group, taken.number, &message, why, delay_ms));
+    return queue_group_pend(queue, group, taken.number, &pending);
+}
+
+enum err queue_group_retry(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,
+                           enum job_event why)
+{
+    taken.crashes = why == JOB_EVENT_TIMEOUT ? taken.crashes + (taken.crashes < CRASHES_MOST) : 0;
+    bool used_up = queue->topic.max_attempts > 0 && taken.attempts >= (uint64_t)queue->topic.max_attempts;
+    return requeue(queue, group, taken, delay_ms, why, used_up);
+}
+
+enum err queue_group_give_back(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms)
+{
+    taken.attempts -= taken.attempts > 0;
+    return requeue(queue, group, taken, delay_ms, JOB_EVENT_NOTHING, false);
+}
+
+static enum err finish(struct queue *queue, struct queue_group *group, struct taken taken)
+{
+    group->state.acked++;
+    TRY(group->state.last_errors > 0 ? last_error_forget(queue, group, taken.number) : OK);
+    TRY(queue_group_release(queue, group, taken.number, taken.key_hash));
+    if (queue->topic.retain_acked) {
+        return taken.marked ? queue_let_go(queue, taken.number) : OK;
+    }
+    enum err err = queue_erase(queue, taken.number);
+    return err == ERR_NOT_FOUND ? OK : err; /* retention was faster */
+}
+
+enum err queue_group_finish(struct queue *queue, struct queue_group *group, struct taken taken)
+{
+    TRY(leave_flight(queue, group, &taken));
+    return finish(queue, group, taken);
+}
+
+enum err queue_group_finish_pending(struct queue *queue, struct queue_group *group, uint64_t number,
+                                    const struct pending *pending)
+{
+    TRY(queue_group_unpend(queue, group, number, pending));
+    queue->moves++;
+    return finish(queue, group, (struct taken){.number = number, .key_hash = pending->key_hash, .marked = true});
+}
+
+enum err queue_group_dead(struct queue *queue, struct queue_group *group, uint64_t number, struct dead *out)
+{
+    struct queue_key key = number_key(queue, group, ROW_DEAD, number);
+    struct bytes value;
+    TRY(rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value));
+    if (value.len != sizeof *out) {
+        return ERR_CORRUPT;
+    }
+    memcpy(out, value.ptr, sizeof *out);
+    return OK;
+}
+
+enum err queue_group_undead(struct queue *queue, struct queue_group *group, uint64_t number, struct dead *out)
+{
+    struct queue_key key = number_key(queue, group, ROW_DEAD, number);
+    TRY(queue_group_dead(queue, group, number, out));
+    struct queue_key buried = buried_key(queue, group, out->order, number);
+    struct queue_key time = dead_time_key(queue->tid, group->gid, number, out);
+    TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
+    TRY(last_error_forget(queue, group, number));
+    group->state.dead--;
+    group->changed = true;
+    enum err err = rows_del(queue->rows, TABLE_QUEUE_TIME, key_of(&time));
+    err = err == OK && out->order != 0 ? rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&buried)) : err;
+    return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+}
+
+enum err queue_group_revive(struct queue *queue, struct queue_group *group, uint64_t number)
+{
+    struct dead dead;
+    struct queue_message message;
+    uint64_t holder = 0;
+    TRY(queue_group_undead(queue, group, number, &dead));
+    queue->moves++;
+    TRY(queue_message_load(queue, number, &message)); /* dead letters go when their messages go */
+    queue->moves += queue_extra_work(queue->ctx, message.body.len);
+    uint64_t key_hash = message.key_hash;
+    TRY(job_stats_note(queue, group, number, &message, JOB_EVENT_KICK, dead.attempts));
+    struct pending pending = {.state = PENDING_READY,
+                              .priority = dead.priority,
+                              .crashes = (uint16_t)dead.crashes,
+                              .redriven = true,
+                              .key_hash = key_hash};
+    if (pending.key_hash != 0) {
+        TRY(held_by(queue, group, pending.key_hash, &holder));
+        pending.state = holder != 0 ? PENDING_PARKED : PENDING_READY;
+        TRY(holder == 0 ? queue_group_hold(queue, group, number, pending.key_hash) : OK);
+    }
+    return queue_group_pend(queue, group, number, &pending);
+}
+
+enum err queue_group_wake(struct queue *queue, struct queue_group *group, uint64_t number)
+{
+    struct pending pending;
+    TRY(queue_group_pending(queue, group, number, &pending));
+    TRY(queue_group_unpend(queue, group, number, &pending));
+    pending.state = PENDING_READY;
+    queue->moves++;
+    return queue_group_pend(queue, group, number, &pending);
+}

@@ -1,0 +1,459 @@
+/* DO_PUBLISH: messages of many publishers, each request all or nothing. */
+#include "actors/queue/limits.h"
+#include "actors/queue/queue.h"
+#include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/rows/unique.h"
+
+/* ---- deduplication ---- */
+
+static struct queue_key dedup_key(const struct queue *queue, const uint8_t digest[16])
+{
+    struct queue_key key = queue_key(queue->tid, ROW_DEDUP);
+    key_bytes_add(&key, bytes_of(digest, 16));
+    return key;
+}
+
+static bool dedups(const struct queue *queue, const struct publish_head *head)
+{
+    return head->has_dedup != 0 && queue->topic.dedup_window_ms > 0;
+}
+
+/* A cancelled message leaves a deduplication row under this key, which outlives the row of its dedup_id. */
+static struct digest cancellation_digest(uint64_t id)
+{
+    return digest_of(BYTES_LIT("cancelled"), bytes_of(&id, sizeof id));
+}
+
+/* A purge leaves one such row, under an id that no message has. It covers all ids up to the one in it. */
+enum { PURGED = 0 };
+
+static enum err ignore_cancelled(struct queue *queue, uint64_t under, uint64_t *id)
+{
+    struct digest digest = cancellation_digest(under);
+    struct queue_key key = dedup_key(queue, digest.b);
+    struct dedup_row row;
+    struct bytes value;
+    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(value.len >= sizeof row ? OK : ERR_CORRUPT);
+    memcpy(&row, value.ptr, sizeof row);
+    if (*id <= row.id) {
+        *id = 0;
+    }
+    return OK;
+}
+
+static bool is_unique(const struct queue_message *message)
+{
+    return (message->flags & QUEUE_MESSAGE_UNIQUE) != 0;
+}
+
+/* The id it was published under within the window; 0: it was not. */
+static enum err find_duplicate(struct queue *queue, struct unique_cache *cache, const struct publish_head *head,
+                               const struct queue_message *message, uint64_t *out)
+{
+    struct dedup_row row;
+    struct bytes value;
+    *out = 0;
+    if (is_unique(message)) {
+        return unique_find(queue, cache, head->dedup, out);
+    }
+    if (!dedups(queue, head)) {
+        return OK;
+    }
+    struct queue_key key = dedup_key(queue, head->dedup);
+    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
+    if (err == OK) {
+        TRY(value.len >= sizeof row ? OK : ERR_CORRUPT);
+        memcpy(&row, value.ptr, sizeof row);
+        *out = row.at + queue->topic.dedup_window_ms > queue->ctx->now_ms ? row.id : 0;
+        TRY(*out != 0 ? ignore_cancelled(queue, *out, out) : OK);
+        TRY(*out != 0 ? ignore_cancelled(queue, PURGED, out) : OK);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static struct queue_key dedup_time_key(const struct queue *queue, int64_t at, const uint8_t digest[16])
+{
+    struct queue_key key = queue_key(queue->tid, ROW_DEDUP_TIME);
+    key_u64_add(&key, (uint64_t)at);
+    key_bytes_add(&key, bytes_of(digest, 16));
+    return key;
+}
+
+/* whole: the row, which begins with a struct dedup_row of that time. */
+static enum err keep_dedup(struct queue *queue, const uint8_t digest[16], int64_t at, struct bytes whole)
+{
+    struct queue_key key = dedup_key(queue, digest);
+    struct dedup_row old;
+    struct bytes value;
+    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
+    if (err == OK) { /* its window is over, and it was not erased yet */
+        TRY(value.len >= sizeof old ? OK : ERR_CORRUPT);
+        memcpy(&old, value.ptr, sizeof old);
+        struct queue_key time = dedup_time_key(queue, old.at, digest);
+        TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&time)));
+    } else if (err == ERR_NOT_FOUND) {
+        TRY(queue->state.dedups++ == 0 ? queue_dedup_at(queue, at + queue->topic.dedup_window_ms) : OK);
+    } else {
+        return err;
+    }
+    struct queue_key time = dedup_time_key(queue, at, digest);
+    TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), whole));
+    return rows_put(queue->rows, TABLE_QUEUE, key_of(&time), BYTES_NONE);
+}
+
+static enum err release_dedups(struct queue *queue, uint64_t under, uint64_t id)
+{
+    if (queue->ctx->known < DEDUP_RELEASE_SINCE || queue->state.dedups == 0) {
+        return OK;
+    }
+    const struct dedup_row row = {queue->ctx->now_ms, id};
+    struct digest digest = cancellation_digest(under);
+    queue->changed = true;
+    return keep_dedup(queue, digest.b, row.at, bytes_of(&row, sizeof row));
+}
+
+enum err queue_release_dedup_id(struct queue *queue, uint64_t id)
+{
+    return release_dedups(queue, id, id);
+}
+
+enum err queue_release_dedup_ids(struct queue *queue)
+{
+    return release_dedups(queue, PURGED, queue->state.next - 1);
+}
+
+/* ---- what a request needs of the topic ---- */
+
+struct need {
+    struct room_need room; /* a message whose dedup_id comes twice in the request counts twice */
+    struct unique_cache uniques;
+    size_t priorities_len;
+    uint32_t priorities[LIMIT_PRIORITIES]; /* priorities that the topic has no lane for */
+};
+
+static bool is_counted(const struct need *need, uint32_t priority)
+{
+    for (size_t i = 0; i < need->priorities_len; i++) {
+        if (need->priorities[i] == priority) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum err count_priority(struct queue *queue, struct need *need, uint32_t priority)
+{
+    bool has = priority == PRIORITY_DEFAULT || is_counted(need, priority);
+    TRY(has ? OK : queue_has_priority(queue, priority, &has));
+    if (has) {
+        return OK;
+    }
+    if (queue->state.priorities + need->priorities_len >= LIMIT_PRIORITIES) {
+        return ERR_LIMIT_REACHED;
+    }
+    need->priorities[need->priorities_len++] = priority;
+    return OK;
+}
+
+/* Errors: ERR_LIMIT_REACHED. */
+static enum err count_need(struct queue *queue, struct bytes rest, struct need *need)
+{
+    struct publish_head head;
+    struct queue_message message;
+    need->room = (struct room_need){0};
+    need->uniques.len = need->priorities_len = 0;
+    while (publish_next(&rest, &head, &message)) {
+        uint64_t duplicate;
+        TRY(find_duplicate(queue, &need->uniques, &head, &message, &duplicate));
+        if (duplicate == 0) { /* what was published already needs no room */
+            need->room.count++;
+            need->room.bytes += head.len;
+            need->room.has_unique_ids |= is_unique(&message);
+            TRY(message.lease_s > 0 ? OK : count_priority(queue, need, message.priority)); /* a job's gives way */
+        }
+    }
+    return OK;
+}
+
+/* ---- publishing ---- */
+
+/* available_at says when it will be. The row of that time names the publisher, who may cancel it. */
+static enum err put_delayed(struct queue *queue, const struct caller *caller, const struct queue_message *message)
+{
+    uint8_t table;
+    struct queue_key key = queue_key(queue->tid, ROW_DELAYED), time = delayed_time(queue->tid, message, &table);
+    struct buf image = {0};
+    key_u64_add(&key, message->id);
+    queue_message_add(&image, message);
+    enum err err = rows_put(queue->rows, TABLE_QUEUE, key_of(&key), buf_bytes(&image));
+    if (queue->state.sized_from == 0 && queue->ctx->known >= TOPIC_MAX_BYTES_SINCE) {
+        queue->state.sized_from = message->id;
+    }
+    queue_count_delayed(&queue->state, message->id, image.len, 1);
+    buf_free(&image);
+    queue->changed = true;
+    TRY(err);
+    return rows_put(queue->rows, table, key_of(&time),
+                    queue->ctx->known >= DELAYED_SENDER_SINCE ? id_bytes(&caller->account) : BYTES_NONE);
+}
+
+/* Procedures see to it that times are within their bounds; a command that comes otherwise does no harm. */
+static int64_t between(int64_t low, int64_t value, int64_t high)
+{
+    return value < low ? low : value > high ? high : value;
+}
+
+static enum err publish_new(struct queue *queue, const struct caller *caller, const struct publish_head *head,
+                            struct queue_message message, uint64_t *out_id)
+{
+    bool dated = head->deliver_at > 0;
+    int64_t now = dated ? queue->ctx->wall_ms : queue->ctx->now_ms;
+    int64_t at = now + between(0, dated ? head->deliver_at - now : head->delay_ms, LIMIT_DELAY_MS);
+    message.id = 0;
+    message.flags = (uint8_t)((message.flags & ~QUEUE_MESSAGE_DATED) | (dated ? QUEUE_MESSAGE_DATED : 0));
+    message.published_at = queue->ctx->now_ms;
+    message.published_date = queue->ctx->wall_ms;
+    if (message.destinations.len > 0) {
+        message.destinations = routing_slip_sign(message.destinations, caller, queue->ctx->arena);
+    }
+    message.available_at = at;
+    message.expires_at = message.expires_at > 0 ? at + between(0, message.expires_at, LIMIT_RETENTION_MS) : 0;
+    queue->state.published++;
+    *out_id = queue->state.next;
+    if (at <= now) {
+        queue_undate(queue, &message);
+        return queue_append_to_run(queue, message);
+    }
+    message.id = queue->state.next++;
+    return put_delayed(queue, caller, &message);
+}
+
+static enum err publish_one(struct queue *queue, struct unique_cache *cache, const struct caller *caller,
+                            const struct publish_head *head, const struct queue_message *message, uint64_t *out_id)
+{
+    TRY(find_duplicate(queue, cache, head, message, out_id));
+    if (*out_id != 0) {
+        queue->state.duplicates++;
+        queue->changed = true;
+        return OK;
+    }
+    TRY(publish_new(queue, caller, head, *message, out_id));
+    if (is_unique(message)) {
+        return unique_put(queue, head->dedup, *out_id);
+    }
+    if (!dedups(queue, head)) {
+        return OK;
+    }
+    const struct dedup_row kept = {queue->ctx->now_ms, *out_id};
+    return keep_dedup(queue, head->dedup, kept.at, bytes_of(&kept, sizeof kept));
+}
+
+static void add_run(struct id_run *run, uint64_t id, struct buf *out)
+{
+    if (run->count > 0 && id == run->first + run->count) {
+        run->count++;
+        return;
+    }
+    if (run->count > 0) {
+        buf_add(out, run, sizeof *run);
+    }
+    *run = (struct id_run){id, 1};
+}
+
+/* Whether the command only goes on making room for its item, which it lacks. */
+static bool is_room_step(const struct queue *queue, struct bytes item)
+{
+    return item.len == 0 && queue->continuation.len > 0;
+}
+
+/* A request: what may refuse it is looked at first. */
+enum err publish_messages(struct queue *queue, const struct caller *caller, struct bytes all, struct buf *out)
+{
+    struct need need;
+    struct publish_head head;
+    struct queue_message message;
+    struct bytes rest = all;
+    struct id_run run = {0};
+    TRY(queue != NULL ? OK : ERR_NOT_FOUND);
+    if (!topic_allows(&queue->topic, caller, USE_PUBLISH)) {
+        return ERR_FORBIDDEN;
+    }
+    if (is_room_step(queue, all)) {
+        return queue_resume_room(queue, out);
+    }
+    if (!publish_check(all, queue->ctx->known)) {
+        return ERR_BAD_REQUEST;
+    }
+    TRY(count_need(queue, all, &need));
+    TRY(queue_make_room(queue, need.room, out));
+    while (publish_next(&rest, &head, &message)) {
+        uint64_t id = 0;
+        TRY(publish_one(queue, &need.uniques, caller, &head, &message, &id));
+        add_run(&run, id, out);
+    }
+    if (run.count > 0) {
+        buf_add(out, &run, sizeof run);
+    }
+    return OK;
+}
+
+enum err publish_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, publish_messages, reply);
+}
+
+/* ---- with an Idempotency-Key ---- */
+
+enum { HALF_DIGEST = DIGEST_BYTES / 2 };
+
+/* DO_PUBLISH_CANONICAL keeps half of the digest of the request's bytes, and half of that of its messages. So its row
+ * also answers a retry at a node that has not learned of the upgrade yet. */
+static bool is_same_request(const struct queue *queue, const uint8_t *kept, const struct digest *body)
+{
+    bool first = memcmp(kept, body->b, HALF_DIGEST) == 0;
+    bool second = memcmp(kept + HALF_DIGEST, body->b + HALF_DIGEST, HALF_DIGEST) == 0;
+    return queue->ctx->known >= PUBLISH_CANONICAL_SINCE ? first || second : first && second;
+}
+
+static struct digest key_with(struct digest key, const struct digest *request)
+{
+    for (size_t i = 0; i < sizeof key.b; i++) {
+        key.b[i] ^= request->b[i];
+    }
+    return key;
+}
+
+/* The runs of ids that the key's first request got; empty: there was none. Errors: ERR_IDEMPOTENCY_KEY_REUSE. */
+static enum err find_first_answer(struct queue *queue, const struct publish_once *once, struct bytes *out)
+{
+    struct queue_key key = dedup_key(queue, once->key.b);
+    struct dedup_row row;
+    struct bytes value;
+    const size_t head = sizeof row + sizeof once->body;
+    *out = BYTES_NONE;
+    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value);
+    if (err != OK || value.len <= head) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    memcpy(&row, value.ptr, sizeof row);
+    if (row.at + queue->topic.dedup_window_ms <= queue->ctx->now_ms) {
+        return OK;
+    }
+    *out = bytes_of(value.ptr + head, value.len - head);
+    return is_same_request(queue, value.ptr + sizeof row, &once->body) ? OK : ERR_IDEMPOTENCY_KEY_REUSE;
+}
+
+/* Since command version 3 the body is part of the key, so a reused key loses no message. The plain key still finds a
+ * request from before the upgrade. */
+static enum err find_repeat(struct queue *queue, struct publish_once *once, struct bytes *out)
+{
+    enum err err = find_first_answer(queue, once, out);
+    if (queue->ctx->known < PUBLISH_KEY_REUSE_SINCE || (err == OK ? out->len > 0 : err != ERR_IDEMPOTENCY_KEY_REUSE)) {
+        return err;
+    }
+    once->key = key_with(once->key, &once->body);
+    return find_first_answer(queue, once, out);
+}
+
+/* If the topic's window is too short, the row is dated ahead. */
+static enum err keep_answer(struct queue *queue, const struct publish_once *once, struct bytes runs)
+{
+    int64_t ahead_ms = LIMIT_PUBLISH_KEY_MS - queue->topic.dedup_window_ms;
+    const struct dedup_row row = {queue->ctx->now_ms + (ahead_ms > 0 ? ahead_ms : 0), queue->state.next - 1};
+    struct buf whole = {0};
+    buf_add(&whole, &row, sizeof row);
+    buf_add(&whole, &once->body, sizeof once->body);
+    buf_add_bytes(&whole, runs);
+    queue->changed = true;
+    enum err err = keep_dedup(queue, once->key.b, row.at, buf_bytes(&whole));
+    buf_free(&whole);
+    return err;
+}
+
+static void count_duplicates(struct queue *queue, struct bytes runs)
+{
+    struct id_run run;
+    for (size_t at = 0; at + sizeof run <= runs.len; at += sizeof run) {
+        memcpy(&run, runs.ptr + at, sizeof run);
+        queue->state.duplicates += run.count;
+    }
+    queue->changed = true;
+}
+
+/* Checks the caller, and takes the head off the item. A room step ends here, deferred. */
+static enum err take_key_head(struct queue *queue, const struct caller *caller, struct bytes *item, void *head,
+                              size_t size, struct buf *out)
+{
+    TRY(queue != NULL ? OK : ERR_NOT_FOUND);
+    TRY(topic_allows(&queue->topic, caller, USE_PUBLISH) ? OK : ERR_FORBIDDEN);
+    TRY(is_room_step(queue, *item) ? queue_resume_room(queue, out) : OK);
+    TRY(item->len > size ? OK : ERR_BAD_REQUEST);
+    memcpy(head, item->ptr, size);
+    *item = bytes_of(item->ptr + size, item->len - size);
+    return OK;
+}
+
+/* Repeats the `first` answer. If there is none, publishes, and keeps the answer in these rows. */
+static enum err repeat_or_publish(struct queue *queue, const struct caller *caller, struct bytes item,
+                                  struct bytes first, const struct publish_once *rows, size_t rows_len, struct buf *out)
+{
+    buf_add_char(out, (char)(first.len > 0));
+    if (first.len > 0) {
+        count_duplicates(queue, first);
+        buf_add_bytes(out, first);
+        return OK;
+    }
+    TRY(publish_messages(queue, caller, item, out));
+    for (size_t i = 0; i < rows_len; i++) {
+        TRY(keep_answer(queue, &rows[i], bytes_of(out->ptr + 1, out->len - 1)));
+    }
+    return OK;
+}
+
+static enum err publish_once(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct publish_once once;
+    struct bytes first;
+    TRY(take_key_head(queue, caller, &item, &once, sizeof once, out));
+    TRY(find_repeat(queue, &once, &first));
+    return repeat_or_publish(queue, caller, item, first, &once, 1, out);
+}
+
+/* A key's first request has one row, at the plain key. A request that reuses the key has two: by its bytes, where
+ * DO_PUBLISH_ONCE reads and writes, and by its messages. */
+static enum err publish_canonical(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct publish_canonical head;
+    struct bytes first = BYTES_NONE;
+    bool is_reused = false;
+    TRY(take_key_head(queue, caller, &item, &head, sizeof head, out));
+    struct digest key = head.once.key, halves = head.messages;
+    memcpy(halves.b, head.once.body.b, HALF_DIGEST);
+    const struct publish_once rows[] = {
+        {key, halves}, {key_with(key, &head.once.body), halves}, {key_with(key, &head.messages), halves}};
+    for (size_t i = 0; i < ARRAY_LEN(rows) && first.len == 0; i++) {
+        enum err err = find_first_answer(queue, &rows[i], &first);
+        if (err == ERR_IDEMPOTENCY_KEY_REUSE) {
+            is_reused = true;
+            first = BYTES_NONE;
+        } else {
+            TRY(err);
+        }
+    }
+    return repeat_or_publish(queue, caller, item, first, is_reused ? rows + 1 : rows, is_reused ? 2 : 1, out);
+}
+
+enum err publish_canonical_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, publish_canonical, reply);
+}
+
+enum err publish_once_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, publish_once, reply);
+}

@@ -1,0 +1,553 @@
+/* DO_RECEIVE and DO_ACK_RECEIVE: what consumers of a topic's groups get. */
+#include <sys/param.h>
+
+#include "actors/queue/control/consumers.h"
+#include "actors/queue/control/throttle.h"
+#include "actors/queue/limits.h"
+#include "actors/queue/queue.h"
+#include "actors/queue/rows/parked_runs.h"
+#include "actors/queue/rows/receipts.h"
+
+/* One consumer's receive. */
+struct pick {
+    struct queue *queue;
+    struct queue_group *group;
+    struct delivery_entry *entries;
+    size_t len, max, bytes;
+    int64_t visibility_ms; /* -1: as the message says, or the topic */
+    unsigned looked;       /* messages looked at */
+    uint64_t budget_start;
+    uint64_t priorities_from;    /* more urgent lanes have nothing for the group */
+    struct queue_message placed; /* of the last SOURCE_PLACE candidate, which was read to find it */
+    unsigned parked;             /* one after the other, in their places */
+    bool full;
+    bool alone; /* what it gets may be what its consumers die of: it gets that alone */
+    bool more;  /* it was stopped before it had looked at everything */
+};
+
+/* A candidate: of the ready ones, of a lane, or the next in its place. */
+enum source { SOURCE_NONE, SOURCE_READY, SOURCE_PRIORITY, SOURCE_PLACE };
+struct candidate {
+    enum source source;
+    uint32_t priority;
+    uint64_t number;
+};
+
+static void prefer(struct candidate *best, struct candidate other)
+{
+    bool before = other.priority < best->priority || (other.priority == best->priority && other.number < best->number);
+    if (best->source == SOURCE_NONE || before) {
+        *best = other;
+    }
+}
+
+/* One more message is looked at; false: it is enough. */
+static bool within_bounds(struct pick *pick)
+{
+    struct queue *queue = pick->queue;
+    pick->more = pick->looked >= LIMIT_PICK_LOOKS || queue->looked >= LIMIT_RECEIVE_LOOKS ||
+                 queue->deliveries >= LIMIT_DELIVERIES_EACH || budget_is_spent_since(queue->ctx, pick->budget_start);
+    pick->looked++;
+    queue->looked++;
+    return !pick->more;
+}
+
+/* Counts the extra work for a message that is read but not delivered. */
+static void weigh(struct pick *pick, size_t size)
+{
+    unsigned extra = queue_extra_work(pick->queue->ctx, size);
+    pick->looked += extra;
+    pick->queue->looked += extra;
+}
+
+static enum err look_at_ready(struct pick *pick, struct candidate *best)
+{
+    struct queue_key key = queue_group_key(pick->queue->tid, pick->group->gid, ROW_READY);
+    struct bytes found, value;
+    if (pick->group->state.ready == 0) {
+        return OK;
+    }
+    TRY(queue_seek_ge(pick->queue->rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value));
+    prefer(best,
+           (struct candidate){SOURCE_READY, key_read_u32(found.ptr + key.len), key_read_u64(found.ptr + key.len + 4)});
+    return OK;
+}
+
+static enum err priority_from(const struct pick *pick, uint32_t priority, uint64_t *out)
+{
+    struct queue_key key = queue_group_key(pick->queue->tid, pick->group->gid, ROW_PRIORITY_CURSOR);
+    struct bytes value;
+    key_u32(&key, priority);
+    enum err err = rows_get(pick->queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value);
+    *out = pick->group->state.start;
+    if (err == OK) {
+        TRY(value.len == sizeof *out ? OK : ERR_CORRUPT);
+        memcpy(out, value.ptr, sizeof *out);
+        (*out)++;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+/* The first of the most urgent lane that has anything the group has not taken. */
+static enum err look_at_priorities(struct pick *pick, struct candidate *best)
+{
+    struct queue *queue = pick->queue;
+    struct queue_key key = queue_key(queue->tid, ROW_PRIORITY);
+    struct bytes found, value;
+    const size_t prefix = key.len;
+    for (uint64_t priority = pick->priorities_from; queue->state.out_of_order > 0 && priority <= UINT32_MAX;
+         priority++) {
+        uint64_t from;
+        key.len = prefix;
+        key_u32(&key, (uint32_t)priority);
+        enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE, &key, prefix, &found, &value);
+        if (err == ERR_NOT_FOUND) {
+            break;
+        }
+        TRY(err);
+        budget_spend(queue->ctx, 3);
+        priority = key_read_u32(found.ptr + prefix);
+        key.len = prefix;
+        key_u32(&key, (uint32_t)priority);
+        TRY(priority_from(pick, (uint32_t)priority, &from));
+        key_u64_add(&key, from);
+        err = queue_seek_ge(queue->rows, TABLE_QUEUE, &key, prefix + 4, &found, &value);
+        if (err == OK) {
+            pick->priorities_from = priority;
+            prefer(best, (struct candidate){SOURCE_PRIORITY, (uint32_t)priority, key_read_u64(found.ptr + prefix + 4)});
+            return OK;
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+    }
+    pick->priorities_from = UINT64_MAX; /* no lane gains a message during a receive */
+    return OK;
+}
+
+/* Those that stand apart are passed over here. */
+static enum err look_at_places(struct pick *pick, struct candidate *best)
+{
+    struct queue *queue = pick->queue;
+    struct queue_group_state *group = &pick->group->state;
+    while (group->cursor < queue->state.next) {
+        uint64_t number;
+        enum err err = queue_message_seek(queue, group->cursor, &number, &pick->placed);
+        if (err == ERR_NOT_FOUND) {
+            group->cursor = queue->state.next;
+            pick->group->changed = true;
+            return OK;
+        }
+        TRY(err);
+        group->cursor = number;
+        pick->group->changed = true;
+        if (!queue_message_is_out_of_order(&pick->placed)) {
+            prefer(best, (struct candidate){SOURCE_PLACE, PRIORITY_DEFAULT, group->cursor});
+            return OK;
+        }
+        group->cursor++;
+        weigh(pick, queue_message_bytes(&pick->placed));
+        if (!within_bounds(pick)) { /* what comes there may be more urgent than what was found elsewhere */
+            best->source = SOURCE_NONE;
+            return OK;
+        }
+    }
+    return OK;
+}
+
+static enum err next_candidate(struct pick *pick, struct candidate *out)
+{
+    *out = (struct candidate){0};
+    TRY(look_at_ready(pick, out));
+    TRY(look_at_priorities(pick, out));
+    /* What stands in its place has the usual priority, and is at the cursor or behind it. */
+    bool before = out->priority < PRIORITY_DEFAULT ||
+                  (out->priority == PRIORITY_DEFAULT && out->number < pick->group->state.cursor);
+    return out->source != SOURCE_NONE && before ? OK : look_at_places(pick, out);
+}
+
+/* The group is past it. */
+static enum err pass(struct pick *pick, const struct candidate *candidate)
+{
+    struct queue_group_state *group = &pick->group->state;
+    pick->group->changed = true;
+    group->passed++;
+    if (candidate->source == SOURCE_PLACE) {
+        group->cursor = candidate->number + 1;
+        return OK;
+    }
+    return queue_group_advance_priority(pick->queue, pick->group, candidate->priority, candidate->number);
+}
+
+static int64_t lease_ms(const struct pick *pick, uint32_t lease_s)
+{
+    bool own = pick->visibility_ms < 0 && lease_s > 0;
+    return own                       ? (int64_t)lease_s * 1000
+           : pick->visibility_ms < 0 ? pick->queue->topic.visibility_ms
+                                     : pick->visibility_ms;
+}
+
+static enum err add_entry(struct pick *pick, struct taken taken, uint32_t lease_s, size_t size)
+{
+    pick->entries[pick->len++] = (struct delivery_entry){.number = taken.number,
+                                                         .key_hash = taken.key_hash,
+                                                         .deadline = pick->queue->ctx->now_ms + lease_ms(pick, lease_s),
+                                                         .attempts = (taken.attempts + 1) & ATTEMPTS_MOST,
+                                                         .crashes = taken.crashes & CRASHES_MOST,
+                                                         .redriven = taken.redriven,
+                                                         .marked = taken.marked,
+                                                         .priority = taken.priority};
+    pick->bytes += size;
+    pick->group->state.in_flight++;
+    pick->group->state.delivered++;
+    pick->group->state.redelivered += taken.attempts > 0;
+    pick->group->changed = true;
+    return taken.marked ? flight_mark(pick->queue, pick->group, taken.number, taken.redriven) : OK;
+}
+
+static struct taken taken_of(uint64_t number, const struct pending *pending, bool is_marked)
+{
+    return (struct taken){.number = number,
+                          .key_hash = pending->key_hash,
+                          .attempts = pending->attempts,
+                          .priority = pending->priority,
+                          .crashes = pending->crashes,
+                          .redriven = pending->redriven != 0,
+                          .marked = is_marked || pending->redriven != 0};
+}
+
+static bool has_room(struct pick *pick, size_t size)
+{
+    pick->full = pick->len > 0 && pick->bytes + size > LIMIT_RECEIVE_BYTES;
+    return !pick->full;
+}
+
+/* Tries after 4, 8, 16, ... parked messages, so that attempts in vain cost little. */
+static enum err skip_backlog(struct pick *pick)
+{
+    bool moved;
+    if (++pick->parked < 4 || (pick->parked & (pick->parked - 1)) != 0) {
+        return OK;
+    }
+    TRY(parked_runs_skip(pick->queue, pick->group, &moved));
+    if (moved) {
+        pick->parked = 0;
+        pick->looked += KEY_SPAN_KEYS;
+        pick->queue->looked += KEY_SPAN_KEYS;
+    }
+    return OK;
+}
+
+/* One that is met for the first time. */
+static enum err take_fresh(struct pick *pick, const struct candidate *candidate, const struct queue_message *message)
+{
+    bool waits, expired = queue_message_has_expired(pick->queue, message);
+    size_t size = queue_message_bytes(message);
+    uint64_t key_hash = message->key_hash;
+    struct queue_message copy = *message;
+    budget_spend(pick->queue->ctx, key_hash != 0 ? 4 : 0);
+    TRY(queue_group_must_wait(pick->queue, pick->group, candidate->number, &copy, &waits));
+    if (expired && !waits) { /* else later ones of its key would not know what it waited for */
+        weigh(pick, size);
+        TRY(pass(pick, candidate));
+        return queue_group_expire(pick->queue, pick->group, candidate->number, key_hash);
+    }
+    if (!waits && !has_room(pick, size)) {
+        return OK;
+    }
+    TRY(pass(pick, candidate));
+    if (waits) {
+        weigh(pick, size);
+        TRY(queue_group_park(pick->queue, pick->group, candidate->number, &copy));
+        return candidate->source == SOURCE_PLACE ? skip_backlog(pick) : OK;
+    }
+    pick->parked = 0;
+    TRY(queue_group_hold(pick->queue, pick->group, candidate->number, key_hash));
+    const struct taken taken = {.number = candidate->number,
+                                .key_hash = key_hash,
+                                .priority = candidate->priority,
+                                .marked = delivery_marks(&copy)};
+    return add_entry(pick, taken, copy.lease_s, size);
+}
+
+static enum err take_ready(struct pick *pick, const struct candidate *candidate)
+{
+    struct queue_message message;
+    struct pending pending;
+    uint64_t number = candidate->number;
+    TRY(queue_group_pending(pick->queue, pick->group, number, &pending));
+    TRY(queue_message_load(pick->queue, number, &message));
+    size_t size = queue_message_bytes(&message);
+    uint32_t lease_s = message.lease_s;
+    bool expired = pending.redriven == 0 && queue_message_has_expired(pick->queue, &message),
+         is_marked = delivery_marks(&message);
+    bool suspect = !expired && delivery_is_suspect(&pick->queue->topic, pending.attempts, pending.crashes);
+    if (suspect && pick->len > 0) {
+        pick->full = true; /* for the next receive */
+        return OK;
+    }
+    if (!expired && !has_room(pick, size)) {
+        return OK;
+    }
+    TRY(queue_group_unpend(pick->queue, pick->group, number, &pending));
+    if (expired) {
+        return queue_group_expire(pick->queue, pick->group, number, pending.key_hash);
+    }
+    pick->alone = pick->full = suspect;
+    return add_entry(pick, taken_of(number, &pending, is_marked), lease_s, size);
+}
+
+static enum err take(struct pick *pick, const struct candidate *candidate)
+{
+    struct queue_message message;
+    if (candidate->source == SOURCE_READY) {
+        return take_ready(pick, candidate);
+    }
+    if (candidate->source == SOURCE_PLACE) {
+        return take_fresh(pick, candidate, &pick->placed);
+    }
+    TRY(queue_message_load(pick->queue, candidate->number, &message));
+    return take_fresh(pick, candidate, &message);
+}
+
+static enum err pick_all(struct pick *pick)
+{
+    pick->budget_start = pick->queue->ctx->spent;
+    while (pick->len < pick->max && !pick->full && within_bounds(pick)) {
+        struct candidate candidate;
+        TRY(next_candidate(pick, &candidate));
+        if (candidate.source == SOURCE_NONE) {
+            return OK;
+        }
+        TRY(take(pick, &candidate));
+    }
+    return OK;
+}
+
+static enum err deliver(struct pick *pick, uint64_t consumer, struct received *out)
+{
+    struct queue *queue = pick->queue;
+    struct delivery delivery = {.smallest = UINT64_MAX,
+                                .id = receipt_next_delivery(queue, pick->group),
+                                .consumer = consumer,
+                                .alone = pick->alone,
+                                .date = queue->topic.keep_metadata ? queue->ctx->wall_ms : 0,
+                                .entries = pick->entries,
+                                .len = pick->len};
+    for (size_t i = 0; i < pick->len; i++) {
+        delivery.smallest =
+            delivery.entries[i].number < delivery.smallest ? delivery.entries[i].number : delivery.smallest;
+    }
+    *out = (struct received){.smallest = delivery.smallest, .id = delivery.id, .gid = pick->group->gid};
+    TRY(pick->group->state.control.rate_limit > 0 ? throttle_count(queue, pick->group, pick->len) : OK);
+    TRY(delivery.smallest < queue->state.swept ? delivery_mark(queue, pick->group, &delivery) : OK);
+    return delivery_put_new(queue, pick->group, &delivery);
+}
+
+bool queue_may_add_group(const struct topic *topic, const struct topic_state *state)
+{
+    return state->groups < (topic->retain_acked ? LIMIT_QUEUE_GROUPS : 1U);
+}
+
+const char *queue_group_limit_text(const struct topic *topic)
+{
+    _Static_assert(LIMIT_QUEUE_GROUPS == 100, "the text names it");
+    return topic->retain_acked ? "A topic can have at most 100 groups"
+                               : "A topic without retain_acked can have at most 1 group";
+}
+
+enum err queue_group_for(struct queue *queue, struct bytes name, struct queue_group **out)
+{
+    enum err err = queue_group_named(queue, name, out);
+    if (err != ERR_NOT_FOUND) {
+        return err;
+    }
+    if (!queue_may_add_group(&queue->topic, &queue->state)) {
+        return ERR_LIMIT_REACHED;
+    }
+    return queue_group_new(queue, name, out);
+}
+
+static enum err receive(struct queue *queue, const struct caller *caller, struct receive_ask ask, struct bytes consumer,
+                        struct bytes group, struct received *out)
+{
+    struct pick pick = {.queue = queue};
+    *out = (struct received){0};
+    if (!topic_allows(&queue->topic, caller, USE_CONSUME)) {
+        return ERR_FORBIDDEN;
+    }
+    TRY(queue_group_for(queue, group, &pick.group));
+    if (consumer.len > 0) {
+        ask.consumer = consumer_label(consumer);
+        TRY(consumer_note(queue, pick.group, consumer, ask.consumer));
+    }
+    if (!throttle_is_open(&pick.group->state, queue->ctx->now_ms)) {
+        return OK;
+    }
+    uint64_t flying = 0;
+    enum err has = !consumer_is_counted(ask.consumer)
+                       ? ERR_NOT_FOUND
+                       : consumer_flying(queue->rows, queue->tid, pick.group->gid, ask.consumer, &flying);
+    TRY(has == ERR_NOT_FOUND ? OK : has);
+    if (flying >= CONSUMER_ALONE) {
+        return OK;
+    }
+    const uint64_t allowance = throttle_allowance(&pick.group->state, queue->ctx->now_ms);
+    pick.max = MIN(ask.max, allowance);
+    pick.visibility_ms = ask.visibility_ms;
+    pick.entries = delivery_room(queue, pick.max);
+    enum err err = pick_all(&pick);
+    TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err); /* the rows that it goes by do not fit together */
+    if (pick.len == 0) {
+        *out = (struct received){.gid = pick.group->gid, .more = pick.more};
+        return OK;
+    }
+    queue_group_is_active(queue, pick.group);
+    return deliver(&pick, ask.consumer, out);
+}
+
+enum err receive_take(struct queue *queue, struct queue_group *group, struct taken *out, bool *out_more)
+{
+    struct pick pick = {.queue = queue, .group = group, .max = 1, .entries = delivery_room(queue, 1)};
+    enum err err = pick_all(&pick);
+    TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err);
+    *out_more = pick.more;
+    if (pick.len == 0) {
+        return ERR_NOT_FOUND;
+    }
+    *out = delivery_taken(&pick.entries[0]);
+    return OK;
+}
+
+/* ---- jobs of tubes (job.h) ---- */
+
+enum { PEEK_LOOKS = 100 };
+
+enum err receive_peek(struct queue *queue, struct queue_group *group, uint64_t *out_number, uint32_t *out_priority)
+{
+    struct pick pick = {.queue = queue, .group = group, .max = 1, .looked = LIMIT_PICK_LOOKS - PEEK_LOOKS};
+    struct candidate candidate;
+    TRY(next_candidate(&pick, &candidate));
+    *out_number = candidate.number;
+    *out_priority = candidate.source == SOURCE_NONE ? PRIORITY_DEFAULT : candidate.priority;
+    return candidate.source == SOURCE_NONE && !pick.more ? ERR_NOT_FOUND : OK;
+}
+
+/* The next of the line that a message stands in: its lane, or the places. */
+static enum err next_of_line(struct pick *pick, const struct queue_message *message, struct candidate *out)
+{
+    *out = (struct candidate){0};
+    if (!queue_message_is_out_of_order(message)) {
+        return look_at_places(pick, out);
+    }
+    pick->priorities_from = message->priority;
+    return look_at_priorities(pick, out);
+}
+
+enum err receive_up_to(struct queue *queue, struct queue_group *group, uint64_t number,
+                       const struct queue_message *message, bool *out_more)
+{
+    struct pick pick = {.queue = queue, .group = group, .max = 1};
+    const struct queue_message line = {.flags = message->flags, .priority = message->priority};
+    struct candidate candidate = {0};
+    while (candidate.number != number && within_bounds(&pick)) {
+        struct queue_message met;
+        bool waits;
+        TRY(next_of_line(&pick, &line, &candidate));
+        TRY(candidate.source == SOURCE_NONE && !pick.more ? ERR_CORRUPT : OK);
+        if (candidate.source == SOURCE_NONE) {
+            break;
+        }
+        TRY(queue_message_load(queue, candidate.number, &met));
+        struct pending pending = {.state = PENDING_READY, .priority = candidate.priority, .key_hash = met.key_hash};
+        TRY(queue_group_must_wait(queue, group, candidate.number, &met, &waits));
+        TRY(pass(&pick, &candidate));
+        pending.state = waits ? PENDING_PARKED : PENDING_READY;
+        TRY(waits ? OK : queue_group_hold(queue, group, candidate.number, pending.key_hash));
+        TRY(queue_group_pend(queue, group, candidate.number, &pending));
+    }
+    *out_more = candidate.number != number;
+    return OK;
+}
+
+enum err receive_this(struct queue *queue, struct queue_group *group, uint64_t number, struct received *out)
+{
+    struct pick pick = {.queue = queue, .group = group, .max = 1, .visibility_ms = -1};
+    struct pending pending;
+    struct queue_message message;
+    TRY(queue_group_pending(queue, group, number, &pending));
+    TRY(queue_message_load(queue, number, &message));
+    uint32_t lease_s = message.lease_s;
+    bool is_marked = delivery_marks(&message);
+    pick.entries = delivery_room(queue, pick.max);
+    TRY(queue_group_unpend(queue, group, number, &pending));
+    TRY(add_entry(&pick, taken_of(number, &pending, is_marked), lease_s, 0));
+    queue_group_is_active(queue, group);
+    return deliver(&pick, 0, out);
+}
+
+/* ---- the commands ---- */
+
+static bool take_ask(struct bytes item, struct receive_ask *out, struct bytes *out_consumer, struct bytes *out_rest)
+{
+    if (item.len <= sizeof *out) {
+        return false;
+    }
+    memcpy(out, item.ptr, sizeof *out);
+    if (out->name_len > MIN(item.len - sizeof *out, LIMIT_CONSUMER_NAME_BYTES)) {
+        return false;
+    }
+    *out_consumer = bytes_of(item.ptr + sizeof *out, out->name_len);
+    *out_rest = bytes_of(out_consumer->ptr + out->name_len, item.len - sizeof *out - out->name_len);
+    return out->max >= 1 && out->max <= LIMIT_RECEIVE && out->visibility_ms <= LIMIT_VISIBILITY_MS;
+}
+
+static enum err receive_one(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct receive_ask ask;
+    struct bytes consumer, group;
+    struct received received;
+    if (!take_ask(item, &ask, &consumer, &group) || !topic_name_is_good(group)) {
+        return ERR_BAD_REQUEST;
+    }
+    TRY(queue == NULL ? ERR_NOT_FOUND : receive(queue, caller, ask, consumer, group, &received));
+    buf_add(out, &received, sizeof received);
+    return OK;
+}
+
+enum err receive_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, receive_one, reply);
+}
+
+static bool take_acked_group(struct bytes acks, struct bytes *out)
+{
+    struct settle_ask ask;
+    if (acks.len < sizeof ask) {
+        return false;
+    }
+    memcpy(&ask, acks.ptr, sizeof ask);
+    *out = bytes_of(acks.ptr + sizeof ask, ask.name_len);
+    return ask.verb == SETTLE_ACK && ask.name_len <= acks.len - sizeof ask && topic_name_is_good(*out);
+}
+
+/* A refused item has written nothing: after the first half, the receive refuses only a group that does not exist, and
+ * no receipt fits that. */
+static enum err ack_receive_one(struct queue *queue, const struct caller *caller, struct bytes item, struct buf *out)
+{
+    struct receive_ask ask;
+    struct bytes consumer, acks, group;
+    struct received received = {0};
+    if (!take_ask(item, &ask, &consumer, &acks) || !take_acked_group(acks, &group)) {
+        return ERR_BAD_REQUEST;
+    }
+    TRY(settle_item(queue, caller, acks, out));
+    if (out->len == 0 || memchr(out->ptr, SETTLED_SLIP, out->len) == NULL) {
+        TRY(queue == NULL ? ERR_NOT_FOUND : receive(queue, caller, ask, consumer, group, &received));
+    }
+    buf_add(out, &received, sizeof received);
+    return OK;
+}
+
+enum err ack_receive_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+{
+    return queue_reduce_joined(ctx, in, ack_receive_one, reply);
+}

@@ -1,0 +1,242 @@
+#include "actors/queue/reducers/routing_slip.h"
+
+#include "actors/events/relay.h"
+#include "actors/queue/control/message_move.h"
+#include "actors/queue/interface/append.h"
+#include "actors/queue/limits.h"
+#include "actors/queue/rows/returned.h"
+#include "node/base/limits.h"
+
+enum { PUBLISHER_BYTES = 17, SENDS_MOST = 200 /* of one command */ };
+_Static_assert((int)SENDS_MOST <= (int)RELAY_SENDS, "what one command sends on has room");
+enum { SLIP = 200, SLIP_BACK = 201 }; /* parcels: never reused */
+
+struct bytes routing_slip_make(struct bytes names, struct arena *arena)
+{
+    struct buf out = {0};
+    static const uint8_t nobody[PUBLISHER_BYTES];
+    buf_add(&out, nobody, sizeof nobody);
+    buf_add_bytes(&out, names);
+    struct bytes copy = arena_copy(arena, buf_bytes(&out));
+    buf_free(&out);
+    return copy;
+}
+
+struct bytes routing_slip_sign(struct bytes destinations, const struct caller *caller, struct arena *arena)
+{
+    uint8_t *copy = arena_alloc(arena, destinations.len);
+    memcpy(copy, destinations.ptr, destinations.len);
+    if (destinations.len >= PUBLISHER_BYTES) {
+        memcpy(copy, caller->account.b, sizeof caller->account.b);
+        /* An account's role may be another one when the message goes on. */
+        copy[PUBLISHER_BYTES - 1] = (uint8_t)(id_is_none(caller->account) ? caller->role : ROLE_USER);
+    }
+    return bytes_of(copy, destinations.len);
+}
+
+enum err routing_slip_read(struct bytes destinations, struct arena *arena, struct routing_slip_publisher *out_publisher,
+                           struct bytes **out_names, size_t *out_len)
+{
+    if (destinations.len < PUBLISHER_BYTES || destinations.ptr[PUBLISHER_BYTES - 1] > ROLE_ADMIN) {
+        return ERR_CORRUPT;
+    }
+    memcpy(out_publisher->account.b, destinations.ptr, sizeof out_publisher->account.b);
+    out_publisher->role = destinations.ptr[PUBLISHER_BYTES - 1];
+    struct bytes names = bytes_of(destinations.ptr + PUBLISHER_BYTES, destinations.len - PUBLISHER_BYTES);
+    return field_strings(names, arena, out_names, out_len);
+}
+
+/* ---- parcels ---- */
+
+struct parcel {
+    struct fieldset set;
+    int64_t source, tid, gid, number; /* where it comes from */
+    struct bytes topic, image;        /* where it goes; its first destination is that topic */
+};
+static const struct field parcel_fields[] = {FIELD_INT(1, parcel, source, 1, ID_PARTITION_MAX, 0),
+                                             FIELD_INT(2, parcel, tid, 0, INT64_MAX, 0),
+                                             FIELD_INT(3, parcel, gid, 0, UINT32_MAX, 0),
+                                             FIELD_INT(4, parcel, number, 0, INT64_MAX, 0),
+                                             FIELD_BLOB(5, parcel, topic, LIMIT_TOPIC_BYTES),
+                                             FIELD_BLOB(6, parcel, image, LIMIT_COMMAND_BYTES),
+                                             FIELDS_END};
+#define SET(member, value) FIELD_SET(parcel_fields, &parcel, struct parcel, member, value)
+
+static enum err send(struct command_context *ctx, unsigned target, uint8_t type, const struct parcel *parcel)
+{
+    return relay_send_record(ctx, id_make(ctx->now_ms, target, (uint64_t)parcel->number), type, parcel_fields, parcel);
+}
+
+static enum err first_name(struct queue *queue, struct bytes image, struct bytes *out)
+{
+    struct queue_message message;
+    struct routing_slip_publisher publisher;
+    struct bytes *names;
+    size_t len;
+    TRY(queue_message_read(image, &message));
+    TRY(routing_slip_read(message.destinations, queue->ctx->arena, &publisher, &names, &len));
+    *out = len > 0 ? names[0] : BYTES_NONE;
+    return len > 0 ? OK : ERR_CORRUPT;
+}
+
+enum err routing_slip_send(struct queue *queue, struct queue_group *group, uint64_t number, unsigned target,
+                           struct bytes image)
+{
+    struct parcel parcel = {0};
+    struct bytes name;
+    TRY(first_name(queue, image, &name));
+    SET(source, (int64_t)queue->ctx->partition);
+    SET(tid, (int64_t)queue->tid);
+    SET(gid, (int64_t)group->gid);
+    SET(number, (int64_t)number);
+    SET(topic, name);
+    SET(image, image);
+    return send(queue->ctx, target, SLIP, &parcel);
+}
+
+/* No more can be sent with this command; if there is room, so many bytes of it are taken. */
+static bool is_full(struct queue *queue, size_t bytes)
+{
+    if (queue->ctx->sends >= SENDS_MOST || (queue->sent > 0 && queue->sent + bytes > LIMIT_COMMAND_BYTES)) {
+        return true;
+    }
+    queue->sent += bytes;
+    return false;
+}
+
+enum err routing_slip_go_on(struct queue *queue, struct queue_group *group, const struct settle_one *one,
+                            struct bytes image, bool *out_waits)
+{
+    struct queue_message message;
+    *out_waits = false;
+    enum err err = queue_message_load(queue, one->number, &message);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err; /* retention has taken it */
+    }
+    if (message.destinations.len == 0) {
+        return OK;
+    }
+    *out_waits = one->target == 0 || image.len == 0 || is_full(queue, image.len);
+    if (*out_waits) {
+        return OK;
+    }
+    if (one->target == ROUTING_SLIP_NOWHERE || one->target > queue->ctx->partitions) {
+        return returned_put(queue, group, one->number, image);
+    }
+    return routing_slip_send(queue, group, one->number, one->target, image);
+}
+
+enum err routing_slip_settle_returned(struct queue *queue, struct queue_group *group, const struct dead_ask *in,
+                                      uint64_t number)
+{
+    struct queue_key key = returned_key(queue, group, number);
+    struct bytes value, name;
+    TRY(rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value));
+    if (value.len <= sizeof(struct dead)) {
+        return ERR_CORRUPT;
+    }
+    size_t len = value.len - sizeof(struct dead);
+    budget_spend_bytes(queue->ctx, 2 * len);
+    if (in->verb == DEAD_REDRIVE && is_full(queue, len)) {
+        return ERR_NOT_FOUND; /* it stays where it is, and is asked for again */
+    }
+    struct bytes image = in->verb == DEAD_PURGE
+                             ? BYTES_NONE
+                             : arena_copy(queue->ctx->arena, bytes_of(value.ptr + sizeof(struct dead), len));
+    TRY(returned_erase(queue, group, number, value));
+    if (in->verb == DEAD_PURGE) {
+        return OK;
+    }
+    TRY(first_name(queue, image, &name));
+    return routing_slip_send(queue, group, number, partition_of_name(name, queue->ctx->partitions), image);
+}
+
+enum err routing_slip_all_returned(struct queue *queue, struct queue_group *group, const struct dead_ask *in,
+                                   int64_t *count)
+{
+    for (; *count < in->max && group->state.returned > 0 && !budget_is_spent(queue->ctx); (*count)++) {
+        struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_RETURNED);
+        struct bytes found, value;
+        enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value);
+        if (err == OK) {
+            err = routing_slip_settle_returned(queue, group, in, key_read_u64(found.ptr + key.len));
+        }
+        if (err != OK) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+    }
+    return OK;
+}
+
+/* ---- at the next topic ---- */
+
+static enum err take_in(struct command_context *ctx, const struct parcel *parcel)
+{
+    struct appended appended;
+    struct queue_message message;
+    struct routing_slip_publisher publisher;
+    struct bytes *names;
+    struct buf rest = {0};
+    size_t len;
+    TRY(queue_message_read(parcel->image, &message));
+    TRY(routing_slip_read(message.destinations, ctx->arena, &publisher, &names, &len));
+    struct caller caller = {.account = publisher.account, .role = (enum role)publisher.role};
+    if (len > 1) {
+        field_strings_begin(&rest, (uint32_t)(len - 1));
+        for (size_t i = 1; i < len; i++) {
+            field_strings_add(&rest, names[i]);
+        }
+        message.destinations = routing_slip_sign(routing_slip_make(buf_bytes(&rest), ctx->arena), &caller, ctx->arena);
+    } else {
+        message.destinations = BYTES_NONE;
+    }
+    buf_free(&rest);
+    TRY((message.flags & QUEUE_MESSAGE_MOVED) != 0 ? message_move_arrive(ctx, &message) : OK);
+    const struct append_request request = {.source = SOURCE_FORWARDED,
+                                           .topic = parcel->topic,
+                                           .publisher = caller,
+                                           .message = &message,
+                                           .bytes = parcel->image.len};
+    TRY(topic_append(ctx, &request, &appended));
+    /* Its sender may not have known how many partitions the topic has. */
+    return appended.elsewhere != 0 ? send(ctx, appended.elsewhere, SLIP, parcel) : appended.refusal;
+}
+
+static enum err arrive(struct command_context *ctx, struct id account, struct bytes data)
+{
+    struct parcel parcel = {0};
+    (void)account;
+    TRY(field_unpack(parcel_fields, data, &parcel));
+    enum err err = take_in(ctx, &parcel);
+    if (err != ERR_NOT_FOUND && err != ERR_FORBIDDEN && err != ERR_TOPIC_FULL) {
+        return err;
+    }
+    return send(ctx, (unsigned)parcel.source, SLIP_BACK, &parcel);
+}
+
+/* ---- back where it was acknowledged ---- */
+
+static enum err come_back(struct command_context *ctx, struct id account, struct bytes data)
+{
+    struct parcel parcel = {0};
+    struct queue queue;
+    struct queue_group *group;
+    struct queue_message message;
+    (void)account;
+    TRY(field_unpack(parcel_fields, data, &parcel));
+    enum err err = queue_open_tid(&queue, ctx, (uint64_t)parcel.tid);
+    if (err == OK && queue_message_read(parcel.image, &message) == OK && (message.flags & QUEUE_MESSAGE_MOVED) != 0) {
+        TRY(message_move_come_back(&queue, message));
+        return queue_save(&queue);
+    }
+    if (err == OK) {
+        err = queue_group_load(&queue, (uint32_t)parcel.gid, &group);
+    }
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err; /* the topic or group was deleted meanwhile */
+    }
+    TRY(returned_put(&queue, group, (uint64_t)parcel.number, parcel.image));
+    return queue_save(&queue);
+}
+
+const struct parcel_type slip_parcels[] = {{SLIP, "slip", arrive}, {SLIP_BACK, "slip_back", come_back}, {0}};

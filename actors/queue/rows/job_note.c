@@ -1,0 +1,134 @@
+/* Reads, writes and counts the notes of jobs. */
+#include "actors/queue/rows/job_note.h"
+
+static const struct field note_fields[] = {FIELD_BLOB(1, job_note, progress, 0), FIELD_BLOB(2, job_note, result, 0),
+                                           FIELD_INT(3, job_note, end, JOB_END_NONE, JOB_END_MOVED, 0),
+                                           FIELD_TIME(4, job_note, first_date, 0), FIELDS_END};
+#define NOTE_SET(note, member, value) FIELD_SET(note_fields, note, struct job_note, member, value)
+
+static struct queue_key note_key(uint64_t tid, uint32_t gid, uint64_t number)
+{
+    struct queue_key key = queue_group_key(tid, gid, ROW_NOTE);
+    key_u64_add(&key, number);
+    return key;
+}
+
+static enum err find_sized(struct rows *rows, const struct queue_key *key, struct job_note *out, size_t *out_size)
+{
+    struct bytes row;
+    *out = (struct job_note){0};
+    enum err err = rows_get(rows, TABLE_QUEUE_GROUP, key_of(key), &row);
+    *out_size = err == OK ? row.len : 0;
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    return field_unpack(note_fields, row, out);
+}
+
+enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t number, struct job_note *out)
+{
+    struct queue_key key = note_key(tid, gid, number);
+    size_t size;
+    return find_sized(rows, &key, out, &size);
+}
+
+/* Sets the members that `change` has. */
+static enum err update(struct queue *queue, struct queue_group *group, uint64_t number, struct job_note change)
+{
+    struct queue_key key = note_key(queue->tid, group->gid, number);
+    struct queue_message message;
+    struct job_note note;
+    struct buf row = {0};
+    size_t size;
+    enum err err = queue_message_load(queue, number, &message);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(find_sized(queue->rows, &key, &note, &size));
+    if (change.progress.len > 0) {
+        NOTE_SET(&note, progress, change.progress);
+    } else if (change.result.len > 0) {
+        NOTE_SET(&note, result, change.result);
+    } else if (change.first_date != 0) {
+        NOTE_SET(&note, first_date, change.first_date);
+    } else {
+        NOTE_SET(&note, end, change.end);
+    }
+    field_pack(&row, note_fields, &note);
+    group->state.note_bytes += row.len - size;
+    group->changed = true;
+    err = rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), buf_bytes(&row));
+    buf_free(&row);
+    return err;
+}
+
+enum err job_note_progress(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes value)
+{
+    return update(queue, group, number, (struct job_note){.progress = value});
+}
+
+enum err job_note_result(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes value)
+{
+    return update(queue, group, number, (struct job_note){.result = value});
+}
+
+enum err job_note_end(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end)
+{
+    return queue->ctx->known >= JOB_CONTROL_SINCE ? update(queue, group, number, (struct job_note){.end = end}) : OK;
+}
+
+enum err job_note_first_date(struct queue *queue, struct queue_group *group, uint64_t number, int64_t date)
+{
+    return update(queue, group, number, (struct job_note){.first_date = date});
+}
+
+static enum err forget(struct queue *queue, struct queue_group *group, uint64_t number)
+{
+    struct queue_key key = note_key(queue->tid, group->gid, number);
+    struct bytes row;
+    enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &row);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    group->state.note_bytes -= row.len;
+    group->changed = true;
+    budget_spend_bytes(queue->ctx, row.len);
+    queue->moves += queue_extra_work(queue->ctx, row.len);
+    return rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
+}
+
+enum err job_notes_forget(struct queue *queue, uint64_t number)
+{
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        TRY(group->state.note_bytes > 0 ? forget(queue, group, number) : OK);
+    }
+    return OK;
+}
+
+/* Adds up the notes. One without its message is erased if `repairs`, and else an error. */
+static enum err count(struct queue *queue, const struct queue_group *group, bool repairs, uint64_t *out)
+{
+    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, group->gid, ROW_NOTE));
+    struct bytes rest, row;
+    enum err err;
+    *out = 0;
+    while ((err = walk_next(&walk, &rest, &row)) == OK) {
+        struct queue_message message;
+        enum err kept = queue_message_load(queue, key_read_u64(rest.ptr), &message);
+        *out += kept == OK ? row.len : 0;
+        TRY(kept == ERR_NOT_FOUND && repairs ? rows_del(queue->rows, TABLE_QUEUE_GROUP, walk_key(&walk)) : kept);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err job_notes_check(struct queue *queue, const struct queue_group *group)
+{
+    uint64_t bytes;
+    TRY(count(queue, group, false, &bytes));
+    return bytes == group->state.note_bytes ? OK : ERR_CORRUPT;
+}
+
+enum err job_notes_repair(struct queue *queue, struct queue_group *group)
+{
+    return count(queue, group, true, &group->state.note_bytes);
+}

@@ -1,0 +1,88 @@
+#include "actors/queue/rows/message.h"
+
+#include "node/base/digest.h"
+
+enum { FORMAT = 2 };
+
+struct head {
+    uint8_t format, flags;
+    uint16_t key_len;
+    uint32_t priority;
+    int64_t published_at, available_at, expires_at, published_date, available_date;
+    uint64_t id, key_hash, ordinal;
+    uint32_t headers_len, destinations_len, body_len, lease_s;
+};
+_Static_assert(sizeof(struct head) == QUEUE_MESSAGE_HEAD_BYTES, "no padding");
+
+size_t queue_message_bytes(const struct queue_message *message)
+{
+    return sizeof(struct head) + message->key.len + message->headers.len + message->destinations.len +
+           message->body.len;
+}
+
+void queue_message_add(struct buf *out, const struct queue_message *message)
+{
+    struct head head = {.format = FORMAT,
+                        .flags = message->flags,
+                        .key_len = (uint16_t)message->key.len,
+                        .priority = message->priority,
+                        .published_at = message->published_at,
+                        .available_at = message->available_at,
+                        .expires_at = message->expires_at,
+                        .published_date = message->published_date,
+                        .available_date = message->available_date,
+                        .id = message->id,
+                        .key_hash = message->key_hash,
+                        .ordinal = message->ordinal,
+                        .headers_len = (uint32_t)message->headers.len,
+                        .destinations_len = (uint32_t)message->destinations.len,
+                        .body_len = (uint32_t)message->body.len,
+                        .lease_s = message->lease_s};
+    (void)buf_room(out, queue_message_bytes(message)); /* at once: mostly the buffer is new */
+    buf_add(out, &head, sizeof head);
+    buf_add_bytes(out, message->key);
+    buf_add_bytes(out, message->headers);
+    buf_add_bytes(out, message->destinations);
+    buf_add_bytes(out, message->body);
+}
+
+enum err queue_message_read(struct bytes row, struct queue_message *out)
+{
+    struct head head;
+    if (row.len < sizeof head) {
+        return ERR_CORRUPT;
+    }
+    memcpy(&head, row.ptr, sizeof head);
+    uint64_t parts = (uint64_t)head.key_len + head.headers_len + head.destinations_len + head.body_len;
+    if (head.format != FORMAT || row.len - sizeof head != parts) {
+        return ERR_CORRUPT;
+    }
+    const uint8_t *at = row.ptr + sizeof head;
+    *out = (struct queue_message){.flags = head.flags,
+                                  .priority = head.priority,
+                                  .published_at = head.published_at,
+                                  .available_at = head.available_at,
+                                  .expires_at = head.expires_at,
+                                  .published_date = head.published_date,
+                                  .available_date = head.available_date,
+                                  .lease_s = head.lease_s,
+                                  .id = head.id,
+                                  .key_hash = head.key_hash,
+                                  .ordinal = head.ordinal,
+                                  .key = bytes_of(at, head.key_len)};
+    out->headers = bytes_of(at + head.key_len, head.headers_len);
+    out->destinations = bytes_of(out->headers.ptr + head.headers_len, head.destinations_len);
+    out->body = bytes_of(out->destinations.ptr + head.destinations_len, head.body_len);
+    return OK;
+}
+
+uint64_t queue_message_key_hash(struct bytes key)
+{
+    uint64_t hash;
+    if (key.len == 0) {
+        return 0;
+    }
+    struct digest digest = digest_of(BYTES_LIT("key"), key);
+    memcpy(&hash, digest.b, sizeof hash);
+    return hash == 0 ? 1 : hash;
+}

@@ -1,0 +1,29 @@
+/* Dead letters that came back from their next topic (routing_slip.h). Such a ROW_RETURNED holds a struct dead and the
+ * whole message, so it needs byte counters of its own: ROW_RETURNED_SIZE for a group, and topic_state.returned_bytes.
+ * Rows from before RETURNED_SIZE_SINCE are in neither; topic_usage.c estimates them. */
+#ifndef BELFRY_ACTORS_QUEUE_RETURNED_H
+#define BELFRY_ACTORS_QUEUE_RETURNED_H
+
+#include "actors/queue/rows/group.h"
+
+/* ROW_RETURNED_SIZE, unless both are 0. */
+struct returned_size {
+    struct fieldset set;
+    int64_t count, bytes;
+};
+enum err returned_size_find(struct rows *rows, uint64_t tid, uint32_t gid, struct returned_size *out) MUST_USE;
+
+struct queue_key returned_key(const struct queue *queue, const struct queue_group *group, uint64_t number);
+/* Drops the oldest if the group has LIMIT_RETURNED. */
+enum err returned_put(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image) MUST_USE;
+/* `row` is the stored value. */
+enum err returned_erase(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes row) MUST_USE;
+/* Subtracts the rows of a group that is about to be swept. */
+enum err returned_end_group(struct queue *queue, const struct queue_group *group) MUST_USE;
+
+/* Compares the counters with the rows. All groups must be loaded. Errors: ERR_CORRUPT. */
+enum err returned_check(struct queue *queue) MUST_USE;
+/* Counts a group's rows again, and adds them to the topic's counter. */
+enum err returned_repair(struct queue *queue, struct queue_group *group) MUST_USE;
+
+#endif

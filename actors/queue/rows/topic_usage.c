@@ -1,0 +1,171 @@
+/* Declares for each row type of the queue how the topic's payer pays for it, or what bounds it, and measures a topic
+ * by that. The switches have no default, so a row type that is missing from them fails the build. */
+#include "actors/queue/rows/topic_usage.h"
+
+#include "actors/queue/rows/ownership.h"
+#include "actors/queue/rows/returned.h"
+
+#pragma GCC diagnostic error "-Wswitch"
+
+enum { SAMPLES_MAX = 16, ROW_TYPE_FIRST = 'A', ROW_TYPE_LAST = 'z' };
+
+/* All rows of one type, of a topic or a group. */
+struct row_charge {
+    const char *bound;            /* of rows that are not paid for */
+    uint64_t bytes;               /* from a counter; in USAGE_TOPICS */
+    uint64_t unsized;             /* rows that no byte counter includes */
+    enum usage_category category; /* of those */
+};
+#define BOUND(text) ((struct row_charge){.bound = (text)})
+
+static struct row_charge topic_rows(enum queue_row type, const struct topic_state *state)
+{
+    switch (type) {
+    case ROW_DELAYED:
+        return (struct row_charge){
+            .bytes = state->delayed_bytes, .unsized = state->delayed - state->sized_delayed, .category = USAGE_TOPICS};
+    case ROW_PRIORITY:
+    case ROW_KEYED:
+    case ROW_MOVED:
+    case ROW_SPAN:
+    case ROW_UNIQUE:
+    case ROW_UNIQUE_OF: return BOUND("one for each message");
+    case ROW_DEDUP:
+    case ROW_DEDUP_TIME: return BOUND("LIMIT_DEDUP_MS");
+    case ROW_GROUP_NAME: return BOUND("LIMIT_QUEUE_GROUPS of a topic");
+    case ROW_MOVES: return BOUND("LIMIT_MOVES_KEPT of a topic");
+    case ROW_STATE:
+    case ROW_GIVEN:
+    case ROW_ORDINAL: return BOUND("one for each topic");
+    case ROW_SURPLUS:
+    case ROW_ORDINALS: return BOUND("one row");
+    }
+    return (struct row_charge){0};
+}
+
+static struct row_charge group_rows(enum queue_group_row type, const struct queue_group_state *state,
+                                    const struct returned_size *returned)
+{
+    switch (type) {
+    case ROW_NOTE: return (struct row_charge){.bytes = state->note_bytes};
+    case ROW_RETURNED:
+        return (struct row_charge){.bytes = (uint64_t)returned->bytes,
+                                   .unsized = state->returned - (uint64_t)returned->count,
+                                   .category = USAGE_TOPIC_EXTRAS};
+    case ROW_LAST_ERROR: return (struct row_charge){.unsized = state->last_errors, .category = USAGE_TOPIC_EXTRAS};
+    case ROW_DEAD:
+    case ROW_BURIED:
+    case ROW_HOLD:
+    case ROW_PENDING:
+    case ROW_PARKED:
+    case ROW_READY:
+    case ROW_JOB_STATS:
+    case ROW_FLIGHT:
+    case ROW_DELIVERY:
+    case ROW_CONSUMER: return BOUND("one for each group and message");
+    case ROW_PRIORITY_CURSOR: return BOUND("LIMIT_PRIORITIES of a group");
+    case ROW_REVOKED: return BOUND("LIMIT_REVOKED of a group");
+    case ROW_CONSUMER_NAME: return BOUND("LIMIT_CONSUMER_NAMES of a group");
+    case ROW_GROUP:
+    case ROW_RETURNED_SIZE:
+    case ROW_DEAD_LETTER_TOPIC: return BOUND("one for each group");
+    }
+    return (struct row_charge){0};
+}
+
+/* The first few unsized rows stand for all of them. */
+static enum err add_charge(struct row_usage *usage, uint8_t table, struct queue_key prefix, struct row_charge charge)
+{
+    if (usage->category == USAGE_TOPICS) {
+        usage->bytes += charge.bytes;
+    }
+    if (charge.unsized == 0 || charge.category != usage->category) {
+        return OK;
+    }
+    struct walk walk = queue_rows(usage->rows, table, prefix);
+    uint64_t samples = 0, bytes = 0;
+    for (; samples < charge.unsized && samples < SAMPLES_MAX; samples++) {
+        struct bytes key, value;
+        TRY(walk_next(&walk, &key, &value));
+        usage->cost += row_usage_cost(value);
+        bytes += value.len;
+    }
+    usage->bytes += bytes * charge.unsized / samples;
+    return OK;
+}
+
+static enum err add_group(struct row_usage *usage, uint64_t tid, uint32_t gid)
+{
+    struct queue_group_state state;
+    struct returned_size returned = {0};
+    struct bytes name;
+    TRY(queue_group_find(usage->rows, tid, gid, &state, &name));
+    if (state.returned > 0) {
+        TRY(returned_size_find(usage->rows, tid, gid, &returned));
+    }
+    for (unsigned type = ROW_TYPE_FIRST; type <= ROW_TYPE_LAST; type++) {
+        struct row_charge charge = group_rows(type, &state, &returned);
+        if (charge.bytes + charge.unsized > 0) {
+            TRY(add_charge(usage, TABLE_QUEUE_GROUP, queue_group_key(tid, gid, type), charge));
+        }
+    }
+    return OK;
+}
+
+static enum err add_groups(struct row_usage *usage, uint64_t tid)
+{
+    struct walk walk = queue_rows(usage->rows, TABLE_QUEUE, queue_key(tid, ROW_GROUP_NAME));
+    struct bytes name, value;
+    enum err err;
+    while ((err = walk_next(&walk, &name, &value)) == OK) {
+        uint32_t gid;
+        if (value.len != sizeof gid) {
+            return ERR_CORRUPT;
+        }
+        memcpy(&gid, value.ptr, sizeof gid);
+        TRY(add_group(usage, tid, gid));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err topic_measure(struct row_usage *row)
+{
+    struct topic topic = {0};
+    struct topic_state state;
+    struct bytes name;
+    TRY(field_unpack(topic_fields, row->value, &topic));
+    const uint64_t tid = (uint64_t)topic.tid;
+    TRY(topic_state_find(row->rows, tid, &state, &name));
+    row->payer = *topic_storage_payer(&topic);
+    row->bytes = row->category == USAGE_TOPICS ? state.bytes : topic_settings_bytes(&topic);
+    row->cost = 1 + 2 * state.groups;
+    for (unsigned type = ROW_TYPE_FIRST; type <= ROW_TYPE_LAST; type++) {
+        struct row_charge charge = topic_rows(type, &state);
+        if (charge.bytes + charge.unsized > 0) {
+            TRY(add_charge(row, TABLE_QUEUE, queue_key(tid, type), charge));
+        }
+    }
+    return add_groups(row, tid);
+}
+
+static size_t users_bytes(struct bytes names, struct bytes ids)
+{
+    return ids.len == 0 ? 0 : names.len + ids.len;
+}
+
+size_t topic_settings_bytes(const struct topic *topic)
+{
+    return topic_tags(topic).len + users_bytes(topic->publish, topic->publish_ids) +
+           users_bytes(topic->consume, topic->consume_ids);
+}
+
+enum err topic_of_child(struct rows *rows, struct bytes key, struct topic *out)
+{
+    struct topic_state state;
+    struct bytes name;
+    if (key.len < sizeof(uint64_t)) {
+        return ERR_CORRUPT;
+    }
+    TRY(topic_state_find(rows, key_u64(key), &state, &name));
+    return topic_find(rows, name, out);
+}

@@ -1,0 +1,14 @@
+/* What a topic adds to its payer's storage (actors/usage/usage.md). */
+#ifndef BELFRY_ACTORS_QUEUE_TOPIC_USAGE_H
+#define BELFRY_ACTORS_QUEUE_TOPIC_USAGE_H
+
+#include "actors/queue/rows/topic.h"
+
+/* Measures a row of TABLE_TOPIC, with the topic's messages and the rows of its groups. */
+enum err topic_measure(struct row_usage *row);
+/* The tags and the lists of users. The quota of topics bounds the rest of the settings. */
+size_t topic_settings_bytes(const struct topic *topic);
+/* Finds the topic whose tid the key begins with. Errors: ERR_NOT_FOUND, ERR_CORRUPT. */
+enum err topic_of_child(struct rows *rows, struct bytes key, struct topic *out) MUST_USE;
+
+#endif

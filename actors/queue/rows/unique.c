@@ -1,0 +1,140 @@
+/* Keeps the rows that lead from a unique_id to its message, and back. */
+#include "actors/queue/rows/unique.h"
+
+#include "actors/queue/reducers/job.h"
+
+static struct queue_key digest_key(const struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES])
+{
+    struct queue_key key = queue_key(queue->tid, ROW_UNIQUE);
+    key_bytes_add(&key, bytes_of(digest, UNIQUE_DIGEST_BYTES));
+    return key;
+}
+
+static struct queue_key id_key(const struct queue *queue, uint64_t id)
+{
+    struct queue_key key = queue_key(queue->tid, ROW_UNIQUE_OF);
+    key_u64_add(&key, id);
+    return key;
+}
+
+static enum err find_holder(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t *out_id)
+{
+    struct queue_key key = digest_key(queue, digest);
+    struct bytes value;
+    TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value));
+    TRY(value.len == sizeof *out_id ? OK : ERR_CORRUPT);
+    memcpy(out_id, value.ptr, sizeof *out_id);
+    return OK;
+}
+
+static enum err look_up(struct queue *queue, struct unique_cache *cache, uint64_t id, bool *out_is_unfinished)
+{
+    const uint64_t spent = queue->ctx->spent;
+    struct job_found job;
+    for (size_t i = 0; i < cache->len; i++) {
+        if (cache->ids[i] == id) {
+            *out_is_unfinished = cache->is_unfinished[i];
+            return OK;
+        }
+    }
+    TRY(job_find(queue, NULL, id, &job));
+    if (job.state == JOB_DELAYED) {
+        budget_spend_bytes(queue->ctx, queue_message_bytes(&job.message));
+        *out_is_unfinished = true;
+    } else {
+        TRY(queue_is_unfinished(queue, job.number, &job.message, out_is_unfinished));
+    }
+    if (queue->ctx->spent - spent > 1 && cache->len < LIMIT_BATCH) {
+        cache->ids[cache->len] = id;
+        cache->is_unfinished[cache->len++] = *out_is_unfinished;
+    }
+    return OK;
+}
+
+enum err unique_find(struct queue *queue, struct unique_cache *cache, const uint8_t digest[UNIQUE_DIGEST_BYTES],
+                     uint64_t *out_id)
+{
+    bool is_unfinished = true;
+    *out_id = 0;
+    enum err err = find_holder(queue, digest, out_id);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(look_up(queue, cache, *out_id, &is_unfinished));
+    if (!is_unfinished) {
+        *out_id = 0;
+    }
+    return OK;
+}
+
+static enum err put_way_back(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t id)
+{
+    struct queue_key key = id_key(queue, id);
+    return rows_put(queue->rows, TABLE_QUEUE, key_of(&key), bytes_of(digest, UNIQUE_DIGEST_BYTES));
+}
+
+enum err unique_put(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t id)
+{
+    struct queue_key key = digest_key(queue, digest);
+    uint64_t former;
+    enum err err = find_holder(queue, digest, &former);
+    err = err == OK ? unique_forget(queue, former) : err;
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), bytes_of(&id, sizeof id)));
+    return put_way_back(queue, digest, id);
+}
+
+enum err unique_forget(struct queue *queue, uint64_t id)
+{
+    struct queue_key back = id_key(queue, id);
+    struct bytes digest;
+    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&back), &digest);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(digest.len == UNIQUE_DIGEST_BYTES ? OK : ERR_CORRUPT);
+    struct queue_key key = digest_key(queue, digest.ptr);
+    TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&key)));
+    return rows_del(queue->rows, TABLE_QUEUE, key_of(&back));
+}
+
+/* Of a ROW_UNIQUE. Errors: ERR_NOT_FOUND, its message is not there. */
+static enum err find_message(struct queue *queue, struct bytes digest, uint64_t *out_id)
+{
+    struct job_found job;
+    TRY(digest.len == UNIQUE_DIGEST_BYTES ? find_holder(queue, digest.ptr, out_id) : ERR_CORRUPT);
+    TRY(job_find(queue, NULL, *out_id, &job));
+    return (job.message.flags & QUEUE_MESSAGE_UNIQUE) != 0 ? OK : ERR_NOT_FOUND;
+}
+
+enum err unique_check(struct queue *queue)
+{
+    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_UNIQUE));
+    struct bytes digest, value;
+    uint64_t id, count = 0, ways_back;
+    enum err err;
+    for (; (err = walk_next(&walk, &digest, &value)) == OK; count++) {
+        TRY(find_message(queue, digest, &id));
+        struct queue_key back = id_key(queue, id);
+        TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&back), &value));
+        TRY(bytes_eq(value, digest) ? OK : ERR_CORRUPT);
+    }
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    TRY(queue_rows_count(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_UNIQUE_OF), &ways_back));
+    return ways_back == count ? OK : ERR_CORRUPT;
+}
+
+enum err unique_repair(struct queue *queue)
+{
+    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_UNIQUE));
+    struct bytes digest, value;
+    uint64_t id;
+    enum err err;
+    TRY(queue_rows_erase(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_UNIQUE_OF)));
+    while ((err = walk_next(&walk, &digest, &value)) == OK) {
+        enum err found = find_message(queue, digest, &id);
+        TRY(found == ERR_NOT_FOUND ? rows_del(queue->rows, TABLE_QUEUE, walk_key(&walk)) : found);
+        TRY(found == OK ? put_way_back(queue, digest.ptr, id) : OK);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}

@@ -1,0 +1,29 @@
+/* Messages with a unique_id (QUEUE_MESSAGE_UNIQUE). ROW_UNIQUE names the last message that had the id. It is no lock
+ * that must be released: a publish looks at where that message is now. Since command version 3. */
+#ifndef BELFRY_ACTORS_QUEUE_UNIQUE_H
+#define BELFRY_ACTORS_QUEUE_UNIQUE_H
+
+#include "actors/queue/rows/group.h"
+
+enum { UNIQUE_DIGEST_BYTES = 16 };
+
+/* The messages that one request has looked up at some cost, so that it does not read them again. Whether a message is
+ * finished does not change during a publish. Only `len` needs initialising. */
+struct unique_cache {
+    size_t len;
+    uint64_t ids[LIMIT_BATCH];
+    bool is_unfinished[LIMIT_BATCH];
+};
+
+/* The id of the unfinished message with that digest of a unique_id, or 0. */
+enum err unique_find(struct queue *queue, struct unique_cache *cache, const uint8_t digest[UNIQUE_DIGEST_BYTES],
+                     uint64_t *out_id) MUST_USE;
+enum err unique_put(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t id) MUST_USE;
+/* The message is erased. A later one may have its unique_id by now. */
+enum err unique_forget(struct queue *queue, uint64_t id) MUST_USE;
+
+/* Errors: ERR_CORRUPT, ERR_NOT_FOUND. */
+enum err unique_check(struct queue *queue) MUST_USE;
+enum err unique_repair(struct queue *queue) MUST_USE;
+
+#endif

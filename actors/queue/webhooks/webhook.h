@@ -1,0 +1,66 @@
+/* A webhook: a server to which belfry sends the messages of a consumer group. It is a consumer like others: the leader
+ * of the topic's home partition receives for it, sends each message as a signed POST, and acknowledges what the server
+ * has taken (webhook_run.c). */
+#ifndef BELFRY_ACTORS_QUEUE_WEBHOOK_H
+#define BELFRY_ACTORS_QUEUE_WEBHOOK_H
+
+#include "actors/queue/interface/receive_procedure.h"
+#include "actors/services/posts.h"
+#include "actors/shared/webhook.h"
+
+enum { WEBHOOK_CONSUMER = 2 }; /* streams have odd numbers (node/api/streams.c) */
+
+/* TABLE_QUEUE_WEBHOOK, in the topic's home partition: tid, the group's name -> struct webhook. */
+struct queue_key webhook_key(uint64_t tid, struct bytes group);
+/* Erases all webhooks of a topic: there are LIMIT_QUEUE_GROUPS at most. */
+enum err webhooks_erase(struct rows *rows, uint64_t tid) MUST_USE;
+/* In the step after delegation_read of the webhook's account: why the webhook is paused, or NULL. */
+enum err webhook_find_pause(struct procedure *p, const struct topic *topic, struct id account,
+                            const char **out) MUST_USE;
+
+/* ---- what clients send ---- */
+
+struct webhook_in {
+    struct fieldset set;
+    struct bytes topic, group, url, secret;
+    int64_t retry_ms, overlap_ms;
+};
+extern const struct field webhook_in_fields[];
+
+/* ---- QUEUE_DO_WEBHOOK: its input is struct webhook_ask ---- */
+
+enum err webhook_tag(const struct command_context *ctx, const void *in, uint64_t *out);
+enum err webhook_reduce(struct command_context *ctx, const void *in, struct reply *reply);
+
+/* ---- the procedures ---- */
+
+struct webhook_state {
+    struct topic_handle handle;
+    struct webhook_ask ask;
+    struct bytes secret; /* as text */
+    struct queue_key key;
+    struct bytes row; /* of a GET */
+    struct webhook webhook;
+};
+struct webhook_run {
+    struct topic_handle handle;
+    struct bytes group;
+    struct queue_receive receive;
+    struct queue_settle settle;
+    struct left_ask left_ask;
+    unsigned shard; /* that it goes to */
+    const struct errand_in *errand;
+    struct webhook webhook;
+    struct bytes row; /* the webhook as it was at the begin */
+    struct webhook_ask ask;
+    struct receipt *receipts; /* of the messages that were received */
+    unsigned *attempts;
+    struct webhook_post *posts;
+    size_t len, at;
+    bool disable;
+    const char *failure; /* of this run, or NULL */
+    int64_t pause_ms;    /* the server asked for it */
+};
+extern const struct step put_webhook_steps[], get_webhook_steps[], delete_webhook_steps[], run_webhook_steps[];
+
+#endif
