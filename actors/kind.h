@@ -114,7 +114,7 @@ struct op {
      * bytes: there are no more yet. The first call has *cursor == STREAM_BEGIN. */
     enum err (*stream)(struct query_context *ctx, const void *in, uint64_t *cursor, size_t room, struct buf *out);
     /* OP_STREAM without steps: it is asked again after so much time, too, and whenever it is asked, other streams go
-     * first (node/api/streams.h). 0: commits alone wake it. */
+     * first (node/api/streams/streams.h). 0: commits alone wake it. */
     uint16_t every_ms;
     /* OP_STREAM without steps: it reads all partitions, but opens if only that of its address is available.
      * OP_QUERY: it reads all partitions, and gets NULL rows for those that are down (node/exec/leaderless.h). */

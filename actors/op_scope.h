@@ -1,5 +1,6 @@
 /* What a route asks of its caller, besides a role: struct op.scope. A node does not start with a route that declares
- * nothing (node/api/route_scopes.h). actors/system/api_key_scopes.h compares these with the scopes of an API key. */
+ * nothing (node/api/access/route_scopes.h). actors/system/api_key_scopes.h compares these with the scopes of an API
+ * key. */
 #ifndef BELFRY_ACTORS_OP_SCOPE_H
 #define BELFRY_ACTORS_OP_SCOPE_H
 

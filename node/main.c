@@ -10,7 +10,7 @@
 #include "actors/kind_check.h"
 #include "actors/versions.h"
 #include "node/admin/pages.h"
-#include "node/api/route_scopes.h"
+#include "node/api/access/route_scopes.h"
 #include "node/cli/command_main.h"
 #include "node/commands.h"
 #include "node/core/config.h"

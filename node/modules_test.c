@@ -2,7 +2,7 @@
 #include "node/modules.h"
 
 #include "actors/facades/facade.h"
-#include "node/api/socket_extension.h"
+#include "node/api/streams/socket_extension.h"
 #include "tests/support/test.h"
 
 static void test_each_plain_facade_has_one_service(void **state)

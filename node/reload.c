@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "node/api/listener_api.h"
+#include "node/api/routing/listener_api.h"
 #include "node/core/module.h"
 #include "node/core/setting_checks.h"
 #include "node/tls_reload.h"

@@ -11,7 +11,7 @@
 #include "node/admin/readiness.h"
 #include "node/api/request.h"
 #include "node/api/request_end.h"
-#include "node/api/streams.h"
+#include "node/api/streams/streams.h"
 #include "node/core/damage.h"
 #include "node/core/identity.h"
 #include "node/core/metrics.h"

@@ -1,6 +1,6 @@
 /* Addresses of files for what sends no token, as a page's <img> does. A link is signed for one file and one account,
- * and gives it what the account may see when the link is used (node/api/signed_link.h). It ends with the session or the
- * API key that asked for it. */
+ * and gives it what the account may see when the link is used (node/api/access/signed_link.h). It ends with the session
+ * or the API key that asked for it. */
 #include "actors/files/inner.h"
 #include "actors/services/tokens.h"
 

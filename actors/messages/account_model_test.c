@@ -550,7 +550,7 @@ static bool is_woken(struct history *h, struct client *client)
     return woken;
 }
 
-/* Reads as node/api/streams.c does, but the connection may break after any turn. */
+/* Reads as node/api/streams/streams.c does, but the connection may break after any turn. */
 static void read_stream(struct history *h, struct query_context *ctx, int who)
 {
     enum { ROOM = 4000 };

@@ -1,4 +1,4 @@
-/* Rate limits that a procedure applies itself (node/api/rate_limits.c). */
+/* Rate limits that a procedure applies itself (node/api/access/rate_limits.c). */
 #ifndef BELFRY_ACTORS_SERVICES_RATE_LIMIT_H
 #define BELFRY_ACTORS_SERVICES_RATE_LIMIT_H
 

@@ -4,7 +4,7 @@
 #ifndef BELFRY_AVAILABILITY_H
 #define BELFRY_AVAILABILITY_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 #include "node/core/module.h"
 
 int availability_page(struct node *node, const struct http_request *request, struct page_out *out);

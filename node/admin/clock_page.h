@@ -2,7 +2,7 @@
 #ifndef BELFRY_CLOCK_PAGE_H
 #define BELFRY_CLOCK_PAGE_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 
 enum { DUE_MOST = 10000 }; /* reminders that are counted at most */
 extern const struct field clock_out_fields[];

@@ -2,7 +2,7 @@
 #ifndef BELFRY_CLUSTER_PAGE_H
 #define BELFRY_CLUSTER_PAGE_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 
 extern const struct field cluster_in_fields[], cluster_out_fields[], drained_fields[], restarted_fields[];
 /* GET /v1/cluster. */

@@ -2,7 +2,7 @@
 #ifndef BELFRY_COMPACTION_PAGE_H
 #define BELFRY_COMPACTION_PAGE_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 
 extern const struct field compaction_fields[];
 

@@ -2,7 +2,7 @@
 #ifndef BELFRY_CUT_PAGE_H
 #define BELFRY_CUT_PAGE_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 
 /* A linearizable read of all partitions. Responds with the applied index of each, one a line, and has the state commit
  * that much at once. The body is empty if a leader did not answer in time, or this node did not catch up. */

@@ -1,7 +1,7 @@
 #include "node/admin/first_admin.h"
 
 #include "actors/auth/first_admin.h"
-#include "node/api/html.h"
+#include "node/api/responses/html.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
 #include "node/core/public_url.h"

@@ -3,7 +3,7 @@
 #ifndef BELFRY_ADMIN_FIRST_ADMIN_H
 #define BELFRY_ADMIN_FIRST_ADMIN_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 #include "node/core/module.h"
 
 /* Call this every second, on the first worker. */

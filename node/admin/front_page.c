@@ -4,7 +4,7 @@
 
 #include "actors/versions.h"
 #include "node/admin/readiness.h"
-#include "node/api/html.h"
+#include "node/api/responses/html.h"
 #include "node/codec/form.h"
 #include "node/console/console.h"
 #include "node/core/public_url.h"

@@ -2,7 +2,7 @@
 #ifndef BELFRY_FRONT_PAGE_H
 #define BELFRY_FRONT_PAGE_H
 
-#include "node/api/router.h"
+#include "node/api/routing/router.h"
 
 /* GET /: the console for clients that accept HTML, such as browsers; for others, such as curl, a few lines of text that
  * say what runs here, whether it is ready, and how to begin. */

@@ -1,6 +1,6 @@
 #include "node/admin/link_page.h"
 
-#include "node/api/html.h"
+#include "node/api/responses/html.h"
 
 static const char content[] = "<h1><img src=/favicon.ico alt=''>belfry</h1>\n"
                               "<form hidden>\n"

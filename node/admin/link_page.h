@@ -4,7 +4,7 @@
 #ifndef BELFRY_LINK_PAGE_H
 #define BELFRY_LINK_PAGE_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 
 int link_page(struct node *node, const struct http_request *request, struct page_out *out);
 

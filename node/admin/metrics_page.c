@@ -8,7 +8,7 @@
 #include "node/admin/health_metrics.h"
 #include "node/admin/layout_metrics.h"
 #include "node/admin/record_counts.h"
-#include "node/api/streams.h"
+#include "node/api/streams/streams.h"
 #include "node/core/damage.h"
 #include "node/core/free_pages.h"
 #include "node/core/metrics.h"

@@ -3,7 +3,7 @@
 #ifndef BELFRY_PAGES_H
 #define BELFRY_PAGES_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 #include "node/core/module.h"
 
 extern const struct page_route page_routes[]; /* for router_new */

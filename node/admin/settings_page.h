@@ -2,7 +2,7 @@
 #ifndef BELFRY_SETTINGS_PAGE_H
 #define BELFRY_SETTINGS_PAGE_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 #include "node/core/module.h"
 
 int settings_page(struct node *node, const struct http_request *request, struct page_out *out);

@@ -3,7 +3,7 @@
 #ifndef BELFRY_SKIP_PAGE_H
 #define BELFRY_SKIP_PAGE_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 
 int skip_list_page(struct node *node, const struct http_request *request, struct page_out *out);
 int skip_entry_page(struct node *node, const struct http_request *request, struct page_out *out);

@@ -4,7 +4,7 @@
 #ifndef BELFRY_TRAFFIC_H
 #define BELFRY_TRAFFIC_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 #include "node/core/module.h"
 
 int traffic_page(struct node *node, const struct http_request *request, struct page_out *out);

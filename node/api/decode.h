@@ -3,7 +3,7 @@
 #define BELFRY_DECODE_H
 
 #include "actors/kind.h"
-#include "node/api/router.h"
+#include "node/api/routing/router.h"
 #include "node/base/digest.h"
 #include "node/codec/field.h"
 #include "node/http/etag.h"

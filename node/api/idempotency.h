@@ -3,7 +3,7 @@
 #ifndef BELFRY_IDEMPOTENCY_H
 #define BELFRY_IDEMPOTENCY_H
 
-#include "node/api/router.h"
+#include "node/api/routing/router.h"
 #include "node/http/http.h"
 
 /* Whether the operation heeds the key. */

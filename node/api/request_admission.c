@@ -1,8 +1,8 @@
 /* Chooses a request's lane and owner, and estimates the size of its response. */
 #include "node/api/request_admission.h"
 
-#include "node/api/hosts.h"
-#include "node/api/request_reply.h"
+#include "node/api/responses/request_reply.h"
+#include "node/api/routing/hosts.h"
 #include "node/core/revocations.h"
 
 enum { ESTIMATES = 1024, ESTIMATE_DECAY = 8 };

@@ -2,11 +2,11 @@
 
 #include <stdlib.h>
 
-#include "node/api/file_answer.h"
-#include "node/api/logged_path.h"
-#include "node/api/named_streams.h"
 #include "node/api/request_admission.h"
-#include "node/api/request_reply.h"
+#include "node/api/responses/file_answer.h"
+#include "node/api/responses/request_reply.h"
+#include "node/api/routing/logged_path.h"
+#include "node/api/streams/named_streams.h"
 #include "node/base/digest.h"
 #include "node/base/log_mask.h"
 #include "node/core/tracer.h"

@@ -3,13 +3,13 @@
 #define BELFRY_REQUEST_STATE_H
 
 #include "actors/facades/facade.h"
-#include "node/api/answer.h"
-#include "node/api/facade_http.h"
 #include "node/api/flow.h"
 #include "node/api/inner_request.h"
-#include "node/api/listener_api.h"
-#include "node/api/router.h"
-#include "node/api/streams.h"
+#include "node/api/responses/answer.h"
+#include "node/api/routing/facade_http.h"
+#include "node/api/routing/listener_api.h"
+#include "node/api/routing/router.h"
+#include "node/api/streams/streams.h"
 #include "node/base/trace.h"
 #include "node/exec/call.h"
 

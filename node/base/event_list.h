@@ -1,6 +1,6 @@
 /* Events for clients, one behind the other, as an operation gives them that streams (OP_STREAM in actors/kind.h). They
  * do not know how they reach a client: the protocol of its connection frames them, as Server-Sent Events
- * (node/http/event_stream.h) or as frames of a WebSocket (node/api/socket.h). */
+ * (node/http/event_stream.h) or as frames of a WebSocket (node/api/streams/socket.h). */
 #ifndef BELFRY_BASE_EVENT_LIST_H
 #define BELFRY_BASE_EVENT_LIST_H
 

@@ -1,5 +1,5 @@
-/* Response members that are null, not absent, when they have no value. The node's own pages (node/api/page.h) support
- * them. Operations of kinds do not: their responses are encoded in one pass, which omits what is unset. */
+/* Response members that are null, not absent, when they have no value. The node's own pages (node/api/responses/page.h)
+ * support them. Operations of kinds do not: their responses are encoded in one pass, which omits what is unset. */
 #ifndef BELFRY_CODEC_FIELD_NULLS_H
 #define BELFRY_CODEC_FIELD_NULLS_H
 

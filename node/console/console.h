@@ -2,7 +2,7 @@
 #ifndef BELFRY_CONSOLE_H
 #define BELFRY_CONSOLE_H
 
-#include "node/api/page.h"
+#include "node/api/responses/page.h"
 
 /* The page itself, for GET /. */
 int console_page(struct node *node, const struct http_request *request, struct page_out *out);

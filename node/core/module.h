@@ -7,7 +7,7 @@
 #include "node/core/node.h"
 
 struct call;             /* node/exec/call.h */
-struct socket_extension; /* node/api/socket_extension.h */
+struct socket_extension; /* node/api/streams/socket_extension.h */
 
 /* Handles a message on the worker whose link brought it. `from` is a node that this one has met. The body is
  * borrowed. */

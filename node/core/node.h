@@ -38,13 +38,13 @@ struct watches;
 
 enum { SPARE_REQUESTS = 64, NODE_MODULES_MAX = 128 };
 
-/* How a listener handles its requests (node/api/hosts.h). */
+/* How a listener handles its requests (node/api/routing/hosts.h). */
 struct http_listener {
     char host[HOST_BYTES];            /* it has only requests for this name; "": those for names that no other has */
     bool certified;                   /* the name has a certificate of its own */
     const struct http_listener *next; /* for another name on the same port; NULL: none */
     const struct facade *facade;      /* NULL: none */
-    const struct listener_api *api;   /* node/api/listener_api.h */
+    const struct listener_api *api;   /* node/api/routing/listener_api.h */
     struct rate_policies policies;    /* may change while the node runs */
     char redirect[CONFIG_LISTEN];     /* where all requests are sent on to, for example https://belfry.example.org; "":
                                          nowhere */

@@ -1,4 +1,5 @@
-/* The rate limits that --limits and the option `limits` of --listen set. node/api/rate_limits.h enforces them. */
+/* The rate limits that --limits and the option `limits` of --listen set. node/api/access/rate_limits.h enforces them.
+ */
 #ifndef BELFRY_RATE_POLICIES_H
 #define BELFRY_RATE_POLICIES_H
 

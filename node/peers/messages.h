@@ -50,7 +50,7 @@ enum peer_message {
     /* Since protocol 2; bodies.h describes them. */
     PEER_REACHED = 52,    /* the nodes that I reach (node/peers/detour.h) */
     PEER_TYPING = 53,     /* who types (node/modules/presence/presence.h) */
-    PEER_HEAR = 54,       /* what somebody wants to hear on a stream (node/api/hearing.c) */
+    PEER_HEAR = 54,       /* what somebody wants to hear on a stream (node/api/streams/hearing.c) */
     PEER_TRAFFIC = 55,    /* how many requests I answered (node/admin/traffic.h) */
     PEER_CALL_ASK = 56,   /* what a client wants in a call (node/modules/voice/call_client.h) */
     PEER_CALL_TELL = 57,  /* a text for that client */

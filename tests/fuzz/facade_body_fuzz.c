@@ -19,7 +19,7 @@
 #include "actors/shared/coalesced.h"
 #include "actors/system/system.h"
 #include "node/admin/pages.h"
-#include "node/api/facade_http.h"
+#include "node/api/routing/facade_http.h"
 #include "node/base/json_out.h"
 #include "node/base/text.h"
 #include "tests/fuzz/fuzz.h"

@@ -1,7 +1,7 @@
 /* A byte for the method, then a target as the parser lets it through: routed, its parameters and its
  * query decoded by the table of the operation that was found. */
 #include "node/admin/pages.h"
-#include "node/api/router.h"
+#include "node/api/routing/router.h"
 #include "tests/fuzz/fuzz.h"
 
 static struct router *router;

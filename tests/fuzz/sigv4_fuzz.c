@@ -1,6 +1,6 @@
 /* An HTTP request (fuzz_expand) whose signature is parsed and checked. botocore signed the seeds, with the
  * secret below. A signature that fits must fit neither another secret nor another body. */
-#include "node/api/sigv4.h"
+#include "node/api/access/sigv4.h"
 #include "tests/fuzz/fuzz.h"
 
 static bool fits(struct sigv4_hasher *hasher, const struct http_request *http, const struct sigv4 *signature,

@@ -1,6 +1,6 @@
 /* A message to /v1/ws, any text: the request that is made of it is one request of HTTP and never two, and has the token
  * and the body that it should have, whatever the client wrote into path, source, cursor and headers. */
-#include "node/api/socket_text.h"
+#include "node/api/streams/socket_text.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_request(struct bytes text, const struct socket_message *message)

@@ -4,8 +4,8 @@
 
 #include "actors/facades/facade.h"
 
-/* What the socket of somebody who is signed in listens to (node/api/chat_socket.h): each event is a message for its
- * client. The input is a struct facade_hears. */
+/* What the socket of somebody who is signed in listens to (node/api/streams/chat_socket.h): each event is a message for
+ * its client. The input is a struct facade_hears. */
 extern const struct op chat_hears;
 
 #endif

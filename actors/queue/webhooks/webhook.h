@@ -8,7 +8,7 @@
 #include "actors/services/posts.h"
 #include "actors/shared/webhook.h"
 
-enum { WEBHOOK_CONSUMER = 2 }; /* streams have odd numbers (node/api/streams.c) */
+enum { WEBHOOK_CONSUMER = 2 }; /* streams have odd numbers (node/api/streams/streams.c) */
 
 /* TABLE_QUEUE_WEBHOOK, in the topic's home partition: tid, the group's name -> struct webhook. */
 struct queue_key webhook_key(uint64_t tid, struct bytes group);

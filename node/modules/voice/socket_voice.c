@@ -1,5 +1,5 @@
 /* The messages of /v1/ws for voice calls: `watch`, `speak`, `answer` and `leave`. */
-#include "node/api/socket_extension.h"
+#include "node/api/streams/socket_extension.h"
 #include "node/modules/voice/call_client.h"
 
 struct socket_voice {

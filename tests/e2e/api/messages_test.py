@@ -445,7 +445,7 @@ class Memory(NodeTest):
     @pytest.mark.release
     def test_what_is_read_in_a_quiet_hour_is_forgotten(self):
         """Streams share what they read until the next commit, and there may be none for long. A stream misses nothing when that
-        is forgotten; node/api/streams_test.c checks the bound."""
+        is forgotten; node/api/streams/streams_test.c checks the bound."""
         amy = self.node.signup("amy")
         begin = self.expect(amy.get("/v1/channels/%s/messages" % amy.user["id"]), 200).json["position"]
         for n in range(600):

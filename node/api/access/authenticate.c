@@ -1,0 +1,62 @@
+#include "node/api/access/authenticate.h"
+
+#include "node/api/access/api_key_check.h"
+#include "node/core/damage.h"
+#include "node/core/revocations.h"
+#include "node/core/upgrade.h"
+#include "node/partition/partition.h"
+
+struct bytes authenticate_bearer(const struct http_request *http)
+{
+    struct bytes header = http_header(http, "authorization");
+    bool named = header.len > 7 && bytes_is_nocase(bytes_of(header.ptr, 7), "bearer ");
+    return named ? bytes_trim(bytes_of(header.ptr + 7, header.len - 7)) : BYTES_NONE;
+}
+
+const struct token_entry *authenticate(struct node_worker *worker, const char *facade, struct bytes token,
+                                       int64_t now_ms)
+{
+    if (facade == NULL && api_key_is_meant(token)) {
+        return api_key_authenticate(worker, token, now_ms);
+    }
+    struct token_entry *entry = token_cache_find(worker->tokens, token);
+    if (entry != NULL && entry->claims.facade != facade) {
+        return NULL; /* it is a token for another API */
+    }
+    if (entry == NULL) {
+        struct claims claims;
+        struct keyring *keyring = worker->node->keyring;
+        enum err err = facade == NULL ? token_verify(keyring, token, now_ms, &claims)
+                                      : token_verify_facade(keyring, facade, token, now_ms, &claims);
+        if (err != OK || !id_is_placed(claims.account, worker->node->data_partitions)) {
+            return NULL;
+        }
+        entry = token_cache_add(worker->tokens, token, &claims);
+    }
+    uint64_t generation = revocations_generation(worker->node->revocations);
+    if (entry->generation != generation) {
+        if (!revocations_allow(worker->node->revocations, &entry->claims)) {
+            return NULL;
+        }
+        entry->generation = generation;
+    }
+    return now_ms < claims_end_ms(&entry->claims) ? entry : NULL;
+}
+
+struct claims authenticate_claims(const struct token_entry *entry, const struct http_listener *listener)
+{
+    struct claims claims = entry->claims;
+    claims.role = listener->operators ? claims.role : ROLE_USER;
+    return claims;
+}
+
+enum err authenticate_refusal(const struct node *node)
+{
+    if (node->state == NULL || !damage_spares(node->damage, 0)) {
+        return ERR_QUARANTINED;
+    }
+    if (upgrade_is_outdated(node)) {
+        return ERR_OUTDATED;
+    }
+    return partition_is_in_contact(node) ? ERR_UNAUTHORIZED : ERR_NO_QUORUM;
+}

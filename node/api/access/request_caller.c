@@ -1,0 +1,34 @@
+/* Records a request's caller, and applies their rate limits. */
+#include "node/api/access/request_caller.h"
+
+#include "node/api/access/authenticate.h"
+#include "node/api/access/rate_limits.h"
+
+void request_set_caller(struct request *request, const struct token_entry *entry)
+{
+    request->claims = authenticate_claims(entry, request->listener);
+    request->caller = (struct caller){request->claims.account, request->claims.session, request->claims.role};
+}
+
+enum flow_next request_refuse_role(struct request *request)
+{
+    buf_add_lit(&request->headers, "WWW-Authenticate: Bearer realm=\"belfry\", error=\"insufficient_scope\"\r\n");
+    return flow_fail(&request->flow, ERR_FORBIDDEN);
+}
+
+bool request_is_within_limits(struct request *request)
+{
+    const struct op *op = request->match.route->op;
+    struct rate_caller caller = {request->caller.account, &request->client.address};
+    if (request->api->rate_account != NULL) {
+        caller.account = request->api->rate_account(request);
+    }
+    return op == NULL || conn_is_local(request->base) ||
+           rate_limits_take(request->worker, request->listener, rate_class_of(op), &caller, request->started_ns,
+                            &request->headers, &request->retry_after_s);
+}
+
+enum err request_token_error(const struct request *request, struct bytes token)
+{
+    return token.len == 0 ? ERR_UNAUTHORIZED : authenticate_refusal(node_of(request));
+}
