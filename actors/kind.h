@@ -31,12 +31,12 @@ enum op_flags {
     OP_PAGE = 64,         /* a page of `out` is answered: {"items": […], "next_cursor": …} */
     OP_HASHES = 128,      /* hashes a password: such requests have a limit of their own (node/core/rate_policies.h) */
     OP_LONG = 256,        /* a query that may take over a millisecond: it runs on a reader thread, not on a worker
-                             (node/exec/long_queries.h) */
+                             (node/exec/reads/long_queries.h) */
     OP_PATIENT = 512,     /* a command that may wait for the next one, to share its sync (node/partition/propose.h) */
     OP_DEPRECATED = 1024, /* marked so in OpenAPI: another route does the same */
     OP_SETTLES = 2048,    /* ends or extends a lease: it does not queue behind new work (node/admission) */
     OP_DELIVERS = 4096,   /* responds with queue messages, so its steps wait for memory (node/exec/call_memory.h) */
-    OP_SIGN_IN = 8192     /* gives or ends access, so a node with --read-only allows it (node/exec/read_only.h) */
+    OP_SIGN_IN = 8192 /* gives or ends access, so a node with --read-only allows it (node/exec/writes/read_only.h) */
 };
 
 struct idempotency_key {
@@ -44,7 +44,8 @@ struct idempotency_key {
     unsigned known;         /* the cluster's command version (versions.h) */
 };
 
-/* What a command adds to its payer's storage. The entry node may refuse it for that (node/exec/storage_admission.h). */
+/* What a command adds to its payer's storage. The entry node may refuse it for that
+ * (node/exec/writes/storage_admission.h). */
 struct op_growth {
     enum usage_category category;
     /* An estimate; 0 is never refused. `size` is that of the encoded command. Of a coalesced one, `in` points to the
@@ -117,7 +118,7 @@ struct op {
      * first (node/api/streams/streams.h). 0: commits alone wake it. */
     uint16_t every_ms;
     /* OP_STREAM without steps: it reads all partitions, but opens if only that of its address is available.
-     * OP_QUERY: it reads all partitions, and gets NULL rows for those that are down (node/exec/leaderless.h). */
+     * OP_QUERY: it reads all partitions, and gets NULL rows for those that are down (node/exec/reads/leaderless.h). */
     bool tolerates_outages;
     /* OP_COMMAND: applying it twice is harmless, so its response is not remembered (node/partition/apply.h). */
     bool is_idempotent;
@@ -227,7 +228,8 @@ struct alarm_in {
 
 /* Work that goes on for as long as a row is there, like sending messages to a server that the row names: a procedure of
  * the kind, run again and again on the leader of the row's partition. Each row has its own, so a slow one holds up no
- * other. When the leader changes, it is given up (node/exec/errands.h), and begins anew on the next leader. */
+ * other. When the leader changes, it is given up (node/exec/background/errands.h), and begins anew on the next leader.
+ */
 struct errand {
     const char *name; /* NULL ends the table */
     uint8_t op;       /* an internal OP_PROCEDURE of the kind; its input is struct errand_in */

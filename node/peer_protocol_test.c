@@ -5,8 +5,8 @@
 
 #include "cluster/wire.h"
 #include "node/backup/backup_messages.h"
-#include "node/exec/handover.h"
-#include "node/exec/watch.h"
+#include "node/exec/balancing/handover.h"
+#include "node/exec/reads/watch.h"
 #include "node/logs/history.h"
 #include "node/membership/statuses.h"
 #include "node/modules.h"

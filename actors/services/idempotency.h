@@ -1,5 +1,6 @@
-/* Shows a procedure its request's Idempotency-Key (node/exec/idempotency_service.c). A key is kept in the partition of
- * the main command, so a procedure that may choose among partitions must choose the same one for each retry. */
+/* Shows a procedure its request's Idempotency-Key (node/exec/services/idempotency_service.c). A key is kept in the
+ * partition of the main command, so a procedure that may choose among partitions must choose the same one for each
+ * retry. */
 #ifndef BELFRY_ACTORS_SERVICES_IDEMPOTENCY_H
 #define BELFRY_ACTORS_SERVICES_IDEMPOTENCY_H
 

@@ -1,5 +1,6 @@
-/* A worker's cache of ids that it has seen to be channels of communities (node/exec/known_channels.c). An id never
- * becomes anything else, so entries do not expire. They spare a message the fetch that tells it from a direct one. */
+/* A worker's cache of ids that it has seen to be channels of communities (node/exec/services/known_channels.c). An id
+ * never becomes anything else, so entries do not expire. They spare a message the fetch that tells it from a direct
+ * one. */
 #ifndef BELFRY_ACTORS_SERVICES_KNOWN_CHANNELS_H
 #define BELFRY_ACTORS_SERVICES_KNOWN_CHANNELS_H
 

@@ -1,5 +1,6 @@
-/* A worker's cache of how many shards a topic had when its settings were last fetched (node/exec/known_topics.c). With
- * it a receive fetches the shards together with the settings. A wrong entry never changes what is received. */
+/* A worker's cache of how many shards a topic had when its settings were last fetched
+ * (node/exec/services/known_topics.c). With it a receive fetches the shards together with the settings. A wrong entry
+ * never changes what is received. */
 #ifndef BELFRY_ACTORS_SERVICES_KNOWN_TOPICS_H
 #define BELFRY_ACTORS_SERVICES_KNOWN_TOPICS_H
 

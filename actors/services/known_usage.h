@@ -1,5 +1,5 @@
-/* A node's cache of the quota counters that it has read last (node/exec/known_usage.c). They stand in for those of a
- * partition that is down. Nothing here waits. */
+/* A node's cache of the quota counters that it has read last (node/exec/services/known_usage.c). They stand in for
+ * those of a partition that is down. Nothing here waits. */
 #ifndef BELFRY_ACTORS_SERVICES_KNOWN_USAGE_H
 #define BELFRY_ACTORS_SERVICES_KNOWN_USAGE_H
 

@@ -1,5 +1,5 @@
-/* Which partitions have no leader, as this node sees it (node/exec/leader_service.c). Nothing here waits. A node that
- * holds every partition reports none, because its partitions fail together. */
+/* Which partitions have no leader, as this node sees it (node/exec/services/leader_service.c). Nothing here waits. A
+ * node that holds every partition reports none, because its partitions fail together. */
 #ifndef BELFRY_ACTORS_SERVICES_LEADERS_H
 #define BELFRY_ACTORS_SERVICES_LEADERS_H
 

@@ -1,4 +1,5 @@
-/* Shows a procedure which cluster secrets the members have (node/exec/secret_services.c). Nothing here waits. */
+/* Shows a procedure which cluster secrets the members have (node/exec/services/secret_services.c). Nothing here waits.
+ */
 #ifndef BELFRY_ACTORS_SERVICES_MEMBER_SECRETS_H
 #define BELFRY_ACTORS_SERVICES_MEMBER_SECRETS_H
 

@@ -1,5 +1,5 @@
-/* Whether the disks have room for what an operator's command would move (node/exec/room_check.c). Nothing here waits.
- * The procedure must have read the system partition. */
+/* Whether the disks have room for what an operator's command would move (node/exec/services/room_check.c). Nothing here
+ * waits. The procedure must have read the system partition. */
 #ifndef BELFRY_ACTORS_SERVICES_ROOM_CHECK_H
 #define BELFRY_ACTORS_SERVICES_ROOM_CHECK_H
 

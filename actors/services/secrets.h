@@ -1,4 +1,4 @@
-/* What procedures do with the cluster's secrets (node/exec/secret_services.c). Nothing here waits. */
+/* What procedures do with the cluster's secrets (node/exec/services/secret_services.c). Nothing here waits. */
 #ifndef BELFRY_ACTORS_SERVICES_SECRETS_H
 #define BELFRY_ACTORS_SERVICES_SECRETS_H
 

@@ -1,4 +1,4 @@
-/* Signing and verifying tokens (node/exec/signing.c). Nothing here waits. */
+/* Signing and verifying tokens (node/exec/services/signing.c). Nothing here waits. */
 #ifndef BELFRY_ACTORS_SERVICES_TOKENS_H
 #define BELFRY_ACTORS_SERVICES_TOKENS_H
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "actors/reminders/reminders.h"
-#include "node/exec/row_task.h"
+#include "node/exec/background/row_task.h"
 #include "node/membership/timekeeper.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"

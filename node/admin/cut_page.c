@@ -5,7 +5,7 @@
 
 #include "node/backup/backup_relay.h"
 #include "node/core/damage.h"
-#include "node/exec/read.h"
+#include "node/exec/reads/read.h"
 #include "node/partition/halt.h"
 #include "node/partition/pause.h"
 

@@ -4,7 +4,7 @@
 
 #include "node/base/json_out.h"
 #include "node/core/public_url.h"
-#include "node/exec/signing.h"
+#include "node/exec/services/signing.h"
 
 /* Without --public-url it is where the client has asked; no cache keeps the page. Behind a proxy that ends TLS, only an
  * issuer with that host tells the scheme. */

@@ -7,7 +7,7 @@
 #include "node/core/public_url.h"
 #include "node/core/sealed.h"
 #include "node/crypto/seal.h"
-#include "node/exec/row_task.h"
+#include "node/exec/background/row_task.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
 

@@ -4,7 +4,7 @@
 
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
-#include "node/exec/long_queries.h"
+#include "node/exec/reads/long_queries.h"
 #include "node/partition/partition.h"
 #include "node/time/stamp.h"
 #include "storage/disk.h"

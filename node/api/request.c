@@ -12,7 +12,7 @@
 #include "node/core/revocations.h"
 #include "node/core/tracer.h"
 #include "node/core/upgrade.h"
-#include "node/exec/audit.h"
+#include "node/exec/services/audit.h"
 #include "node/http/event_stream.h"
 #include "node/http/http2.h"
 #include "node/http/websocket.h"

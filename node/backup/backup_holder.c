@@ -10,7 +10,7 @@
 #include "node/core/damage.h"
 #include "node/data/reclaim.h"
 #include "node/data/snapshot_expiry.h"
-#include "node/exec/read.h"
+#include "node/exec/reads/read.h"
 #include "node/loop/job_pool.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"

@@ -33,12 +33,14 @@
 #define LIMIT_COALESCED_WAITING 4096 /* items that wait until one can be sent: 503 overloaded */
 #define LIMIT_WATCHES 1000           /* ids that one procedure watches; also tubes that a beanstalkd client watches */
 #define LIMIT_WOKEN_MS 2             /* and for how long the worker lets them go on; at least one does */
-#define LIMIT_WATCH_BACKOFF_MS 2     /* after a search in vain the worker looks this much later (node/exec/watch.h) */
-#define LIMIT_LINES 16      /* of an id, whose first hear of a command early (node/exec/wait.h); others at its commit */
-#define LIMIT_PATIENCE_MS 3 /* a patient command waits for the next one (node/partition/propose.h) */
-#define LIMIT_WOKEN 256     /* procedures that go on in one turn of a worker after a wait */
-#define LIMIT_MAILBOX 16384 /* commands that wait in one actor: 503 overloaded */
-#define LIMIT_PHC_BYTES 128 /* a hashed password as text */
+#define LIMIT_WATCH_BACKOFF_MS 2 /* after a search in vain the worker looks this much later (node/exec/reads/watch.h) \
+                                  */
+#define LIMIT_LINES \
+    16 /* of an id, whose first hear of a command early (node/exec/reads/wait.h); others at its commit */
+#define LIMIT_PATIENCE_MS 3         /* a patient command waits for the next one (node/partition/propose.h) */
+#define LIMIT_WOKEN 256             /* procedures that go on in one turn of a worker after a wait */
+#define LIMIT_MAILBOX 16384         /* commands that wait in one actor: 503 overloaded */
+#define LIMIT_PHC_BYTES 128         /* a hashed password as text */
 #define LIMIT_COMPUTE_QUEUE 256     /* hashes that wait on a node: 503 with Retry-After */
 #define LIMIT_HASH_STARVED_MS 100   /* a hash without CPU time for this long goes to a process with a better priority */
 #define LIMIT_INFLIGHT_ENTRIES 4096 /* proposed and not applied, a partition; then commands wait in mailboxes */

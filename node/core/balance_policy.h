@@ -1,5 +1,5 @@
 /* The policies that --balance can name. Each chooses the node that computes the next password hash or long query
- * (node/exec/balance.h). */
+ * (node/exec/balancing/balance.h). */
 #ifndef BELFRY_BALANCE_POLICY_H
 #define BELFRY_BALANCE_POLICY_H
 

@@ -66,7 +66,7 @@ struct config {
     bool is_private; /* actors/op_scope.h */
     bool link_previews;
     char link_preview_allow[CONFIG_JOIN];
-    bool read_only; /* node/exec/read_only.h */
+    bool read_only; /* node/exec/writes/read_only.h */
     bool print_config, example_config, check_config, found;
     unsigned said[CONFIG_SETTINGS]; /* the place where each was set last (config.c) */
 };

@@ -88,7 +88,7 @@ struct node_worker {
     struct forwards *forwards;
     struct coalescers *coalescers; /* they collect commands for coalesced ones */
     struct watches *watches;
-    struct list waits, woken; /* procedures that wait (node/exec/wait.h); woken: their wait is over */
+    struct list waits, woken; /* procedures that wait (node/exec/reads/wait.h); woken: their wait is over */
     int64_t commit_notices_said_ms;
     bool draining; /* procedures must not wait any more */
     struct streams *streams;

@@ -2,7 +2,7 @@
 #include "node/exec/call_bulkhead.h"
 
 #include "cluster/layout.h"
-#include "node/exec/leaderless.h"
+#include "node/exec/reads/leaderless.h"
 #include "node/partition/halt.h"
 
 _Static_assert((int)LAYOUT_PARTITIONS_MAX < (int)AWAITS_SEVERAL, "admission control tells all partitions apart");

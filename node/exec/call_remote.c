@@ -6,7 +6,7 @@
 #include "node/base/empty_rows.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call_bulkhead.h"
-#include "node/exec/query_input.h"
+#include "node/exec/reads/query_input.h"
 #include "node/partition/halt.h"
 #include "node/partition/partition.h"
 #include "node/remote/fetch.h"

@@ -4,9 +4,9 @@
 
 #include "node/core/node.h"
 #include "node/exec/call_wait.h"
-#include "node/exec/cold_reads.h"
-#include "node/exec/read.h"
-#include "node/exec/wait.h"
+#include "node/exec/reads/cold_reads.h"
+#include "node/exec/reads/read.h"
+#include "node/exec/reads/wait.h"
 #include "node/http/etag.h"
 
 struct call;

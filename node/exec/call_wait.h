@@ -3,7 +3,7 @@
 #ifndef BELFRY_EXEC_CALL_WAIT_H
 #define BELFRY_EXEC_CALL_WAIT_H
 
-#include "node/exec/coalescer.h"
+#include "node/exec/writes/coalescer.h"
 
 enum call_wait_type {
     CALL_WAIT_NONE,

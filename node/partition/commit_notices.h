@@ -1,6 +1,6 @@
-/* Tells other nodes of commits at once. A node that watches an id (node/exec/watch.h) and does not lead the partition
- * would hear of a commit with the next heartbeat, up to 50 ms later. So a node that watches anything tells the others,
- * and leaders tell it what they have committed, at the end of the turn in which they learn it. */
+/* Tells other nodes of commits at once. A node that watches an id (node/exec/reads/watch.h) and does not lead the
+ * partition would hear of a commit with the next heartbeat, up to 50 ms later. So a node that watches anything tells
+ * the others, and leaders tell it what they have committed, at the end of the turn in which they learn it. */
 #ifndef BELFRY_COMMIT_NOTICES_H
 #define BELFRY_COMMIT_NOTICES_H
 

@@ -26,7 +26,7 @@ enum peer_message {
     PEER_ORDER = 12,   /* an operator says: drain, or restart */
     PEER_ROWS = 13,    /* of a partition's state (node/partition/install.h) */
     PEER_STAGED = 14,  /* rows are staged up to here */
-    PEER_LOAD = 15,    /* how busy I am (node/exec/balance.h) */
+    PEER_LOAD = 15,    /* how busy I am (node/exec/balancing/balance.h) */
     PEER_WATCH = 16,   /* tell me of commits at once (node/partition/commit_notices.h) */
     PEER_CLOCK = 17,   /* what my clocks say (node/time/clocks.h) */
     PEER_ABOUT = 20,   /* about a third node (node/membership/peer_addresses.h) */
@@ -67,7 +67,7 @@ enum peer_message {
     PEER_SNAPSHOT_ASK = 80, /* my replica needs a snapshot (node/partition/moves.h) */
     PEER_ABSENCE = 81,      /* I restart, and am silent for a while (node/membership/absences.h) */
     /* Since protocol 3. */
-    PEER_QUERY = 90,       /* run this long query for me (node/exec/handover.h) */
+    PEER_QUERY = 90,       /* run this long query for me (node/exec/balancing/handover.h) */
     PEER_QUERY_REPLY = 91, /* its result */
     PEER_QUERY_LOAD = 92,  /* how busy my reader threads are */
 };

@@ -279,7 +279,7 @@ static struct rows *query_rows(struct query_context *ctx, unsigned partition)
     return &container_of(ctx, struct world_context, ctx)->world->model.rows;
 }
 
-/* With a copy of the input, as node/exec/long_queries.c has one. */
+/* With a copy of the input, as node/exec/reads/long_queries.c has one. */
 static void service_query(struct procedure *procedure, const struct op *op, const void *in)
 {
     struct world *world = world_of(procedure);

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "node/exec/long_queries.h"
+#include "node/exec/reads/long_queries.h"
 #include "node/remote/views.h"
 #include "tests/hooks/hooks.h"
 

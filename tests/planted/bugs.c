@@ -9,7 +9,7 @@
 #include "node/backup/backup_cut.h"
 #include "node/backup/restore_epoch.h"
 #include "node/base/endian.h"
-#include "node/exec/read.h"
+#include "node/exec/reads/read.h"
 #include "node/modules/files/file_backlog.h"
 #include "node/modules/files/file_jobs.h"
 #include "node/partition/partition.h"

@@ -6,7 +6,7 @@
 #include "actors/system/api_keys.h"
 #include "node/api/access/api_key_check.h"
 #include "node/base/when.h"
-#include "node/exec/row_task.h"
+#include "node/exec/background/row_task.h"
 #include "node/partition/partition.h"
 #include "node/time/stamp.h"
 

@@ -4,7 +4,7 @@
 #ifndef BELFRY_STREAM_OUTAGE_H
 #define BELFRY_STREAM_OUTAGE_H
 
-#include "node/exec/read.h"
+#include "node/exec/reads/read.h"
 
 struct stream_outage {
     struct list link; /* in the worker's list while `awaited` is not 0 */

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "node/exec/watch.h"
+#include "node/exec/reads/watch.h"
 #include "node/partition/partition.h"
 #include "node/remote/fetch.h"
 #include "node/remote/views.h"

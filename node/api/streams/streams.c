@@ -12,7 +12,7 @@
 #include "node/core/revocations.h"
 #include "node/core/snapshot.h"
 #include "node/exec/call.h"
-#include "node/exec/query.h"
+#include "node/exec/reads/query.h"
 #include "node/partition/partition.h"
 #include "node/peers/peer_net.h"
 #include "node/remote/fetch.h"

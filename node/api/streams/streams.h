@@ -1,9 +1,9 @@
 /* Event streams: a client hears what commits bring.
  *
  * A stream belongs to the worker of its connection. It listens to sources. A source is an operation of type OP_STREAM,
- * with a cursor and a watched id (node/exec/watch.h). When a commit touches the id, the worker reads the events behind
- * the cursor from the newest snapshot, but only if the client has taken the earlier ones. So no events are queued for a
- * client, and none are dropped.
+ * with a cursor and a watched id (node/exec/reads/watch.h). When a commit touches the id, the worker reads the events
+ * behind the cursor from the newest snapshot, but only if the client has taken the earlier ones. So no events are
+ * queued for a client, and none are dropped.
  *
  * Sources that are asked at intervals (struct op.every_ms) may tell of what no commit brings. They run after all
  * others, and get at most a twentieth of a worker's time, however many they are.
@@ -16,7 +16,7 @@
 #include "node/core/node.h"
 #include "node/crypto/token.h"
 #include "node/exec/call.h"
-#include "node/exec/watch.h"
+#include "node/exec/reads/watch.h"
 
 struct streams; /* each worker has one */
 

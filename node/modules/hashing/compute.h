@@ -1,5 +1,5 @@
 /* Password hashes under way. This node's hashing processes compute them, or those of another node
- * (node/exec/balance.h chooses). The result depends only on the input. So if there is no answer in time, or
+ * (node/exec/balancing/balance.h chooses). The result depends only on the input. So if there is no answer in time, or
  * the node is lost, the hash goes to another node, and at last to this one. All nodes of a cluster should have the same
  * --argon2-* flags, because each node computes with its own.
  *

@@ -6,7 +6,7 @@
 #include "actors/services/typing.h"
 #include "node/core/identity.h"
 #include "node/exec/call.h"
-#include "node/exec/watch.h"
+#include "node/exec/reads/watch.h"
 #include "node/modules/presence/roll.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"

@@ -2,7 +2,7 @@
 #include "node/modules/remote_watch/remote_watch.h"
 
 #include "node/core/identity.h"
-#include "node/exec/watch.h"
+#include "node/exec/reads/watch.h"
 #include "node/partition/partition.h"
 #include "node/peers/bodies.h"
 #include "node/peers/peers.h"

@@ -3,7 +3,7 @@
 
 #include "node/base/endian.h"
 #include "node/core/identity.h"
-#include "node/exec/watch.h"
+#include "node/exec/reads/watch.h"
 #include "node/modules/remote_watch/remote_watch.h"
 #include "node/partition/partition.h"
 #include "node/peers/bodies.h"

@@ -8,7 +8,7 @@
 #include "node/codec/field_list.h"
 #include "node/core/upgrade.h"
 #include "node/exec/call.h"
-#include "node/exec/storage_admission.h"
+#include "node/exec/writes/storage_admission.h"
 #include "node/time/stamp.h"
 
 extern struct module storage_usage_module;

@@ -2,7 +2,7 @@
 #ifndef BELFRY_CALLS_CALL_ACCESS_H
 #define BELFRY_CALLS_CALL_ACCESS_H
 
-#include "node/exec/row_task.h"
+#include "node/exec/background/row_task.h"
 #include "node/modules/voice/call_ask.h"
 
 /* These read this node's snapshot. Both return ERR_NO_QUORUM if the node does not hold the partition.

@@ -4,7 +4,7 @@
 
 #include "actors/facades/facade.h"
 #include "node/codec/phoenix.h"
-#include "node/exec/signing.h"
+#include "node/exec/services/signing.h"
 #include "node/modules/voice/call_client.h"
 
 enum { MESSAGE_BYTES = 64 * 1024, REFUSED = 4403, VERIFY_MS = 5000 };

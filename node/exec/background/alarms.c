@@ -1,0 +1,304 @@
+#include "node/exec/background/alarms.h"
+
+#include <stdlib.h>
+
+#include "node/core/damage.h"
+#include "node/core/disabled_operations.h"
+#include "node/core/snapshot.h"
+#include "node/core/upgrade.h"
+#include "node/exec/background/failure_streaks.h"
+#include "node/exec/background/read_set.h"
+#include "node/exec/call.h"
+#include "node/partition/halt.h"
+#include "node/partition/partition.h"
+#include "node/time/clocks.h"
+#include "node/time/stamp.h"
+
+enum { AGAIN_MS = 200 /* pause after a failure */, ALONE_MS = 1000 };
+
+struct alarm_entry {
+    const struct kind *kind;
+    const struct alarm *alarm;
+    int64_t due_ms;        /* in the alarm's time: cluster's time or date */
+    struct read_set read;  /* for due_ms */
+    bool is_stale;         /* due_ms must be read again */
+    int64_t not_before_ms; /* set after a failure; on the boot clock */
+    uint64_t entries;      /* entries that this node had applied at the last run */
+    int64_t alone_ms;      /* from then on the alarm has the node for itself; on the boot clock */
+    struct alarm_run *run; /* NULL: the alarm does not run */
+    bool more;             /* the last run said that more is due */
+    struct failure_streak streak;
+};
+
+struct alarms {
+    uint64_t seen;  /* the applied index at the last look for due times */
+    uint64_t term;  /* at that look */
+    uint64_t after; /* until this is applied, finished work still looks due */
+    unsigned disabled_generation;
+    struct partition *partition;
+    struct cold_read cold; /* of the due times */
+    size_t len;
+    struct alarm_entry entries[]; /* the alarms of all kinds */
+};
+
+/* An alarm's procedure under way. */
+struct alarm_run {
+    struct call call;
+    struct arena arena;
+    struct alarm_in in;
+    struct alarm_entry *entry;
+};
+
+static atomic_uint *running_of(const struct node *node)
+{
+    return module_state(node, &alarms_module);
+}
+
+static size_t count_alarms(void)
+{
+    size_t count = 0;
+    for (size_t k = 0; kinds[k] != NULL; k++) {
+        for (const struct alarm *alarm = kinds[k]->alarms; alarm != NULL && alarm->name != NULL; alarm++) {
+            count++;
+        }
+    }
+    return count;
+}
+
+static void tick(struct partition *partition);
+
+static void on_pages(struct cold_read *read)
+{
+    tick(container_of(read, struct alarms, cold)->partition);
+}
+
+static struct alarms *alarms_new(struct partition *partition)
+{
+    struct alarms *alarms = mem_zalloc(sizeof *alarms + count_alarms() * sizeof *alarms->entries);
+    for (size_t k = 0; kinds[k] != NULL; k++) {
+        for (const struct alarm *alarm = kinds[k]->alarms; alarm != NULL && alarm->name != NULL; alarm++) {
+            if (partition->number == 0 && !alarm->includes_system) {
+                continue;
+            }
+            alarms->entries[alarms->len++] =
+                (struct alarm_entry){.kind = kinds[k], .alarm = alarm, .due_ms = INT64_MAX};
+        }
+    }
+    alarms->seen = UINT64_MAX;
+    alarms->partition = partition;
+    alarms->cold.retry = on_pages;
+    return alarms;
+}
+
+static void run_free(struct alarm_run *run)
+{
+    atomic_fetch_sub(running_of(run->call.worker->node), 1);
+    run->entry->run = NULL;
+    reply_close(&run->call.reply);
+    arena_close(&run->arena);
+    free(run);
+}
+
+static void run_done(struct call *call)
+{
+    struct alarm_run *run = container_of(call, struct alarm_run, call);
+    struct alarm_entry *entry = run->entry;
+    struct node *node = call->worker->node;
+    struct partition *partition = &node->partitions[run->in.partition];
+    if (call->err != OK) {
+        entry->not_before_ms = clock_boot_ms(node->clock) + AGAIN_MS;
+        log_text(node->log, LOG_DEBUG, "scheduled task failed", "%s: %s", entry->alarm->name, err_code(call->err));
+        struct background_work work = {entry->kind->name, entry->alarm->name, partition->number};
+        failure_streak_add(node, &entry->streak, work, call->err);
+    }
+    if (!entry->more) { /* the next due time must come from a snapshot that has this run's changes */
+        partition->alarms->after = atomic_load_explicit(&partition->commit, memory_order_acquire);
+    }
+    run_free(run);
+}
+
+static void run(struct partition *partition, struct alarm_entry *entry, int64_t late_ms, int64_t boot_ms)
+{
+    struct alarm_run *run = mem_zalloc(sizeof *run);
+    struct node *node = partition->node;
+    uint64_t entries = atomic_load_explicit(&state_writer_stats(node->state_writer)->entries, memory_order_relaxed);
+    unsigned at_work = 1 + atomic_fetch_add(running_of(node), 1);
+    run->entry = entry;
+    if (entries - entry->entries > 1) { /* one entry is the alarm's own */
+        entry->alone_ms = boot_ms + ALONE_MS;
+    }
+    bool beside = boot_ms < entry->alone_ms && late_ms < LIMIT_ALARM_LATE_MS;
+    entry->more = false;
+    run->in = (struct alarm_in){partition->number, beside ? at_work : 0, &entry->more};
+    entry->entries = entries;
+    run->call = (struct call){.worker = partition->home,
+                              .kind = entry->kind,
+                              .op = kind_op(entry->kind, entry->alarm->op),
+                              .caller = {.role = ROLE_ADMIN},
+                              .arena = &run->arena,
+                              .in = &run->in,
+                              .remote = BYTES_LIT("node"),
+                              .done = run_done};
+    entry->run = run;
+    call_start(&run->call);
+}
+
+/* Returns true if any due time is stale. Between two terms, another replica's rows may have been installed. */
+static bool mark_stale(struct alarms *alarms)
+{
+    const struct partition *partition = alarms->partition;
+    uint64_t term = atomic_load_explicit(&partition->term, memory_order_relaxed);
+    bool is_new = alarms->seen == UINT64_MAX || alarms->term != term, any = false;
+    alarms->term = term;
+    for (size_t i = 0; i < alarms->len; i++) {
+        struct alarm_entry *entry = &alarms->entries[i];
+        entry->is_stale = entry->is_stale || is_new ||
+                          read_set_has_changed(&entry->read, partition->node->state, partition->number, alarms->seen);
+        any = any || entry->is_stale;
+    }
+    return any;
+}
+
+static int64_t read_due_time(struct alarm_entry *entry, struct rows *rows)
+{
+    const struct op *op = kind_op(entry->kind, entry->alarm->op);
+    if (operation_is_disabled(op)) {
+        return INT64_MAX;
+    }
+    struct activity activity = {.describe = operation_describe, .subject = op};
+    activity_enter(&activity);
+    int64_t due_ms = read_set_record(&entry->read, entry->alarm->due, rows);
+    activity_leave(&activity);
+    return due_ms;
+}
+
+/* Returns false if it must be tried again. */
+static bool read_stale(struct alarms *alarms)
+{
+    struct node_worker *worker = alarms->partition->home;
+    unsigned number = alarms->partition->number;
+    if (alarms->cold.load != NULL || snapshot_renew(worker) != OK) {
+        return false;
+    }
+    (void)cold_begin(worker, &alarms->cold);
+    struct rows *rows = cold_rows(worker, &alarms->cold, number, snapshot_rows(worker, number));
+    for (size_t i = 0; i < alarms->len; i++) {
+        struct alarm_entry *entry = &alarms->entries[i];
+        if (entry->is_stale) {
+            entry->due_ms = read_due_time(entry, rows);
+        }
+    }
+    if (cold_end(worker, &alarms->cold)) {
+        return false;
+    }
+    for (size_t i = 0; i < alarms->len; i++) {
+        alarms->entries[i].is_stale = false;
+    }
+    return true;
+}
+
+/* Reads those due times again whose tables have changed since the last look. Returns false if they are not known. */
+static bool read_due_times(struct partition *partition)
+{
+    struct alarms *alarms = partition->alarms;
+    uint64_t applied = atomic_load_explicit(&partition->applied, memory_order_acquire);
+    unsigned generation = disabled_operations_generation();
+    if (alarms->disabled_generation != generation) {
+        alarms->disabled_generation = generation;
+        alarms->seen = UINT64_MAX;
+    }
+    if (applied == alarms->seen || applied < alarms->after) {
+        return applied == alarms->seen;
+    }
+    if (mark_stale(alarms) && !read_stale(alarms)) {
+        return false;
+    }
+    alarms->seen = applied; /* the snapshot may be newer: then the next look is needless */
+    return true;
+}
+
+static void tick(struct partition *partition)
+{
+    struct node *node = partition->node;
+    if (halt_index(partition) != 0 || !atomic_load_explicit(&partition->leader, memory_order_relaxed)) {
+        if (partition->alarms != NULL) {
+            partition->alarms->seen = UINT64_MAX;
+        }
+        return;
+    }
+    if (partition->alarms == NULL) {
+        partition->alarms = alarms_new(partition);
+    }
+    if (!clocks_are_agreed(node) || atomic_load_explicit(&node->stopping, memory_order_relaxed) ||
+        damage_any(node->damage) || node->config.read_only) {
+        return;
+    }
+    bool known = read_due_times(partition) && partition->alarms->seen >= partition->alarms->after;
+    struct stamp now = stamp_now(node);
+    int64_t boot_ms = clock_boot_ms(node->clock);
+    for (size_t i = 0; i < partition->alarms->len; i++) {
+        struct alarm_entry *entry = &partition->alarms->entries[i];
+        int64_t late_ms = (entry->alarm->by_date ? now.wall_ms : now.now_ms) - entry->due_ms;
+        bool is_due = entry->more || (known && late_ms >= 0);
+        if (entry->run == NULL && is_due && entry->not_before_ms <= boot_ms &&
+            upgrade_check(node, kind_op(entry->kind, entry->alarm->op)->since) == OK) {
+            run(partition, entry, late_ms, boot_ms);
+        }
+    }
+}
+
+/* Runs the alarms that are due in this worker's partitions. */
+static void alarms_tick(struct node_worker *worker)
+{
+    list_each(link, &worker->partitions)
+    {
+        tick(container_of(link, struct partition, link));
+    }
+}
+
+/* A successful run ends no streak: a relay may reach one partition while it always fails at another. */
+static void expire_streaks(struct node_worker *worker)
+{
+    list_each(link, &worker->partitions)
+    {
+        struct alarms *alarms = container_of(link, struct partition, link)->alarms;
+        for (size_t i = 0; alarms != NULL && i < alarms->len; i++) {
+            failure_streak_expire(worker->node, &alarms->entries[i].streak);
+        }
+    }
+}
+
+/* Gives up the alarms that run on this worker. */
+static void alarms_stop(struct node_worker *worker)
+{
+    list_each(link, &worker->partitions)
+    {
+        struct partition *partition = container_of(link, struct partition, link);
+        if (partition->alarms != NULL) {
+            cold_cancel(&partition->alarms->cold);
+        }
+        for (size_t i = 0; partition->alarms != NULL && i < partition->alarms->len; i++) {
+            struct alarm_run *under_way = partition->alarms->entries[i].run;
+            if (under_way != NULL) {
+                call_abandon(&under_way->call);
+                run_free(under_way);
+            }
+        }
+    }
+}
+
+void alarms_free(struct alarms *alarms)
+{
+    free(alarms);
+}
+
+unsigned alarms_running(const struct node *node)
+{
+    return atomic_load(running_of(node));
+}
+
+struct module alarms_module = {.size = sizeof(atomic_uint),
+                               .worker_tick = expire_streaks,
+                               .needs_storage = true,
+                               .fast_tick = alarms_tick,
+                               .ticks_ended = alarms_stop};

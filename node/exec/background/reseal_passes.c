@@ -1,0 +1,171 @@
+/* Runs the re-encryption of stored secrets in the partitions that this node leads (actors/rotation/rotation.md). */
+#include "node/exec/background/reseal_passes.h"
+
+#include <stdlib.h>
+
+#include "actors/rotation/rotation.h"
+#include "cluster/layout.h"
+#include "node/core/damage.h"
+#include "node/core/disabled_operations.h"
+#include "node/core/sealed.h"
+#include "node/core/upgrade.h"
+#include "node/exec/background/failure_streaks.h"
+#include "node/exec/call.h"
+#include "node/membership/secret_reports.h"
+#include "node/partition/halt.h"
+#include "node/partition/partition.h"
+#include "node/time/clocks.h"
+
+enum { BATCH_PAUSE_MS = 5, RETRY_MS = 1000, PASS_EVERY_MS = 60000 };
+
+struct reseal_pass {
+    struct partition *partition;
+    struct rotation_cursor cursor;
+    struct call call;
+    struct arena arena;
+    struct timer timer; /* set between two batches */
+    struct failure_streak streak;
+    bool has_finished; /* once */
+};
+
+struct reseal_passes {
+    struct reseal_pass *by_partition[LAYOUT_PARTITIONS_MAX + 1];
+    bool has_warned;
+};
+
+static bool has_several_secrets(const struct node *node)
+{
+    uint8_t ids[SEALS_MAX * SEAL_ID_BYTES];
+    return seals_ids(sealed_seals(node), ids) > SEAL_ID_BYTES;
+}
+
+static void close_batch(struct reseal_pass *pass)
+{
+    reply_close(&pass->call.reply);
+    arena_close(&pass->arena);
+    pass->call.reply = (struct reply){0};
+    pass->arena = (struct arena){0};
+}
+
+static void batch_done(struct call *call)
+{
+    struct reseal_pass *pass = container_of(call, struct reseal_pass, call);
+    struct node *node = call->worker->node;
+    unsigned number = pass->partition->number;
+    if (call->err == OK) {
+        pass->cursor = ((const struct rotation_batch *)call->state)->next;
+        failure_streak_end(node, &pass->streak);
+    } else {
+        failure_streak_add(node, &pass->streak, (struct background_work){call->kind->name, call->op->name, number},
+                           call->err);
+    }
+    close_batch(pass);
+    pass->has_finished = pass->has_finished || pass->cursor.is_done;
+    if (!pass->cursor.is_done) {
+        worker_timer(&call->worker->worker, &pass->timer, call->err == OK ? BATCH_PAUSE_MS : RETRY_MS);
+    } else if (has_several_secrets(node)) { /* a command with an old value may have been in flight */
+        pass->cursor = (struct rotation_cursor){.partition = number};
+        worker_timer(&call->worker->worker, &pass->timer, PASS_EVERY_MS);
+    }
+}
+
+static void run_batch(struct timer *timer)
+{
+    struct reseal_pass *pass = container_of(timer, struct reseal_pass, timer);
+    pass->call = (struct call){.worker = pass->partition->home,
+                               .kind = &rotation_kind,
+                               .op = kind_op(&rotation_kind, ROTATION_RESEAL),
+                               .caller = {.role = ROLE_ADMIN},
+                               .arena = &pass->arena,
+                               .in = &pass->cursor,
+                               .remote = BYTES_LIT("node"),
+                               .done = batch_done};
+    call_start(&pass->call);
+}
+
+static struct reseal_pass *pass_new(struct partition *partition)
+{
+    struct reseal_pass *pass = mem_zalloc(sizeof *pass);
+    pass->partition = partition;
+    pass->cursor.partition = partition->number;
+    pass->timer.fire = run_batch;
+    worker_timer(&partition->home->worker, &pass->timer, 0);
+    return pass;
+}
+
+static void pass_free(struct reseal_pass *pass)
+{
+    timers_clear(&pass->partition->home->worker.timers, &pass->timer);
+    call_abandon(&pass->call);
+    close_batch(pass);
+    failure_streak_end(pass->partition->node, &pass->streak);
+    free(pass);
+}
+
+static bool leads(const struct partition *partition)
+{
+    return atomic_load(&partition->leader) && halt_index(partition) == 0;
+}
+
+static bool may_reseal(struct node_worker *worker)
+{
+    struct node *node = worker->node;
+    return upgrade_check(node, ROTATION_SINCE) == OK && clocks_are_agreed(node) && !worker->draining &&
+           !damage_any(node->damage) && !node->config.read_only &&
+           !operation_is_disabled(kind_op(&rotation_kind, ROTATION_RESEAL)) &&
+           secret_reports_spread(worker) == SECRET_FIRST;
+}
+
+/* A pass that is interrupted begins again at the first row. */
+static void update_passes(struct node_worker *worker, bool may_run)
+{
+    struct reseal_passes *passes = module_worker_state(worker, &reseal_passes_module);
+    list_each(link, &worker->partitions)
+    {
+        struct partition *partition = container_of(link, struct partition, link);
+        struct reseal_pass **pass = &passes->by_partition[partition->number];
+        bool is_wanted = may_run && leads(partition);
+        if (is_wanted && *pass == NULL) {
+            *pass = pass_new(partition);
+        } else if (!is_wanted && *pass != NULL) {
+            pass_free(*pass);
+            *pass = NULL;
+        }
+    }
+}
+
+static void tick(struct node_worker *worker)
+{
+    update_passes(worker, may_reseal(worker));
+}
+
+bool reseal_pass_is_pending(const struct partition *partition)
+{
+    const struct reseal_passes *passes = module_worker_state(partition->home, &reseal_passes_module);
+    const struct reseal_pass *pass = passes->by_partition[partition->number];
+    return has_several_secrets(partition->node) && leads(partition) && may_reseal(partition->home) &&
+           (pass == NULL || !pass->has_finished);
+}
+
+static void warn_of_upgrade(struct node_worker *worker)
+{
+    struct reseal_passes *passes = module_worker_state(worker, &reseal_passes_module);
+    struct node *node = worker->node;
+    if (!passes->has_warned && sealed_secrets(node)->len > 1 && atomic_load(&node->ready) &&
+        !upgrade_is_unknown(node) && upgrade_version(node) < ROTATION_SINCE) {
+        passes->has_warned = true;
+        log_text(node->log, LOG_WARN, "stored secrets are not re-encrypted until the upgrade is finished", "%s",
+                 "keep all lines of --secret-file until belfry rotation succeeds");
+    }
+}
+
+static void stop(struct node_worker *worker)
+{
+    update_passes(worker, false);
+}
+
+struct module reseal_passes_module = {.worker_size = sizeof(struct reseal_passes),
+                                      .tick = warn_of_upgrade,
+                                      .worker_tick = tick,
+                                      .needs_storage = true,
+                                      .ticks_ended = stop};

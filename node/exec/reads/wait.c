@@ -1,0 +1,183 @@
+#include "node/exec/reads/wait.h"
+
+#include <stdlib.h>
+
+#include "node/core/snapshot.h"
+#include "node/exec/reads/watch.h"
+
+struct watched {
+    struct watch watch;
+    struct wait *wait;
+    struct watched *next;
+    struct id id;
+    struct bytes line; /* without bytes: it stands in none */
+};
+
+static void end(struct wait *wait)
+{
+    list_remove(&wait->link);
+    timers_clear(&wait->worker->worker.timers, &wait->timer);
+    wait->waits = false;
+}
+
+static void on_time(struct timer *timer)
+{
+    struct wait *wait = container_of(timer, struct wait, timer);
+    end(wait);
+    wait->over(wait);
+}
+
+static void on_woken(struct watch *watch)
+{
+    struct wait *wait = container_of(watch, struct watched, watch)->wait;
+    wait->touched = true;
+    if (wait->waits && !watch_backs_off(wait->worker, watch)) {
+        wait_cut_short(wait);
+    } else if (wait->waits && !wait->backed_off) {
+        wait->backed_off = true;
+        worker_timer(&wait->worker->worker, &wait->timer,
+                     LIMIT_WATCH_BACKOFF_MS < wait->ms ? LIMIT_WATCH_BACKOFF_MS : wait->ms);
+    }
+}
+
+void wait_watch(struct wait *wait, struct id id, struct arena *arena)
+{
+    struct watched *added = arena_alloc(arena, sizeof *added);
+    CHECK(wait->watched_len++ < LIMIT_WATCHES);
+    *added = (struct watched){{.woken = on_woken}, wait, wait->watched, id};
+    wait->watched = added;
+    watch_add(wait->worker, &added->watch, id);
+    /* The step's snapshot does not show commits since then, and the watch has not heard of them. */
+    wait->touched = wait->touched || !snapshot_is_newest(wait->worker);
+}
+
+bool wait_watch_again(struct wait *wait, struct id id)
+{
+    struct watched **place = &wait->watched;
+    while (*place != NULL && !id_eq((*place)->id, id)) {
+        place = &(*place)->next;
+    }
+    struct watched *found = *place;
+    if (found != NULL) {
+        *place = found->next;
+        found->next = wait->watched;
+        wait->watched = found;
+        wait->watched_len++;
+    }
+    return found != NULL;
+}
+
+void wait_stand_in_line(struct wait *wait, struct bytes line)
+{
+    wait->watched->line = line;
+}
+
+void wait_begin(struct wait *wait, int64_t ms)
+{
+    wait->waits = true;
+    wait->backed_off = false;
+    wait->ms = ms;
+    wait->timer.fire = on_time;
+    list_add_tail(&wait->worker->waits, &wait->link);
+    worker_timer(&wait->worker->worker, &wait->timer, ms);
+}
+
+void wait_cut_short(struct wait *wait)
+{
+    if (wait->waits) {
+        list_remove(&wait->link);
+        list_add_tail(&wait->worker->woken, &wait->link);
+    }
+}
+
+void wait_close(struct wait *wait)
+{
+    for (struct watched *each = wait->watched; each != NULL; each = each->next) {
+        watch_remove(wait->worker, &each->watch);
+    }
+    wait->watched = NULL;
+    if (wait->waits) {
+        end(wait);
+    }
+}
+
+void waits_turn_end(struct node_worker *worker)
+{
+    struct clock *clock = worker->node->clock;
+    int64_t until_ns = list_empty(&worker->woken) ? 0 : clock_boot_ns(clock) + LIMIT_WOKEN_MS * 1000000LL;
+    for (unsigned n = 0; n < LIMIT_WOKEN && !list_empty(&worker->woken); n++) {
+        struct wait *wait = container_of(worker->woken.next, struct wait, link);
+        end(wait);
+        wait->over(wait);
+        n = clock_boot_ns(clock) < until_ns ? n : LIMIT_WOKEN;
+    }
+    if (!list_empty(&worker->woken)) {
+        worker_wake(&worker->worker); /* other work has its turn first */
+    }
+}
+
+/* NULL: the watch is not of a procedure that waits in a line for this id. */
+static struct watched *in_line(struct watch *watch, struct id id)
+{
+    struct watched *watched = watch->woken == on_woken ? container_of(watch, struct watched, watch) : NULL;
+    bool waits = watched != NULL && watched->line.len > 0 && watched->wait->waits && watched->wait->foretold == 0;
+    return waits && id_eq(watched->id, id) ? watched : NULL;
+}
+
+enum called { CALLED_NOBODY, CALLED_A_LAST_ONE, CALLED_AND_MORE_WAIT /* in each line */ };
+
+static enum called call_first(struct node_worker *worker, struct id id, unsigned partition)
+{
+    struct bytes lines[LIMIT_LINES];
+    bool spare[LIMIT_LINES] = {false};
+    size_t len = 0, spares = 0;
+    struct list *watches = watches_of(worker, id);
+    list_each(link, watches)
+    {
+        struct watched *watched = in_line(container_of(link, struct watch, link), id);
+        size_t at = 0;
+        while (watched != NULL && at < len && !bytes_eq(lines[at], watched->line)) {
+            at++;
+        }
+        if (watched != NULL && at < len) {
+            spares += !spare[at];
+            spare[at] = true;
+        } else if (watched != NULL && len < LIMIT_LINES) {
+            lines[len++] = watched->line;
+            watched->wait->foretold = partition;
+            wait_cut_short(watched->wait);
+        }
+    }
+    return len == 0 ? CALLED_NOBODY : spares < len ? CALLED_A_LAST_ONE : CALLED_AND_MORE_WAIT;
+}
+
+struct foretold {
+    struct worker_message message;
+    struct id id;
+    unsigned partition;
+};
+
+static void run_foretold(struct worker *base, struct worker_message *message)
+{
+    struct foretold *foretold = container_of(message, struct foretold, message);
+    (void)call_first(node_worker_of(base), foretold->id, foretold->partition);
+    free(foretold);
+}
+
+bool waits_foretell(struct node_worker *worker, struct id id, unsigned partition, bool busy)
+{
+    enum called called = call_first(worker, id, partition);
+    struct node_worker *other = called == CALLED_NOBODY ? watch_other_worker(worker, id) : NULL;
+    if (other != NULL) {
+        struct foretold *foretold = mem_alloc(sizeof *foretold);
+        *foretold = (struct foretold){{.run = run_foretold}, id, partition};
+        worker_post(&other->worker, &foretold->message);
+    }
+    return (called == CALLED_AND_MORE_WAIT || (called == CALLED_A_LAST_ONE && busy)) &&
+           !watch_asked_in_vain(worker, id);
+}
+
+void waits_cut_short(struct node_worker *worker)
+{
+    list_splice(&worker->woken, &worker->waits);
+}

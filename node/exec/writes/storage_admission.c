@@ -1,0 +1,254 @@
+/* Compares an account's storage with its quota and with the room that is left. */
+#include "node/exec/writes/storage_admission.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "actors/auth/ask.h"
+#include "actors/usage/usage.h"
+#include "node/core/disk_reserve.h"
+#include "node/core/metrics.h"
+#include "node/core/upgrade.h"
+#include "node/membership/statuses.h"
+#include "node/partition/partition.h"
+#include "node/peers/peers.h"
+
+enum {
+    MIB = 1 << 20,
+    ROOM_MULTIPLE = 8,
+    SMALL_ACCOUNT_BYTES = MIB /* only a full disk refuses a smaller one */
+};
+
+struct usage_growth {
+    enum usage_category category;
+    unsigned exempt;
+    int64_t bytes;
+};
+
+struct storage_charge {
+    struct id payer;
+    struct usage_growth growth;
+};
+
+/* ---- the rules; the mutex is held ---- */
+
+static void add_growth(struct storage_room *sum, struct usage_growth growth, int sign)
+{
+    sum->disk += sign * growth.bytes;
+    sum->state += growth.category == USAGE_FILES ? 0 : sign * growth.bytes;
+}
+
+/* How much an account of this size can add before it stores more than ROOM_MULTIPLE times the rest of the room. */
+static int64_t share_left(int64_t used, int64_t room, int64_t spent)
+{
+    if (room > INT64_MAX / ROOM_MULTIPLE) {
+        return INT64_MAX;
+    }
+    return MAX(SMALL_ACCOUNT_BYTES - used, ((room - spent) * ROOM_MULTIPLE - used) / (ROOM_MULTIPLE + 1));
+}
+
+/* Files are on the disk, but not in the state. */
+static int64_t space_left(const struct storage_admission *admission, const struct account_usage *usage,
+                          unsigned partition, enum usage_category category)
+{
+    const struct storage_room *room = &admission->rooms[partition];
+    const struct storage_room spent = {(admission->in_flight.disk + admission->recent.disk) * admission->weight,
+                                       (admission->in_flight.state + admission->recent.state) * admission->weight};
+    int64_t disk = share_left(usage->total, room->disk, spent.disk);
+    int64_t state = share_left(usage->total - usage->bytes[USAGE_FILES], room->state, spent.state);
+    return category == USAGE_FILES ? disk : MIN(disk, state);
+}
+
+/* Data without an owner, and the tubes of beanstalkd, have no quota. */
+static int64_t quota_bytes_left(const struct node_worker *worker, const struct account_usage *usage, unsigned exempt)
+{
+    int64_t used = 0;
+    for (unsigned i = 0; i < USAGE_CATEGORIES; i++) {
+        if ((exempt & 1U << i) == 0) {
+            used += usage->bytes[i];
+        }
+    }
+    bool has_quota = id_is_placed(usage->account, worker->node->data_partitions);
+    return has_quota ? worker->quotas.list[QUOTA_STORAGE_MIB] - used : INT64_MAX;
+}
+
+/* The only account may fill the disk. A node with peers may have missed their sign-ups. */
+static bool has_one_account(const struct storage_admission *admission)
+{
+    return admission->accounts == 1 || (admission->accounts == 0 && admission->weight == 1);
+}
+
+static enum err charge(struct storage_admission *admission, struct call *call, unsigned partition,
+                       struct usage_growth growth)
+{
+    const struct procedure *p = &call->procedure;
+    struct id payer = p->payer != NULL ? *p->payer : p->caller.account;
+    struct ledger_entry *entry = ledger_entry(&admission->ledger, payer);
+    const struct account_usage usage = ledger_usage(entry);
+    const char *whose = id_eq(payer, p->caller.account) ? "Your account" : "The topic's account";
+    int64_t quota = p->caller.role == ROLE_ADMIN ? INT64_MAX : quota_bytes_left(call->worker, &usage, growth.exempt);
+    int64_t space = space_left(admission, &usage, partition, growth.category);
+    int64_t *admitted = &entry->of[growth.category].admitted;
+    if (*admitted > 0 && *admitted + 2 * growth.bytes > MIN(quota, space)) { /* the estimate will soon decide */
+        atomic_fetch_or(&admission->urgent, 1U << growth.category);
+    }
+    if (growth.bytes > quota) {
+        admission->refused_for_quota++;
+        return reply_limit(p->reply, p->arena, ERR_LIMIT_REACHED,
+                           "%s has a storage quota of %lld MiB: delete messages, dead letters, schedules, reminders or "
+                           "files, or trim a topic",
+                           whose, (long long)(call->worker->quotas.list[QUOTA_STORAGE_MIB] / MIB));
+    }
+    if (growth.bytes > space && !has_one_account(admission)) {
+        admission->refused_for_space++;
+        return reply_limit(
+            p->reply, p->arena, ERR_DISK_FULL,
+            "%s is among the largest, and the disk is nearly full: delete data, or ask the operator for more space",
+            whose);
+    }
+    *admitted += growth.bytes;
+    entry->of[growth.category].in_flight += growth.bytes;
+    add_growth(&admission->in_flight, growth, 1);
+    call->storage_charge = arena_alloc(call->arena, sizeof *call->storage_charge);
+    *call->storage_charge = (struct storage_charge){payer, growth};
+    return OK;
+}
+
+void storage_release(struct call *call)
+{
+    struct storage_admission *admission = storage_admission_of(call->worker->node);
+    const struct usage_growth growth = call->storage_charge->growth;
+    CHECK(pthread_mutex_lock(&admission->mutex) == 0);
+    struct ledger_counts *counts = &ledger_entry(&admission->ledger, call->storage_charge->payer)->of[growth.category];
+    counts->in_flight = MAX(counts->in_flight - growth.bytes, 0); /* the ledger may have forgotten it */
+    add_growth(&admission->in_flight, growth, -1);
+    add_growth(&admission->recent, growth, 1);
+    CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
+    call->storage_charge = NULL;
+}
+
+bool storage_admit(struct call *call, unsigned partition, uint8_t kind, uint8_t op, const void *in, size_t size)
+{
+    struct storage_admission *admission = storage_admission_of(call->worker->node);
+    const struct op_growth *declared = &kind_op(kind_find(kind), op)->growth;
+    struct usage_growth growth = {declared->category, declared->exempt,
+                                  declared->bytes != NULL ? declared->bytes(in, size) : 0};
+    if (kind == KIND_AUTH && op == AUTH_CREATE) {
+        admission->accounts++;
+    }
+    if (growth.bytes <= 0) {
+        return true;
+    }
+    if (call->storage_charge != NULL) {
+        storage_release(call);
+    }
+    growth.bytes = MIN(growth.bytes, (int64_t)MIB * MIB); /* an upload declares its size: no sum may overflow */
+    CHECK(pthread_mutex_lock(&admission->mutex) == 0);
+    call->refused = charge(admission, call, partition, growth);
+    CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
+    return call->refused == OK;
+}
+
+/* ---- the module ---- */
+
+static struct storage_room room_for(struct partition *partition, struct storage_room own)
+{
+    struct status leader;
+    if (!partition_is_remote(partition)) {
+        return own;
+    }
+    if (statuses_find(partition->node, atomic_load(&partition->leader_replica), &leader) && leader.reports_room &&
+        !leader.health.is_full) { /* a full leader hands over, or refuses by itself */
+        return leader.room;
+    }
+    return (struct storage_room){ROOM_AMPLE, ROOM_AMPLE};
+}
+
+static bool is_short(struct storage_room room)
+{
+    return room.disk != ROOM_AMPLE || room.state != ROOM_AMPLE;
+}
+
+static void tick(struct node_worker *worker)
+{
+    struct node *node = worker->node;
+    struct storage_admission *admission = storage_admission_of(node);
+    uint64_t peers[LIMIT_PEERS];
+    int64_t nodes = 1 + (int64_t)peers_list_up(worker, peers);
+    struct storage_room own = disk_reserve_room(node), least = {ROOM_AMPLE, ROOM_AMPLE};
+    CHECK(pthread_mutex_lock(&admission->mutex) == 0);
+    for (unsigned p = 1; p <= node->data_partitions; p++) {
+        struct storage_room room = admission->rooms[p] = room_for(&node->partitions[p], own);
+        least = (struct storage_room){MIN(least.disk, room.disk), MIN(least.state, room.state)};
+    }
+    admission->rooms[0] = least;
+    admission->recent.disk /= 2; /* not to 0: some of it is not committed yet */
+    admission->recent.state /= 2;
+    admission->weight = nodes + nodes / 2;
+    CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
+    bool has_quota = worker->quotas.list[QUOTA_STORAGE_MIB] != INT64_MAX;
+    bool can_measure = upgrade_version(node) >= USAGE_SINCE || upgrade_is_unknown(node);
+    atomic_store(&admission->is_active, (has_quota || is_short(least)) && can_measure);
+}
+
+/* Writes are refused before an account is exactly at its limit, so the last MiB counts as refused. */
+static void serve_report(struct call *call, void *request)
+{
+    struct storage_admission *admission = storage_admission_of(call->worker->node);
+    struct usage_report *report = request;
+    CHECK(pthread_mutex_lock(&admission->mutex) == 0);
+    if (report->account != NULL) {
+        report->items[report->len++] = ledger_usage(ledger_entry(&admission->ledger, *report->account));
+    } else {
+        report->len = ledger_largest(&admission->ledger, report->items, report->limit);
+    }
+    for (size_t i = 0; i < report->len; i++) {
+        struct account_usage *usage = &report->items[i];
+        int64_t space = has_one_account(admission) ? INT64_MAX : space_left(admission, usage, 0, USAGE_TOPICS);
+        int64_t left = MIN(quota_bytes_left(call->worker, usage, 0), space);
+        usage->is_refused = left < MIN(usage->total, MIB);
+    }
+    report->measured_at = INT64_MAX;
+    for (size_t i = 0; i < USAGE_CATEGORIES; i++) {
+        report->measured_at = MIN(report->measured_at, admission->measured_at[i]);
+    }
+    CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
+}
+
+static void metrics(struct node *node, struct buf *out)
+{
+    struct storage_admission *admission = storage_admission_of(node);
+    CHECK(pthread_mutex_lock(&admission->mutex) == 0);
+    metrics_single(out, "belfry_storage_quota_refused_total", "counter",
+                   "Attempts to write that an account's storage quota refused.", (double)admission->refused_for_quota);
+    metrics_single(out, "belfry_storage_space_refused_total", "counter",
+                   "Attempts to write by the largest accounts that were refused because space is running short.",
+                   (double)admission->refused_for_space);
+    CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
+}
+
+static void *create(struct node *node)
+{
+    struct storage_admission *admission = mem_zalloc(sizeof *admission);
+    (void)node;
+    CHECK(pthread_mutex_init(&admission->mutex, NULL) == 0);
+    ledger_init(&admission->ledger);
+    return admission;
+}
+
+static void destroy(void *state)
+{
+    struct storage_admission *admission = state;
+    ledger_close(&admission->ledger);
+    (void)pthread_mutex_destroy(&admission->mutex);
+    free(admission);
+}
+
+static const struct module_service services[] = {{SERVICE_USAGE_REPORT, serve_report, true}, {0}};
+
+struct module storage_admission_module = {.create = create,
+                                          .destroy = destroy,
+                                          .tick = tick,
+                                          .needs_storage = true,
+                                          .metrics = metrics,
+                                          .services = services};
