@@ -1,5 +1,5 @@
-/* A password's hash is replaced while the password stays: that of another product (node/codec/old_hash.h), or one of
- * ours with other parameters. Sessions and tokens go on. */
+/* A password's hash is replaced while the password stays: that of another product (node/codec/formats/old_hash.h), or
+ * one of ours with other parameters. Sessions and tokens go on. */
 #ifndef BELFRY_ACTORS_AUTH_OLD_PASSWORD_H
 #define BELFRY_ACTORS_AUTH_OLD_PASSWORD_H
 

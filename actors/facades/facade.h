@@ -8,7 +8,7 @@
 #define BELFRY_ACTORS_FACADES_FACADE_H
 
 #include "actors/kind.h"
-#include "node/codec/form.h"
+#include "node/codec/formats/form.h"
 
 enum { FACADE_PARAMS = 4, FACADE_COOKIES = 3, FACADE_HEADERS = 4 };
 

@@ -12,7 +12,7 @@
 #include "actors/reminders/body.h"
 #include "actors/spaces/limits.h"
 #include "node/base/text.h"
-#include "node/codec/old_hash.h"
+#include "node/codec/formats/old_hash.h"
 
 struct planner {
     struct procedure *p;

@@ -9,7 +9,7 @@
 #include "actors/spaces/ask.h"
 #include "actors/spaces/record.h"
 #include "node/base/endian.h"
-#include "node/codec/old_hash.h"
+#include "node/codec/formats/old_hash.h"
 
 const struct field import_move_fields[] = {FIELD_BLOB(1, move, thing, 0),
                                            FIELD_OBJECT(2, move, origin, origin_fields, 0),

@@ -8,8 +8,8 @@
 #include "actors/services/rate_limit.h"
 #include "actors/spaces/delegations.h"
 #include "node/base/text.h"
-#include "node/codec/form.h"
-#include "node/codec/markdown_out.h"
+#include "node/codec/formats/form.h"
+#include "node/codec/formats/markdown_out.h"
 
 const struct field message_by_webhook_in_fields[] = {
     FIELD_ID(1, by_webhook_in, id, FIELD_QUERY | FIELD_REQUIRED),

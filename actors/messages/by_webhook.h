@@ -3,7 +3,7 @@
 #define BELFRY_ACTORS_MESSAGES_BY_WEBHOOK_H
 
 #include "actors/kind.h"
-#include "node/codec/webhook_payload.h"
+#include "node/codec/formats/webhook_payload.h"
 
 struct by_webhook_in {
     struct fieldset set;

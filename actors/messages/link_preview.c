@@ -6,7 +6,7 @@
 #include "actors/services/rate_limit.h"
 #include "node/base/text.h"
 #include "node/base/words.h"
-#include "node/codec/markdown_out.h"
+#include "node/codec/formats/markdown_out.h"
 
 #define LIMIT_PREVIEW_REQUESTS 600 /* of an account, on a node in a minute: 429 */
 

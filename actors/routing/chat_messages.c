@@ -12,7 +12,7 @@
 #include "node/base/json_out.h"
 #include "node/base/text.h"
 #include "node/codec/field_map.h"
-#include "node/codec/form.h"
+#include "node/codec/formats/form.h"
 
 static const struct caller the_cluster = {.role = ROLE_ADMIN};
 

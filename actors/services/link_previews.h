@@ -3,7 +3,7 @@
 #define BELFRY_ACTORS_SERVICES_LINK_PREVIEWS_H
 
 #include "actors/procedure.h"
-#include "node/codec/page_summary.h"
+#include "node/codec/formats/page_summary.h"
 
 /* Results are in the procedure's memory. A fetch that fails leaves them empty. */
 struct link_fetch {

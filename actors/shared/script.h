@@ -76,7 +76,7 @@ struct script_job {
     int64_t seed;         /* for math.random */
     bool compile;         /* only says whether it is a program */
     int64_t run_ms;       /* by the clock: then it is ended */
-    /* In place of a script: a web page, of which the result has the summary (node/codec/page_summary.h). */
+    /* In place of a script: a web page, of which the result has the summary (node/codec/formats/page_summary.h). */
     struct bytes page, content_type;
 };
 extern const struct field script_job_fields[];

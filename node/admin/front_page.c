@@ -5,7 +5,7 @@
 #include "actors/versions.h"
 #include "node/admin/readiness.h"
 #include "node/api/responses/html.h"
-#include "node/codec/form.h"
+#include "node/codec/formats/form.h"
 #include "node/console/console.h"
 #include "node/core/public_url.h"
 #include "node/membership/members.h"

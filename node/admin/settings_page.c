@@ -5,7 +5,7 @@
 
 #include "node/base/text.h"
 #include "node/base/url_secrets.h"
-#include "node/codec/otlp_response.h"
+#include "node/codec/formats/otlp_response.h"
 #include "node/core/config_list.h"
 
 struct setting_out {

@@ -5,7 +5,7 @@
 #include "node/api/skipped_members.h"
 #include "node/base/text.h"
 #include "node/codec/field_map.h"
-#include "node/codec/form.h"
+#include "node/codec/formats/form.h"
 
 bool decode_takes_consistency(const struct op *op)
 {

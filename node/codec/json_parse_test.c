@@ -1,6 +1,6 @@
 /* NUL bytes and byte order marks in JSON, also in Phoenix frames. */
+#include "node/codec/formats/phoenix.h"
 #include "node/codec/json_parse.h"
-#include "node/codec/phoenix.h"
 #include "tests/support/test.h"
 
 static void test_a_nul_byte_is_refused_anywhere(void **state)

@@ -8,7 +8,7 @@
 #include "node/base/trace_state.h"
 #include "node/base/url_secrets.h"
 #include "node/base/wipe.h"
-#include "node/codec/otlp_response.h"
+#include "node/codec/formats/otlp_response.h"
 #include "node/core/metrics.h"
 #include "node/core/otlp_headers.h"
 #include "node/outbound/client.h"

@@ -1,8 +1,8 @@
 /* Tells an OpenTelemetry collector (--otlp-url) what parts of a request took how long. It gets a request that its
  * caller wants to see (traceparent, node/base/trace.h), and one in --trace-one-in of the others. Spans gather in
- * memory, and are sent together once a second. A batch that fails is retried (node/codec/otlp_response.h) while the
- * next one gathers. They hold up nothing: what does not fit, or what the collector refuses, is lost and counted. Any
- * thread, except where a comment names one. */
+ * memory, and are sent together once a second. A batch that fails is retried (node/codec/formats/otlp_response.h) while
+ * the next one gathers. They hold up nothing: what does not fit, or what the collector refuses, is lost and counted.
+ * Any thread, except where a comment names one. */
 #ifndef BELFRY_TRACER_H
 #define BELFRY_TRACER_H
 

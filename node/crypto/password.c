@@ -6,7 +6,7 @@
 
 #include "node/base/text.h"
 #include "node/base/wipe.h"
-#include "node/codec/old_hash.h"
+#include "node/codec/formats/old_hash.h"
 
 _Static_assert(LIMIT_PHC_BYTES >= crypto_pwhash_STRBYTES, "a PHC string fits");
 

@@ -14,7 +14,7 @@ struct password_cost {
 
 /* Errors: ERR_OVERLOADED: there is not enough memory. */
 enum err password_hash(const struct password_cost *cost, struct bytes password, char phc[LIMIT_PHC_BYTES]) MUST_USE;
-/* phc may be the hash of another product, too (node/codec/old_hash.h). */
+/* phc may be the hash of another product, too (node/codec/formats/old_hash.h). */
 bool password_verify(const char *phc, struct bytes password);
 /* Whether the password was hashed with other parameters than these, or by another product. */
 bool password_needs_rehash(const struct password_cost *cost, const char *phc);

@@ -1,7 +1,7 @@
 #include "node/crypto/password.h"
 
 #include "node/base/limits.h"
-#include "node/codec/old_hash.h"
+#include "node/codec/formats/old_hash.h"
 #include "tests/support/test.h"
 
 static const struct password_cost cheap = {1, 8192};

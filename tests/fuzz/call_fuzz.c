@@ -4,7 +4,7 @@
  * line of its own, and what is written again after reading says the same. */
 #include <stdlib.h>
 
-#include "node/codec/phoenix.h"
+#include "node/codec/formats/phoenix.h"
 #include "node/modules/voice/sdp.h"
 #include "node/modules/voice/stun.h"
 #include "tests/fuzz/fuzz.h"

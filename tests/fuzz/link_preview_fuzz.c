@@ -2,7 +2,7 @@
  * a message, the input's link is a part of it that begins with http. */
 #include "actors/messages/link_preview.h"
 #include "node/base/text.h"
-#include "node/codec/page_encoding.h"
+#include "node/codec/formats/page_encoding.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { PAGE_BYTES = 8192 };

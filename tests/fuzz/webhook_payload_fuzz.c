@@ -4,8 +4,8 @@
  */
 #include "node/base/json_out.h"
 #include "node/base/text.h"
-#include "node/codec/markdown_out.h"
-#include "node/codec/webhook_payload.h"
+#include "node/codec/formats/markdown_out.h"
+#include "node/codec/formats/webhook_payload.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { PART_BYTES = 1024, PARTS = 4, BODY_BYTES = 6 * 1024 };

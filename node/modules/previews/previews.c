@@ -5,7 +5,7 @@
 #include "actors/files/sniff.h"
 #include "actors/services/link_previews.h"
 #include "node/base/map.h"
-#include "node/codec/form.h"
+#include "node/codec/formats/form.h"
 #include "node/core/module.h"
 #include "node/exec/call.h"
 #include "node/modules/previews/limits.h"

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "node/base/text.h"
-#include "node/codec/page_encoding.h"
-#include "node/codec/page_summary.h"
+#include "node/codec/formats/page_encoding.h"
+#include "node/codec/formats/page_summary.h"
 
 /* ---- the door ---- */
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "actors/facades/facade.h"
-#include "node/codec/phoenix.h"
+#include "node/codec/formats/phoenix.h"
 #include "node/exec/services/signing.h"
 #include "node/modules/voice/call_client.h"
 

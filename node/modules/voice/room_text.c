@@ -1,7 +1,7 @@
 #include <stdio.h>
 
 #include "node/base/json_out.h"
-#include "node/codec/phoenix.h"
+#include "node/codec/formats/phoenix.h"
 #include "node/modules/voice/room.h"
 #include "node/modules/voice/turn.h"
 

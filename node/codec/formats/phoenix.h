@@ -2,7 +2,7 @@
 #ifndef BELFRY_CODEC_PHOENIX_H
 #define BELFRY_CODEC_PHOENIX_H
 
-#include "node/codec/form.h"
+#include "node/codec/formats/form.h"
 
 struct phoenix_message {
     struct bytes join_ref, ref; /* texts; without a pointer: null */

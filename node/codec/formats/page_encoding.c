@@ -1,11 +1,11 @@
 /* The HTML Standard's encoding sniffing algorithm, with the Encoding Standard's labels. iconv converts. */
-#include "node/codec/page_encoding.h"
+#include "node/codec/formats/page_encoding.h"
 
 #include <errno.h>
 #include <iconv.h>
 
 #include "node/base/text.h"
-#include "node/codec/html_prescan.h"
+#include "node/codec/formats/html_prescan.h"
 
 /* iconv's name, which is often that of a superset, and the labels without their punctuation. A page cannot choose any
  * other of iconv's modules. */

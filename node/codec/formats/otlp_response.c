@@ -1,5 +1,5 @@
 /* Interprets the responses of an OpenTelemetry collector. */
-#include "node/codec/otlp_response.h"
+#include "node/codec/formats/otlp_response.h"
 
 #include <jansson.h>
 #include <stdio.h>

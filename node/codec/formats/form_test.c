@@ -1,5 +1,5 @@
 /* Tests with bodies that clients of other products send, well-formed and broken. */
-#include "node/codec/form.h"
+#include "node/codec/formats/form.h"
 #include "tests/support/test.h"
 
 static struct arena arena;

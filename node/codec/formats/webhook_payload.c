@@ -1,10 +1,10 @@
 /* Finds the JSON in the body of an incoming webhook, and hands it to the reader of its service. */
-#include "node/codec/webhook_payload.h"
+#include "node/codec/formats/webhook_payload.h"
 
 #include "node/base/limits.h"
 #include "node/base/text.h"
-#include "node/codec/form.h"
-#include "node/codec/webhook_markup.h"
+#include "node/codec/formats/form.h"
+#include "node/codec/formats/webhook_markup.h"
 
 #define REPLACEMENT "\uFFFD"
 

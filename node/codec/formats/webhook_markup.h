@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "node/codec/markdown_out.h"
+#include "node/codec/formats/markdown_out.h"
 
 enum { WEBHOOK_DEPTH_MAX = 8 }; /* of nested blocks and components; deeper ones are skipped */
 

@@ -1,5 +1,5 @@
 /* Splits a page into tags and attributes, as far as is needed to find its <meta> tags. */
-#include "node/codec/html_prescan.h"
+#include "node/codec/formats/html_prescan.h"
 
 #include <sys/param.h>
 

@@ -1,4 +1,4 @@
-#include "node/codec/old_hash.h"
+#include "node/codec/formats/old_hash.h"
 
 #include <inttypes.h>
 #include <sodium.h>

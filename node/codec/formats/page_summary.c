@@ -1,12 +1,12 @@
 /* Reads a page's summary with Gumbo, an HTML5 parser. Debian 12 has Gumbo 0.10.1, whose upstream says that it is
  * unmaintained. Keep it sandboxed: only node/modules/scripts/sandbox.c may call page_summary_read. */
-#include "node/codec/page_summary.h"
+#include "node/codec/formats/page_summary.h"
 
 #include <gumbo.h>
 
 #include "node/base/text.h"
-#include "node/codec/html_prescan.h"
-#include "node/codec/page_encoding.h"
+#include "node/codec/formats/html_prescan.h"
+#include "node/codec/formats/page_encoding.h"
 
 const struct field page_summary_fields[] = {FIELD_STRING(1, page_summary, title, 0, PAGE_TITLE_CHARS, 0),
                                             FIELD_STRING(2, page_summary, description, 0, PAGE_DESCRIPTION_CHARS, 0),

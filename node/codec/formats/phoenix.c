@@ -1,4 +1,4 @@
-#include "node/codec/phoenix.h"
+#include "node/codec/formats/phoenix.h"
 
 #include <jansson.h>
 #include <stdlib.h>

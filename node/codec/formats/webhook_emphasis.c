@@ -1,7 +1,7 @@
 /* Judges a mark by its neighbours. In doubt it stays text: a lost emphasis does less harm than a changed command. */
-#include "node/codec/webhook_emphasis.h"
+#include "node/codec/formats/webhook_emphasis.h"
 
-#include "node/codec/markdown_out.h"
+#include "node/codec/formats/markdown_out.h"
 
 /* Beyond either end of the line there are spaces. */
 static uint8_t neighbour(struct bytes line, size_t at)

@@ -1,4 +1,4 @@
-#include "node/codec/form.h"
+#include "node/codec/formats/form.h"
 
 #include <jansson.h>
 #include <stdio.h>

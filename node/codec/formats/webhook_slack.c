@@ -2,7 +2,7 @@
 #include <utf8proc.h>
 
 #include "node/base/text.h"
-#include "node/codec/webhook_markup.h"
+#include "node/codec/formats/webhook_markup.h"
 
 #define MEMBER(object, name) webhook_member(writer, object, name)
 

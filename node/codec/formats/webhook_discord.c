@@ -1,6 +1,6 @@
 /* Turns the content, embeds, components and poll of a Discord message into Markdown. */
 #include "node/base/when.h"
-#include "node/codec/webhook_markup.h"
+#include "node/codec/formats/webhook_markup.h"
 
 #define MEMBER(object, name) webhook_member(writer, object, name)
 

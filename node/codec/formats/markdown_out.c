@@ -1,5 +1,5 @@
 /* Writes Markdown: escapes, spans, code blocks, and the split of a long text. */
-#include "node/codec/markdown_out.h"
+#include "node/codec/formats/markdown_out.h"
 
 #include "node/base/id.h"
 #include "node/base/when.h"

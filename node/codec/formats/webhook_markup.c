@@ -1,9 +1,9 @@
 /* Turns the text formats of Slack (mrkdwn) and Discord into Markdown. The sender is not authenticated yet, so every
  * search here is linear: one that has failed is not repeated. */
-#include "node/codec/webhook_markup.h"
+#include "node/codec/formats/webhook_markup.h"
 
 #include "node/base/text.h"
-#include "node/codec/webhook_emphasis.h"
+#include "node/codec/formats/webhook_emphasis.h"
 
 #define FENCE "```"
 

@@ -1,5 +1,5 @@
 /* Each kind of response that OTLP/HTTP allows, and the pauses between retries. */
-#include "node/codec/otlp_response.h"
+#include "node/codec/formats/otlp_response.h"
 
 #include "tests/support/test.h"
 
