@@ -33,7 +33,8 @@ static int answer(const struct console_file *file, const struct http_request *re
     return 200;
 }
 
-/* Calls may also go to the origins of --cors-origins on this host: web/failover.js looks for other nodes among them. */
+/* Calls may also go to the origins of --cors-origins on this host: web/net/failover.js looks for other nodes among
+ * them. */
 static void add_connect_sources(const struct http_request *request, struct page_out *out)
 {
     buf_add_lit(out->headers, "Content-Security-Policy: connect-src 'self'");

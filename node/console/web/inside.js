@@ -1,25 +1,25 @@
 /* What somebody with a session sees: the navigation, and the view that the address names. */
 import { html, useEffect, useErrorBoundary, useLayoutEffect } from "./preact.js"
-import { user } from "./api.js"
-import { Reminders } from "./reminders.js"
-import { Talks } from "./talks.js"
-import { Home } from "./home.js"
-import { Spaces } from "./spaces.js"
-import { watchAccount } from "./account_events.js"
-import { renewCopies } from "./copies.js"
-import { Dialogs } from "./dialog.js"
-import { Elsewhere, learnNodes } from "./failover.js"
-import { Bell, Icon } from "./icons.js"
+import { user } from "./net/api.js"
+import { Reminders } from "./reminders/reminders.js"
+import { Talks } from "./chat/talks.js"
+import { Home } from "./chat/home.js"
+import { Spaces } from "./communities/spaces.js"
+import { watchAccount } from "./chat/account_events.js"
+import { renewCopies } from "./offline/copies.js"
+import { Dialogs } from "./ui/dialog.js"
+import { Elsewhere, learnNodes } from "./net/failover.js"
+import { Bell, Icon } from "./ui/icons.js"
 import { Jump } from "./jump.js"
-import { later } from "./later.js"
-import { runOutbox } from "./outbox.js"
-import { Unloaded, Unreached, Waiting, tell } from "./parts.js"
-import { watchRequests } from "./requests.js"
-import { quiet, ring, ringing } from "./ring.js"
-import { route, to } from "./route.js"
-import { Unsent } from "./unsent.js"
-import { Count, countInWords, requests, requestsAt, sumOf, unread } from "./unread.js"
-import { store } from "./store.js"
+import { later } from "./ui/later.js"
+import { runOutbox } from "./offline/outbox.js"
+import { Unloaded, Unreached, Waiting, tell } from "./ui/parts.js"
+import { watchRequests } from "./notifications/requests.js"
+import { quiet, ring, ringing } from "./notifications/ring.js"
+import { route, to } from "./ui/route.js"
+import { Unsent } from "./offline/unsent.js"
+import { Count, countInWords, requests, requestsAt, sumOf, unread } from "./chat/unread.js"
+import { store } from "./ui/store.js"
 import { say } from "./words.js"
 
 const SHELL_MS = 3000 // the first view has the network to itself for so long
@@ -33,7 +33,7 @@ const PLACES = [
   ["talks", "talk", "talks", Talks, channel => !channel.space],
   ["home", "home", "home", Home],
   ["spaces", "people", "spaces", Spaces, channel => channel.space],
-  ["me", "person", "me", later(() => import("./me.js")), undefined, Quiet],
+  ["me", "person", "me", later(() => import("./account/me.js")), undefined, Quiet],
 ]
 
 /** The operators' place, for administrators. null: there is none; undefined: it is not loaded yet; false: its modules have not come. */
@@ -41,7 +41,7 @@ const operators = store(null)
 function askForOperators() {
   if (user.get().role !== "admin") return operators.set(null)
   operators.set(undefined)
-  import("./operate.js").then(({ place }) => place()).then(operators.set, problem => {
+  import("./operate/operate.js").then(({ place }) => place()).then(operators.set, problem => {
     console.error(problem)
     operators.set(false)
     tell(say("unloaded"))
@@ -85,7 +85,7 @@ function keepTitle(name) {
 
 /** Prepares the console for opening offline. Browsers allow that only with TLS, or at localhost. */
 function keepShellSoon() {
-  const keep = () => import("./shell.js").then(({ keepShell }) => keepShell()).catch(() => {}) // the next visit tries again
+  const keep = () => import("./offline/shell.js").then(({ keepShell }) => keepShell()).catch(() => {}) // the next visit tries again
   const timer = navigator.serviceWorker && setTimeout(keep, SHELL_MS)
   return () => clearTimeout(timer)
 }

@@ -1,20 +1,20 @@
 /* Ctrl+K: to any place by a few letters of its name, and a new reminder from everywhere. */
 import { html, useEffect, useRef, useState } from "./preact.js"
-import { dueInWords, dueOf } from "./dates.js"
-import { Icon } from "./icons.js"
-import { complain, tell } from "./parts.js"
-import { createReminder } from "./reminder_writes.js"
-import { go } from "./route.js"
-import { placeOfMessage, title } from "./talks.js"
-import { plain } from "./text.js"
-import { communities, talks } from "./unread.js"
+import { dueInWords, dueOf } from "./ui/dates.js"
+import { Icon } from "./ui/icons.js"
+import { complain, tell } from "./ui/parts.js"
+import { createReminder } from "./reminders/reminder_writes.js"
+import { go } from "./ui/route.js"
+import { placeOfMessage, title } from "./chat/talks.js"
+import { plain } from "./chat/text.js"
+import { communities, talks } from "./chat/unread.js"
 import { say } from "./words.js"
 
 const SHOWN = 8, MESSAGES = 4
 const PAUSE_MS = 250 // in typing, before messages are searched
 
 async function remind(text) {
-  const { bodyOf, understand } = await import("./quick.js"), reminder = understand(text)
+  const { bodyOf, understand } = await import("./reminders/quick.js"), reminder = understand(text)
   createReminder(bodyOf(reminder), text)
   tell(reminder.unclear || reminder.offer ? say("savedWithoutDate") : say("reminderMade", { title: reminder.title }) + (reminder.due_at ? " · " + dueInWords(dueOf(reminder)) : ""))
 }
@@ -42,7 +42,7 @@ function useMessagesWith(typed) {
   useEffect(() => {
     let left = false
     const search = async () => {
-      const { nextPage } = await import("./search.js")
+      const { nextPage } = await import("./chat/search.js")
       const { items } = await nextPage("/search?limit=" + MESSAGES, typed, null, () => !left)
       if (!left) setFound({ typed, items })
     }

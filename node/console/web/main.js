@@ -1,9 +1,9 @@
 /* The door, and what it takes to show it. All that is behind it is loaded once the door is shown, or at once for somebody who has a session. */
 import { html, render, useEffect, useState } from "./preact.js"
-import { hasSession, resume, user } from "./api.js"
-import { Door } from "./sign_in.js"
-import { News, Unloaded, Unreached, Waiting, complain } from "./parts.js"
-import { store } from "./store.js"
+import { hasSession, resume, user } from "./net/api.js"
+import { Door } from "./account/sign_in.js"
+import { News, Unloaded, Unreached, Waiting, complain } from "./ui/parts.js"
+import { store } from "./ui/store.js"
 import { language } from "./words.js"
 
 const PAINT_MS = 100 // so long the browser has for the door alone; nobody gets through it faster

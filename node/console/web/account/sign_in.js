@@ -1,0 +1,110 @@
+/* Who has no session yet. */
+import { html, useEffect, useState } from "../preact.js"
+import { LEFT, call, enter } from "../net/api.js"
+import { Bell } from "../ui/icons.js"
+import { Field, useOptions, useSubmit } from "../ui/parts.js"
+import { Providers, useProviders } from "./providers.js"
+import { go, route } from "../ui/route.js"
+import { explain, explainField, say } from "../words.js"
+
+/** Refusals that mean one field. */
+const FIELD_OF = { username_taken: "username", email_taken: "email", invalid_code: "code", invitation_required: "invitation", invalid_invitation: "invitation" }
+const INVITED = /^#\/(talks\/with|spaces\/join)\// // addresses that friends give each other
+const SIGNUP_LINK = /^#\/spaces\/join\/([\w-]{43})$/ // the code of an invitation for existing users is shorter
+const NEEDS_CODE = ["second_factor_required", "invalid_code"]
+
+/** A node looks at the lengths of all fields, and only then at name and address, one after the other. When it refuses, the page adds what it would
+ * refuse next, as far as that is plain to see. */
+const slipsOf = ({ username, email }) => [
+  /[@/]|^ | $|  /.test(username) && { pointer: "/username", code: "not_a_username" },
+  email && !/^[^@ ]+@[^@ ]+$/.test(email) && { pointer: "/email", code: "not_an_email" },
+].filter(Boolean)
+
+function useForm(action, slips = () => []) {
+  const [busy, problem, submit] = useSubmit(({ email, ldap, ...fields }) => enter(ldap ? "ldap" : action, email ? { ...fields, email } : fields)
+    .catch(refusal => { throw Object.assign(refusal, { next: { errors: slips({ ...fields, email }) } }) }))
+  const wrong = name => explainField(problem, name) ?? (problem && FIELD_OF[problem.code] === name ? explain(problem) : explainField(problem?.next, name))
+  const general = problem && !problem.errors && !FIELD_OF[problem.code] && problem.code !== "second_factor_required" && explain(problem)
+  useEffect(() => { if (problem) document.querySelector("[aria-invalid], [name=code], [name=password]")?.focus() }, [problem])
+  return { busy, problem, submit, wrong, alert: general && html`<p class="error" role="alert">${general}</p>` }
+}
+
+/** invitation: the code of the address that brought somebody here. Others are asked for one if they need it. */
+function SignUp({ invitation, mails }) {
+  const { busy, problem, submit, wrong, alert } = useForm("signup", slipsOf)
+  const [invited, setInvited] = useState(false)
+  useEffect(() => { if (invitation || wrong("invitation")) setInvited(true) })
+  return html`<form onSubmit=${submit} novalidate>
+    <${Field} name="username" label=${say("username")} error=${wrong("username")} autocomplete="username" autocapitalize="none"
+      spellcheck=${false} required />
+    <${Field} name="email" type="email" label=${say("emailIfWanted")} error=${wrong("email")} hint=${mails === undefined ? "\u00a0" : say(mails ? "emailHint" : "emailHintNoMail")} autocomplete="email" />
+    ${mails && problem?.code === "email_taken" && html`<p class="hint">${say("claimEmail")}</p>`}
+    <${Field} name="password" type="password" label=${say("password")} error=${wrong("password")} hint=${say("passwordHint")}
+      autocomplete="new-password" required />
+    ${invited && html`<${Field} name="invitation" label=${say("signupCode")} error=${wrong("invitation")} defaultValue=${invitation}
+      autocomplete="off" autocapitalize="none" spellcheck=${false} required />`}
+    ${alert}
+    <button disabled=${busy}>${say("signUp")}</button>
+  </form>`
+}
+
+function SignIn({ directory }) {
+  const { busy, problem, submit, wrong, alert } = useForm("login")
+  const [needsCode, setNeedsCode] = useState(false)
+  useEffect(() => { if (NEEDS_CODE.includes(problem?.code)) setNeedsCode(true) }, [problem])
+  useEffect(() => { if (needsCode) document.querySelector("[name=code]").focus() }, [needsCode])
+  return html`<form onSubmit=${submit} novalidate>
+    <${Field} name="login" label=${say("login")} error=${wrong("login")} autocomplete="username" autocapitalize="none" spellcheck=${false} required />
+    <${Field} name="password" type="password" label=${say("password")} error=${wrong("password")} autocomplete="current-password" required />
+    ${directory && html`<label class="choice"><input type="checkbox" name="ldap" checked /> ${say("passwordOf", directory)}</label>`}
+    ${needsCode && html`<${Field} name="code" label=${say("code")} error=${wrong("code")} hint=${say("codeHint")}
+      autocomplete="one-time-code" inputmode="numeric" required />`}
+    ${alert}
+    <button disabled=${busy}>${say("signIn")}</button>
+  </form>`
+}
+
+/** A mail brings a link for a new password; it leads to the node's page /link. */
+function Forgot({ back, mails }) {
+  const [sent, setSent] = useState(false)
+  const [busy, problem, submit] = useSubmit(async ({ email }) => {
+    await call("POST", "/auth/forgot", { email })
+    setSent(true)
+  })
+  return html`<h2>${say("forgot")}</h2>${sent || mails === false ? html`<p role="status">${say(sent ? "mailSent" : "noMails")}</p>` : html`<form onSubmit=${submit} novalidate>
+    <${Field} name="email" type="email" label=${say("email")} autocomplete="email" required
+      error=${explainField(problem, "email") ?? (problem && (problem.status === 409 ? say("noMails") : explain(problem)))} />
+    <button disabled=${busy}>${say("sendMail")}</button></form>`}
+    <p><button type="button" class="quiet wide" onClick=${back}>${say("back")}</button></p>`
+}
+
+export function Door() {
+  const { email_delivery: mails, signup } = useOptions(), isClosed = signup === "closed"
+  const [wantsNew, setNew] = useState(!localStorage.getItem(LEFT)), [forgot, setForgot] = useState(false)
+  const [place, code] = route.use(), [invitation, setInvitation] = useState()
+  useEffect(() => {
+    if (place !== "signup") return
+    setInvitation(code)
+    setNew(true)
+    go() // the address of an invitation does not stay in sight
+  }, [place, code])
+  const providers = useProviders(), directory = providers.find(({ provider }) => provider === "ldap")
+  const isNew = wantsNew && !isClosed, linked = SIGNUP_LINK.exec(location.hash)?.[1]
+  const lead = !INVITED.test(location.hash) ? "lead" : isClosed || signup === "invite" && !linked ? "leadMembers" : "leadInvited"
+  const other = event => {
+    event.preventDefault()
+    setNew(!isNew)
+  }
+  return html`<main class="door">
+    <h1><${Bell} />belfry</h1>
+    <p class="lead">${say(lead)}</p>
+    ${forgot ? html`<${Forgot} mails=${mails} back=${() => setForgot(false)} />` : html`
+      <h2>${say(isNew ? "signUp" : "signIn")}</h2>
+      ${isNew ? html`<${SignUp} key=${invitation ?? linked} invitation=${invitation ?? linked} mails=${mails} />` : html`<${SignIn} directory=${directory} />
+        <p><button type="button" class="quiet wide" onClick=${() => setForgot(true)}>${say("forgot")}</button></p>`}
+      <${Providers} all=${providers} />
+      <p>${isClosed ? explain({ code: "signup_closed" })
+        : html`${say(isNew ? "haveAccount" : "noAccount")} <a href="#" onClick=${other}>${say(isNew ? "signIn" : "signUp")}</a>`}</p>`}
+    <footer><a href="/start">${say("forPrograms")}</a> <a href="/readyz?verbose">${say("status")}</a></footer>
+  </main>`
+}

@@ -1,0 +1,65 @@
+/* The names by which chats show users: the nickname in a community, else the full name, else the username. */
+import { useEffect } from "../preact.js"
+import { call, user } from "../net/api.js"
+import { store } from "../ui/store.js"
+
+const FRESH_MS = 300000, OWN_FRESH_MS = 1000, NAMES_MAX = 2000, BATCH_MAX = 100
+const known = store(new Map()), asked = new Map() // by community and account: the user; {at, loading}
+const batches = new Map() // by community: {ids, members: once they are requested}
+const queues = Array(3).fill(Promise.resolve()) // few at a time, so that a long list does not delay other calls
+user.hear(() => {
+  asked.clear()
+  batches.clear()
+  if (!user.get()) known.get().clear()
+})
+
+const fullName = person => [person.first_name, person.last_name].filter(Boolean).join(" ").trim()
+export const displayName = person => person.nickname?.trim() || fullName(person) || person.username
+
+const fold = text => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase()
+/** Whether one of the user's names, or a word in it, begins so. */
+export const isNamed = (person, start) => [person.username, person.nickname ?? "", fullName(person)]
+  .some(name => ` ${fold(name)}`.includes(" " + fold(start)))
+
+/** Returns a function that loads this member, together with all that are wanted by then. */
+function wantMember(space, id) {
+  let batch = batches.get(space)
+  if (!batch || batch.members || batch.ids.length === BATCH_MAX) batches.set(space, batch = { ids: [] })
+  batch.ids.push(id)
+  return async () => {
+    batch.members ??= call("GET", `/spaces/${space}/members?names=true&limit=${BATCH_MAX}&ids=${batch.ids}`)
+    return (await batch.members).items.find(member => member.id === id)
+  }
+}
+
+async function load(key, { id, username }, loadMember) {
+  const member = await loadMember?.()
+  const person = member || await call("GET", "/users/" + encodeURIComponent(username))
+  if (known.get().size >= NAMES_MAX) [known.get(), asked].forEach(map => map.clear())
+  if (person.id === id) known.set(new Map(known.get()).set(key, person))
+}
+
+/** person: {id, username}. Returns it with its other names, as far as they can be loaded. */
+export async function withNames(person, space) {
+  const key = `${space}/${person.id}`, freshMs = person.id === user.get()?.id ? OWN_FRESH_MS : FRESH_MS
+  if (!(Date.now() - asked.get(key)?.at < freshMs)) {
+    const loadMember = space ? wantMember(space, person.id) : null
+    const loading = queues.shift().then(() => user.get() && load(key, person, loadMember)).catch(({ retryable }) => {
+      if (retryable) asked.delete(key)
+    })
+    queues.push(loading)
+    asked.set(key, { at: Date.now(), loading })
+  }
+  if (!known.get().has(key)) await asked.get(key).loading
+  return known.get().get(key) ?? person
+}
+
+/** The user's names have changed. */
+export const forgetNames = (space, person) => asked.delete(`${space}/${person.id}`) && withNames(person, space)
+
+/** The display names of these users. */
+export function useDisplayNames(people, space) {
+  const names = known.use(), accounts = people.filter(person => person.id && person.username)
+  useEffect(() => accounts.forEach(person => withNames(person, space)), [accounts.map(one => one.id).join(), space])
+  return people.map(person => displayName(names.get(`${space}/${person.id}`) ?? person))
+}

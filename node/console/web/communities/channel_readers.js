@@ -1,0 +1,68 @@
+/* Who reads a channel: their list, leaving them, and the warning about a mention that reaches none of them. */
+import { html, useState } from "../preact.js"
+import { call, user } from "../net/api.js"
+import { confirmFirst, openDialog } from "../ui/dialog.js"
+import { displayName } from "../chat/names.js"
+import { Face, Name, Waiting, complain, tell, useLoaded } from "../ui/parts.js"
+import { VIEW } from "./permissions.js"
+import { go } from "../ui/route.js"
+import { communities } from "../chat/unread.js"
+import { explain, list, say } from "../words.js"
+import "./community_words.js"
+
+const MENTIONS_CHECKED = 10
+
+function Readers({ channel }) {
+  const path = `/spaces/${channel.space}/members?names=true&limit=100&channel=${channel.id}`
+  const [first, problem] = useLoaded(path), [rest, setRest] = useState([])
+  if (!first) return problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : html`<${Waiting} />`
+  const pages = [first, ...rest], cursor = pages.at(-1).next_cursor
+  const more = () => call("GET", `${path}&cursor=${encodeURIComponent(cursor)}`)
+    .then(page => setRest([...rest, page]), complain)
+  return html`<ul class="found">${pages.flatMap(page => page.items).map(member => html`<li key=${member.id}>
+      <${Face} name=${member.username} id=${member.id} />
+      <div><${Name}>${displayName(member)}<//><p class="hint"><bdi>@${member.username}</bdi></p></div></li>`)}</ul>
+    ${cursor && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
+}
+
+export const showReaders = channel => openDialog(say("readers"), Readers, { channel })
+
+/** A denial stays until a manager lifts it, so it is only for a member whom a role admits. */
+export function leaveChannel(channel, done) {
+  const { id } = user.get(), { allow = 0, deny = 0 } = channel.overrides.find(one => one.role === id) ?? {}
+  const put = deny => call("PUT", `/channels/${channel.id}/overrides/${id}`, { allow: 0, deny })
+  const act = async () => {
+    if (!(allow & VIEW) || (await put(deny)).permissions) await put(deny | VIEW)
+    await done()
+    go("spaces", channel.space)
+  }
+  confirmFirst({ title: say("leave"), text: say("leaveChannelText", channel), act })
+}
+
+/** The member whose name the text begins with. A name may have spaces and dots, so the longest one wins. */
+async function findMentioned(members, text) {
+  const { items } = await call("GET", `${members}&q=${encodeURIComponent(/^[\p{L}\p{N}_]+|./u.exec(text)[0])}`)
+  const fits = ({ username }) =>
+    text.toLowerCase().startsWith(username.toLowerCase()) && !/^[\p{L}\p{N}_]/u.test(text.slice(username.length))
+  return items.filter(fits).sort((a, b) => b.username.length - a.username.length)[0]
+}
+
+/** Tells the author of a message which of its mentions notify nobody. */
+export async function checkMentions(text, channel) {
+  const space = communities.get()?.find(one => one.channels.some(({ id }) => id === channel))
+  if (!space) return
+  const members = `/spaces/${space.id}/members?limit=100`, prose = text.replace(/(`+)[^]*?\1/g, " ")
+  const tails = prose.match(/(?<=(?<![\p{L}\p{N}_/])@)[^\s@][^@]{0,64}/gu)?.slice(0, MENTIONS_CHECKED) ?? []
+  const found = await Promise.all(tails.map(tail => findMentioned(members, tail)))
+  const unreached = new Map(found.filter(Boolean).map(one => [one.id, "@" + one.username]))
+  if (unreached.size > 0) {
+    const { items } = await call("GET", `${members}&channel=${channel}&ids=${[...unreached.keys()]}`)
+    items.forEach(reader => unreached.delete(reader.id))
+  }
+  const name = tails.map((tail, i) => !found[i] && /^(here|channel)\b/i.exec(tail)?.[0]).find(Boolean)
+  const warnings = [
+    unreached.size > 0 && say("mentionUnreached", { names: list([...unreached.values()]), n: unreached.size }),
+    name && say("mentionIsText", { name }),
+  ].filter(Boolean)
+  if (warnings.length > 0 && user.get()) tell(warnings.join(" "))
+}

@@ -1,0 +1,145 @@
+/* Accounts: find one, and help or stop whoever has it. */
+import { html, useEffect, useRef, useState } from "../preact.js"
+import { call, random, user } from "../net/api.js"
+import { ApiKeys } from "../account/api_keys.js"
+import { inFull, past } from "../ui/dates.js"
+import { EventRoute } from "./operate_event_route.js"
+import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
+import { go, to } from "../ui/route.js"
+import { SessionName } from "../account/session_name.js"
+import { explain, explainField, say } from "../words.js"
+
+const PAGE = 50, PAUSE_MS = 250
+const FILTERS = { "": "", admins: "&role=admin", disabled: "&disabled=true" }
+
+const pathOf = account => "/users/" + encodeURIComponent(account.username)
+
+// ---- one account ----
+
+function Sessions({ account }) {
+  const [sessions, setSessions] = useState(null), path = pathOf(account) + "/sessions"
+  const load = () => call("GET", path).then(({ items }) => setSessions(items), complain)
+  useEffect(() => { load() }, [])
+  const end = () => call("DELETE", path).then(load, complain)
+  return html`<h2>${say("signedInAt")}</h2>${!sessions ? html`<${Waiting} />` : sessions.length === 0 ? html`<p class="hint">${say("nowhere")}</p>` : html`
+    <ul class="sessions">${sessions.map(one => html`<li key=${one.id}><${SessionName} session=${one} /><time title=${inFull(new Date(one.used_at))}>${say("lastUsed", { when: past(new Date(one.used_at)) })}</time></li>`)}</ul>
+    <button type="button" class="second" onClick=${end}>${say("signOutEverywhere")}</button>`}`
+}
+
+/** Its address is one that users reach, while operators may have another. */
+async function makeLink(account) {
+  const { public_url = location.origin } = await call("GET", "/cluster"), { token } = await call("POST", pathOf(account) + "/password-link")
+  return `${public_url}/link#password=${token}`
+}
+
+/** It is shown once. */
+const Link = ({ link, close }) => html`<${Share} address=${link} text=${say("passwordLinkHint")} close=${close} />`
+
+function PasswordLink({ account }) {
+  const [link, setLink] = useState(null)
+  return link ? html`<${Link} link=${link} close=${() => setLink(null)} />`
+    : html`<button type="button" class="second" onClick=${() => makeLink(account).then(setLink, complain)}>${say("passwordLink")}</button>`
+}
+
+/** Nobody knows its first password: the link sets another one. */
+function NewAccount({ add }) {
+  const [link, setLink] = useState(null)
+  const [busy, problem, submit] = useSubmit(async ({ username, email }, form) => {
+    const account = await call("POST", "/users", { username, password: random(), ...(email && { email }) })
+    add(account)
+    form.reset()
+    setLink(await makeLink(account))
+  })
+  const wrong = name => explainField(problem, name) ?? (problem?.code === name + "_taken" ? explain(problem) : null)
+  return html`<details><summary>${say("newAccount")}</summary><form onSubmit=${submit} novalidate>
+    <div class="row"><${Field} name="username" label=${say("username")} error=${wrong("username")} autocomplete="off" autocapitalize="none" spellcheck=${false} required />
+      <${Field} name="email" type="email" label=${say("emailIfWanted")} error=${wrong("email")} autocomplete="off" /></div>
+    ${problem && !problem.errors && !problem.code.endsWith("_taken") && html`<p class="error" role="alert">${explain(problem)}</p>`}
+    <button disabled=${busy}>${say("makeAccount")}</button></form>${link && html`<${Link} link=${link} close=${() => setLink(null)} />`}</details>`
+}
+
+function NewBot({ add }) {
+  const [busy, problem, submit] = useSubmit(async ({ bot }, form) => {
+    add(await call("POST", "/bots", { username: bot }))
+    form.reset()
+  })
+  return html`<details class="new-bot"><summary>${say("newBot")}</summary><form onSubmit=${submit}>
+    <${Field} name="bot" label=${say("botName")} hint=${say("botHint")} error=${problem && explain(problem)}
+      autocomplete="off" autocapitalize="none" spellcheck=${false} required />
+    <button disabled=${busy}>${say("createBot")}</button></form></details>`
+}
+
+function About({ account, change, drop }) {
+  const isMe = account.id === user.get().id, name = account.username, path = pathOf(account)
+  const patch = (fields, text, back) => call("PATCH", path, fields).then(changed => {
+    change(changed)
+    if (text) tell(text, () => patch(back))
+  }, complain)
+  const role = role => patch({ role }, say(role === "admin" ? "isAdmin" : "isNoAdmin", { name }), { role: account.role })
+  const disable = disabled => patch({ disabled }, say(disabled ? "isDisabled" : "isEnabled", { name }), { disabled: !disabled })
+  const noFactor = () => tell(say("factorRemoved", { name }), () => {}, () => call("DELETE", path + "/second-factor").then(() => change({ ...account, second_factor: false }), complain))
+  const remove = () => tell(say("accountDeleted", { name }), () => {}, () => call("DELETE", path).then(drop, complain))
+  return html`<div class="about">
+    <div class="buttons">${!isMe && html`<button type="button" class="second" onClick=${() => disable(!account.disabled)}>${say(account.disabled ? "enable" : "disable")}</button>
+      <button type="button" class="second" onClick=${() => role(account.role === "admin" ? "user" : "admin")}>${say(account.role === "admin" ? "makeUser" : "makeAdmin")}</button>
+      ${account.second_factor && html`<button type="button" class="second" onClick=${noFactor}>${say("removeFactor")}</button>`}
+      <button type="button" class="second" onClick=${remove}>${say("deleteAccount")}</button>`}
+      ${!account.bot && html`<${PasswordLink} account=${account} />`}</div>
+    ${!account.bot && html`<${Sessions} account=${account} />`}
+    <h2>${say("apiKeys")}</h2><${ApiKeys} key=${account.disabled} path=${path + "/api-keys"} owner=${account} creates=${account.bot && !account.disabled} />
+    <p><a href=${to("operate", "logs", "user=" + account.id)}>${say("whatTheyDid")}</a></p></div>`
+}
+
+function Account({ account, change, drop }) {
+  const [open, setOpen] = useState(false), names = [account.first_name, account.last_name].filter(Boolean).join(" ")
+  return html`<li class=${account.disabled ? "off" : ""}><button type="button" class="what" aria-expanded=${String(open)} onClick=${() => setOpen(!open)}><${Face} name=${account.username} />
+      <span><${Name}>${account.username}<//><small><bdi>${[names, account.email].filter(Boolean).join(" · ")}</bdi></small></span>
+      ${account.bot && html`<b class="badge">${say("bot")}</b>`}${account.role === "admin" && html`<b class="badge">${say("admin")}</b>`}${account.disabled && html`<b class="badge late">${say("disabled")}</b>`}
+      <time title=${inFull(new Date(account.created_at))}>${say("since", { when: past(new Date(account.created_at)) })}</time></button>
+    ${open && html`<${About} account=${account} change=${change} drop=${drop} />`}</li>`
+}
+
+// ---- the list ----
+
+/** A search looks at some thousand accounts a page, so a page may be short: it goes on until there is something to see. */
+function useAccounts(query) {
+  const [state, setState] = useState({ items: [], cursor: "", looking: true })
+  const asked = useRef(query)
+  const load = async (cursor, before) => {
+    asked.current = query
+    setState({ items: before, looking: true })
+    for (let items = before; ; ) {
+      const page = await call("GET", `/users?limit=${PAGE}${query}` + (cursor && "&cursor=" + cursor))
+      if (asked.current !== query) return
+      items = [...items, ...page.items]
+      cursor = page.next_cursor
+      const enough = !cursor || items.length - before.length >= PAGE
+      setState({ items, cursor, looking: !enough })
+      if (enough) return
+    }
+  }
+  const begin = (cursor, before) => load(cursor, before).catch(problem => setState({ items: before, problem }))
+  useEffect(() => {
+    begin("", [])
+    return () => { asked.current = null }
+  }, [query])
+  const put = (id, account) => setState(now => ({ ...now, items: now.items.flatMap(one => one.id !== id ? [one] : account ? [account] : []) }))
+  const add = account => setState(now => ({ ...now, items: [account, ...now.items] }))
+  return { ...state, put, add, more: () => begin(state.cursor, state.items) }
+}
+
+export function Accounts({ at: [text = ""] }) {
+  const [filter, setFilter] = useState(""), typing = useRef(0)
+  const { items, cursor, looking, problem, put, add, more } = useAccounts((text && "&q=" + encodeURIComponent(text)) + FILTERS[filter])
+  const search = event => {
+    const wanted = event.target.value.trim()
+    clearTimeout(typing.current)
+    typing.current = setTimeout(() => wanted ? go("operate", "accounts", wanted) : go("operate", "accounts"), PAUSE_MS)
+  }
+  return html`<div class="search"><input type="search" aria-label=${say("findAccount")} placeholder=${say("findAccount")} defaultValue=${text} maxlength="100" spellcheck=${false} autocapitalize="none" onInput=${search} />
+      <select aria-label=${say("whichAccounts")} onChange=${event => setFilter(event.target.value)}>${Object.keys(FILTERS).map(key => html`<option value=${key}>${say("which_" + key)}</option>`)}</select></div>
+    <${NewAccount} add=${add} /><${NewBot} add=${add} /><${EventRoute} />
+    ${problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : items.length === 0 && !looking ? html`<${Empty} title=${say("noAccounts")} />` : html`
+      <ul class="accounts">${items.map(account => html`<${Account} key=${account.id} account=${account} change=${changed => put(account.id, changed)} drop=${() => put(account.id)} />`)}</ul>`}
+    ${looking ? html`<${Waiting} />` : cursor && html`<button type="button" class="second" onClick=${more}>${say("showMore")}</button>`}`
+}

@@ -1,0 +1,123 @@
+/* A failover drill that can be watched: every node restarts, one after the other, as `belfry restart --all` does it, while this
+ * page writes on. What is drawn are the page's own writes, and where it had to wait. */
+import { html, useEffect, useRef, useState } from "../preact.js"
+import { call, renew } from "../net/api.js"
+import { Dot, count, nameOf, span } from "./operate_parts.js"
+import { complain } from "../ui/parts.js"
+import { explain, say } from "../words.js"
+
+const BETWEEN_MS = 40, ANSWER_MS = 2000, LOOK_MS = 200, OTHERS_MS = 30000, BACK_MS = 300000, LEAST_MS = 10000 // the drawing shows so much from the start on
+const WIDTH = 1000, HEIGHT = 160
+
+const pause = ms => new Promise(done => setTimeout(done, ms))
+const now = () => performance.now()
+
+// ---- the page's own writes ----
+
+/** One attempt, without the patience of other calls: the drill measures it. */
+async function attempt(method, path, body) {
+  const answer = await fetch("/v1" + path, { method, headers: { "Content-Type": "application/json" }, body: JSON.stringify(body), signal: AbortSignal.timeout(ANSWER_MS) })
+  if (!answer.ok) throw new Error(String(answer.status))
+}
+
+/** Changes a reminder again and again. Each write is tried until it is answered, and its time is that of all its attempts. */
+async function write(run) {
+  const { id } = await call("POST", "/reminders", { title: say("drillReminder") }), path = "/reminders/" + id
+  let last = 0
+  while (!run.over) {
+    const from = now(), content = String(++last)
+    await renew()
+    for (let done = false; !done;) done = await attempt("PATCH", path, { content }).then(() => true, () => pause(BETWEEN_MS))
+    run.writes.push({ from, to: now() })
+    await pause(BETWEEN_MS)
+  }
+  run.kept = (await call("GET", path)).content === String(last)
+  await call("DELETE", path)
+}
+
+// ---- the restarts ----
+
+async function until(condition, ms) {
+  for (const end = now() + ms; now() < end; await pause(LOOK_MS)) {
+    const { nodes } = await call("GET", "/cluster"), found = condition(nodes)
+    if (found) return found
+  }
+  return null
+}
+
+/** Tells the node to restart as soon as all others are ready; returns what was known of it. */
+async function send(id) {
+  for (const end = now() + OTHERS_MS; now() < end;) {
+    const before = await until(nodes => nodes.every(node => node.id === id ? node.since : node.state === "up") && nodes.find(node => node.id === id), end - now())
+    const goes = before && await call("POST", `/cluster/nodes/${id}/restart`).catch(problem => {
+      if (problem.status !== 409) throw problem // another node has gone in between
+    })
+    if (goes) return before
+  }
+  throw new Error(say("othersMissing"))
+}
+
+async function restart(run, id) {
+  const before = await send(id), away = { id, from: now() }
+  run.away.push(away)
+  const back = await until(nodes => nodes.find(node => node.id === id && node.state === "up" && node.since !== before.since), BACK_MS)
+  if (!back) throw new Error(say("notBack", { name: nameOf(before) }))
+  away.to = now()
+}
+
+async function drill(run) {
+  const writing = write(run)
+  writing.catch(() => {}) // it is waited for below
+  try {
+    await pause(1000)
+    for (const { id } of run.nodes) if (!run.stopped) await restart(run, id)
+    await pause(1000)
+  } finally {
+    run.over = true
+  }
+  await writing
+}
+
+// ---- what there is to see ----
+
+const longest = run => Math.max(0, ...run.writes.map(({ from, to }) => to - from))
+
+function Drawing({ run, to }) {
+  const all = Math.max(LEAST_MS, to - run.from), x = time => (time - run.from) / all * WIDTH
+  const most = Math.max(200, longest(run)), y = ms => ms / most * (HEIGHT - 10)
+  return html`<figure class="chart drill"><figcaption>${say("drillWrites")} <strong>${say("longestPause", { span: span(longest(run)) })}</strong></figcaption>
+    <div><svg viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none" role="img" aria-label=${say("longestPause", { span: span(longest(run)) })}>
+        ${run.away.map(({ id, from, to: back = to }) => html`<rect class=${"line-" + run.nodes.findIndex(node => node.id === id) % 6} x=${x(from)} width=${Math.max(1, x(back) - x(from))} height=${HEIGHT} />`)}
+        <path class="writes" d=${run.writes.map(({ from, to }) => `M${x(from).toFixed(1)} ${HEIGHT}v-${Math.max(2, y(to - from)).toFixed(1)}H${x(to).toFixed(1)}V${HEIGHT}`).join("")} />
+      </svg><small class="top">${span(most)}</small></div>
+    <p class="axis"><small>0</small><small>${span(all)}</small></p></figure>
+    <ul class="nodes">${run.nodes.map((node, n) => {
+      const away = run.away.find(({ id }) => id === node.id)
+      return html`<li><${Dot} n=${n} /><bdi>${nameOf(node)}</bdi> ${!away ? say("waitsItsTurn") : away.to ? say("backAfter", { span: span(away.to - away.from) }) : say("restarting")}</li>`
+    })}</ul>`
+}
+
+export function Drill() {
+  const [run, setRun] = useState(null), [, drawn] = useState(0), current = useRef(null)
+  const goes = run && !run.ended
+  const begin = async () => {
+    const { nodes } = await call("GET", "/cluster")
+    const next = current.current = { nodes, from: now(), writes: [], away: [] }
+    setRun(next)
+    await drill(next).catch(problem => { next.problem = problem })
+    next.ended = now()
+    drawn(next.ended)
+  }
+  useEffect(() => {
+    if (!goes) return
+    const timer = setInterval(() => drawn(now()), LOOK_MS)
+    return () => clearInterval(timer)
+  }, [goes])
+  useEffect(() => () => { if (current.current) current.current.stopped = current.current.over = true }, []) // who leaves the view ends the drill behind the node at hand
+  return html`<p class="lead">${say("drillLead")}</p>
+    <p class="buttons">${goes ? html`<button type="button" class="second" disabled=${run.stopped} onClick=${() => { run.stopped = true }}>${say("stopDrill")}</button>`
+      : html`<button type="button" onClick=${() => begin().catch(complain)}>${say(run ? "drillAgain" : "startDrill")}</button>`}</p>
+    <div role="status">${run?.ended && (run.problem ? html`<p class="error">${run.problem.code ? explain(run.problem) : run.problem.message}</p>`
+      : html`<p class=${run.kept ? "banner good" : "banner bad"}>${say(run.kept ? "drillGood" : "drillBad", { n: run.away.length, count: count(run.writes.length), span: span(longest(run)) })}</p>`)}</div>
+    ${run && html`<${Drawing} run=${run} to=${run.ended ?? now()} />`}`
+}

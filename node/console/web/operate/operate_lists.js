@@ -1,0 +1,76 @@
+/* Sign-up invitations, and all communities. */
+import { html, useState } from "../preact.js"
+import { call } from "../net/api.js"
+import { inFull, past } from "../ui/dates.js"
+import { Table, count, usePages } from "./operate_parts.js"
+import { Empty, Field, Share, complain, tell, useSubmit } from "../ui/parts.js"
+import { explain, explainField, say } from "../words.js"
+
+const DAY_MS = 86400000
+const When = ({ at }) => html`<time title=${inFull(new Date(at))}>${past(new Date(at))}</time>`
+
+export function Invitations() {
+  const { items, footer, change } = usePages("/auth/invitations"),
+    [link, setLink] = useState(null)
+  const [busy, problem, submit] = useSubmit(async ({ note, uses, days }, form) => {
+    const made = await call("POST", "/auth/invitations", {
+      note,
+      max_uses: Number(uses),
+      expires_at: new Date(Date.now() + days * DAY_MS).toISOString(),
+    })
+    setLink(made.url ?? `${location.origin}/#/signup/${made.code}`)
+    change(all => [made, ...all.filter(one => one.id !== made.id)])
+    form.reset()
+  })
+  const revoke = ({ id }) =>
+    call("DELETE", "/auth/invitations/" + id).then(() => change(all => all.filter(one => one.id !== id)), complain)
+  return html`<p class="hint">${say("signupInvitationsHint")}</p>
+    <form onSubmit=${submit}><div class="row"><${Field} name="note" label=${say("note")} autocomplete="off"
+      error=${explainField(problem, "note")} />
+        <${Field} name="uses" type="number" min="1" required defaultValue="1" label=${say("signupUses")} />
+        <${Field} name="days" type="number" min="1" required defaultValue="7" label=${say("signupDays")} /></div>
+      ${problem && html`<p class="error" role="alert">${problem.errors?.[0]?.detail ?? explain(problem)}</p>`}
+        <button disabled=${busy}>${say("makeSignupLink")}</button></form>
+    ${link && html`<${Share} key=${link} address=${link} text=${say("signupLinkOnce")} close=${() => setLink(null)} />`}
+    ${
+      items?.length === 0
+        ? html`<${Empty} title=${say("noSignupInvitations")} />`
+        : items &&
+          html`
+      <${Table} label=${say("signupInvitations")}
+        heads=${[[say("note")], [say("signupUsed"), "number"], [say("signupExpires"), "extra"], null]}>
+        ${items.map(
+          one => html`<tr key=${one.id}><td><bdi>${one.note || "–"}</bdi></td><td class="number">
+            ${count(one.max_uses - one.uses)}</td>
+          <td class="extra">${one.expires_at && html`<${When} at=${one.expires_at} />`}</td>
+          <td><button type="button" class="quiet" onClick=${() => revoke(one)}>${say("end")}</button></td></tr>`,
+        )}<//>`
+    }${footer}`
+}
+
+export function Communities() {
+  const { items, footer, change } = usePages("/cluster/spaces"),
+    [sure, setSure] = useState(null)
+  const remove = ({ id, name }) =>
+    call("DELETE", "/cluster/spaces/" + id).then(() => {
+      change(all => all.filter(one => one.id !== id))
+      tell(say("communityRemoved", { name }))
+    }, complain)
+  return html`${
+    items?.length === 0
+      ? html`<${Empty} title=${say("noCommunities")} />`
+      : items &&
+        html`
+    <${Table} label=${say("spaces")} heads=${[[say("name")], [say("members"), "number"], [say("communityAccess")],
+      [say("createdWhen"), "extra"], null]}>
+      ${items.map(
+        one => html`<tr key=${one.id}><th scope="row"><bdi title=${one.description}>${one.name}</bdi></th>
+          <td class="number">${count(one.members)}</td>
+        <td>${say(one.public ? "accessPublic" : "accessPrivate")}</td><td class="extra">
+          <${When} at=${one.created_at} /></td>
+        <td><button type="button" class=${sure === one.id ? "quiet late" : "quiet"} onBlur=${() => setSure(null)}
+          onClick=${event => (sure === one.id && event.detail < 2 ? remove(one) : setSure(one.id))}>
+          ${say(sure === one.id ? "reallyDeleteCommunity" : "delete")}</button></td></tr>`,
+      )}<//>`
+  }${footer}`
+}

@@ -1,0 +1,39 @@
+/* The topics that the user owns, for someone who is no administrator: under Account, with the operators' views of a
+ * topic. */
+import "./operate_words.js"
+import { html } from "../preact.js"
+import { user } from "../net/api.js"
+import { dress } from "../ui/later.js"
+import { Table, count, usePages } from "./operate_parts.js"
+import { Queues } from "./operate_queues.js"
+import { NewTopic } from "./operate_topic.js"
+import { Empty } from "../ui/parts.js"
+import { go, route, to } from "../ui/route.js"
+import { say } from "../words.js"
+
+await dress("operate.css")
+
+function Own() {
+  const { items, footer } = usePages("/topics"),
+    { id, role } = user.get()
+  const mayOpen = topic => role === "admin" || topic.owner === id // the list also has topics that name the user
+  return html`<${NewTopic} open=${name => go("me", "topics", name)} />
+    ${
+      items?.length === 0
+        ? html`<${Empty} title=${say("noTopics")} />`
+        : items &&
+          html`<${Table} label=${say("ownTopics")} heads=${[[say("topic")], [say("ownedBy")], [say("kept"), "number"]]}>
+      ${items.map(
+        topic => html`<tr key=${topic.name}><th scope="row">${mayOpen(topic) ? html`<a
+          href=${to("me", "topics", topic.name)}><bdi>${topic.name}</bdi></a>` : html`<bdi>${topic.name}</bdi>`}</th>
+        <td>${say(topic.owner === id ? "ownerYou" : "ownerOther")}</td><td class="number">
+          ${topic.messages !== undefined && count(topic.messages)}</td></tr>`,
+      )}<//>`
+    }${footer}`
+}
+
+export function View() {
+  const at = route.use().slice(2)
+  return html`<div class="column operators"><h1>${say("ownTopics")}</h1>
+    ${at.length > 0 ? html`<${Queues} at=${at} />` : html`<${Own} />`}</div>`
+}

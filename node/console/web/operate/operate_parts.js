@@ -1,0 +1,63 @@
+/* What the operators' views are made of: numbers in words, and what is asked for again and again. */
+import { html, useEffect, useRef, useState } from "../preact.js"
+import { call } from "../net/api.js"
+import { Waiting } from "../ui/parts.js"
+import { explain, locale, say } from "../words.js"
+
+/** What a path gives, asked for again while somebody looks: [content, problem, again]. */
+export function useFresh(path, everyMs, get = path => call("GET", path)) {
+  const [state, setState] = useState({}), asking = useRef(null)
+  const again = async () => {
+    asking.current = path
+    const next = await get(path).then(content => ({ content, problem: undefined }), problem => ({ problem }))
+    if (asking.current !== path) return // somebody looks at something else now
+    asking.current = null
+    setState(now => ({ ...now.path === path && now, path, ...next })) // what was there stays while nobody answers
+  }
+  useEffect(() => {
+    again()
+    const timer = setInterval(() => document.hidden || asking.current || again(), everyMs)
+    return () => {
+      clearInterval(timer)
+      asking.current = null
+    }
+  }, [path])
+  return state.path === path ? [state.content, state.problem, again] : [undefined, undefined, again]
+}
+
+/** A list, page by page: {items, change(items => items), footer}. The footer waits, says what failed, or offers more. */
+export function usePages(path) {
+  const [{ items, cursor, problem }, setState] = useState({})
+  const load = after => call("GET", path + "?limit=100" + (after ? "&cursor=" + encodeURIComponent(after) : "")).then(
+    page => setState(now => ({ items: [...new Map([...now.items ?? [], ...page.items].map(one => [one.id ?? one.name, one])).values()], cursor: page.next_cursor })),
+    problem => setState(now => ({ ...now, problem })))
+  useEffect(() => { load() }, [])
+  const footer = problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : !items ? html`<${Waiting} />`
+    : cursor && html`<button type="button" class="second" onClick=${() => load(cursor)}>${say("showMore")}</button>`
+  return { items, footer, change: how => setState(now => ({ ...now, items: how(now.items ?? []) })) }
+}
+
+const number = new Intl.NumberFormat(locale, { maximumFractionDigits: 0 }), small = new Intl.NumberFormat(locale, { maximumSignificantDigits: 2 })
+/** 12,345 · 9.6 · 0.31 */
+export const count = value => (value < 10 ? small : number).format(value)
+
+const units = steps => steps.map(([unit, size]) => [size, new Intl.NumberFormat(locale, { style: "unit", unit, unitDisplay: "short", maximumSignificantDigits: size >= 60000 ? 2 : 3 })])
+const inUnits = units => value => {
+  const [size, format] = units.findLast(([size]) => value >= size) ?? units[0]
+  return format.format(value / size)
+}
+/** "12 min", of milliseconds. */
+export const span = inUnits(units([["millisecond", 1], ["second", 1000], ["minute", 60000], ["hour", 3600000], ["day", 86400000]]))
+/** "1.5 GB" */
+export const bytes = inUnits(units([["byte", 1], ["kilobyte", 1e3], ["megabyte", 1e6], ["gigabyte", 1e9], ["terabyte", 1e12]]))
+
+/** How a node is called: by its address, or else by the beginning of its id. */
+export const nameOf = node => node.address ?? node.id.slice(0, 8)
+
+/** Nodes are told apart by a colour of their own, everywhere. */
+export const Dot = ({ n }) => html`<i class=${"dot line-" + n % 6} aria-hidden="true"></i>`
+
+/** heads: a text for each column; with a class: [text, class]; null: what is below says enough. */
+export const Table = ({ label, heads, children }) => html`<div class="table" role="region" aria-label=${label} tabindex="0"><table>
+  <thead><tr>${heads.map(head => head === null ? html`<td></td>` : html`<th scope="col" class=${head[1]}>${head[0]}</th>`)}</tr></thead>
+  <tbody>${children}</tbody></table></div>`

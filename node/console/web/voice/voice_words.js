@@ -1,0 +1,32 @@
+/* The texts of calls, as words.js has them for all others. */
+import { learn } from "../words.js"
+
+learn({
+  joinCall: ["Join the call", "Rejoindre l’appel"],
+  leaveCall: ["Leave the call", "Quitter l’appel"],
+  yourCall: ["Your call", "Votre appel"],
+  callPeople: ["Participants", "Participants"],
+  inCall: ["{n} of {most} participants", "{n} participant sur {most}|{n} participants sur {most}"],
+  nobodyInCall: ["Nobody is in the call.", "Personne ne participe à l’appel."],
+  muted: ["muted", "micro coupé"],
+  showsScreen: ["sharing screen", "partage son écran"],
+  connecting: ["connecting…", "connexion…"],
+  notConnected: ["not connected: leave and rejoin", "pas de connexion : quittez, puis revenez"],
+  shareScreen: ["Screen", "Écran"],
+  devices: ["Devices", "Appareils"],
+  device_audioinput: ["Microphone", "Micro"],
+  device_videoinput: ["Camera", "Caméra"],
+  device_audiooutput: ["Speaker", "Haut-parleur"],
+  noDevice_audio: ["No access to a microphone. You can still listen.", "Pas d’accès au micro. Vous pouvez quand même écouter."],
+  noDevice_video: ["No access to a camera.", "Pas d’accès à la caméra."],
+  noDevice_screen: ["This browser cannot share your screen.", "Le navigateur ne peut pas partager votre écran."],
+  listenOnly: ["Listen only: browsers allow the microphone and camera only over HTTPS.",
+    "Écoute seule : les navigateurs n’autorisent le micro et la caméra qu’en HTTPS."],
+  callFull: ["The call is full: it can have at most {n} participants.", "L’appel est complet : il compte au plus {n} participants."],
+  callCrowded: ["This call is full, so someone was directed to a larger room.",
+    "Quelqu’un a trouvé cet appel complet et a été dirigé vers une salle plus grande."],
+  toMediaServer: ["Go to the larger room", "Aller dans la grande salle"],
+  callEnded_elsewhere: ["You have joined this call in another window.", "Vous avez rejoint cet appel dans une autre fenêtre."],
+  callEnded_not_found: ["The call has ended: you no longer have access to its channel.",
+    "L’appel est terminé : son canal ne vous est plus accessible."],
+})
