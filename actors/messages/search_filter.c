@@ -3,9 +3,9 @@
 
 #include <sys/param.h>
 
+#include "actors/calendar/local_time.h"
 #include "actors/files/files.h"
 #include "actors/messages/channel_tag.h"
-#include "actors/shared/local_time.h"
 #include "actors/spaces/record.h"
 #include "node/base/when.h"
 #include "node/base/words.h"

@@ -3,7 +3,7 @@
 
 #include <sys/param.h>
 
-#include "actors/shared/local_time.h"
+#include "actors/calendar/local_time.h"
 #include "node/base/text.h"
 
 enum { MINUTE_MS = 60000, DAY_MS = 24 * 60 * MINUTE_MS, SHIFT_MS_MAX = 3 * 60 * MINUTE_MS, ZONE_CHARS_MAX = 64 };

@@ -1,6 +1,6 @@
 /* What a mail says of a reminder. Procedures send mails, so the time zone may be read here. */
+#include "actors/calendar/zone.h"
 #include "actors/reminders/record.h"
-#include "actors/reminders/zone.h"
 #include "node/base/when.h"
 
 /* "2030-01-31 09:00 Europe/Berlin" */

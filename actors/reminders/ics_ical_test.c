@@ -2,10 +2,10 @@
  * times that ring, all of them and no others. */
 #include <libical/ical.h>
 
+#include "actors/calendar/recur.h"
+#include "actors/calendar/zone.h"
 #include "actors/reminders/ics.h"
 #include "actors/reminders/limits.h"
-#include "actors/reminders/recur.h"
-#include "actors/reminders/zone.h"
 #include "node/base/when.h"
 #include "tests/support/test.h"
 

@@ -1,7 +1,7 @@
 #include "actors/reminders/ics_series.h"
 
+#include "actors/calendar/series.h"
 #include "actors/reminders/limits.h"
-#include "actors/reminders/series.h"
 #include "node/base/when.h"
 
 enum { DAY_S = 86400, OFFSET_MAX_S = 27 * 3600 };

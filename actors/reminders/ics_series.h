@@ -3,8 +3,8 @@
 #ifndef BELFRY_ACTORS_REMINDERS_ICS_SERIES_H
 #define BELFRY_ACTORS_REMINDERS_ICS_SERIES_H
 
+#include "actors/calendar/recurrence.h"
 #include "actors/reminders/ics_text.h"
-#include "actors/reminders/recurrence.h"
 
 /* By which clock an event's times are written. */
 struct ics_clock {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "actors/reminders/zone_rule.h"
+#include "actors/calendar/zone_rule.h"
 #include "node/base/when.h"
 
 enum { DAY_S = 86400, SPANS_MAX = 400 };

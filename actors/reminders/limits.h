@@ -2,13 +2,13 @@
 #ifndef BELFRY_ACTORS_REMINDERS_LIMITS_H
 #define BELFRY_ACTORS_REMINDERS_LIMITS_H
 
+#include "actors/calendar/limits.h"
+
 #define LIMIT_TITLE_CHARS 200
 #define LIMIT_CONTENT_BYTES (64 * 1024)
 #define LIMIT_QUERY_CHARS 200
 #define LIMIT_QUERY_TERMS 16              /* of a search; the last one is all the rest */
-#define LIMIT_ZONE_BYTES 64               /* the name of a time zone */
 #define LIMIT_RECURRENCE_INPUT_BYTES 8192 /* RRULE and EXDATE, as a client sends them */
-#define LIMIT_RECURRENCE_BYTES 2048       /* as they are stored, with EXDATE lines merged */
 #define LIMIT_RECURRENCE_V1_BYTES 512     /* what release 0.1.0 can evaluate; more needs command version 2 */
 #define LIMIT_SNOOZE_MS (366LL * 24 * 3600 * 1000)
 #define LIMIT_DUE_LATE_MS 60000    /* what is given a time longer ago than this does not ring: it is overdue */

@@ -3,13 +3,13 @@
 
 #include <stdio.h>
 
+#include "actors/calendar/recur.h"
+#include "actors/calendar/rule.h"
+#include "actors/calendar/zone_link.h"
+#include "actors/calendar/zones.h"
 #include "actors/reminders/content_line.h"
 #include "actors/reminders/limits.h"
-#include "actors/reminders/recur.h"
-#include "actors/reminders/rule.h"
 #include "actors/reminders/schedule.h"
-#include "actors/reminders/zone_link.h"
-#include "actors/reminders/zones.h"
 #include "node/base/when.h"
 
 enum { DAY_S = 86400, QUOTE_BYTES = 64, DETAIL_BYTES = 256, HEAD_BYTES = LIMIT_ZONE_BYTES + 32 };

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
+#include "actors/calendar/recur.h"
 #include "actors/reminders/limits.h"
-#include "actors/reminders/recur.h"
 #include "actors/reminders/reminders.h"
 #include "node/base/when.h"
 #include "tests/support/test.h"

@@ -1,8 +1,8 @@
 #include "actors/reminders/schedule.h"
 
+#include "actors/calendar/recur.h"
+#include "actors/calendar/zone.h"
 #include "actors/reminders/limits.h"
-#include "actors/reminders/recur.h"
-#include "actors/reminders/zone.h"
 #include "node/base/when.h"
 
 enum { DAY_MS = 86400000, DAY_RINGS_AT_MS = 9 * 3600000 };

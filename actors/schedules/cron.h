@@ -4,7 +4,7 @@
 #ifndef BELFRY_ACTORS_SCHEDULES_CRON_H
 #define BELFRY_ACTORS_SCHEDULES_CRON_H
 
-#include "actors/reminders/zone.h"
+#include "actors/calendar/zone.h"
 
 /* Sets with one bit for each value. Sunday is weekday 0. */
 struct cron {

@@ -1,8 +1,8 @@
 /* Stores schedules, and keeps their index by time in step with them. */
 #include "actors/schedules/record.h"
 
+#include "actors/calendar/limits.h"
 #include "actors/queue/limits.h"
-#include "actors/reminders/limits.h"
 #include "actors/shared/packed_row.h"
 #include "node/codec/field_any.h"
 

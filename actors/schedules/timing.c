@@ -3,7 +3,7 @@
 
 #include <sys/param.h>
 
-#include "actors/reminders/recur.h"
+#include "actors/calendar/recur.h"
 #include "actors/schedules/cron.h"
 #include "node/base/when.h"
 

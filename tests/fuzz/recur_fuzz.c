@@ -4,11 +4,11 @@
  * feed that has it. */
 #include <libical/ical.h>
 
+#include "actors/calendar/recur.h"
+#include "actors/calendar/recurrence.h"
+#include "actors/calendar/series.h"
 #include "actors/reminders/ics.h"
 #include "actors/reminders/limits.h"
-#include "actors/reminders/recur.h"
-#include "actors/reminders/recurrence.h"
-#include "actors/reminders/series.h"
 #include "node/base/when.h"
 #include "tests/fuzz/fuzz.h"
 

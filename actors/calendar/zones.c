@@ -1,8 +1,8 @@
-#include "actors/reminders/zones.h"
+#include "actors/calendar/zones.h"
 
 #include <stdlib.h>
 
-#include "actors/reminders/limits.h"
+#include "actors/calendar/limits.h"
 
 struct named_zone {
     struct zone *zone;

@@ -2,10 +2,10 @@
 
 #include <time.h>
 
-#include "actors/reminders/limits.h"
-#include "actors/reminders/recur.h"
-#include "actors/reminders/series.h"
-#include "actors/reminders/zone.h"
+#include "actors/calendar/limits.h"
+#include "actors/calendar/recur.h"
+#include "actors/calendar/series.h"
+#include "actors/calendar/zone.h"
 #include "node/base/when.h"
 
 static int64_t ms_of(const char *text)

@@ -1,5 +1,5 @@
-#include "actors/reminders/recurrence.h"
-#include "actors/reminders/limits.h"
+#include "actors/calendar/recurrence.h"
+#include "actors/calendar/limits.h"
 
 static const char BAD_EXDATE[] =
     "EXDATE takes dates and times as 20260321T023000, with Z or ;TZID=, or ;VALUE=DATE:20260321";

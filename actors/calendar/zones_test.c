@@ -1,5 +1,5 @@
 /* Zones are opened once each. */
-#include "actors/reminders/zones.h"
+#include "actors/calendar/zones.h"
 #include "tests/support/test.h"
 
 static void test_a_zone_is_opened_once(void **state)

@@ -5,7 +5,7 @@
 #ifndef BELFRY_ACTORS_REMINDERS_SERIES_H
 #define BELFRY_ACTORS_REMINDERS_SERIES_H
 
-#include "actors/reminders/rule.h"
+#include "actors/calendar/rule.h"
 
 /* Some hundred years day by day; a rule that names nothing for so long is taken to be at its end. */
 enum { SERIES_DAYS_MAX = 40000, SERIES_UNIT_DAYS_MAX = 371 /* 53 weeks */ };

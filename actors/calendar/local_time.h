@@ -1,4 +1,4 @@
-/* Local times, for kinds that cannot depend on `reminders`, which implements this (actors/reminders/zone.h). */
+/* Converts a local time, for callers that keep no zone open. */
 #ifndef BELFRY_ACTORS_SHARED_LOCAL_TIME_H
 #define BELFRY_ACTORS_SHARED_LOCAL_TIME_H
 

@@ -1,7 +1,7 @@
-#include "actors/reminders/recur.h"
+#include "actors/calendar/recur.h"
 
-#include "actors/reminders/recurrence.h"
-#include "actors/reminders/series.h"
+#include "actors/calendar/recurrence.h"
+#include "actors/calendar/series.h"
 #include "node/base/when.h"
 
 enum { DAY_S = 86400, OFFSET_MAX_S = 27 * 3600 };

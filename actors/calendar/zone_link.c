@@ -1,5 +1,5 @@
 /* Reads the lines "Z NAME ..." and "L TARGET NAME" of tzdata.zi, the tz database's source in compact form. */
-#include "actors/reminders/zone_link.h"
+#include "actors/calendar/zone_link.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "actors/reminders/series.h"
+#include "actors/calendar/series.h"
 
 #include "node/base/when.h"
 

@@ -2,9 +2,9 @@
 #ifndef BELFRY_ACTORS_REMINDERS_RECURRENCE_H
 #define BELFRY_ACTORS_REMINDERS_RECURRENCE_H
 
-#include "actors/reminders/limits.h"
-#include "actors/reminders/rule.h"
-#include "actors/reminders/zones.h"
+#include "actors/calendar/limits.h"
+#include "actors/calendar/rule.h"
+#include "actors/calendar/zones.h"
 
 /* The dates of LIMIT_RECURRENCE_BYTES: 8 digits and a separator each. */
 enum { RECURRENCE_EXCLUDED_MAX = LIMIT_RECURRENCE_BYTES / 9 + 1 };

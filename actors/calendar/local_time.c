@@ -1,7 +1,7 @@
 /* Converts a local time for other kinds. */
-#include "actors/shared/local_time.h"
+#include "actors/calendar/local_time.h"
 
-#include "actors/reminders/zone.h"
+#include "actors/calendar/zone.h"
 #include "node/base/when.h"
 
 bool local_time_to_utc(struct bytes zone_name, int64_t *ms)

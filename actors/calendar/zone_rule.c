@@ -1,4 +1,4 @@
-#include "actors/reminders/zone_rule.h"
+#include "actors/calendar/zone_rule.h"
 
 #include "node/base/when.h"
 

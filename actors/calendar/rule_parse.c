@@ -1,5 +1,5 @@
 /* The text of a recurrence rule. */
-#include "actors/reminders/rule.h"
+#include "actors/calendar/rule.h"
 #include "node/base/when.h"
 
 static const char NOT_A_RULE[] =

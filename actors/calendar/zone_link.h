@@ -3,7 +3,7 @@
 #ifndef BELFRY_ACTORS_REMINDERS_ZONE_LINK_H
 #define BELFRY_ACTORS_REMINDERS_ZONE_LINK_H
 
-#include "actors/reminders/limits.h"
+#include "actors/calendar/limits.h"
 #include "node/base/bytes.h"
 
 #define ZONE_DIRECTORY "/usr/share/zoneinfo/"

@@ -1,4 +1,4 @@
-#include "actors/reminders/rule.h"
+#include "actors/calendar/rule.h"
 
 #include "node/base/when.h"
 

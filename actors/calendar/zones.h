@@ -3,7 +3,7 @@
 #ifndef BELFRY_ACTORS_REMINDERS_ZONES_H
 #define BELFRY_ACTORS_REMINDERS_ZONES_H
 
-#include "actors/reminders/zone.h"
+#include "actors/calendar/zone.h"
 #include "node/base/map.h"
 
 struct zones {

@@ -4,7 +4,7 @@
 #include <libical/ical.h>
 #include <stdio.h>
 
-#include "actors/reminders/recur.h"
+#include "actors/calendar/recur.h"
 #include "tests/support/test.h"
 
 enum { RULES = 1000, TIMES = 25, LAST_YEAR = 2120 /* what is a hundred years ahead is not looked for */ };

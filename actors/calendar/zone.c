@@ -1,11 +1,11 @@
-#include "actors/reminders/zone.h"
+#include "actors/calendar/zone.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "actors/reminders/limits.h"
-#include "actors/reminders/zone_link.h"
-#include "actors/reminders/zone_rule.h"
+#include "actors/calendar/limits.h"
+#include "actors/calendar/zone_link.h"
+#include "actors/calendar/zone_rule.h"
 #include "node/base/endian.h"
 #include "node/base/when.h"
 
