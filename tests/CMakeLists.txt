@@ -16,11 +16,11 @@ foreach(test actors_queue_queue_test actors_queue_scenarios_test actors_queue_ro
 endforeach()
 
 # A node with a kind that only tests want: its kinds.c stands before that of the library.
-belfry_program(belfry_waits ../node/main.c ../actors/kinds.c waits/tally.c)
+belfry_program(belfry_waits ../node/main.c ../actors/registry/kinds.c waits/tally.c)
 target_compile_definitions(belfry_waits PRIVATE TEST_KIND=tally_kind)
 
 # The next release, as far as upgrades are concerned: one command version ahead, with a kind that only it has.
-belfry_program(belfry_next ../node/main.c ../actors/kinds.c ../actors/versions.c next/next.c)
+belfry_program(belfry_next ../node/main.c ../actors/registry/kinds.c ../actors/versions.c next/next.c)
 target_compile_definitions(belfry_next PRIVATE TEST_KIND=next_kind TEST_RELEASE="9.0.0")
 set_property(SOURCE ../actors/versions.c APPEND PROPERTY COMPILE_DEFINITIONS BELFRY_VERSION="${BELFRY_VERSION}")
 

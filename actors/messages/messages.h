@@ -4,10 +4,10 @@
 #ifndef BELFRY_ACTORS_MESSAGES_H
 #define BELFRY_ACTORS_MESSAGES_H
 
+#include "actors/parcels/script.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/message_table.h"
 #include "actors/shared/page.h"
-#include "actors/shared/script.h"
 #include "actors/spaces/spaces.h"
 
 extern const struct kind messages_kind;
@@ -106,7 +106,8 @@ struct message_post {
     int64_t space_quota;      /* message_send sets it */
     struct id read_to;        /* the last message that the author has seen, or none; absent: all */
 };
-/* What somebody's program, which saw the message before it was written, wants done with it (actors/shared/script.h). */
+/* What somebody's program, which saw the message before it was written, wants done with it (actors/parcels/script.h).
+ */
 struct message_program {
     struct fieldset set;
     struct id owner;

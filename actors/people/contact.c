@@ -2,11 +2,11 @@
 #include "actors/auth/auth.h"
 #include "actors/auth/limits.h"
 #include "actors/events/events.h"
+#include "actors/parcels/push_send.h"
+#include "actors/parcels/unassign.h"
 #include "actors/people/inner.h"
 #include "actors/shared/page.h"
-#include "actors/shared/push_send.h"
 #include "actors/shared/steps.h"
-#include "actors/shared/unassign.h"
 #include "node/base/walk.h"
 
 static const char *const states[] = {"friend", "asked", "asks_you", "blocked", NULL};

@@ -3,10 +3,10 @@
  * pushed, always the newest, and costs no more in a second. */
 #include <sys/param.h>
 
+#include "actors/parcels/push_send.h"
 #include "actors/push/inner.h"
 #include "actors/push/limits.h"
 #include "actors/shared/push_channel.h"
-#include "actors/shared/push_send.h"
 #include "actors/spaces/notify.h"
 #include "node/base/walk.h"
 

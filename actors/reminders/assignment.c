@@ -3,11 +3,11 @@
 
 #include "actors/auth/delegation.h"
 #include "actors/events/relay.h"
+#include "actors/parcels/push_send.h"
 #include "actors/reminders/limits.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/intersect.h"
 #include "actors/shared/privacy.h"
-#include "actors/shared/push_send.h"
 
 /* ---- procedures and queries ---- */
 

@@ -2,8 +2,8 @@
 #ifndef BELFRY_ACTORS_REMINDERS_ASSIGNMENT_H
 #define BELFRY_ACTORS_REMINDERS_ASSIGNMENT_H
 
+#include "actors/parcels/unassign.h"
 #include "actors/reminders/body.h"
-#include "actors/shared/unassign.h"
 
 static inline bool reminder_is_assigned(const struct reminder *r)
 {

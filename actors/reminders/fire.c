@@ -1,6 +1,7 @@
 /* Ringing: what is due, what comes after it, and putting it off. */
 #include "actors/auth/email.h"
 #include "actors/events/relay.h"
+#include "actors/parcels/script.h"
 #include "actors/reminders/assignment.h"
 #include "actors/reminders/body.h"
 #include "actors/reminders/limits.h"
@@ -8,7 +9,6 @@
 #include "actors/reminders/ringing.h"
 #include "actors/reminders/schedule.h"
 #include "actors/shared/routed_event.h"
-#include "actors/shared/script.h"
 #include "actors/shared/steps.h"
 
 _Static_assert(4 * LIMIT_FIRE_BATCH <= RELAY_SENDS, "owners and assignees can all be told");

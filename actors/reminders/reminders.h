@@ -27,7 +27,7 @@ enum {
     EVENT_REMINDER_UNASSIGNED = 5,
     EVENT_REMINDER_DISMISSED = 6
 };
-enum { PARCEL_ASSIGNEE_EVENT = 214 }; /* 215: actors/shared/unassign.h */
+enum { PARCEL_ASSIGNEE_EVENT = 214 }; /* 215: actors/parcels/unassign.h */
 
 /* What a mail says of a reminder that rings; arena memory. ERR_NOT_FOUND: it is gone, or done. */
 enum err reminder_mail(struct rows *rows, struct id id, struct arena *arena, struct bytes *out_subject,

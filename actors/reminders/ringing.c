@@ -2,7 +2,7 @@
 #include "actors/reminders/ringing.h"
 
 #include "actors/events/events.h"
-#include "actors/shared/push_send.h"
+#include "actors/parcels/push_send.h"
 #include "node/base/walk.h"
 
 static enum err start_for(struct command_context *ctx, struct id account, struct id reminder)

@@ -1,6 +1,6 @@
 /* Declares the tables of user scripts. */
+#include "actors/parcels/script.h"
 #include "actors/scripts/scripts.h"
-#include "actors/shared/script.h"
 
 static enum err describe_script(struct delegation_row *row)
 {

@@ -3,10 +3,10 @@
 
 #include "actors/auth/delegation.h"
 #include "actors/events/events.h"
+#include "actors/parcels/push_send.h"
 #include "actors/shared/blocks.h"
 #include "actors/shared/page.h"
 #include "actors/shared/privacy.h"
-#include "actors/shared/push_send.h"
 #include "node/base/walk.h"
 
 const struct field received_invitation_fields[] = {

@@ -60,7 +60,7 @@ static inline bool rows_often_miss(const struct rows *rows)
 }
 
 /* Names the reads that follow: if a row must be fetched from another node, everything that this probe reads there
- * (actors/probes.h) comes in the same round trip. It never changes a result. The arguments are copied. */
+ * (actors/registry/probes.h) comes in the same round trip. It never changes a result. The arguments are copied. */
 static inline void rows_hint(struct rows *rows, uint8_t probe, struct bytes args)
 {
     if (rows_are_remote(rows)) {

@@ -1,6 +1,6 @@
 #include "node/exec/call.h"
 
-#include "actors/long_query.h"
+#include "actors/registry/long_query.h"
 #include "actors/versions.h"
 #include "node/base/activity.h"
 #include "node/base/trace.h"

@@ -13,7 +13,7 @@ enum question_type {
     QUESTION_GET = 1,
     QUESTION_SEEK_GE = 2,
     QUESTION_SEEK_LT = 3,
-    QUESTION_PROBE = 4, /* every row that a probe reads (actors/probes.h); `data` has its arguments */
+    QUESTION_PROBE = 4, /* every row that a probe reads (actors/registry/probes.h); `data` has its arguments */
     QUESTION_QUERY = 5  /* every row that a query reads; `data` is a packed query (query_wire.h) */
 };
 

@@ -1,7 +1,7 @@
 /* The recording rows, and the questions that are run on them. */
 #include "node/remote/view_answer.h"
 
-#include "actors/probes.h"
+#include "actors/registry/probes.h"
 #include "node/base/empty_rows.h"
 #include "node/base/map.h"
 #include "node/base/read_budget.h"

@@ -4,7 +4,7 @@
 #ifndef BELFRY_SCRIPTS_POOL_H
 #define BELFRY_SCRIPTS_POOL_H
 
-#include "actors/shared/script.h"
+#include "actors/parcels/script.h"
 #include "node/loop/job_pool.h"
 
 struct script_pool;

@@ -2,7 +2,7 @@
 #ifndef BELFRY_SCRIPTS_SANDBOX_H
 #define BELFRY_SCRIPTS_SANDBOX_H
 
-#include "actors/shared/script.h"
+#include "actors/parcels/script.h"
 #include "node/modules/scripts/limits.h"
 
 /* What the process leaves, in memory that it shares with the runner. */

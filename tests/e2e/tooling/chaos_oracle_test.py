@@ -17,7 +17,7 @@ from harness import Node, settings, wait
 pytestmark = pytest.mark.release
 
 ACKNOWLEDGED, REFUSED, UNKNOWN = Outcome.ACKNOWLEDGED, Outcome.REFUSED, Outcome.UNKNOWN
-KINDS_C = Path(__file__).resolve().parents[3] / "actors" / "kinds.c"
+KINDS_C = Path(__file__).resolve().parents[3] / "actors/registry/kinds.c"
 NOT_WRITTEN = {
     "system": "holds signing keys and the cluster's members, no client data",
     "presence": "stores nothing",

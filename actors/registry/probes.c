@@ -1,5 +1,5 @@
 /* The list of probes. */
-#include "actors/probes.h"
+#include "actors/registry/probes.h"
 
 #include "actors/events/stream.h"
 #include "actors/messages/probes.h"

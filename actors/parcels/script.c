@@ -1,4 +1,4 @@
-#include "actors/shared/script.h"
+#include "actors/parcels/script.h"
 
 #include "actors/auth/auth.h"
 #include "actors/auth/delegation.h"

@@ -1,5 +1,5 @@
 /* Sends PARCEL_UNASSIGN. */
-#include "actors/shared/unassign.h"
+#include "actors/parcels/unassign.h"
 
 #include "actors/events/relay.h"
 

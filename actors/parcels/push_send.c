@@ -1,5 +1,5 @@
 /* Takes a notification to the partition of its account. */
-#include "actors/shared/push_send.h"
+#include "actors/parcels/push_send.h"
 
 #include "actors/events/relay.h"
 
