@@ -1,1 +1,1 @@
-belfry_module(USES actors cluster node/actor node/crypto node/http node/outbound)
+belfry_module(USES actors/facades actors/registry cluster node/actor node/crypto node/http node/outbound)

@@ -1,5 +1,9 @@
 # Makes a static library of each source folder, and checks the layers between them (docs/internals/development.md).
 
+# Lower modules read the list of kinds (REGISTRIES in `layers`), so the linker must search the archives repeatedly.
+string(REPLACE "<LINK_LIBRARIES>" "-Wl,--start-group <LINK_LIBRARIES> -Wl,--end-group"
+       CMAKE_C_LINK_EXECUTABLE "${CMAKE_C_LINK_EXECUTABLE}")
+
 # belfry_module([USES folder...] [LIBRARIES library...] [OPTIMISED]): the library and the unit tests of this folder.
 # USES: the modules that it may include and call, besides those that they use.
 # OPTIMISED: also in the preset asan, where optimising takes three fifths of the build and pays only for hot code.
@@ -90,7 +94,7 @@ function(belfry_follow_uses folder)
   endif()
 endfunction()
 
-# belfry_add_modules(folder...): each of these is a module, and so is each folder in node/ and in node/modules/.
+# belfry_add_modules(folder...): each of these is a module, and so is each folder in actors/, node/ and node/modules/.
 # The target belfry_core stands for all of them, and is built only if tools/lib/cmake/layers finds no violation.
 function(belfry_add_modules)
   set(BELFRY_MODULES "")
@@ -100,7 +104,8 @@ function(belfry_add_modules)
     list(APPEND files ${found})
   endforeach()
   foreach(file ${files})
-    string(REGEX MATCH "^(node/modules/[^/]+|node/[^/]+|[^/]+)/" folder ${file})
+    string(REPLACE actors/services/ actors/ place ${file}) # headers only: a part of the kinds' contract
+    string(REGEX MATCH "^(actors/[^/]+|node/modules/[^/]+|node/[^/]+|[^/]+)/" folder ${place})
     list(APPEND BELFRY_MODULES ${CMAKE_MATCH_1})
     list(APPEND BELFRY_FILES_${CMAKE_MATCH_1} ${PROJECT_SOURCE_DIR}/${file})
   endforeach()

@@ -1,0 +1,1 @@
+belfry_module(USES actors LIBRARIES ${LIB_IDN2})
