@@ -92,6 +92,7 @@ export type OperationName =
   | "getAutoReply"
   | "putAutoReply"
   | "deleteAutoReply"
+  | "deleteMeWithPassword"
   | "getDoNotDisturb"
   | "putDoNotDisturb"
   | "getEmail"

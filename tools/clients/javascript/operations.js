@@ -93,6 +93,7 @@ export const operations = {
   getAutoReply: {"method": "GET", "path": "/v1/users/me/auto-reply", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   putAutoReply: {"method": "PUT", "path": "/v1/users/me/auto-reply", "retry": "edit", "sends": "application/json", "returnsJson": true, "paged": false},
   deleteAutoReply: {"method": "DELETE", "path": "/v1/users/me/auto-reply", "retry": "delete", "sends": null, "returnsJson": false, "paged": false},
+  deleteMeWithPassword: {"method": "POST", "path": "/v1/users/me/deletion", "retry": "once", "sends": "application/json", "returnsJson": false, "paged": false},
   getDoNotDisturb: {"method": "GET", "path": "/v1/users/me/do-not-disturb", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},
   putDoNotDisturb: {"method": "PUT", "path": "/v1/users/me/do-not-disturb", "retry": "safe", "sends": "application/json", "returnsJson": true, "paged": false},
   getEmail: {"method": "GET", "path": "/v1/users/me/email", "retry": "safe", "sends": null, "returnsJson": true, "paged": false},

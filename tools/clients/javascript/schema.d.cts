@@ -174,6 +174,8 @@ export interface components {
     AuthOptions: {
       email_delivery: boolean;
       private: boolean;
+      /** @enum {string} */
+      signup: "open" | "invite" | "closed";
     };
     Provider: {
       /** @enum {string} */
@@ -834,7 +836,7 @@ export interface components {
       /** Format: uuid */
       account: string;
       /** @enum {string} */
-      type: "password" | "address" | "reminder" | "code";
+      type: "password" | "address" | "reminder" | "code" | "unverified" | "address_changed" | "password_changed" | "second_factor_enabled" | "second_factor_disabled" | "recovery_codes_changed";
       /** @enum {string} */
       status: "waiting" | "sending" | "given_up";
       /** Format: date-time */
@@ -1105,17 +1107,40 @@ export interface components {
       enabled?: boolean;
       readonly updated_at?: unknown;
     };
+    AccountDeletion: {
+      keep_messages?: boolean;
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      password?: string;
+    };
     DoNotDisturb: {
       enabled: boolean;
       /** Format: date-time */
       until?: string;
       allow_reminders: boolean;
+      daily?: {
+        start: string;
+        end: string;
+        time_zone: string;
+      };
+      daily_active?: boolean;
+      /** Format: date-time */
+      daily_changes_at?: string;
     };
     NewDoNotDisturb: {
       enabled: boolean;
       /** Format: date-time */
       until?: string;
       allow_reminders?: boolean;
+      daily?: {
+        start: string;
+        end: string;
+        time_zone: string;
+      } | null;
+      readonly daily_active?: unknown;
+      readonly daily_changes_at?: unknown;
     };
     Email: {
       email?: string;
@@ -1322,6 +1347,7 @@ export interface components {
       permissions: number;
       /** @deprecated */
       rights: number;
+      history_hidden?: boolean;
     };
     ChannelPage: {
       items: components["schemas"]["Channel"][];
@@ -2021,6 +2047,7 @@ export interface components {
       readonly updated_at?: unknown;
       readonly rights?: unknown;
       readonly permissions?: unknown;
+      readonly history_hidden?: unknown;
     };
     NewChannelOverride: {
       /** Format: uuid */
@@ -2034,6 +2061,7 @@ export interface components {
       /** Format: date-time */
       expires_at?: string;
       username?: string;
+      signup?: boolean;
     };
     Invitation: {
       /** Format: uuid */
@@ -2049,6 +2077,7 @@ export interface components {
       /** Format: uuid */
       invitee_id?: string;
       invitee?: string;
+      signup?: boolean;
     };
     InvitationPage: {
       items: components["schemas"]["Invitation"][];
@@ -2609,6 +2638,7 @@ export interface components {
       readonly updated_at?: unknown;
       readonly rights?: unknown;
       readonly permissions?: unknown;
+      readonly history_hidden?: unknown;
     };
     ChannelWebhookPatch: {
       name?: string;
@@ -3898,7 +3928,8 @@ export interface operations {
           /**
            * @example {
            *     "email_delivery": true,
-           *     "private": false
+           *     "private": false,
+           *     "signup": "open"
            *   }
            */
           "application/json": components["schemas"]["AuthOptions"];
@@ -6636,6 +6667,30 @@ export interface operations {
       cookie?: never;
     };
     requestBody?: never;
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
+      };
+    };
+  };
+  deleteMeWithPassword: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: {
+      content: {
+        /**
+         * @example {
+         *     "password": "correct horse"
+         *   }
+         */
+        "application/json": components["schemas"]["AccountDeletion"];
+      };
+    };
     responses: {
       /** @description No Content */
       204: {
@@ -9812,6 +9867,11 @@ export interface operations {
          * @example true
          */
         names?: boolean;
+        /**
+         * @description Only members who can view this channel, also with `ids`
+         * @example 0194b701-9d18-8005-8000-00046b29f0d3
+         */
+        channel?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };

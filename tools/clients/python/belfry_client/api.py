@@ -126,6 +126,7 @@ OidcLogin = TypedDict('OidcLogin', {
 AuthOptions = TypedDict('AuthOptions', {
     'email_delivery': 'bool',
     'private': 'bool',
+    'signup': "Literal['open', 'invite', 'closed']",
 })
 Provider = TypedDict('Provider', {
     'provider': "Literal['oidc', 'ldap']",
@@ -569,7 +570,7 @@ ReceivedInvitationPage = TypedDict('ReceivedInvitationPage', {
 Mail = TypedDict('Mail', {
     'id': 'str',
     'account': 'str',
-    'type': "Literal['password', 'address', 'reminder', 'code']",
+    'type': "Literal['password', 'address', 'reminder', 'code', 'unverified', 'address_changed', 'password_changed', 'second_factor_enabled', 'second_factor_disabled', 'recovery_codes_changed']",
     'status': "Literal['waiting', 'sending', 'given_up']",
     'created_at': 'str',
     'attempts': NotRequired['int'],
@@ -765,15 +766,25 @@ NewAutoReply = TypedDict('NewAutoReply', {
     'enabled': NotRequired['bool'],
     'updated_at': NotRequired['Any'],
 })
+AccountDeletion = TypedDict('AccountDeletion', {
+    'keep_messages': NotRequired['bool'],
+    'password': NotRequired['str'],
+})
 DoNotDisturb = TypedDict('DoNotDisturb', {
     'enabled': 'bool',
     'until': NotRequired['str'],
     'allow_reminders': 'bool',
+    'daily': NotRequired['DoNotDisturbDaily'],
+    'daily_active': NotRequired['bool'],
+    'daily_changes_at': NotRequired['str'],
 })
 NewDoNotDisturb = TypedDict('NewDoNotDisturb', {
     'enabled': 'bool',
     'until': NotRequired['str'],
     'allow_reminders': NotRequired['bool'],
+    'daily': NotRequired['NewDoNotDisturbDaily | None'],
+    'daily_active': NotRequired['Any'],
+    'daily_changes_at': NotRequired['Any'],
 })
 Email = TypedDict('Email', {
     'email': NotRequired['str'],
@@ -917,6 +928,7 @@ Channel = TypedDict('Channel', {
     'updated_at': 'str',
     'permissions': 'int',
     'rights': 'int',
+    'history_hidden': NotRequired['bool'],
 })
 ChannelPage = TypedDict('ChannelPage', {
     'items': 'list[Channel]',
@@ -1171,6 +1183,7 @@ NewChannel = TypedDict('NewChannel', {
     'updated_at': NotRequired['Any'],
     'rights': NotRequired['Any'],
     'permissions': NotRequired['Any'],
+    'history_hidden': NotRequired['Any'],
 })
 NewChannelOverride = TypedDict('NewChannelOverride', {
     'role': 'str',
@@ -1182,6 +1195,7 @@ NewInvitation = TypedDict('NewInvitation', {
     'max_uses': NotRequired['int'],
     'expires_at': NotRequired['str'],
     'username': NotRequired['str'],
+    'signup': NotRequired['bool'],
 })
 Invitation = TypedDict('Invitation', {
     'id': 'str',
@@ -1192,6 +1206,7 @@ Invitation = TypedDict('Invitation', {
     'code': NotRequired['str'],
     'invitee_id': NotRequired['str'],
     'invitee': NotRequired['str'],
+    'signup': NotRequired['bool'],
 })
 InvitationPage = TypedDict('InvitationPage', {
     'items': 'list[Invitation]',
@@ -1585,6 +1600,7 @@ OverridePut = TypedDict('OverridePut', {
     'updated_at': NotRequired['Any'],
     'rights': NotRequired['Any'],
     'permissions': NotRequired['Any'],
+    'history_hidden': NotRequired['Any'],
 })
 ChannelWebhookPatch = TypedDict('ChannelWebhookPatch', {
     'name': NotRequired['str'],
@@ -1818,6 +1834,16 @@ StorageUsageItemsItem = TypedDict('StorageUsageItemsItem', {
 NewPushSubscriptionKeys = TypedDict('NewPushSubscriptionKeys', {
     'p256dh': 'str',
     'auth': 'str',
+})
+DoNotDisturbDaily = TypedDict('DoNotDisturbDaily', {
+    'start': 'str',
+    'end': 'str',
+    'time_zone': 'str',
+})
+NewDoNotDisturbDaily = TypedDict('NewDoNotDisturbDaily', {
+    'start': 'str',
+    'end': 'str',
+    'time_zone': 'str',
 })
 NewSpaceImportSpace = TypedDict('NewSpaceImportSpace', {
     'format': 'int',
@@ -2684,6 +2710,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'get_auto_reply': ('GET', '/v1/users/me/auto-reply', 'safe', None, True),
     'put_auto_reply': ('PUT', '/v1/users/me/auto-reply', 'edit', 'application/json', True),
     'delete_auto_reply': ('DELETE', '/v1/users/me/auto-reply', 'delete', None, False),
+    'delete_me_with_password': ('POST', '/v1/users/me/deletion', 'once', 'application/json', False),
     'get_do_not_disturb': ('GET', '/v1/users/me/do-not-disturb', 'safe', None, True),
     'put_do_not_disturb': ('PUT', '/v1/users/me/do-not-disturb', 'safe', 'application/json', True),
     'get_email': ('GET', '/v1/users/me/email', 'safe', None, True),
@@ -3261,6 +3288,10 @@ class Api:
         'Turn off your auto-reply (DELETE /v1/users/me/auto-reply)'
         self._call('delete_auto_reply', {}, None, headers)
 
+    def delete_me_with_password(self, body: AccountDeletion | None = None, *, headers: Mapping[str, str] | None = None) -> None:
+        'Delete your account after a password check (POST /v1/users/me/deletion)'
+        self._call('delete_me_with_password', {}, body, headers)
+
     def get_do_not_disturb(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DoNotDisturb:
         'Get your do-not-disturb setting (GET /v1/users/me/do-not-disturb)'
         return cast('DoNotDisturb', self._call('get_do_not_disturb', {'consistency': consistency}, None, headers))
@@ -3617,9 +3648,9 @@ class Api:
         'Join a public community (POST /v1/spaces/{id}/join)'
         return cast('Space', self._call('join_space', {'id': id}, None, headers))
 
-    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MemberPage:
+    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, channel: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MemberPage:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
-        return cast('MemberPage', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'consistency': consistency}, None, headers))
+        return cast('MemberPage', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'channel': channel, 'consistency': consistency}, None, headers))
 
     def leave_space(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Leave a community or a group conversation (DELETE /v1/spaces/{id}/members/me)'
@@ -4228,9 +4259,9 @@ class Lists:
         'List your active invitations; community managers see all (GET /v1/spaces/{id}/invitations)'
         return cast('Iterator[Invitation]', self._call('list_invitations', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Member]:
+    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, channel: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Member]:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
-        return cast('Iterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'consistency': consistency}, None, headers))
+        return cast('Iterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'channel': channel, 'consistency': consistency}, None, headers))
 
     def list_notification_settings(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[NotificationSetting]:
         'List the notification levels that you have chosen in a community (GET /v1/spaces/{id}/notification-settings)'
@@ -4671,6 +4702,10 @@ class AsyncApi:
         'Turn off your auto-reply (DELETE /v1/users/me/auto-reply)'
         await self._call('delete_auto_reply', {}, None, headers)
 
+    async def delete_me_with_password(self, body: AccountDeletion | None = None, *, headers: Mapping[str, str] | None = None) -> None:
+        'Delete your account after a password check (POST /v1/users/me/deletion)'
+        await self._call('delete_me_with_password', {}, body, headers)
+
     async def get_do_not_disturb(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> DoNotDisturb:
         'Get your do-not-disturb setting (GET /v1/users/me/do-not-disturb)'
         return cast('DoNotDisturb', await self._call('get_do_not_disturb', {'consistency': consistency}, None, headers))
@@ -5027,9 +5062,9 @@ class AsyncApi:
         'Join a public community (POST /v1/spaces/{id}/join)'
         return cast('Space', await self._call('join_space', {'id': id}, None, headers))
 
-    async def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MemberPage:
+    async def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, channel: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MemberPage:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
-        return cast('MemberPage', await self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'consistency': consistency}, None, headers))
+        return cast('MemberPage', await self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'channel': channel, 'consistency': consistency}, None, headers))
 
     async def leave_space(self, id: str, *, headers: Mapping[str, str] | None = None) -> None:
         'Leave a community or a group conversation (DELETE /v1/spaces/{id}/members/me)'
@@ -5638,9 +5673,9 @@ class AsyncLists:
         'List your active invitations; community managers see all (GET /v1/spaces/{id}/invitations)'
         return cast('AsyncIterator[Invitation]', self._call('list_invitations', {'id': id, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Member]:
+    def list_members(self, id: str, *, limit: int | None = None, cursor: str | None = None, q: str | None = None, ids: str | None = None, names: bool | None = None, channel: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Member]:
         'List members by username; q filters by username or nickname prefix (GET /v1/spaces/{id}/members)'
-        return cast('AsyncIterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[Member]', self._call('list_members', {'id': id, 'limit': limit, 'cursor': cursor, 'q': q, 'ids': ids, 'names': names, 'channel': channel, 'consistency': consistency}, None, headers))
 
     def list_notification_settings(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[NotificationSetting]:
         'List the notification levels that you have chosen in a community (GET /v1/spaces/{id}/notification-settings)'
