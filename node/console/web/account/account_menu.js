@@ -38,7 +38,7 @@ export function editQuietHours() {
     <div class="row"><${Field} name="start" type="time" label=${say("quietFrom")} defaultValue=${start} required />
       <${Field} name="end" type="time" label=${say("quietTo")} defaultValue=${end} required /></div>
     <${Field} as="select" name="time_zone" label=${say("quietZone")}>
-      ${[...new Set([time_zone, here])].map(zone => html`<option>${zone}</option>`)}<//>
+      ${[...new Set([time_zone, here])].map(zone => html`<option value=${zone}>${zone}</option>`)}<//>
     <${AllowReminders} />`
   openDialog(say("quietHours"), DialogForm, { button: say("save"), act: saveHours, children })
 }
