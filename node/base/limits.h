@@ -33,8 +33,8 @@
 #define LIMIT_COALESCED_WAITING 4096 /* items that wait until one can be sent: 503 overloaded */
 #define LIMIT_WATCHES 1000           /* ids that one procedure watches; also tubes that a beanstalkd client watches */
 #define LIMIT_WOKEN_MS 2             /* and for how long the worker lets them go on; at least one does */
-#define LIMIT_WATCH_BACKOFF_MS 2 /* after a search in vain the worker looks this much later (node/exec/reads/watch.h) \
-                                  */
+/* After a search in vain the worker looks this much later (node/exec/reads/watch.h). */
+#define LIMIT_WATCH_BACKOFF_MS 2
 #define LIMIT_LINES \
     16 /* of an id, whose first hear of a command early (node/exec/reads/wait.h); others at its commit */
 #define LIMIT_PATIENCE_MS 3         /* a patient command waits for the next one (node/partition/propose.h) */
