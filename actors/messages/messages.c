@@ -134,7 +134,7 @@ static const struct op ops[] = {
      .reduce = message_post_reduce, .growth = {USAGE_MESSAGES, growth_of_insert}},
     {MESSAGES_DO_CHANGE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "change", IN(message_change_fields, message_in),
      .out = message_fields, .etag = message_tag, .reduce = message_change_reduce,
-     .growth = {USAGE_MESSAGES, growth_of_edit}},
+     .growth = {USAGE_MESSAGES, growth_of_edit, .exempt = 1U << USAGE_TOPIC_EXTRAS}},
     {MESSAGES_DO_REACT, OP_COMMAND, .name = "do_react", IN(message_react_fields, react_in),
      .reduce = message_react_reduce},
     {MESSAGES_DO_READ, OP_COMMAND, .name = "read", IN(coalesced_fields, coalesced), .reduce = message_read_reduce},

@@ -161,7 +161,7 @@ static enum err publish_sent(struct procedure *p)
     if (lacks_storage(p) && !st->has_refreshed_usage) { /* the node may not know yet what was erased */
         st->has_refreshed_usage = true;
         p->reply->code = p->reply->detail = NULL;
-        procedure_refresh_usage(p, 1U << USAGE_TOPICS);
+        procedure_refresh_usage(p, 1U << USAGE_TOPICS | 1U << USAGE_TOPIC_EXTRAS);
         procedure_goto(p, PUBLISH_SEND);
         return OK;
     }

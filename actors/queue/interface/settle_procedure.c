@@ -47,7 +47,7 @@ bool settle_add_item(const struct queue_settle *st, unsigned partition, struct b
     const size_t head = item->len;
     for (size_t i = 0; i < st->request.len; i++) {
         if (st->request.receipts[i].partition == partition) {
-            add_one(item, st, i, 0, st->request.reason);
+            add_one(item, st, i, 0, st->omits_notes ? BYTES_NONE : st->request.reason);
         }
     }
     return item->len > head;
@@ -105,15 +105,15 @@ enum err settle_take_results(struct queue_settle *st, unsigned partition, struct
     return OK;
 }
 
-/* An account that is refused storage can still consume: the command is to be sent again without results or progress.
- * Returns false if it had none, or was not refused for that reason. */
+/* An account that is refused storage can still consume: the command is to be sent again without results, progress or
+ * reasons. Returns false if it had none, or was not refused for that reason. */
 static bool drop_refused_notes(struct procedure *p)
 {
     struct queue_settle *st = p->state;
     if (st->omits_notes || (p->err != ERR_LIMIT_REACHED && p->err != ERR_DISK_FULL)) {
         return false;
     }
-    bool had_notes = st->request.progress.len > 0;
+    bool had_notes = st->request.progress.len > 0 || st->request.reason.len > 0;
     for (size_t i = 0; st->request.acks != NULL && i < st->request.len; i++) {
         had_notes = had_notes || st->request.acks[i].result.len > 0;
     }
@@ -191,6 +191,24 @@ static void change_body(const struct ack_one *ack, struct queue_message *message
     }
 }
 
+/* A full account must be able to drain its topics, so an undeliverable message is charged only for what its ack adds,
+ * unless several groups may each store it. */
+static enum err charge_undeliverable(struct procedure *p, struct rows *rows, const struct topic *topic, size_t before,
+                                     size_t after)
+{
+    struct topic_state state;
+    struct bytes name;
+    TRY(topic_state_find(rows, (uint64_t)topic->tid, &state, &name));
+    before = state.groups > 1 ? 0 : before;
+    if (after > before + GROWTH_SMALL_EDIT_BYTES) {
+        struct id *payer = arena_alloc(p->arena, sizeof *payer);
+        *payer = *topic_storage_payer(topic);
+        p->payer = payer;
+        p->extra_growth += (int64_t)(after - before);
+    }
+    return OK;
+}
+
 /* The message as it goes on, and where to. */
 static enum err add_slip(struct procedure *p, size_t at, struct buf *item)
 {
@@ -213,6 +231,7 @@ static enum err add_slip(struct procedure *p, size_t at, struct buf *item)
     TRY(routing_slip_read(message.destinations, p->arena, &publisher, &names, &len));
     TRY(len > 0 ? OK : ERR_CORRUPT);
     TRY(resolve(p, names[0], &message, &target));
+    const size_t before = message.body.len + message.headers.len;
     if (st->request.acks != NULL) {
         change_body(&st->request.acks[at], &message);
     }
@@ -222,7 +241,8 @@ static enum err add_slip(struct procedure *p, size_t at, struct buf *item)
     queue_message_add(&image, &message);
     add_one(item, st, at, target, buf_bytes(&image));
     buf_free(&image);
-    return OK;
+    const size_t after = message.body.len + message.headers.len;
+    return target == ROUTING_SLIP_NOWHERE ? charge_undeliverable(p, rows, &topic, before, after) : OK;
 }
 
 /* A round's item takes the place of the one before, which was answered. */
@@ -258,12 +278,13 @@ static enum err slip_send(struct procedure *p)
             count++;
         }
     }
-    if (err != OK) {
+    if (err == OK) {
+        procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_SETTLE, address, reuse(p, &item));
+    } else {
         buf_free(&item);
-        return err;
     }
-    procedure_coalesce(p, KIND_QUEUE, QUEUE_DO_SETTLE, address, reuse(p, &item));
-    return OK;
+    p->extra_growth = 0;
+    return err;
 }
 
 static enum err slip_sent(struct procedure *p)

@@ -31,7 +31,7 @@ int64_t settle_growth(const void *in, size_t size)
     memcpy(&ask, item.ptr, sizeof ask);
     struct bytes rest = bytes_of(item.ptr + sizeof ask + ask.name_len, item.len - sizeof ask - ask.name_len);
     while (settle_next(&rest, &one, &image)) {
-        bytes += one.note_len;
+        bytes += one.target == 0 ? one.image_len : one.note_len; /* without a target, the rest is a reason */
     }
     return bytes;
 }

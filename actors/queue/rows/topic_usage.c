@@ -8,6 +8,7 @@
 #pragma GCC diagnostic error "-Wswitch"
 
 enum { SAMPLES_MAX = 16, ROW_TYPE_FIRST = 'A', ROW_TYPE_LAST = 'z' };
+enum { DEDUP_KEYS_BYTES = 100 }; /* the keys of both rows of a deduplication id, with LMDB's overhead */
 
 /* All rows of one type, of a topic or a group. */
 struct row_charge {
@@ -15,6 +16,8 @@ struct row_charge {
     uint64_t bytes;               /* from a counter; in USAGE_TOPICS */
     uint64_t unsized;             /* rows that no byte counter includes */
     enum usage_category category; /* of those */
+    uint64_t overhead;            /* of each, beside its value */
+    bool is_numbered;             /* all rows are unsized, and their keys end with a message's number */
 };
 #define BOUND(text) ((struct row_charge){.bound = (text)})
 
@@ -31,7 +34,9 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
     case ROW_UNIQUE:
     case ROW_UNIQUE_OF: return BOUND("one for each message");
     case ROW_DEDUP:
-    case ROW_DEDUP_TIME: return BOUND("LIMIT_DEDUP_MS");
+        return (struct row_charge){
+            .unsized = state->dedups, .category = USAGE_TOPIC_EXTRAS, .overhead = DEDUP_KEYS_BYTES};
+    case ROW_DEDUP_TIME: return BOUND("one for each ROW_DEDUP");
     case ROW_GROUP_NAME: return BOUND("LIMIT_QUEUE_GROUPS of a topic");
     case ROW_MOVES: return BOUND("LIMIT_MOVES_KEPT of a topic");
     case ROW_STATE:
@@ -52,7 +57,8 @@ static struct row_charge group_rows(enum queue_group_row type, const struct queu
         return (struct row_charge){.bytes = (uint64_t)returned->bytes,
                                    .unsized = state->returned - (uint64_t)returned->count,
                                    .category = USAGE_TOPIC_EXTRAS};
-    case ROW_LAST_ERROR: return (struct row_charge){.unsized = state->last_errors, .category = USAGE_TOPIC_EXTRAS};
+    case ROW_LAST_ERROR:
+        return (struct row_charge){.unsized = state->last_errors, .category = USAGE_TOPIC_EXTRAS, .is_numbered = true};
     case ROW_DEAD:
     case ROW_BURIED:
     case ROW_HOLD:
@@ -73,7 +79,29 @@ static struct row_charge group_rows(enum queue_group_row type, const struct queu
     return (struct row_charge){0};
 }
 
-/* The first few unsized rows stand for all of them. */
+/* Samples numbered rows evenly, from the first to the last. */
+static enum err add_spread(struct row_usage *usage, uint8_t table, struct queue_key prefix, uint64_t count)
+{
+    struct queue_key at = prefix;
+    struct bytes key, value;
+    TRY(queue_seek_ge(usage->rows, table, &at, prefix.len, &key, &value));
+    const uint64_t first = key_read_u64(key.ptr + prefix.len);
+    key_u64_add(&at, UINT64_MAX);
+    TRY(rows_seek_lt(usage->rows, table, key_of(&at), &key, &value));
+    const uint64_t stride = (key_read_u64(key.ptr + prefix.len) - first) / SAMPLES_MAX;
+    uint64_t bytes = 0;
+    for (uint64_t i = 0; i < SAMPLES_MAX; i++) {
+        at = prefix;
+        key_u64_add(&at, first + i * stride + stride / 2);
+        TRY(queue_seek_ge(usage->rows, table, &at, prefix.len, &key, &value));
+        usage->cost += row_usage_cost(value);
+        bytes += value.len;
+    }
+    usage->bytes += bytes * count / SAMPLES_MAX;
+    return OK;
+}
+
+/* A few unsized rows stand for all of them. */
 static enum err add_charge(struct row_usage *usage, uint8_t table, struct queue_key prefix, struct row_charge charge)
 {
     if (usage->category == USAGE_TOPICS) {
@@ -81,6 +109,10 @@ static enum err add_charge(struct row_usage *usage, uint8_t table, struct queue_
     }
     if (charge.unsized == 0 || charge.category != usage->category) {
         return OK;
+    }
+    usage->bytes += charge.unsized * charge.overhead;
+    if (charge.is_numbered && charge.unsized > SAMPLES_MAX) {
+        return add_spread(usage, table, prefix, charge.unsized);
     }
     struct walk walk = queue_rows(usage->rows, table, prefix);
     uint64_t samples = 0, bytes = 0;

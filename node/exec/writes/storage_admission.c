@@ -133,6 +133,7 @@ bool storage_admit(struct call *call, unsigned partition, uint8_t kind, uint8_t 
     const struct op_growth *declared = &kind_op(kind_find(kind), op)->growth;
     struct usage_growth growth = {declared->category, declared->exempt,
                                   declared->bytes != NULL ? declared->bytes(in, size) : 0};
+    growth.bytes += call->procedure.extra_growth;
     if (kind == KIND_AUTH && op == AUTH_CREATE) {
         admission->accounts++;
     }

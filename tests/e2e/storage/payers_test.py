@@ -64,6 +64,43 @@ def test_undeliverable_messages_count_for_the_topic_and_its_owner(cause):
         topic.publish(LARGE)
 
 
+@pytest.mark.parametrize("cause", ["larger bodies", "several groups"])
+def test_acks_cannot_multiply_undeliverable_messages(cause):
+    with running("storage-mib=2") as node:
+        ada = node.signup("ada")
+        topic, enlarges = Topic(ada), cause == "larger bodies"
+        topic.publish(*(range(10) if enlarges else [LARGE]), destinations=["typo"])
+        for n in range(10):
+            group = "g" if enlarges else f"g{n}"
+            ack = {"receipt": topic.take(group=group, max=1)["receipt"], "body": LARGE}
+            response = ada.post(f"{topic.path}/groups/{group}/ack", {"acks": [ack]})
+            assert stored(node, ada) <= 2 << 20
+        assert "storage quota" in expect(response, 422)["detail"]
+
+
+def test_deduplication_ids_count():
+    with running("off") as node:
+        ada = node.signup("ada")
+        topic = Topic(ada, retain_acked=False, dedup_window_ms=HOUR_MS)
+        ok(ada.post(topic.path + "/messages", {"messages": [{"body": "x", "dedup_id": str(n)} for n in range(1000)]}))
+        topic.finish(1000)
+        assert 100_000 < stored(node, ada) < 150_000
+        assert list(audit.usage_faults(audit.read_rows(node), audit.read_usage(node))) == []
+
+
+def test_reasons_stop_at_the_quota_and_nacks_go_on():
+    with running("storage-mib=1") as node:
+        ada = node.signup("ada")
+        topic = Topic(ada)
+        topic.publish(*range(700))
+        for group in "ab":
+            receipts = [message["receipt"] for message in topic.receive(group, max=700)]
+            for part, reason in ((receipts[:16], "e"), (receipts[16:], "e" * 1000)):
+                nacked = ok(ada.post(f"{topic.path}/groups/{group}/nack", {"receipts": part, "reason": reason}))
+                assert set(nacked["results"]) == {"ok"}
+            assert 650_000 < stored(node, ada) < 800_000
+
+
 def test_schedules_stop_at_the_quota():
     with running("storage-mib=1") as node:
         ada = node.signup("ada")
@@ -89,6 +126,8 @@ def test_what_is_stored_over_the_quota_keeps_working(release):
         ada = node.signup("ada")
         topic = Topic(ada, tags=TAGS, retain_acked=False)
         misroute(topic)
+        note = {"title": "t", "content": "x" * 2000}
+        reminder = "/v1/reminders/" + ok(ada.post("/v1/reminders", note))["id"]
         for n in range(250):  # more than one slice
             expect(ada.put(f"{topic.path}/schedules/s{n}", SCHEDULE), 201)
         ok(ada.put(topic.path + "/schedules/tick", {"every_ms": 60_000, "message": {"body": "tick"}}))
@@ -97,6 +136,7 @@ def test_what_is_stored_over_the_quota_keeps_working(release):
         ada = topic.owner = node.start("--quotas", "storage-mib=1").client(ada.token)
         wait("all is counted", lambda: sum(audit.read_usage(node).values()) == pytest.approx(4_450_000, rel=0.02))
         expect(topic.send("more"), 422)
+        expect(ada.put(reminder, note), 200)
         expect(ada.put(topic.path + "/schedules/new", SCHEDULE), 422)
         for change in ({}, {"paused": True}, {}):
             expect(ada.put(topic.path + "/schedules/s0", SCHEDULE | change), 200)
