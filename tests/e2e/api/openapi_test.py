@@ -99,6 +99,8 @@ def sample(schema, document):
     """A value that a schema allows, with everything that may be there."""
     if "$ref" in schema:
         return sample(document["components"]["schemas"][schema["$ref"].rpartition("/")[2]], document)
+    if "anyOf" in schema and "type" not in schema:
+        return sample(schema["anyOf"][0], document)
     if "enum" in schema:
         return schema["enum"][0]
     kind = schema.get("type", "string")

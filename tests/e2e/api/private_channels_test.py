@@ -168,7 +168,7 @@ HARMLESS = set("""
     address author author_id automatic bytes channel created_at created_by delayed deleted disabled disabled_at dropped
     delivery incomplete removed stages
     accepted bot creator creator_id session paused paused_reason
-    biography channels invitee invitee_id moved started_at total
+    biography channels invitee invitee_id moved started_at total daily_active daily_changes_at history_hidden
     acked active_at busy_id busy_key dead_letters delivered depth died expired group in_flight oldest_age_ms oldest_at
     oldest_id parked paused_until redelivered waiting last_at last_id next_at skipped problem status
     duplicates edited_at email event failed_at failure files fired_at first_name groups id ids last_name members
