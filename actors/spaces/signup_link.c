@@ -10,14 +10,10 @@
 
 enum err signup_link_draw(struct procedure *p, unsigned partition, struct invitation_state *st)
 {
-    /* No API key may create sign-up invitations. */
-    bool may_admit = p->caller.role == ROLE_ADMIN && !caller_has_key(&p->caller);
-    bool is_default = may_admit && p->signup == SIGNUP_INVITE && p->known >= SIGNUP_LINKS_SINCE;
-    bool is_given = FIELD_HAS(invitation_create_fields, &st->in, struct invitation_in, signup);
-    if (!(is_given ? st->in.signup : is_default)) {
+    if (!st->in.signup) {
         return OK;
     }
-    if (!may_admit) {
+    if (p->caller.role != ROLE_ADMIN || caller_has_key(&p->caller)) {
         return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
                            "Only a signed-in administrator of the server can invite users who have no account");
     }
@@ -51,10 +47,10 @@ enum err signup_link_add(struct command_context *ctx, const struct invitation_in
         return OK;
     }
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE, id_bytes(&in->id), space_fields, &space));
-    int64_t latest = ctx->wall_ms + LIMIT_INVITE_MS;
+    int64_t latest = ctx->wall_ms + LIMIT_INVITE_MS, usual = ctx->wall_ms + LIMIT_INVITE_USUAL_MS;
     struct invite_in invite = {.note = space.name,
                                .digest = in->digest,
-                               .expires_at = in->expires_at > 0 ? MIN(in->expires_at, latest) : latest,
+                               .expires_at = in->expires_at > 0 ? MIN(in->expires_at, latest) : usual,
                                .max_uses = in->max_uses > 0 ? MIN(in->max_uses, LIMIT_INVITE_USES) : LIMIT_INVITE_USES};
     INVITATION_SET(invitation, signup, true);
     INVITATION_SET(invitation, signup_id, in->signup_id);

@@ -6,7 +6,7 @@
 
 #include "actors/spaces/inner.h"
 
-/* Gives the new invitation such a code if the request asks for one, or by default. Errors: ERR_FORBIDDEN. */
+/* Gives the new invitation such a code if the request asks for one. Errors: ERR_FORBIDDEN. */
 enum err signup_link_draw(struct procedure *p, unsigned partition, struct invitation_state *st) MUST_USE;
 /* Returns false if the text is not such a code. */
 bool signup_link_parse(struct bytes text, struct digest *out_digest, unsigned *out_partition) MUST_USE;

@@ -1,6 +1,7 @@
 """On an invite-only server, one link leads from no account to a community."""
 import contextlib
 import itertools
+from datetime import datetime, timedelta
 
 import pytest
 from accounts import PASSWORD, administrator
@@ -31,7 +32,7 @@ def sign_up(node, invitation, name=None):
 
 
 def test_a_single_use_covers_the_account_and_the_membership(node):
-    _, made = link(node.login("root"), max_uses=1)
+    _, made = link(node.login("root"), signup=True, max_uses=1)
     expect(sign_up(node, made, "member"), 409)  # this uses nothing up
     user = node.client(expect(sign_up(node, made), 201)["access_token"])
     assert sign_up(node, made).code == "invalid_invitation"
@@ -43,7 +44,7 @@ def test_a_single_use_covers_the_account_and_the_membership(node):
 def test_the_sign_up_ends_with_the_link(node, end):
     root = node.login("root")
     before = root.items("/v1/auth/invitations?limit=200")
-    path, made = link(root, max_uses=1)
+    path, made = link(root, signup=True, max_uses=1)
     assert made["signup"]
     if end == "used by an existing user":
         ok(node.login("member").post("/v1/invitations/" + made["code"]))
@@ -58,12 +59,21 @@ def test_only_a_link_made_and_held_by_an_administrator_signs_up(node):
     path, earlier = link(member)
     expect(member.post(path + "/invitations", {"signup": True}), 403)
     ok(root.patch("/v1/users/member", {"role": "admin"}))
-    for made in earlier, link(root, signup=False)[1]:
+    for made in earlier, link(root)[1], link(root, signup=False)[1]:
         assert made["signup"] is False and sign_up(node, made).code == "invalid_invitation"
-    _, later = link(node.login("member"))
+    _, later = link(node.login("member"), signup=True)
     ok(sign_up(node, later))
     ok(root.patch("/v1/users/member", {"role": "user"}))
     assert sign_up(node, later).code == "invalid_invitation"
+
+
+@pytest.mark.parametrize("fields, days", [({}, 7), ({"expires_at": "2999-01-01T00:00:00Z"}, 366)])
+def test_the_sign_up_lasts_a_week_unless_an_expiry_is_given(node, fields, days):
+    root = node.login("root")
+    before = root.items("/v1/auth/invitations?limit=200")
+    link(root, signup=True, **fields)
+    [made] = [one for one in root.items("/v1/auth/invitations?limit=200") if one not in before]
+    assert datetime.fromisoformat(made["expires_at"]) - datetime.fromisoformat(made["created_at"]) == timedelta(days)
 
 
 @pytest.mark.needs("history")

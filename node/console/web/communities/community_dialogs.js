@@ -36,7 +36,7 @@ function Invite({ space, close }) {
   const [made, setMade] = useState(null), mayAdmit = useOptions().signup === "invite" && user.get().role === "admin"
   const act = async ({ hours, uses, signup }) => setMade(await call("POST", `/spaces/${space.id}/invitations`, {
     ...(hours && { expires_at: new Date(Date.now() + hours * HOUR_MS) }), ...(uses && { max_uses: Number(uses) }),
-    ...(mayAdmit && !signup && { signup: false }),
+    ...(mayAdmit && signup && { signup: true }),
   }))
   if (made) {
     return html`<${Share} address=${`${location.origin}/${to("spaces", "join", made.code)}`}
