@@ -79,7 +79,7 @@ static bool is_done_again(const struct procedure *p, const struct reminder *befo
            schedule_says_done(in) && !says_when(in) && !HAS(in, whole_series) && !p->conditional;
 }
 
-/* Schedules a late request as of the time when it was entered, so that what has become due since then fires. */
+/* Schedules a late request as of the time when it was entered, so that what has become due since then fires once. */
 static enum err schedule_as_entered(struct procedure *p, const struct reminder *before, bool whole,
                                     const struct reminder_body *in, struct reminder *out)
 {
@@ -91,7 +91,11 @@ static enum err schedule_as_entered(struct procedure *p, const struct reminder *
             CLEAR(&seen, fired_at); /* a move ends that ringing, which its author has not heard */
         }
     }
-    return recurrence_input_schedule(&seen, in, whole, wall_ms, p->arena, out, p->reply);
+    TRY(recurrence_input_schedule(&seen, in, whole, wall_ms, p->arena, out, p->reply));
+    if (wall_ms < p->wall_ms) {
+        schedule_skip_missed(out, p->wall_ms);
+    }
+    return OK;
 }
 
 enum err reminder_schedule(struct procedure *p, const struct reminder *before, bool whole,

@@ -461,6 +461,28 @@ bool schedule_ring(const struct reminder *r, int64_t wall_ms, struct due_item *i
     return found != RECUR_UNKNOWN;
 }
 
+/* Bisects, because each search opens the zone and evaluates the rule anew. */
+void schedule_skip_missed(struct reminder *r, int64_t wall_ms)
+{
+    if (!REMINDER_HAS(r, recurrence) || !REMINDER_HAS(r, armed_at) || REMINDER_HAS(r, snoozed_until) ||
+        r->armed_at > wall_ms) {
+        return;
+    }
+    int64_t armed = REMINDER_HAS(r, next_at) ? r->next_at : later(own_time(r), r->due_at);
+    int64_t after = later(armed, latest(r, wall_ms - LIMIT_MISSED_MS)), until = latest(r, wall_ms), missed, next;
+    while (find_next(r, after, &missed) == RECUR_FOUND && missed <= until) {
+        int64_t middle = missed + (until - missed) / 2;
+        if (find_next(r, middle, &next) == RECUR_FOUND && next <= until) {
+            missed = next;
+        } else {
+            until = middle;
+        }
+        SET(r, next_at, missed);
+        SET(r, armed_at, rings_at(r, missed));
+        after = missed;
+    }
+}
+
 int64_t schedule_silent_until(const struct reminder *r)
 {
     if (REMINDER_HAS(r, next_at)) {

@@ -15,6 +15,8 @@ enum err schedule_change(const struct reminder *before, const struct reminder_bo
 
 /* Fills in what rings at item->at, and what comes after it. False: this machine cannot tell. */
 bool schedule_ring(const struct reminder *r, int64_t wall_ms, struct due_item *item) MUST_USE;
+/* Of a series' occurrences that would ring at once, leaves only the last. */
+void schedule_skip_missed(struct reminder *r, int64_t wall_ms);
 /* The last of a series' own times that do not ring any more, apart from the open occurrence: what was finished early,
  * and what that one was moved or put off behind. */
 int64_t schedule_silent_until(const struct reminder *r) MUST_USE;

@@ -1,5 +1,5 @@
 """Requests that say what their author knew: `entered_at` of reminders, and `read_to` of messages."""
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 
 import pytest
 from console_users import User
@@ -36,6 +36,17 @@ def test_entered_at_may_be_any_time(node, entered):
     made = ada.call("POST", "/reminders?entered_at=" + entered, body)
     done = ada.call("PATCH", f"/reminders/{made['id']}?entered_at={entered}", {"completed": True})
     assert done["due_at"] == "2099-01-02"
+
+
+@pytest.mark.parametrize("rule, hours", [("HOURLY", 192), ("HOURLY;COUNT=100", 99), ("DAILY;INTERVAL=3", 144)])
+def test_a_late_series_fires_once_for_its_last_missed_occurrence(node, rule, hours):
+    ada, first = User(node, "ada"), at(node, -192 * 60 - 30)
+    body = {"title": "late", "due_at": first, "recurrence": "FREQ=" + rule}
+    path = "/reminders/" + ada.call("POST", "/reminders?entered_at=" + first, body)["id"]
+    assert ringing(ada) == ["late"]
+    fired = ada.call("GET", path)
+    assert fired["version"] == 2
+    assert datetime.fromisoformat(fired["due_at"]) - datetime.fromisoformat(first) == timedelta(hours=hours)
 
 
 def test_a_late_move_or_reopening_fires(node):
