@@ -37,7 +37,7 @@ static enum err mail_put_reduce(struct command_context *ctx, const void *raw, st
 }
 
 static const struct table tables[] = {
-    {TABLE_MAIL, "mails", true, .bound = "LIMIT_MAILS of a partition",
+    {TABLE_MAIL, "mails", true, .bound = "LIMIT_MAILS of a partition, twice that with notices",
      .parent = {RECORD_PARENT(ACCOUNT, mail, account)}},
     {TABLE_MAIL_BY_ACCOUNT, "mails_by_account", false, .follows = TABLE_MAIL, .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_MAIL_DUE, "mails_due", false, .follows = TABLE_MAIL},

@@ -160,11 +160,13 @@ static enum err put(struct command_context *ctx, struct id account, enum mail_ty
     uint64_t number;
     TRY(look(ctx, account, (int)type, about, recipient, &own));
     TRY(count(ctx->rows, &number));
+    /* Notices may fill the queue to twice its limits, so that other mails cannot keep them out. */
+    uint64_t factor = recipient.len > 0 ? 2 : 1;
     /* A new mail takes the place of the one that waits. A node may be sending that one just now, to the address that
      * was the account's before: then it finds no row any more, and hands nothing over. */
-    bool full = own.number >= LIMIT_MAILS_ACCOUNT;
+    bool full = own.number >= factor * LIMIT_MAILS_ACCOUNT;
     const struct mail *old = !id_is_none(own.waiting.id) ? &own.waiting : full ? &own.given_up : NULL;
-    if (old == NULL ? number >= LIMIT_MAILS : id_is_none(old->id)) {
+    if (old == NULL ? number >= factor * LIMIT_MAILS : id_is_none(old->id)) {
         return OK;
     }
     if (old != NULL) {

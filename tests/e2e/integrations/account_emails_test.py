@@ -73,6 +73,26 @@ def test_an_unverified_address_gets_instructions_but_no_link_and_no_notice(node,
     assert "not verified" in text(mail) and "http" not in text(mail) and len(smtp.to(address)) == 2
 
 
+def test_waiting_reminders_do_not_keep_a_notice_out():
+    with contextlib.ExitStack() as stack:
+        with contextlib.closing(MailServer()) as smtp:
+            node = stack.enter_context(contextlib.closing(Node("--partitions", "1", "--limits", "off", *smtp.flags)))
+            root, eve = administrator(node.start()), verified(node, smtp, "eve")
+            wait("the queue is empty", lambda: not root.items("/v1/mails?limit=100"))
+
+        def queued():
+            return [mail["type"] for mail in root.items("/v1/mails?limit=100")]
+
+        ok(eve.patch("/v1/users/me/email", {"reminders": True}))
+        past = "2020-01-01T00:00:00Z"
+        for _ in range(50):
+            ok(eve.post("/v1/reminders?entered_at=" + past, {"title": "x", "due_at": past}))
+        wait("the queue is full", lambda: queued().count("reminder") == 50)
+        for old, new in (PASSWORD, "battery staple"), ("battery staple", PASSWORD):
+            ok(eve.put("/v1/users/me/password", {"old": old, "new": new}))
+            assert queued().count("password_changed") == 1
+
+
 def test_templates_are_reloaded_and_users_text_stays_text(smtp, tmp_path):
     verify, url = tmp_path / "verify-email.txt", "https://shop.example/account?lang=fr&a=%20"
     verify.write_text("Subject: Bienvenue à {{ username }}\r\n\r\n{{username}} 100%s\r\n.\r\n{{link}}", "utf-16")
