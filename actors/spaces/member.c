@@ -4,6 +4,7 @@
 #include "actors/spaces/invitee.h"
 #include "actors/spaces/member_override.h"
 #include "actors/spaces/notify.h"
+#include "actors/spaces/signup_link.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
 
@@ -202,6 +203,7 @@ enum err member_go_for(struct command_context *ctx, struct standing *who, const 
     TRY(audit_erase_nicknames(ctx, who->space, member));
     TRY(member_erase(ctx->rows, who->space, member));
     TRY(member_overrides_leave(ctx, who->space, member->id));
+    TRY(signup_links_end(ctx, who->space, member->id));
     TRY(announce_leave(ctx, who, member->id, reason));
     STATE_SET(&who->state, members, who->state.members - 1);
     return standing_save(ctx, who, true);

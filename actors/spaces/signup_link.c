@@ -5,8 +5,10 @@
 
 #include "actors/auth/invite.h"
 #include "actors/auth/limits.h"
+#include "actors/shared/budget.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/text.h"
+#include "node/base/walk.h"
 
 enum err signup_link_draw(struct procedure *p, unsigned partition, struct invitation_state *st)
 {
@@ -60,4 +62,24 @@ enum err signup_link_add(struct command_context *ctx, const struct invitation_in
 enum err signup_link_erase(struct rows *rows, const struct invitation *invitation)
 {
     return invitation->signup ? invite_erase(rows, invitation->signup_id) : OK;
+}
+
+/* Reads at most LIMIT_SPACE_INVITATIONS invitations. */
+enum err signup_links_end(struct command_context *ctx, struct id space, struct id creator)
+{
+    struct walk walk = walk_of(ctx->rows, TABLE_SPACE_INVITATION, id_bytes(&space));
+    struct bytes id, value;
+    enum err err = OK;
+    while (ctx->known >= SIGNUP_LINKS_SINCE && (err = walk_next(&walk, &id, &value)) == OK) {
+        struct invitation invitation = {0};
+        TRY(field_unpack(invitation_fields, arena_copy(ctx->arena, value), &invitation));
+        budget_spend(ctx, 1);
+        if (invitation.signup && id_eq(invitation.by, creator)) {
+            struct id_pair key = id_pair(space, invitation.id);
+            TRY(signup_link_erase(ctx->rows, &invitation));
+            INVITATION_SET(&invitation, signup, false);
+            TRY(record_store(ctx->rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key), invitation_fields, &invitation));
+        }
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
 }

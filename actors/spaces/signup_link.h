@@ -14,5 +14,7 @@ bool signup_link_parse(struct bytes text, struct digest *out_digest, unsigned *o
 enum err signup_link_add(struct command_context *ctx, const struct invitation_in *in,
                          struct invitation *invitation) MUST_USE;
 enum err signup_link_erase(struct rows *rows, const struct invitation *invitation) MUST_USE;
+/* Ends the sign-up invitations of a member who leaves or is removed. Joining again does not restore them. */
+enum err signup_links_end(struct command_context *ctx, struct id space, struct id creator) MUST_USE;
 
 #endif

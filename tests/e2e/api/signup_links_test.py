@@ -54,6 +54,23 @@ def test_the_sign_up_ends_with_the_link(node, end):
     assert sign_up(node, made).code == "invalid_invitation"
 
 
+@pytest.mark.parametrize("how", ["kicked", "banned", "left"])
+def test_the_sign_up_ends_when_its_creator_goes(node, how):
+    root, owner = node.login("root"), node.login("member")
+    path, entry = link(owner)
+    ok(root.post("/v1/invitations/" + entry["code"]))
+    made, creator = ok(root.post(path + "/invitations", {"signup": True})), ok(root.get("/v1/users/me"))["id"]
+    guest = node.client(ok(sign_up(node, made))["access_token"])
+    ok(guest.post("/v1/invitations/" + made["code"]))
+    ok(guest.delete(path + "/members/me"))
+    ok(sign_up(node, made))
+    if how == "banned":
+        ok(owner.put(f"{path}/bans/{creator}", {}))
+    else:
+        ok(owner.delete(f"{path}/members/{creator}") if how == "kicked" else root.delete(path + "/members/me"))
+    assert sign_up(node, made).code == "invalid_invitation"
+
+
 def test_only_a_link_made_and_held_by_an_administrator_signs_up(node):
     root, member = node.login("root"), node.login("member")
     path, earlier = link(member)
