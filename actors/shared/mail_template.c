@@ -1,6 +1,8 @@
 /* Checks and renders the templates of account emails, and holds the built-in ones. */
 #include "actors/shared/mail_template.h"
 
+#include "node/base/text.h"
+
 static const char *const variables[MAIL_VARIABLES] = {
     [MAIL_VAR_USERNAME] = "username", [MAIL_VAR_EMAIL] = "email", [MAIL_VAR_NEW_EMAIL] = "new_email",
     [MAIL_VAR_LINK] = "link",         [MAIL_VAR_TOKEN] = "token", [MAIL_VAR_CODE] = "code"};
@@ -84,6 +86,17 @@ static bool refuse_variable(const struct expansion *expansion, struct bytes name
     return false;
 }
 
+/* Whether the last word of the text contains "://". */
+static bool ends_in_url(struct bytes text)
+{
+    for (size_t end = text.len; end >= 3 && text.ptr[end - 1] > ' '; end--) {
+        if (memcmp(text.ptr + end - 3, "://", 3) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool expand_variable(struct expansion *expansion, struct bytes name, struct buf *out)
 {
     const struct mail_render *render = expansion->render;
@@ -100,7 +113,11 @@ static bool expand_variable(struct expansion *expansion, struct bytes name, stru
         buf_add_str(out, render->type == MAIL_PASSWORD ? "#password=" : "#email=");
         i = MAIL_VAR_TOKEN;
     }
-    buf_add_bytes(out, render->values[i]);
+    if (ends_in_url(buf_bytes(out))) {
+        text_percent_encode(out, render->values[i]);
+    } else {
+        buf_add_bytes(out, render->values[i]);
+    }
     return true;
 }
 

@@ -1,5 +1,5 @@
 /* The texts of account emails. A template is a line "Subject: ...", an empty line, and plain text with {{variables}}.
- * It has no logic and no escaping, so it needs no template engine. */
+ * It has no logic, so it needs no template engine. Values in a URL are percent-encoded. */
 #ifndef BELFRY_ACTORS_SHARED_MAIL_TEMPLATE_H
 #define BELFRY_ACTORS_SHARED_MAIL_TEMPLATE_H
 

@@ -123,6 +123,10 @@ def test_templates_are_reloaded_and_users_text_stays_text(smtp, tmp_path):
         assert "verify-email.txt: line 3: unknown variable" in node.log_text()
         assert re.fullmatch(r"shop://verify/[\w-]+ for two@example.org\n", text(welcome("two", "two@example.org")))
 
+        reload("Subject: Fourth\n\nhttps://a/?u={{ username }}&e={{email}}&token={{token}}\n{{username}}\n")
+        assert re.fullmatch(r"https://a/\?u=x%26token%3D1%23&e=a%2Bb%40example%2Eorg&token=[\w-]+\nx&token=1#\n",
+                            text(welcome("x&token=1#", "a+b@example.org")))
+
 
 def refusal(tmp_path, *flags):
     command = [settings.BINARY, "serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", *flags]
