@@ -58,11 +58,26 @@ enum err member_override_check(struct command_context *ctx, const struct standin
                          "This member's highest role is not below yours: ask somebody with a higher role");
 }
 
-/* A member gives up their own override or, if a role admits them, denies themselves the view. */
+/* Whether the channel, or its folder, denies `everybody` the view. */
+static enum err check_private(struct rows *rows, const struct channel *channel, bool *out)
+{
+    struct channel folder = {0};
+    struct override in_channel, in_folder;
+    if (!id_is_none(channel->parent)) {
+        TRY(record_load(rows, NULL, TABLE_CHANNEL, id_bytes(&channel->parent), channel_fields, &folder));
+    }
+    TRY(override_find(channel->overrides, channel->space, &in_channel));
+    TRY(override_find(folder.overrides, channel->space, &in_folder));
+    *out = ((in_channel.deny | in_folder.deny) & RIGHT_VIEW) != 0;
+    return OK;
+}
+
+/* A member gives up their own override or, if a role or the folder admits them, denies themselves the view. */
 enum err member_override_is_exit(struct command_context *ctx, const struct channel *channel,
                                  const struct override_in *in, bool *out)
 {
-    struct override own, to_all;
+    struct override own;
+    bool is_private;
     struct bytes rest = channel->overrides, item;
     size_t count = 0;
     *out = false;
@@ -70,9 +85,9 @@ enum err member_override_is_exit(struct command_context *ctx, const struct chann
         return OK;
     }
     TRY(find_own(channel, in->role, &own));
-    TRY(override_find(channel->overrides, channel->space, &to_all));
+    TRY(check_private(ctx->rows, channel, &is_private));
     bool gives_up = (own.allow & RIGHT_VIEW) != 0 && in->deny == own.deny;
-    *out = gives_up || ((to_all.deny & RIGHT_VIEW) != 0 && in->deny == (own.deny | RIGHT_VIEW));
+    *out = gives_up || (is_private && in->deny == (own.deny | RIGHT_VIEW));
     while (field_objects_next(&rest, &item)) {
         count++;
     }

@@ -83,6 +83,16 @@ def test_a_member_leaves_whether_admitted_by_name_or_by_role(t):
     assert t.readers(t.ada) == ["ada", "bob"]
 
 
+def test_a_member_leaves_one_channel_of_a_private_folder(t):
+    folder = t.create(type="folder", overrides=[{"role": t.space, "deny": VIEW}])
+    t.channel, other = t.create(parent=folder), t.create(parent=folder)
+    t.put(t.ada, t.bob.id, folder, allow=VIEW)
+    assert t.put(t.eve, t.eve.id, deny=VIEW) == 404
+    assert t.put(t.bob, t.bob.id, deny=VIEW) == 200
+    assert t.readers(t.ada) == ["ada"] and t.bob.request("GET", "/channels/" + other).status == 200
+    assert t.put(t.bob, t.bob.id, t.create(parent=t.create(type="folder")), deny=VIEW) == 403
+
+
 def test_leaving_is_all_that_a_member_may_change(t):
     t.put(t.ada, t.bob.id, allow=VIEW, deny=SEND)
     t.put(t.ada, t.eve.id, allow=VIEW)

@@ -88,9 +88,9 @@ const communityDialog = (name, ...more) => () => openLater(import("./community_d
 
 /** What can be done with a channel or a folder. */
 function channelActions(channel, folders, again) {
-  const isFolder = channel.type === "folder", isClosed = isPrivate(channel)
+  const isFolder = channel.type === "folder", isClosed = isPrivate(channel) || isPrivate(folders.find(({ id }) => id === channel.parent))
   return [
-    ...(isClosed || isPrivate(folders.find(({ id }) => id === channel.parent)) ? [[say("readers"), readersDialog("showReaders", channel)]] : []),
+    ...(isClosed ? [[say("readers"), readersDialog("showReaders", channel)]] : []),
     ...(isClosed && !may(channel, ALL) ? [[say(isFolder ? "leave" : "leaveChannel"), readersDialog("leaveChannel", channel, again)]] : []),
     ...(may(channel, CHANNELS) ? [[say(isFolder ? "editFolder" : "editChannel"), channelDialog("editChannel", channel, folders, again)]] : []),
     ...(may(channel, WEBHOOKS) && channel.type === "text" ? [[say("channelWebhooks"), channelDialog("showWebhooks", channel)]] : []),
