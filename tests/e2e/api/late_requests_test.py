@@ -1,8 +1,10 @@
 """Requests that say what their author knew: `entered_at` of reminders, and `read_to` of messages."""
+import contextlib
 from datetime import datetime, timedelta, timezone
 
 import pytest
 from console_users import User
+from events import Stream
 from harness.hooks import advance, now_ms, settle
 from shared_fixtures import node_fixture
 
@@ -40,12 +42,14 @@ def test_entered_at_may_be_any_time(node, entered):
 
 @pytest.mark.parametrize("rule, hours", [("HOURLY", 192), ("HOURLY;COUNT=100", 99), ("DAILY;INTERVAL=3", 144)])
 def test_a_late_series_fires_once_for_its_last_missed_occurrence(node, rule, hours):
-    ada, first = User(node, "ada"), at(node, -192 * 60 - 30)
-    body = {"title": "late", "due_at": first, "recurrence": "FREQ=" + rule}
+    ada, bob, first = User(node, "ada"), User(node, "bob"), at(node, -192 * 60 - 30)
+    body = {"title": "late", "due_at": first, "recurrence": "FREQ=" + rule, "assignee": bob.name}
     path = "/reminders/" + ada.call("POST", "/reminders?entered_at=" + first, body)["id"]
     assert ringing(ada) == ["late"]
     fired = ada.call("GET", path)
-    assert fired["version"] == 2
+    ada.call("DELETE", path)
+    with contextlib.closing(Stream(node.port, bob.token, "?cursor=0")) as stream:
+        assert list(iter(lambda: stream.next().name, "reminder.deleted")).count("reminder.fired") == 1
     assert datetime.fromisoformat(fired["due_at"]) - datetime.fromisoformat(first) == timedelta(hours=hours)
 
 

@@ -9,6 +9,7 @@ from harness import Node, wait
 from harness.client import expect, ok
 from releases import release_binary
 
+INVITE = 8
 numbers = itertools.count()
 
 
@@ -58,7 +59,8 @@ def test_the_sign_up_ends_with_the_link(node, end):
 def test_the_sign_up_ends_when_its_creator_goes(node, how):
     root, owner = node.login("root"), node.login("member")
     path, entry = link(owner)
-    ok(root.post("/v1/invitations/" + entry["code"]))
+    space = ok(root.post("/v1/invitations/" + entry["code"]))["id"]
+    ok(owner.patch(f"{path}/roles/{space}", {"rights": INVITE}))
     made, creator = ok(root.post(path + "/invitations", {"signup": True})), ok(root.get("/v1/users/me"))["id"]
     guest = node.client(ok(sign_up(node, made))["access_token"])
     ok(guest.post("/v1/invitations/" + made["code"]))
