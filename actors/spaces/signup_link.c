@@ -5,19 +5,17 @@
 
 #include "actors/auth/invite.h"
 #include "actors/auth/limits.h"
+#include "actors/shared/budget.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/base/text.h"
+#include "node/base/walk.h"
 
 enum err signup_link_draw(struct procedure *p, unsigned partition, struct invitation_state *st)
 {
-    /* No API key may create sign-up invitations. */
-    bool may_admit = p->caller.role == ROLE_ADMIN && !caller_has_key(&p->caller);
-    bool is_default = may_admit && p->signup == SIGNUP_INVITE && p->known >= SIGNUP_LINKS_SINCE;
-    bool is_given = FIELD_HAS(invitation_create_fields, &st->in, struct invitation_in, signup);
-    if (!(is_given ? st->in.signup : is_default)) {
+    if (!st->in.signup) {
         return OK;
     }
-    if (!may_admit) {
+    if (p->caller.role != ROLE_ADMIN || caller_has_key(&p->caller)) {
         return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
                            "Only a signed-in administrator of the server can invite users who have no account");
     }
@@ -51,10 +49,10 @@ enum err signup_link_add(struct command_context *ctx, const struct invitation_in
         return OK;
     }
     TRY(record_load(ctx->rows, ctx->arena, TABLE_SPACE, id_bytes(&in->id), space_fields, &space));
-    int64_t latest = ctx->wall_ms + LIMIT_INVITE_MS;
+    int64_t latest = ctx->wall_ms + LIMIT_INVITE_MS, usual = ctx->wall_ms + LIMIT_INVITE_USUAL_MS;
     struct invite_in invite = {.note = space.name,
                                .digest = in->digest,
-                               .expires_at = in->expires_at > 0 ? MIN(in->expires_at, latest) : latest,
+                               .expires_at = in->expires_at > 0 ? MIN(in->expires_at, latest) : usual,
                                .max_uses = in->max_uses > 0 ? MIN(in->max_uses, LIMIT_INVITE_USES) : LIMIT_INVITE_USES};
     INVITATION_SET(invitation, signup, true);
     INVITATION_SET(invitation, signup_id, in->signup_id);
@@ -64,4 +62,24 @@ enum err signup_link_add(struct command_context *ctx, const struct invitation_in
 enum err signup_link_erase(struct rows *rows, const struct invitation *invitation)
 {
     return invitation->signup ? invite_erase(rows, invitation->signup_id) : OK;
+}
+
+/* Reads at most LIMIT_SPACE_INVITATIONS invitations. */
+enum err signup_links_end(struct command_context *ctx, struct id space, struct id creator)
+{
+    struct walk walk = walk_of(ctx->rows, TABLE_SPACE_INVITATION, id_bytes(&space));
+    struct bytes id, value;
+    enum err err = OK;
+    while (ctx->known >= SIGNUP_LINKS_SINCE && (err = walk_next(&walk, &id, &value)) == OK) {
+        struct invitation invitation = {0};
+        TRY(field_unpack(invitation_fields, arena_copy(ctx->arena, value), &invitation));
+        budget_spend(ctx, 1);
+        if (invitation.signup && id_eq(invitation.by, creator)) {
+            struct id_pair key = id_pair(space, invitation.id);
+            TRY(signup_link_erase(ctx->rows, &invitation));
+            INVITATION_SET(&invitation, signup, false);
+            TRY(record_store(ctx->rows, TABLE_SPACE_INVITATION, id_pair_bytes(&key), invitation_fields, &invitation));
+        }
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
 }
