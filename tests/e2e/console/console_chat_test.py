@@ -141,7 +141,7 @@ def test_a_draft_outlasts_a_reload_but_not_the_session(tab, ada, bob):
     page = tab(bob, "talks/" + chat)
     page.type(".composer textarea", "half a thought :smil")
     page.has("[role=option]:first-child", ":smile:")
-    page.press("Enter")
+    page.press("Tab")
     page.arrive(lambda: page.call("Page.reload"), "the reload")
     page.wait("document.querySelector('.composer textarea')?.value === 'half a thought 😄 '")
     page.type(".composer textarea", "sent :tada: `:tada:`")

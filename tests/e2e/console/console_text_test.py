@@ -98,10 +98,15 @@ def assert_stored(ada, channel, text):
 
 def test_code_is_stored_as_typed(page, ada, channel):
     text = "\n".join([*CODE, "``a ` :key: #general``", "~~~\n:key: #general\n~~~", "    :key: a field", ""])
-    type_line(page, text + ":key: (:tada:) **:key::key:**, a = :key")
+    type_line(page, text + ":key")
+    page.has("#names", ":key:")
+    for key in ("ArrowDown", "ArrowUp", "Enter"):
+        page.press(key)
+    page.lacks("#names")
+    type_line(page, ":key: (:tada:) **:key::key:**, a IN :key")
     page.has("#names", ":key:")
     page.press("Enter")
-    assert_stored(ada, channel, text + "🔑 (🎉) **🔑🔑**, a = :key")
+    assert_stored(ada, channel, text + "🔑 🔑 (🎉) **🔑🔑**, a IN :key")
 
 
 def test_code_is_shown_as_typed(page):

@@ -43,6 +43,7 @@ function useNames(field, text, write, people, channel) {
     setFound({ typed, names })
   }
   useLayoutEffect(() => {
+    if (choice.typed) setChoice({})
     if (!typed) return found.typed && setNames([])
     const own = loading.current = completions(typed, people, channel).catch(() => [])
     own.then(all => own === loading.current && setNames(all.slice(0, OFFERED)))
@@ -63,8 +64,8 @@ function useNames(field, text, write, people, channel) {
       loading.current?.then(([first]) => first && take(first, at))
     } else if (!names.length) return false
     else if (step) choose((chosen + step + names.length) % names.length)
-    // A line of code may end in a parameter: "WHERE id = :id".
-    else if (event.key === "Enter" && chosen === 0 && /[=<>] :\w+$/.test(text)) return false
+    // A line of code may end in a parameter: "WHERE a IN :id". So Enter takes an emoji only after an arrow key.
+    else if (event.key === "Enter" && typed[0] === ":" && choice.typed !== typed) return false
     else if (event.key === "Enter" || event.key === "Tab") take(names[chosen])
     else if (event.key === "Escape") setNames([])
     else return false
