@@ -145,10 +145,12 @@ def test_the_conversation_has_most_of_the_width_and_a_wide_table_scrolls(page, a
 
 
 def test_search_terms(page, ada, channel):
-    texts = "deploy to Staging", "deploy done", "ping 10.0.0.5", "ping 10 of 5 got 0", "undo -xq"
+    texts = ("deploy to Staging", "deploy done", "ping 10.0.0.5", "ping 10 of 5 got 0", "undo -xq",
+             "rm -rf build", "git commit -m fix", "net::pool::spawn", "net::pool::join", "deploy to-staging")
     for text in texts:
         ada.write(channel, text)
-    for query, found in (("deploy -staging", 1), ("10.0.0.5", 2), ('deploy -"to staging"', 1), ("-xq", 4)):
+    for query, found in (("deploy -staging", 1), ("10.0.0.5", 2), ('deploy -"to staging"', 1), ("-xq", 4),
+                         ("rm -rf", 5), ("git commit -m", 6), ("net::pool::sp", 7)):
         page.go("reminders")
         page.lacks(".posts")
         page.go("talks/search/" + query)

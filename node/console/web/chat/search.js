@@ -6,30 +6,42 @@ import { plain } from "./text.js"
 
 const TERM = /(?:-|\w+:[@#]?)?["“”„«»][^"“”„«»]*["“”„«»]|\S+/g, DAY_FILTER = /^(after|before|on):(.+)/i
 const DAYS = new Map([["today", 0], ["yesterday", -1], ["aujourd hui", 0], ["hier", -1]])
+// The server takes the "sp" of std::thread::sp for a whole word, so it is matched here.
+const SHORT_END = /^([\w:]*\w)::[a-z]{1,2}$/i
 const PAGES_MAX = 20 // without a result; then the user must ask for more
 
 function forServer(term) {
   const [, filter, day] = DAY_FILTER.exec(term) ?? [], days = filter && DAYS.get(wordsOf(day).trim())
   if (filter) return days === undefined ? term : `${filter}:${isoDay(later(new Date(), days))}`
   if (/^(?:from|in|has):|["“”„«»]/i.test(term)) return term
+  if (SHORT_END.test(term)) return `"${SHORT_END.exec(term)[1]}"`
   // A phrase matches only whole words, so a term that may end in the start of a word is not quoted.
   return /\d\p{P}+\d|[\p{L}\d]\p{P}+(?:\d+|\p{L}{1,2})$/u.test(term) ? `"${term}"` : term
 }
 
-/** Returns {q: for the server, excluded: phrases, unknownDay: a filter that the server takes for words}. */
+/** Returns {q: for the server, excluded: terms, starts: of phrases that a message must have,
+ * unknownDay: a filter that the server takes for words}. */
 export function parseQuery(typed) {
   const terms = typed.match(TERM) ?? [], negated = terms.filter(term => /^-[\p{L}"“„«]/u.test(term))
   const excluded = negated.length < terms.length ? negated : [] // "-rf" alone is what the user looks for
   const wanted = terms.filter(term => !excluded.includes(term)).map(forServer)
   const isDay = text => /^\d{4}-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text)
   const unknownDay = wanted.find(term => DAY_FILTER.test(term) && !isDay(DAY_FILTER.exec(term)[2]))
-  return { q: wanted.join(" "), excluded: excluded.map(wordsOf).filter(words => words.trim()), unknownDay }
+  const starts = terms.filter(term => SHORT_END.test(term)).map(term => wordsOf(term).trimEnd())
+  return { q: wanted.join(" "), excluded: excluded.filter(term => wordsOf(term).trim()), starts, unknownDay }
+}
+
+/** A text that has the term with its hyphen, as in "rm -rf", is not excluded. */
+function excludes(term, text) {
+  const words = wordsOf(term), afterHyphens = text.split(/(?<![\p{L}\p{N}])-(?=\p{L})/u).slice(1)
+  return wordsOf(text).includes(words) && !afterHyphens.some(rest => wordsOf(rest).startsWith(words))
 }
 
 /** Returns the next page that has messages. path: with a query string. typed: the query, if it is a search. */
 export async function nextPage(path, typed, cursor, isWanted = () => true) {
-  const { q, excluded } = parseQuery(typed ?? "")
-  const isKept = message => !excluded.some(words => wordsOf(plain(message)).includes(words))
+  const { q, excluded, starts } = parseQuery(typed ?? "")
+  const isKept = message => !excluded.some(term => excludes(term, plain(message))) &&
+    starts.every(start => wordsOf(plain(message)).includes(start))
   for (let pages = 1; ; pages++) {
     const more = new URLSearchParams({ ...(q && { q, time_zone: zone }), ...(cursor && { cursor }) })
     const page = await call("GET", [path, String(more)].filter(Boolean).join("&")), items = page.items.filter(isKept)
