@@ -26,6 +26,19 @@ HOLD_BACK = """(real => { window.fetch = (url, options) => {
     window.arrive = () => real(url, {...options, signal: null}).then(response => response.status)
     return Promise.reject(new TypeError("timeout"))
 }})(fetch)"""
+# Each DELETE with keepalive is sent only by arrive(), and no other is. isRead: the page has handled a reminder's GET.
+HOLD_DELETE = """(real => { window.fetch = async (url, options) => {
+    if (options.method === "DELETE") {
+        if (options.keepalive) window.arrive = () => real(url, {...options, signal: null}).then(one => one.status)
+        return new Promise(() => {})
+    }
+    const response = await real(url, options)
+    for (const name of url.includes("/reminders/") ? ["json", "text"] : []) {
+        const read = response[name].bind(response)
+        response[name] = () => read().finally(() => { window.isRead = true })
+    }
+    return response
+}})(fetch)"""
 
 node = node_fixture("--partitions", "2", "--limits", "off")
 browser = closing_fixture(Browser)
@@ -61,6 +74,21 @@ def from_now(minutes):
 
 def ring(user, titles):
     user.until("/reminders?scope=ringing", lambda page: sorted(one["title"] for one in page["items"]) == sorted(titles))
+
+
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_a_closing_page_deletes_only_what_its_user_saw(tab, ada, is_edited):
+    path = create(ada, "milk")
+    page = tab()
+    page.js(HOLD_DELETE)
+    page.in_row("milk", "[title=More]")
+    page.push("Delete", "[role=menuitem]")
+    page.wait("window.isRead")
+    page.js("dispatchEvent(new Event('pagehide'))")
+    page.wait("Boolean(window.arrive)")
+    if is_edited:
+        ada.call("PATCH", path, {"title": "milk, eggs"})
+    assert page.js("arrive()") == (412 if is_edited else 204)
 
 
 def test_what_was_created_moved_or_snoozed_offline_rings_there_and_on_arrival(tab, ada):

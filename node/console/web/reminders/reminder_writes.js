@@ -80,11 +80,12 @@ const write = (label, fields) => enqueue({ kind: "reminder", lane: "reminders", 
 
 export const createReminder = (body, typed = body.title) => write(typed, { path: "/reminders", body })
 
+const essentialsOf = reminder => ["title", "content", reminder.recurrence ? "recurrence" : "due_at"]
+
 /** `expected` has the members that the list shows while the request waits. An edit depends on the members that it
  * changes; finishing and deleting depend on the texts and the time. */
 export function changeReminder(reminder, method, action, body, expected = body, more) {
-  const names = !expected.isGone && !expected.completed ? Object.keys(expected)
-    : ["title", "content", reminder.recurrence ? "recurrence" : "due_at"]
+  const names = !expected.isGone && !expected.completed ? Object.keys(expected) : essentialsOf(reminder)
   return write([body?.title ?? reminder.title, body?.content].filter(Boolean).join("\n"), {
     method, path: pathOf(reminder.id) + action, body, expected, seen: membersOf(reminder, names),
     reminder: storedId(reminder.id), amends: reminder.isNew && reminder.id, ...more,
@@ -130,12 +131,20 @@ let isClosing = false
 addEventListener("pagehide", () => { isClosing = true }, { capture: true })
 addEventListener("pageshow", () => { isClosing = false })
 
-/** Nothing is sent while Undo is offered, so Undo loses nothing. A closing page sends it by itself. */
+/** Nothing is sent while Undo is offered, so Undo loses nothing. A closing page sends it by itself, if it has
+ * the tag of what the user saw. Otherwise the outbox does at the next visit. */
 export function deleteReminder(reminder) {
+  let condition
+  if (!reminder.isNew && reached.get()) {
+    readAndWrite(pathOf(reminder.id), {}, async (found, headers) => {
+      checkSeen({ seen: membersOf(reminder, essentialsOf(reminder)) }, found)
+      condition = headers
+    }).catch(() => {})
+  }
   tell(say("deleted"), () => deleting.set(null), () => {
     deleting.set(null)
-    if (isClosing && reached.get()) {
-      call("DELETE", pathOf(reminder.id), undefined, {}, { keepalive: true }).catch(() => {})
+    if (isClosing && condition && reached.get()) {
+      call("DELETE", pathOf(reminder.id), undefined, condition, { keepalive: true }).catch(() => {})
     }
     changeReminder(reminder, "DELETE", "", undefined, { isGone: true })
   })
