@@ -109,6 +109,18 @@ def test_code_is_stored_as_typed(page, ada, channel):
     assert_stored(ada, channel, text + "🔑 🔑 (🎉) **🔑🔑**, a IN :key")
 
 
+def test_a_directive_is_no_channel_tag(page, ada):
+    space, _ = ada.community()
+    channel = ada.call("POST", f"/spaces/{space}/channels", {"name": "include"})["id"]
+    ada.write(channel, channel)
+    page.go(f"spaces/{space}/{channel}")
+    page.has(".message", channel)
+    code = '#include <stdio.h>\n#include "a/b.h"\n'
+    type_line(page, code + "#include has more")
+    page.press("Enter")
+    assert_stored(ada, channel, f"{code}<#{channel}> has more")
+
+
 def test_code_is_shown_as_typed(page):
     texts = [*CODE, "f(x)\n~~~~^~~\nerror", "a | b\n---+---\n1 | 2"]
     assert [shown for shown, _ in page.js(DRAW, texts)] == texts
@@ -122,8 +134,9 @@ def test_marks_around_words_count(page):
 
 def test_a_link_opens_what_it_shows(page):
     url = "http://b.example/x"
-    misleading = ["http://a.example/bank", "a.example", "a\u200b．example", "http://b.ex", "10.0.0.5", ""]
-    honest = ["the docs", "b.example", url, "v1.2"]
+    misleading = ["http://a.example/bank", "a.example", "a\u200b．example", "http://b.ex", "10.0.0.5", "",
+                  "bank.example login", "log in (bank.example)!"]
+    honest = ["the docs", "b.example", url, "v1.2", "see b.example, please"]
     drawn = page.js(DRAW, [f"[{label}]({url})" for label in misleading + honest])
     assert drawn == [[shown, [["a", url]]] for shown in [f"{label} ({url})" for label in misleading] + honest]
     texts = [f"（{url}）です", f"“{url}”", f"{url}…", f"{{{url}}}", url + " a" * 730 + f" {url}/a/long/path"]

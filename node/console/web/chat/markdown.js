@@ -54,13 +54,15 @@ function isLiteral(tokens, from, to, inside) {
   return EMPHASES.includes(tag) && !isEmphasis(markup, text(from - 1).slice(-CONTEXT), inside, text(to + 1))
 }
 
-/** Whether a link's label is blank, or looks like an address other than its target or a parent of that. */
+/** Whether a link's label is blank, or has a word like an address other than its target or a parent of that. */
 function hidesTarget(label, href) {
   const seen = label.normalize("NFKC").replace(/\p{Default_Ignorable_Code_Point}/gu, "").trim()
   const bare = address =>
     parser.normalizeLink(address).toLowerCase().replace(/^(?:https?:\/\/|mailto:)?(?:www\.)?|\/$/g, "")
-  const isAddress = /:\/\/|\bwww\.|^(?:[^\s/]+\.\p{L}{2,}|\d+(?:\.\d+){3})\.?(?:[:/?#]\S*)?$/iu.test(seen)
-  return !seen || (isAddress && !["/", "?", "#"].some(end => (bare(href) + end).startsWith(bare(seen) + end)))
+  const isAddress = word => /:\/\/|\bwww\.|^(?:[^\s/]+\.\p{L}{2,}|\d+(?:\.\d+){3})\.?(?:[:/?#]\S*)?$/iu.test(word)
+  const isTarget = word => ["/", "?", "#"].some(end => (bare(href) + end).startsWith(bare(word) + end))
+  const words = seen.split(/\s+/).filter(word => !isTarget(word)).join(" ").match(/[\p{L}\d]\S*[\p{L}\d]/gu) ?? []
+  return !seen || words.some(word => isAddress(word) && !isTarget(word))
 }
 
 function element({ token, children, text }, depth, parent) {

@@ -3,6 +3,7 @@ const VERBATIM = new RegExp([
   /(`{3,}|^ {0,3}~{3,})[^]*?(?:\1|(?![^]))/, // a block, which may lack its end
   /(``?)[^`](?:.|\n(?!\n))*?\2/,
   /^(?: {4}|\t)(?![ \t]*(?:[*+-]|\d+\.) ).*/, // an indented line, unless it is an item of a list
+  /#(?:include|import) *[<"][\w./+-]+[>"]|^ *#(?:define|undef|if|ifn?def) +[A-Z_]{2}/, // C's preprocessor
   /(?<!\S)[^\s`]+:\/\/\S+/,
 ].map(part => part.source).join("|"), "gm")
 
