@@ -98,10 +98,27 @@ def assert_stored(ada, channel, text):
 
 def test_code_is_stored_as_typed(page, ada, channel):
     text = "\n".join([*CODE, "``a ` :key: #general``", "~~~\n:key: #general\n~~~", "    :key: a field", ""])
-    type_line(page, text + ":key: (:tada:) **:key::key:**, a = :key")
+    type_line(page, text + ":key")
+    page.has("#names", ":key:")
+    for key in ("ArrowDown", "ArrowUp", "Enter"):
+        page.press(key)
+    page.lacks("#names")
+    type_line(page, ":key: (:tada:) **:key::key:**, a IN :key")
     page.has("#names", ":key:")
     page.press("Enter")
-    assert_stored(ada, channel, text + "🔑 (🎉) **🔑🔑**, a = :key")
+    assert_stored(ada, channel, text + "🔑 🔑 (🎉) **🔑🔑**, a IN :key")
+
+
+def test_a_directive_is_no_channel_tag(page, ada):
+    space, _ = ada.community()
+    channel = ada.call("POST", f"/spaces/{space}/channels", {"name": "include"})["id"]
+    ada.write(channel, channel)
+    page.go(f"spaces/{space}/{channel}")
+    page.has(".message", channel)
+    code = '#include <stdio.h>\n#include "a/b.h"\n'
+    type_line(page, code + "#include has more")
+    page.press("Enter")
+    assert_stored(ada, channel, f"{code}<#{channel}> has more")
 
 
 def test_code_is_shown_as_typed(page):
@@ -117,8 +134,9 @@ def test_marks_around_words_count(page):
 
 def test_a_link_opens_what_it_shows(page):
     url = "http://b.example/x"
-    misleading = ["http://a.example/bank", "a.example", "a\u200b．example", "http://b.ex", "10.0.0.5", ""]
-    honest = ["the docs", "b.example", url, "v1.2"]
+    misleading = ["http://a.example/bank", "a.example", "a\u200b．example", "http://b.ex", "10.0.0.5", "",
+                  "bank.example login", "log in (bank.example)!"]
+    honest = ["the docs", "b.example", url, "v1.2", "see b.example, please"]
     drawn = page.js(DRAW, [f"[{label}]({url})" for label in misleading + honest])
     assert drawn == [[shown, [["a", url]]] for shown in [f"{label} ({url})" for label in misleading] + honest]
     texts = [f"（{url}）です", f"“{url}”", f"{url}…", f"{{{url}}}", url + " a" * 730 + f" {url}/a/long/path"]
@@ -140,10 +158,12 @@ def test_the_conversation_has_most_of_the_width_and_a_wide_table_scrolls(page, a
 
 
 def test_search_terms(page, ada, channel):
-    texts = "deploy to Staging", "deploy done", "ping 10.0.0.5", "ping 10 of 5 got 0", "undo -xq"
+    texts = ("deploy to Staging", "deploy done", "ping 10.0.0.5", "ping 10 of 5 got 0", "undo -xq",
+             "rm -rf build", "git commit -m fix", "net::pool::spawn", "net::pool::join", "deploy to-staging")
     for text in texts:
         ada.write(channel, text)
-    for query, found in (("deploy -staging", 1), ("10.0.0.5", 2), ('deploy -"to staging"', 1), ("-xq", 4)):
+    for query, found in (("deploy -staging", 1), ("10.0.0.5", 2), ('deploy -"to staging"', 1), ("-xq", 4),
+                         ("rm -rf", 5), ("git commit -m", 6), ("net::pool::sp", 7)):
         page.go("reminders")
         page.lacks(".posts")
         page.go("talks/search/" + query)
