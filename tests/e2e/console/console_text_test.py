@@ -159,11 +159,11 @@ def test_the_conversation_has_most_of_the_width_and_a_wide_table_scrolls(page, a
 
 def test_search_terms(page, ada, channel):
     texts = ("deploy to Staging", "deploy done", "ping 10.0.0.5", "ping 10 of 5 got 0", "undo -xq",
-             "rm -rf build", "git commit -m fix", "net::pool::spawn", "net::pool::join", "deploy to-staging")
+             "zap -rf build", "vcs commit -m fix", "net::pool::spawn", "net::pool::join", "deploy to-staging")
     for text in texts:
         ada.write(channel, text)
     for query, found in (("deploy -staging", 1), ("10.0.0.5", 2), ('deploy -"to staging"', 1), ("-xq", 4),
-                         ("rm -rf", 5), ("git commit -m", 6), ("net::pool::sp", 7)):
+                         ("zap -rf", 5), ("vcs commit -m", 6), ("net::pool::sp", 7)):
         page.go("reminders")
         page.lacks(".posts")
         page.go("talks/search/" + query)
@@ -177,19 +177,6 @@ def test_search_terms(page, ada, channel):
     page.js("document.querySelector('.search input').value = 'after:lunch'")
     page.push("", ".search button")
     page.has(".empty", "“after:lunch” names no day")
-
-
-def test_the_cluster_page_shows_only_what_is_current(server, page, ada):
-    succeeds("admin", "--data", server.data, ada.name)
-    assert "no administrator yet" in succeeds("logs", "--data", server.data, "--level", "warn")
-    page.js(SIGN_IN, ada.name, PASSWORD)
-    page.reload()
-    page.js(ADD_LOST_NODE)
-    page.go("operate")
-    page.has("tr", "unreachable")
-    assert page.texts("tr:has(.state.bad) td")[1:8] == ["?"] * 5 + ["", ""]
-    page.check("main")
-    assert "no administrator yet" not in page.texts("main")[0]
 
 
 def source_lines(*patterns):
@@ -210,3 +197,17 @@ def test_random_lines_of_this_repository(page, ada, channel):
                for line, (shown, elements) in zip(lines, page.js(DRAW, lines)) if shown != line}
     print(f"{len(changed)} of {len(lines)} lines are Markdown:", changed)
     assert [line for line, tags in changed.items() if not tags & {"li", "code", "blockquote"}] == []
+
+
+def test_the_cluster_page_shows_only_what_is_current(server, page, ada):
+    """It comes last: the new role ends the user's access token."""
+    succeeds("admin", "--data", server.data, ada.name)
+    assert "no administrator yet" in succeeds("logs", "--data", server.data, "--level", "warn")
+    page.js(SIGN_IN, ada.name, PASSWORD)
+    page.reload()
+    page.js(ADD_LOST_NODE)
+    page.go("operate")
+    page.has("tr", "unreachable")
+    assert page.texts("tr:has(.state.bad) td")[1:8] == ["?"] * 5 + ["", ""]
+    page.check("main")
+    assert "no administrator yet" not in page.texts("main")[0]

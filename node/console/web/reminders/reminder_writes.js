@@ -127,10 +127,6 @@ export const outcomeOf = ({ id }) => new Promise((done, failed) => {
 
 const deleting = store(null)
 route.hear(() => deleting.get() && tell(say("deleted"))) // ends the offer, before the user can sign out
-let isClosing = false
-addEventListener("pagehide", () => { isClosing = true }, { capture: true })
-addEventListener("pageshow", () => { isClosing = false })
-
 /** Nothing is sent while Undo is offered, so Undo loses nothing. A closing page sends it by itself, if it has
  * the tag of what the user saw. Otherwise the outbox does at the next visit. */
 export function deleteReminder(reminder) {
@@ -141,7 +137,7 @@ export function deleteReminder(reminder) {
       condition = headers
     }).catch(() => {})
   }
-  tell(say("deleted"), () => deleting.set(null), () => {
+  tell(say("deleted"), () => deleting.set(null), isClosing => {
     deleting.set(null)
     if (isClosing && condition && reached.get()) {
       call("DELETE", pathOf(reminder.id), undefined, condition, { keepalive: true }).catch(() => {})

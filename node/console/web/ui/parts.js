@@ -146,16 +146,16 @@ const news = store(null)
 const NEWS_MS = 8000
 let fading = 0
 
-function end() {
+function end(event) {
   clearTimeout(fading)
   const { finish } = news.get() ?? {}
   news.set(null)
-  finish?.()
+  finish?.(event?.type === "pagehide")
 }
 addEventListener("pagehide", end)
 
 /** Shows a sentence for a while. With undo() there is a way back. What cannot be taken back is done by finish(), when the
- * sentence has gone and the user has not undone it. */
+ * sentence has gone and the user has not undone it; it is told whether the page is closing. */
 export function tell(text, undo, finish) {
   end()
   news.set({ text, undo, finish })
