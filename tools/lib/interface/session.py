@@ -99,6 +99,9 @@ class Session:
 
     def cluster(self) -> None:
         wait("the node's status", lambda: "since" in self.client.request("GET", "/v1/cluster").json["nodes"][0])
+        if "belfry_partition_bytes" in self.client.request("GET", "/metrics").text:  # not up to 0.3.0
+            wait("a partition is measured",
+                 lambda: any("load" in each for each in self.client.request("GET", "/v1/cluster").json["partitions"]))
         node = self.sample("GET", "/v1/cluster").json["node"]
         table = self.sample("GET", "/v1/cluster?format=table")
         if table.headers.get_content_type() == "text/plain":
