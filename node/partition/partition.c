@@ -9,7 +9,6 @@
 #include "node/core/damage.h"
 #include "node/core/upgrade.h"
 #include "node/partition/command.h"
-#include "node/partition/halt.h"
 #include "node/partition/holding.h"
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
@@ -353,7 +352,8 @@ bool partition_is_in_contact(const struct node *node)
     int64_t contact_ns = atomic_load_explicit(&system->contact_ns, memory_order_relaxed);
     bool is_current = contact_ns == INT64_MAX ? partition_carried_out(system) >= system->at_start
                                               : clock_boot_ns(node->clock) - contact_ns < LIMIT_CONTACT_MS * 1000000LL;
-    is_current = is_current && !halt_stops_reads(system); /* its leader may have been heard just before the halt */
+    /* Its leader may have been heard just before it halted. */
+    is_current = is_current && atomic_load_explicit(&system->halt.index, memory_order_relaxed) == 0;
     return (is_current && !atomic_load_explicit(&node->is_lagging, memory_order_relaxed)) || damage_any(node->damage);
 }
 
