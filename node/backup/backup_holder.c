@@ -161,7 +161,7 @@ static void close_expired(struct job *job)
         if (now_ms - snapshot->used_ms > BACKUP_LEASE_MS) {
             close_snapshot(holder, snapshot);
         } else if (snapshot->reader != NULL && !snapshot->is_aborted &&
-                   state_reader_txn(snapshot->reader) == snapshot_expiry_txn(holder->node)) {
+                   snapshot_is_expired(holder->node, state_reader_txn(snapshot->reader))) {
             state_reader_reset(snapshot->reader);
             snapshot->is_aborted = true;
         }

@@ -35,9 +35,9 @@ static struct snapshot_expiry *expiry_of(const struct node *node)
     return module_state(node, &snapshot_expiry_module);
 }
 
-uint64_t snapshot_expiry_txn(const struct node *node)
+bool snapshot_is_expired(const struct node *node, uint64_t txn)
 {
-    return atomic_load(&expiry_of(node)->expired_txn);
+    return txn != 0 && txn == atomic_load(&expiry_of(node)->expired_txn);
 }
 
 uint64_t snapshot_expiry_read(const char *data)
@@ -93,7 +93,7 @@ static void tick(struct node_worker *worker)
 {
     struct node *node = worker->node;
     struct snapshot_expiry *expiry = expiry_of(node);
-    uint64_t expired = snapshot_expiry_txn(node);
+    uint64_t expired = atomic_load(&expiry->expired_txn);
     if (expired != 0) {
         state_drop_dead_readers(node->state);
     }

@@ -6,9 +6,9 @@
 
 #include "node/core/module.h"
 
-/* Returns the transaction of the snapshot that has expired, or 0. Any thread. */
-uint64_t snapshot_expiry_txn(const struct node *node);
-/* The same for another process. */
+/* Any thread. Transaction 0, the state before its first commit, never expires. */
+bool snapshot_is_expired(const struct node *node, uint64_t txn);
+/* For another process: the transaction of the snapshot that has expired, or 0. */
 uint64_t snapshot_expiry_read(const char *data);
 
 #endif
