@@ -144,7 +144,8 @@ healing() {
 }
 
 repairs() {
-    step repairs tools/simulate --pytest tests/e2e/cluster/{full_node,placement,removals,slow_nodes}_test.py -m soak
+    step repairs tools/simulate --pytest -p pytest_timeout -m soak \
+        tests/e2e/cluster/{full_node,placement,removals,slow_nodes}_test.py
 }
 
 explore() {
@@ -186,7 +187,7 @@ failover() {
 queue_failover() {
     suite queue_cluster SECONDS="$(scaled 40)"
     step "queue cut off" env SECONDS="$(scaled 40)" \
-        tools/simulate --pytest tests/e2e/cluster/queue_cluster_test.py -k cut_off
+        tools/simulate --pytest -p pytest_timeout tests/e2e/cluster/queue_cluster_test.py -k cut_off
 }
 
 real_sockets() {
