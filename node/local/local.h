@@ -1,4 +1,4 @@
-/* The commands for a cluster on one machine (docs/operations/local-cluster.md). */
+/* The commands for a cluster on one machine (docs/operations/install.md). */
 #ifndef BELFRY_LOCAL_H
 #define BELFRY_LOCAL_H
 

@@ -17,7 +17,7 @@
  *   always does, because only synced progress is reported.
  * - Every witness, that is every other node within reach, has named the same run (node/peers/run_reports.h). So of two
  *   runs that start at once, nodes that reach each other confirm the same one.
- * docs/operations/copied-directories.md names the limits. */
+ * docs/operations/recovery.md names the limits. */
 #ifndef BELFRY_RUNS_H
 #define BELFRY_RUNS_H
 

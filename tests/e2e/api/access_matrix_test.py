@@ -28,7 +28,7 @@ from strict_receivers import Server
 from strict_smtp import StrictSmtp
 from ws import Socket
 
-PAGE = Path(__file__).parents[3] / "docs/operations/security.md"
+PAGE = Path(__file__).parents[3] / "docs/reference/access.md"
 FACADES = ("tasks", "remindme", "minitwit", "beep", "chat", "beanstalkd", "sqs")
 INVITE, SEND = 8, 0x80
 BEFORE, AFTER = "word-before", "word-after"  # what each access carries, before and after the change

@@ -427,7 +427,7 @@ class Majority(ClusterTest):
         self.assertEqual(titles[-1], "kept")
 
     def test_the_way_back_when_two_of_three_are_lost_for_good(self):
-        """As docs/operations/quorum-loss.md says it, step by step. The last write is one of which the node that is left has not heard that it
+        """As docs/operations/recovery.md says it, step by step. The last write is one of which the node that is left has not heard that it
         is committed: one of the others halts, so it has the write, and the leader dies at once."""
         cluster = self.cluster()
         user = cluster.signup(0, "ada")

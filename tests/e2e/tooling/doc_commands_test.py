@@ -139,7 +139,8 @@ def run(clone, blocks, files={}):
 
 def guides():
     others = {GUIDES / "clients.md", GUIDES / "sqs.md"}  # clients_test.py and test_sqs_guide run these
-    for path in sorted(set(GUIDES.glob("*.md")) - others):
+    examples = [ROOT / f"docs/reference/{name}.md" for name in ("accounts", "files", "reminders", "user-scripts")]
+    for path in sorted(set(GUIDES.glob("*.md")) - others) + examples:
         kills = "kill -9" in path.read_text()
         yield pytest.param(path, id=path.stem, marks=[pytest.mark.failover] if kills else [])
 
