@@ -638,13 +638,15 @@ def test_access_follows_the_rule(cluster, change):
 
 
 def table(changes):
-    rows = [[name, *("stops" if needs & taken else "" for taken, _ in changes.values())]
-            for name, (needs, _) in ACCESSES.items()]
-    rows = [["access", *changes], ["---"] * (1 + len(changes)), *(row for row in rows if any(row[1:])),
-            ["everything else", *[""] * len(changes)]]
+    """Accesses that the same changes stop share a row."""
+    stopped = {}
+    for name, (needs, _) in ACCESSES.items():
+        if causes := "; ".join(change for change, (taken, _) in changes.items() if needs & taken):
+            stopped.setdefault(causes, []).append(name)
+    rows = [["access", "stopped by"], ["---"] * 2, *(["; ".join(names), causes] for causes, names in stopped.items())]
     return "".join("| " + " | ".join(row) + " |\n" for row in rows)
 
 
-def test_the_security_page_shows_the_matrix():
+def test_the_manual_shows_the_matrix():
     tables = f"<!-- matrix -->\n{table(ACCOUNT_CHANGES)}\n{table(PERMISSION_CHANGES)}\n<!-- end of matrix -->"
     assert tables in PAGE.read_text(), f"{PAGE} must have:\n{tables}"

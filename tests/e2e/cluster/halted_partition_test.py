@@ -1,4 +1,21 @@
-"""An entry that crashes a node twice halts its partition alone."""
+"""An entry that crashes a node twice halts its partition alone.
+
+The situations of these and the related tests follow reports about other systems:
+- CockroachDB 70860 and 75903, Fabric 5467: a committed entry crashes every replica
+- CockroachDB 78092: requests to a cordoned replica should fail at once, and stale reads should work
+- CockroachDB 62199: dropping the entry is safe only if no replica has applied it
+- Restate 5033: a leader that applies nothing keeps accepting writes, which hang
+- Restate 4839: an entry fails only at the followers
+- ArcadeDB 5291: each start succeeds before the crash, and each new member gets the entry again
+- Typesense 1216: a bad write is replayed at each start, until a release fixes it
+- go-pg 1045, mdbx-go 254, any-store 131: a recovered panic leaves a lock or a partial result, and later requests or the
+  shutdown hang
+- etcd 21964: recovering from a panic in a write can be worse than the crash
+- CockroachDB 22520 and 44595: a job crashes each start, too soon for the operator to cancel it
+- Daintree 3405: a kill is taken for a crash
+- Bitnami VMs 697: a file that a crash has left stops the next start
+- Elasticsearch 84876 and 7763: operators need to disable one route, but not those for health and for undoing it
+"""
 import re
 from pathlib import Path
 

@@ -1,6 +1,20 @@
 """A node with a stalled thread hands over, is named in all reports, and comes back by itself.
 
 tools/lib/rig/scenarios/sick_disks.py has more faults, under load.
+
+The situations of these and the related tests follow reports about other systems:
+- a leader with a frozen disk stays (Consul 22064, etcd 15247, TiKV 19626): one-disk-hangs
+- the hand-over itself needs the stalled disk (CockroachDB 81100); a sync that never ends is never measured (TiKV
+  17679): one-disk-hangs
+- requests wait at a stalled node that has given up its leases (CockroachDB 119407): receive-on-a-hung-disk
+- a slow disk causes no election, and the leader does not recover (Consul 3552): one-disk-is-slow
+- a full leader stops the cluster (etcd 3068): one-disk-is-full
+- latency spikes cause elections again and again (etcd 7312, 7617): disk-stalls-repeatedly, all-disks-are-impaired
+- heavy load or a short burst is taken for a slow disk, repeatedly (TiKV 16011, 18302, CockroachDB 134423):
+  health_pace_test.c
+- two slow nodes are both ignored (PD 4882); many shed their leases together (CockroachDB 122008): health_pace_test.c,
+  slow_nodes_test.py
+- the balancer returns leaderships to the slow node (CockroachDB 97587): slow_nodes_test.py
 """
 import contextlib
 import json

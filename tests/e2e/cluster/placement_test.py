@@ -1,6 +1,15 @@
 """Copies go only where they fit, and partitions and leaderships are spread by bytes and load.
 
 A state quota stands for a small disk, except in the tests that mount one.
+
+The situations of these and the related tests follow reports about other systems:
+- concurrent moves fill a disk (Elasticsearch 6141): a node lends its room once
+- a store that is low on space gives nothing away (PD 4323): a full set gives without taking
+- two equally hot regions stay together (PD 5021); one dimension spoils the other (PD 5559): hot partitions part, and
+  bytes stay even
+- moves for unstable loads or tiny gains (PD 6328, CockroachDB 98889): a brief or light load moves nothing
+- thrashing between the rules for load and count (CockroachDB 65379, 160458): leaderships and random histories come to
+  rest
 """
 import contextlib
 import itertools

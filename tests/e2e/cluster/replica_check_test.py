@@ -1,4 +1,15 @@
-"""Running replicas compare their hashes, and the operator's page says how to repair a difference."""
+"""Running replicas compare their hashes, and the operator's page says how to repair a difference.
+
+The situations of these and the related tests follow reports about other systems:
+- etcd 13766: members at different revisions are not compared, and the check passes
+- etcd 14325: nothing is compared after a compaction, until the next write
+- etcd 15919: a restart in mid-work causes a false alarm
+- etcd 14828 and 14849: the leader differs, and a follower is blamed; or no majority agrees
+- etcd 14272: the alarm names no member
+- etcd 14379: an alarm outlives the removal of its member
+- etcd 14120: a difference ends by itself, while old hashes still differ
+- CockroachDB 37936 and 117302: mixed releases cause a false alarm
+"""
 import contextlib
 import json
 import os
