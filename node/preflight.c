@@ -148,16 +148,16 @@ static void check_boot_id(struct flight *flight)
     }
 }
 
-static void check_key(struct flight *flight, const char *name, const char *path)
+static void check_keys(struct flight *flight, const char *name, const char *path, unsigned keys_max)
 {
-    uint8_t key[KEY_FILE_BYTES];
+    struct secrets keys = {0};
     char why[512] = "";
-    enum err err = path[0] == 0 ? OK : key_file_read(path, key);
-    if (err != OK) {
+    enum err err = path[0] == 0 ? OK : key_file_read_secrets(path, &keys);
+    if (err != OK || keys.len > keys_max) {
         key_file_explain(path, err, why, sizeof why);
         config_refuse(flight->config, flight->refused, name, "'%s' cannot be used: %s", path, why);
     }
-    sodium_memzero(key, sizeof key);
+    sodium_memzero(&keys, sizeof keys);
 }
 
 /* Does not ask the storage: a node must start without it. */
@@ -241,8 +241,8 @@ static void check_secrets(struct flight *flight)
     if (sealed_read_given(config, &secrets, why, sizeof why) != OK) {
         config_refuse(config, flight->refused, config->secret_file[0] != 0 ? "secret-file" : "peer-listen", "%s", why);
     }
-    check_key(flight, "backup-key-file", config->backup_key_file);
-    check_key(flight, "minitwit-key-file", config->minitwit_key_file);
+    check_keys(flight, "backup-key-file", config->backup_key_file, SECRETS_MAX);
+    check_keys(flight, "minitwit-key-file", config->minitwit_key_file, 1);
     check_web_root(flight);
     check_otlp_headers(flight);
     check_password(flight, "smtp-password-file", flight->config->smtp_password_file);

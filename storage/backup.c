@@ -283,6 +283,8 @@ enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct
 struct reader {
     FILE *file;
     crypto_secretstream_xchacha20poly1305_state stream;
+    const struct secrets *keys; /* NULL once the first chunk has shown which of them is the backup's */
+    uint8_t header[HEADER];
     struct buf plain;  /* opened, not yet taken */
     size_t taken;      /* of it */
     bool last;         /* the chunk tagged FINAL was opened */
@@ -296,11 +298,38 @@ static enum err damaged(struct reader *reader, const char *why)
     return ERR_CORRUPT;
 }
 
+static bool decrypt(struct reader *reader, struct bytes sealed)
+{
+    uint8_t tag;
+    unsigned long long len;
+    uint8_t *to = buf_room(&reader->plain, CHUNK);
+    if (crypto_secretstream_xchacha20poly1305_pull(&reader->stream, to, &len, &tag, sealed.ptr, sealed.len,
+                                                   (const uint8_t *)reader->magic, MAGIC) != 0) {
+        return false;
+    }
+    reader->plain.len += (size_t)len;
+    reader->last = tag == crypto_secretstream_xchacha20poly1305_TAG_FINAL;
+    return true;
+}
+
+/* The file does not name its key, so each is tried. */
+static bool decrypt_first(struct reader *reader, struct bytes sealed)
+{
+    const struct secrets *keys = reader->keys;
+    reader->keys = NULL;
+    for (unsigned i = 0; i < keys->len; i++) {
+        if (crypto_secretstream_xchacha20poly1305_init_pull(&reader->stream, reader->header, keys->list[i]) == 0 &&
+            decrypt(reader, sealed)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum err open_chunk(struct reader *reader)
 {
-    uint8_t sealed[SEALED], tag;
+    uint8_t sealed[SEALED];
     uint32_t length;
-    unsigned long long len;
     if (reader->last) {
         return damaged(reader, "it ends within a record");
     }
@@ -313,14 +342,9 @@ static enum err open_chunk(struct reader *reader)
         reader->plain.len -= reader->taken;
         reader->taken = 0;
     }
-    uint8_t *to = buf_room(&reader->plain, CHUNK);
-    if (crypto_secretstream_xchacha20poly1305_pull(&reader->stream, to, &len, &tag, sealed, length,
-                                                   (const uint8_t *)reader->magic, MAGIC) != 0) {
-        return damaged(reader, "it is corrupt, or the key is wrong");
-    }
-    reader->plain.len += (size_t)len;
-    reader->last = tag == crypto_secretstream_xchacha20poly1305_TAG_FINAL;
-    return OK;
+    struct bytes chunk = bytes_of(sealed, length);
+    bool is_authentic = reader->keys != NULL ? decrypt_first(reader, chunk) : decrypt(reader, chunk);
+    return is_authentic ? OK : damaged(reader, "it is corrupt, or the key is wrong");
 }
 
 /* The next len bytes; good until the next call. */
@@ -458,10 +482,9 @@ static enum err read_rows(struct reader *reader, struct backup_manifest *manifes
     return err;
 }
 
-static enum err read_header(struct reader *reader, const uint8_t *key)
+static enum err read_header(struct reader *reader)
 {
     char start[MAGIC];
-    uint8_t header[HEADER];
     bool has_start = fread(start, 1, sizeof start, reader->file) == sizeof start;
     const char *const known[] = {magic, partial_magic, first_layout_magic};
     for (size_t i = 0; i < ARRAY_LEN(known) && has_start; i++) {
@@ -472,19 +495,18 @@ static enum err read_header(struct reader *reader, const uint8_t *key)
     if (reader->magic == NULL) {
         return damaged(reader, "it is not a belfry backup");
     }
-    if (fread(header, 1, sizeof header, reader->file) != sizeof header ||
-        crypto_secretstream_xchacha20poly1305_init_pull(&reader->stream, header, key) != 0) {
+    if (fread(reader->header, 1, HEADER, reader->file) != HEADER) {
         return damaged(reader, "it is truncated or corrupt");
     }
     return OK;
 }
 
-enum err backup_receive(FILE *file, const char *name, const uint8_t *key, const struct backup_sink *sink,
+enum err backup_receive(FILE *file, const char *name, const struct secrets *keys, const struct backup_sink *sink,
                         struct backup_manifest *out_manifest, char *out_why, size_t why_cap)
 {
-    struct reader reader = {.file = file, .why = "it cannot be read"};
+    struct reader reader = {.file = file, .keys = keys, .why = "it cannot be read"};
     *out_manifest = (struct backup_manifest){0};
-    enum err err = read_header(&reader, key);
+    enum err err = read_header(&reader);
     if (err == OK) {
         err = read_manifest(&reader, out_manifest);
     }
@@ -500,7 +522,7 @@ enum err backup_receive(FILE *file, const char *name, const uint8_t *key, const 
     return err;
 }
 
-enum err backup_read(const char *path, const uint8_t *key, const struct backup_sink *sink,
+enum err backup_read(const char *path, const struct secrets *keys, const struct backup_sink *sink,
                      struct backup_manifest *out_manifest, char *out_why, size_t why_cap)
 {
     FILE *file = fopen(path, "re");
@@ -509,7 +531,7 @@ enum err backup_read(const char *path, const uint8_t *key, const struct backup_s
         (void)snprintf(out_why, why_cap, "the backup %.200s: it cannot be read", path);
         return errno == ENOENT ? ERR_NOT_FOUND : ERR_IO;
     }
-    enum err err = backup_receive(file, path, key, sink, out_manifest, out_why, why_cap);
+    enum err err = backup_receive(file, path, keys, sink, out_manifest, out_why, why_cap);
     (void)fclose(file);
     return err;
 }

@@ -73,12 +73,12 @@ struct backup_sink {
     void *ctx;
 };
 
-/* Reads a backup; OK only when all of it is there, authentic, and its rows have the counts and hashes
- * that its manifest says. Errors: ERR_CORRUPT (damaged, or the wrong key), ERR_NOT_FOUND, ERR_IO. */
-enum err backup_read(const char *path, const uint8_t *key, const struct backup_sink *sink,
+/* Reads a backup with whichever key opens it; OK only when all of it is there, authentic, and its rows have the counts
+ * and hashes that its manifest says. Errors: ERR_CORRUPT (damaged, or no key fits), ERR_NOT_FOUND, ERR_IO. */
+enum err backup_read(const char *path, const struct secrets *keys, const struct backup_sink *sink,
                      struct backup_manifest *out_manifest, char *out_why, size_t why_cap) MUST_USE;
 /* The same for a file that is open; `name` is its name in out_why. */
-enum err backup_receive(FILE *file, const char *name, const uint8_t *key, const struct backup_sink *sink,
+enum err backup_receive(FILE *file, const char *name, const struct secrets *keys, const struct backup_sink *sink,
                         struct backup_manifest *out_manifest, char *out_why, size_t why_cap) MUST_USE;
 
 #endif

@@ -704,7 +704,7 @@ static enum err backup_row(void *ctx, unsigned partition, uint8_t table, struct 
 static void test_a_backup_holds_what_is_live(void **unused)
 {
     (void)unused;
-    static const uint8_t key[BACKUP_KEY_BYTES] = {1};
+    static const struct secrets keys = {1, {{1}}};
     struct model_rows rows[PARTITIONS];
     char path[128], why[256];
     fresh_dir();
@@ -719,13 +719,13 @@ static void test_a_backup_holds_what_is_live(void **unused)
     struct backup_manifest manifest = {.partitions = PARTITIONS}, read = {0};
     FILE *file = fopen(path, "we");
     assert_non_null(file);
-    assert_int_equal(backup_send(file, key, state, &manifest), OK);
+    assert_int_equal(backup_send(file, keys.list[0], state, &manifest), OK);
     assert_int_equal(fclose(file), 0);
     for (int p = 0; p < PARTITIONS; p++) {
         model_rows_init(&rows[p]);
     }
     struct backup_sink sink = {.row = backup_row, .ctx = rows};
-    assert_int_equal(backup_read(path, key, &sink, &read, why, sizeof why), OK);
+    assert_int_equal(backup_read(path, &keys, &sink, &read, why, sizeof why), OK);
     assert_int_equal(rows[1].len, 10);
     assert_int_equal(rows[3].len, 12);
     assert_true(bytes_is(rows[3].list[0].value, "second"));

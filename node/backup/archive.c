@@ -41,9 +41,9 @@ int archive_fail(const char *why, enum err err)
     return 1;
 }
 
-bool archive_read_key(const char *path, uint8_t *key)
+bool archive_read_key(const char *path, struct secrets *keys)
 {
-    enum err err = key_file_read(path, key);
+    enum err err = key_file_read_secrets(path, keys);
     if (err != OK) {
         char why[128];
         key_file_explain(path, err, why, sizeof why);
@@ -195,8 +195,8 @@ static struct backup_label manual_label(const struct backup_manifest *manifest)
 }
 
 /* Writes the backup to the output, which is open already if it is a stream. In a directory it gets a name. */
-static enum err write_backup(const char *path, struct backup_output *output, const uint8_t *key, struct state *state,
-                             struct backup_manifest *manifest, char *why)
+static enum err write_backup(const char *path, struct backup_output *output, const struct secrets *keys,
+                             struct state *state, struct backup_manifest *manifest, char *why)
 {
     char name[BACKUP_NAME_BYTES], named[PATH_MAX];
     if (backup_is_place(path)) {
@@ -206,7 +206,7 @@ static enum err write_backup(const char *path, struct backup_output *output, con
         path = named;
     }
     TRY(output->is_stream ? OK : backup_output_open(output, path, why, BACKUP_WHY_BYTES));
-    enum err err = backup_send(output->file, key, state, manifest);
+    enum err err = backup_send(output->file, keys->list[0], state, manifest);
     if (err == ERR_CORRUPT) {
         (void)snprintf(why, BACKUP_WHY_BYTES, "the state is corrupt: no backup was made");
     } else if (err != OK) {
@@ -215,12 +215,13 @@ static enum err write_backup(const char *path, struct backup_output *output, con
                        : ferror(output->file) != 0 ? "its file system is full, or its reader closed the pipe"
                                                    : "the data directory cannot be read");
     }
-    return err == OK ? backup_output_commit(output, key, why, BACKUP_WHY_BYTES) : err;
+    return err == OK ? backup_output_commit(output, keys, why, BACKUP_WHY_BYTES) : err;
 }
 
 /* Sends the backup to a storage while it is made: nothing of it is on this disk. If a signal ends the process, nothing
  * of it stays in the storage. */
-static enum err send_backup(const struct backup_where *where, const uint8_t *key, struct backup_job *job, char *why)
+static enum err send_backup(const struct backup_where *where, const struct secrets *keys, struct backup_job *job,
+                            char *why)
 {
     struct backup_manifest *manifest = &job->manifest;
     struct backup_target target;
@@ -235,7 +236,7 @@ static enum err send_backup(const struct backup_where *where, const uint8_t *key
     TRY(backup_target_open(where, &label, &interrupted, &target, why));
     enum err err = s3_upload_new(target.s3, target.key, expected_bytes(job), target.may_exist, &upload);
     if (err == OK) {
-        err = backup_send(s3_upload_file(upload), key, job->state, manifest);
+        err = backup_send(s3_upload_file(upload), keys->list[0], job->state, manifest);
         enum err end = s3_upload_end(upload, err == OK);
         err = err == OK ? end : err;
     }
@@ -365,7 +366,7 @@ static enum err check_partial_name(const char *path, char *why)
 }
 
 static enum err make(struct backup_job *job, const struct backup_where *where, struct backup_output *output,
-                     const uint8_t *key, char *why)
+                     const struct secrets *keys, char *why)
 {
     int64_t now_ms = clock_wall_ms(clock_system());
     job->manifest = (struct backup_manifest){.cluster = job->identity.cluster,
@@ -384,8 +385,8 @@ static enum err make(struct backup_job *job, const struct backup_where *where, s
     (void)snprintf(why, BACKUP_WHY_BYTES,
                    "the node's secret file cannot be read: encrypted data could not be restored");
     TRY(gather_secrets(job->node->data, &job->manifest.secrets));
-    return backup_is_remote(where->path) ? send_backup(where, key, job, why)
-                                         : write_backup(where->path, output, key, job->state, &job->manifest, why);
+    return backup_is_remote(where->path) ? send_backup(where, keys, job, why)
+                                         : write_backup(where->path, output, keys, job->state, &job->manifest, why);
 }
 
 static void print_result(const struct backup_job *job)
@@ -427,7 +428,7 @@ static void finish(struct backup_job *job, bool is_made, char *why)
 }
 
 static int backup(const struct archive_node *node, const struct backup_where *where, struct backup_output *output,
-                  const uint8_t *key, bool may_be_partial)
+                  const struct secrets *keys, bool may_be_partial)
 {
     struct backup_job job = {.node = node};
     const char *data = node->data;
@@ -462,7 +463,7 @@ static int backup(const struct archive_node *node, const struct backup_where *wh
                                           .post = node->post,
                                           .transport = node->transport,
                                           .interrupted = &interrupted};
-    err = make(&job, where, output, key, why);
+    err = make(&job, where, output, keys, why);
     finish(&job, err == OK, why);
     if (err == OK && killed) {
         return archive_fail(
@@ -476,7 +477,7 @@ static int backup(const struct archive_node *node, const struct backup_where *wh
 int archive_backup(const struct archive_node *node, const struct backup_where *where, const char *key_file,
                    bool may_be_partial)
 {
-    uint8_t key[KEY_FILE_BYTES];
+    struct secrets keys;
     char why[BACKUP_WHY_BYTES] = "";
     struct backup_output output = {0};
     /* A stream is opened first: nothing may be printed into it, and its reader must see its end after any error. */
@@ -485,20 +486,20 @@ int archive_backup(const struct archive_node *node, const struct backup_where *w
     if (err != OK) {
         return archive_fail(why, err);
     }
-    int code = archive_read_key(key_file, key) ? backup(node, where, &output, key, may_be_partial) : 1;
+    int code = archive_read_key(key_file, &keys) ? backup(node, where, &output, &keys, may_be_partial) : 1;
     backup_output_close(&output);
-    sodium_memzero(key, sizeof key);
+    sodium_memzero(&keys, sizeof keys);
     return code;
 }
 
 int archive_list(const struct backup_where *where, const char *key_file, bool as_json, struct buf *out)
 {
     char why[BACKUP_WHY_BYTES] = "";
-    uint8_t key[KEY_FILE_BYTES];
-    if (key_file != NULL && !archive_read_key(key_file, key)) {
+    struct secrets keys;
+    if (key_file != NULL && !archive_read_key(key_file, &keys)) {
         return 1;
     }
-    enum err err = backup_catalog_format(where, key_file != NULL ? key : NULL, as_json, out, why);
-    sodium_memzero(key, sizeof key);
+    enum err err = backup_catalog_format(where, key_file != NULL ? &keys : NULL, as_json, out, why);
+    sodium_memzero(&keys, sizeof keys);
     return err == OK ? 0 : archive_fail(why, err);
 }

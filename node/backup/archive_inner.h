@@ -8,14 +8,14 @@
 /* Prints the error, and returns the exit status 1. */
 int archive_fail(const char *why, enum err err);
 /* Prints an error if it returns false. */
-bool archive_read_key(const char *path, uint8_t *key);
+bool archive_read_key(const char *path, struct secrets *keys);
 void archive_print_manifest(const struct backup_manifest *manifest);
 /* Appends "partition 3" or "partitions 1, 3": those that a partial backup lacks. */
 void archive_add_lacking(struct buf *out, const struct backup_manifest *manifest);
 /* Adds a secret unless the list has it. Returns false if there is no room. */
 bool archive_add_secret(struct secrets *secrets, const uint8_t *secret);
 /* Reads a backup from wherever it is. On an error `why`, of BACKUP_WHY_BYTES, says more. */
-enum err archive_receive(const struct backup_where *where, const uint8_t *key, const struct backup_sink *sink,
+enum err archive_receive(const struct backup_where *where, const struct secrets *keys, const struct backup_sink *sink,
                          struct backup_manifest *out_manifest, char *why) MUST_USE;
 
 #endif

@@ -35,7 +35,7 @@ static enum err on_manifest(void *ctx, const struct backup_manifest *manifest)
     return ERR_SHUTTING_DOWN;
 }
 
-static void inspect(struct backup_entry *entry, struct backup_place *place, const uint8_t *key)
+static void inspect(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys)
 {
     const struct backup_sink sink = {.begin = on_manifest, .ctx = &entry->label};
     struct backup_manifest manifest;
@@ -44,7 +44,7 @@ static void inspect(struct backup_entry *entry, struct backup_place *place, cons
     if (file == NULL) {
         return;
     }
-    enum err err = backup_receive(file, entry->name, key, &sink, &manifest, why, sizeof why);
+    enum err err = backup_receive(file, entry->name, keys, &sink, &manifest, why, sizeof why);
     entry->is_inspected = err != ERR_IO && ferror(file) == 0;
     sodium_memzero(&manifest.secrets, sizeof manifest.secrets);
     (void)fclose(file);
@@ -56,18 +56,18 @@ static int by_name(const void *a, const void *b)
 }
 
 static void identify(struct backup_entry *entry, const struct backup_catalog *earlier, struct backup_place *place,
-                     const uint8_t *key)
+                     const struct secrets *keys)
 {
     const struct backup_entry *known =
         earlier->len == 0 ? NULL : bsearch(entry, earlier->entries, earlier->len, sizeof *entry, by_name);
     if (known != NULL && known->is_inspected && known->bytes == entry->bytes) {
         *entry = *known;
-    } else if (key != NULL) {
-        inspect(entry, place, key);
+    } else if (keys != NULL) {
+        inspect(entry, place, keys);
     }
 }
 
-enum err backup_catalog_read(struct backup_catalog *catalog, struct backup_place *place, const uint8_t *key,
+enum err backup_catalog_read(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
                              char *out_why)
 {
     struct buf list = {0};
@@ -84,7 +84,7 @@ enum err backup_catalog_read(struct backup_catalog *catalog, struct backup_place
     buf_free(&list);
     for (size_t i = 0; i < fresh.len; i++) {
         if (id_is_none(fresh.entries[i].label.cluster)) {
-            identify(&fresh.entries[i], catalog, place, key);
+            identify(&fresh.entries[i], catalog, place, keys);
         }
     }
     backup_catalog_close(catalog);
@@ -123,12 +123,12 @@ enum err backup_catalog_prune(const struct backup_catalog *catalog, struct backu
 
 /* ---- for the commands ---- */
 
-static enum err read_place(const struct backup_where *where, const uint8_t *key, struct backup_catalog *out,
+static enum err read_place(const struct backup_where *where, const struct secrets *keys, struct backup_catalog *out,
                            char *out_why)
 {
     struct backup_place *place;
     TRY(backup_place_new(where, TRIES, NULL, &place, out_why));
-    enum err err = backup_catalog_read(out, place, key, out_why);
+    enum err err = backup_catalog_read(out, place, keys, out_why);
     backup_place_free(place);
     return err;
 }
@@ -274,7 +274,7 @@ static enum err choose(const struct backup_catalog *catalog, const struct backup
     return OK;
 }
 
-enum err backup_catalog_choose(const struct backup_where *where, const uint8_t *key, char out_path[PATH_MAX],
+enum err backup_catalog_choose(const struct backup_where *where, const struct secrets *keys, char out_path[PATH_MAX],
                                char *out_why)
 {
     struct backup_catalog catalog = {0};
@@ -282,7 +282,7 @@ enum err backup_catalog_choose(const struct backup_where *where, const uint8_t *
         (void)snprintf(out_path, PATH_MAX, "%s", where->path);
         return OK;
     }
-    TRY(read_place(where, key, &catalog, out_why));
+    TRY(read_place(where, keys, &catalog, out_why));
     drop_partial(&catalog);
     enum err err = choose(&catalog, where, out_path, out_why);
     backup_catalog_close(&catalog);
@@ -317,11 +317,11 @@ static void add_line(struct buf *out, const struct backup_entry *entry)
                entry->label.is_partial ? " partial" : "");
 }
 
-enum err backup_catalog_format(const struct backup_where *where, const uint8_t *key, bool as_json, struct buf *out,
-                               char *out_why)
+enum err backup_catalog_format(const struct backup_where *where, const struct secrets *keys, bool as_json,
+                               struct buf *out, char *out_why)
 {
     struct backup_catalog catalog = {0};
-    TRY(read_place(where, key, &catalog, out_why));
+    TRY(read_place(where, keys, &catalog, out_why));
     buf_add_str(out, as_json ? "{\"items\":[" : "");
     for (size_t i = 0; i < catalog.len; i++) {
         if (id_is_none(where->cluster) || id_eq(catalog.entries[i].label.cluster, where->cluster)) {

@@ -5,16 +5,17 @@
 #include <limits.h>
 
 #include "node/backup/backup_place.h"
+#include "node/base/secrets.h"
 
 struct backup_catalog {
     struct backup_entry *entries; /* sorted by name */
     size_t len;
 };
 
-/* Lists the place. If a name has no cluster, reads it from the backup's manifest with `key`; it stays unknown if the
- * key is NULL or does not open that backup. The catalog is zeroed or from an earlier call, whose manifests are not
+/* Lists the place. If a name has no cluster, reads it from the backup's manifest with `keys`; it stays unknown if they
+ * are NULL or do not open that backup. The catalog is zeroed or from an earlier call, whose manifests are not
  * read again. An error leaves it unchanged. */
-enum err backup_catalog_read(struct backup_catalog *catalog, struct backup_place *place, const uint8_t *key,
+enum err backup_catalog_read(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
                              char *out_why) MUST_USE;
 void backup_catalog_close(struct backup_catalog *catalog);
 
@@ -27,11 +28,11 @@ enum err backup_catalog_prune(const struct backup_catalog *catalog, struct backu
 /* Finds the backup that a command means: the path itself, or the newest backup of where->cluster in a directory or
  * PREFIX. Errors: ERR_NOT_FOUND; ERR_CONFLICT (no cluster is named, and none succeeds all others: stderr lists them).
  */
-enum err backup_catalog_choose(const struct backup_where *where, const uint8_t *key, char out_path[PATH_MAX],
+enum err backup_catalog_choose(const struct backup_where *where, const struct secrets *keys, char out_path[PATH_MAX],
                                char *out_why) MUST_USE;
 /* Appends name, size and cluster of each backup. */
-enum err backup_catalog_format(const struct backup_where *where, const uint8_t *key, bool as_json, struct buf *out,
-                               char *out_why) MUST_USE;
+enum err backup_catalog_format(const struct backup_where *where, const struct secrets *keys, bool as_json,
+                               struct buf *out, char *out_why) MUST_USE;
 
 enum { BACKUP_CLUSTER_TEXT_BYTES = ID_TEXT_BYTES + 1 };
 /* Writes the id, or "unknown". */

@@ -183,7 +183,7 @@ enum err backup_output_open(struct backup_output *output, const char *path, char
 
 /* ---- finishing ---- */
 
-static enum err read_back(struct backup_output *output, const uint8_t *key, char *out_why, size_t why_cap)
+static enum err read_back(struct backup_output *output, const struct secrets *keys, char *out_why, size_t why_cap)
 {
     const struct backup_sink nothing = {0};
     struct backup_manifest manifest;
@@ -191,7 +191,7 @@ static enum err read_back(struct backup_output *output, const uint8_t *key, char
     if (fseek(output->file, 0, SEEK_SET) != 0) {
         return explain(output, out_why, why_cap);
     }
-    enum err err = backup_receive(output->file, output->path, key, &nothing, &manifest, out_why, why_cap);
+    enum err err = backup_receive(output->file, output->path, keys, &nothing, &manifest, out_why, why_cap);
     sodium_memzero(&manifest.secrets, sizeof manifest.secrets);
     free(manifest.books);
     return err;
@@ -218,7 +218,7 @@ static bool give_name(const struct backup_output *output)
     return rename(output->temporary, output->path) == 0;
 }
 
-static enum err commit_file(struct backup_output *output, const uint8_t *key, char *out_why, size_t why_cap)
+static enum err commit_file(struct backup_output *output, const struct secrets *keys, char *out_why, size_t why_cap)
 {
     char dir[PATH_MAX];
     int fd = fileno(output->file);
@@ -226,7 +226,7 @@ static enum err commit_file(struct backup_output *output, const uint8_t *key, ch
     if (fflush(output->file) != 0 || fsync(fd) != 0) {
         return explain(output, out_why, why_cap);
     }
-    TRY(read_back(output, key, out_why, why_cap));
+    TRY(read_back(output, keys, out_why, why_cap));
     if (!give_name(output)) {
         return explain(output, out_why, why_cap);
     }
@@ -247,10 +247,10 @@ static enum err commit_stream(const struct backup_output *output, char *out_why,
     return is_good ? OK : explain(output, out_why, why_cap);
 }
 
-enum err backup_output_commit(struct backup_output *output, const uint8_t *key, char *out_why, size_t why_cap)
+enum err backup_output_commit(struct backup_output *output, const struct secrets *keys, char *out_why, size_t why_cap)
 {
     enum err err =
-        output->is_stream ? commit_stream(output, out_why, why_cap) : commit_file(output, key, out_why, why_cap);
+        output->is_stream ? commit_stream(output, out_why, why_cap) : commit_file(output, keys, out_why, why_cap);
     backup_output_close(output);
     return err;
 }

@@ -11,6 +11,7 @@
 
 #include "node/base/bytes.h"
 #include "node/base/err.h"
+#include "node/base/secrets.h"
 
 struct backup_output {
     FILE *file;
@@ -26,7 +27,8 @@ bool backup_output_is_stream(const char *path);
  * error too), ERR_DISK_FULL, ERR_IO. */
 enum err backup_output_open(struct backup_output *output, const char *path, char *out_why, size_t why_cap) MUST_USE;
 /* Makes what was written durable, and closes the output. A file is verified with the key, and then named. */
-enum err backup_output_commit(struct backup_output *output, const uint8_t *key, char *out_why, size_t why_cap) MUST_USE;
+enum err backup_output_commit(struct backup_output *output, const struct secrets *keys, char *out_why,
+                              size_t why_cap) MUST_USE;
 /* Closes the output, if it is open. Nothing stays of a file that was not committed. */
 void backup_output_close(struct backup_output *output);
 /* Deletes the temporary files that dead processes have left in a directory. Any thread. */

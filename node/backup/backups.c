@@ -135,11 +135,11 @@ static void publish_catalog(struct backups *backups, size_t keep)
 
 static enum err read_catalog(struct backups *backups, struct backup_place *place, char *out_why)
 {
-    uint8_t key[KEY_FILE_BYTES];
+    struct secrets keys;
     size_t foreign = 0;
-    bool has_key = key_file_read(backups->key_file, key) == OK;
-    enum err err = backup_catalog_read(&backups->catalog, place, has_key ? key : NULL, out_why);
-    sodium_memzero(key, sizeof key);
+    bool has_key = key_file_read_secrets(backups->key_file, &keys) == OK;
+    enum err err = backup_catalog_read(&backups->catalog, place, has_key ? &keys : NULL, out_why);
+    sodium_memzero(&keys, sizeof keys);
     TRY(err);
     for (size_t i = 0; i < backups->catalog.len; i++) {
         if (!id_eq(backups->catalog.entries[i].label.cluster, backups->node->cluster_id)) {

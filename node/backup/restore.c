@@ -31,14 +31,14 @@ enum { RESTORE_BATCH = 5000 };
 
 /* ---- verify ---- */
 
-enum err archive_receive(const struct backup_where *where, const uint8_t *key, const struct backup_sink *sink,
+enum err archive_receive(const struct backup_where *where, const struct secrets *keys, const struct backup_sink *sink,
                          struct backup_manifest *out_manifest, char *why)
 {
     struct backup_source source;
     char path[PATH_MAX];
-    TRY(backup_catalog_choose(where, key, path, why));
+    TRY(backup_catalog_choose(where, keys, path, why));
     TRY(backup_source_open(&(struct backup_where){.path = path, .s3 = where->s3}, &source, why));
-    enum err err = backup_receive(source.file, source.name, key, sink, out_manifest, why, BACKUP_WHY_BYTES);
+    enum err err = backup_receive(source.file, source.name, keys, sink, out_manifest, why, BACKUP_WHY_BYTES);
     if (err != OK) {
         backup_source_explain(&source, why);
     }
@@ -58,12 +58,12 @@ static enum err check_cluster(struct id wanted, const struct backup_manifest *ma
     return ERR_CONFLICT;
 }
 
-static int verify(const struct backup_where *where, const uint8_t *key)
+static int verify(const struct backup_where *where, const struct secrets *keys)
 {
     struct backup_manifest manifest;
     struct backup_sink nothing = {0};
     char why[BACKUP_WHY_BYTES] = "";
-    enum err err = archive_receive(where, key, &nothing, &manifest, why);
+    enum err err = archive_receive(where, keys, &nothing, &manifest, why);
     if (err == OK && check_cluster(where->cluster, &manifest, why) != OK) {
         free(manifest.books);
         err = ERR_CONFLICT;
@@ -83,9 +83,9 @@ static int verify(const struct backup_where *where, const uint8_t *key)
 
 int archive_verify(const struct backup_where *where, const char *key_file)
 {
-    uint8_t key[KEY_FILE_BYTES];
-    int code = archive_read_key(key_file, key) ? verify(where, key) : 1;
-    sodium_memzero(key, sizeof key);
+    struct secrets keys;
+    int code = archive_read_key(key_file, &keys) ? verify(where, &keys) : 1;
+    sodium_memzero(&keys, sizeof keys);
     return code;
 }
 
@@ -99,7 +99,7 @@ struct restore {
     struct log_tail tail;       /* of with_log, if that is not NULL */
     struct state *state;
     const struct backup_manifest *manifest;
-    const uint8_t *key;
+    const struct secrets *keys;
     struct backup_where fill_from; /* path NULL: none */
     struct restore_fill fill;
     bool is_filling; /* the older backup is being read */
@@ -297,7 +297,7 @@ static enum err plan_fill(struct restore *restore, const struct backup_manifest 
 {
     bool fills = restore->fill_from.path != NULL;
     if (fills && (*manifest)->is_partial) {
-        TRY(restore_fill_plan(&restore->fill, restore->fill_from, restore->key, *manifest, restore->why));
+        TRY(restore_fill_plan(&restore->fill, restore->fill_from, restore->keys, *manifest, restore->why));
         *manifest = &restore->fill.merged;
     } else if (fills) {
         (void)snprintf(restore->why, sizeof restore->why,
@@ -322,7 +322,7 @@ static enum err fill(struct restore *restore, char *why)
     const struct backup_where where = {.path = restore->fill.path, .s3 = restore->fill_from.s3};
     struct backup_manifest older = {0};
     restore->is_filling = true;
-    enum err err = archive_receive(&where, restore->key, &sink, &older, why);
+    enum err err = archive_receive(&where, restore->keys, &sink, &older, why);
     restore->fill.merged.files_lacking += older.files_lacking;
     sodium_memzero(&older.secrets, sizeof older.secrets);
     free(older.books);
@@ -393,7 +393,7 @@ void archive_erase(const char *data)
     (void)rmdir(data);
 }
 
-static int restore(const struct backup_where *where, const char *key_file, const uint8_t *key, const char *data,
+static int restore(const struct backup_where *where, const char *key_file, const struct secrets *keys, const char *data,
                    const char *with_log, const char *fill_from)
 {
     struct backup_manifest manifest = {0};
@@ -401,7 +401,7 @@ static int restore(const struct backup_where *where, const char *key_file, const
                               .with_log = with_log,
                               .cluster = where->cluster,
                               .tail.lock = -1,
-                              .key = key,
+                              .keys = keys,
                               .fill_from = {.path = fill_from, .s3 = where->s3}};
     struct backup_sink sink = {restore_begin, restore_row, restore_file, &restore};
     char why[BACKUP_WHY_BYTES], mark[PATH_MAX], begun[PATH_MAX];
@@ -415,7 +415,7 @@ static int restore(const struct backup_where *where, const char *key_file, const
         return archive_fail(why, err);
     }
     bool was_there = access(data, F_OK) == 0;
-    err = archive_receive(where, key, &sink, &manifest, why);
+    err = archive_receive(where, keys, &sink, &manifest, why);
     if (err == OK && fill_from != NULL) {
         restore.fill.merged.files_lacking = manifest.files_lacking;
         err = fill(&restore, why);
@@ -455,8 +455,8 @@ static int restore(const struct backup_where *where, const char *key_file, const
 int archive_restore(const struct backup_where *where, const char *key_file, const char *data, const char *with_log,
                     const char *fill_from)
 {
-    uint8_t key[KEY_FILE_BYTES];
-    int code = archive_read_key(key_file, key) ? restore(where, key_file, key, data, with_log, fill_from) : 1;
-    sodium_memzero(key, sizeof key);
+    struct secrets keys;
+    int code = archive_read_key(key_file, &keys) ? restore(where, key_file, &keys, data, with_log, fill_from) : 1;
+    sodium_memzero(&keys, sizeof keys);
     return code;
 }

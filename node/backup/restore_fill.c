@@ -73,15 +73,15 @@ static void merge(struct restore_fill *fill, const struct backup_manifest *parti
     merge_secrets(fill);
 }
 
-enum err restore_fill_plan(struct restore_fill *fill, struct backup_where where, const uint8_t *key,
+enum err restore_fill_plan(struct restore_fill *fill, struct backup_where where, const struct secrets *keys,
                            const struct backup_manifest *partial, char *out_why)
 {
     const struct backup_sink sink = {.begin = keep_manifest, .ctx = &fill->older};
     struct backup_manifest unused;
     where.cluster = partial->cluster;
-    TRY(backup_catalog_choose(&where, key, fill->path, out_why));
+    TRY(backup_catalog_choose(&where, keys, fill->path, out_why));
     where.path = fill->path;
-    enum err err = archive_receive(&where, key, &sink, &unused, out_why);
+    enum err err = archive_receive(&where, keys, &sink, &unused, out_why);
     sodium_memzero(&unused.secrets, sizeof unused.secrets);
     if (fill->older.books == NULL) {
         return err;

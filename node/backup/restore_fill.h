@@ -19,7 +19,7 @@ struct restore_fill {
 
 /* Chooses the older backup if `where` is a directory or prefix, reads its manifest, and checks that it fits. On an
  * error out_why, of BACKUP_WHY_BYTES, says more. The plan must be zeroed, and be closed in any case. */
-enum err restore_fill_plan(struct restore_fill *fill, struct backup_where where, const uint8_t *key,
+enum err restore_fill_plan(struct restore_fill *fill, struct backup_where where, const struct secrets *keys,
                            const struct backup_manifest *partial, char *out_why) MUST_USE;
 /* Prints which partitions come from the older backup. */
 void restore_fill_print(const struct restore_fill *fill);

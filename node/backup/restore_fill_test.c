@@ -8,7 +8,7 @@
 #include "tests/support/test.h"
 
 enum { PARTITIONS = 4 };
-static const uint8_t key[BACKUP_KEY_BYTES] = {1};
+static const struct secrets keys = {1, {{1}}};
 
 static enum err no_rows(void *ctx, unsigned partition, const struct backup_sink *sink)
 {
@@ -52,9 +52,9 @@ static enum err plan(struct restore_fill *fill, struct sketch partial, struct sk
     struct backup_manifest first = manifest_of(partial), second = manifest_of(older);
     FILE *file = fdopen(mkstemp(path), "w");
     assert_non_null(file);
-    assert_int_equal(backup_send(file, key, NULL, &second), OK);
+    assert_int_equal(backup_send(file, keys.list[0], NULL, &second), OK);
     assert_int_equal(fclose(file), 0);
-    enum err err = restore_fill_plan(fill, (struct backup_where){.path = path}, key, &first, why);
+    enum err err = restore_fill_plan(fill, (struct backup_where){.path = path}, &keys, &first, why);
     assert_int_equal(unlink(path), 0);
     free(first.books);
     free(second.books);

@@ -1,6 +1,5 @@
-/* A file with a secret of 32 bytes, as 64 hexadecimal digits: the key of backups, or the cluster's secret. The file of
- * the cluster's secret may have several lines, so that an operator can replace a secret
- * (docs/operations/cluster-secret.md). */
+/* A file with a secret of 32 bytes, as 64 hexadecimal digits: the key of backups, or the cluster's secret. Both may
+ * have several lines, so that an operator can replace a secret (docs/operations/cluster-secret.md). */
 #ifndef BELFRY_CRYPTO_KEY_FILE_H
 #define BELFRY_CRYPTO_KEY_FILE_H
 

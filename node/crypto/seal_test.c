@@ -130,7 +130,7 @@ static void test_secret_file_has_one_to_four_lines(void **state)
     assert_true(fd >= 0 && close(fd) == 0);
     assert_int_equal(read_text(path, "01" ZEROS "\n02" ZEROS, &got), OK);
     assert_true(got.len == 2 && got.list[0][0] == 1 && got.list[1][0] == 2);
-    assert_int_equal(key_file_read(path, key), ERR_CORRUPT); /* a file of backups has one key */
+    assert_int_equal(key_file_read(path, key), ERR_CORRUPT); /* a facade's file has one key */
     assert_int_equal(read_text(path, "01" ZEROS "\n01" ZEROS "\n01" ZEROS "\n04" ZEROS "\n", &got), OK);
     assert_true(got.len == 4 && got.list[3][0] == 4);
     assert_int_equal(read_text(path, "01" ZEROS "\n\n", &got), OK);

@@ -10,7 +10,7 @@
 #include "tests/fuzz/fuzz.h"
 
 enum { FILE_MAX = 1 << 17 };
-static const uint8_t key[BACKUP_KEY_BYTES] = {7};
+static const struct secrets keys = {1, {{7}}};
 static const char magic[] = "BLFRYBK3";
 static char path[64];
 
@@ -18,7 +18,7 @@ static void seal(struct bytes plain, struct buf *out)
 {
     crypto_secretstream_xchacha20poly1305_state stream;
     uint8_t header[crypto_secretstream_xchacha20poly1305_HEADERBYTES];
-    CHECK(crypto_secretstream_xchacha20poly1305_init_push(&stream, header, key) == 0);
+    CHECK(crypto_secretstream_xchacha20poly1305_init_push(&stream, header, keys.list[0]) == 0);
     buf_add(out, magic, 8);
     buf_add(out, header, sizeof header);
     plain = plain.len > 0 ? plain : BYTES_LIT("");
@@ -62,7 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     }
     FILE *out = fopen(path, "we");
     CHECK(out != NULL && fwrite(file.ptr, 1, file.len, out) == file.len && fclose(out) == 0);
-    enum err err = backup_read(path, key, &sink, &manifest, why, sizeof why);
+    enum err err = backup_read(path, &keys, &sink, &manifest, why, sizeof why);
     CHECK(err == OK || (err == ERR_CORRUPT && why[0] != 0 && manifest.books == NULL));
     free(manifest.books);
     buf_free(&file);
