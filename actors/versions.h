@@ -93,9 +93,11 @@ enum {
     READ_TO_SINCE = 4,
     REIMPORT_SINCE = 4,
     RETURNED_SIZE_SINCE = 4,
-    ROTATION_SINCE = 4, /* of the cluster's secret */
+    ROTATION_SINCE = 4,         /* of the cluster's secret */
+    SCHEDULE_CONTROL_SINCE = 4, /* pauses, batches of runs, and the reasons of skips and drops */
     SIGNUP_LINKS_SINCE = 4,
     SKIP_SINCE = 4, /* of log entries */
+    STRICT_PIPELINE_SINCE = 4,
     SUBSCRIBED_SESSIONS_STAY_SINCE = 4,
     SYSTEM_DEPART_SINCE = 4,
     TOPIC_PROVISIONERS_SINCE = 4,
