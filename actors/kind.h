@@ -120,6 +120,8 @@ struct op {
     /* OP_STREAM without steps: it reads all partitions, but opens if only that of its address is available.
      * OP_QUERY: it reads all partitions, and gets NULL rows for those that are down (node/exec/reads/leaderless.h). */
     bool tolerates_outages;
+    /* OP_QUERY of one partition: it runs on a node that holds the partition, also when a procedure asks for it. */
+    bool travels;
     /* OP_COMMAND: applying it twice is harmless, so its response is not remembered (node/partition/apply.h). */
     bool is_idempotent;
     uint32_t body_max; /* bytes, LIMIT_BODY_BYTES_MIN to LIMIT_BODY_BYTES_MAX: 413; 0: LIMIT_BODY_BYTES */

@@ -83,8 +83,9 @@ enum {
     BUDGET_SINCE = 4, /* commands stop when their work budget is spent */
     ENTERED_AT_SINCE = 4,
     EXPIRY_SINCE = 4,
-    GRANTS_SINCE = 4,    /* actors/spaces/grant.h */
-    LINKS_END_SINCE = 4, /* mailed links end when the credentials or the address change */
+    GRANTS_SINCE = 4,      /* actors/spaces/grant.h */
+    GROUP_VIEWS_SINCE = 4, /* a group's jobs by state, and its history */
+    LINKS_END_SINCE = 4,   /* mailed links end when the credentials or the address change */
     MAIL_NOTICES_SINCE = 4,
     MEMBERSHIP_QUOTA_SINCE = 4,
     PRIVATE_CHANNELS_SINCE = 4,

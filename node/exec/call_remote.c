@@ -345,8 +345,8 @@ bool call_query_travels(struct call *call)
 {
     const struct op *op = call->op;
     if (LIKELY(!partition_is_remote(&call->worker->node->partitions[call->read.first])) ||
-        call->read.first != call->read.last || call->stays || call->outer != NULL || call->facade != NULL ||
-        op->out == NULL || !query_can_be_packed(call->kind, op)) {
+        call->read.first != call->read.last || call->stays || (call->outer != NULL && !op->travels) ||
+        call->facade != NULL || op->out == NULL || !query_can_be_packed(call->kind, op)) {
         return false;
     }
     struct call_remote *remote = remote_of(call);
