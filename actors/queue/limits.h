@@ -9,6 +9,7 @@
 #define LIMIT_BATCH 1000                        /* messages or receipts in a request: 422 */
 #define LIMIT_QUEUE_MESSAGE_KEY_BYTES 256       /* what order is kept by */
 #define LIMIT_QUEUE_MESSAGE_HEADERS 50
+#define LIMIT_TENANT_BYTES 128 /* 422 */
 #define LIMIT_DEDUP_ID_BYTES 256
 #define LIMIT_DEDUP_MS (24LL * 3600 * 1000)
 #define LIMIT_DEDUP_DEFAULT_MS (120LL * 1000)

@@ -74,6 +74,7 @@ const struct field queue_message_in_fields[] = {
     FIELD_STRING(11, queue_message_in, unique_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES),
     FIELD_OBJECTS(12, queue_message_in, attributes, message_attribute_fields, struct message_attribute, 0,
                   LIMIT_MESSAGE_ATTRIBUTES, 0),
+    FIELD_STRING(16, queue_message_in, tenant, 1, LIMIT_TENANT_BYTES, FIELD_IN_BYTES),
     FIELDS_NAMED("NewMessage")};
 const struct field publish_in_fields[] = {FIELD_STRING(1, publish_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_OBJECTS(2, publish_in, messages, queue_message_in_fields,
@@ -89,6 +90,7 @@ const struct field raw_in_fields[] = {
     FIELD_INT(7, raw_in, ttl_ms, 1, LIMIT_RETENTION_MS, FIELD_HEADER),
     FIELD_INT(8, raw_in, priority, 0, UINT32_MAX, FIELD_HEADER),
     FIELD_STRING(9, raw_in, dedup_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES | FIELD_HEADER),
+    FIELD_STRING(14, raw_in, tenant, 1, LIMIT_TENANT_BYTES, FIELD_IN_BYTES | FIELD_HEADER),
     FIELD_STRING(10, raw_in, unique_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES | FIELD_HEADER),
     FIELDS_END};
 const struct field ids_out_fields[] = {FIELD_STRINGS(1, ids_out, ids, FIELD_REQUIRED), FIELDS_NAMED("Published")};
@@ -118,7 +120,8 @@ const struct field subscribe_in_fields[] = {
         FIELD_TIME(10, queue_message_out, expires_at, 0),                                                           \
         FIELD_OBJECTS(18, queue_message_out, attributes, message_attribute_fields, struct message_attribute, 0,     \
                       LIMIT_MESSAGE_ATTRIBUTES, 0),                                                                 \
-        FIELD_ID(19, queue_message_out, sender, 0), FIELD_STRING(20, queue_message_out, dedup_id, 0, 0, 0)
+        FIELD_ID(19, queue_message_out, sender, 0), FIELD_STRING(20, queue_message_out, dedup_id, 0, 0, 0),         \
+        FIELD_STRING(25, queue_message_out, tenant, 0, 0, 0)
 const struct field queue_message_out_fields[] = {SHOWN_FIELDS, FIELDS_NAMED("Message")};
 static const struct field delivery_out_fields[] = {
     SHOWN_FIELDS,

@@ -37,6 +37,7 @@ enum err schedule_encode_message(struct procedure *p, const struct topic *topic,
     struct queue_message_in message = {.body = given->body,
                                        .encoding = given->encoding,
                                        .key = given->key,
+                                       .tenant = given->tenant,
                                        .ttl_ms = given->ttl_ms,
                                        .unique_id = schedule->overlap == OVERLAP_SKIP ? schedule->name : BYTES_NONE};
     struct encoded_message encoded;

@@ -55,6 +55,10 @@ static enum err check_message(struct procedure *p, const struct topic_schedule *
         return reply_invalid(p->reply, "/message/key", "conflict",
                              "A scheduled message can have a key only if the topic has one partition");
     }
+    if (schedule->message.tenant.len > 0 && request->handle.shards > 1) {
+        return reply_invalid(p->reply, "/message/tenant", "conflict",
+                             "A scheduled message can have a tenant only if the topic has one partition");
+    }
     /* A stored body stays valid under any limit: applications repeat their PUT at every start, and pause with it. */
     struct topic_schedule stored;
     enum err err = load_stored(p, &stored);

@@ -17,6 +17,8 @@ const struct field schedule_message_fields[] = {
     FIELD_MAP(4, schedule_message, headers, LIMIT_QUEUE_MESSAGE_HEADERS, FIELD_TEXT),
     FIELD_INT(5, schedule_message, ttl_ms, 1, LIMIT_RETENTION_MS, 0),
     FIELD_INT(6, schedule_message, priority, 0, UINT32_MAX, 0),
+    {FIELD_AT(TYPE_STRING, 7, schedule_message, tenant, FIELD_IN_BYTES), .min = 1, .max = LIMIT_TENANT_BYTES,
+     .since = TENANTS_SINCE},
     FIELDS_END};
 
 #define SETTINGS(path_flags, shown_flags)                                                        \

@@ -14,7 +14,7 @@ enum schedule_missed { MISSED_ALL, MISSED_ONCE, MISSED_SKIP };
 
 struct schedule_message {
     struct fieldset set;
-    struct bytes body, key, headers; /* as the client sent them */
+    struct bytes body, key, headers, tenant; /* as the client sent them */
     int encoding;
     int64_t ttl_ms, priority;
 };

@@ -303,6 +303,9 @@ static struct sqs_fault take_headers(struct procedure *p, const struct sqs_entry
     const struct sqs_attribute *trace = entry->system_attributes.items;
     const bool has_group = entry->group_id.len > 0 && out->key.len == 0;
     size_t uncounted = 0;
+    if (has_group && p->known >= TENANTS_SINCE) {
+        out->tenant = entry->group_id;
+    }
     if (LIKELY(trace == NULL && !has_group)) {
         return NO_FAULT;
     }
@@ -465,8 +468,8 @@ static void write_system_attributes(struct procedure *p, struct sqs_writer w, co
     write_system_number(p, w, "SentTimestamp", message->published_date);
     write_system_number(p, w, "ApproximateReceiveCount", one->entry->attempts);
     write_system_number(p, w, "ApproximateFirstReceiveTimestamp", one->first_date != 0 ? one->first_date : p->wall_ms);
-    write_system_attribute(p, w, "MessageGroupId",
-                           message->key.len > 0 ? message->key : header_of(message, GROUP_HEADER));
+    const struct bytes tenant = metadata->tenant.len > 0 ? metadata->tenant : header_of(message, GROUP_HEADER);
+    write_system_attribute(p, w, "MessageGroupId", message->key.len > 0 ? message->key : tenant);
     write_system_attribute(p, w, TRACE_ATTRIBUTE, header_of(message, TRACE_HEADER));
     if (sqs_is_fifo(one->topic->name)) {
         write_system_attribute(p, w, "SequenceNumber", sequence_number(p, message->id));

@@ -3,11 +3,11 @@
 
 #include "actors/queue/reducers/capacity.h"
 
-/* Where messages with that key are. */
-static unsigned partition_of(const struct command_context *ctx, const struct topic *topic, uint64_t key_hash)
+/* Where messages with that queue_message_placement are. */
+static unsigned partition_of(const struct command_context *ctx, const struct topic *topic, uint64_t placement)
 {
     unsigned home = partition_of_name(topic->name, ctx->partitions);
-    return (unsigned)((home - 1 + key_hash % (uint64_t)topic->partitions) % ctx->partitions) + 1;
+    return (unsigned)((home - 1 + placement % (uint64_t)topic->partitions) % ctx->partitions) + 1;
 }
 
 enum err queue_store_forwarded(struct queue *queue, struct queue_message message)
@@ -26,8 +26,8 @@ static enum err append_forwarded(struct queue *queue, const struct append_reques
     if (is_foreign || !topic_allows(&queue->topic, &request->publisher, USE_PUBLISH)) {
         return ERR_FORBIDDEN;
     }
-    unsigned partition = partition_of(queue->ctx, &queue->topic, message.key_hash);
-    if (partition != queue->ctx->partition && message.key_hash != 0) {
+    unsigned partition = partition_of(queue->ctx, &queue->topic, queue_message_placement(&message));
+    if (partition != queue->ctx->partition && queue_message_placement(&message) != 0) {
         out->elsewhere = partition;
         return OK;
     }

@@ -123,6 +123,10 @@ static enum err encode_identity(struct procedure *p, const struct message_encode
     uint64_t of_key = encoder->topic->partitions > 1 || (encoder->topic->dedup_per_key && !is_unique)
                           ? queue_message_key_hash(in->key)
                           : 0;
+    if (encoder->topic->partitions >
+        1) { /* the same holds for tenants; doubled, so that an equal key does not cancel it */
+        of_key ^= 2 * queue_message_key_hash(in->tenant);
+    }
     for (size_t i = 0; i < sizeof of_key; i++) {
         head->dedup[i] ^= (uint8_t)(of_key >> 8 * i);
     }
@@ -168,12 +172,15 @@ static struct bytes headers_of(struct procedure *p, const struct message_encoder
 {
     const bool keeps_metadata = APPLIES(keep_metadata);
     const struct bytes headers = encoder->source == SOURCE_PUBLISH ? with_trace(p, in->headers) : in->headers;
-    if (LIKELY(in->attributes.len == 0 && !keeps_metadata)) {
+    if (LIKELY(in->attributes.len == 0 && in->tenant.len == 0 && !keeps_metadata)) {
         return headers;
     }
     struct message_metadata metadata = {0};
     if (in->attributes.len > 0) {
         METADATA_SET(&metadata, attributes, in->attributes);
+    }
+    if (in->tenant.len > 0) {
+        METADATA_SET(&metadata, tenant, in->tenant);
     }
     if (keeps_metadata && !id_is_none(p->caller.account)) {
         METADATA_SET(&metadata, sender, p->caller.account);
@@ -224,7 +231,7 @@ static enum err encode_delay(struct procedure *p, const struct message_encoder *
     return OK;
 }
 
-/* The same for what is sent again: one key, or one deduplication id, is in one shard. */
+/* The same for what is sent again: one tenant, one key, or one deduplication id, is in one shard. */
 static void choose_shard(const struct topic *topic, uint64_t hash, const struct publish_head *head,
                          struct encoded_message *out)
 {
@@ -245,6 +252,10 @@ enum err message_encode(struct procedure *p, const struct message_encoder *encod
                                     .lease_s = in->lease_s,
                                     .key_hash = queue_message_key_hash(in->key),
                                     .key = in->key};
+    if (in->tenant.len > 0) { /* it has no `since`, for the same reason as unique_id */
+        TRY(p->known < TENANTS_SINCE ? ERR_UPGRADING : OK);
+        message.tenant_hash = queue_message_key_hash(in->tenant);
+    }
     TRY(decode_body(p, encoder, in, &message));
     TRY(check_content(p, encoder, in->attributes, message.body.len));
     TRY(encode_delay(p, encoder, in, &head));
@@ -256,7 +267,7 @@ enum err message_encode(struct procedure *p, const struct message_encoder *encod
         TRY(encode_destinations(p, encoder, in->destinations, &message.destinations));
     }
     message.headers = headers_of(p, encoder, in, dedup_id);
-    choose_shard(encoder->topic, message.key_hash, &head, out);
+    choose_shard(encoder->topic, queue_message_placement(&message), &head, out);
     if (encoder->key != NULL && encoder->key->use == PUBLISH_KEY_OF_MESSAGES && head.has_dedup == 0) {
         dedup_by_key(encoder->key, encoder->at, &head);
     }

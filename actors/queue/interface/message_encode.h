@@ -13,7 +13,7 @@ struct message_encoder {
 };
 struct encoded_message {
     struct bytes item; /* arena memory (publish_item.h) */
-    bool has_shard;    /* its key or its deduplication id decides the shard */
+    bool has_shard;    /* its tenant, key or deduplication id decides the shard */
     unsigned shard;
 };
 /* Errors: ERR_INVALID_FIELDS and ERR_FORBIDDEN, with the reason in p->reply; ERR_UPGRADING. */

@@ -39,7 +39,7 @@ enum body_form {
 /* delay_ms, deliver_at and priority have defaults, so they must be given with NEW_MESSAGE_SET. */
 struct queue_message_in {
     struct fieldset set;
-    struct bytes body, key, headers, destinations, dedup_id, unique_id, attributes;
+    struct bytes body, key, headers, destinations, dedup_id, unique_id, attributes, tenant;
     int encoding;
     int64_t delay_ms, deliver_at, ttl_ms, priority;
     /* Not in requests. */
@@ -55,7 +55,7 @@ struct publish_in {
 };
 struct raw_in {
     struct fieldset set;
-    struct bytes topic, body, headers, key, dedup_id, unique_id;
+    struct bytes topic, body, headers, key, dedup_id, unique_id, tenant;
     int64_t delay_ms, deliver_at, ttl_ms, priority;
     struct publish_key idempotency;
 };
@@ -71,7 +71,7 @@ struct receive_in {
 };
 struct queue_message_out { /* for the description of the API; answers are written by json.c */
     struct fieldset set;
-    struct bytes id, body, key, headers, receipt, last_error, attributes, dedup_id;
+    struct bytes id, body, key, headers, receipt, last_error, attributes, dedup_id, tenant;
     struct id sender;
     int encoding, reason;
     int64_t attempt, attempts, published_at, priority, expires_at, died_at, deliver_at, first_delivered_at;

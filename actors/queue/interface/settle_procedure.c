@@ -155,8 +155,8 @@ static enum err resolve(struct procedure *p, struct bytes name, const struct que
     struct topic topic;
     enum err err = topic_find(procedure_rows(p, home), name, &topic);
     uint64_t shard = 0;
-    if (err == OK && message->key_hash != 0) {
-        shard = message->key_hash % (uint64_t)topic.partitions;
+    if (err == OK) {
+        shard = queue_message_placement(message) % (uint64_t)topic.partitions;
     }
     *out = err == OK ? (unsigned)((home - 1 + shard) % p->partitions + 1) : ROUTING_SLIP_NOWHERE;
     return err == ERR_NOT_FOUND ? OK : err;

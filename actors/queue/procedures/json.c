@@ -66,6 +66,9 @@ static void add_metadata(struct buf *out, const struct queue_message *message)
     if (!id_is_none(metadata.sender)) {
         json_out_id(out, "sender", metadata.sender);
     }
+    if (metadata.tenant.len > 0) {
+        json_out_text(out, "tenant", metadata.tenant);
+    }
     if (metadata.dedup_id.len > 0) {
         json_out_text(out, "dedup_id", metadata.dedup_id);
     }

@@ -75,6 +75,7 @@ static enum err publish_raw_call(struct procedure *p)
                                             .may_vary = field_map_of(in->headers).entries > 1};
     struct queue_message_in message = {.body = in->body, .headers = in->headers, .form = BODY_BYTES};
     RAW_COPY(key);
+    RAW_COPY(tenant);
     RAW_COPY(delay_ms);
     RAW_COPY(deliver_at);
     RAW_COPY(ttl_ms);

@@ -20,12 +20,13 @@ enum number {
     HAS_DEDUP,
     DEDUP_LOW,
     DEDUP_HIGH,
+    TENANT_HASH,
     NUMBERS
 };
 static const uint8_t widths[NUMBERS] = {
-    [BODY_LEN] = 4,         [FLAGS] = 1,     [HEADERS_LEN] = 4, [KEY_LEN] = 2,   [KEY_HASH] = 8,
-    [DESTINATIONS_LEN] = 4, [PRIORITY] = 4,  [TTL_MS] = 8,      [LEASE_S] = 4,   [DELAY_MS] = 8,
-    [DELIVER_AT] = 8,       [HAS_DEDUP] = 1, [DEDUP_LOW] = 8,   [DEDUP_HIGH] = 8};
+    [BODY_LEN] = 4,         [FLAGS] = 1,     [HEADERS_LEN] = 4, [KEY_LEN] = 2,    [KEY_HASH] = 8,
+    [DESTINATIONS_LEN] = 4, [PRIORITY] = 4,  [TTL_MS] = 8,      [LEASE_S] = 4,    [DELAY_MS] = 8,
+    [DELIVER_AT] = 8,       [HAS_DEDUP] = 1, [DEDUP_LOW] = 8,   [DEDUP_HIGH] = 8, [TENANT_HASH] = 8};
 enum { MASK_BYTES = 4 };
 #define SHORT_FORM 0x80000000U
 
@@ -44,7 +45,8 @@ static void add_short(struct buf *out, const struct publish_head *head, const st
                                        [DELIVER_AT] = (uint64_t)head->deliver_at,
                                        [HAS_DEDUP] = head->has_dedup != 0,
                                        [DEDUP_LOW] = get_le(head->dedup, 8),
-                                       [DEDUP_HIGH] = get_le(head->dedup + 8, 8)};
+                                       [DEDUP_HIGH] = get_le(head->dedup + 8, 8),
+                                       [TENANT_HASH] = message->tenant_hash};
     uint8_t raw[MASK_BYTES + sizeof numbers];
     size_t len = MASK_BYTES;
     uint32_t mask = SHORT_FORM;
@@ -112,7 +114,8 @@ static bool next_short(struct bytes *rest, struct publish_head *out_head, struct
                                   .priority = (uint32_t)numbers[PRIORITY] ^ PRIORITY_DEFAULT,
                                   .expires_at = (int64_t)numbers[TTL_MS],
                                   .lease_s = (uint32_t)numbers[LEASE_S],
-                                  .key_hash = numbers[KEY_HASH]};
+                                  .key_hash = numbers[KEY_HASH],
+                                  .tenant_hash = numbers[TENANT_HASH]};
     out->key = cut(rest, numbers[KEY_LEN]);
     out->headers = cut(rest, numbers[HEADERS_LEN]);
     out->destinations = cut(rest, numbers[DESTINATIONS_LEN]);
@@ -143,7 +146,8 @@ bool publish_check(struct bytes all, unsigned known)
     struct publish_head head;
     struct queue_message message;
     while (all.len > 0) {
-        if ((known < PUBLISH_SHORT_SINCE && is_short(all)) || !publish_next(&all, &head, &message)) {
+        if ((known < PUBLISH_SHORT_SINCE && is_short(all)) || !publish_next(&all, &head, &message) ||
+            (known < TENANTS_SINCE && message.tenant_hash != 0)) {
             return false;
         }
     }

@@ -2,7 +2,7 @@
 
 #include "node/base/digest.h"
 
-enum { FORMAT = 2 };
+enum { FORMAT = 2, FORMAT_WITH_TENANT = 4 }; /* format 3 is a run */
 
 struct head {
     uint8_t format, flags;
@@ -17,12 +17,12 @@ _Static_assert(sizeof(struct head) == QUEUE_MESSAGE_HEAD_BYTES, "no padding");
 size_t queue_message_bytes(const struct queue_message *message)
 {
     return sizeof(struct head) + message->key.len + message->headers.len + message->destinations.len +
-           message->body.len;
+           message->body.len + (message->tenant_hash != 0 ? sizeof message->tenant_hash : 0);
 }
 
 void queue_message_add(struct buf *out, const struct queue_message *message)
 {
-    struct head head = {.format = FORMAT,
+    struct head head = {.format = message->tenant_hash != 0 ? FORMAT_WITH_TENANT : FORMAT,
                         .flags = message->flags,
                         .key_len = (uint16_t)message->key.len,
                         .priority = message->priority,
@@ -40,6 +40,9 @@ void queue_message_add(struct buf *out, const struct queue_message *message)
                         .lease_s = message->lease_s};
     (void)buf_room(out, queue_message_bytes(message)); /* at once: mostly the buffer is new */
     buf_add(out, &head, sizeof head);
+    if (message->tenant_hash != 0) {
+        buf_add(out, &message->tenant_hash, sizeof message->tenant_hash);
+    }
     buf_add_bytes(out, message->key);
     buf_add_bytes(out, message->headers);
     buf_add_bytes(out, message->destinations);
@@ -54,10 +57,14 @@ enum err queue_message_read(struct bytes row, struct queue_message *out)
     }
     memcpy(&head, row.ptr, sizeof head);
     uint64_t parts = (uint64_t)head.key_len + head.headers_len + head.destinations_len + head.body_len;
-    if (head.format != FORMAT || row.len - sizeof head != parts) {
+    const uint8_t *at = row.ptr + sizeof head;
+    uint64_t tenant_hash = 0;
+    if (head.format == FORMAT_WITH_TENANT && row.len - sizeof head == parts + sizeof tenant_hash) {
+        memcpy(&tenant_hash, at, sizeof tenant_hash);
+        at += sizeof tenant_hash;
+    } else if (head.format != FORMAT || row.len - sizeof head != parts) {
         return ERR_CORRUPT;
     }
-    const uint8_t *at = row.ptr + sizeof head;
     *out = (struct queue_message){.flags = head.flags,
                                   .priority = head.priority,
                                   .published_at = head.published_at,
@@ -68,6 +75,7 @@ enum err queue_message_read(struct bytes row, struct queue_message *out)
                                   .lease_s = head.lease_s,
                                   .id = head.id,
                                   .key_hash = head.key_hash,
+                                  .tenant_hash = tenant_hash,
                                   .ordinal = head.ordinal,
                                   .key = bytes_of(at, head.key_len)};
     out->headers = bytes_of(at + head.key_len, head.headers_len);

@@ -1,5 +1,6 @@
 /* The bytes of a message, in the state and in commands: a head of fixed size, then the key, the headers (a packed
- * map, and behind it any metadata.h), the destinations and the body. Numbers are in native byte order. */
+ * map, and behind it any metadata.h), the destinations and the body. With a tenant, its hash follows the head. Numbers
+ * are in native byte order. */
 #ifndef BELFRY_ACTORS_QUEUE_MESSAGE_H
 #define BELFRY_ACTORS_QUEUE_MESSAGE_H
 
@@ -25,6 +26,7 @@ struct queue_message {
     uint32_t lease_s;                   /* of a tube's job: how long a delivery holds it; 0: as the topic says */
     uint64_t id;                        /* what clients call it; its number, unless it was delayed */
     uint64_t key_hash;                  /* 0: no key */
+    uint64_t tenant_hash;               /* 0: no tenant. The name is in the metadata */
     uint64_t ordinal;                   /* as many became available before it */
     /* By command.wall_ms: what clients are shown, and what they seek by. The second is 0 while it is delayed. */
     int64_t published_date, available_date;
@@ -37,6 +39,13 @@ void queue_message_add(struct buf *out, const struct queue_message *message);
 size_t queue_message_bytes(const struct queue_message *message);
 /* Parts point into the row. Errors: ERR_CORRUPT. */
 enum err queue_message_read(struct bytes row, struct queue_message *out) MUST_USE;
+/* Of a key or a tenant; 0 if it is empty. */
 uint64_t queue_message_key_hash(struct bytes key);
+/* The hash that chooses the message's partition in a wide topic; 0: any. A tenant stays in one, so its limits are
+ * exact. */
+static inline uint64_t queue_message_placement(const struct queue_message *message)
+{
+    return message->tenant_hash != 0 ? message->tenant_hash : message->key_hash;
+}
 
 #endif

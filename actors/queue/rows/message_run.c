@@ -68,7 +68,7 @@ enum err message_run_get(const struct message_run *run, unsigned index, struct q
 bool message_run_accepts(uint64_t number, const struct queue_message *message)
 {
     bool is_indexed = message->id != number || message->priority != PRIORITY_DEFAULT || message->expires_at != 0 ||
-                      message->key_hash != 0;
+                      (message->key_hash | message->tenant_hash) != 0;
     bool has_more = message->key.len > 0 || message->destinations.len > 0 || message->lease_s != 0;
     return !is_indexed && !has_more && message->published_at == message->available_at &&
            message->published_date == message->available_date &&

@@ -12,9 +12,13 @@ const struct field message_attribute_fields[] = {
     FIELD_STRING(2, message_attribute, type, 1, LIMIT_ATTRIBUTE_NAME_BYTES, NAME_FLAGS),
     FIELD_STRING(3, message_attribute, value, 1, 0, FIELD_REQUIRED | FIELD_TEXT), FIELDS_END};
 const struct field message_metadata_fields[] = {
-    FIELD_BLOB(1, message_metadata, attributes, 0), FIELD_ID(2, message_metadata, sender, 0),
-    FIELD_BLOB(3, message_metadata, dedup_id, 0),   FIELD_BLOB(4, message_metadata, origin_topic, 0),
-    FIELD_ID(5, message_metadata, origin_uid, 0),   FIELDS_END};
+    FIELD_BLOB(1, message_metadata, attributes, 0),
+    FIELD_ID(2, message_metadata, sender, 0),
+    FIELD_BLOB(3, message_metadata, dedup_id, 0),
+    FIELD_BLOB(4, message_metadata, origin_topic, 0),
+    FIELD_ID(5, message_metadata, origin_uid, 0),
+    {FIELD_AT(TYPE_BYTES, 6, message_metadata, tenant, FIELD_HIDDEN), .since = TENANTS_SINCE},
+    FIELDS_END};
 
 /* ---- attributes ---- */
 
@@ -163,13 +167,13 @@ void message_metadata_read(const struct queue_message *message, struct message_m
 
 struct bytes message_headers_with(struct bytes headers, const struct message_metadata *metadata, struct arena *arena)
 {
-    enum { FRAMING_BYTES = 64 }; /* the heads of the map and its members, and both ids */
+    enum { FRAMING_BYTES = 80 }; /* the heads of the map and its members, and both ids */
     struct bytes map = bytes_of(headers.ptr, headers.len - behind_map(headers).len);
     if (metadata->set.has == 0) {
         return map;
     }
-    size_t size =
-        map.len + FRAMING_BYTES + metadata->attributes.len + metadata->dedup_id.len + metadata->origin_topic.len;
+    size_t size = map.len + FRAMING_BYTES + metadata->attributes.len + metadata->dedup_id.len +
+                  metadata->origin_topic.len + metadata->tenant.len;
     struct buf all = {.ptr = arena_alloc(arena, size), .cap = size}; /* it never grows */
     buf_add_bytes(&all, map.len > 0 ? map : BYTES_LIT("\x80"));
     field_pack(&all, message_metadata_fields, metadata);

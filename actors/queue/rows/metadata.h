@@ -33,6 +33,7 @@ struct message_metadata {
     /* In a dead-letter topic: where it died last, and its message_uid from before it died first. */
     struct bytes origin_topic;
     struct id origin_uid;
+    struct bytes tenant;
 };
 extern const struct field message_metadata_fields[];
 #define METADATA_SET(ptr, member, value) FIELD_SET(message_metadata_fields, ptr, struct message_metadata, member, value)
