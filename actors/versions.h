@@ -81,23 +81,31 @@ enum {
 
     /* Release 0.4.0 */
     BUDGET_SINCE = 4, /* commands stop when their work budget is spent */
+    DROP_REASONS_SINCE = 4,
     ENTERED_AT_SINCE = 4,
     EXPIRY_SINCE = 4,
+    GIFT_IN_USE_SINCE = 4, /* a given topic with new messages cannot be withdrawn */
     GRANTS_SINCE = 4,      /* actors/spaces/grant.h */
     GROUP_VIEWS_SINCE = 4, /* a group's jobs by state, and its history */
     LINKS_END_SINCE = 4,   /* mailed links end when the credentials or the address change */
     MAIL_NOTICES_SINCE = 4,
     MEMBERSHIP_QUOTA_SINCE = 4,
+    MOVE_BACK_SINCE = 4,  /* a dead letter returns to its own group only */
+    MOVE_WAITS_SINCE = 4, /* for parked messages */
     PRIVATE_CHANNELS_SINCE = 4,
     PUBLISH_CANONICAL_SINCE = 4,
     QUIET_HOURS_SINCE = 4,
     READ_TO_SINCE = 4,
     REIMPORT_SINCE = 4,
+    RETENTION_RENEWAL_SINCE = 4, /* retention spares running and snoozed jobs */
+    RETURNED_CAUSE_SINCE = 4,
     RETURNED_SIZE_SINCE = 4,
     ROTATION_SINCE = 4,         /* of the cluster's secret */
     SCHEDULE_CONTROL_SINCE = 4, /* pauses, batches of runs, and the reasons of skips and drops */
+    SEEK_LEASES_SINCE = 4,
     SIGNUP_LINKS_SINCE = 4,
-    SKIP_SINCE = 4, /* of log entries */
+    SKIP_SINCE = 4,         /* of log entries */
+    SPARE_GROUPS_SINCE = 4, /* a group without consumers does not hold unique ids */
     STRICT_PIPELINE_SINCE = 4,
     SUBSCRIBED_SESSIONS_STAY_SINCE = 4,
     SYSTEM_DEPART_SINCE = 4,

@@ -6,6 +6,7 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
 #include "actors/queue/control/trim.h"
+#include "actors/queue/inspection/holds.h"
 #include "actors/queue/inspection/job_state.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
@@ -54,6 +55,8 @@ const struct field queue_group_out_fields[] = {
     FIELD_INT(23, queue_group_out, rate_limit, 0, INT64_MAX, 0),
     FIELD_INT(24, queue_group_out, rate_window_ms, 0, INT64_MAX, 0),
     FIELD_STRING(25, queue_group_out, dead_letter_topic, 0, 0, 0),
+    FIELD_ENUM(40, queue_group_out, held_by, hold_names, 0),
+    FIELD_OBJECT(41, queue_group_out, dropped_by, drop_counts_fields, 0),
     FIELDS_NAMED("Group")};
 
 static const char *const encodings[] = {"utf8", "base64", NULL};

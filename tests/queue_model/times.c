@@ -245,6 +245,7 @@ void m_run_due(struct world *world, bool dates)
         case TIME_ROOM:
         case TIME_RATE:
         case TIME_MOVE:
+        case TIME_RENEWAL:
         case TIME_SPLIT:
         case TIME_SWEEP: fail();
         }

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "actors/queue/control/control.h"
+#include "actors/queue/inspection/holds.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/system/past_dates.h"
@@ -78,6 +79,28 @@ static enum err add_busy(struct procedure *p, uint64_t tid, uint32_t gid, struct
     return OK;
 }
 
+/* Why the group holds or has dropped messages. */
+static enum err add_reasons(struct procedure *p, uint32_t gid, const struct topic_state *topic_state,
+                            const struct queue_group_state *state, struct queue_group_out *out)
+{
+    const struct topic_in *in = p->in;
+    struct rows *rows = inspect_shard_rows(p);
+    struct drop_counts drops = out->dropped_by;
+    struct topic topic;
+    enum hold hold;
+    TRY(topic_find(rows, in->topic, &topic));
+    TRY(hold_find(rows, (struct hold_subject){&topic, topic_state, state, out->group}, p->now_ms, &hold));
+    if ((int)hold <
+        (FIELD_HAS(queue_group_out_fields, out, struct queue_group_out, held_by) ? out->held_by : HOLD_NONE)) {
+        OUT(held_by, (int)hold);
+    }
+    TRY(state->dropped > 0 ? drops_add_stored(rows, (uint64_t)topic.tid, gid, &drops) : OK);
+    if (drops.set.has != 0) {
+        OUT(dropped_by, drops);
+    }
+    return OK;
+}
+
 static enum err add_group(struct procedure *p, uint64_t tid, uint32_t gid, const struct topic_state *topic,
                           struct queue_group_out *out)
 {
@@ -100,6 +123,7 @@ static enum err add_group(struct procedure *p, uint64_t tid, uint32_t gid, const
     OUT(expired, out->expired + (int64_t)g.expired);
     OUT(dropped, out->dropped + (int64_t)g.dropped);
     OUT(died, out->died + (int64_t)g.died);
+    TRY(add_reasons(p, gid, topic, &g, out));
     int64_t created = past_date(p, g.created_at), active = past_date(p, g.active_at);
     OUT(created_at, out->created_at == 0 || created < out->created_at ? created : out->created_at);
     OUT(active_at, out->active_at > active ? out->active_at : active);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "actors/queue/inspection/holds.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 
@@ -68,8 +69,7 @@ static const struct family group_families[FAMILIES + 1] = {
     {"belfry_queue_redelivered_total", COUNTER, "Message redeliveries.", redelivered},
     {"belfry_queue_acked_total", COUNTER, "Messages acknowledged.", acked},
     {"belfry_queue_expired_total", COUNTER, "Messages whose TTL expired before they were acknowledged.", expired},
-    {"belfry_queue_dropped_total", COUNTER, "Messages removed by retention before the group acknowledged them.",
-     dropped},
+    {"belfry_queue_dropped_total", COUNTER, "Messages removed before the group acknowledged them.", dropped},
     {"belfry_queue_dead_total", COUNTER, "Messages that became dead letters.", died},
     {0}};
 
@@ -79,6 +79,9 @@ struct row { /* of a group; without a group's name: of the topic itself */
     char topic[LIMIT_TOPIC_BYTES + 1], group[LIMIT_TOPIC_BYTES + 1];
     unsigned partition;
     double size, values[FAMILIES];
+    enum hold hold;
+    double held;
+    struct drop_counts drops;
 };
 struct largest {
     const struct family *families;
@@ -138,9 +141,10 @@ struct survey {
     uint64_t died; /* in all groups of the present partition */
 };
 
-static void take_groups(struct survey *survey, struct rows *rows, uint64_t tid, struct row *names,
+static void take_groups(struct survey *survey, struct rows *rows, const struct topic *topic, struct row *names,
                         const struct topic_state *state)
 {
+    const uint64_t tid = (uint64_t)topic->tid;
     struct walk walk = queue_rows(rows, TABLE_QUEUE, queue_key(tid, ROW_GROUP_NAME));
     struct bytes name, value, ignored;
     while (walk_next(&walk, &name, &value) == OK) {
@@ -154,6 +158,12 @@ static void take_groups(struct survey *survey, struct rows *rows, uint64_t tid, 
         memcpy(&gid, value.ptr, sizeof gid);
         if (queue_group_find(rows, tid, gid, &group, &ignored) != OK ||
             queue_group_oldest(rows, tid, gid, &group, state, &oldest) != OK) {
+            return;
+        }
+        names->drops = (struct drop_counts){0};
+        names->held = depth(&of);
+        if (hold_find(rows, (struct hold_subject){topic, state, &group, name}, of.now_ms, &names->hold) != OK ||
+            (group.dropped > 0 && drops_add_stored(rows, tid, gid, &names->drops) != OK)) {
             return;
         }
         of.oldest_at = oldest.at;
@@ -179,7 +189,7 @@ static void take_partition(struct survey *survey, unsigned partition)
         }
         (void)snprintf(names.topic, sizeof names.topic, "%.*s", (int)name.len, (const char *)name.ptr);
         add(&survey->topics, &names, &of);
-        take_groups(survey, rows, (uint64_t)topic.tid, &names, &state);
+        take_groups(survey, rows, &topic, &names, &state);
     }
 }
 
@@ -205,6 +215,34 @@ static void write_all(struct largest *all, struct buf *out)
     }
 }
 
+static void write_reason(struct buf *out, const char *family, const struct row *row, const char *reason, double value)
+{
+    buf_printf(out, "%s{topic=\"%s\",partition=\"%u\",group=\"%s\",reason=\"%s\"} %.12g\n", family, row->topic,
+               row->partition, row->group, reason, value);
+}
+
+/* Only reasons that apply have a line. */
+static void write_reasons(const struct largest *groups, struct buf *out)
+{
+    buf_add_lit(out, "# HELP belfry_queue_held Messages that are not being delivered, by the group's held_by.\n"
+                     "# TYPE belfry_queue_held gauge\n");
+    for (const struct row *row = groups->list; row < groups->list + groups->len; row++) {
+        if (row->hold != HOLD_NONE) {
+            write_reason(out, "belfry_queue_held", row, hold_names[row->hold], row->held);
+        }
+    }
+    buf_add_lit(out, "# HELP belfry_queue_dropped_by_total Dropped messages, by the rule that removed them.\n"
+                     "# TYPE belfry_queue_dropped_by_total counter\n");
+    for (const struct row *row = groups->list; row < groups->list + groups->len; row++) {
+        for (size_t i = 0; i < DROP_REASONS; i++) {
+            if (row->drops.by[i] > 0) {
+                write_reason(out, "belfry_queue_dropped_by_total", row, drop_counts_fields[i].name,
+                             (double)row->drops.by[i]);
+            }
+        }
+    }
+}
+
 void queue_metrics(struct query_context *ctx, struct bytes led, struct buf *out)
 {
     struct survey survey = {
@@ -221,4 +259,5 @@ void queue_metrics(struct query_context *ctx, struct bytes led, struct buf *out)
     }
     write_all(&survey.topics, out);
     write_all(&survey.groups, out);
+    write_reasons(&survey.groups, out);
 }

@@ -2,6 +2,7 @@
 #include "actors/queue/interface/append.h"
 
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/job.h"
 
 /* Where messages with that queue_message_placement are. */
 static unsigned partition_of(const struct command_context *ctx, const struct topic *topic, uint64_t placement)
@@ -38,17 +39,34 @@ static enum err append_forwarded(struct queue *queue, const struct append_reques
     return queue_store_forwarded(queue, message);
 }
 
+static enum err name_blocker(struct queue *queue, struct appended *out)
+{
+    struct queue_group *blocker;
+    struct job_found job;
+    enum err err = job_find(queue, NULL, out->id, &job);
+    if (err != OK || job.state == JOB_DELAYED || (job.message.flags & QUEUE_MESSAGE_UNIQUE) == 0) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(queue_find_blocker(queue, job.number, &job.message, &blocker));
+    out->blocking_group = blocker != NULL ? blocker->name : BYTES_NONE;
+    return OK;
+}
+
 static enum err append_item(struct queue *queue, const struct append_request *request, struct appended *out)
 {
     const struct caller publisher = {.account = request->publisher.account, .role = request->publisher.role};
     struct buf runs = {0};
     struct id_run run = {0};
+    const uint64_t duplicates = queue->state.duplicates;
     enum err err = publish_messages(queue, &publisher, request->item, &runs);
     if (runs.len >= sizeof run) {
         memcpy(&run, runs.ptr, sizeof run);
     }
     out->id = run.first;
     buf_free(&runs);
+    if (err == OK && queue->state.duplicates > duplicates && queue->ctx->known >= SPARE_GROUPS_SINCE) {
+        err = name_blocker(queue, out);
+    }
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* a row of the topic is missing */
 }
 

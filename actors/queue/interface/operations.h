@@ -26,6 +26,8 @@ struct queue_group_out {
     struct bytes group, busy_key, busy_id, oldest_id;
     int64_t depth, parked, in_flight, waiting, dead_letters, oldest_at, oldest_age_ms;
     int64_t delivered, redelivered, acked, expired, dropped, died;
+    struct drop_counts dropped_by;
+    int held_by; /* enum hold */
     int64_t created_at, active_at, paused_until;
     bool paused;
     int64_t max_in_flight, rate_limit, rate_window_ms;

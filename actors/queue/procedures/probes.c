@@ -1,6 +1,7 @@
 /* What the queue's procedures read of a partition that another node holds. */
 #include "actors/queue/procedures/probes.h"
 
+#include "actors/queue/inspection/holds.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/rows/job_note.h"
@@ -11,17 +12,17 @@
 struct shard {
     struct rows *rows;
     uint64_t tid;
+    struct topic topic;
     struct topic_state state;
 };
 
 static enum err open_shard(struct rows *rows, const struct hint *hint, struct shard *out)
 {
-    struct topic topic;
     struct bytes name;
     TRY(topic_name_is_good(hint->topic) && hint->group.len <= LIMIT_TOPIC_BYTES ? OK : ERR_BAD_REQUEST);
-    TRY(topic_find(rows, hint->topic, &topic));
+    TRY(topic_find(rows, hint->topic, &out->topic));
     out->rows = rows;
-    out->tid = (uint64_t)topic.tid;
+    out->tid = (uint64_t)out->topic.tid;
     return topic_state_find(rows, out->tid, &out->state, &name);
 }
 
@@ -83,9 +84,13 @@ static enum err read_stats(const struct shard *shard, uint32_t gid, unsigned *lo
     struct queue_group_state group;
     struct oldest_message oldest;
     struct queue_message busy;
+    struct drop_counts drops = {0};
+    enum hold hold;
     struct bytes name;
     TRY(queue_group_find(shard->rows, shard->tid, gid, &group, &name));
     TRY(queue_group_oldest(shard->rows, shard->tid, gid, &group, &shard->state, &oldest));
+    TRY(hold_find(shard->rows, (struct hold_subject){&shard->topic, &shard->state, &group, name}, 0, &hold));
+    TRY(group.dropped > 0 ? drops_add_stored(shard->rows, shard->tid, gid, &drops) : OK);
     enum err err = group.parked > 0 ? queue_group_busy(shard->rows, shard->tid, gid, looks, &busy) : OK;
     return err == ERR_NOT_FOUND ? OK : err;
 }

@@ -97,14 +97,11 @@ enum err job_find(struct queue *queue, struct queue_group *group, uint64_t messa
 
 /* ---- deleting ---- */
 
-/* Out of its turn. */
-static enum err delete_untaken(struct queue *queue, struct queue_group *group, uint64_t number)
+/* Out of its turn, so the topic has only one group. */
+static enum err delete_untaken(struct queue *queue, uint64_t number)
 {
-    TRY(queue_drop(queue, number));
+    TRY(queue_lose(queue, number, DROP_AS_ACKED));
     queue->state.holes = number + 1 > queue->state.holes ? number + 1 : queue->state.holes;
-    queue->state.dropped--; /* it was not: somebody has seen to it */
-    group->state.dropped--;
-    group->state.acked++;
     return OK;
 }
 
@@ -127,7 +124,7 @@ static enum err delete_job(struct queue *queue, struct queue_group *group, uint6
     group->changed = true;
     switch (job->state) {
     case JOB_DELAYED: return queue_delete_delayed(queue, message);
-    case JOB_UNTAKEN: return delete_untaken(queue, group, job->number);
+    case JOB_UNTAKEN: return delete_untaken(queue, job->number);
     case JOB_READY:
     case JOB_PARKED:
     case JOB_WAITING: return delete_pending(queue, group, job);

@@ -330,7 +330,7 @@ enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct
         TRY(rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE));
         TRY(dead.order != 0 ? rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&buried), BYTES_NONE) : OK);
     } else if (err == ERR_NOT_FOUND) {
-        group->state.dropped++; /* retention took it while it was in flight */
+        drops_count(group, DROP_ERASED_IN_FLIGHT);
         TRY(last_error_forget(queue, group, taken.number));
     } else {
         return err;

@@ -261,17 +261,15 @@ enum err queue_delete_delayed(struct queue *queue, uint64_t id)
 
 /* What a group still had to do with it ends. */
 static enum err group_lose(struct queue *queue, struct queue_group *group, uint64_t number,
-                           const struct queue_message *message, bool expired)
+                           const struct queue_message *message, enum drop_reason reason)
 {
-    uint64_t *lost = expired ? &group->state.expired : &group->state.dropped;
     bool taken;
     struct pending pending;
     queue_spend_on_group(queue, group, message);
     TRY(queue_group_has_taken(queue, group, number, message, &taken));
     if (!taken) {
         group->state.passed++;
-        (*lost)++;
-        group->changed = true;
+        drops_count(group, reason);
         return queue_group_release(queue, group, number, message->key_hash);
     }
     if (group->state.ready + group->state.parked + group->state.waiting > 0) {
@@ -282,7 +280,7 @@ static enum err group_lose(struct queue *queue, struct queue_group *group, uint6
         if (err == OK) {
             TRY(queue_group_unpend(queue, group, number, &pending));
             TRY(last_error_forget(queue, group, number));
-            (*lost)++;
+            drops_count(group, reason);
             return queue_group_release(queue, group, number, pending.key_hash);
         }
         TRY(err == ERR_NOT_FOUND ? OK : err);
@@ -290,7 +288,9 @@ static enum err group_lose(struct queue *queue, struct queue_group *group, uint6
     if (group->state.dead > 0) {
         struct dead dead;
         enum err err = queue_group_undead(queue, group, number, &dead);
-        group->state.dropped += err == OK;
+        if (err == OK) {
+            drops_count(group, reason);
+        }
         return err == ERR_NOT_FOUND ? OK : err;
     }
     return OK;
@@ -371,7 +371,7 @@ enum err queue_erase(struct queue *queue, uint64_t number)
 
 /* The row goes first: what waits for it in a group goes on when it is not there any more. Its lane goes last: it says
  * whether a group had taken it. */
-enum err queue_lose(struct queue *queue, uint64_t number, bool expired)
+enum err queue_lose(struct queue *queue, uint64_t number, enum drop_reason reason)
 {
     struct queue_message message;
     TRY(queue_all_groups(queue));
@@ -380,13 +380,13 @@ enum err queue_lose(struct queue *queue, uint64_t number, bool expired)
     message.key = message.headers = message.destinations = message.body = BYTES_NONE; /* they are the row's */
     TRY(erase_row(queue, &leaving));
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
-        TRY(group_lose(queue, group, number, &message, expired));
+        TRY(group_lose(queue, group, number, &message, reason));
     }
     return leave_priority(queue, &leaving);
 }
 
-enum err queue_drop(struct queue *queue, uint64_t number)
+enum err queue_drop(struct queue *queue, uint64_t number, enum drop_reason reason)
 {
     queue->state.dropped++;
-    return queue_lose(queue, number, false);
+    return queue_lose(queue, number, reason);
 }

@@ -48,10 +48,21 @@ static enum err claim_of(struct queue *queue, struct queue_group *group, uint64_
 }
 
 /* Since when it could have got messages. A rate limit keeps it waiting for up to a window. */
-static int64_t quiet_since(const struct queue *queue, const struct queue_group_state *state)
+static int64_t quiet_since(const struct queue_group_state *state, unsigned known)
 {
     int64_t since = state->active_at + (state->control.rate_limit > 0 ? state->control.rate_window_ms : 0);
-    return queue->ctx->known >= JOB_CONTROL_SINCE && state->paused_until > since ? state->paused_until : since;
+    return known >= JOB_CONTROL_SINCE && state->paused_until > since ? state->paused_until : since;
+}
+
+static bool is_paused(const struct queue_group_state *state, int64_t now_ms)
+{
+    return state->control.is_paused || state->paused_until > now_ms;
+}
+
+/* The messages that a consumer would have asked for. */
+static uint64_t backlog_of(const struct topic_state *topic, const struct queue_group_state *state)
+{
+    return topic->available - state->passed + state->ready;
 }
 
 /* There is something for it, and it has got and settled nothing for long; but that may have come just now. */
@@ -59,10 +70,20 @@ static bool is_quiet(const struct queue *queue, const struct queue_group *group)
 {
     const struct queue_group_state *state = &group->state;
     int64_t now = queue->ctx->now_ms;
-    return state->idle != 0 ||
-           (queue->state.available - state->passed + state->ready + state->parked + state->waiting > 0 &&
-            state->in_flight == 0 && state->paused_until <= now && !state->control.is_paused &&
-            quiet_since(queue, state) + queue->topic.idle_group_ms <= now);
+    uint64_t backlog = backlog_of(&queue->state, state) + state->parked + state->waiting;
+    return state->idle != 0 || (backlog > 0 && state->in_flight == 0 && !is_paused(state, now) &&
+                                quiet_since(state, queue->ctx->known) + queue->topic.idle_group_ms <= now);
+}
+
+bool queue_group_lacks_consumers(const struct topic *topic, const struct topic_state *topic_state,
+                                 const struct queue_group_state *state, int64_t now_ms)
+{
+    if (is_paused(state, now_ms) || state->in_flight > 0) {
+        return false;
+    }
+    bool has_received = state->delivered > 0 || state->receipts_from != 0; /* the second outlasts a seek */
+    return !has_received || (backlog_of(topic_state, state) > 0 &&
+                             quiet_since(state, SPARE_GROUPS_SINCE) + topic->idle_group_ms <= now_ms);
 }
 
 /* A group that nobody reads gives way to those that are read. */
@@ -163,7 +184,11 @@ static enum err erase(struct queue *queue, uint64_t number, const struct queue_m
                       const struct reason *reason, const struct verdict *verdict)
 {
     queue->state.dropped += verdict->lost;
-    return verdict->claimed ? queue_lose(queue, number, reason->expired) : queue_remove(queue, number, message);
+    if (!verdict->claimed) {
+        return queue_remove(queue, number, message);
+    }
+    const enum drop_reason rule = reason->old ? DROP_RETENTION : DROP_IDLE_GROUP;
+    return queue_lose(queue, number, reason->expired ? DROP_AS_EXPIRED : rule);
 }
 
 enum err queue_let_go(struct queue *queue, uint64_t number)
@@ -187,25 +212,54 @@ enum err queue_let_go(struct queue *queue, uint64_t number)
 enum err queue_erase_now(struct queue *queue, uint64_t number)
 {
     TRY(leave_place(queue, number));
-    return queue_lose(queue, number, false);
+    return queue_lose(queue, number, DROP_DELETED);
+}
+
+/* ---- unique ids ---- */
+
+static enum err is_unfinished_in(struct queue *queue, struct queue_group *group, uint64_t number,
+                                 const struct queue_message *message, bool *out)
+{
+    enum claim claim;
+    struct dead dead;
+    TRY(claim_of(queue, group, number, message, &claim));
+    *out = claim == CLAIM_FLIGHT || (claim != CLAIM_NONE && !queue_message_has_expired(queue, message));
+    if (claim != CLAIM_PERSON) {
+        return OK;
+    }
+    enum err err = queue_group_dead(queue, group, number, &dead);
+    *out = err == ERR_NOT_FOUND; /* it was redriven */
+    return *out ? OK : err;
+}
+
+enum err queue_find_blocker(struct queue *queue, uint64_t number, const struct queue_message *message,
+                            struct queue_group **out)
+{
+    struct queue_group *spare = NULL;
+    bool has_finisher = false;
+    TRY(queue_all_groups(queue));
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        bool is_unfinished;
+        TRY(is_unfinished_in(queue, group, number, message, &is_unfinished));
+        if (!is_unfinished) {
+            has_finisher = has_finisher || number >= group->state.start;
+        } else if (queue->ctx->known >= SPARE_GROUPS_SINCE &&
+                   queue_group_lacks_consumers(&queue->topic, &queue->state, &group->state, queue->ctx->now_ms)) {
+            spare = group;
+        } else {
+            *out = group;
+            return OK;
+        }
+    }
+    *out = has_finisher ? NULL : spare;
+    return OK;
 }
 
 enum err queue_is_unfinished(struct queue *queue, uint64_t number, const struct queue_message *message, bool *out)
 {
-    const bool expired = queue_message_has_expired(queue, message);
-    TRY(queue_all_groups(queue));
-    *out = queue->groups == NULL && !expired;
-    for (struct queue_group *group = queue->groups; group != NULL && !*out; group = group->next) {
-        enum claim claim;
-        struct dead dead;
-        TRY(claim_of(queue, group, number, message, &claim));
-        *out = claim == CLAIM_FLIGHT || (claim != CLAIM_NONE && !expired);
-        if (claim == CLAIM_PERSON) {
-            enum err err = queue_group_dead(queue, group, number, &dead);
-            TRY(err == ERR_NOT_FOUND ? OK : err);
-            *out = err == ERR_NOT_FOUND; /* it was redriven */
-        }
-    }
+    struct queue_group *blocker;
+    TRY(queue_find_blocker(queue, number, message, &blocker));
+    *out = blocker != NULL || (queue->groups == NULL && !queue_message_has_expired(queue, message));
     return OK;
 }
 
@@ -256,7 +310,7 @@ enum err queue_age(struct queue *queue, uint64_t number, bool *out_kept)
     }
     if (!*out_kept) {
         TRY(leave_place(queue, number));
-        return queue_drop(queue, number);
+        return queue_drop(queue, number, DROP_RETENTION);
     }
     queue->state.aged = number + 1;
     queue->changed = true;

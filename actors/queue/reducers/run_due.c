@@ -196,7 +196,7 @@ static enum err burial_ends(struct due_run *run, struct bytes rest)
         return must(dead_letter_move(queue, group, number, &dead));
     }
     TRY(queue_group_undead(queue, group, number, &dead));
-    group->state.dropped++;
+    drops_count(group, DROP_DEAD_LETTER_RETENTION);
     queue->moves++;
     TRY(must(queue_let_go(queue, number)));
     return job_note_end(queue, group, number, JOB_END_SKIPPED);
@@ -306,6 +306,7 @@ static enum err due_of_topic(struct due_run *run, struct bytes time)
     case TIME_ROOM: return room_is_made(run);
     case TIME_SPLIT: return message_rows_split(&run->queue, key_read_u64(rest.ptr));
     case TIME_MOVE: return message_move_run(&run->queue, (int64_t)key_read_u64(time.ptr));
+    case TIME_RENEWAL:
     case TIME_SWEEP: break;
     }
     return ERR_CORRUPT;

@@ -78,6 +78,7 @@ enum err queue_save(struct queue *queue)
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         if (group->changed) {
             TRY(put_group(queue, group));
+            TRY(drops_save(queue, group));
             group->changed = false;
         }
     }

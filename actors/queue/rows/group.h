@@ -4,6 +4,7 @@
 #define BELFRY_ACTORS_QUEUE_GROUP_H
 
 #include "actors/queue/limits.h"
+#include "actors/queue/rows/drops.h"
 #include "actors/queue/rows/job_stats.h"
 #include "actors/queue/rows/message_reader.h"
 #include "actors/shared/coalesced.h"
@@ -60,6 +61,7 @@ struct queue_group {
     struct queue_group_state state;
     bool changed;
     uint64_t flight_smallest, flight_id; /* of a sweep for room: deliveries before that one are marked */
+    struct drop_counts unsaved_drops;
 };
 
 /* Where a pending message is. */
@@ -186,8 +188,8 @@ enum err queue_retain_at(struct queue *queue, int64_t at) MUST_USE;
 /* When the oldest dedup_id is looked at. */
 enum err queue_dedup_at(struct queue *queue, int64_t at) MUST_USE;
 /* Erases it, whatever groups still had to do with it: that is counted as dropped, or as expired. */
-enum err queue_drop(struct queue *queue, uint64_t number) MUST_USE;
-enum err queue_lose(struct queue *queue, uint64_t number, bool expired) MUST_USE;
+enum err queue_drop(struct queue *queue, uint64_t number, enum drop_reason reason) MUST_USE;
+enum err queue_lose(struct queue *queue, uint64_t number, enum drop_reason reason) MUST_USE;
 /* Erases one that no group has anything to do with. */
 enum err queue_remove(struct queue *queue, uint64_t number, const struct queue_message *message) MUST_USE;
 /* Erases one that the only group is through with. Errors: ERR_NOT_FOUND. */
@@ -227,6 +229,12 @@ enum err queue_erase_now(struct queue *queue, uint64_t number) MUST_USE;
  * that is marked in flight (delivery.h). */
 enum err queue_is_unfinished(struct queue *queue, uint64_t number, const struct queue_message *message,
                              bool *out) MUST_USE;
+/* The group that makes it unfinished, preferably one that has consumers; NULL: none. */
+enum err queue_find_blocker(struct queue *queue, uint64_t number, const struct queue_message *message,
+                            struct queue_group **out) MUST_USE;
+/* Whether an unpaused group has never received a message, or has ignored its backlog for idle_group_ms. */
+bool queue_group_lacks_consumers(const struct topic *topic, const struct topic_state *topic_state,
+                                 const struct queue_group_state *state, int64_t now_ms);
 /* Its time to live is over. Errors: ERR_NOT_FOUND. */
 enum err queue_expire(struct queue *queue, uint64_t number) MUST_USE;
 /* Retention is over: it is erased, unless it waits for a person. *out_kept: it does. */

@@ -15,7 +15,7 @@ enum queue_message_flags {
     QUEUE_MESSAGE_JSON = 8,         /* the body is the text of a JSON value that is no string */
     QUEUE_MESSAGE_UNIQUE = 16, /* it has a unique_id (unique.h), whose digest a command has in place of a dedup_id's */
     QUEUE_MESSAGE_TO_OWNER = 32, /* on its way to a dead-letter topic, which its publisher must own */
-    QUEUE_MESSAGE_MOVED = 64     /* on its way for a move (message_move.h) */
+    QUEUE_MESSAGE_MOVED = 64     /* on its way for a move; if stored, it is for one group only (move_back.h) */
 };
 
 struct queue_message {

@@ -18,6 +18,9 @@ const struct field message_metadata_fields[] = {
     FIELD_BLOB(4, message_metadata, origin_topic, 0),
     FIELD_ID(5, message_metadata, origin_uid, 0),
     {FIELD_AT(TYPE_BYTES, 6, message_metadata, tenant, FIELD_HIDDEN), .since = TENANTS_SINCE},
+    FIELD_BLOB(10, message_metadata, origin_group, 0),
+    FIELD_BLOB(11, message_metadata, only_group, 0),
+    FIELD_BLOB(12, message_metadata, claimed_via, 0),
     FIELDS_END};
 
 /* ---- attributes ---- */
@@ -167,13 +170,14 @@ void message_metadata_read(const struct queue_message *message, struct message_m
 
 struct bytes message_headers_with(struct bytes headers, const struct message_metadata *metadata, struct arena *arena)
 {
-    enum { FRAMING_BYTES = 80 }; /* the heads of the map and its members, and both ids */
+    enum { FRAMING_BYTES = 128 }; /* the heads of the map and its members, and both ids */
     struct bytes map = bytes_of(headers.ptr, headers.len - behind_map(headers).len);
     if (metadata->set.has == 0) {
         return map;
     }
     size_t size = map.len + FRAMING_BYTES + metadata->attributes.len + metadata->dedup_id.len +
-                  metadata->origin_topic.len + metadata->tenant.len;
+                  metadata->origin_topic.len + metadata->origin_group.len + metadata->only_group.len +
+                  metadata->claimed_via.len + metadata->tenant.len;
     struct buf all = {.ptr = arena_alloc(arena, size), .cap = size}; /* it never grows */
     buf_add_bytes(&all, map.len > 0 ? map : BYTES_LIT("\x80"));
     field_pack(&all, message_metadata_fields, metadata);

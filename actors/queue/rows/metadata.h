@@ -34,6 +34,7 @@ struct message_metadata {
     struct bytes origin_topic;
     struct id origin_uid;
     struct bytes tenant;
+    struct bytes origin_group, only_group, claimed_via; /* move_back.h */
 };
 extern const struct field message_metadata_fields[];
 #define METADATA_SET(ptr, member, value) FIELD_SET(message_metadata_fields, ptr, struct message_metadata, member, value)

@@ -95,7 +95,7 @@ static enum err drop_oldest(struct queue *queue, struct queue_group *group)
     struct queue_key prefix = queue_group_key(queue->tid, group->gid, ROW_RETURNED);
     struct bytes key, row;
     TRY(queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &prefix, prefix.len, &key, &row));
-    group->state.dropped++;
+    drops_count(group, DROP_UNDELIVERABLE_LIMIT);
     return returned_erase(queue, group, key_read_u64(key.ptr + prefix.len), row);
 }
 

@@ -35,8 +35,9 @@ struct topic {
     struct bytes publish_ids, consume_ids; /* accounts, one behind another */
     bool publish_all, consume_all;
     int64_t tid;
-    bool is_given;   /* the owner has not accepted it yet (ownership.h) */
-    struct id giver; /* none: that account was deleted */
+    bool is_given;                /* the owner has not accepted it yet (ownership.h) */
+    struct id giver;              /* none: that account was deleted */
+    int64_t published_when_given; /* topic_state.published of this partition */
 };
 extern const struct field topic_fields[];
 /* An empty map is one byte. */
@@ -130,6 +131,7 @@ enum queue_group_row { /* in TABLE_QUEUE_GROUP, behind tid and gid */
                        ROW_LAST_ERROR = 'n',        /* number -> text (last_error.h) */
                        ROW_REVOKED = 'x',           /* delivery, number (receipts.h) */
                        ROW_RETURNED_SIZE = 's',     /* returned.h */
+                       ROW_DROPS = 'D',             /* drops.h */
                        ROW_NOTE = 'o',              /* number -> struct job_note */
                        ROW_DEAD_LETTER_TOPIC = 't', /* dead_letter_topic.h */
                        ROW_CONSUMER_NAME = 'w',     /* label (consumers.h) */
@@ -179,9 +181,10 @@ enum queue_time {
     TIME_EXPIRE, /* number: its time to live ends */
     TIME_DEAD,   /* gid, number: a dead letter was kept for long enough */
     TIME_ROOM,
-    TIME_SPLIT, /* number of the last message of a run that has marks (message_rows.h) */
-    TIME_RATE,  /* gid: its rate limit allows more (throttle.h) */
-    TIME_MOVE   /* a move goes on (message_move.h) */
+    TIME_SPLIT,  /* number of the last message of a run that has marks (message_rows.h) */
+    TIME_RATE,   /* gid: its rate limit allows more (throttle.h) */
+    TIME_MOVE,   /* a move goes on (message_move.h) */
+    TIME_RENEWAL /* gid, number: a renewed retention ends (job_note.h) */
 };
 struct queue_key time_key(int64_t at, enum queue_time type, uint64_t tid);
 /* Of a delayed message. Those with a date stand in TABLE_QUEUE_DATE, which goes by wall_ms and has such keys too. */

@@ -73,6 +73,7 @@ static struct row_charge group_rows(enum queue_group_row type, const struct queu
     case ROW_REVOKED: return BOUND("LIMIT_REVOKED of a group");
     case ROW_CONSUMER_NAME: return BOUND("LIMIT_CONSUMER_NAMES of a group");
     case ROW_GROUP:
+    case ROW_DROPS:
     case ROW_RETURNED_SIZE:
     case ROW_DEAD_LETTER_TOPIC: return BOUND("one for each group");
     }

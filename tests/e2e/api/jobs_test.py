@@ -201,7 +201,9 @@ def test_a_unique_id_is_free_again_however_its_job_ends(node, ada, settings):
 
 def test_a_unique_job_is_unfinished_until_every_group_is_through(ada):
     topic = Topic(ada)
-    put_group(topic, "slow")
+    topic.publish("earlier")
+    topic.finish(1)
+    topic.finish(1, "slow")
     raw = ada.post(topic.path + "/messages/raw", b"x", headers={"Belfry-Unique-Id": "u"}, raw=True)
     first = expect(raw, 201)["ids"]
     topic.finish(1)

@@ -1,0 +1,28 @@
+/* Why a group's backlog is not being delivered: `held_by` in the API, and belfry_queue_held. */
+#ifndef BELFRY_ACTORS_QUEUE_HOLDS_H
+#define BELFRY_ACTORS_QUEUE_HOLDS_H
+
+#include "actors/queue/rows/group.h"
+
+/* If several apply, the first is shown. */
+enum hold {
+    HOLD_PAUSED,
+    HOLD_WEBHOOK_DISABLED,
+    HOLD_MAX_IN_FLIGHT,
+    HOLD_RATE_LIMIT,
+    HOLD_NO_CONSUMER,
+    HOLD_KEY,
+    HOLD_NONE
+};
+extern const char *const hold_names[];
+
+/* A group in one partition. */
+struct hold_subject {
+    const struct topic *topic;
+    const struct topic_state *topic_state;
+    const struct queue_group_state *state;
+    struct bytes name;
+};
+enum err hold_find(struct rows *rows, struct hold_subject group, int64_t now_ms, enum hold *out) MUST_USE;
+
+#endif
