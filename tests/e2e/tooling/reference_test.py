@@ -1,11 +1,13 @@
 """The generated pages of docs/reference/ match the binary."""
 import difflib
+import re
 from pathlib import Path
 
 import pytest
 
 from belfry import BINARY
-from reference_pages import errors, pages
+from interface.commands import help_text
+from reference_pages import commands, errors, pages
 
 pytestmark = pytest.mark.release
 
@@ -28,3 +30,21 @@ def test_an_error_without_advice_is_refused():
 def test_a_setting_shows_its_default_and_escapes_markup():
     entry = pages.setting("--origins", "   A[,B] or * (see --other) (none) *", {"origins": "none"})
     assert entry == "- **`--origins`** `A[,B]` or `*` (see `--other`). Default: `none`. Reloadable."
+
+
+def test_the_page_of_commands_keeps_every_explanation_and_option():
+    binary = Path(BINARY).resolve()
+    shown = " ".join(commands.commands_page(binary).split())
+    for text in re.split(r"^usage: belfry (?=[a-z])", help_text(binary, ["help"]), flags=re.M)[1:]:
+        for line in re.findall(r"^  .*", text.split("\nexample:")[0], re.M):
+            assert " ".join(line.split()) in shown
+
+
+def test_the_pages_that_alerts_and_sources_name_exist():
+    root = FOLDER.parents[1]
+    # Operators keep the alert rules of earlier releases.
+    named = {f"docs/operations/{name}.md" for name in ("corruption", "replacing-nodes", "scrub")}
+    for folder in "actors", "cluster", "node", "storage", "tools/packaging":
+        for path in filter(Path.is_file, (root / folder).rglob("*")):
+            named.update(re.findall(r"\bdocs/[\w/-]+\.md", path.read_text(errors="replace")))
+    assert not [page for page in named if not (root / page).exists()]

@@ -7,33 +7,33 @@ from reference_pages.prose import item, page, quoted, sentence
 
 SCRIPT = Path(__file__).with_name("errors.gdb")
 
-# Markdown that follows the binary's own text. A code without a default detail (node/base/err.c) needs an entry.
+# Markdown that follows the binary's own text. A code without a default detail (node/base/err.c) needs an entry,
+# which is empty if the title leaves no doubt about what to do.
 ADVICE = {
     "account_disabled": "`belfry accounts enable` undoes that.",
-    "bad_request": "Check its syntax and headers.",
+    "bad_request": "",
     "conflict": "Read the resource again before you repeat it.",
     "corrupt": "See [corruption](../operations/corruption.md).",
     "cross_site": "Send it from the public URL, or add the page's origin to `--cors-origins`.",
-    "disk_full": "Reads, sign-ins, deletions, receives and acknowledgements still work, and writes resume without a "
-                 "restart. See [disk space](../operations/disk-space.md).",
-    "email_taken": "Use another address, or sign in with this one.",
+    "disk_full": "See [disk space](../operations/disk-space.md).",
+    "email_taken": "",
     "expectation_failed": "Send `100-continue`, or no such header.",
     "file_lost": "See [lost files](../operations/replacing-nodes.md#missing-and-lost-files).",
     "file_unavailable": "Bring back the nodes that are down.",
     "forbidden": "Ask the resource's owner or an administrator for access.",
     "http_version": "Use HTTP/1.1, or HTTP/2 with ALPN or prior knowledge.",
     "invalid_code": "Enter the next code, or a recovery code.",
-    "invalid_credentials": "Check both, or reset the password.",
+    "invalid_credentials": "",
     "invalid_fields": "`errors` has a pointer and a reason for each.",
-    "invalid_invitation": "Ask for a new one.",
+    "invalid_invitation": "",
     "invalid_json": "Send one UTF-8 value without duplicate keys, nested at most 32 deep.",
-    "invalid_link": "Ask for a new one.",
+    "invalid_link": "",
     "invitation_required": "Send its code as `invitation`.",
     "limit_reached": "Delete something, or ask for a higher [quota](limits.md#quotas).",
     "method_not_allowed": "Use a method from the `Allow` header.",
     "misdirected": "Open a new connection to that host, with [SNI](../operations/tls.md#virtual-hosts-sni).",
     "no_quorum": "See [fault tolerance](../operations/failures.md).",
-    "no_such_range": "Request a range within the file.",
+    "no_such_range": "",
     "not_found": "Check the path and the account: what the caller may not see is 404 too.",
     "not_implemented": "Use a standard method, and no transfer coding but `chunked`.",
     "not_leader": "Retry after the election.",
@@ -53,14 +53,14 @@ ADVICE = {
     "too_large": "Most calls accept 1 MiB.",
     "too_many_streams": "Close one, or use another node.",
     "topic_full": "Let its consumers catch up, or raise `max_messages`.",
-    "unsupported_coding": "Send the body uncompressed.",
-    "unsupported_media_type": "Set that header.",
+    "unsupported_coding": "",
+    "unsupported_media_type": "",
     "upgrading": "Finish the [upgrade](../operations/upgrading.md); `detail` names the older nodes.",
-    "username_taken": "Choose another one.",
-    "websocket_required": "Connect with a WebSocket client.",
+    "username_taken": "",
+    "websocket_required": "",
 }
 # The default detail of these says all that their title does.
-DETAIL_ONLY = {"other_cluster", "too_many_calls", "too_many_streams", "uri_too_long"}
+DETAIL_ONLY = {"other_cluster", "too_many_calls", "too_many_streams", "headers_too_large", "uri_too_long"}
 
 
 def entry(status: str, code: str, retryable: str, title: str, detail: str) -> str:

@@ -1,14 +1,14 @@
-"""Builds the pages of settings, commands and metrics from a binary's help texts and from a running node."""
+"""Builds the pages of settings and metrics from a binary's help texts and from a running node."""
 import re
 import subprocess
-import textwrap
 from pathlib import Path
 
-from interface.commands import LISTED, OPTION, TIMEOUT_S, help_text
+from interface.commands import OPTION, TIMEOUT_S, help_text
 from interface.server import running
 from interface.session import Session, metric_facts
+from reference_pages.commands import commands_page
 from reference_pages.errors import errors_page
-from reference_pages.prose import code_block, item, page, quoted, sentence
+from reference_pages.prose import item, page, quoted, sentence
 
 
 def setting(flag: str, text: str, defaults: dict[str, str]) -> str:
@@ -37,30 +37,6 @@ def settings_page(binary: Path) -> str:
                 "[units](../operations/configuration.md#units).", *blocks)
 
 
-def command_entry(text: str) -> str:
-    """Shortens a command's help to its usage, explanation, own options and example."""
-    text = text.strip().removeprefix("usage: ").replace(" [OPTION]...", "").replace("\n\noptions:", "")
-    text, example = text.split("\n\nexample:\n  ")
-    return text if example == text.splitlines()[0] else f"{text}\n  $ {example}"
-
-
-def commands_page(binary: Path) -> str:
-    overview, *commands = re.split(r"^(?=usage: belfry [a-z])", help_text(binary, ["help"]), flags=re.M)
-    if not commands:
-        raise RuntimeError("`belfry help` describes no command")
-    entries = {re.findall(r"belfry((?: [a-z][a-z-]*)+)", text)[0].strip(): command_entry(text) for text in commands}
-    _, ungrouped, *groups, notes, options = overview.strip().split("\n\n")
-    blocks = [code_block("\n\n".join([textwrap.dedent(ungrouped), notes, options]))]
-    for group in groups:
-        if texts := [entries.pop(name) for name in LISTED.findall(group) if name in entries]:
-            blocks += [f"## {group.partition(':')[0]}", code_block("\n\n".join(texts))]
-    if entries:
-        raise RuntimeError(f"`belfry help` has no heading for {', '.join(entries)}")
-    return page("Commands",
-                "[Command line](../operations/command-line.md) explains how commands reach a node. The flags of "
-                "`belfry serve` are in [settings](settings.md).", *blocks)
-
-
 def scrape(binary: Path) -> str:
     """Returns /metrics of a node that has a sample of every metric."""
     with running(binary, {flag for flag, _ in OPTION.findall(help_text(binary, ["serve"]))}) as node:
@@ -78,10 +54,13 @@ def metrics_page(text: str) -> str:
     for name, type_name in sorted(re.findall(r"^# TYPE (\S+) (\S+)$", text, re.M)):
         labels = sorted(f"`{fact.detail.removeprefix('label ')}`" for fact in facts
                         if fact.subject == f"metric {name}" and fact.detail.startswith("label "))
-        shape = f"{type_name} by {', '.join(labels)}" if labels else type_name
-        entries.append(item(f"**`{name}`** ({shape}): {sentence(quoted(helps[name]))}"))
+        shape = "" if type_name == ("counter" if name.endswith("_total") else "gauge") else f" ({type_name})"
+        if labels:
+            shape += f" by {', '.join(labels)}"
+        entries.append(item(f"**`{name}`**{shape}: {sentence(quoted(helps[name]))}"))
     return page("Metrics",
-                "The Prometheus metrics of `/metrics`, each with its type and labels. Those of TLS, traces and backups "
+                "The Prometheus metrics of `/metrics`, with their labels. Names that end in `_total` are counters, "
+                "and the others gauges unless marked. Those of TLS, traces and backups "
                 "appear when the feature is configured. [Monitoring](../operations/monitoring.md) says what to watch.",
                 "\n".join(entries))
 
