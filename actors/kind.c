@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "actors/id_order.h"
 #include "actors/restored.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
@@ -194,6 +195,15 @@ struct query_context *procedure_context(struct procedure_context *out, struct pr
     return &out->ctx;
 }
 
+/* Within a millisecond ids sort as they were made (RFC 9562 section 6.2, method 1): 14 bits say which command,
+ * 16 which id of the command, and 32 are random. */
+enum { SEQUENCE_MAX = (1 << 14) - 1, IDS_BITS = 16, IDS_MAX = (1 << IDS_BITS) - 1, RANDOM_BITS = 32 };
+
+struct id context_first_id(int64_t order_ms, unsigned partition, uint64_t sequence)
+{
+    return id_make(order_ms, partition, (sequence < SEQUENCE_MAX ? sequence : SEQUENCE_MAX) << IDS_BITS << RANDOM_BITS);
+}
+
 struct id context_new_id(struct command_context *ctx)
 {
     /* splitmix64 of the seed: distinct for each id of the command */
@@ -201,9 +211,6 @@ struct id context_new_id(struct command_context *ctx)
     z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9ULL;
     z = (z ^ z >> 27) * 0x94d049bb133111ebULL;
     z ^= z >> 31;
-    /* Within a millisecond ids sort as they were made (RFC 9562 section 6.2, method 1): 14 bits say which command,
-     * 16 which id of the command, and 32 are random. */
-    enum { SEQUENCE_MAX = (1 << 14) - 1, IDS_BITS = 16, IDS_MAX = (1 << IDS_BITS) - 1, RANDOM_BITS = 32 };
     uint64_t sequence = ctx->sequence < SEQUENCE_MAX ? ctx->sequence : SEQUENCE_MAX;
     uint64_t count = restored_counter_start(ctx, RESTORED_ID_MARK) + ctx->ids - 1;
     uint64_t number = count < IDS_MAX ? count : IDS_MAX;

@@ -49,7 +49,8 @@ static const char no_space[] = "there is no such community; belfry spaces lists 
 static const char no_backups[] = "backups are not configured: the node has no --backup-dir";
 static const char places[] =
     "FILE may be s3://BUCKET/PREFIX/NAME.backup. For a directory or s3://BUCKET/PREFIX, the newest backup is used;\n"
-    "  if unrelated clusters have backups there, choose one with --cluster. - is standard input.";
+    "  so are its increments. If unrelated clusters have backups there, choose one with --cluster. - is standard "
+    "input.";
 #define NODE_NAMES "NODE is its address, with or without the port, or the first eight or more characters of its id."
 
 static const struct column accounts[] = {{"USERNAME", "username"}, {"EMAIL", "email", .mark = "bot"}, {"ROLE", "role"},
@@ -422,16 +423,20 @@ static const struct command commands[] = {
      .method = "POST", .path = "/v1/cluster/backup", .conflict = no_backups},
     {"backups list", "DIR", "list the backups in a directory, or in s3://BUCKET/PREFIX",
      "backups list s3://backups/belfry",
-     "Prints name, bytes and cluster. The cluster of a backup by release 0.1.0 is known only with --key-file.",
+     "Prints name, bytes, cluster and restorable period. The cluster of a 0.1.0 backup is known only with --key-file.",
      WITH(KEY_FILE) | WITH(CLUSTER) | WITH(FORM) | STORED, operator_backups},
 
     {"backup", "FILE", "back up --data DIR; its node may be running", "backup today.backup --key-file key",
      "The backup is encrypted with the key. FILE may be a directory, s3://BUCKET/PREFIX, or - for standard output.",
      WITH(DATA) | WITH(KEY_FILE) | WITH(PARTIAL) | STORED, operator_backup, .is_common = true},
+    /* The node starts these two. */
+    {"backup-base", "FILE", NULL, NULL, NULL, WITH(DATA) | WITH(KEY_FILE) | STORED, operator_backup_base},
+    {"backup-increments", "DIR SECONDS", NULL, NULL, NULL, WITH(DATA) | WITH(KEY_FILE) | STORED,
+     operator_backup_increments},
     {"restore", "FILE", "restore a backup into a new data directory",
      "restore today.backup --key-file key --data /var/lib/belfry", places,
-     WITH(DATA) | WITH(KEY_FILE) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | STORED, operator_restore,
-     .is_common = true},
+     WITH(DATA) | WITH(KEY_FILE) | WITH(AT) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | STORED,
+     operator_restore, .is_common = true},
     {"verify", "[FILE]", "check a backup or a stopped node's data for corruption", "verify today.backup --key-file key",
      places, WITH(DATA) | WITH(KEY_FILE) | WITH(INVARIANTS) | WITH(CLUSTER) | STORED, operator_verify},
     {"recover", "", "discard corrupt data in --data DIR so that its node starts",

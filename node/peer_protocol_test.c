@@ -307,6 +307,11 @@ static void describe_rows(struct buf *out)
     buf_free(&rows);
 }
 
+static void describe_backup_entries(struct buf *out)
+{
+    add_table(out, "entry", backup_entry_item_fields);
+}
+
 static void describe_present(struct buf *out)
 {
     struct roll *roll = roll_new();
@@ -439,7 +444,7 @@ static void describe_message(struct buf *out, struct bytes name)
         ENTRY(PEER_CALL_TELL, call_tell_body_fields, NULL),
         ENTRY(PEER_PAUSE, peer_table_pause, NULL),
         ENTRY(PEER_BACKUP_ASK, backup_ask_fields, NULL),
-        ENTRY(PEER_BACKUP_ANSWER, backup_answer_fields, NULL),
+        ENTRY(PEER_BACKUP_ANSWER, backup_answer_fields, describe_backup_entries),
         ENTRY(PEER_RUNS, peer_table_runs, NULL),
         ENTRY(PEER_LEADERS, peer_table_leaders, NULL),
         ENTRY(PEER_SNAPSHOT_ASK, peer_table_snapshot_ask, NULL),

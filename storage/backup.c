@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include <zstd.h>
 
 #include "storage/disk.h"
 #include "storage/file_bytes.h"
@@ -12,7 +13,9 @@
 #include "storage/row.h"
 
 enum {
-    CHUNK = 64 * 1024, /* plaintext bytes */
+    CHUNK = 64 * 1024,              /* plaintext bytes */
+    INCREMENT_CHUNK = CHUNK - 1024, /* bytes before compression */
+    ZSTD_LEVEL = 1,
     SEALED = CHUNK + crypto_secretstream_xchacha20poly1305_ABYTES,
     HEADER = crypto_secretstream_xchacha20poly1305_HEADERBYTES,
     MAGIC = 8,
@@ -20,15 +23,20 @@ enum {
     MARK_FILE = 'F',
     MARK_LACKING = 'L',
     MARK_END = 'E',
-    ROW_HEAD = 1 + 2 + 1 + 2 + 4, /* mark, partition, table, length of key, of value */
-    FILE_HEAD = 1 + 16 + 8 + 4,   /* mark, id, place in the file, length */
+    MARK_ENTRY = 'N',
+    MARK_CLEAR = 'C',
+    ENTRY_HEAD = 1 + 2 + 1 + 1 + 8 + 8 + 4, /* mark, partition, kind, skipped, index, term, length */
+    ROW_HEAD = 1 + 2 + 1 + 2 + 4,           /* mark, partition, table, length of key, of value */
+    FILE_HEAD = 1 + 16 + 8 + 4,             /* mark, id, place in the file, length */
     FILE_PART = 1 << 20,
     PARTITIONS_MAX = 4096,
     VALUE_MAX = 64 << 20
 };
 static const char magic[] = "BLFRYBK3";
 static const char partial_magic[] = "BLFRYBP1";
+static const char increment_magic[] = "BLFRYBI1";
 static const char first_layout_magic[] = "BLFRYBK2"; /* commit 173472af: a shorter manifest, and no files */
+_Static_assert(ZSTD_COMPRESSBOUND(INCREMENT_CHUNK) <= CHUNK, "a frame fits into a chunk");
 _Static_assert(BACKUP_KEY_BYTES == crypto_secretstream_xchacha20poly1305_KEYBYTES, "the key is secretstream's");
 
 /* ---- what a backup must hold ---- */
@@ -42,10 +50,24 @@ static void count(struct state_partition *seen, unsigned partition, uint8_t tabl
     seen[partition].set_hash += row_sum(bytes_of(raw, len), value);
 }
 
+/* Whether the file has the partition's rows. In `seen`, an applied index marks a partition that was cleared. */
+static bool has_rows(const struct backup_manifest *manifest, const struct state_partition *seen, unsigned partition)
+{
+    return manifest->link.id == 0 || seen[partition].applied_index != 0;
+}
+
+static void count_clear(struct state_partition *seen, unsigned partition)
+{
+    seen[partition] = (struct state_partition){.applied_index = 1};
+}
+
 /* Whether the rows counted are those that the manifest says. */
 static bool is_complete(const struct backup_manifest *manifest, const struct state_partition *seen)
 {
     for (unsigned p = 0; p < manifest->partitions; p++) {
+        if (!has_rows(manifest, seen, p)) {
+            continue;
+        }
         if (seen[p].set_hash != manifest->books[p].set_hash ||
             memcmp(seen[p].counts, manifest->books[p].counts, sizeof seen[p].counts) != 0) {
             return false;
@@ -61,6 +83,7 @@ struct writer {
     crypto_secretstream_xchacha20poly1305_state stream;
     const char *magic;
     struct buf plain; /* not yet sealed, less than a chunk */
+    ZSTD_CCtx *zstd;  /* NULL: it is no increment */
     enum err err;
     unsigned partition;
     struct state_partition *seen; /* counts and set hashes of the rows written */
@@ -78,26 +101,48 @@ static void put(struct writer *writer, const void *data, size_t len)
     }
 }
 
-static void seal_chunk(struct writer *writer, size_t len, bool last)
+static void seal_chunk(struct writer *writer, struct bytes chunk, bool last)
 {
-    uint8_t sealed[SEALED];
+    uint8_t sealed[SEALED], frame[CHUNK];
     unsigned long long sealed_len;
     uint8_t tag = last ? crypto_secretstream_xchacha20poly1305_TAG_FINAL : 0;
-    CHECK(crypto_secretstream_xchacha20poly1305_push(&writer->stream, sealed, &sealed_len, writer->plain.ptr, len,
+    if (writer->zstd != NULL) {
+        chunk = bytes_of(frame, ZSTD_compressCCtx(writer->zstd, frame, sizeof frame, chunk.ptr, chunk.len, ZSTD_LEVEL));
+        CHECK(!ZSTD_isError(chunk.len));
+    }
+    CHECK(crypto_secretstream_xchacha20poly1305_push(&writer->stream, sealed, &sealed_len, chunk.ptr, chunk.len,
                                                      (const uint8_t *)writer->magic, MAGIC, tag) == 0);
     uint32_t length = (uint32_t)sealed_len;
     put(writer, &length, sizeof length);
     put(writer, sealed, length);
-    memmove(writer->plain.ptr, writer->plain.ptr + len, writer->plain.len - len);
-    writer->plain.len -= len;
 }
 
 static void add(struct writer *writer, const void *data, size_t len)
 {
+    size_t chunk = writer->zstd != NULL ? INCREMENT_CHUNK : CHUNK, sealed = 0;
     buf_add(&writer->plain, data, len);
-    while (writer->plain.len > CHUNK) {
-        seal_chunk(writer, CHUNK, false);
+    for (; writer->plain.len - sealed > chunk; sealed += chunk) {
+        seal_chunk(writer, bytes_of(writer->plain.ptr + sealed, chunk), false);
     }
+    if (sealed > 0) {
+        writer->plain.len -= sealed;
+        memmove(writer->plain.ptr, writer->plain.ptr + sealed, writer->plain.len);
+    }
+}
+
+static void add_text(struct writer *writer, const char *text)
+{
+    uint8_t len = (uint8_t)strlen(text);
+    add(writer, &len, sizeof len);
+    add(writer, text, len);
+}
+
+static void add_link(struct writer *writer, const struct backup_link *link)
+{
+    const uint64_t numbers[] = {link->id, link->parent_id, link->number, (uint64_t)link->base_ms, link->version};
+    add(writer, numbers, sizeof numbers);
+    add_text(writer, link->release);
+    add_text(writer, link->doubt);
 }
 
 static void add_manifest(struct writer *writer, const struct backup_manifest *manifest)
@@ -183,9 +228,17 @@ static void begin_stream(struct writer *writer, const uint8_t *key, const struct
     uint8_t header[HEADER];
     CHECK(crypto_secretstream_xchacha20poly1305_init_push(&writer->stream, header, key) == 0);
     writer->magic = manifest->is_partial ? partial_magic : magic;
+    if (manifest->link.id != 0) {
+        writer->magic = increment_magic;
+        writer->zstd = ZSTD_createCCtx();
+        CHECK(writer->zstd != NULL);
+    }
     put(writer, writer->magic, MAGIC);
     put(writer, header, sizeof header);
     add_manifest(writer, manifest);
+    if (manifest->link.id != 0) {
+        add_link(writer, &manifest->link);
+    }
 }
 
 static enum err end_stream(struct writer *writer, const struct backup_manifest *manifest)
@@ -198,7 +251,7 @@ static enum err end_stream(struct writer *writer, const struct backup_manifest *
     }
     mark = MARK_END;
     add(writer, &mark, sizeof mark);
-    seal_chunk(writer, writer->plain.len, true);
+    seal_chunk(writer, buf_bytes(&writer->plain), true);
     return writer->err;
 }
 
@@ -252,10 +305,34 @@ static enum err add_fed_part(void *ctx, struct id file, uint64_t at, struct byte
     return writer->err;
 }
 
+static enum err add_fed_entry(void *ctx, unsigned partition, const struct backup_log_entry *entry)
+{
+    struct writer *writer = ctx;
+    uint8_t head[ENTRY_HEAD] = {MARK_ENTRY, (uint8_t)partition, (uint8_t)(partition >> 8), entry->kind,
+                                entry->is_skipped};
+    uint32_t len = (uint32_t)entry->payload.len;
+    memcpy(head + 5, &entry->index, 8);
+    memcpy(head + 13, &entry->term, 8);
+    memcpy(head + 21, &len, 4);
+    add(writer, head, sizeof head);
+    add(writer, entry->payload.ptr, len);
+    return writer->err;
+}
+
+static enum err add_fed_clear(void *ctx, unsigned partition)
+{
+    struct writer *writer = ctx;
+    const uint8_t record[] = {MARK_CLEAR, (uint8_t)partition, (uint8_t)(partition >> 8)};
+    add(writer, record, sizeof record);
+    count_clear(writer->seen, partition);
+    return writer->err;
+}
+
 static enum err write_feed(struct writer *writer, const uint8_t *key, struct backup_manifest *manifest)
 {
     const struct backup_feed *feed = manifest->feed;
-    const struct backup_sink sink = {.row = add_fed_row, .file = add_fed_part, .ctx = writer};
+    const struct backup_sink sink = {
+        .row = add_fed_row, .file = add_fed_part, .entry = add_fed_entry, .clear = add_fed_clear, .ctx = writer};
     begin_stream(writer, key, manifest);
     for (unsigned p = 0; p < manifest->partitions; p++) {
         TRY(backup_lacks(manifest, p) ? OK : feed->rows(feed->ctx, p, &sink));
@@ -275,6 +352,7 @@ enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct
     }
     buf_free(&writer.plain);
     free(writer.seen);
+    (void)ZSTD_freeCCtx(writer.zstd);
     return err;
 }
 
@@ -326,6 +404,19 @@ static bool decrypt_first(struct reader *reader, struct bytes sealed)
     return false;
 }
 
+/* Replaces the frame that begins at `at` of the plain text with its content. */
+static enum err decompress(struct reader *reader, size_t at)
+{
+    uint8_t content[INCREMENT_CHUNK];
+    size_t len = ZSTD_decompress(content, sizeof content, reader->plain.ptr + at, reader->plain.len - at);
+    if (ZSTD_isError(len)) {
+        return damaged(reader, "it cannot be decompressed");
+    }
+    reader->plain.len = at;
+    buf_add(&reader->plain, content, len);
+    return OK;
+}
+
 static enum err open_chunk(struct reader *reader)
 {
     uint8_t sealed[SEALED];
@@ -342,9 +433,13 @@ static enum err open_chunk(struct reader *reader)
         reader->plain.len -= reader->taken;
         reader->taken = 0;
     }
+    size_t at = reader->plain.len;
     struct bytes chunk = bytes_of(sealed, length);
     bool is_authentic = reader->keys != NULL ? decrypt_first(reader, chunk) : decrypt(reader, chunk);
-    return is_authentic ? OK : damaged(reader, "it is corrupt, or the key is wrong");
+    if (!is_authentic) {
+        return damaged(reader, "it is corrupt, or the key is wrong");
+    }
+    return reader->magic == increment_magic ? decompress(reader, at) : OK;
 }
 
 /* The next len bytes; good until the next call. */
@@ -378,6 +473,24 @@ static enum err read_first_layout_metadata(struct reader *reader, struct backup_
     return OK;
 }
 
+/* `out` is zeroed. */
+static enum err read_text(struct reader *reader, char *out, size_t cap)
+{
+    uint8_t len;
+    TRY(take_into(reader, &len, sizeof len));
+    return len < cap ? take_into(reader, out, len) : damaged(reader, "its manifest is corrupt");
+}
+
+static enum err read_link(struct reader *reader, struct backup_link *out)
+{
+    uint64_t numbers[5];
+    TRY(take_into(reader, numbers, sizeof numbers));
+    *out = (struct backup_link){numbers[0], numbers[1], numbers[2], (int64_t)numbers[3], numbers[4]};
+    TRY(read_text(reader, out->release, sizeof out->release));
+    TRY(read_text(reader, out->doubt, sizeof out->doubt));
+    return out->id != 0 ? OK : damaged(reader, "its manifest is corrupt");
+}
+
 static enum err read_manifest(struct reader *reader, struct backup_manifest *out)
 {
     uint32_t partitions;
@@ -408,7 +521,7 @@ static enum err read_manifest(struct reader *reader, struct backup_manifest *out
             return damaged(reader, "its manifest is corrupt");
         }
     }
-    return OK;
+    return reader->magic == increment_magic ? read_link(reader, &out->link) : OK;
 }
 
 static enum err read_row(struct reader *reader, const struct backup_manifest *manifest, const struct backup_sink *sink,
@@ -423,7 +536,7 @@ static enum err read_row(struct reader *reader, const struct backup_manifest *ma
     memcpy(&key_len, head + 3, 2);
     memcpy(&value_len, head + 5, 4);
     if (partition >= manifest->partitions || table == ROW_TABLE_METADATA || table >= STATE_TABLES ||
-        key_len > ROW_KEY_MAX - ROW_PREFIX_BYTES || value_len > VALUE_MAX) {
+        key_len > ROW_KEY_MAX - ROW_PREFIX_BYTES || value_len > VALUE_MAX || !has_rows(manifest, seen, partition)) {
         return damaged(reader, "it holds an invalid row");
     }
     TRY(take(reader, (size_t)key_len + value_len, &body));
@@ -449,6 +562,34 @@ static enum err read_file(struct reader *reader, const struct backup_sink *sink)
     return sink->file == NULL ? OK : sink->file(sink->ctx, file, at, bytes_of(body, len));
 }
 
+/* Reads what follows MARK_ENTRY or MARK_CLEAR. Neither may follow the partition's rows. */
+static enum err read_change(struct reader *reader, uint8_t mark, const struct backup_manifest *manifest,
+                            const struct backup_sink *sink, struct state_partition *seen)
+{
+    const uint8_t *head;
+    uint16_t partition;
+    uint32_t len;
+    TRY(take_into(reader, &partition, sizeof partition));
+    if (partition >= manifest->partitions || has_rows(manifest, seen, partition)) {
+        return damaged(reader, "it holds an unknown record");
+    }
+    if (mark == MARK_CLEAR) {
+        count_clear(seen, partition);
+        return sink->clear == NULL ? OK : sink->clear(sink->ctx, partition);
+    }
+    TRY(take(reader, ENTRY_HEAD - 3, &head));
+    struct backup_log_entry entry = {.kind = head[0], .is_skipped = head[1] != 0};
+    memcpy(&entry.index, head + 2, 8);
+    memcpy(&entry.term, head + 10, 8);
+    memcpy(&len, head + 18, 4);
+    if (len > VALUE_MAX) {
+        return damaged(reader, "it holds an invalid log entry");
+    }
+    entry.payload.len = len;
+    TRY(take(reader, len, &entry.payload.ptr));
+    return sink->entry == NULL ? OK : sink->entry(sink->ctx, partition, &entry);
+}
+
 static enum err check_end(struct reader *reader, const struct backup_manifest *manifest,
                           const struct state_partition *seen)
 {
@@ -463,12 +604,14 @@ static enum err read_rows(struct reader *reader, struct backup_manifest *manifes
     struct state_partition *seen = mem_zalloc(manifest->partitions * sizeof *seen);
     enum err err = sink->begin == NULL ? OK : sink->begin(sink->ctx, manifest);
     uint8_t mark = MARK_ROW;
-    while (err == OK && (mark == MARK_ROW || mark == MARK_FILE)) {
+    while (err == OK && (mark == MARK_ROW || mark == MARK_FILE || mark == MARK_ENTRY || mark == MARK_CLEAR)) {
         err = take_into(reader, &mark, sizeof mark);
         if (err == OK && mark == MARK_ROW) {
             err = read_row(reader, manifest, sink, seen);
         } else if (err == OK && mark == MARK_FILE) {
             err = read_file(reader, sink);
+        } else if (err == OK && (mark == MARK_ENTRY || mark == MARK_CLEAR)) {
+            err = read_change(reader, mark, manifest, sink, seen);
         }
     }
     if (err == OK && mark == MARK_LACKING) {
@@ -486,7 +629,7 @@ static enum err read_header(struct reader *reader)
 {
     char start[MAGIC];
     bool has_start = fread(start, 1, sizeof start, reader->file) == sizeof start;
-    const char *const known[] = {magic, partial_magic, first_layout_magic};
+    const char *const known[] = {magic, partial_magic, increment_magic, first_layout_magic};
     for (size_t i = 0; i < ARRAY_LEN(known) && has_start; i++) {
         if (memcmp(start, known[i], MAGIC) == 0) {
             reader->magic = known[i];

@@ -7,7 +7,11 @@
  * lacks (if any), then an end mark. Source: libsodium, crypto_secretstream_xchacha20poly1305.
  *
  * A partial backup has its own magic, so that no release takes it for a complete one. A partition that it lacks has
- * zeros in the manifest, and no rows. */
+ * zeros in the manifest, and no rows.
+ *
+ * An increment has its own magic too, and each of its chunks is a zstd frame. Its manifest ends with a link to its
+ * parent. For each partition it has the log entries since the parent. Where those do not reach the cut, a mark follows
+ * that clears the partition, and then all its rows. Its files are those that are new. */
 #ifndef BELFRY_STORAGE_BACKUP_H
 #define BELFRY_STORAGE_BACKUP_H
 
@@ -17,14 +21,32 @@
 #include "node/base/secrets.h"
 #include "storage/state.h"
 
-enum { BACKUP_KEY_BYTES = 32 };
+enum { BACKUP_KEY_BYTES = 32, BACKUP_RELEASE_BYTES = 32, BACKUP_DOUBT_BYTES = 256 };
+
+/* An increment's place in its chain. */
+struct backup_link {
+    uint64_t id;                        /* random; 0: this is a full backup */
+    uint64_t parent_id;                 /* 0: the base */
+    uint64_t number;                    /* 1 for a child of the base */
+    int64_t base_ms;                    /* the time in the base's name */
+    uint64_t version;                   /* the base's command version */
+    char release[BACKUP_RELEASE_BYTES]; /* that began the chain */
+    char doubt[BACKUP_DOUBT_BYTES];     /* why this may be no consistent cut; empty: it is one */
+};
+
+struct backup_log_entry {
+    uint64_t index, term;
+    uint8_t kind;
+    bool is_skipped;
+    struct bytes payload;
+};
 
 struct backup_sink;
 
 /* Supplies the contents of a backup that no single state holds. Each function passes them to the sink, and returns the
  * sink's first error, or one of its own. */
 struct backup_feed {
-    /* All rows of the partition, in order. */
+    /* All rows of the partition, in order; for an increment, what has changed. */
     enum err (*rows)(void *ctx, unsigned partition, const struct backup_sink *sink);
     /* After the rows: the files that they name. */
     enum err (*files)(void *ctx, const struct backup_sink *sink, uint64_t *out_lacking);
@@ -33,7 +55,7 @@ struct backup_feed {
 
 struct backup_manifest {
     struct id cluster, node;
-    int64_t created_ms;
+    int64_t created_ms;            /* of an increment: its cut, so it has no later write */
     int64_t complete_ms;           /* all that was acknowledged by then is in it; 0: not known */
     unsigned partitions;           /* the system's included */
     struct secrets secrets;        /* that open what is sealed in the rows, as far as they were known */
@@ -51,6 +73,7 @@ struct backup_manifest {
     uint64_t files_lacking; /* known when all is written, or read */
     bool is_first_layout;   /* read: commit 173472af made it, so its rows need converting (node/migrate/) */
     bool is_partial;        /* it lacks data partitions */
+    struct backup_link link;
 };
 
 /* A replica that a node serves has applied at least its group's members. */
@@ -71,6 +94,9 @@ struct backup_sink {
     /* A part of one of people's files; its parts come in order. */
     enum err (*file)(void *ctx, struct id file, uint64_t at, struct bytes part);
     void *ctx;
+    /* Only in increments. */
+    enum err (*entry)(void *ctx, unsigned partition, const struct backup_log_entry *entry);
+    enum err (*clear)(void *ctx, unsigned partition);
 };
 
 /* Reads a backup with whichever key opens it; OK only when all of it is there, authentic, and its rows have the counts

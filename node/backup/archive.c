@@ -134,7 +134,7 @@ bool archive_add_secret(struct secrets *secrets, const uint8_t *secret)
 
 /* Reads the secrets of the node's --secret-file, and then the one that the node made for itself. Either may be
  * missing. */
-static enum err gather_secrets(const char *data, struct secrets *out)
+enum err archive_read_secrets(const char *data, struct secrets *out)
 {
     static const char *const names[] = {SEALED_SECRET_LINK, SEALED_OWN_SECRET};
     for (size_t n = 0; n < ARRAY_LEN(names); n++) {
@@ -340,7 +340,7 @@ static enum err begin_locally(struct backup_job *job)
 /* Chooses where the backup comes from, and fills in the manifest for that. */
 static enum err begin(struct backup_job *job)
 {
-    if (!gather_is_needed(&job->options)) {
+    if (!job->node->is_for_chain && !gather_is_needed(&job->options)) {
         job->cut = backup_cut_find(job->node->data, job->node->post, job->state, job->manifest.partitions);
         if (!gather_is_needed(&job->options)) { /* a partition may have left meanwhile */
             return begin_locally(job);
@@ -384,7 +384,7 @@ static enum err make(struct backup_job *job, const struct backup_where *where, s
     job->manifest.complete_ms = job->behind_ms < 0 ? 0 : now_ms - job->behind_ms;
     (void)snprintf(why, BACKUP_WHY_BYTES,
                    "the node's secret file cannot be read: encrypted data could not be restored");
-    TRY(gather_secrets(job->node->data, &job->manifest.secrets));
+    TRY(archive_read_secrets(job->node->data, &job->manifest.secrets));
     return backup_is_remote(where->path) ? send_backup(where, keys, job, why)
                                          : write_backup(where->path, output, keys, job->state, &job->manifest, why);
 }
@@ -460,6 +460,7 @@ static int backup(const struct archive_node *node, const struct backup_where *wh
                                           .replica = replica_of(job.identity.node),
                                           .partitions = options.partitions,
                                           .may_be_partial = may_be_partial,
+                                          .is_for_chain = node->is_for_chain,
                                           .post = node->post,
                                           .transport = node->transport,
                                           .interrupted = &interrupted};

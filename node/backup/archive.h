@@ -16,6 +16,9 @@ struct archive_node {
     archive_behind *ask_behind;
     cut_post *post;
     const struct backup_transport *transport;
+    /* The backup is the base of a chain. It is always gathered: increments would not add a file that this node lacks.
+     */
+    bool is_for_chain;
 };
 
 /* Backs up a data directory, with or without a node that uses it. The reader is a process of its own and makes nobody
@@ -25,8 +28,8 @@ struct archive_node {
  * may_be_partial: it leaves out the partitions that no reachable node holds. */
 int archive_backup(const struct archive_node *node, const struct backup_where *where, const char *key_file,
                    bool may_be_partial);
-/* Reads a whole backup and prints what it holds. Returns 0 if it is whole, and 1 if it is damaged or the key is
- * wrong. */
+/* Reads a whole backup, and of a place also all chains, and prints what they hold. Returns 0 if it is whole, and 1 if
+ * it is damaged or the key is wrong. */
 int archive_verify(const struct backup_where *where, const char *key_file);
 /* Writes the names, sizes and clusters of the backups in a directory or a storage, the oldest first. key_file: NULL, or
  * the key that tells the cluster where the name does not. Returns 0, or 1. */

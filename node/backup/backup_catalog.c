@@ -4,6 +4,8 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "node/backup/backup_chain.h"
+#include "node/base/clock.h"
 #include "node/base/json_out.h"
 #include "node/base/when.h"
 #include "storage/backup.h"
@@ -124,11 +126,14 @@ enum err backup_catalog_prune(const struct backup_catalog *catalog, struct backu
 /* ---- for the commands ---- */
 
 static enum err read_place(const struct backup_where *where, const struct secrets *keys, struct backup_catalog *out,
-                           char *out_why)
+                           struct increment_list *out_increments, char *out_why)
 {
     struct backup_place *place;
     TRY(backup_place_new(where, TRIES, NULL, &place, out_why));
     enum err err = backup_catalog_read(out, place, keys, out_why);
+    if (err == OK && out_increments != NULL && out->len > 0) {
+        err = increment_list_read(place, where->cluster, 0, out_increments, out_why);
+    }
     backup_place_free(place);
     return err;
 }
@@ -236,9 +241,27 @@ static void drop_partial(struct backup_catalog *catalog)
     catalog->len = kept;
 }
 
-static enum err choose(const struct backup_catalog *catalog, const struct backup_where *where, char out_path[PATH_MAX],
-                       char *out_why)
+/* A second restore, to a time before the first one, needs the chains of the original cluster. */
+static void drop_founded_after(struct backup_catalog *catalog, int64_t at_ms)
 {
+    size_t kept = 0;
+    for (size_t i = 0; i < catalog->len; i++) {
+        if (!id_is_none(catalog->entries[i].label.cluster) && id_ms(catalog->entries[i].label.cluster) <= at_ms) {
+            catalog->entries[kept++] = catalog->entries[i];
+        }
+    }
+    if (kept > 0) {
+        catalog->len = kept;
+    }
+}
+
+enum err backup_catalog_newest(struct backup_catalog *catalog, const struct backup_where *where,
+                               const struct backup_entry **out, char *out_why)
+{
+    drop_partial(catalog);
+    if (where->at_ms != 0 && id_is_none(where->cluster)) {
+        drop_founded_after(catalog, where->at_ms);
+    }
     if (catalog->len == 0) {
         (void)snprintf(out_why, BACKUP_WHY_BYTES, "there is no backup in %.200s", where->path);
         return ERR_NOT_FOUND;
@@ -269,8 +292,7 @@ static enum err choose(const struct backup_catalog *catalog, const struct backup
     if (unknown > 0) {
         (void)fprintf(stderr, "belfry: backups skipped because this key does not decrypt them: %zu\n", unknown);
     }
-    bool has_slash = where->path[strlen(where->path) - 1] == '/';
-    (void)snprintf(out_path, PATH_MAX, "%.3900s%s%s", where->path, has_slash ? "" : "/", newest->name);
+    *out = newest;
     return OK;
 }
 
@@ -282,14 +304,17 @@ enum err backup_catalog_choose(const struct backup_where *where, const struct se
         (void)snprintf(out_path, PATH_MAX, "%s", where->path);
         return OK;
     }
-    TRY(read_place(where, keys, &catalog, out_why));
-    drop_partial(&catalog);
-    enum err err = choose(&catalog, where, out_path, out_why);
+    const struct backup_entry *newest;
+    TRY(read_place(where, keys, &catalog, NULL, out_why));
+    enum err err = backup_catalog_newest(&catalog, where, &newest, out_why);
+    if (err == OK) {
+        backup_where_path(where, newest->name, out_path);
+    }
     backup_catalog_close(&catalog);
     return err;
 }
 
-static void add_json(struct buf *out, const struct backup_entry *entry)
+static void add_json(struct buf *out, const struct backup_entry *entry, const struct backup_chain *chain)
 {
     json_out_open(out, NULL, '{');
     json_out_str(out, "name", entry->name);
@@ -306,29 +331,54 @@ static void add_json(struct buf *out, const struct backup_entry *entry)
     }
     json_out_bool(out, "manual", entry->label.is_manual);
     json_out_bool(out, "partial", entry->label.is_partial);
+    if (chain->len > 0) {
+        json_out_open(out, "increments", '{');
+        json_out_int(out, "count", (int64_t)chain->len);
+        json_out_int(out, "bytes", (int64_t)chain->bytes);
+        json_out_bool(out, "broken", chain->is_broken);
+        if (chain->last != NULL) {
+            json_out_time(out, "restorable_from", chain->first->cut_ms);
+            json_out_time(out, "restorable_until", chain->last->cut_ms);
+        }
+        buf_add_char(out, '}');
+    }
     buf_add_char(out, '}');
 }
 
-static void add_line(struct buf *out, const struct backup_entry *entry)
+static void add_line(struct buf *out, const struct backup_entry *entry, const struct backup_chain *chain)
 {
     char cluster[BACKUP_CLUSTER_TEXT_BYTES];
     backup_cluster_text(entry->label.cluster, cluster);
-    buf_printf(out, "%s %llu %s%s\n", entry->name, (unsigned long long)entry->bytes, cluster,
+    buf_printf(out, "%s %llu %s%s", entry->name, (unsigned long long)entry->bytes, cluster,
                entry->label.is_partial ? " partial" : "");
+    if (chain->last != NULL) {
+        buf_printf(out, " restorable from %s to %s (%lld s ago), increments: %zu, %llu bytes",
+                   time_text_of(chain->first->cut_ms).text, time_text_of(chain->last->cut_ms).text,
+                   (long long)(clock_wall_ms(clock_system()) - chain->last->cut_ms) / 1000, chain->len,
+                   (unsigned long long)chain->bytes);
+    }
+    buf_add_str(out, chain->is_broken ? " BROKEN: an increment is missing\n" : "\n");
 }
 
 enum err backup_catalog_format(const struct backup_where *where, const struct secrets *keys, bool as_json,
                                struct buf *out, char *out_why)
 {
     struct backup_catalog catalog = {0};
-    TRY(read_place(where, keys, &catalog, out_why));
+    struct increment_list increments = {0};
+    enum err err = read_place(where, keys, &catalog, &increments, out_why);
+    if (err != OK) {
+        backup_catalog_close(&catalog);
+        return err;
+    }
     buf_add_str(out, as_json ? "{\"items\":[" : "");
     for (size_t i = 0; i < catalog.len; i++) {
         if (id_is_none(where->cluster) || id_eq(catalog.entries[i].label.cluster, where->cluster)) {
-            (as_json ? add_json : add_line)(out, &catalog.entries[i]);
+            const struct backup_chain chain = backup_chain_of(&increments, &catalog.entries[i].label);
+            (as_json ? add_json : add_line)(out, &catalog.entries[i], &chain);
         }
     }
     buf_add_str(out, as_json ? "]}\n" : "");
+    free(increments.items);
     backup_catalog_close(&catalog);
     return OK;
 }

@@ -30,7 +30,10 @@ enum err backup_catalog_prune(const struct backup_catalog *catalog, struct backu
  */
 enum err backup_catalog_choose(const struct backup_where *where, const struct secrets *keys, char out_path[PATH_MAX],
                                char *out_why) MUST_USE;
-/* Appends name, size and cluster of each backup. */
+/* The same choice in a catalog. It drops the partial backups, and those of clusters founded after where->at_ms. */
+enum err backup_catalog_newest(struct backup_catalog *catalog, const struct backup_where *where,
+                               const struct backup_entry **out, char *out_why) MUST_USE;
+/* Appends name, size, cluster and restorable period of each backup. */
 enum err backup_catalog_format(const struct backup_where *where, const struct secrets *keys, bool as_json,
                                struct buf *out, char *out_why) MUST_USE;
 

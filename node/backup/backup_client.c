@@ -17,6 +17,7 @@ void backup_client_close(struct backup_client *client)
 struct bytes backup_client_ask(struct backup_client *client, struct backup_ask ask)
 {
     struct buf body = {0};
+    ask.is_routine = client->is_routine;
     body_pack(&body, backup_ask_fields, &ask);
     client->response.len = 0;
     int status = client->transport->post(client->connection, "/backup/relay", buf_bytes(&body), &client->response);

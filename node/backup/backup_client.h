@@ -18,6 +18,7 @@ struct backup_client {
     void *connection;
     struct buf response;
     bool is_connected; /* the node responded to the last request */
+    bool is_routine;   /* for backup_ask.is_routine */
 };
 
 void backup_client_init(struct backup_client *client, const struct backup_transport *transport, const char *data);

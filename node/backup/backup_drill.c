@@ -33,18 +33,11 @@ bool backup_drill_run(const struct backup_drill *drill, struct backup_process *p
     }
     const char *const restore[] = {"restore",
                                    drill->file,
-                                   "--data",
-                                   dir,
-                                   "--key-file",
-                                   drill->key_file,
-                                   "--s3-endpoint",
-                                   drill->s3->endpoint,
-                                   "--s3-region",
-                                   drill->s3->region,
-                                   "--s3-credentials-file",
-                                   drill->s3->credentials_file,
-                                   "--s3-addressing",
-                                   drill->s3->addressing,
+                                   BACKUP_PROCESS_OPTIONS(dir, drill->key_file, *drill->s3),
+                                   drill->at != NULL ? "--at" : NULL,
+                                   drill->at,
+                                   "--cluster",
+                                   drill->cluster,
                                    NULL};
     const char *const verify[] = {"verify", "--data", dir, NULL};
     bool good = backup_process_run(process, restore, need, false, out_why) &&

@@ -7,6 +7,9 @@
 #include "actors/files/files.h"
 #include "node/backup/backup_files.h"
 #include "node/backup/backup_messages.h"
+#include "node/backup/backups.h"
+#include "node/backup/holder_log.h"
+#include "node/backup/increments.h"
 #include "node/core/damage.h"
 #include "node/data/reclaim.h"
 #include "node/data/snapshot_expiry.h"
@@ -20,13 +23,13 @@
 #include "node/peers/peers.h"
 #include "storage/file_bytes.h"
 #include "storage/partition_metadata.h"
+#include "storage/state_sizes.h"
 #include "storage/state_space.h"
 
 enum {
     SNAPSHOTS_MAX = LIMIT_PEERS, /* every node may make its scheduled backup at the same time */
     WAITING_MAX = 4 * SNAPSHOTS_MAX,
     FILE_THREADS = 2,
-    CHUNK_BYTES = 256 * 1024,
     POLL_MS = 1
 };
 
@@ -199,26 +202,17 @@ static enum err open_snapshot(struct holder *holder, struct task *task)
         }
         snapshot->round = task->ask.round;
     }
+    task->answer.date_ms = increments_date_ms(holder->node);
     return snapshot->round == task->ask.round ? describe_snapshot(task, snapshot->reader) : ERR_CONFLICT;
 }
 
-static enum err read_rows(struct holder *holder, struct task *task)
+static enum err read_rows(const struct snapshot *snapshot, struct task *task)
 {
     const struct backup_ask *ask = &task->ask;
-    const struct snapshot *snapshot = find_snapshot(holder, ask->backup);
     uint8_t from[LIMIT_KEY_BYTES + 1];
     struct bytes next = ask->from, key, value;
-    if (snapshot == NULL || snapshot->round != ask->round) {
-        return ERR_NOT_FOUND;
-    }
-    if (snapshot->is_aborted) {
-        return ERR_DISK_FULL;
-    }
-    if (ask->partition >= holder->node->partitions_len || ask->table == 0) {
-        return ERR_BAD_REQUEST;
-    }
     struct rows *rows = state_reader_rows(snapshot->reader, (unsigned)ask->partition);
-    for (uint8_t table = (uint8_t)ask->table; task->bytes.len < CHUNK_BYTES && !task->answer.is_last;) {
+    for (uint8_t table = (uint8_t)ask->table; task->bytes.len < BACKUP_CHUNK_BYTES && !task->answer.is_last;) {
         enum err err = rows_seek_ge(rows, table, next, &key, &value);
         if (err == ERR_NOT_FOUND) {
             next = BYTES_NONE;
@@ -232,6 +226,27 @@ static enum err read_rows(struct holder *holder, struct task *task)
         next = bytes_of(from, key.len + 1);
     }
     return OK;
+}
+
+static enum err read_snapshot(struct holder *holder, struct task *task)
+{
+    const struct backup_ask *ask = &task->ask;
+    const struct snapshot *snapshot = find_snapshot(holder, ask->backup);
+    if (snapshot == NULL || snapshot->round != ask->round) {
+        return ERR_NOT_FOUND;
+    }
+    if (snapshot->is_aborted) {
+        return ERR_DISK_FULL;
+    }
+    if (ask->partition >= holder->node->partitions_len || ask->table == 0) {
+        return ERR_BAD_REQUEST;
+    }
+    if (ask->op == BACKUP_ENTRIES) {
+        task->answer.size = (int64_t)state_size(holder->node->state, (unsigned)ask->partition).live;
+        return holder_log_entries(holder->node, snapshot->reader, ask, &task->bytes);
+    }
+    return ask->op == BACKUP_ROWS ? read_rows(snapshot, task)
+                                  : holder_log_files(snapshot->reader, ask, &task->bytes, &task->answer.is_last);
 }
 
 /* ---- files ---- */
@@ -310,7 +325,9 @@ static enum err carry_out(struct holder *holder, struct task *task)
 {
     switch (task->ask.op) {
     case BACKUP_SNAPSHOT: return open_snapshot(holder, task);
-    case BACKUP_ROWS: return read_rows(holder, task);
+    case BACKUP_ROWS:
+    case BACKUP_ENTRIES:
+    case BACKUP_FILE_LOG: return read_snapshot(holder, task);
     case BACKUP_RENEW: return find_snapshot(holder, task->ask.backup) != NULL ? OK : ERR_NOT_FOUND;
     case BACKUP_CLOSE: close_snapshot(holder, find_snapshot(holder, task->ask.backup)); return OK;
     case BACKUP_SIZE: return estimate_size(task);
@@ -390,10 +407,20 @@ void backup_holder_serve(struct node_worker *worker, uint64_t origin, struct byt
     task->origin = origin;
     task->reply = reply;
     buf_add_bytes(&task->body, body);
-    reclaim_postpone(worker->node, 2 * (int64_t)BACKUP_RENEW_MS); /* a restart would end the backup */
     if (atomic_load(&worker->node->stopping) ||
         body_unpack(backup_ask_fields, buf_bytes(&task->body), &task->ask) != OK) {
         task_free(task);
+        return;
+    }
+    if (!task->ask.is_routine) {
+        reclaim_postpone(worker->node, 2 * (int64_t)BACKUP_RENEW_MS); /* a restart would end the backup */
+    }
+    if (task->ask.op == BACKUP_PERIOD || task->ask.op == BACKUP_STANDBY) {
+        increments_note(worker->node, origin, &task->ask);
+        send_answer(&task->job);
+    } else if (task->ask.op == BACKUP_NEED_BASE && backups_of(worker->node) != NULL) {
+        backups_need_base(backups_of(worker->node));
+        send_answer(&task->job);
     } else if (task->ask.op == BACKUP_SURVEY) {
         for (unsigned p = 0; p < worker->node->partitions_len; p++) {
             add_replica(task, p, false, BYTES_NONE);

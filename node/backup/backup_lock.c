@@ -43,6 +43,16 @@ bool backup_lock_try(struct backup_lock *lock, const char *dir, struct id cluste
     return false;
 }
 
+bool backup_lock_renew(struct backup_lock *lock)
+{
+    if (lock->is_held && is_current(lock)) {
+        (void)futimens(lock->fd, NULL);
+        return true;
+    }
+    backup_lock_release(lock);
+    return false;
+}
+
 void backup_lock_release(struct backup_lock *lock)
 {
     if (!lock->is_held) {

@@ -28,7 +28,16 @@ const struct field backup_ask_fields[] = {
     COUNT(12, backup_ask, at, INT64_MAX),
     COUNT(13, backup_ask, len, LIMIT_FILE_PART_BYTES),
     COUNT(14, backup_ask, index, INT64_MAX),
+    FIELD_BOOL(15, backup_ask, is_routine, 0),
+    COUNT(16, backup_ask, from_ms, INT64_MAX),
+    COUNT(17, backup_ask, until_ms, INT64_MAX),
+    COUNT(18, backup_ask, current_ms, INT64_MAX),
     FIELDS_END};
+
+const struct field backup_entry_item_fields[] = {
+    COUNT(1, backup_entry_item, index, INT64_MAX),        COUNT(2, backup_entry_item, term, INT64_MAX),
+    COUNT(3, backup_entry_item, kind, UINT8_MAX),         FIELD_BOOL(4, backup_entry_item, is_skipped, 0),
+    FIELD_BLOB(5, backup_entry_item, payload, INT32_MAX), FIELDS_END};
 
 const struct field backup_replica_fields[] = {COUNT(1, backup_replica, partition, UINT16_MAX),
                                               COUNT(2, backup_replica, applied, INT64_MAX),
@@ -51,6 +60,7 @@ const struct field backup_answer_fields[] = {
     FIELD_BOOL(8, backup_answer, is_last, 0),
     FIELD_BOOL(9, backup_answer, is_deleted, 0),
     COUNT(10, backup_answer, size, INT64_MAX),
+    COUNT(11, backup_answer, date_ms, INT64_MAX),
     FIELDS_END};
 
 static bool next(struct bytes *list, const struct field *fields, void *out, size_t size)
@@ -73,4 +83,9 @@ bool backup_replica_next(struct bytes *list, struct backup_replica *out)
 bool backup_answer_next(struct bytes *list, struct backup_answer *out)
 {
     return next(list, backup_answer_fields, out, sizeof *out);
+}
+
+bool backup_entry_item_next(struct bytes *list, struct backup_entry_item *out)
+{
+    return next(list, backup_entry_item_fields, out, sizeof *out);
 }

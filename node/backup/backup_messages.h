@@ -7,9 +7,10 @@
 #include "node/codec/field.h"
 
 enum {
-    BACKUP_LEASE_MS = 30000,   /* a snapshot that no request has named for this long is closed */
-    BACKUP_RENEW_MS = 3000,    /* between the renewals of a running backup */
-    BACKUP_WAIT_MS_MAX = 60000 /* for the answers to one request */
+    BACKUP_CHUNK_BYTES = 256 * 1024, /* of rows or entries in one answer, about */
+    BACKUP_LEASE_MS = 30000,         /* a snapshot that no request has named for this long is closed */
+    BACKUP_RENEW_MS = 3000,          /* between the renewals of a running backup */
+    BACKUP_WAIT_MS_MAX = 60000       /* for the answers to one request */
 };
 
 /* The numbers are never reused. */
@@ -21,7 +22,13 @@ enum backup_op {
     BACKUP_RENEW,      /* renew the snapshot's lease */
     BACKUP_CLOSE,      /* close the snapshot */
     BACKUP_SIZE,       /* estimate the bytes of your rows and files */
-    BACKUP_FILE        /* send `len` bytes of `file`, from `at` on */
+    BACKUP_FILE,       /* send `len` bytes of `file`, from `at` on */
+    /* Since protocol 4. */
+    BACKUP_ENTRIES,  /* send the snapshot's log entries that you have, from `index` on, and the `size` of its rows */
+    BACKUP_FILE_LOG, /* send its TABLE_FILE_LOG from `from` on; each value is the file's row, or empty */
+    BACKUP_PERIOD,   /* note the restorable period */
+    BACKUP_STANDBY,  /* to the writer's own node: it is not the active one (increment_writer.h) */
+    BACKUP_NEED_BASE /* to the writer's own node: make a full backup */
 };
 
 /* The node from which a backup takes a partition. */
@@ -43,7 +50,17 @@ struct backup_ask {
     struct bytes from;
     struct id file;
     int64_t at, len;
-    int64_t index; /* an entry of the partition at which the file existed */
+    int64_t index;             /* an entry of the partition at which the file existed */
+    bool is_routine;           /* such requests never end, so they must not postpone a compaction */
+    int64_t from_ms, until_ms; /* the restorable period */
+    int64_t current_ms;        /* the increments have all that was acknowledged by then; 0: unknown */
+};
+
+struct backup_entry_item {
+    struct fieldset set;
+    int64_t index, term, kind;
+    bool is_skipped;
+    struct bytes payload;
 };
 
 /* A partition that a node holds. Replicas that are remote, or on a node with corrupt data, are never listed. */
@@ -64,18 +81,20 @@ struct backup_answer {
     struct bytes address;
     bool is_partial;       /* some partition is remote on this node, or the cluster is sharded */
     struct bytes replicas; /* of struct backup_replica */
-    struct bytes bytes;    /* rows (node/partition/install_wire.h), or a part of a file */
+    struct bytes bytes;    /* rows (node/partition/install_wire.h), backup_entry_items, or a part of a file */
     bool is_last;          /* the partition has no further rows */
     bool is_deleted;       /* the file was deleted after `index` */
     int64_t size;
+    int64_t date_ms; /* BACKUP_SNAPSHOT: just after it was opened; 0 before protocol 4 */
 };
 
 extern const struct field backup_assignment_fields[], backup_ask_fields[], backup_replica_fields[],
-    backup_answer_fields[];
+    backup_answer_fields[], backup_entry_item_fields[];
 
 /* Take the next item off a list. They return false at its end, and for a malformed item. */
 bool backup_assignment_next(struct bytes *list, struct backup_assignment *out) MUST_USE;
 bool backup_replica_next(struct bytes *list, struct backup_replica *out) MUST_USE;
 bool backup_answer_next(struct bytes *list, struct backup_answer *out) MUST_USE;
+bool backup_entry_item_next(struct bytes *list, struct backup_entry_item *out) MUST_USE;
 
 #endif

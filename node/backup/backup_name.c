@@ -8,20 +8,27 @@
 #define MANUAL "-manual"
 #define PARTIAL "-partial"
 
-enum { PREFIX_LEN = sizeof BACKUP_NAME_PREFIX - 1, TIME_LEN = sizeof "20261121T111145123Z" - 1 };
+enum { PREFIX_LEN = sizeof BACKUP_NAME_PREFIX - 1 };
+
+void backup_name_format_time(int64_t wall_ms, char out[BACKUP_NAME_TIME_BYTES + 1])
+{
+    char when[WHEN_TEXT_BYTES];
+    when_format(wall_ms, when);
+    (void)snprintf(out, BACKUP_NAME_TIME_BYTES + 1, "%.4s%.2s%.5s%.2s%.2s%.4s", when, when + 5, when + 8, when + 14,
+                   when + 17, when + 20);
+}
 
 void backup_name_format(const struct backup_label *label, char out[BACKUP_NAME_BYTES])
 {
-    char when[WHEN_TEXT_BYTES], cluster[ID_TEXT_BYTES];
+    char when[BACKUP_NAME_TIME_BYTES + 1], cluster[ID_TEXT_BYTES];
     const char *kind = label->is_manual ? MANUAL : "";
-    when_format(label->made_ms, when);
+    backup_name_format_time(label->made_ms, when);
     id_format(label->cluster, cluster);
-    (void)snprintf(out, BACKUP_NAME_BYTES, BACKUP_NAME_PREFIX "%.4s%.2s%.5s%.2s%.2s%.4s-%.36s%s" BACKUP_NAME_SUFFIX,
-                   when, when + 5, when + 8, when + 14, when + 17, when + 20, cluster,
+    (void)snprintf(out, BACKUP_NAME_BYTES, BACKUP_NAME_PREFIX "%s-%.36s%s" BACKUP_NAME_SUFFIX, when, cluster,
                    label->is_partial ? PARTIAL : kind);
 }
 
-static bool parse_time(const char *at, int64_t *out_ms)
+bool backup_name_parse_time(const char *at, int64_t *out_ms)
 {
     char when[WHEN_TEXT_BYTES + 1];
     (void)snprintf(when, sizeof when, "%.4s-%.2s-%.5s:%.2s:%.2s.%.4s", at, at + 4, at + 6, at + 11, at + 13, at + 15);
@@ -32,11 +39,11 @@ struct backup_label backup_name_parse(const char *name)
 {
     const struct backup_label custom = {.is_manual = true};
     struct backup_label label = {0};
-    if (strncmp(name, BACKUP_NAME_PREFIX, PREFIX_LEN) != 0 || strlen(name) < PREFIX_LEN + TIME_LEN ||
-        !parse_time(name + PREFIX_LEN, &label.made_ms)) {
+    if (strncmp(name, BACKUP_NAME_PREFIX, PREFIX_LEN) != 0 || strlen(name) < PREFIX_LEN + BACKUP_NAME_TIME_BYTES ||
+        !backup_name_parse_time(name + PREFIX_LEN, &label.made_ms)) {
         return custom;
     }
-    const char *rest = name + PREFIX_LEN + TIME_LEN;
+    const char *rest = name + PREFIX_LEN + BACKUP_NAME_TIME_BYTES;
     if (strcmp(rest, BACKUP_NAME_SUFFIX) == 0) {
         return label;
     }

@@ -14,7 +14,7 @@
 #define BACKUP_NAME_PREFIX "belfry-"
 #define BACKUP_NAME_SUFFIX ".backup"
 
-enum { BACKUP_NAME_BYTES = 96 };
+enum { BACKUP_NAME_BYTES = 96, BACKUP_NAME_TIME_BYTES = sizeof "20261121T111145123Z" - 1 };
 
 struct backup_label {
     int64_t made_ms;   /* 0: unknown */
@@ -22,6 +22,10 @@ struct backup_label {
     bool is_manual;
     bool is_partial; /* then it is manual too */
 };
+
+void backup_name_format_time(int64_t wall_ms, char out[BACKUP_NAME_TIME_BYTES + 1]);
+/* `at` has at least BACKUP_NAME_TIME_BYTES. */
+bool backup_name_parse_time(const char *at, int64_t *out_ms) MUST_USE;
 
 /* The label must have a cluster. */
 void backup_name_format(const struct backup_label *label, char out[BACKUP_NAME_BYTES]);

@@ -17,6 +17,12 @@ enum { TRIES = 6, ABANDONED_MS = 24 * 3600 * 1000 };
 
 /* ---- names ---- */
 
+void backup_where_path(const struct backup_where *where, const char *name, char out[PATH_MAX])
+{
+    bool has_slash = where->path[strlen(where->path) - 1] == '/';
+    (void)snprintf(out, PATH_MAX, "%.3900s%s%s", where->path, has_slash ? "" : "/", name);
+}
+
 bool backup_is_remote(const char *path)
 {
     return strncmp(path, scheme, sizeof scheme - 1) == 0;
@@ -111,10 +117,13 @@ static enum err explain(const struct backup_place *place, enum err err, char *ou
 
 struct finding {
     const struct backup_place *place;
-    struct buf *out;
+    const char *start;
+    int folder_len; /* of `start`, with its slash */
+    void (*each)(void *ctx, const char *name, uint64_t bytes);
+    void *ctx;
 };
 
-static void add(struct buf *out, const char *name, uint64_t bytes)
+static void add(void *out, const char *name, uint64_t bytes)
 {
     struct backup_entry entry = {.bytes = bytes};
     if (is_ours(name) && strchr(name, '/') == NULL) {
@@ -129,34 +138,47 @@ static void on_object(void *ctx, const char *key, uint64_t bytes)
     const struct finding *finding = ctx;
     size_t len = strlen(finding->place->dir);
     if (strncmp(key, finding->place->dir, len) == 0) {
-        add(finding->out, key + len, bytes);
+        finding->each(finding->ctx, key + len, bytes);
     }
 }
 
-static void on_file(void *ctx, const char *name)
+static void on_file(void *ctx, const char *file)
 {
     const struct finding *finding = ctx;
-    char path[PATH_MAX];
+    char name[PATH_MAX], path[PATH_MAX];
     struct stat st;
+    (void)snprintf(name, sizeof name, "%.*s%s", finding->folder_len, finding->start, file);
     disk_path(finding->place->dir, name, path);
-    if (is_ours(name) && stat(path, &st) == 0 && S_ISREG(st.st_mode)) {
-        add(finding->out, name, (uint64_t)st.st_size);
+    if (bytes_start_with(bytes_str(name), bytes_str(finding->start)) && stat(path, &st) == 0 && S_ISREG(st.st_mode)) {
+        finding->each(finding->ctx, name, (uint64_t)st.st_size);
     }
+}
+
+enum err backup_place_each(struct backup_place *place, const char *start,
+                           void (*each)(void *ctx, const char *name, uint64_t bytes), void *ctx, char *out_why)
+{
+    const char *slash = strchr(start, '/');
+    struct finding finding = {place, start, slash != NULL ? (int)(slash + 1 - start) : 0, each, ctx};
+    char path[PATH_MAX];
+    backup_place_path(place, start, path);
+    if (place->s3 != NULL) {
+        return explain(place, s3_list(place->s3, path, on_object, &finding), out_why);
+    }
+    strrchr(path, '/')[1] = 0;
+    return explain(place, disk_posix()->list(disk_posix(), path, on_file, &finding), out_why);
 }
 
 enum err backup_place_list(struct backup_place *place, struct buf *out, char *out_why)
 {
-    struct finding finding = {place, out};
-    char begin[S3_KEY_BYTES + BACKUP_NAME_BYTES];
-    if (place->s3 != NULL) {
-        (void)snprintf(begin, sizeof begin, "%.1024s%s", place->dir, prefix);
-        return explain(place, s3_list(place->s3, begin, on_object, &finding), out_why);
-    }
-    return explain(place, disk_posix()->list(disk_posix(), place->dir, on_file, &finding), out_why);
+    return backup_place_each(place, prefix, add, out, out_why);
 }
 
-/* The path of a file, or the key of an object. */
-static void path_of(const struct backup_place *place, const char *name, char out[PATH_MAX])
+struct s3 *backup_place_s3(const struct backup_place *place)
+{
+    return place->s3;
+}
+
+void backup_place_path(const struct backup_place *place, const char *name, char out[PATH_MAX])
 {
     if (place->s3 != NULL) {
         (void)snprintf(out, PATH_MAX, "%.1024s%s", place->dir, name);
@@ -169,11 +191,29 @@ FILE *backup_place_open(struct backup_place *place, const char *name)
 {
     char path[PATH_MAX];
     FILE *file;
-    path_of(place, name, path);
+    backup_place_path(place, name, path);
     if (place->s3 == NULL) {
         return fopen(path, "re");
     }
     return s3_download(place->s3, path, &file) == OK ? file : NULL;
+}
+
+enum err backup_place_receive(struct backup_place *place, const char *name, const struct secrets *keys,
+                              const struct backup_sink *sink, struct backup_manifest *out_manifest, char *out_why)
+{
+    FILE *file = backup_place_open(place, name);
+    *out_manifest = (struct backup_manifest){0};
+    enum err err =
+        file != NULL ? backup_receive(file, name, keys, sink, out_manifest, out_why, BACKUP_WHY_BYTES) : ERR_IO;
+    if (file == NULL || ferror(file) != 0) {
+        (void)snprintf(out_why, BACKUP_WHY_BYTES, "the backup %.160s: %.240s", name,
+                       place->s3 != NULL ? s3_why(place->s3) : strerror(errno));
+        err = err != OK ? ERR_IO : OK;
+    }
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    return err;
 }
 
 /* ---- tidying up ---- */
@@ -181,7 +221,7 @@ FILE *backup_place_open(struct backup_place *place, const char *name)
 enum err backup_place_remove(struct backup_place *place, const char *name, char *out_why)
 {
     char path[PATH_MAX];
-    path_of(place, name, path);
+    backup_place_path(place, name, path);
     if (place->s3 != NULL) {
         enum err err = s3_remove(place->s3, path);
         if (err != OK) {
@@ -229,6 +269,20 @@ static enum err abort_abandoned(struct s3 *s3, const char *key, const struct bac
     return s3_upload_clean(s3, key, is_abandoned, &attempt);
 }
 
+static bool is_any(void *ctx, const char *key)
+{
+    (void)ctx;
+    (void)key;
+    return true;
+}
+
+void backup_place_abort_uploads(struct backup_place *place, const char *start)
+{
+    char key[PATH_MAX];
+    backup_place_path(place, start, key);
+    (void)(place->s3 != NULL && s3_upload_clean(place->s3, key, is_any, NULL) == OK);
+}
+
 enum err backup_place_tidy(struct backup_place *place, const char *last, char *out_why)
 {
     char key[PATH_MAX];
@@ -237,7 +291,7 @@ enum err backup_place_tidy(struct backup_place *place, const char *last, char *o
         return OK;
     }
     const struct backup_label label = backup_name_parse(last);
-    path_of(place, last, key);
+    backup_place_path(place, last, key);
     return explain(place, abort_abandoned(place->s3, key, &label), out_why);
 }
 

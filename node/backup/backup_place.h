@@ -3,12 +3,14 @@
 #ifndef BELFRY_BACKUP_PLACE_H
 #define BELFRY_BACKUP_PLACE_H
 
+#include <limits.h>
 #include <stdio.h>
 
 #include "node/backup/backup_name.h"
 #include "node/backup/s3_account.h"
 #include "node/base/bytes.h"
 #include "node/base/err.h"
+#include "storage/backup.h"
 
 enum { BACKUP_WHY_BYTES = 512 };
 
@@ -16,8 +18,11 @@ struct backup_where {
     const char *path; /* DIR, s3://BUCKET/PREFIX, or either with the name of a backup behind it */
     struct s3_settings s3;
     struct id cluster; /* whose backups a command means; none: not said */
+    int64_t at_ms;     /* the point in time that it means; 0: the newest */
 };
 
+/* The path of a backup in that directory or PREFIX. */
+void backup_where_path(const struct backup_where *where, const char *name, char out[PATH_MAX]);
 bool backup_is_remote(const char *path) MUST_USE;
 /* Whether the path is a directory or a PREFIX, and not one backup. */
 bool backup_is_place(const char *path) MUST_USE;
@@ -37,6 +42,20 @@ struct backup_entry {
 };
 /* Adds the entries of all backups there to a buffer, in no order. Their labels are those of their names. */
 enum err backup_place_list(struct backup_place *place, struct buf *out, char *out_why) MUST_USE;
+/* Calls `each` for the files whose names begin with `start`. That, and then the names, may include one folder. */
+enum err backup_place_each(struct backup_place *place, const char *start,
+                           void (*each)(void *ctx, const char *name, uint64_t bytes), void *ctx,
+                           char *out_why) MUST_USE;
+/* The path of a file, or the key of an object. */
+void backup_place_path(const struct backup_place *place, const char *name, char out[PATH_MAX]);
+/* NULL for a directory. */
+struct s3 *backup_place_s3(const struct backup_place *place);
+/* As backup_receive. */
+enum err backup_place_receive(struct backup_place *place, const char *name, const struct secrets *keys,
+                              const struct backup_sink *sink, struct backup_manifest *out_manifest,
+                              char *out_why) MUST_USE;
+/* Tries to abort all unfinished uploads whose names begin with `start`. */
+void backup_place_abort_uploads(struct backup_place *place, const char *start);
 /* Opens a backup for reading, or returns NULL. Close the file before the place is freed. */
 FILE *backup_place_open(struct backup_place *place, const char *name);
 enum err backup_place_remove(struct backup_place *place, const char *name, char *out_why) MUST_USE;

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -12,31 +13,29 @@
 
 enum { NICE = 10, ARGS = 24, GRACE_MS = 3000, LOOK_MS = 10 };
 
-void backup_process_init(struct backup_process *process)
+void backup_process_init(struct backup_process *process, const char *thread_name)
 {
-    *process = (struct backup_process){0};
+    *process = (struct backup_process){.pool = job_pool_new()};
+    process->queue =
+        job_queue_new(process->pool, &(struct job_kind){.name = thread_name, .threads = 1, .waiting_max = 1});
     CHECK(pthread_mutex_init(&process->mutex, NULL) == 0);
-}
-
-void backup_process_close(struct backup_process *process)
-{
-    (void)pthread_mutex_destroy(&process->mutex);
 }
 
 /* Reads all that the process says, and keeps the first two lines. Returns when the process has closed its end. */
 static void hear(int fd, char out[BACKUP_SAID_BYTES])
 {
-    char line[BACKUP_SAID_BYTES];
+    char said[BACKUP_SAID_BYTES], rest[BACKUP_SAID_BYTES];
     size_t len = 0;
-    FILE *said = fdopen(fd, "r");
-    CHECK(said != NULL);
-    for (unsigned n = 0; fgets(line, sizeof line, said) != NULL; n++) {
-        line[strcspn(line, "\n")] = 0;
-        if (n < 2 && len < BACKUP_SAID_BYTES) {
-            len += (size_t)snprintf(out + len, BACKUP_SAID_BYTES - len, "%s%s", n == 0 ? "" : ": ", line);
-        }
+    for (ssize_t got = 1; got > 0 || (got < 0 && errno == EINTR);) {
+        (void)poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, -1);
+        got = len < sizeof said ? read(fd, said + len, sizeof said - len) : read(fd, rest, sizeof rest);
+        len += len < sizeof said && got > 0 ? (size_t)got : 0;
     }
-    (void)fclose(said);
+    (void)close(fd);
+    struct bytes text = bytes_of(said, len), first = bytes_cut(&text, '\n');
+    struct bytes second = text.len > 0 ? bytes_cut(&text, '\n') : BYTES_LIT("");
+    (void)snprintf(out, BACKUP_SAID_BYTES, "%.*s%s%.*s", (int)first.len, said, second.len > 0 ? ": " : "",
+                   (int)second.len, (const char *)second.ptr);
 }
 
 static int start(struct backup_process *process, const char *const *argv, int said, bool all_output)
@@ -84,7 +83,9 @@ bool backup_process_run(struct backup_process *process, const char *const *argv,
         (void)close(said[0]);
         return false;
     }
-    (void)setpriority(PRIO_PROCESS, (id_t)child, NICE);
+    if (!process->keeps_priority) {
+        (void)setpriority(PRIO_PROCESS, (id_t)child, NICE);
+    }
     if (file_max > 0) {
         (void)prlimit(child, RLIMIT_FSIZE, &bound, NULL);
     }
@@ -99,7 +100,7 @@ bool backup_process_run(struct backup_process *process, const char *const *argv,
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-void backup_process_stop(struct backup_process *process)
+static void backup_process_stop(struct backup_process *process)
 {
     CHECK(pthread_mutex_lock(&process->mutex) == 0);
     process->stopping = true;
@@ -116,4 +117,19 @@ void backup_process_stop(struct backup_process *process)
         (void)kill(process->child, SIGKILL);
     }
     CHECK(pthread_mutex_unlock(&process->mutex) == 0);
+}
+
+bool backup_process_close(struct backup_process *process)
+{
+    backup_process_stop(process);
+    for (int waited_ms = 0; !job_queue_is_idle(process->queue); waited_ms += LOOK_MS) {
+        if (waited_ms >= GRACE_MS) {
+            return false;
+        }
+        (void)usleep(LOOK_MS * 1000);
+    }
+    job_queue_free(process->queue);
+    job_pool_free(process->pool);
+    (void)pthread_mutex_destroy(&process->mutex);
+    return true;
 }

@@ -126,7 +126,9 @@ enum err backup_relay_start(struct node_worker *worker, struct bytes body,
         free(relay);
         return ERR_OVERLOADED;
     }
-    reclaim_postpone(worker->node, 2 * (int64_t)BACKUP_RENEW_MS); /* a restart would end the backup */
+    if (!ask.is_routine) {
+        reclaim_postpone(worker->node, 2 * (int64_t)BACKUP_RENEW_MS); /* a restart would end the backup */
+    }
     ask.ticket = (int64_t)relay->ticket;
     body_pack(&packed, backup_ask_fields, &ask);
     worker_timer(&worker->worker, &relay->timer, ask.wait_ms);

@@ -7,8 +7,10 @@
 #include <sys/param.h>
 
 #include "node/backup/backup_catalog.h"
+#include "node/backup/backup_chain.h"
 #include "node/backup/backup_drill.h"
 #include "node/backup/backup_lock.h"
+#include "node/backup/increments.h"
 #include "node/base/clock.h"
 #include "node/base/log.h"
 #include "node/core/metrics.h"
@@ -24,7 +26,8 @@ enum {
     LOCK_MS_MIN = 60000, /* a node may hold the directory's lock for an interval, and at least so long */
     AGAIN_MS_MIN = 500,
     AGAIN_MS_MAX = 600000,
-    LISTED_MAX = 50 /* the newest backups, in the API */
+    BASE_RETRY_MS = 5000, /* after a failed base, beyond the time that it took */
+    LISTED_MAX = 50       /* the newest backups, in the API */
 };
 
 /* One run of something, and how it ended. */
@@ -38,8 +41,11 @@ struct backups {
     char dir[CONFIG_PATH], key_file[CONFIG_PATH], data[CONFIG_PATH];
     char endpoint[CONFIG_TEXT], region[CONFIG_TEXT], credentials[CONFIG_PATH], addressing[CONFIG_TEXT];
     uint64_t reserve_bytes;
+    struct id cluster;
+    bool has_increments;
+    /* The job may outlive the node (backup_process_close), so it uses this only under the mutex, and not after `cut`.
+     */
     const struct node *node;
-    struct job_queue *queue;
     struct job job;            /* the only one; the tick reads the two times below only while the queue is idle */
     int64_t turn_ms, pause_ms; /* the boot clock at the end of the last turn; the time until the next */
     struct backup_process process;
@@ -52,6 +58,8 @@ struct backups {
     int64_t every_s, keep, drill_every;
     int64_t planned_s; /* the every_s of the last turn */
     bool asked, running;
+    bool is_base_fresh;    /* the writer of increments may not have seen the last backup yet */
+    int64_t base_retry_ms; /* by the boot clock: its requests wait until then, after a failure */
     struct run last, drill;
     int64_t good_ms, named_ms; /* the last good backup of this node: when it began, and the time in its name */
     int64_t newest_ms;  /* what was acknowledged by then is in the newest backup, whoever made it; 0: there is none */
@@ -68,6 +76,38 @@ static struct backup_where where(const struct backups *backups)
                                  .s3 = {backups->endpoint, backups->region, backups->credentials, backups->addressing}};
 }
 
+PRINTF_LIKE(4, 5)
+static void job_log(struct backups *backups, enum log_level level, const char *msg, const char *fmt, ...)
+{
+    char text[PATH_MAX + BACKUP_SAID_BYTES];
+    va_list arguments;
+    va_start(arguments, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, arguments);
+    va_end(arguments);
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    if (!atomic_load(&backups->cut)) {
+        log_text(backups->node->log, level, msg, "%s", text);
+    }
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+}
+
+struct node_standing {
+    int64_t behind_ms; /* as partitions_behind_ms */
+    bool leads;        /* the system partition */
+};
+
+static struct node_standing standing_of(struct backups *backups)
+{
+    struct node_standing standing = {.behind_ms = -1};
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    if (!atomic_load(&backups->cut)) {
+        standing.behind_ms = partitions_behind_ms(backups->node);
+        standing.leads = atomic_load(&backups->node->partitions[0].leader);
+    }
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    return standing;
+}
+
 /* ---- what is there ---- */
 
 /* Warns once of each foreign cluster. */
@@ -82,16 +122,16 @@ static void report_foreign(struct backups *backups, const struct backup_entry *e
     }
     buf_add(&backups->reported, cluster, sizeof *cluster);
     backup_cluster_text(*cluster, theirs);
-    backup_cluster_text(backups->node->cluster_id, ours);
+    backup_cluster_text(backups->cluster, ours);
     if (id_is_none(*cluster)) {
-        log_text(backups->node->log, LOG_WARN, "found backups of an unknown cluster",
-                 "%s %s in %s; such backups are neither counted nor deleted",
-                 entry->is_inspected ? "--backup-key-file does not decrypt" : "cannot read", entry->name, backups->dir);
+        job_log(backups, LOG_WARN, "found backups of an unknown cluster",
+                "%s %s in %s; such backups are neither counted nor deleted",
+                entry->is_inspected ? "--backup-key-file does not decrypt" : "cannot read", entry->name, backups->dir);
     } else {
-        log_text(backups->node->log, LOG_WARN, "found backups of another cluster",
-                 "%s has backups of cluster %s, and this is cluster %s; they are neither counted nor deleted. If this "
-                 "node has lost its data, stop it and restore one of them",
-                 backups->dir, theirs, ours);
+        job_log(backups, LOG_WARN, "found backups of another cluster",
+                "%s has backups of cluster %s, and this is cluster %s; they are neither counted nor deleted. If this "
+                "node has lost its data, stop it and restore one of them",
+                backups->dir, theirs, ours);
     }
 }
 
@@ -117,8 +157,8 @@ static void publish_catalog(struct backups *backups, size_t keep)
     backups->listed.len = 0;
     for (size_t i = backups->catalog.len; i > 0 && listed < LISTED_MAX; i--) {
         const struct backup_entry *entry = &backups->catalog.entries[i - 1];
-        if (!id_eq(entry->label.cluster, backups->node->cluster_id) ||
-            (backup_is_managed_by(entry, backups->node->cluster_id) && managed++ >= keep)) {
+        if (!id_eq(entry->label.cluster, backups->cluster) ||
+            (backup_is_managed_by(entry, backups->cluster) && managed++ >= keep)) {
             continue;
         }
         struct stored_out out = {.set.has = field_bit(entry->label.made_ms > 0 ? 5 : 4) - 1,
@@ -142,7 +182,7 @@ static enum err read_catalog(struct backups *backups, struct backup_place *place
     sodium_memzero(&keys, sizeof keys);
     TRY(err);
     for (size_t i = 0; i < backups->catalog.len; i++) {
-        if (!id_eq(backups->catalog.entries[i].label.cluster, backups->node->cluster_id)) {
+        if (!id_eq(backups->catalog.entries[i].label.cluster, backups->cluster)) {
             report_foreign(backups, &backups->catalog.entries[i]);
             foreign++;
         }
@@ -173,12 +213,12 @@ static int64_t look(struct backups *backups)
     enum err err = list(backups, why);
     for (size_t i = 0; i < backups->catalog.len && err == OK; i++) {
         const struct backup_entry *entry = &backups->catalog.entries[i];
-        if (backup_is_managed_by(entry, backups->node->cluster_id) && entry->label.made_ms > newest_ms) {
+        if (backup_is_managed_by(entry, backups->cluster) && entry->label.made_ms > newest_ms) {
             newest_ms = entry->label.made_ms;
         }
     }
-    if (err != OK && err != ERR_NOT_FOUND && !atomic_load(&backups->cut)) {
-        log_text(backups->node->log, LOG_WARN, "cannot list the backups", "%s: %s", backups->dir, why);
+    if (err != OK && err != ERR_NOT_FOUND) {
+        job_log(backups, LOG_WARN, "cannot list the backups", "%s: %s", backups->dir, why);
     }
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     if (newest_ms > backups->named_ms &&
@@ -200,8 +240,12 @@ static uint64_t tidy(struct backups *backups, const char *made, bool good, size_
     if (err == OK) {
         err = good ? read_catalog(backups, place, why) : OK;
         if (err == OK && good) {
-            err = backup_catalog_prune(&backups->catalog, place, backups->node->cluster_id, keep, made, why);
+            err = backup_catalog_prune(&backups->catalog, place, backups->cluster, keep, made, why);
             publish_catalog(backups, err == OK ? keep : SIZE_MAX);
+            if (backups->catalog.len > keep) {
+                enum err pruned = backup_chain_prune(place, backups->cluster, backup_name_parse(made).made_ms, why);
+                err = err == OK ? pruned : err;
+            }
         }
         enum err tidied = backup_place_tidy(place, made, why); /* also without the permission to delete objects */
         err = err == OK ? tidied : err;
@@ -212,8 +256,8 @@ static uint64_t tidy(struct backups *backups, const char *made, bool good, size_
             bytes = backups->catalog.entries[i].bytes;
         }
     }
-    if (err != OK && !atomic_load(&backups->cut)) {
-        log_text(backups->node->log, LOG_WARN, "cannot delete old or unfinished backups", "%s: %s", backups->dir, why);
+    if (err != OK) {
+        job_log(backups, LOG_WARN, "cannot delete old or unfinished backups", "%s: %s", backups->dir, why);
     }
     return bytes;
 }
@@ -237,10 +281,14 @@ static void end(struct run *run, bool good, const char *said)
     (void)snprintf(run->said, sizeof run->said, "%s", said);
 }
 
-static void drill(struct backups *backups, const char *file, uint64_t bytes)
+/* at: NULL, or the point in time to restore from the place `file`. */
+static bool drill(struct backups *backups, const char *file, uint64_t bytes, const char *at)
 {
+    char cluster[BACKUP_CLUSTER_TEXT_BYTES];
+    backup_cluster_text(backups->cluster, cluster);
     const struct s3_settings s3 = where(backups).s3;
-    const struct backup_drill drill = {backups->data, backups->key_file, file, &s3, bytes, backups->reserve_bytes};
+    const struct backup_drill drill = {backups->data, backups->key_file,      file, &s3,
+                                       bytes,         backups->reserve_bytes, at,   cluster};
     char why[BACKUP_SAID_BYTES] = "";
     begin(backups, &backups->drill, file);
     bool good = backup_drill_run(&drill, &backups->process, why);
@@ -249,32 +297,54 @@ static void drill(struct backups *backups, const char *file, uint64_t bytes)
     backups->drilled_ms = good ? backups->drill.finished_ms : backups->drilled_ms;
     int64_t took_ms = backups->drill.finished_ms - backups->drill.started_ms;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    if (!atomic_load(&backups->cut)) {
-        log_text(backups->node->log, good ? LOG_INFO : LOG_ERROR,
-                 good ? "restore drill succeeded" : "restore drill failed", "%s: %lld ms%s%s", file, (long long)took_ms,
-                 good ? "" : ": ", good ? "" : why);
-    }
+    job_log(backups, good ? LOG_INFO : LOG_ERROR, good ? "restore drill succeeded" : "restore drill failed",
+            "%s%s%s: %lld ms%s%s", file, at != NULL ? " --at " : "", at != NULL ? at : "", (long long)took_ms,
+            good ? "" : ": ", good ? "" : why);
+    return good;
 }
 
-static void report(const struct backups *backups, bool good, bool late, const char *file, const char *said)
+/* Restores the end of the chain that the backup of `bytes` has just replaced. */
+static void drill_chain(struct backups *backups, int64_t base_ms, uint64_t bytes)
 {
-    log_text(backups->node->log,
-             !good                  ? LOG_ERROR
-             : late || said[0] != 0 ? LOG_WARN
-                                    : LOG_INFO,
-             !good  ? "backup failed"
-             : late ? "backup made without contact to a leader: it lacks the newest writes"
-                    : "backup made",
-             "%s%s%s", file, said[0] != 0 ? ": " : "", said);
+    const struct backup_where place_where = where(backups);
+    struct backup_place *place;
+    struct increment_list increments = {0};
+    char why[BACKUP_WHY_BYTES];
+    if (backup_place_new(&place_where, 2, &backups->cut, &place, why) != OK ||
+        increment_list_read(place, backups->cluster, base_ms, &increments, why) != OK) {
+        job_log(backups, LOG_WARN, "cannot list the backups", "%s: %s", backups->dir, why);
+    }
+    backup_place_free(place);
+    for (size_t i = 0; i < backups->catalog.len; i++) {
+        if (backups->catalog.entries[i].label.made_ms == base_ms) {
+            bytes += backups->catalog.entries[i].bytes;
+        }
+    }
+    if (increments.len > 0) {
+        (void)drill(backups, backups->dir, bytes, time_text_of(increments.items[increments.len - 1].cut_ms).text);
+    }
+    free(increments.items);
+}
+
+static void report(struct backups *backups, bool good, bool late, const char *file, const char *said)
+{
+    job_log(backups,
+            !good                  ? LOG_ERROR
+            : late || said[0] != 0 ? LOG_WARN
+                                   : LOG_INFO,
+            !good  ? "backup failed"
+            : late ? "backup made without contact to a leader: it lacks the newest writes"
+                   : "backup made",
+            "%s%s%s", file, said[0] != 0 ? ": " : "", said);
 }
 
 static void make_one(struct backups *backups)
 {
     char name[BACKUP_NAME_BYTES], file[PATH_MAX], said[BACKUP_SAID_BYTES];
-    int64_t now_ms = clock_wall_ms(clock_system()), behind_ms = partitions_behind_ms(backups->node);
+    int64_t now_ms = clock_wall_ms(clock_system()), behind_ms = standing_of(backups).behind_ms;
     int64_t newest_ms = look(backups); /* may be ahead of the clock; the new name must still sort last */
     const struct backup_label label = {.made_ms = now_ms > newest_ms ? now_ms : newest_ms + 1,
-                                       .cluster = backups->node->cluster_id};
+                                       .cluster = backups->cluster};
     backup_name_format(&label, name);
     disk_path(backups->dir, name, file);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
@@ -282,32 +352,25 @@ static void make_one(struct backups *backups)
     backups->asked = false;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     begin(backups, &backups->last, file);
-    const char *const argv[] = {"backup",
-                                file,
-                                "--key-file",
-                                backups->key_file,
-                                "--data",
-                                backups->data,
-                                "--s3-endpoint",
-                                backups->endpoint,
-                                "--s3-region",
-                                backups->region,
-                                "--s3-credentials-file",
-                                backups->credentials,
-                                "--s3-addressing",
-                                backups->addressing,
-                                NULL};
+    const char *const argv[] = {backups->has_increments ? "backup-base" : "backup", file,
+                                BACKUP_PROCESS_OPTIONS(backups->data, backups->key_file, where(backups).s3), NULL};
     bool good = backup_process_run(&backups->process, argv, 0, false, said);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     size_t keep = (size_t)backups->keep;
     int64_t drill_every = backups->drill_every;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    uint64_t bytes = tidy(backups, name, good, keep);
+    bool drills = good && drill_every > 0 && backups->undrilled++ % (uint64_t)drill_every == 0;
+    bool drills_chain = drills && backups->has_increments && newest_ms != 0;
+    uint64_t bytes = tidy(backups, name, good, drills_chain ? MAX(keep, 2) : keep);
     backup_lock_release(&backups->lock);
     report(backups, good, behind_ms < 0 || behind_ms > LATE_MS, file, said);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     end(&backups->last, good, said);
     backups->running = false;
+    backups->is_base_fresh = true;
+    backups->base_retry_ms =
+        good ? 0
+             : clock_boot_ms(clock_system()) + MIN(backups->last.finished_ms - now_ms + BASE_RETRY_MS, AGAIN_MS_MAX);
     backups->bytes = bytes;
     backups->behind_ms = behind_ms;
     if (good) {
@@ -316,8 +379,11 @@ static void make_one(struct backups *backups)
         backups->newest_ms = behind_ms >= 0 ? now_ms - behind_ms : backups->newest_ms;
     }
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    if (good && drill_every > 0 && backups->undrilled++ % (uint64_t)drill_every == 0) {
-        drill(backups, file, bytes);
+    if (drills && drill(backups, file, bytes, NULL) && drills_chain) {
+        drill_chain(backups, newest_ms, bytes);
+    }
+    if (drills_chain && keep < 2) {
+        (void)tidy(backups, name, good, keep);
     }
 }
 
@@ -325,12 +391,12 @@ static void make_one(struct backups *backups)
 
 /* In a storage, the leader of the system partition makes the backups for all. A directory may be this node's alone, so
  * any node makes them; but one that lags waits until the backup is overdue, in case an up-to-date one shares it. */
-static bool is_the_one(const struct backups *backups, bool is_overdue)
+static bool is_the_one(struct backups *backups, bool is_overdue)
 {
-    int64_t behind_ms = partitions_behind_ms(backups->node);
+    int64_t behind_ms = standing_of(backups).behind_ms;
     bool is_current = behind_ms >= 0 && behind_ms <= LATE_MS;
     if (backup_is_remote(backups->dir)) {
-        return is_current && atomic_load(&backups->node->partitions[0].leader);
+        return is_current && standing_of(backups).leads;
     }
     return is_current || is_overdue;
 }
@@ -367,7 +433,7 @@ static bool lock_directory(struct backups *backups, int64_t hold_ms_max)
     }
     (void)disk_create_dir(backups->dir);
     int64_t stale_ms = clock_wall_ms(clock_system()) - MAX(hold_ms_max, LOCK_MS_MIN);
-    if (backup_lock_try(&backups->lock, backups->dir, backups->node->cluster_id, stale_ms)) {
+    if (backup_lock_try(&backups->lock, backups->dir, backups->cluster, stale_ms)) {
         return true;
     }
     backups->pause_ms = AGAIN_MS_MIN;
@@ -397,7 +463,7 @@ static void take_turn(struct job *job)
 static void tick(struct node_worker *worker)
 {
     struct backups *backups = backups_of(worker->node);
-    if (backups == NULL || !job_queue_is_idle(backups->queue)) {
+    if (backups == NULL || !job_queue_is_idle(backups->process.queue)) {
         return;
     }
     bool paused = clock_boot_ms(clock_system()) - backups->turn_ms < backups->pause_ms;
@@ -405,7 +471,7 @@ static void tick(struct node_worker *worker)
     bool wanted = backups->asked || backups->planned_s != backups->every_s || (backups->every_s > 0 && !paused);
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     backups->job.work = take_turn;
-    CHECK(!wanted || job_submit(backups->queue, &backups->job));
+    CHECK(!wanted || job_submit(backups->process.queue, &backups->job));
 }
 
 static void backups_change(struct backups *backups, const struct config *config)
@@ -436,14 +502,15 @@ static struct backups *backups_new(const struct node *node)
     (void)snprintf(backups->addressing, sizeof backups->addressing, "%s", config->s3_addressing);
     backups->reserve_bytes = (uint64_t)config->disk_reserve_mib << 20;
     backups->node = node;
-    backup_process_init(&backups->process);
+    backups->cluster = node->cluster_id;
+    backups->has_increments = config->backup_increment_s > 0;
+    backup_process_init(&backups->process, "backups");
     CHECK(pthread_mutex_init(&backups->mutex, NULL) == 0);
     backups_change(backups, config);
     backups->planned_s = backups->every_s;
     backups->pause_ms = backups->every_s * 1000 < FIRST_MS ? backups->every_s * 1000 : FIRST_MS;
-    backups->queue = job_queue_new(node->jobs, &(struct job_kind){.name = "backups", .threads = 1, .waiting_max = 1});
     backups->job.work = first_turn;
-    CHECK(job_submit(backups->queue, &backups->job));
+    CHECK(job_submit(backups->process.queue, &backups->job));
     return backups;
 }
 
@@ -452,11 +519,15 @@ static void backups_free(struct backups *backups)
     if (backups == NULL) {
         return;
     }
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     atomic_store(&backups->cut, true);
-    backup_process_stop(&backups->process);
-    job_queue_free(backups->queue);
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    if (!backup_process_close(&backups->process)) {
+        log_text(backups->node->log, LOG_WARN, "the backup directory does not respond",
+                 "%s: stopping without waiting for it", backups->dir);
+        return;
+    }
     (void)pthread_mutex_destroy(&backups->mutex);
-    backup_process_close(&backups->process);
     backup_catalog_close(&backups->catalog);
     buf_free(&backups->reported);
     buf_free(&backups->listed);
@@ -467,6 +538,16 @@ void backups_ask(struct backups *backups)
 {
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     backups->asked = backups->asked || !backups->running;
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+}
+
+void backups_need_base(struct backups *backups)
+{
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    if (!backups->running && !backups->is_base_fresh && clock_boot_ms(clock_system()) >= backups->base_retry_ms) {
+        backups->asked = true;
+    }
+    backups->is_base_fresh = false;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
 }
 
@@ -498,6 +579,7 @@ struct backups_out {
     struct run_out last, drill;
     int64_t newest_at, foreign_backups;
     struct bytes stored;
+    struct increments_status increments;
 };
 const struct field backups_fields[] = {
     FIELD_BOOL(1, backups_out, running, FIELD_REQUIRED),
@@ -506,6 +588,7 @@ const struct field backups_fields[] = {
     FIELD_OBJECT(4, backups_out, drill, drill_fields, 0),
     FIELD_INT(5, backups_out, foreign_backups, 0, INT64_MAX, 0),
     FIELD_OBJECTS(6, backups_out, stored, stored_fields, struct stored_out, 0, LISTED_MAX, 0),
+    FIELD_OBJECT(7, backups_out, increments, increments_status_fields, 0),
     FIELDS_NAMED("Backups")};
 
 /* `required`: how many fields of its table are always there. */
@@ -547,6 +630,10 @@ void backups_pack(struct backups *backups, struct buf *out)
     }
     if (backups->listed.len > 0) {
         FIELD_SET(backups_fields, &answer, struct backups_out, stored, buf_bytes(&backups->listed));
+    }
+    char error[BACKUP_SAID_BYTES];
+    if (increments_status(backups->node, &answer.increments, error)) {
+        answer.set.has |= field_bit(6);
     }
     field_pack(out, backups_fields, &answer);
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);

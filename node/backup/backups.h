@@ -14,6 +14,8 @@ struct backups;
 
 /* Asks for a backup now. One that is being made is enough. */
 void backups_ask(struct backups *backups);
+/* The same for the writer of increments, which repeats its request until it sees a new backup. */
+void backups_need_base(struct backups *backups);
 /* Packs whether a backup is being made, and the result of the last one. The table describes the struct. */
 extern const struct field backups_fields[];
 void backups_pack(struct backups *backups, struct buf *out);

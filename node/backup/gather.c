@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "actors/files/files.h"
@@ -13,7 +14,7 @@
 #include "node/base/clock.h"
 #include "node/partition/install_wire.h"
 
-enum { REST_US = 200000 };
+enum { REST_US = 200000, STALL_MS = 120000 };
 
 bool gather_is_needed(const struct gather_options *options)
 {
@@ -38,12 +39,18 @@ bool gather_may_retry(const struct gather *gather, int64_t began_ms)
 
 /* ---- the snapshots' leases ---- */
 
-/* Reads only members that stay constant while it runs. */
+/* Reads only members that are atomic, or stay constant while it runs. */
 static void *renew_leases(void *arg)
 {
     struct gather *gather = arg;
     struct pollfd stop = {.fd = gather->stop_fd, .events = POLLIN};
     while (poll(&stop, 1, BACKUP_RENEW_MS) <= 0) {
+        if (gather->options.is_for_chain &&
+            clock_boot_ms(clock_system()) - atomic_load(&gather->fetched_ms) > STALL_MS) {
+            atomic_store(&gather->has_stalled, true);
+            (void)backup_client_ask(&gather->renewer, gather_ask(gather, BACKUP_CLOSE, 0));
+            break;
+        }
         (void)backup_client_ask(&gather->renewer, gather_ask(gather, BACKUP_RENEW, 0));
     }
     return NULL;
@@ -52,6 +59,7 @@ static void *renew_leases(void *arg)
 static void start_renewing(struct gather *gather)
 {
     backup_client_init(&gather->renewer, gather->options.transport, gather->options.data);
+    atomic_store(&gather->fetched_ms, clock_boot_ms(clock_system()));
     gather->stop_fd = eventfd(0, EFD_CLOEXEC);
     CHECK(gather->stop_fd >= 0 && pthread_create(&gather->thread, NULL, renew_leases, gather) == 0);
 }
@@ -81,11 +89,27 @@ static enum err fail(struct gather *gather, unsigned partition, const char *caus
     return err;
 }
 
-/* *out is valid until the next request. */
-static enum err fetch_rows(struct gather *gather, struct backup_ask ask, struct backup_answer *out)
+struct backup_ask gather_ask_source(const struct gather *gather, enum backup_op op, unsigned partition)
+{
+    return (struct backup_ask){.op = op,
+                               .to = (int64_t)gather->sources[partition].replica,
+                               .wait_ms = GATHER_WAIT_MS,
+                               .backup = gather->backup,
+                               .round = gather->round,
+                               .partition = partition,
+                               .table = 1};
+}
+
+enum err gather_fetch(struct gather *gather, struct backup_ask ask, struct backup_answer *out)
 {
     unsigned partition = (unsigned)ask.partition;
     int64_t began_ms = clock_boot_ms(clock_system());
+    atomic_store(&gather->fetched_ms, began_ms);
+    if (atomic_load(&gather->has_stalled)) {
+        (void)snprintf(gather->why, sizeof gather->why, "no backup was made: its destination stalled for over %d s",
+                       STALL_MS / 1000);
+        return ERR_TIMEOUT;
+    }
     for (;;) {
         struct bytes answers = backup_client_ask(&gather->client, ask);
         if (backup_answer_next(&answers, out) && out->err != ERR_OVERLOADED) {
@@ -104,26 +128,23 @@ static enum err fetch_rows(struct gather *gather, struct backup_ask ask, struct 
     return out->err == OK ? OK : fail(gather, partition, "has corrupt data, or a failing disk", ERR_IO);
 }
 
-static enum err feed_rows(void *ctx, unsigned partition, const struct backup_sink *sink)
+enum err gather_rows(struct gather *gather, struct backup_ask ask, uint8_t last_table, const struct backup_sink *sink)
 {
-    struct gather *gather = ctx;
     uint8_t from[LIMIT_KEY_BYTES + 1];
     struct backup_answer answer = {0};
-    struct backup_ask ask = {.op = BACKUP_ROWS,
-                             .to = (int64_t)gather->sources[partition].replica,
-                             .wait_ms = GATHER_WAIT_MS,
-                             .backup = gather->backup,
-                             .round = gather->round,
-                             .partition = partition,
-                             .table = 1};
+    unsigned partition = (unsigned)ask.partition;
+    bool takes_all_files = gather->options.parent == NULL;
     while (!answer.is_last) {
-        TRY(fetch_rows(gather, ask, &answer));
+        TRY(gather_fetch(gather, ask, &answer));
         while (answer.bytes.len > 0) {
             struct bytes key, value;
             uint8_t table;
             TRY(install_row_next(&answer.bytes, &table, &key, &value));
+            if (table > last_table) {
+                return OK;
+            }
             TRY(sink->row(sink->ctx, partition, table, key, value));
-            TRY(table == TABLE_FILE ? gather_note_file(gather, partition, value) : OK);
+            TRY(table == TABLE_FILE && takes_all_files ? gather_note_file(gather, partition, value) : OK);
             memcpy(from, key.ptr, key.len);
             from[key.len] = 0; /* directly behind this key */
             ask.from = bytes_of(from, key.len + 1);
@@ -131,6 +152,14 @@ static enum err feed_rows(void *ctx, unsigned partition, const struct backup_sin
         }
     }
     return OK;
+}
+
+static enum err feed_rows(void *ctx, unsigned partition, const struct backup_sink *sink)
+{
+    struct gather *gather = ctx;
+    return gather->options.parent != NULL
+               ? gather_delta(gather, partition, sink)
+               : gather_rows(gather, gather_ask_source(gather, BACKUP_ROWS, partition), STATE_TABLES, sink);
 }
 
 /* Files need no snapshot, and the sources' state files grow for as long as one is open. */
@@ -151,6 +180,7 @@ struct gather *gather_new(const struct gather_options *options)
     gather->stop_fd = -1;
     randombytes_buf(&gather->backup, sizeof gather->backup);
     backup_client_init(&gather->client, options->transport, options->data);
+    gather->client.is_routine = options->parent != NULL;
     return gather;
 }
 
@@ -182,6 +212,18 @@ enum err gather_begin(struct gather *gather, struct backup_manifest *manifest, s
         }
     }
     return OK;
+}
+
+int64_t gather_cut_ms(const struct gather *gather)
+{
+    int64_t cut_ms = 0;
+    for (unsigned p = 0; p < gather->options.partitions; p++) {
+        if (gather->sources[p].date_ms == 0) {
+            return 0;
+        }
+        cut_ms = MAX(cut_ms, gather->sources[p].date_ms);
+    }
+    return cut_ms;
 }
 
 uint64_t gather_expected_bytes(struct gather *gather)

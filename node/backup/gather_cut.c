@@ -158,6 +158,7 @@ static unsigned open_snapshots(struct gather *gather)
             if (source != NULL && !source->has_snapshot &&
                 partition_metadata_unpack(replica.metadata, &source->metadata) == OK) {
                 source->has_snapshot = true;
+                source->date_ms = answer.date_ms;
                 source->is_fresh = replica.is_fresh;
                 source->behind_ms = replica.is_fresh ? 0 : replica.behind_ms;
                 fresh += replica.is_fresh;

@@ -1,4 +1,4 @@
-/* What gather.c (rows), gather_cut.c (sources and snapshots) and gather_files.c share. */
+/* What gather.c (rows), gather_cut.c (sources and snapshots), gather_log.c and gather_files.c share. */
 #ifndef BELFRY_BACKUP_GATHER_INNER_H
 #define BELFRY_BACKUP_GATHER_INNER_H
 
@@ -21,7 +21,7 @@ struct gather_source {
     char address[GATHER_ADDRESS_BYTES];
     /* As of the last snapshot. */
     bool has_snapshot, is_fresh;
-    int64_t behind_ms;
+    int64_t behind_ms, date_ms;
     struct state_partition metadata;
 };
 
@@ -36,7 +36,9 @@ struct gather {
     /* A thread renews the snapshots' leases, because a slow output may block the main thread for any time. */
     struct backup_client renewer;
     pthread_t thread;
-    int stop_fd; /* an eventfd; -1: the thread does not run */
+    int stop_fd;                    /* an eventfd; -1: the thread does not run */
+    atomic_int_fast64_t fetched_ms; /* the last request for rows or entries, by the boot clock */
+    atomic_bool has_stalled;        /* the thread has closed the snapshots */
     char why[BACKUP_WHY_BYTES], doubt[BACKUP_WHY_BYTES];
 };
 
@@ -49,6 +51,16 @@ static inline struct backup_ask gather_ask(const struct gather *gather, enum bac
                                .round = gather->round,
                                .sources = buf_bytes(&gather->assignments)};
 }
+
+/* A request for a partition's snapshot, from its first row on. */
+struct backup_ask gather_ask_source(const struct gather *gather, enum backup_op op, unsigned partition);
+/* Repeats it until the source answers. *out is valid until the next request. */
+enum err gather_fetch(struct gather *gather, struct backup_ask ask, struct backup_answer *out) MUST_USE;
+/* Passes all rows that it yields to the sink, up to the end of `last_table`. */
+enum err gather_rows(struct gather *gather, struct backup_ask ask, uint8_t last_table,
+                     const struct backup_sink *sink) MUST_USE;
+/* Passes the partition's changes since options.parent to the sink, and notes its new files. */
+enum err gather_delta(struct gather *gather, unsigned partition, const struct backup_sink *sink) MUST_USE;
 
 /* Rests before a request is repeated. Returns false if it is too late for that, or the process is interrupted. */
 bool gather_may_retry(const struct gather *gather, int64_t began_ms);

@@ -9,9 +9,11 @@
 
 struct gather_options {
     const char *data;
-    uint64_t replica;    /* of the directory's node */
-    unsigned partitions; /* the system's included */
-    bool may_be_partial; /* it does without data partitions that no reachable node holds */
+    uint64_t replica;                     /* of the directory's node */
+    unsigned partitions;                  /* the system's included */
+    bool may_be_partial;                  /* it does without data partitions that no reachable node holds */
+    bool is_for_chain;                    /* a stalled output closes the snapshots */
+    const struct state_partition *parent; /* by partition: the cut that an increment follows; NULL: a full backup */
     cut_post *post;
     const struct backup_transport *transport;
     const atomic_bool *interrupted; /* ends all retries */

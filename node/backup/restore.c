@@ -10,6 +10,7 @@
 #include "node/backup/archive_inner.h"
 #include "node/backup/backup_catalog.h"
 #include "node/backup/log_tail.h"
+#include "node/backup/restore_chain.h"
 #include "node/backup/restore_epoch.h"
 #include "node/backup/restore_fill.h"
 #include "node/backup/restore_reconcile.h"
@@ -60,25 +61,36 @@ static enum err check_cluster(struct id wanted, const struct backup_manifest *ma
 
 static int verify(const struct backup_where *where, const struct secrets *keys)
 {
-    struct backup_manifest manifest;
+    struct backup_manifest manifest = {0};
     struct backup_sink nothing = {0};
+    struct restore_chain chain;
+    struct buf report = {0};
     char why[BACKUP_WHY_BYTES] = "";
-    enum err err = archive_receive(where, keys, &nothing, &manifest, why);
-    if (err == OK && check_cluster(where->cluster, &manifest, why) != OK) {
-        free(manifest.books);
-        err = ERR_CONFLICT;
+    enum err err = restore_chain_open(&chain, where, keys, why);
+    if (err == OK) {
+        err = archive_receive(&(struct backup_where){.path = chain.base, .s3 = where->s3}, keys, &nothing, &manifest,
+                              why);
     }
-    if (err == ERR_CONFLICT) {
-        return archive_fail(why, err);
-    }
+    err = err == OK ? check_cluster(where->cluster, &manifest, why) : err;
     if (err != OK) {
-        (void)printf("%s\n%s\n", err == ERR_CORRUPT ? "damaged" : "unreadable", why);
-        return 1;
+        buf_printf(&report, "%s\n", why);
     }
-    (void)puts(manifest.is_partial ? "partial" : "whole");
-    archive_print_manifest(&manifest);
+    enum err chain_err = restore_chain_verify(&chain, &report);
+    err = err == OK ? chain_err : err;
+    buf_add_char(&report, 0);
+    if (err == ERR_CONFLICT) {
+        (void)archive_fail(why, err);
+    } else if (err != OK) {
+        (void)printf("%s\n%s", err == ERR_CORRUPT ? "damaged" : "unreadable", (const char *)report.ptr);
+    } else {
+        (void)puts(manifest.link.id != 0 ? "increment" : manifest.is_partial ? "partial" : "whole");
+        archive_print_manifest(&manifest);
+        (void)fputs((const char *)report.ptr, stdout);
+    }
+    buf_free(&report);
+    restore_chain_close(&chain);
     free(manifest.books);
-    return 0;
+    return err == OK ? 0 : 1;
 }
 
 int archive_verify(const struct backup_where *where, const char *key_file)
@@ -102,6 +114,7 @@ struct restore {
     const struct secrets *keys;
     struct backup_where fill_from; /* path NULL: none */
     struct restore_fill fill;
+    struct restore_chain chain;
     bool is_filling; /* the older backup is being read */
     uint64_t batch;
     struct first_layout conversion; /* of a backup of the first layout */
@@ -163,6 +176,21 @@ static enum err copy_newer_files(const struct restore *restore)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+bool archive_adopt_metadata(struct state *state, unsigned partition, const struct state_partition *from)
+{
+    struct state_partition *metadata = state_partition_edit(state, partition);
+    if (metadata->set_hash != from->set_hash) {
+        return false;
+    }
+    metadata->applied_index = from->applied_index;
+    metadata->applied_term = from->applied_term;
+    metadata->now_ms = from->now_ms;
+    metadata->order_ms = from->order_ms;
+    metadata->order_index = from->order_index;
+    metadata->version = from->version;
+    return true;
+}
+
 /* Writes the metadata, after a check that the hash of the written rows is right. */
 static enum err commit_state(struct restore *restore)
 {
@@ -171,29 +199,18 @@ static enum err commit_state(struct restore *restore)
         return first_layout_finish(&restore->conversion, manifest->books, manifest->partitions, manifest->created_ms);
     }
     for (unsigned p = 0; p < restore->manifest->partitions; p++) {
-        const struct state_partition *from = &restore->manifest->books[p];
-        struct state_partition *metadata = state_partition_edit(restore->state, p);
-        if (metadata->set_hash != from->set_hash) {
-            return ERR_CORRUPT;
-        }
-        metadata->applied_index = from->applied_index;
-        metadata->applied_term = from->applied_term;
-        metadata->now_ms = from->now_ms;
-        metadata->order_ms = from->order_ms;
-        metadata->order_index = from->order_index;
-        metadata->version = from->version;
+        TRY(archive_adopt_metadata(restore->state, p, &manifest->books[p]) ? OK : ERR_CORRUPT);
     }
     return state_commit(restore->state);
 }
 
-/* Commits and syncs the state, and takes a durable point. */
+/* Completes and syncs the state, and takes a durable point. */
 static enum err finish_state(struct restore *restore)
 {
     struct disk *disk = disk_posix();
     const struct restore_fill *fill = &restore->fill;
     const struct backup_manifest *oldest = fill->is_older != NULL ? &fill->older : restore->manifest;
     int64_t wall_ms = clock_wall_ms(clock_system()), age_ms = wall_ms - oldest->created_ms;
-    TRY(commit_state(restore));
     if (restore->with_log != NULL) {
         TRY(log_tail_apply(&restore->tail, restore->state, restore->why, sizeof restore->why));
     }
@@ -334,11 +351,17 @@ static enum err restore_begin(void *ctx, const struct backup_manifest *manifest)
 {
     struct restore *restore = ctx;
     char path[PATH_MAX];
+    if (manifest->link.id != 0) {
+        (void)snprintf(restore->why, sizeof restore->why,
+                       "this is an increment: name the directory or PREFIX of its base, with --at %s",
+                       time_text_of(manifest->created_ms).text);
+        return ERR_CONFLICT;
+    }
     TRY(check_cluster(restore->cluster, manifest, restore->why));
     TRY(plan_fill(restore, &manifest));
     restore->manifest = manifest;
     TRY(check_versions(restore, manifest));
-    if (restore->with_log != NULL) {
+    if (restore->with_log != NULL && restore->chain.target == NULL) {
         TRY(log_tail_open(&restore->tail, restore->with_log, manifest, restore->why, sizeof restore->why));
     }
     TRY(make_directory(restore));
@@ -350,6 +373,39 @@ static enum err restore_begin(void *ctx, const struct backup_manifest *manifest)
     restore->conversion.state = restore->state;
     restore->why[0] = 0;
     return OK;
+}
+
+/* Commits the rows of the backup, and of the older one or the increments that go with it. */
+static enum err load(struct restore *restore, const struct backup_where *where, struct backup_manifest *manifest,
+                     char *why)
+{
+    const struct backup_sink sink = {restore_begin, restore_row, restore_file, restore};
+    struct restore_chain *chain = &restore->chain;
+    TRY(restore_chain_open(chain, where, restore->keys, why));
+    TRY(restore_chain_plan(chain, why));
+    if (chain->target != NULL) {
+        (void)printf("loading %s\n", chain->base);
+        (void)fflush(stdout);
+    }
+    enum err err = archive_receive(&(struct backup_where){.path = chain->base, .s3 = where->s3}, restore->keys, &sink,
+                                   manifest, why);
+    if (err == ERR_CORRUPT && chain->target != NULL) {
+        restore_chain_add_period(chain, chain->target->base_ms, why);
+    }
+    TRY(err);
+    if (restore->fill_from.path != NULL) {
+        restore->fill.merged.files_lacking = manifest->files_lacking;
+        TRY(fill(restore, why));
+    }
+    (void)snprintf(restore->why, sizeof restore->why, "the data directory %.200s cannot be written", restore->data);
+    TRY(commit_state(restore));
+    if (chain->target == NULL) {
+        return OK;
+    }
+    TRY(restore_chain_apply(chain, restore->state, restore->files, manifest, restore->why));
+    return restore->with_log == NULL
+               ? OK
+               : log_tail_open(&restore->tail, restore->with_log, manifest, restore->why, sizeof restore->why);
 }
 
 /* All rows and files are written, and have the hashes of the manifest. */
@@ -403,7 +459,6 @@ static int restore(const struct backup_where *where, const char *key_file, const
                               .tail.lock = -1,
                               .keys = keys,
                               .fill_from = {.path = fill_from, .s3 = where->s3}};
-    struct backup_sink sink = {restore_begin, restore_row, restore_file, &restore};
     char why[BACKUP_WHY_BYTES], mark[PATH_MAX], begun[PATH_MAX];
     disk_path(data, RESTORE_MARK, mark);
     disk_path(data, RESTORE_MARK ".tmp", begun);
@@ -415,16 +470,13 @@ static int restore(const struct backup_where *where, const char *key_file, const
         return archive_fail(why, err);
     }
     bool was_there = access(data, F_OK) == 0;
-    err = archive_receive(where, keys, &sink, &manifest, why);
-    if (err == OK && fill_from != NULL) {
-        restore.fill.merged.files_lacking = manifest.files_lacking;
-        err = fill(&restore, why);
-    }
+    err = load(&restore, where, &manifest, why);
     err = err == OK ? finish_directory(&restore) : err;
     state_close(restore.state);
     if (err == OK) {
         if (fill_from == NULL) {
             archive_print_manifest(&manifest);
+            restore_chain_print(&restore.chain, &manifest);
         } else if (restore.fill.merged.files_lacking > 0) {
             (void)printf("missing uploaded files: up to %llu\n", (unsigned long long)restore.fill.merged.files_lacking);
         }
@@ -435,6 +487,7 @@ static int restore(const struct backup_where *where, const char *key_file, const
         }
     }
     free(manifest.books);
+    restore_chain_close(&restore.chain);
     restore_fill_close(&restore.fill);
     log_tail_close(&restore.tail);
     sodium_memzero(&restore.conversion.secrets, sizeof restore.conversion.secrets);

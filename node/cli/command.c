@@ -43,6 +43,7 @@ static const struct {
     [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the backup's encryption key, created by belfry secret"},
     [OPTION_INVARIANTS] = {"--invariants", NULL, NULL,
                            "also check that the rows of a data directory agree with each other"},
+    [OPTION_AT] = {"--at", "TIME", NULL, "restore to this point: a time like 2026-11-21T14:02:00Z, or an age like 10m"},
     [OPTION_WITH_LOG] = {"--with-log", "DIR", NULL,
                          "also replay later writes from the log in the source node's data directory"},
     [OPTION_PARTIAL] = {"--partial", NULL, NULL, "leave out the partitions that no reachable node holds"},

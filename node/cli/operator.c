@@ -6,6 +6,10 @@
 #include <unistd.h>
 
 #include "node/backup/archive.h"
+#include "node/backup/increment_writer.h"
+#include "node/base/clock.h"
+#include "node/base/quantity.h"
+#include "node/base/when.h"
 #include "node/cli/operator_json.h"
 #include "node/cli/operator_page.h"
 #include "node/cli/operator_table.h"
@@ -296,13 +300,72 @@ int operator_verify(struct line *line)
     return where_of(line, &where) && has_key(line) ? archive_verify(&where, line->options[OPTION_KEY_FILE]) : END_USAGE;
 }
 
-int operator_backup(struct line *line)
+static struct archive_node node_of(const struct line *line, bool is_for_chain)
+{
+    return (struct archive_node){data_of(line), operator_behind_ms, operator_post, &operator_transport, is_for_chain};
+}
+
+static int back_up(struct line *line, bool is_for_chain)
 {
     const char *key = line->options[OPTION_KEY_FILE];
     struct backup_where where;
-    const struct archive_node node = {data_of(line), operator_behind_ms, operator_post, &operator_transport};
+    const struct archive_node node = node_of(line, is_for_chain);
     bool may_be_partial = line->options[OPTION_PARTIAL] != NULL;
     return where_of(line, &where) && has_key(line) ? archive_backup(&node, &where, key, may_be_partial) : END_USAGE;
+}
+
+int operator_backup(struct line *line)
+{
+    return back_up(line, false);
+}
+
+int operator_backup_base(struct line *line)
+{
+    return back_up(line, true);
+}
+
+int operator_backup_increments(struct line *line)
+{
+    const struct archive_node node = node_of(line, true);
+    struct backup_where where;
+    uint64_t interval_s;
+    if (!where_of(line, &where) || !has_key(line) ||
+        !quantity_parse(bytes_str(line->words[1]), QUANTITY_S, 1, INT32_MAX, &interval_s, NULL)) {
+        return END_USAGE;
+    }
+    return increment_writer_run(&node, &where, line->options[OPTION_KEY_FILE], (int64_t)interval_s * 1000);
+}
+
+/* A time needs its zone, and an age its unit: a guess could restore the mistake that is to be undone. */
+static bool parse_at(const struct line *line, int64_t *out_ms)
+{
+    const char *at = line->options[OPTION_AT];
+    int64_t now_ms = clock_wall_ms(clock_system());
+    uint64_t age_ms;
+    char text[64];
+    if (at == NULL) {
+        return true;
+    }
+    if (line->options[OPTION_WITH_LOG] != NULL || line->options[OPTION_FILL_FROM] != NULL) {
+        (void)fputs("belfry: --at cannot be combined with --with-log or --fill-from\n", stderr);
+        return false;
+    }
+    if (snprintf(text, sizeof text, "%s", at) > WHEN_DAY_BYTES && text[WHEN_DAY_BYTES] == ' ') {
+        text[WHEN_DAY_BYTES] = 'T'; /* as `date --rfc-3339` prints it */
+    }
+    if (when_parse(bytes_str(text), out_ms) && *out_ms > 0) {
+        return true;
+    }
+    if (strpbrk(at, "smhdw") != NULL &&
+        quantity_parse(bytes_str(at), QUANTITY_MS, 0, (uint64_t)now_ms - 1, &age_ms, NULL)) {
+        *out_ms = now_ms - (int64_t)age_ms;
+        return true;
+    }
+    (void)fprintf(stderr,
+                  "belfry: --at needs a time with its zone, like 2026-11-21T14:02:00Z or 2026-11-21T15:02:00+01:00, or "
+                  "an age like 10m, not '%s'\n",
+                  at);
+    return false;
 }
 
 /* For the commands that create a state file. */
@@ -320,7 +383,7 @@ int operator_restore(struct line *line)
 {
     const char *key = line->options[OPTION_KEY_FILE], *with_log = line->options[OPTION_WITH_LOG];
     struct backup_where where;
-    if (!where_of(line, &where) || !has_key(line)) {
+    if (!where_of(line, &where) || !has_key(line) || !parse_at(line, &where.at_ms)) {
         return END_USAGE;
     }
     const char *fill_from = line->options[OPTION_FILL_FROM];

@@ -95,6 +95,8 @@ int operator_space_export(struct line *line);
 int operator_space_people(struct line *line);
 int operator_space_import(struct line *line);
 int operator_backup(struct line *line);
+int operator_backup_base(struct line *line);
+int operator_backup_increments(struct line *line);
 int operator_backups(struct line *line);
 int operator_restore(struct line *line);
 int operator_verify(struct line *line);

@@ -86,6 +86,9 @@ void config_check_together(const struct config *config, struct buf *refused)
     if (config->backup_every_s > 0 && config->backup_dir[0] == 0) {
         config_refuse(config, refused, "backup-every-s", "needs --backup-dir, where backups are stored");
     }
+    if (config->backup_increment_s > 0 && config->backup_dir[0] == 0) {
+        config_refuse(config, refused, "backup-increment-s", "needs --backup-dir, where backups are stored");
+    }
     if (config->verify_backups > 0 && config->backup_dir[0] == 0) {
         config_refuse(config, refused, "verify-backups", "needs --backup-dir, where backups are stored");
     }

@@ -129,6 +129,7 @@ static void test_all_that_is_refused_is_named_with_its_place(void **state)
                 {"cors-origins = https://A.example", "cors-origins: "},
                 {"listen = 127.0.0.1:9080", "listen: 127.0.0.1:9080 is taken by --peer-listen 127.0.0.1:9080"},
                 {"backup-every-s = 60", "backup-every-s: needs --backup-dir"},
+                {"backup-increment-s = 5", "backup-increment-s: needs --backup-dir"},
                 {"verify-backups = 1", "verify-backups: needs --backup-dir"},
                 {"backup-dir = /tmp", "backup-dir: needs --backup-key-file"},
                 {"heartbeat-ms = 150", "heartbeat-ms: 150 is more than half of --election-timeout-ms, 200"},

@@ -383,6 +383,7 @@ static enum err recover(const char *data, const struct identity *identity)
         return commit(data);
     }
     TRY(disk_replace(disk_posix(), data, RUNS_RECOVERED, BYTES_NONE));
+    TRY(disk_replace(disk_posix(), data, REPAIR_NEEDS_BACKUP, BYTES_NONE));
     return recover_rest(data, identity);
 }
 

@@ -8,6 +8,9 @@
 #include "node/base/check.h"
 #include "node/base/err.h"
 
+/* An empty file: a recovery has lost data, and no chain of increments has begun since. */
+#define REPAIR_NEEDS_BACKUP "needs-backup"
+
 /* Reads everything and prints what is broken. Changes nothing. Works in a child process, so even a crash gives an
  * answer. Returns the exit status: 0 whole, 1 damaged, 2 cannot be read. */
 int repair_verify(const char *data, bool with_invariants);

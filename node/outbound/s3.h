@@ -28,6 +28,9 @@ enum err s3_probe(struct s3 *s3, const char *key, enum s3_presence *out) MUST_US
 /* OK also when there was no such object. ERR_FORBIDDEN: the storage refuses it, and may still delete others. */
 enum err s3_remove(struct s3 *s3, const char *key) MUST_USE;
 
+/* Stores a small object with one request. It replaces one of that name. */
+enum err s3_put(struct s3 *s3, const char *key, struct bytes content) MUST_USE;
+
 struct s3_upload;
 
 /* The size of all parts but the last; some storages want them equal. The object may get twice as long as expected. */

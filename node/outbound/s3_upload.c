@@ -64,6 +64,19 @@ static void format_content_md5(struct bytes body, char *out, size_t cap)
     (void)snprintf(out, cap, "Content-MD5: %s", base64);
 }
 
+enum err s3_put(struct s3 *s3, const char *key, struct bytes content)
+{
+    char checksum[64];
+    format_content_md5(content, checksum, sizeof checksum);
+    struct s3_request request = {.method = "PUT", .key = key, .headers = {octet_stream, checksum}, .body = content};
+    enum err err = s3_send(s3, &request);
+    if (err == OK && request.etag[0] == 0) {
+        err = s3_refuse(s3, "the storage did not confirm the object: its response has no ETag");
+    }
+    s3_request_close(&request);
+    return err;
+}
+
 static enum err send_part(struct s3_upload *upload)
 {
     const struct bytes part = buf_bytes(&upload->part);

@@ -17,13 +17,13 @@ def run(*command: str | Path) -> None:
 
 
 @contextlib.contextmanager
-def running(binary: Path, known_flags: set[str]) -> Iterator[Node]:
+def running(binary: Path, known_flags: set[str], *more: str) -> Iterator[Node]:
     """`known_flags` are those of this binary's `serve`."""
     with contextlib.closing(Node("--partitions", "2", binary=str(binary))) as node, socket.socket() as collector:
         backups, key, certificate, tls_key = (f"{node.dir}/{name}" for name in ("backups", "key", "tls.pem", "tls.key"))
         Path(backups).mkdir()
         run(binary, "secret", key)
-        node.flags += ["--backup-dir", backups, "--backup-key-file", key]
+        node.flags += ["--backup-dir", backups, "--backup-key-file", key, *more]
         if "--tls-cert-file" in known_flags:
             run("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=localhost",
                 "-keyout", tls_key, "-out", certificate)

@@ -39,7 +39,8 @@ def settings_page(binary: Path) -> str:
 
 def scrape(binary: Path) -> str:
     """Returns /metrics of a node that has a sample of every metric."""
-    with running(binary, {flag for flag, _ in OPTION.findall(help_text(binary, ["serve"]))}) as node:
+    flags = {flag for flag, _ in OPTION.findall(help_text(binary, ["serve"]))}
+    with running(binary, flags, "--backup-increment-s", "3600") as node:
         session = Session(node)
         session.accounts(binary)
         session.queue()

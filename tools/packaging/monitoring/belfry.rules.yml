@@ -225,6 +225,13 @@ groups:
         annotations:
           summary: "The newest backup of {{ $labels.instance }} is older than two days."
           description: "Check its log for failed backups."
+      - alert: BelfryBackupIncrementsOld
+        expr: "belfry_backup_increment_age_seconds > 3 * belfry_backup_increment_interval_seconds + 60"
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: "The incremental backups of {{ $labels.instance }} lack the last {{ $value | humanizeDuration }}."
+          description: "Run belfry backups on each node for the error, and check that --backup-dir responds."
       - alert: BelfryBackupDrill
         expr: "belfry_backup_drill_failed > 0"
         labels: {severity: warn}

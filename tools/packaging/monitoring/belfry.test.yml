@@ -145,6 +145,16 @@ tests:
           {labels: '{alertname="BelfryErrors"}', value: 1}, {labels: '{alertname="BelfryDiskFull"}', value: 1},
           {labels: '{alertname="BelfryDeadLetters"}', value: 1}, {labels: '{alertname="BelfryBackupDrill"}', value: 1}]}
       - {expr: 'count(ALERTS{alertname="BelfryCertificateEnds", alertstate="firing"})', eval_time: 2h, exp_samples: [{labels: '{}', value: 1}]}
+  - name: increments have stopped on one node
+    interval: 10s
+    input_series:
+      - {series: 'belfry_backup_increment_age_seconds{instance="a"}', values: '4+10x100'}
+      - {series: 'belfry_backup_increment_age_seconds{instance="b"}', values: '4x100'}
+      - {series: 'belfry_backup_increment_interval_seconds{instance="a"}', values: '5x100'}
+      - {series: 'belfry_backup_increment_interval_seconds{instance="b"}', values: '5x100'}
+    promql_expr_test:
+      - {expr: 'count by (instance) (ALERTS{alertname="BelfryBackupIncrementsOld", alertstate="firing"})', eval_time: 10m,
+         exp_samples: [{labels: '{instance="a"}', value: 1}]}
   - name: lasting overload alerts, and a peak of a minute does not
     interval: 10s
     input_series:

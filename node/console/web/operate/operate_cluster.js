@@ -73,13 +73,20 @@ function Failures({ nodes }) {
         : html`<ul class="lines">${bySort(lines.slice(0, -1)).slice(0, 8).map(([line, n]) => html`<li key=${line.ts}><${Lines} line=${line} n=${n} /></li>`)}</ul>`}</section>`
 }
 
+/** They count as late by the rule of the alert BelfryBackupIncrementsOld. */
+function Increments({ restorable_from, restorable_until, age_ms, interval_s, error }) {
+  const from = new Date(restorable_from), until = new Date(restorable_until), isLate = age_ms / 1000 > 3 * interval_s + 60
+  return html`${restorable_from && html`<p>${say("restorable", { from: inFull(from), until: inFull(until), age: past(until) })}</p>`}
+    ${(error || isLate) && html`<p class="error">${say("incrementsLate")} <bdi>${error}</bdi></p>`}`
+}
+
 function Backup() {
   const [state, setState] = useState(null)
   const ask = method => call(method, "/cluster/backup").then(setState, complain)
   useEffect(() => { ask("GET") }, [])
   useEffect(() => {
-    if (!state?.running) return
-    const timer = setTimeout(() => ask("GET"), 1000)
+    if (!state?.running && !state?.increments) return
+    const timer = setTimeout(() => ask("GET"), state.running ? 1000 : LOOK_MS)
     return () => clearTimeout(timer)
   }, [state])
   const last = state?.last, stored = state?.stored ?? [], [showsAll, setShowsAll] = useState(false)
@@ -90,6 +97,7 @@ function Backup() {
     ${state.running ? html`<p>${say("backupRuns")}</p>`
       : last && !last.ok ? html`<p class="error">${say("backupFailed")} <bdi>${last.detail}</bdi></p>`
         : stored.length === 0 && html`<p>${last ? say("lastBackup", { when: past(new Date(last.finished_at)), size: bytes(last.bytes) }) : say("noBackupYet")}</p>`}
+    ${state.increments && html`<${Increments} ...${state.increments} />`}
     <ul class="lines">${stored.slice(0, showsAll ? undefined : BACKUPS_SHOWN).map(line)}</ul>
     ${!showsAll && stored.length > BACKUPS_SHOWN && html`<p><button type="button" class="quiet wide" onClick=${() => setShowsAll(true)}>${say("showAll")}</button></p>`}
     <button type="button" class="second" disabled=${state.running} onClick=${() => ask("POST")}>${say("backUp")}</button></section>`

@@ -1,0 +1,204 @@
+/* Names, lists, links and deletes increments. */
+#include "node/backup/backup_chain.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define SUFFIX ".increment"
+
+/* Offsets in a name. */
+enum {
+    HEX_BYTES = 16,
+    CLUSTER_AT = sizeof INCREMENTS_FOLDER,
+    BASE_AT = CLUSTER_AT + ID_TEXT_BYTES + 1,
+    CUT_AT = BASE_AT + BACKUP_NAME_TIME_BYTES + 1,
+    ID_AT = CUT_AT + BACKUP_NAME_TIME_BYTES + 1,
+    PARENT_AT = ID_AT + HEX_BYTES + 1,
+    NAME_LEN = PARENT_AT + HEX_BYTES + sizeof SUFFIX - 1
+};
+
+struct time_text time_text_of(int64_t wall_ms)
+{
+    struct time_text out = {0};
+    when_format(wall_ms, out.text);
+    return out;
+}
+
+/* ---- names ---- */
+
+struct increment increment_of(const struct backup_manifest *manifest)
+{
+    return (struct increment){.cluster = manifest->cluster,
+                              .base_ms = manifest->link.base_ms,
+                              .cut_ms = manifest->created_ms,
+                              .id = manifest->link.id,
+                              .parent_id = manifest->link.parent_id};
+}
+
+void increment_name_format(const struct increment *increment, char out[INCREMENT_NAME_BYTES])
+{
+    char cluster[ID_TEXT_BYTES], base[BACKUP_NAME_TIME_BYTES + 1], cut[BACKUP_NAME_TIME_BYTES + 1];
+    id_format(increment->cluster, cluster);
+    backup_name_format_time(increment->base_ms, base);
+    backup_name_format_time(increment->cut_ms, cut);
+    (void)snprintf(out, INCREMENT_NAME_BYTES, INCREMENTS_FOLDER "/%.36s-%s-%s-%016" PRIx64 "-%016" PRIx64 SUFFIX,
+                   cluster, base, cut, increment->id, increment->parent_id);
+}
+
+bool increment_name_parse(const char *name, struct increment *out)
+{
+    char canonical[INCREMENT_NAME_BYTES];
+    *out = (struct increment){0};
+    if (strlen(name) != NAME_LEN || !id_parse(bytes_of(name + CLUSTER_AT, ID_TEXT_BYTES), &out->cluster) ||
+        !backup_name_parse_time(name + BASE_AT, &out->base_ms) ||
+        !backup_name_parse_time(name + CUT_AT, &out->cut_ms)) {
+        return false;
+    }
+    out->id = strtoull(name + ID_AT, NULL, 16);
+    out->parent_id = strtoull(name + PARENT_AT, NULL, 16);
+    increment_name_format(out, canonical);
+    return out->id != 0 && strcmp(name, canonical) == 0;
+}
+
+void increment_base_name(const struct increment *increment, char out[BACKUP_NAME_BYTES])
+{
+    backup_name_format(&(struct backup_label){.made_ms = increment->base_ms, .cluster = increment->cluster}, out);
+}
+
+/* ---- lists ---- */
+
+static void add_listed(void *ctx, const char *name, uint64_t bytes)
+{
+    struct increment increment;
+    if (increment_name_parse(name, &increment)) {
+        increment.bytes = bytes;
+        buf_add(ctx, &increment, sizeof increment);
+    }
+}
+
+static int by_chain(const struct increment *a, const struct increment *b)
+{
+    int order = memcmp(&a->cluster, &b->cluster, sizeof a->cluster);
+    return order != 0 ? order : (a->base_ms > b->base_ms) - (a->base_ms < b->base_ms);
+}
+
+static int by_chain_and_cut(const void *left, const void *right)
+{
+    const struct increment *a = left, *b = right;
+    if (by_chain(a, b) != 0) {
+        return by_chain(a, b);
+    }
+    if (a->cut_ms != b->cut_ms) {
+        return a->cut_ms < b->cut_ms ? -1 : 1;
+    }
+    return (a->id > b->id) - (a->id < b->id);
+}
+
+/* A cut is always later than its parent's. */
+static void link_to_parent(struct increment *items, size_t at)
+{
+    struct increment *child = &items[at];
+    child->is_linked = child->parent_id == 0;
+    for (; at > 0 && by_chain(&items[at - 1], child) == 0; at--) {
+        if (items[at - 1].id == child->parent_id) {
+            child->parent = &items[at - 1];
+            child->is_linked = child->parent->is_linked;
+            return;
+        }
+    }
+}
+
+static void format_prefix(struct id cluster, int64_t base_ms, char out[INCREMENT_NAME_BYTES])
+{
+    increment_name_format(&(struct increment){.cluster = cluster, .base_ms = base_ms}, out);
+    out[base_ms != 0 ? CUT_AT : BASE_AT] = 0;
+    if (id_is_none(cluster)) {
+        out[CLUSTER_AT] = 0;
+    }
+}
+
+enum err increment_list_read(struct backup_place *place, struct id cluster, int64_t base_ms, struct increment_list *out,
+                             char *out_why)
+{
+    char prefix[INCREMENT_NAME_BYTES];
+    struct buf found = {0};
+    format_prefix(cluster, base_ms, prefix);
+    enum err err = backup_place_each(place, prefix, add_listed, &found, out_why);
+    *out = (struct increment_list){0};
+    if (err == OK && found.len > 0) {
+        *out = (struct increment_list){mem_copy(found.ptr, found.len), found.len / sizeof *out->items};
+        qsort(out->items, out->len, sizeof *out->items, by_chain_and_cut);
+    }
+    for (size_t i = 0; i < out->len; i++) {
+        link_to_parent(out->items, i);
+    }
+    buf_free(&found);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static bool extends(const struct increment *increment, const struct backup_label *base)
+{
+    return !base->is_manual && increment->base_ms == base->made_ms && id_eq(increment->cluster, base->cluster);
+}
+
+struct backup_chain backup_chain_of(const struct increment_list *list, const struct backup_label *base)
+{
+    struct backup_chain chain = {0};
+    for (size_t i = 0; i < list->len; i++) {
+        const struct increment *increment = &list->items[i];
+        if (!extends(increment, base)) {
+            continue;
+        }
+        if (chain.len++ == 0) {
+            chain.items = increment;
+        }
+        if (increment->is_linked && chain.first == NULL) {
+            chain.first = increment;
+        }
+        if (increment->is_linked) {
+            chain.last = increment;
+        }
+        chain.bytes += increment->bytes;
+        chain.is_broken = !increment->is_linked;
+    }
+    return chain;
+}
+
+/* ---- retention ---- */
+
+static bool has_base(struct bytes entries, const struct increment *increment)
+{
+    struct backup_entry entry;
+    for (size_t at = 0; at < entries.len; at += sizeof entry) {
+        memcpy(&entry, entries.ptr + at, sizeof entry);
+        if (extends(increment, &entry.label)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The base goes first, so a chain never looks complete while it loses increments. */
+enum err backup_chain_prune(struct backup_place *place, struct id cluster, int64_t newest_ms, char *out_why)
+{
+    struct increment_list list;
+    struct buf bases = {0};
+    char name[INCREMENT_NAME_BYTES];
+    TRY(increment_list_read(place, cluster, 0, &list, out_why));
+    enum err err = list.len > 0 ? backup_place_list(place, &bases, out_why) : OK;
+    for (size_t i = 0; i < list.len && list.items[i].base_ms < newest_ms && err == OK; i++) {
+        const struct increment *increment = &list.items[i];
+        if (has_base(buf_bytes(&bases), increment)) {
+            continue;
+        }
+        if (increment->parent_id == 0) {
+            format_prefix(cluster, increment->base_ms, name);
+            backup_place_abort_uploads(place, name);
+        }
+        increment_name_format(increment, name);
+        err = backup_place_remove(place, name, out_why);
+    }
+    buf_free(&bases);
+    free(list.items);
+    return err;
+}

@@ -1,0 +1,61 @@
+/* The increments in a place. A chain is a scheduled backup, its base, with the increments that extend it:
+ *
+ *     increments/CLUSTER-BASETIME-CUTTIME-ID-PARENT.increment
+ *
+ * The names repeat the manifests, so a listing shows what can be restored. Only ids link increments: after a failover,
+ * two may have the same parent. Releases without increments do not look into the folder. Calls block. */
+#ifndef BELFRY_BACKUP_CHAIN_H
+#define BELFRY_BACKUP_CHAIN_H
+
+#include "node/backup/backup_place.h"
+#include "node/base/when.h"
+#include "storage/backup.h"
+
+#define INCREMENTS_FOLDER "increments"
+enum { INCREMENT_NAME_BYTES = 160 };
+
+struct increment {
+    struct id cluster;
+    int64_t base_ms, cut_ms;
+    uint64_t id, parent_id; /* as in struct backup_link */
+    /* Set by a listing. */
+    uint64_t bytes;
+    const struct increment *parent; /* NULL: it follows the base, or its parent is missing */
+    bool is_linked;                 /* no increment is missing between the base and this one */
+};
+
+struct increment increment_of(const struct backup_manifest *manifest);
+/* The name includes the folder. */
+void increment_name_format(const struct increment *increment, char out[INCREMENT_NAME_BYTES]);
+bool increment_name_parse(const char *name, struct increment *out) MUST_USE;
+void increment_base_name(const struct increment *increment, char out[BACKUP_NAME_BYTES]);
+
+struct increment_list {
+    struct increment *items; /* sorted by cluster, base and cut; malloc'd */
+    size_t len;
+};
+
+/* Lists the increments of all clusters (none), of one, or of one of its bases (base_ms not 0). */
+enum err increment_list_read(struct backup_place *place, struct id cluster, int64_t base_ms, struct increment_list *out,
+                             char *out_why) MUST_USE;
+
+/* A part of a list. */
+struct backup_chain {
+    const struct increment *items;
+    size_t len;
+    uint64_t bytes;
+    const struct increment *first, *last; /* the restorable period; NULL: there is none */
+    bool is_broken;                       /* its newest increment cannot be reached */
+};
+struct backup_chain backup_chain_of(const struct increment_list *list, const struct backup_label *base);
+
+/* Deletes the cluster's increments whose base is gone and older than `newest_ms`. */
+enum err backup_chain_prune(struct backup_place *place, struct id cluster, int64_t newest_ms, char *out_why) MUST_USE;
+
+/* A time for printf. */
+struct time_text {
+    char text[WHEN_TEXT_BYTES + 1];
+};
+struct time_text time_text_of(int64_t wall_ms);
+
+#endif

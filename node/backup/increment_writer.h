@@ -1,0 +1,13 @@
+/* The process that writes increments. Each node with --backup-increment-s runs one (increments.h). For each place one
+ * of them is active: in S3 that of the system partition's leader, in a directory the holder of a lock. Two active ones
+ * only fork the chain. All its state comes from the place, so after any error it exits and is started again. */
+#ifndef BELFRY_BACKUP_INCREMENT_WRITER_H
+#define BELFRY_BACKUP_INCREMENT_WRITER_H
+
+#include "node/backup/archive.h"
+
+/* Returns the exit status, 1, after it has printed the error. */
+int increment_writer_run(const struct archive_node *node, const struct backup_where *where, const char *key_file,
+                         int64_t interval_ms);
+
+#endif
