@@ -274,11 +274,18 @@ EXPORT int mincore(void *start, size_t len, unsigned char *out)
     return 0;
 }
 
-/* All files date from the start of the simulation. */
+/* An access time of 0 marks a modification time as simulated. */
+EXPORT int futimens(int fd, const struct timespec times[2])
+{
+    const struct timespec now[2] = {{0}, {.tv_sec = START_DATE_S + (has_disk() ? world->now_ns / SECOND : 0)}};
+    return REAL(futimens)(fd, has_disk() && times == NULL ? now : times);
+}
+
+/* All other files date from the start of the simulation. */
 EXPORT int fstatat(int dir, const char *path, struct stat *out, int flags)
 {
     int result = REAL(fstatat)(dir, path, out, flags);
-    if (result == 0 && has_disk()) {
+    if (result == 0 && has_disk() && out->st_atim.tv_sec != 0) {
         out->st_atim = out->st_mtim = out->st_ctim = (struct timespec){.tv_sec = START_DATE_S};
     }
     return result;

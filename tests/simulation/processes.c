@@ -1,5 +1,6 @@
 /* Starts, signals and reaps the processes of a simulation. */
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -7,6 +8,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,8 +20,9 @@ enum { FIRST_PID = 1 << 23 }; /* above those of the kernel */
 
 struct launch {
     int process;
-    char **arguments;
-    const int *streams; /* the descriptors of its standard input, output and error */
+    const char *path;
+    char *const *arguments;
+    const posix_spawn_file_actions_t *actions;
 };
 
 static void map_world(void)
@@ -96,7 +99,7 @@ EXPORT void simulation_begin(uint64_t seed, bool is_tracing)
     enter_schedule(thread);
 }
 
-/* ---- the driver's children ---- */
+/* ---- the children of the driver, and a node's backup processes ---- */
 
 static void release_resources(int process)
 {
@@ -108,21 +111,34 @@ static void release_resources(int process)
     network_close_all(process);
 }
 
+/* A node's children die with it (enter_schedule). Waits until the kernel has released their file locks. */
+static void bury_children(int parent)
+{
+    for (int i = parent + 1; i < world->processes_end; i++) {
+        struct process *child = &world->processes[i];
+        if (child->parent != parent || child->has_exited) {
+            continue;
+        }
+        struct pollfd ended = {.fd = (int)REAL(syscall)(SYS_pidfd_open, child->pid, 0), .events = POLLIN};
+        if (ended.fd >= 0) {
+            (void)REAL(syscall)(SYS_pidfd_send_signal, ended.fd, SIGKILL, NULL, 0);
+            (void)TEMP_FAILURE_RETRY(REAL(poll)(&ended, 1, -1));
+            (void)REAL(close)(ended.fd);
+        }
+        child->has_exited = true;
+        release_resources(i);
+    }
+}
+
 /* Runs outside the schedule. A process ends only in its own turn or in that of its killer, so this thread inherits the
  * turn, at a moment when the kernel has released the process's file locks. */
 static void *run_child(void *argument)
 {
     const struct launch launch = *(struct launch *)argument;
     struct process *process = &world->processes[launch.process];
-    posix_spawn_file_actions_t actions;
-    (void)posix_spawn_file_actions_init(&actions);
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-        (void)posix_spawn_file_actions_adddup2(&actions, launch.streams[fd], fd);
-    }
-    if (REAL(posix_spawn)(&process->pid, launch.arguments[0], &actions, NULL, launch.arguments, environ) != 0) {
+    if (REAL(posix_spawn)(&process->pid, launch.path, launch.actions, NULL, launch.arguments, environ) != 0) {
         die("cannot start the binary");
     }
-    (void)posix_spawn_file_actions_destroy(&actions);
     flag_raise(&world->has_child_started);
 
     int status = 0;
@@ -130,18 +146,22 @@ static void *run_child(void *argument)
     process->has_exited = true;
     process->status = WIFSIGNALED(status) ? -WTERMSIG(status) : WEXITSTATUS(status);
     release_resources(launch.process);
+    bury_children(launch.process);
+    if (process->parent != 0) {
+        wake_all(process->parent, WAIT_POLL); /* its pipe has ended */
+    }
     wake_all(DRIVER_PROCESS, WAIT_EXIT);
     pass_turn();
     return NULL;
 }
 
-/* Returns a pid for kill() and simulation_wait(). */
-EXPORT pid_t simulation_spawn(int machine, char **arguments, const int *streams)
+static pid_t start_process(int machine, int parent, struct launch launch)
 {
     if (world->processes_end == PROCESSES_MAX) {
         die("too many processes");
     }
-    struct launch launch = {.process = world->processes_end++, .arguments = arguments, .streams = streams};
+    launch.process = world->processes_end++;
+    world->processes[launch.process].parent = parent;
     world->processes[launch.process].machine = machine;
     set_role(thread_new(launch.process));
     pthread_t id;
@@ -151,6 +171,20 @@ EXPORT pid_t simulation_spawn(int machine, char **arguments, const int *streams)
     (void)pthread_detach(id);
     flag_await(&world->has_child_started);
     return FIRST_PID + launch.process;
+}
+
+/* Returns a pid for kill() and simulation_wait(). streams: its standard input, output and error. */
+EXPORT pid_t simulation_spawn(int machine, char **arguments, const int *streams)
+{
+    posix_spawn_file_actions_t actions;
+    (void)posix_spawn_file_actions_init(&actions);
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
+        (void)posix_spawn_file_actions_adddup2(&actions, streams[fd], fd);
+    }
+    pid_t pid =
+        start_process(machine, 0, (struct launch){.path = arguments[0], .arguments = arguments, .actions = &actions});
+    (void)posix_spawn_file_actions_destroy(&actions);
+    return pid;
 }
 
 /* Returns whether the process has exited. */
@@ -170,7 +204,7 @@ static void send_signal(int process, int number)
     if (world->processes[process].has_exited) {
         return;
     }
-    if (number == SIGKILL) {
+    if (number == SIGKILL || (number == SIGTERM && world->processes[process].parent != 0)) {
         world->threads[this_thread].wake_ns = 0; /* the caller continues before any other thread */
         (void)REAL(kill)(world->processes[process].pid, SIGKILL);
         flag_await(&world->threads[this_thread].has_turn);
@@ -200,6 +234,17 @@ EXPORT int kill(pid_t pid, int number)
     }
     send_signal(pid - FIRST_PID, number);
     return 0;
+}
+
+/* A node calls this when the child's pipe has ended, so the child has too. */
+EXPORT pid_t waitpid(pid_t pid, int *status, int options)
+{
+    if (pid <= FIRST_PID) {
+        return REAL(waitpid)(pid, status, options);
+    }
+    int code = world->processes[pid - FIRST_PID].status;
+    *status = code < 0 ? -code : W_EXITCODE(code, 0);
+    return pid;
 }
 
 EXPORT int sigtimedwait(const sigset_t *signals, siginfo_t *info, const struct timespec *timeout)
@@ -250,7 +295,9 @@ EXPORT int posix_spawn(pid_t *pid, const char *path, const posix_spawn_file_acti
         return REAL(posix_spawn)(pid, path, actions, attributes, arguments, environment);
     }
     if (strcmp(arguments[1], "hash") != 0 && strcmp(arguments[1], "scripts") != 0) {
-        die("a node may start only hashers and script runners; --backup-dir is not simulated");
+        *pid = start_process(this_machine, this_process,
+                             (struct launch){.path = path, .arguments = arguments, .actions = actions});
+        return 0;
     }
     descriptor_mark_helper();
     (void)setenv(ROLE, "helper", 1);

@@ -59,6 +59,7 @@ struct thread {
 struct process {
     pid_t pid;
     int machine;
+    int parent; /* the node that started it; 0: the driver did */
     uint64_t pending_signals;
     bool has_exited;
     int status; /* the exit status, or minus the signal */

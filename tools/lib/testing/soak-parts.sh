@@ -27,6 +27,8 @@ for debian in 12 13; do
 done
 part simulator release:group_sim simulator "random runs of a Raft group in virtual time"
 part simulate release:belfry,simulation_shim simulate "whole clusters in virtual time, under overlapping faults"
+part rewind release:belfry,simulation_shim rewind "increments under faults, and restores to random points in time"
+part hung-store "$NODE" hung_store "a backup store that hangs for ten minutes"
 part healing release:belfry,simulation_shim healing "clusters in virtual time must repair themselves"
 part repairs "$NODE,simulation_shim" repairs "removals, placement, and full and slow disks, in virtual time"
 part simulate-scripts release:belfry,belfry_next,belfry_planted,simulation_shim "soak_tests simulate" \
@@ -137,6 +139,14 @@ simulator() {
 
 simulate() {
     step simulate tools/simulate --seed "$SEED" --minutes "$(scaled 4)"
+}
+
+rewind() {
+    step rewind tools/simulate --scenario rewind --seed "$SEED" --runs "$(scaled 50)"
+}
+
+hung_store() {
+    suite rewind_cluster::test_a_hung_store_fails_no_write_and_the_chain_goes_on HANG_S="$((70 + $(scaled 265)))"
 }
 
 healing() {

@@ -2,6 +2,7 @@
 import contextlib
 import threading
 import time
+from pathlib import Path
 
 from rig.lab import Lab
 from rig.machine import CommandFailed, Machine
@@ -83,13 +84,19 @@ def restore(stage: Stage) -> None:
     stage.traffic.pause()
     for member in lab.members:
         member.kill()
-    for member in lab.members:
-        member.erase()
-    first.command("restore", backup, "--key-file", lab.backup_key)
+    restore_cluster(stage, first, backup)
     backup.unlink()
+
+
+def restore_cluster(stage: Stage, first: Machine, *source: str | Path) -> None:
+    """All nodes must be down."""
+    lab = stage.lab
+    for machine in lab.members + lab.guests:
+        machine.erase()
+    first.command("restore", *source, "--key-file", lab.backup_key)
     stage.did(f"erased all nodes and restored {first.name}")
     lab.start(first)
-    lab.start(*(member for member in lab.members if member is not first))
+    lab.start(*(member for member in lab.members if member is not first), *lab.guests)
 
 
 def upgrade(stage: Stage) -> None:

@@ -32,7 +32,8 @@ def simulate(job: Job) -> Result:
     steps |= {"overlap": functools.partial(overlap.overlap, kinds=kinds),
               "single-faults": functools.partial(overlap.single_faults, kinds=kinds)}
     print(f"seed {job.seed}: {shape}\n{terminal.HEADER}")
-    flags = node_flags(shape.nodes, names, [*shape.flags(), *(job.flags or "").split()])
+    scenario_flags = scenario.flags if scenario else ()
+    flags = node_flags(shape.nodes, names, [*shape.flags(), *scenario_flags, *(job.flags or "").split()])
     lab = SimulatedLab(BINARY, flags, zones_for(names), shape.has_gateway, job.seed)
     run = Run(Result(job.seed, shape.nodes, version=""), lab, names, BINARY, steps)
     return run.execute(lambda step: print(terminal.step_lines(step)), fail_fast=True)

@@ -25,6 +25,7 @@ class Scenario:
     shape: Shape | None  # None: the seed draws one
     steps: tuple[str, ...]
     summary: str
+    flags: tuple[str, ...] = ()  # for all nodes
 
 
 DEFAULT_ELECTIONS = Shape(workers=2, partitions=8, election_timeout_ms=200)
@@ -39,11 +40,11 @@ SCENARIOS["single-faults"] = Scenario(None, ("single-faults",), "the second half
 SCRIPTS: dict[str, Script] = {}
 
 
-def scenario(shape: Shape) -> Callable[[Script], Script]:
+def scenario(shape: Shape | None, flags: tuple[str, ...] = ()) -> Callable[[Script], Script]:
     def register(script: Script) -> Script:
         name = script.__name__.replace("_", "-")
         SCRIPTS[name] = script
-        SCENARIOS[name] = Scenario(shape, (name,), script.__doc__ or "")
+        SCENARIOS[name] = Scenario(shape, (name,), script.__doc__ or "", flags)
         return script
     return register
 
