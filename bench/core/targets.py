@@ -47,6 +47,10 @@ TARGETS = [
     Target("CPU per message, SQS over /v1", floor=1.5),
     Target("publish by 100: disk bytes per byte", floor=9),
     Target("checkpoints of a sparse 100 GiB state, % of a core", floor=1),
+    Target("increment, % of a full backup's bytes", floor=2),
+    Target("increment, % of a full backup's CPU", floor=10),
+    Target("increment with ten times the data: *", floor=2),
+    Target("CPU per write, with increments every 5 s over without", floor=1.1),
 
     *no_worse("GETs/s", "linearizable reads/s", "messages received singly/s", "messages received by 100/s",
               "write latency at 500/s: p??, ms", "delivery latency at 500/s: p??, ms",
