@@ -2,11 +2,13 @@
 import os
 import shutil
 import tempfile
+from pathlib import Path
 
 import pytest
 
 from belfry import Node
 from browser import BrowserTest
+from chains import Place
 from disk_faults import break_checkpoints
 from harness import free_ports
 from harness.cli import succeeds
@@ -76,6 +78,18 @@ class Operator(BrowserTest):
             page.wait("document.querySelector('.entries .level.error')")
         os.remove(self.backups)
         os.mkdir(self.backups)
+
+    def test_the_restorable_period_and_a_failure_of_increments_are_shown(self):
+        place = Place(Path(tempfile.mkdtemp(dir=self.dir)))
+        with place.node() as node:
+            node.signup("ada")
+            succeeds("admin", "--data", node.data, "ada")
+            place.key.unlink()
+            page = self.enter(address="http://127.0.0.1:%d/" % node.port)
+            self.go(page, "operate")
+            page.sees("Restorable from")
+            page.sees("Incremental backups are behind")
+            page.call("Page.navigate", url="about:blank")
 
     def test_from_one_line_to_its_whole_request(self):
         self.node.client().request("POST", "/v1/auth/login", {"login": "ada", "password": "wrong horse"}, headers={"X-Request-Id": "one-of-many"})

@@ -12,13 +12,16 @@ import struct
 import subprocess
 import tempfile
 import threading
+import time
 import unittest
+from pathlib import Path
 
 import pytest
 
 from accounts import administrator
 from backups import hashes
 from belfry import BINARY, Node, NodeTest, SLOW, wait_until
+from chains import Place, remind, saved
 from cluster import Cluster
 from harness import free_ports
 from harness.cli import belfry, succeeds
@@ -318,3 +321,28 @@ class Nodes(StorageTest):
         self.assertRegex(last["detail"], r"this backup is \d+ s old already")
         cluster.wait("the log says so", lambda: "it lacks the newest" in cluster.nodes[i].log_text())
         self.assertGreater(float(re.search(r"\nbelfry_backup_behind_seconds (\S+)", cluster.get(i, "/metrics")[1]).group(1)), 5)
+
+
+class Increments(StorageTest):
+    @pytest.mark.soak
+    def test_the_loss_of_all_nodes_under_load_costs_at_most_seven_seconds(self):
+        place, acknowledged = Place(Path(self.dir), self.where, self.s3), {}
+        with Cluster(3, *place.flags, "--backup-increment-s", "5", "--limits", "off") as cluster:
+            users = [cluster.signup(i % 3, f"user{i}") for i in range(6)]
+            saved(cluster.nodes[0])
+            wanted, end = len(storage.names(self.bucket)) + 3, float("inf")
+            while time.monotonic() < end:
+                for user in users * 3:
+                    title = str(len(acknowledged))
+                    remind(user, title)
+                    acknowledged[title] = time.monotonic()
+                if end == float("inf") and len(storage.names(self.bucket)) >= wanted:
+                    end = time.monotonic() + 4.5  # the worst moment is just before the next increment
+            for i in range(3):
+                cluster.kill(i)
+        with place.restored() as node:
+            kept = {item["title"] for user in users for item in node.client(user.token).items("/v1/reminders?limit=200")}
+        self.assertEqual(kept, set(list(acknowledged)[:len(kept)]))
+        lost_s = max(acknowledged.values()) - acknowledged[str(len(kept) - 1)]
+        print(f"kept {len(kept)} of {len(acknowledged)} writes; lost {lost_s:.1f} s")
+        self.assertLessEqual(lost_s, 7)

@@ -74,7 +74,7 @@ class Request(BaseHTTPRequestHandler):
             return "list_uploads" if "uploads" in self.query else "list_objects"
         if "uploadId" in self.query:
             return {"PUT": "upload_part", "POST": "complete_upload", "DELETE": "abort_upload"}[self.command]
-        return {"POST": "create_upload", "GET": "get_object", "DELETE": "delete_object"}[self.command]
+        return "create_upload" if self.command == "POST" else self.command.lower() + "_object"
 
     def respond(self) -> None:
         self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -242,6 +242,18 @@ class FakeS3(ThreadingHTTPServer):
 
     # ---- uploads ----
 
+    @staticmethod
+    def check_digest(request: Request) -> None:
+        if "Content-MD5" not in request.headers:
+            raise Refusal(400, "InvalidRequest", "Parts need Content-MD5 in a bucket with Object Lock")
+        if base64.b64decode(request.headers["Content-MD5"], validate=True) != hashlib.md5(request.body).digest():
+            raise Refusal(400, "BadDigest")
+
+    def put_object(self, request: Request) -> Response:
+        self.check_digest(request)
+        self.objects[request.key] = request.body
+        return Response(headers={"ETag": etag(request.body)})
+
     def create_upload(self, request: Request) -> Response:
         self.uploads[request.key], self.parts[request.key] = b"", {}
         return Response(body=document("InitiateMultipartUploadResult", elements(UploadId=upload_id(request.key))))
@@ -250,10 +262,7 @@ class FakeS3(ThreadingHTTPServer):
         number = int(request.query["partNumber"])
         if not 1 <= number <= PARTS_MAX:
             raise Refusal(400, "InvalidArgument")
-        if "Content-MD5" not in request.headers:
-            raise Refusal(400, "InvalidRequest", "Parts need Content-MD5 in a bucket with Object Lock")
-        if base64.b64decode(request.headers["Content-MD5"], validate=True) != hashlib.md5(request.body).digest():
-            raise Refusal(400, "BadDigest")
+        self.check_digest(request)
         self.parts[request.key][number] = request.body
         return Response(headers={"ETag": etag(request.body)} if self.part_headers is None else self.part_headers)
 
