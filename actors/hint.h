@@ -23,7 +23,8 @@ enum probe_id {
     PROBE_DELIVERY,       /* topic, gid, smallest, number (the delivery): with its messages */
     PROBE_GROUP_STATS,    /* topic, group (else all of them) */
     PROBE_BROWSE,         /* topic, group (for its dead letters) or table (delayed ones), number (from), limit */
-    PROBE_SPACE_EXPORT    /* id, input (the cursor) */
+    PROBE_SPACE_EXPORT,   /* id, input (the cursor) */
+    PROBE_TENANTS         /* topic, group, input (one tenant, optional) */
 };
 
 /* The arguments of all probes. Zero means absent. */

@@ -91,6 +91,8 @@ static const struct column spaces[] = {{"ID", "id"},
 static const struct column messages[] = {
     {"ID", "id"}, {"PUBLISHED", "published_at"}, {"PRIORITY", "priority"}, {"KEY", "key"}, {"BODY", "body"}, {0}};
 static const struct column delayed[] = {{"ID", "id"}, {"DUE", "deliver_at"}, {"KEY", "key"}, {"BODY", "body"}, {0}};
+static const struct column tenants[] = {{"TENANT", "tenant"},   {"DEPTH", "depth"},     {"IN-FLIGHT", "in_flight"},
+                                        {"WAITING", "waiting"}, {"HELD-BY", "held_by"}, {0}};
 static const struct column consumers[] = {
     {"TYPE", "type"}, {"NAME", "name"}, {"IN-FLIGHT", "in_flight"}, {"LAST-SEEN", "seen_at"}, {0}};
 static const struct column dead_letters[] = {
@@ -322,7 +324,8 @@ static const struct command commands[] = {
     {"topics group", "TOPIC GROUP [NAME=VALUE]...", "show a consumer group, or create or change it",
      "topics group orders billing start=end max_in_flight=4",
      "The settings are max_in_flight, rate_limit (0: no limit), rate_window_ms, dead_letter_topic (empty: none) and\n"
-     "  paused. A new group begins at the oldest message, or with start=end after the newest.",
+     "  paused. A new group begins at the oldest message, or with start=end after the newest.\n"
+     "  tenant_max_in_flight, tenant_rate_limit and tenant_rate_window_ms limit each tenant.",
      SHOWN, operator_set, .method = "PUT", .path = "/v1/topics/{}/groups/{}", .missing = no_group},
     {"topics pause", "TOPIC GROUP", "stop delivering messages to a group", "topics pause orders billing",
      "Messages in flight can still be acknowledged.", SHOWN, operator_call, .method = "POST",
@@ -330,6 +333,8 @@ static const struct command commands[] = {
     {"topics resume", "TOPIC GROUP", "end a group's pause", "topics resume orders billing", NULL, SHOWN, operator_call,
      .method = "POST", .path = "/v1/topics/{}/groups/{}/resume", .done = "{}: group {} is resumed",
      .missing = no_group},
+    {"topics tenants", "TOPIC GROUP", "list a group's largest tenants", "topics tenants orders billing", NULL, LISTED,
+     operator_call, .path = "/v1/topics/{}/groups/{}/tenants", .columns = tenants, .missing = no_group},
     {"topics consumers", "TOPIC GROUP", "list a group's consumers", "topics consumers orders billing", NULL, SHOWN,
      operator_call, .path = "/v1/topics/{}/groups/{}/consumers", .columns = consumers, .missing = no_group},
     {"topics job", "TOPIC GROUP ID", "show a message's state in a group, with progress and result",
@@ -350,7 +355,8 @@ static const struct command commands[] = {
     {"topics peek", "TOPIC", "show a topic's messages without consuming them", "topics peek orders --limit 3", NULL,
      LISTED | WITH(FROM), operator_peek, .columns = messages, .missing = no_topic},
     {"topics publish", "TOPIC MESSAGE", "publish a message to a topic", "topics publish orders 'a test'", NULL,
-     SHOWN | WITH(UNIQUE_ID), operator_publish, .path = "/v1/topics/{}/messages", .missing = no_topic_yet},
+     SHOWN | WITH(TENANT) | WITH(UNIQUE_ID), operator_publish, .path = "/v1/topics/{}/messages",
+     .missing = no_topic_yet},
     {"topics receive", "TOPIC GROUP", "consume messages: print and acknowledge them",
      "topics receive orders billing --max 10", NULL, SHOWN | WITH(MAX) | WITH(FAIL) | WITH(RELEASE), operator_receive,
      .columns = messages, .missing = no_topic},

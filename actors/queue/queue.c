@@ -16,6 +16,7 @@
 #include "actors/queue/reducers/job.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/metadata.h"
+#include "actors/queue/tenants/tenant_list.h"
 #include "actors/queue/webhooks/webhook.h"
 #include "actors/shared/coalesced.h"
 #include "actors/shared/sealed_field.h"
@@ -57,6 +58,11 @@ const struct field queue_group_out_fields[] = {
     FIELD_STRING(25, queue_group_out, dead_letter_topic, 0, 0, 0),
     FIELD_ENUM(40, queue_group_out, held_by, hold_names, 0),
     FIELD_OBJECT(41, queue_group_out, dropped_by, drop_counts_fields, 0),
+    FIELD_INT(30, queue_group_out, tenant_max_in_flight, 0, INT64_MAX, 0),
+    FIELD_INT(31, queue_group_out, tenant_rate_limit, 0, INT64_MAX, 0),
+    FIELD_INT(32, queue_group_out, tenant_rate_window_ms, 0, INT64_MAX, 0),
+    FIELD_INT(33, queue_group_out, tenants, 0, INT64_MAX, 0),
+    FIELD_INT(34, queue_group_out, held_tenants, 0, INT64_MAX, 0),
     FIELDS_NAMED("Group")};
 
 static const char *const encodings[] = {"utf8", "base64", NULL};
@@ -299,6 +305,9 @@ static const struct op ops[] = {
     {QUEUE_RESUME, OP_PROCEDURE, 0, ROLE_USER, 204, "resume_group", METHOD_POST, GROUP "/resume",
      "Resume a consumer group", IN(queue_group_in_fields, queue_group_in), .state_size = sizeof(struct control_state),
      .steps = resume_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_BOTH},
+    {QUEUE_TENANTS, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_tenants", METHOD_GET, GROUP "/tenants",
+     "List a group's largest tenants", IN(tenants_in_fields, tenants_in), .state_size = sizeof(struct tenant_list),
+     .out = tenant_out_fields, .steps = tenants_steps, .since = TENANTS_SINCE, .scope = NEEDS_THIS_TOPIC_READ},
     {QUEUE_CONSUMERS, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_consumers", METHOD_GET, GROUP "/consumers",
      "List a group's consumers", IN(consumers_in_fields, consumers_in), STATE, .out = consumer_out_fields,
      .steps = consumers_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_OBSERVE},

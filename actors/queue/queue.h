@@ -74,7 +74,8 @@ enum queue_op {
     QUEUE_TOPIC_PURGE,
     QUEUE_MOVE,
     QUEUE_MOVES,
-    QUEUE_MOVE_CANCEL
+    QUEUE_MOVE_CANCEL,
+    QUEUE_TENANTS = 90
 };
 
 /* ---- what coalesced commands hold (actors/shared/coalesced.h) ---- */

@@ -5,6 +5,7 @@
 #include "actors/messages/probes.h"
 #include "actors/moves/moves.h"
 #include "actors/queue/procedures/probes.h"
+#include "actors/queue/tenants/tenant_list.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/spaces.h"
 
@@ -24,6 +25,7 @@ static enum err (*const probes[])(const struct probe *probe,
                                                               [PROBE_DELIVERY] = probe_delivery,
                                                               [PROBE_GROUP_STATS] = probe_group_stats,
                                                               [PROBE_BROWSE] = probe_browse,
+                                                              [PROBE_TENANTS] = probe_tenants,
                                                               [PROBE_SPACE_EXPORT] = probe_space_export};
 
 void probe_run(uint8_t id, const struct probe *probe)

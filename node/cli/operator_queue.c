@@ -50,6 +50,9 @@ int operator_publish(struct line *line)
     json_out_open(&body, "messages", '[');
     json_out_open(&body, NULL, '{');
     json_out_str(&body, "body", line->words[1]);
+    if (line->options[OPTION_TENANT] != NULL) {
+        json_out_str(&body, "tenant", line->options[OPTION_TENANT]);
+    }
     if (line->options[OPTION_UNIQUE_ID] != NULL) {
         json_out_str(&body, "unique_id", line->options[OPTION_UNIQUE_ID]);
     }

@@ -246,6 +246,8 @@ void m_run_due(struct world *world, bool dates)
         case TIME_RATE:
         case TIME_MOVE:
         case TIME_RENEWAL:
+        case TIME_CATCH_UP:
+        case TIME_TENANT:
         case TIME_SPLIT:
         case TIME_SWEEP: fail();
         }

@@ -257,7 +257,7 @@ static enum err since_when(struct tube_shard *shard, uint64_t number, int64_t *o
 static bool has_ready(const struct procedure *p, const struct tube_shard *shard)
 {
     const struct queue_group_state *group = &shard->group.state;
-    return throttle_is_open(group, p->now_ms) && (group->ready > 0 || group->passed < shard->state.available);
+    return throttle_is_open(group, p->now_ms) && queue_group_deliverable(&shard->state, group) > 0;
 }
 
 static enum err compare(struct procedure *p, size_t at, unsigned which, struct tube_shard *shard, struct best *best)

@@ -5,24 +5,30 @@
 
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/throttle.h"
+#include "actors/queue/tenants/turns.h"
 
-const struct field control_ask_fields[] = {FIELD_STRING(1, control_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
-                                           FIELD_INT(2, control_ask, verb, CONTROL_CHANGE, CONTROL_DIVIDE, 0),
-                                           FIELD_BOOL(3, control_ask, creates, 0),
-                                           FIELD_BOOL(4, control_ask, at_end, 0),
-                                           FIELD_BOOL(5, control_ask, paused, 0),
-                                           FIELD_INT(6, control_ask, paused_until, 0, INT64_MAX, 0),
-                                           FIELD_INT(7, control_ask, max_in_flight, 0, LIMIT_GROUP_LIMIT, 0),
-                                           FIELD_INT(8, control_ask, rate_limit, 0, LIMIT_GROUP_LIMIT, 0),
-                                           FIELD_INT(9, control_ask, rate_window_ms, 0, LIMIT_RATE_WINDOW_MS, 0),
-                                           FIELD_STRING(10, control_ask, dead_letter_topic, 0, LIMIT_TOPIC_BYTES, 0),
-                                           FIELD_ID(11, control_ask, sender, 0),
-                                           FIELD_INT(12, control_ask, version, 0, INT64_MAX, 0),
-                                           FIELD_INT(13, control_ask, flight_share, 0, LIMIT_GROUP_LIMIT, 0),
-                                           FIELD_INT(14, control_ask, rate_share, 0, LIMIT_GROUP_LIMIT, 0),
-                                           FIELD_BLOB(15, control_ask, shares, LIMIT_BODY_BYTES),
-                                           FIELD_INT(16, control_ask, above, 0, INT64_MAX - 1, 0),
-                                           FIELDS_END};
+const struct field control_ask_fields[] = {
+    FIELD_STRING(1, control_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
+    FIELD_INT(2, control_ask, verb, CONTROL_CHANGE, CONTROL_DIVIDE, 0),
+    FIELD_BOOL(3, control_ask, creates, 0),
+    FIELD_BOOL(4, control_ask, at_end, 0),
+    FIELD_BOOL(5, control_ask, paused, 0),
+    FIELD_INT(6, control_ask, paused_until, 0, INT64_MAX, 0),
+    FIELD_INT(7, control_ask, max_in_flight, 0, LIMIT_GROUP_LIMIT, 0),
+    FIELD_INT(8, control_ask, rate_limit, 0, LIMIT_GROUP_LIMIT, 0),
+    FIELD_INT(9, control_ask, rate_window_ms, 0, LIMIT_RATE_WINDOW_MS, 0),
+    FIELD_STRING(10, control_ask, dead_letter_topic, 0, LIMIT_TOPIC_BYTES, 0),
+    FIELD_ID(11, control_ask, sender, 0),
+    FIELD_INT(12, control_ask, version, 0, INT64_MAX, 0),
+    FIELD_INT(13, control_ask, flight_share, 0, LIMIT_GROUP_LIMIT, 0),
+    FIELD_INT(14, control_ask, rate_share, 0, LIMIT_GROUP_LIMIT, 0),
+    FIELD_BLOB(15, control_ask, shares, LIMIT_BODY_BYTES),
+    FIELD_INT(16, control_ask, above, 0, INT64_MAX - 1, 0),
+    {FIELD_AT(TYPE_INT, 20, control_ask, tenant_max_in_flight, 0), .max = LIMIT_GROUP_LIMIT, .since = TENANTS_SINCE},
+    {FIELD_AT(TYPE_INT, 21, control_ask, tenant_rate_limit, 0), .max = LIMIT_GROUP_LIMIT, .since = TENANTS_SINCE},
+    {FIELD_AT(TYPE_INT, 22, control_ask, tenant_rate_window_ms, 0), .max = LIMIT_RATE_WINDOW_MS,
+     .since = TENANTS_SINCE},
+    FIELDS_END};
 #define GIVEN(member) FIELD_HAS(control_ask_fields, in, struct control_ask, member)
 
 /* ---- the row of shares ---- */
@@ -108,6 +114,25 @@ static void set_rate_window(struct queue_group_state *state, int64_t window_ms)
     state->control.rate_window_ms = (uint32_t)window_ms;
 }
 
+/* A tenant is in one partition, so these limits need no shares. */
+static enum err take_tenant_limits(struct queue *queue, struct queue_group *group, const struct control_ask *in)
+{
+    struct tenant_limits limits = group->state.tenants.limits;
+    if (GIVEN(tenant_max_in_flight)) {
+        limits.max_in_flight = in->tenant_max_in_flight;
+    }
+    if (GIVEN(tenant_rate_limit)) {
+        limits.rate_limit = in->tenant_rate_limit;
+    }
+    if (GIVEN(tenant_rate_window_ms)) {
+        limits.rate_window_ms = in->tenant_rate_window_ms;
+    }
+    if (limits.rate_window_ms == 0 && limits.max_in_flight + limits.rate_limit > 0) {
+        limits.rate_window_ms = LIMIT_RATE_WINDOW_DEFAULT_MS;
+    }
+    return turns_set_limits(queue, group, limits);
+}
+
 static enum err take_settings(struct queue *queue, struct queue_group *group, const struct control_ask *in)
 {
     struct group_control *control = &group->state.control;
@@ -126,6 +151,7 @@ static enum err take_settings(struct queue *queue, struct queue_group *group, co
     if (in->rate_window_ms > 0 || control->rate_window_ms == 0) {
         set_rate_window(&group->state, in->rate_window_ms > 0 ? in->rate_window_ms : LIMIT_RATE_WINDOW_DEFAULT_MS);
     }
+    TRY(take_tenant_limits(queue, group, in));
     int64_t until = in->paused_until > queue->ctx->now_ms ? in->paused_until : 0;
     if (!GIVEN(paused_until) || until == group->state.paused_until) {
         return OK;
@@ -200,11 +226,13 @@ static enum err change(struct queue *queue, const struct control_ask *in)
     }
     TRY(find_or_create(queue, in, &group));
     const struct group_control before = group->state.control;
+    const struct tenant_limits tenant_limits = group->state.tenants.limits;
     const int64_t paused_until = group->state.paused_until;
     const struct dead_letter_topic target = {queue->topic.owner, in->dead_letter_topic};
     TRY(take_settings(queue, group, in));
     TRY(redirects ? dead_letter_topic_put(queue, group, &target) : OK);
-    bool is_same = has_same_settings(&before, &group->state.control) && paused_until == group->state.paused_until;
+    bool is_same = has_same_settings(&before, &group->state.control) && paused_until == group->state.paused_until &&
+                   tenant_limits_eq(&tenant_limits, &group->state.tenants.limits);
     return is_same && !redirects && !lacks_shares(queue, group) ? OK : spread_change(queue, group, &before);
 }
 
@@ -270,6 +298,7 @@ enum err control_inherit(struct queue *queue, struct queue_group *group, const s
     target.name = arena_copy(queue->ctx->arena, target.name);
     group->state.control = old->state.control;
     group->state.control.moves_dead = false;
+    group->state.tenants.limits = old->state.tenants.limits;
     group->state.rate = old->state.rate;
     group->state.rate.wake_at = 0;
     TRY(dead_letter_topic_put(queue, group, &target));

@@ -6,13 +6,18 @@
 
 enum { SLOTS_PER_WINDOW = RATE_SLOTS - 2 }; /* the oldest and the newest slot lie partly outside */
 
-uint64_t throttle_rate_used(const struct queue_group_state *state, int64_t now_ms)
+uint64_t rate_log_used(const struct rate_log *rate, int64_t now_ms)
 {
     uint64_t used = 0;
-    for (size_t i = 0; i < state->rate.len; i++) {
-        used += state->rate.slots[i].until > now_ms ? state->rate.slots[i].count : 0;
+    for (size_t i = 0; i < rate->len; i++) {
+        used += rate->slots[i].until > now_ms ? rate->slots[i].count : 0;
     }
     return used;
+}
+
+uint64_t throttle_rate_used(const struct queue_group_state *state, int64_t now_ms)
+{
+    return rate_log_used(&state->rate, now_ms);
 }
 
 static uint64_t unused(uint64_t share, uint64_t used)
@@ -47,7 +52,7 @@ enum err throttle_erase_time(struct rows *rows, uint64_t tid, uint32_t gid, int6
     return err == ERR_NOT_FOUND ? OK : err; /* it has come */
 }
 
-static void drop_old_slots(struct rate_log *rate, int64_t now_ms)
+void rate_log_expire(struct rate_log *rate, int64_t now_ms)
 {
     size_t old = 0;
     while (old < rate->len && rate->slots[old].until <= now_ms) {
@@ -57,7 +62,7 @@ static void drop_old_slots(struct rate_log *rate, int64_t now_ms)
     memmove(rate->slots, rate->slots + old, rate->len * sizeof *rate->slots);
 }
 
-static void add_deliveries(struct rate_log *rate, uint64_t count, int64_t now_ms, int64_t window_ms)
+void rate_log_add(struct rate_log *rate, uint64_t count, int64_t now_ms, int64_t window_ms)
 {
     const int64_t until = now_ms + window_ms, step = (window_ms + SLOTS_PER_WINDOW - 1) / SLOTS_PER_WINDOW;
     if (rate->len == 0 || (rate->len < RATE_SLOTS && rate->slots[rate->len - 1].until / step < until / step)) {
@@ -73,9 +78,9 @@ enum err throttle_count(struct queue *queue, struct queue_group *group, uint64_t
     const struct group_control *control = &group->state.control;
     struct rate_log *rate = &group->state.rate;
     const int64_t now = queue->ctx->now_ms;
-    drop_old_slots(rate, control->rate_limit > 0 ? now : INT64_MAX);
+    rate_log_expire(rate, control->rate_limit > 0 ? now : INT64_MAX);
     if (deliveries > 0 && control->rate_limit > 0) {
-        add_deliveries(rate, deliveries, now, control->rate_window_ms);
+        rate_log_add(rate, deliveries, now, control->rate_window_ms);
     }
     group->changed = true;
     bool is_used_up = rate->len > 0 && throttle_rate_used(&group->state, now) >= control->rate_share;

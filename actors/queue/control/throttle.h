@@ -5,6 +5,11 @@
 
 #include "actors/queue/rows/group.h"
 
+/* A sliding-window log, of a group or a tenant. */
+uint64_t rate_log_used(const struct rate_log *rate, int64_t now_ms);
+void rate_log_expire(struct rate_log *rate, int64_t now_ms);
+void rate_log_add(struct rate_log *rate, uint64_t count, int64_t now_ms, int64_t window_ms);
+
 /* The deliveries that still count toward the rate limit. */
 uint64_t throttle_rate_used(const struct queue_group_state *state, int64_t now_ms);
 /* How many messages may be delivered now; UINT64_MAX: any number. A pause with an end is not considered. */

@@ -2,12 +2,15 @@
 #include "actors/queue/inspection/holds.h"
 
 #include "actors/queue/control/throttle.h"
+#include "actors/queue/tenants/tenant.h"
 #include "actors/queue/webhooks/webhook.h"
 
 const char *const hold_names[] = {[HOLD_PAUSED] = "paused",
                                   [HOLD_WEBHOOK_DISABLED] = "webhook_disabled",
                                   [HOLD_MAX_IN_FLIGHT] = "max_in_flight",
                                   [HOLD_RATE_LIMIT] = "rate_limit",
+                                  [HOLD_TENANT_MAX_IN_FLIGHT] = "tenant_max_in_flight",
+                                  [HOLD_TENANT_RATE_LIMIT] = "tenant_rate_limit",
                                   [HOLD_NO_CONSUMER] = "no_consumer",
                                   [HOLD_KEY] = "key",
                                   [HOLD_NONE] = NULL};
@@ -27,6 +30,10 @@ static enum hold hold_of(struct hold_subject group, uint64_t depth, const struct
     }
     if (control->rate_limit > 0 && throttle_rate_used(state, now_ms) >= control->rate_share) {
         return HOLD_RATE_LIMIT;
+    }
+    const struct tenant_counts *tenants = &state->tenants.counts;
+    if (tenants->held > 0 && queue_group_deliverable(group.topic_state, state) == 0) {
+        return tenants->held > tenants->held_by_rate ? HOLD_TENANT_MAX_IN_FLIGHT : HOLD_TENANT_RATE_LIMIT;
     }
     if (queue_group_lacks_consumers(group.topic, group.topic_state, state, now_ms)) {
         return HOLD_NO_CONSUMER;
@@ -51,5 +58,17 @@ enum err hold_find(struct rows *rows, struct hold_subject group, int64_t now_ms,
         TRY(field_unpack(webhook_fields, row, &webhook));
     }
     *out = hold_of(group, depth, &webhook, now_ms);
+    return OK;
+}
+
+enum err hold_of_message(struct queue *queue, struct queue_group *group, uint64_t tenant_hash, enum hold *out)
+{
+    const struct hold_subject subject = {&queue->topic, &queue->state, &group->state, group->name};
+    enum tenant_hold own;
+    TRY(hold_find(queue->rows, subject, queue->ctx->now_ms, out));
+    TRY(tenant_find_hold(queue, group, tenant_hash, &own));
+    if (own != TENANT_NOT_HELD && *out >= HOLD_TENANT_MAX_IN_FLIGHT) {
+        *out = own == TENANT_AT_RATE_LIMIT ? HOLD_TENANT_RATE_LIMIT : HOLD_TENANT_MAX_IN_FLIGHT;
+    }
     return OK;
 }

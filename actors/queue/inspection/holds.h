@@ -10,6 +10,8 @@ enum hold {
     HOLD_WEBHOOK_DISABLED,
     HOLD_MAX_IN_FLIGHT,
     HOLD_RATE_LIMIT,
+    HOLD_TENANT_MAX_IN_FLIGHT,
+    HOLD_TENANT_RATE_LIMIT,
     HOLD_NO_CONSUMER,
     HOLD_KEY,
     HOLD_NONE
@@ -24,5 +26,7 @@ struct hold_subject {
     struct bytes name;
 };
 enum err hold_find(struct rows *rows, struct hold_subject group, int64_t now_ms, enum hold *out) MUST_USE;
+/* The same for one ready message of an open topic. */
+enum err hold_of_message(struct queue *queue, struct queue_group *group, uint64_t tenant_hash, enum hold *out) MUST_USE;
 
 #endif

@@ -15,11 +15,11 @@
 enum err queue_group_oldest(struct rows *rows, uint64_t tid, uint32_t gid, const struct queue_group_state *group,
                             const struct topic_state *topic, struct oldest_message *out)
 {
-    static const enum queue_group_row kinds_of[] = {ROW_DELIVERY, ROW_PENDING};
+    static const enum queue_group_row kinds_of[] = {ROW_DELIVERY, ROW_PENDING, ROW_HEAD};
     uint64_t number = group->passed < topic->available ? group->cursor : UINT64_MAX;
     struct bytes found, value;
     struct queue_message message;
-    for (size_t i = 0; i < ARRAY_LEN(kinds_of); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(kinds_of) - (group->tenants.counts.rows == 0); i++) {
         struct queue_key key = queue_group_key(tid, gid, kinds_of[i]);
         enum err err = queue_seek_ge(rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value);
         TRY(err == ERR_NOT_FOUND ? OK : err);
@@ -134,6 +134,10 @@ static enum err add_group(struct procedure *p, uint64_t tid, uint32_t gid, const
         OUT(oldest_age_ms, p->now_ms > oldest.at ? p->now_ms - oldest.at : 0);
         OUT(oldest_id, arena_copy(p->arena, buf_bytes(&id)));
         buf_free(&id);
+    }
+    if (g.tenants.counts.active > 0) {
+        OUT(tenants, out->tenants + g.tenants.counts.active);
+        OUT(held_tenants, out->held_tenants + g.tenants.counts.held);
     }
     if (g.paused_until > p->now_ms) {
         OUT(paused_until, procedure_date(p, g.paused_until));

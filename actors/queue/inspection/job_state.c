@@ -2,6 +2,7 @@
 #include "actors/queue/inspection/job_state.h"
 
 #include "actors/hint.h"
+#include "actors/queue/inspection/holds.h"
 #include "actors/queue/inspection/inspect.h"
 #include "actors/queue/reducers/job.h"
 #include "actors/queue/rows/job_note.h"
@@ -35,7 +36,7 @@ static const char *const states[] = {"delayed", "ready", "parked", "waiting", "i
 struct job_out {
     struct fieldset set;
     struct bytes id, last_error, progress, result;
-    int state, reason;
+    int state, reason, held_by;
     int64_t attempts, deliver_at, lease_until, died_at;
 };
 const struct field job_out_fields[] = {FIELD_STRING(1, job_out, id, 0, 0, FIELD_REQUIRED),
@@ -48,6 +49,7 @@ const struct field job_out_fields[] = {FIELD_STRING(1, job_out, id, 0, 0, FIELD_
                                        FIELD_STRING(8, job_out, last_error, 0, 0, FIELD_TEXT),
                                        FIELD_ANY(9, job_out, progress, 0, FIELD_TEXT),
                                        FIELD_ANY(10, job_out, result, 0, FIELD_TEXT),
+                                       FIELD_ENUM(20, job_out, held_by, hold_names, 0),
                                        FIELDS_NAMED("JobState")};
 #define OUT(member, value) FIELD_SET(job_out_fields, out, struct job_out, member, value)
 
@@ -166,6 +168,18 @@ static enum err show_place(struct procedure *p, struct reading *reading, const s
     return OK;
 }
 
+static enum err show_hold(struct reading *reading, const struct job_found *job, struct job_out *out)
+{
+    enum hold hold = HOLD_NONE;
+    if (out->state == SHOWN_READY && reading->group != NULL) {
+        TRY(hold_of_message(&reading->queue, reading->group, job->message.tenant_hash, &hold));
+    }
+    if (hold != HOLD_NONE) {
+        OUT(held_by, (int)hold);
+    }
+    return OK;
+}
+
 /* As a FIELD_ANY has it. */
 static struct bytes any_of(struct bytes value)
 {
@@ -189,6 +203,7 @@ static enum err job_look(struct procedure *p)
     }
     OUT(id, in->id);
     TRY(show_place(p, &reading, &job, (enum job_end)note.end, out));
+    TRY(show_hold(&reading, &job, out));
     if (error.len > 0) {
         OUT(last_error, error);
     }

@@ -38,13 +38,16 @@ NUMBER(acked, of->g->acked)
 NUMBER(expired, of->g->expired)
 NUMBER(dropped, of->g->dropped)
 NUMBER(died, of->g->died)
+NUMBER(tenants, of->g->tenants.counts.active)
+NUMBER(held_tenants, of->g->tenants.counts.held)
+NUMBER(tenant_held_messages, of->g->tenants.counts.held_messages)
 NUMBER(messages, of->state->retained)
 NUMBER(delayed, of->state->delayed)
 NUMBER(bytes, of->state->bytes + of->state->returned_bytes)
 NUMBER(published, of->state->published)
 NUMBER(duplicates, of->state->duplicates)
 
-enum { FAMILIES = 11 };
+enum { FAMILIES = 14 };
 struct family {
     const char *name;
     /* How the others are added up. Not for counters: theirs would fall whenever a topic got a line of its own. */
@@ -64,6 +67,9 @@ static const struct family group_families[FAMILIES + 1] = {
     {"belfry_queue_in_flight", SUM, "Messages in flight: delivered, and not yet acked or nacked.", in_flight},
     {"belfry_queue_waiting", SUM, "Messages nacked with a delay.", waiting},
     {"belfry_queue_dead_letters", SUM, "Dead letters of the group.", dead},
+    {"belfry_queue_tenants", SUM, "Tenants with unfinished messages in the group.", tenants},
+    {"belfry_queue_held_tenants", SUM, "Tenants whose messages wait for a per-tenant limit.", held_tenants},
+    {"belfry_queue_tenant_held_messages", SUM, "Messages that wait for a per-tenant limit.", tenant_held_messages},
     {"belfry_queue_oldest_age_seconds", LARGEST, "Age of the oldest unacknowledged message.", oldest},
     {"belfry_queue_delivered_total", COUNTER, "Deliveries.", delivered},
     {"belfry_queue_redelivered_total", COUNTER, "Message redeliveries.", redelivered},

@@ -20,6 +20,7 @@ struct put_group_in {
     int start;
     bool paused;
     int64_t max_in_flight, rate_limit, rate_window_ms;
+    int64_t tenant_max_in_flight, tenant_rate_limit, tenant_rate_window_ms;
 };
 struct queue_group_out {
     struct fieldset set;
@@ -32,6 +33,8 @@ struct queue_group_out {
     bool paused;
     int64_t max_in_flight, rate_limit, rate_window_ms;
     struct bytes dead_letter_topic;
+    int64_t tenant_max_in_flight, tenant_rate_limit, tenant_rate_window_ms;
+    int64_t tenants, held_tenants;
 };
 enum body_form {
     BODY_AS_SENT, /* a FIELD_ANY, which `encoding` may declare as base64 */

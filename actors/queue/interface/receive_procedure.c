@@ -137,7 +137,7 @@ static enum err shard_may_have(struct procedure *p, const struct topic_handle *h
         return OK;
     }
     enum err err = look_at_group(p, handle, shard, group, 0, &tid, &gid, &state, &found);
-    *out = err != OK || (throttle_is_open(&found, p->now_ms) && (found.ready > 0 || found.passed < state.available));
+    *out = err != OK || (throttle_is_open(&found, p->now_ms) && queue_group_deliverable(&state, &found) > 0);
     return err == ERR_NOT_FOUND ? OK : err;
 }
 

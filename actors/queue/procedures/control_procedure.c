@@ -26,6 +26,10 @@ const struct field put_group_in_fields[] = {
     FIELD_INT(6, put_group_in, rate_limit, 0, LIMIT_GROUP_LIMIT, 0),
     FIELD_INT(7, put_group_in, rate_window_ms, LIMIT_RATE_WINDOW_MIN_MS, LIMIT_RATE_WINDOW_MS, 0),
     FIELD_STRING(8, put_group_in, dead_letter_topic, 0, LIMIT_TOPIC_BYTES, FIELD_IN_BYTES),
+    {FIELD_AT(TYPE_INT, 10, put_group_in, tenant_max_in_flight, 0), .max = LIMIT_GROUP_LIMIT, .since = TENANTS_SINCE},
+    {FIELD_AT(TYPE_INT, 11, put_group_in, tenant_rate_limit, 0), .max = LIMIT_GROUP_LIMIT, .since = TENANTS_SINCE},
+    {FIELD_AT(TYPE_INT, 12, put_group_in, tenant_rate_window_ms, 0), .min = LIMIT_RATE_WINDOW_MIN_MS,
+     .max = LIMIT_RATE_WINDOW_MS, .since = TENANTS_SINCE},
     FIELDS_NAMED("GroupSettings")};
 const struct field pause_in_fields[] = {FIELD_STRING(1, pause_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                         FIELD_STRING(2, pause_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
@@ -110,6 +114,11 @@ static enum err send_copy(struct procedure *p, const struct shard_view *home, st
     ASK(rate_window_ms, control->rate_window_ms);
     ASK(dead_letter_topic, arena_copy(p->arena, target.name));
     ASK(sender, target.sender);
+    if (home->group.tenants.limits.rate_window_ms != 0) {
+        ASK(tenant_max_in_flight, home->group.tenants.limits.max_in_flight);
+        ASK(tenant_rate_limit, home->group.tenants.limits.rate_limit);
+        ASK(tenant_rate_window_ms, home->group.tenants.limits.rate_window_ms);
+    }
     ASK(version, (int64_t)share.version);
     ASK(flight_share, share.flight);
     ASK(rate_share, share.rate);
@@ -163,7 +172,7 @@ static enum err take_census(struct procedure *p, const struct group_share *share
         enum err err = client_skips(p, i) ? ERR_NOT_FOUND : view_shard(p, i, &view);
         TRY(err == ERR_NOT_FOUND ? OK : err);
         const struct queue_group_state *group = &view.group;
-        uint64_t backlog = view.counts.available - group->passed + group->ready;
+        uint64_t backlog = queue_group_deliverable(&view.counts, group);
         out->flights[i] = (struct share_claim){shares[i].flight, group->in_flight, backlog, 0};
         out->rates[i] = (struct share_claim){shares[i].rate, throttle_rate_used(group, p->now_ms), backlog, 0};
         out->delivered += group->delivered;
@@ -330,6 +339,9 @@ static enum err put_begin(struct procedure *p)
     PUT_TAKE(max_in_flight);
     PUT_TAKE(rate_limit);
     PUT_TAKE(rate_window_ms);
+    PUT_TAKE(tenant_max_in_flight);
+    PUT_TAKE(tenant_rate_limit);
+    PUT_TAKE(tenant_rate_window_ms);
     PUT_TAKE(dead_letter_topic);
     if (PUT_HAS(paused) && !in->paused) {
         ASK(paused_until, 0);
@@ -442,6 +454,13 @@ enum err control_show(struct procedure *p, struct rows *rows, uint32_t gid, cons
     if (control->rate_limit > 0) {
         OUT(rate_limit, control->rate_limit);
         OUT(rate_window_ms, control->rate_window_ms);
+    }
+    if (state->tenants.limits.max_in_flight > 0) {
+        OUT(tenant_max_in_flight, state->tenants.limits.max_in_flight);
+    }
+    if (state->tenants.limits.rate_limit > 0) {
+        OUT(tenant_rate_limit, state->tenants.limits.rate_limit);
+        OUT(tenant_rate_window_ms, state->tenants.limits.rate_window_ms);
     }
     enum err err = control->moves_dead ? topic_find(rows, in->topic, &topic) : ERR_NOT_FOUND;
     err = err == OK ? dead_letter_topic_find(rows, &topic, gid, &target) : err;

@@ -9,6 +9,7 @@
 #include "actors/queue/rows/parked_runs.h"
 #include "actors/queue/rows/returned.h"
 #include "actors/queue/rows/unique.h"
+#include "actors/queue/tenants/tenant_recovery.h"
 #include "actors/queue/webhooks/webhook.h"
 
 static bool has_row(struct rows *rows, uint8_t table, const struct queue_key *key)
@@ -36,16 +37,18 @@ static enum err must_count(struct rows *rows, uint8_t table, struct queue_key pr
 /* ---- a topic's messages ---- */
 
 struct counted {
-    uint64_t retained, bytes, out_of_order, moved, keyed, slips, last, young;
+    uint64_t retained, bytes, out_of_order, moved, keyed, slips, last, young, with_tenant;
 };
 
 static enum err check_message(struct rows *rows, uint64_t tid, uint64_t number, struct queue_message message,
                               const struct topic_state *state, struct counted *counted)
 {
-    bool moved = message.id != number, out_of_order = moved || message.priority != PRIORITY_DEFAULT;
+    bool moved = message.id != number,
+         out_of_order = moved || message.priority != PRIORITY_DEFAULT || message.tenant_hash != 0;
     counted->retained++;
     counted->bytes += queue_message_bytes(&message);
     counted->out_of_order += out_of_order;
+    counted->with_tenant += message.tenant_hash != 0;
     counted->moved += moved;
     counted->slips += message.destinations.len > 0;
     counted->keyed += message.key_hash != 0;
@@ -61,7 +64,8 @@ static enum err check_message(struct rows *rows, uint64_t tid, uint64_t number, 
     key_u64_add(&moves, message.id);
     key_u64_add(&keyed, message.key_hash);
     key_u64_add(&keyed, number);
-    MUST(!out_of_order || has_row(rows, TABLE_QUEUE, &priority));
+    MUST(message.tenant_hash != 0 ? state->tenants.subqueues > 0
+                                  : !out_of_order || has_row(rows, TABLE_QUEUE, &priority));
     MUST(!moved || has_row(rows, TABLE_QUEUE, &moves));
     MUST(message.key_hash == 0 || has_row(rows, TABLE_QUEUE, &keyed));
     return OK;
@@ -94,7 +98,7 @@ static enum err check_messages(struct rows *rows, uint64_t tid, const struct top
     MUST(counted.retained == state->retained && counted.bytes == state->bytes &&
          counted.out_of_order == state->out_of_order);
     MUST(counted.slips <= state->slips);
-    TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_PRIORITY), counted.out_of_order));
+    TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_PRIORITY), counted.out_of_order - counted.with_tenant));
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_MOVED), counted.moved));
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_KEYED), counted.keyed));
     TRY(must_count(rows, TABLE_QUEUE, queue_key(tid, ROW_DELAYED), state->delayed));
@@ -217,6 +221,9 @@ static enum err check_place(struct queue *queue, struct queue_group *group, uint
         TRY(must_hold(queue, group, number, pending->key_hash, tally));
     }
     key_u64_add(&key, number);
+    if (pending->state == PENDING_READY && message.tenant_hash != 0) {
+        key = offer_key(queue, group, message.tenant_hash, (struct offer){number, pending->priority, true});
+    }
     MUST(has_row(queue->rows, table, &key));
     return OK;
 }
@@ -410,6 +417,7 @@ static enum err check_group(struct queue *queue, struct bytes name, uint32_t gid
     TRY(job_notes_check(queue, group));
     TRY(control_check(queue, group));
     TRY(check_priority_cursors(queue, group));
+    TRY(tenants_check_group(queue, group));
     TRY(check_consumers(queue, group, &tally));
     TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_FLIGHT), tally.marks));
     MUST(tally.marks == g->marks && tally.last_errors == g->last_errors && g->revoked <= LIMIT_REVOKED);
@@ -422,7 +430,8 @@ static enum err check_group(struct queue *queue, struct bytes name, uint32_t gid
     struct queue_key resume = time_key(g->paused_until, TIME_RESUME, queue->tid);
     key_u32(&resume, gid);
     MUST(g->paused_until == 0 || has_row(queue->rows, TABLE_QUEUE_TIME, &resume));
-    TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_READY), g->ready));
+    TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_READY),
+                   g->ready - (uint64_t)g->tenants.counts.ready));
     TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_PARKED), tally.parked));
     return must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_HOLD), tally.holds);
 }
@@ -445,6 +454,7 @@ static enum err check_topic(struct rows *rows, struct arena *arena, struct bytes
     TRY(check_messages(rows, queue.tid, &queue.state));
     TRY(check_delays(rows, queue.tid, &queue.state));
     TRY(unique_check(&queue));
+    TRY(tenants_check_topic(&queue));
     struct walk walk = queue_rows(rows, TABLE_QUEUE, queue_key(queue.tid, ROW_GROUP_NAME));
     while ((err = walk_next(&walk, &rest, &value)) == OK) {
         uint32_t gid;
@@ -503,6 +513,8 @@ static enum err check_group_time(struct queue *queue, int64_t at, enum queue_tim
     }
     if (type == TIME_RESUME) {
         MUST(group->state.paused_until == at);
+    } else if (type == TIME_TENANT) {
+        TRY(tenants_check_time(queue, group, key_read_u64(rest.ptr + 4), at));
     } else if (type == TIME_RATE) {
         MUST(group->state.rate.wake_at == at);
     } else if (type == TIME_DEAD) {
@@ -531,6 +543,8 @@ static enum err check_time(struct rows *rows, struct arena *arena, struct bytes 
         return err == OK || err == ERR_NOT_FOUND ? OK : err;
     }
     switch ((enum queue_time)key.ptr[8]) {
+    case TIME_CATCH_UP: MUST(queue.state.tenants.catch_up_at == at); return OK;
+    case TIME_TENANT:
     case TIME_LEASE:
     case TIME_WAIT:
     case TIME_DEAD:

@@ -13,6 +13,7 @@
 #include "actors/queue/rows/receipts.h"
 #include "actors/queue/rows/returned.h"
 #include "actors/queue/rows/unique.h"
+#include "actors/queue/tenants/tenant_recovery.h"
 
 /* Deliveries that were lost: what they held is at or behind these numbers. */
 struct lost_delivery {
@@ -388,11 +389,28 @@ static enum err repend_indexed(struct repair *repair)
     return end_of(err);
 }
 
+/* The same for the ready messages of tenants. Their rows are then made again. */
+static enum err repair_tenants(struct repair *repair)
+{
+    struct walk offers = walk_group(repair, ROW_OFFER);
+    struct bytes rest, value;
+    enum err err;
+    while ((err = walk_next(&offers, &rest, &value)) == OK) {
+        const struct offer offer = offer_read(rest.ptr + sizeof(uint64_t));
+        TRY(offer.is_ready ? repend_here(repair, offer.number, PENDING_READY, offer.priority) : OK);
+    }
+    TRY(end_of(err));
+    return tenants_reset_group(repair->queue, repair->group);
+}
+
 /* A message that is somewhere was taken, and so was all before it in its lane. */
 static enum err was_taken(struct repair *repair, uint64_t number, const struct queue_message *message)
 {
     bool taken;
     TRY(queue_group_has_taken(repair->queue, repair->group, number, message, &taken));
+    if (!taken && message->tenant_hash != 0) {
+        return subqueue_reset(repair->queue, repair->group, subqueue_of(message), number + 1);
+    }
     return taken || !queue_message_is_out_of_order(message)
                ? OK
                : queue_group_advance_priority(repair->queue, repair->group, message->priority, number);
@@ -407,6 +425,7 @@ static enum err raise_priorities_of_flying(struct repair *repair)
         enum err err = queue_message_load(repair->queue, number, &message);
         TRY(end_of(err));
         TRY(err == OK ? was_taken(repair, number, &message) : OK);
+        TRY(tenant_enter(repair->queue, repair->group, number, 0, TENANT_IN_FLIGHT, NULL));
     }
     return OK;
 }
@@ -643,6 +662,7 @@ static enum err repair_group(struct repair *repair)
     TRY(repair_deliveries(repair));
     TRY(repend_runs(repair));
     TRY(repend_indexed(repair));
+    TRY(repair_tenants(repair));
     TRY(erase_empty_priorities(repair));
     TRY(raise_priorities_of_flying(repair));
     TRY(raise_priorities_of(repair, ROW_PENDING, &erased.pending));
@@ -700,6 +720,7 @@ static enum err repair_topic(struct repair *repair, struct bytes name)
     for (size_t i = 0; i < ARRAY_LEN(indexes); i++) {
         TRY(queue_rows_erase(repair->rows, TABLE_QUEUE, queue_key(queue.tid, indexes[i])));
     }
+    TRY(tenants_reset_topic(&queue));
     TRY(repair_messages(repair));
     TRY(repair_delays(repair));
     TRY(repair_dedups(repair));

@@ -7,6 +7,7 @@
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/ownership.h"
+#include "actors/queue/tenants/subqueue.h"
 #include "actors/queue/webhooks/webhook.h"
 #include "actors/shared/chat_pipeline.h"
 #include "actors/shared/quota.h"
@@ -99,6 +100,7 @@ static enum err erase_topic(struct command_context *ctx, struct queue *queue)
     TRY(queue_retain_at(queue, 0));
     TRY(queue_dedup_at(queue, 0));
     TRY(queue_room_at(queue, 0));
+    TRY(subqueues_catch_up_at(queue, 0));
     TRY(erase_children(queue, ALL_CHILDREN));
     TRY(topic_index_users(ctx->rows, &queue->topic, false));
     TRY(topic_count(ctx->rows, &queue->topic, -1));

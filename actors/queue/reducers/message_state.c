@@ -3,6 +3,7 @@
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/parked_runs.h"
+#include "actors/queue/tenants/subqueue.h"
 
 bool queue_message_is_out_of_order(const struct queue_message *message)
 {
@@ -35,6 +36,9 @@ enum err queue_group_has_taken(struct queue *queue, struct queue_group *group, u
                                const struct queue_message *message, bool *out)
 {
     uint64_t at;
+    if (message->tenant_hash != 0) {
+        return subqueue_has_taken(queue, group, subqueue_of(message), number, out);
+    }
     *out = number < group->state.cursor;
     if (queue_message_is_out_of_order(message)) {
         TRY(priority_cursor(queue, group, message->priority, &at));
@@ -152,12 +156,16 @@ enum err queue_group_pend(struct queue *queue, struct queue_group *group, uint64
     TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(pending, sizeof *pending)));
     budget_spend(queue->ctx, 4);
     group->changed = true;
+    bool has_tenant = false;
+    if (queue_has_tenants(queue)) {
+        TRY(tenant_enter(queue, group, number, pending->priority, pending->state, &has_tenant));
+    }
     switch ((enum pending_state)pending->state) {
     case PENDING_READY:
         group->state.ready++;
         queue->touched = true;
         key = ready_key(queue, group, pending->priority, number);
-        return rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), BYTES_NONE);
+        return has_tenant ? OK : rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), BYTES_NONE);
     case PENDING_PARKED:
         group->state.parked++;
         key = parked_key(queue, group, pending->key_hash, number);
@@ -197,11 +205,15 @@ enum err queue_group_unpend(struct queue *queue, struct queue_group *group, uint
     struct queue_key key = number_key(queue, group, ROW_PENDING, number);
     TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
     group->changed = true;
+    bool has_tenant = false;
+    if (queue_group_has_tenants(group)) {
+        TRY(tenant_leave(queue, group, number, pending->priority, pending->state, &has_tenant));
+    }
     switch ((enum pending_state)pending->state) {
     case PENDING_READY:
         group->state.ready--;
         key = ready_key(queue, group, pending->priority, number);
-        return rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
+        return has_tenant ? OK : rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
     case PENDING_PARKED:
         group->state.parked--;
         key = parked_key(queue, group, pending->key_hash, number);
@@ -275,6 +287,9 @@ static enum err leave_flight(struct queue *queue, struct queue_group *group, con
     group->state.in_flight--;
     group->changed = true;
     queue->moves++;
+    if (UNLIKELY(queue_group_has_tenants(group))) {
+        TRY(tenant_leave(queue, group, taken->number, taken->priority, TENANT_IN_FLIGHT, NULL));
+    }
     return taken->marked ? flight_unmark(queue, group, taken->number) : OK;
 }
 

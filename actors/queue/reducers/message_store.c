@@ -6,6 +6,7 @@
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/parked_runs.h"
 #include "actors/queue/rows/unique.h"
+#include "actors/queue/tenants/subqueue.h"
 
 void queue_count_delayed(struct topic_state *state, uint64_t id, size_t size, int by)
 {
@@ -119,8 +120,7 @@ enum err queue_before_in_key(struct queue *queue, uint64_t key_hash, uint64_t nu
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-/* The one time of its type that a topic has. */
-static enum err move_time(struct queue *queue, enum queue_time type, int64_t *at, int64_t to)
+enum err queue_move_time(struct queue *queue, enum queue_time type, int64_t *at, int64_t to)
 {
     struct queue_key old = time_key(*at, type, queue->tid), key = time_key(to, type, queue->tid);
     if (*at != 0) {
@@ -133,17 +133,17 @@ static enum err move_time(struct queue *queue, enum queue_time type, int64_t *at
 
 enum err queue_retain_at(struct queue *queue, int64_t at)
 {
-    return move_time(queue, TIME_RETAIN, &queue->state.retain_at, at);
+    return queue_move_time(queue, TIME_RETAIN, &queue->state.retain_at, at);
 }
 
 enum err queue_dedup_at(struct queue *queue, int64_t at)
 {
-    return move_time(queue, TIME_DEDUP, &queue->state.dedup_at, at);
+    return queue_move_time(queue, TIME_DEDUP, &queue->state.dedup_at, at);
 }
 
 enum err queue_room_at(struct queue *queue, int64_t at)
 {
-    return at == queue->state.room_at ? OK : move_time(queue, TIME_ROOM, &queue->state.room_at, at);
+    return at == queue->state.room_at ? OK : queue_move_time(queue, TIME_ROOM, &queue->state.room_at, at);
 }
 
 static struct queue_key expiry_key(const struct queue *queue, int64_t at, uint64_t number)
@@ -160,7 +160,10 @@ enum err queue_index(struct queue *queue, uint64_t number, const struct queue_me
     key_u64_add(&moved, message->id);
     TRY(message->expires_at > 0 ? rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&expiry), BYTES_NONE) : OK);
     TRY(message->key_hash != 0 ? rows_put(queue->rows, TABLE_QUEUE, key_of(&keyed), BYTES_NONE) : OK);
-    TRY((message->flags & QUEUE_MESSAGE_OUT_OF_ORDER) != 0 ? add_priority(queue, message->priority, number) : OK);
+    if (queue_message_is_out_of_order(message)) {
+        TRY(message->tenant_hash != 0 ? subqueue_append(queue, number, message)
+                                      : add_priority(queue, message->priority, number));
+    }
     return message->id == number ? OK
                                  : rows_put(queue->rows, TABLE_QUEUE, key_of(&moved), bytes_of(&number, sizeof number));
 }
@@ -172,10 +175,10 @@ static enum err append(struct queue *queue, struct queue_message message, bool m
     message.available_at = queue->ctx->now_ms;
     message.available_date = queue->ctx->wall_ms;
     message.ordinal = queue->state.available;
-    bool out_of_order = message.id != number || message.priority != PRIORITY_DEFAULT;
+    bool out_of_order = message.id != number || message.priority != PRIORITY_DEFAULT || message.tenant_hash != 0;
     message.flags =
         (uint8_t)((message.flags & ~QUEUE_MESSAGE_OUT_OF_ORDER) | (out_of_order ? QUEUE_MESSAGE_OUT_OF_ORDER : 0));
-    TRY(out_of_order ? find_priority(queue, &message.priority) : OK);
+    TRY(out_of_order && message.tenant_hash == 0 ? find_priority(queue, &message.priority) : OK);
     bool is_plain = !out_of_order && message.expires_at == 0 && message.key_hash == 0; /* no index has it */
     TRY(is_plain ? OK : queue_index(queue, number, &message));
     if ((message.key_hash | queue->state.span.len) != 0) {
@@ -298,7 +301,7 @@ static enum err group_lose(struct queue *queue, struct queue_group *group, uint6
 
 /* What an erased message leaves behind. */
 struct leaving {
-    uint64_t number, id, key_hash;
+    uint64_t number, id, key_hash, tenant_hash;
     int64_t expires_at;
     uint32_t priority;
     bool out_of_order, job, is_unique;
@@ -310,6 +313,7 @@ static struct leaving leaving_of(uint64_t number, const struct queue_message *me
     return (struct leaving){.number = number,
                             .id = message->id,
                             .key_hash = message->key_hash,
+                            .tenant_hash = message->tenant_hash,
                             .expires_at = message->expires_at,
                             .priority = message->priority,
                             .out_of_order = (message->flags & QUEUE_MESSAGE_OUT_OF_ORDER) != 0,
@@ -343,15 +347,19 @@ static enum err erase_row(struct queue *queue, const struct leaving *leaving)
     return leaving->key_hash != 0 ? rows_del(queue->rows, TABLE_QUEUE, key_of(&keyed)) : OK;
 }
 
-static enum err leave_priority(struct queue *queue, const struct leaving *leaving)
+static enum err leave_priority(struct queue *queue, const struct leaving *leaving, bool is_claimed)
 {
+    if (leaving->tenant_hash != 0) {
+        return subqueue_remove(queue, (struct subqueue_id){leaving->tenant_hash, leaving->priority}, leaving->number,
+                               is_claimed);
+    }
     return leaving->out_of_order ? del_priority(queue, leaving->priority, leaving->number) : OK;
 }
 
 static enum err erase(struct queue *queue, const struct leaving *leaving)
 {
     TRY(erase_row(queue, leaving));
-    return leave_priority(queue, leaving);
+    return leave_priority(queue, leaving, false);
 }
 
 enum err queue_remove(struct queue *queue, uint64_t number, const struct queue_message *message)
@@ -382,7 +390,7 @@ enum err queue_lose(struct queue *queue, uint64_t number, enum drop_reason reaso
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         TRY(group_lose(queue, group, number, &message, reason));
     }
-    return leave_priority(queue, &leaving);
+    return leave_priority(queue, &leaving, true);
 }
 
 enum err queue_drop(struct queue *queue, uint64_t number, enum drop_reason reason)

@@ -7,6 +7,12 @@
 #include "actors/queue/queue.h"
 #include "actors/queue/rows/parked_runs.h"
 #include "actors/queue/rows/receipts.h"
+#include "actors/queue/tenants/turns.h"
+
+enum {
+    CATCH_UP_STEPS_MIN = 16, /* of a receive, so that a few tenants always begin in the order of their messages */
+    TURN_LOOKS_MAX = 64      /* parked or expired messages, after which a turn ends without a delivery */
+};
 
 /* One consumer's receive. */
 struct pick {
@@ -21,12 +27,14 @@ struct pick {
     struct queue_message placed; /* of the last SOURCE_PLACE candidate, which was read to find it */
     unsigned parked;             /* one after the other, in their places */
     bool full;
+    bool is_move; /* the limits of tenants do not apply */
+    unsigned catch_up_steps, turn_looks;
     bool alone; /* what it gets may be what its consumers die of: it gets that alone */
     bool more;  /* it was stopped before it had looked at everything */
 };
 
-/* A candidate: of the ready ones, of a lane, or the next in its place. */
-enum source { SOURCE_NONE, SOURCE_READY, SOURCE_PRIORITY, SOURCE_PLACE };
+/* A candidate: of the ready ones, of a lane or a subqueue, or the next in its place. */
+enum source { SOURCE_NONE, SOURCE_READY, SOURCE_PRIORITY, SOURCE_SUBQUEUE, SOURCE_PLACE };
 struct candidate {
     enum source source;
     uint32_t priority;
@@ -64,7 +72,7 @@ static enum err look_at_ready(struct pick *pick, struct candidate *best)
 {
     struct queue_key key = queue_group_key(pick->queue->tid, pick->group->gid, ROW_READY);
     struct bytes found, value;
-    if (pick->group->state.ready == 0) {
+    if (pick->group->state.ready == (uint64_t)pick->group->state.tenants.counts.ready) {
         return OK;
     }
     TRY(queue_seek_ge(pick->queue->rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &value));
@@ -143,7 +151,8 @@ static enum err look_at_places(struct pick *pick, struct candidate *best)
             prefer(best, (struct candidate){SOURCE_PLACE, PRIORITY_DEFAULT, group->cursor});
             return OK;
         }
-        group->cursor++;
+        const bool is_in_streak = pick->placed.tenant_hash != 0 && number >= queue->state.tenants.streak_from;
+        group->cursor = (is_in_streak ? queue->state.tenants.newest : number) + 1;
         weigh(pick, queue_message_bytes(&pick->placed));
         if (!within_bounds(pick)) { /* what comes there may be more urgent than what was found elsewhere */
             best->source = SOURCE_NONE;
@@ -165,7 +174,7 @@ static enum err next_candidate(struct pick *pick, struct candidate *out)
 }
 
 /* The group is past it. */
-static enum err pass(struct pick *pick, const struct candidate *candidate)
+static enum err pass(struct pick *pick, const struct candidate *candidate, const struct queue_message *message)
 {
     struct queue_group_state *group = &pick->group->state;
     pick->group->changed = true;
@@ -173,6 +182,9 @@ static enum err pass(struct pick *pick, const struct candidate *candidate)
     if (candidate->source == SOURCE_PLACE) {
         group->cursor = candidate->number + 1;
         return OK;
+    }
+    if (candidate->source == SOURCE_SUBQUEUE) {
+        return subqueue_pass(pick->queue, pick->group, subqueue_of(message), candidate->number);
     }
     return queue_group_advance_priority(pick->queue, pick->group, candidate->priority, candidate->number);
 }
@@ -200,6 +212,10 @@ static enum err add_entry(struct pick *pick, struct taken taken, uint32_t lease_
     pick->group->state.delivered++;
     pick->group->state.redelivered += taken.attempts > 0;
     pick->group->changed = true;
+    if (UNLIKELY(queue_has_tenants(pick->queue))) {
+        TRY(tenant_enter(pick->queue, pick->group, taken.number, taken.priority,
+                         pick->is_move ? TENANT_IN_FLIGHT : TENANT_DELIVERED, NULL));
+    }
     return taken.marked ? flight_mark(pick->queue, pick->group, taken.number, taken.redriven) : OK;
 }
 
@@ -247,13 +263,13 @@ static enum err take_fresh(struct pick *pick, const struct candidate *candidate,
     TRY(queue_group_must_wait(pick->queue, pick->group, candidate->number, &copy, &waits));
     if (expired && !waits) { /* else later ones of its key would not know what it waited for */
         weigh(pick, size);
-        TRY(pass(pick, candidate));
+        TRY(pass(pick, candidate, &copy));
         return queue_group_expire(pick->queue, pick->group, candidate->number, key_hash);
     }
     if (!waits && !has_room(pick, size)) {
         return OK;
     }
-    TRY(pass(pick, candidate));
+    TRY(pass(pick, candidate, &copy));
     if (waits) {
         weigh(pick, size);
         TRY(queue_group_park(pick->queue, pick->group, candidate->number, &copy));
@@ -308,16 +324,84 @@ static enum err take(struct pick *pick, const struct candidate *candidate)
     return take_fresh(pick, candidate, &message);
 }
 
+/* Catches up as far as the first turn needs it. Sets pick->more if this command cannot. */
+static enum err find_turn(struct pick *pick, struct turn *out)
+{
+    while (turns_are_behind(pick->queue, pick->group)) {
+        if (pick->catch_up_steps++ >= CATCH_UP_STEPS_MIN) {
+            TRY(turns_first(pick->queue, pick->group, false, out));
+            if (turn_is_due(pick->queue, pick->group, out) || !within_bounds(pick)) {
+                return OK;
+            }
+        }
+        TRY(turns_catch_up(pick->queue, pick->group));
+    }
+    return turns_first(pick->queue, pick->group, false, out);
+}
+
+/* Replaces the best message without a tenant if the turn comes before it. */
+static enum err prefer_turn(struct pick *pick, const struct turn *turn, struct candidate *best)
+{
+    bool precedes = turn->tenant != 0;
+    if (precedes && best->source != SOURCE_NONE) {
+        TRY(turn_precedes_plain(pick->queue, pick->group, turn, best->priority, best->number, &precedes));
+    }
+    if (precedes) {
+        *best = (struct candidate){turn->offer.is_ready ? SOURCE_READY : SOURCE_SUBQUEUE, turn->offer.priority,
+                                   turn->offer.number};
+    }
+    return OK;
+}
+
+/* Takes the next message of a topic with tenants. *candidate is the best without a tenant, and becomes the one taken.
+ */
+static enum err take_in_turn(struct pick *pick, struct candidate *candidate)
+{
+    struct turn turn = {0};
+    TRY(pick->more ? OK : find_turn(pick, &turn));
+    if (pick->more) {
+        candidate->source = SOURCE_NONE;
+        return OK;
+    }
+    if (pick->is_move && turn.tenant == 0 && candidate->source == SOURCE_NONE) {
+        TRY(turns_first(pick->queue, pick->group, true, &turn));
+    }
+    TRY(prefer_turn(pick, &turn, candidate));
+    if (candidate->source == SOURCE_NONE) {
+        return OK;
+    }
+    if (candidate->source == SOURCE_PLACE) { /* catching up may have written rows since it was read */
+        TRY(queue_message_load(pick->queue, candidate->number, &pick->placed));
+    }
+    const size_t before = pick->len;
+    TRY(take(pick, candidate));
+    const bool is_delivered = pick->len > before;
+    if (!is_delivered && ++pick->turn_looks < TURN_LOOKS_MAX) {
+        return OK;
+    }
+    pick->turn_looks = 0;
+    if (turn.offer.number != candidate->number) {
+        return turn_end(pick->queue, pick->group, 0, candidate->priority);
+    }
+    return is_delivered
+               ? OK
+               : turn_end(pick->queue, pick->group, turn.tenant, candidate->priority); /* a delivery has ended it */
+}
+
 static enum err pick_all(struct pick *pick)
 {
     pick->budget_start = pick->queue->ctx->spent;
     while (pick->len < pick->max && !pick->full && within_bounds(pick)) {
         struct candidate candidate;
         TRY(next_candidate(pick, &candidate));
+        if (UNLIKELY(queue_has_tenants(pick->queue))) {
+            TRY(take_in_turn(pick, &candidate));
+        } else if (candidate.source != SOURCE_NONE) {
+            TRY(take(pick, &candidate));
+        }
         if (candidate.source == SOURCE_NONE) {
             return OK;
         }
-        TRY(take(pick, &candidate));
     }
     return OK;
 }
@@ -406,7 +490,7 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
 
 enum err receive_take(struct queue *queue, struct queue_group *group, struct taken *out, bool *out_more)
 {
-    struct pick pick = {.queue = queue, .group = group, .max = 1, .entries = delivery_room(queue, 1)};
+    struct pick pick = {.queue = queue, .group = group, .max = 1, .entries = delivery_room(queue, 1), .is_move = true};
     enum err err = pick_all(&pick);
     TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err);
     *out_more = pick.more;
@@ -426,17 +510,26 @@ enum err receive_peek(struct queue *queue, struct queue_group *group, uint64_t *
     struct pick pick = {.queue = queue, .group = group, .max = 1, .looked = LIMIT_PICK_LOOKS - PEEK_LOOKS};
     struct candidate candidate;
     TRY(next_candidate(&pick, &candidate));
+    if (queue_has_tenants(queue) && !pick.more) {
+        struct turn turn;
+        TRY(turns_peek(queue, group, &turn));
+        TRY(prefer_turn(&pick, &turn, &candidate));
+    }
     *out_number = candidate.number;
     *out_priority = candidate.source == SOURCE_NONE ? PRIORITY_DEFAULT : candidate.priority;
     return candidate.source == SOURCE_NONE && !pick.more ? ERR_NOT_FOUND : OK;
 }
 
-/* The next of the line that a message stands in: its lane, or the places. */
+/* The next of the line that a message stands in: its subqueue, its lane, or the places. */
 static enum err next_of_line(struct pick *pick, const struct queue_message *message, struct candidate *out)
 {
     *out = (struct candidate){0};
     if (!queue_message_is_out_of_order(message)) {
         return look_at_places(pick, out);
+    }
+    if (message->tenant_hash != 0) {
+        *out = (struct candidate){.source = SOURCE_SUBQUEUE, .priority = message->priority};
+        return subqueue_head(pick->queue, pick->group, subqueue_of(message), &out->number);
     }
     pick->priorities_from = message->priority;
     return look_at_priorities(pick, out);
@@ -446,7 +539,8 @@ enum err receive_up_to(struct queue *queue, struct queue_group *group, uint64_t 
                        const struct queue_message *message, bool *out_more)
 {
     struct pick pick = {.queue = queue, .group = group, .max = 1};
-    const struct queue_message line = {.flags = message->flags, .priority = message->priority};
+    const struct queue_message line = {
+        .flags = message->flags, .priority = message->priority, .tenant_hash = message->tenant_hash};
     struct candidate candidate = {0};
     while (candidate.number != number && within_bounds(&pick)) {
         struct queue_message met;
@@ -459,7 +553,7 @@ enum err receive_up_to(struct queue *queue, struct queue_group *group, uint64_t 
         TRY(queue_message_load(queue, candidate.number, &met));
         struct pending pending = {.state = PENDING_READY, .priority = candidate.priority, .key_hash = met.key_hash};
         TRY(queue_group_must_wait(queue, group, candidate.number, &met, &waits));
-        TRY(pass(&pick, &candidate));
+        TRY(pass(&pick, &candidate, &met));
         pending.state = waits ? PENDING_PARKED : PENDING_READY;
         TRY(waits ? OK : queue_group_hold(queue, group, candidate.number, pending.key_hash));
         TRY(queue_group_pend(queue, group, candidate.number, &pending));

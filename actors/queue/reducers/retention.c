@@ -51,6 +51,9 @@ static enum err claim_of(struct queue *queue, struct queue_group *group, uint64_
 static int64_t quiet_since(const struct queue_group_state *state, unsigned known)
 {
     int64_t since = state->active_at + (state->control.rate_limit > 0 ? state->control.rate_window_ms : 0);
+    if (state->tenants.limits.rate_limit > 0) {
+        since += state->tenants.limits.rate_window_ms;
+    }
     return known >= JOB_CONTROL_SINCE && state->paused_until > since ? state->paused_until : since;
 }
 

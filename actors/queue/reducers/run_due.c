@@ -11,6 +11,7 @@
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/receipts.h"
+#include "actors/queue/tenants/turns.h"
 
 const struct field run_due_ask_fields[] = {FIELD_INT(1, run_due_ask, max, 1, LIMIT_QUEUE_DUE_ALONE, FIELD_REQUIRED),
                                            FIELD_BOOL(2, run_due_ask, dates, 0), FIELDS_END};
@@ -210,6 +211,14 @@ static enum err rate_allows_more(struct due_run *run, struct bytes rest)
     return throttle_count(&run->queue, group, 0);
 }
 
+static enum err tenant_rate_allows_more(struct due_run *run, struct bytes rest)
+{
+    struct queue_group *group;
+    TRY(queue_group_load(&run->queue, key_read_u32(rest.ptr), &group));
+    run->queue.moves++;
+    return must(tenant_refresh(&run->queue, group, key_read_u64(rest.ptr + 4)));
+}
+
 /* Its time stays due until the topic is within its limits, or nothing more can go. */
 static enum err shrink(struct due_run *run)
 {
@@ -303,6 +312,8 @@ static enum err due_of_topic(struct due_run *run, struct bytes time)
     case TIME_EXPIRE: return queue_expire(&run->queue, key_read_u64(rest.ptr));
     case TIME_DEAD: return burial_ends(run, rest);
     case TIME_RATE: return rate_allows_more(run, rest);
+    case TIME_TENANT: return tenant_rate_allows_more(run, rest);
+    case TIME_CATCH_UP: return must(turns_catch_up_all(&run->queue));
     case TIME_ROOM: return room_is_made(run);
     case TIME_SPLIT: return message_rows_split(&run->queue, key_read_u64(rest.ptr));
     case TIME_MOVE: return message_move_run(&run->queue, (int64_t)key_read_u64(time.ptr));
@@ -335,6 +346,10 @@ static enum err erase_time_of_group_row(struct due_run *run, uint64_t tid, struc
     } else if (rest.ptr[4] == ROW_DEAD && value.len == sizeof dead) {
         memcpy(&dead, value.ptr, sizeof dead);
         time = time_key(dead.until, TIME_DEAD, tid);
+    } else if (rest.ptr[4] == ROW_TENANT) {
+        int64_t wake_at;
+        TRY(tenant_row_wake_at(value, &wake_at));
+        time = time_key(wake_at, TIME_TENANT, tid);
     } else if (rest.ptr[4] == ROW_GROUP) {
         struct queue_group_state group;
         struct bytes name;

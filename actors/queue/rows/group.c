@@ -4,6 +4,7 @@
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/returned.h"
+#include "actors/queue/tenants/subqueue.h"
 
 const char *const death_names[] = {"", "attempts", "buried", "undeliverable", "failed", NULL};
 
@@ -41,6 +42,9 @@ enum err queue_open_tid(struct queue *queue, struct command_context *ctx, uint64
 
 static size_t stored_size(const struct queue_group_state *state)
 {
+    if (state->tenants.seen != 0 || state->tenants.counts.rows != 0 || state->tenants.limits.rate_window_ms != 0) {
+        return sizeof *state;
+    }
     if (state->control.version != 0) {
         return offsetof(struct queue_group_state, rate.slots) + state->rate.len * sizeof *state->rate.slots;
     }
@@ -173,7 +177,7 @@ enum err queue_group_new(struct queue *queue, struct bytes name, struct queue_gr
     queue->state.groups++;
     queue->changed = true;
     *out = group;
-    return OK;
+    return queue_has_tenants(queue) ? subqueues_catch_up_soon(queue) : OK;
 }
 
 enum err queue_all_groups(struct queue *queue)

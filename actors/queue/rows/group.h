@@ -29,6 +29,31 @@ struct rate_log {
     } slots[RATE_SLOTS];
 };
 
+/* Each tenant's limits in a group; 0 is none. All are 0 until one is set. */
+struct tenant_limits {
+    int64_t max_in_flight, rate_limit, rate_window_ms;
+};
+static inline bool tenant_limits_eq(const struct tenant_limits *a, const struct tenant_limits *b)
+{
+    return memcmp(a, b, sizeof *a) == 0;
+}
+/* Sums of a group's ROW_TENANT rows. */
+struct tenant_counts {
+    int64_t rows, active;       /* active: with unfinished messages */
+    int64_t ready;              /* the part of the group's `ready` that has no ROW_READY */
+    int64_t held, held_by_rate; /* tenants that a limit holds */
+    int64_t held_messages;      /* their untaken and ready messages */
+};
+/* tenants/turns.h */
+struct group_tenants {
+    struct tenant_limits limits;
+    struct tenant_counts counts;
+    uint64_t seen;         /* subqueues whose newest message has a smaller number are counted */
+    uint64_t review_from;  /* tenants from this hash on have yet to get changed limits; 0: none */
+    uint64_t sequence;     /* of the last ticket */
+    int64_t plain_tickets; /* ROW_TICKET rows of the messages without a tenant */
+};
+
 /* TABLE_QUEUE_GROUP, key = tid | gid | 'a', the name behind it. */
 struct queue_group_state {
     uint64_t start;  /* it began with this number */
@@ -52,7 +77,14 @@ struct queue_group_state {
     uint64_t consumer_names; /* consumers.h: rows */
     struct group_control control;
     struct rate_log rate;
+    struct group_tenants tenants; /* since TENANTS_SINCE; a row has it only if it is in use */
 };
+/* The untaken and ready messages that no tenant's limit is known to hold. */
+static inline uint64_t queue_group_deliverable(const struct topic_state *topic, const struct queue_group_state *group)
+{
+    const int64_t held = group->tenants.review_from == 0 ? group->tenants.counts.held_messages : 0;
+    return topic->available - group->passed + group->ready - (uint64_t)held;
+}
 
 struct queue_group {
     struct queue_group *next;
@@ -107,6 +139,15 @@ struct queue {
     struct message_run_draft *draft; /* the newest messages, which have no row yet */
     int64_t surplus;                 /* to be added to ROW_SURPLUS */
 };
+/* Whether the topic retains a message with a tenant. */
+static inline bool queue_has_tenants(const struct queue *queue)
+{
+    return queue->state.tenants.subqueues > 0;
+}
+static inline bool queue_group_has_tenants(const struct queue_group *group)
+{
+    return group->state.tenants.counts.rows > 0;
+}
 /* Errors: ERR_NOT_FOUND. */
 enum err queue_open(struct queue *queue, struct command_context *ctx, struct bytes name) MUST_USE;
 enum err queue_open_tid(struct queue *queue, struct command_context *ctx, uint64_t tid) MUST_USE;
@@ -183,6 +224,8 @@ enum err queue_undelay(struct queue *queue, uint64_t id) MUST_USE;
 enum err queue_delete_delayed(struct queue *queue, uint64_t id) MUST_USE;
 /* A group is paused until then; 0: it is not. */
 enum err queue_resume_at(struct queue *queue, struct queue_group *group, int64_t at) MUST_USE;
+/* Moves the topic's only time of that type, which *at records; 0: none. */
+enum err queue_move_time(struct queue *queue, enum queue_time type, int64_t *at, int64_t to) MUST_USE;
 /* When the oldest message is looked at. */
 enum err queue_retain_at(struct queue *queue, int64_t at) MUST_USE;
 /* When the oldest dedup_id is looked at. */

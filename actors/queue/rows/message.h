@@ -9,10 +9,11 @@
 
 enum { PRIORITY_DEFAULT = 1024 }; /* as in beanstalkd, a smaller one is more urgent */
 enum queue_message_flags {
-    QUEUE_MESSAGE_OUT_OF_ORDER = 1, /* delivered out of its place: it has another priority, or was delayed */
-    QUEUE_MESSAGE_BASE64 = 2,       /* the publisher gave the body in base64, or raw */
-    QUEUE_MESSAGE_DATED = 4,        /* delayed until a date: until then available_at and expires_at are dates */
-    QUEUE_MESSAGE_JSON = 8,         /* the body is the text of a JSON value that is no string */
+    QUEUE_MESSAGE_OUT_OF_ORDER =
+        1,                     /* delivered out of its place: it has a tenant or another priority, or was delayed */
+    QUEUE_MESSAGE_BASE64 = 2,  /* the publisher gave the body in base64, or raw */
+    QUEUE_MESSAGE_DATED = 4,   /* delayed until a date: until then available_at and expires_at are dates */
+    QUEUE_MESSAGE_JSON = 8,    /* the body is the text of a JSON value that is no string */
     QUEUE_MESSAGE_UNIQUE = 16, /* it has a unique_id (unique.h), whose digest a command has in place of a dedup_id's */
     QUEUE_MESSAGE_TO_OWNER = 32, /* on its way to a dead-letter topic, which its publisher must own */
     QUEUE_MESSAGE_MOVED = 64     /* on its way for a move; if stored, it is for one group only (move_back.h) */

@@ -286,8 +286,11 @@ enum err topic_state_find(struct rows *rows, uint64_t tid, struct topic_state *o
 
 static size_t stored_size(const struct topic_state *state)
 {
-    if (state->returned_bytes != 0) {
+    if (state->tenants.subqueues != 0 || state->tenants.catch_up_at != 0) {
         return sizeof *state;
+    }
+    if (state->returned_bytes != 0) {
+        return offsetof(struct topic_state, tenants);
     }
     if ((state->sized_from | state->spans | state->span.len) == 0) {
         return offsetof(struct topic_state, sized_from);

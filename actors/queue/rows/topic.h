@@ -66,6 +66,15 @@ struct key_span {
     uint64_t len, keys[KEY_SPAN_KEYS];
 };
 
+/* tenants/subqueue.h */
+struct topic_tenants {
+    uint64_t subqueues, prioritized; /* prioritized: those without the default priority */
+    uint64_t newest;                 /* the number of the last message with a tenant */
+    /* All messages from streak_from to `newest` have a tenant, so a group's cursor can jump over them. */
+    uint64_t streak_from, streak_next_ordinal;
+    int64_t catch_up_at; /* its TIME_CATCH_UP; 0: no group is behind */
+};
+
 /* Numbers: TABLE_QUEUE, key = tid | 's', the name behind them. */
 struct topic_state {
     uint64_t next;      /* number of the next message; rises for ever */
@@ -94,6 +103,7 @@ struct topic_state {
     struct key_span span; /* that the newest message is in; len 0: none */
     /* Since command version 4. */
     uint64_t returned_bytes; /* of all groups (returned.h) */
+    struct topic_tenants tenants;
 };
 
 /* ---- keys ---- */
@@ -115,13 +125,25 @@ enum queue_row { /* in TABLE_QUEUE, behind the tid */
                  ROW_UNIQUE = 'q',     /* digest of a unique_id -> id (unique.h) */
                  ROW_UNIQUE_OF = 'i',  /* id -> that digest */
                  ROW_MOVES = 'w',      /* message_move.h */
+                 /* tenants/subqueue.h */
+                 ROW_SUBQUEUE = 'Q',        /* tenant, priority -> struct subqueue */
+                 ROW_SUBQUEUE_ENTRY = 'E',  /* tenant, priority, number -> ordinal in the subqueue */
+                 ROW_SUBQUEUE_NEWEST = 'N', /* number, tenant, priority */
                  /* Of no topic: behind tid 0. */
                  ROW_GIVEN = 'v',   /* giver, name */
                  ROW_ORDINAL = 'o', /* ordinal -> tid */
                  ROW_SURPLUS = 'n', /* int64_t, unless it is 0 (message_rows.h) */
                  ROW_ORDINALS = 'z' /* the last one that was given */
 };
-enum queue_group_row { /* in TABLE_QUEUE_GROUP, behind tid and gid */
+enum queue_group_row {                        /* in TABLE_QUEUE_GROUP, behind tid and gid */
+                       ROW_TENANT = 'T',      /* tenant -> struct tenant_row (tenants/tenant.h) */
+                       ROW_TENANT_OF = 'M',   /* number -> tenant, while the message is pending or in flight */
+                       ROW_TENANT_SIZE = 'Z', /* inverted size class, tenant */
+                       ROW_TURN = 'U',        /* whether it is held, priority, ticket, tenant */
+                       ROW_TICKET = 'K',      /* tenant, priority -> ticket */
+                       ROW_OFFER = 'O',       /* tenant, priority, number, whether it is ready */
+                       ROW_POSITION = 'P',    /* tenant, priority -> struct subqueue_position */
+                       ROW_HEAD = 'H',        /* number of the first untaken message of a subqueue */
                        ROW_GROUP = 'a',
                        ROW_DEAD = 'd',     /* number */
                        ROW_RETURNED = 'e', /* number of what it was: a dead letter that came back from its next topic,
@@ -171,6 +193,8 @@ enum err queue_rows_erase(struct rows *rows, uint8_t table, struct queue_key pre
 /* ---- times: TABLE_QUEUE_TIME, key = time | type | tid | rest; by now_ms ---- */
 
 enum queue_time {
+    TIME_CATCH_UP = 20, /* groups count the new messages of tenants (tenants/turns.h) */
+    TIME_TENANT,        /* gid, tenant: a delivery leaves its rate window */
     TIME_SWEEP = 1,
     TIME_LEASE,
     TIME_WAIT,

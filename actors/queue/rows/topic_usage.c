@@ -9,6 +9,8 @@
 
 enum { SAMPLES_MAX = 16, ROW_TYPE_FIRST = 'A', ROW_TYPE_LAST = 'z' };
 enum { DEDUP_KEYS_BYTES = 100 }; /* the keys of both rows of a deduplication id, with LMDB's overhead */
+/* The keys of a row, and the rows that follow from it, with LMDB's overhead. */
+enum { SUBQUEUE_BYTES = 90, POSITION_BYTES = 150, TENANT_KEYS_BYTES = 150 };
 
 /* All rows of one type, of a topic or a group. */
 struct row_charge {
@@ -29,6 +31,7 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
             .bytes = state->delayed_bytes, .unsized = state->delayed - state->sized_delayed, .category = USAGE_TOPICS};
     case ROW_PRIORITY:
     case ROW_KEYED:
+    case ROW_SUBQUEUE_ENTRY:
     case ROW_MOVED:
     case ROW_SPAN:
     case ROW_UNIQUE:
@@ -36,6 +39,11 @@ static struct row_charge topic_rows(enum queue_row type, const struct topic_stat
     case ROW_DEDUP:
         return (struct row_charge){
             .unsized = state->dedups, .category = USAGE_TOPIC_EXTRAS, .overhead = DEDUP_KEYS_BYTES};
+    case ROW_SUBQUEUE:
+        return (struct row_charge){.unsized = state->tenants.subqueues,
+                                   .category = USAGE_TOPIC_EXTRAS,
+                                   .overhead = SUBQUEUE_BYTES + (uint64_t)state->groups * POSITION_BYTES};
+    case ROW_SUBQUEUE_NEWEST: return BOUND("one for each ROW_SUBQUEUE");
     case ROW_DEDUP_TIME: return BOUND("one for each ROW_DEDUP");
     case ROW_GROUP_NAME: return BOUND("LIMIT_QUEUE_GROUPS of a topic");
     case ROW_MOVES: return BOUND("LIMIT_MOVES_KEPT of a topic");
@@ -59,6 +67,17 @@ static struct row_charge group_rows(enum queue_group_row type, const struct queu
                                    .category = USAGE_TOPIC_EXTRAS};
     case ROW_LAST_ERROR:
         return (struct row_charge){.unsized = state->last_errors, .category = USAGE_TOPIC_EXTRAS, .is_numbered = true};
+    case ROW_TENANT:
+        return (struct row_charge){.unsized = (uint64_t)state->tenants.counts.rows,
+                                   .category = USAGE_TOPIC_EXTRAS,
+                                   .overhead = TENANT_KEYS_BYTES};
+    case ROW_TURN:
+    case ROW_TENANT_SIZE: return BOUND("one for each ROW_TENANT");
+    case ROW_POSITION:
+    case ROW_HEAD: return BOUND("one for each group and ROW_SUBQUEUE, which pays for it");
+    case ROW_OFFER:
+    case ROW_TICKET:
+    case ROW_TENANT_OF:
     case ROW_DEAD:
     case ROW_BURIED:
     case ROW_HOLD:

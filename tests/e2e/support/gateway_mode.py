@@ -23,6 +23,7 @@ SUITES = """
     reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     console_keys console_notifications openapi_texts push push_attention schedules
     group_scripts incoming_webhooks link_previews out_of_bounds paused_webhooks
+    queue_tenants
     tasks tenants text_files user_content views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.
@@ -33,6 +34,7 @@ LEFT_OUT: dict[str, str] = {
         private_channels.test_a_new_node_fails_safe receive_ack.test_beside_release
         queue_traps.test_beside_release""",
     "it runs release 0.2.0 in a cluster of its own": "jobs.test_beside_release",
+    "it runs release 0.3.0 in a cluster of its own": "queue_tenants.test_beside_release",
     "they kill or drain a partition's leader or its majority, and a gateway is neither": """
         events.Three.test_a_node_without_the_others files.ThreeNodes.test_without_a_majority
         mail.Failures.test_a_node_that_leads_no_longer mail.Failures.test_each_mail_comes_once

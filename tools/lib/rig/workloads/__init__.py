@@ -13,7 +13,9 @@ from rig.workloads.queue import Queue
 from rig.workloads.reminders import Reminders, Retries
 from rig.workloads.schedules import Schedules
 from rig.workloads.scripts import Scripts
+from rig.workloads.tenants import Tenants
 from rig.workloads.webhooks import Webhooks
 
 WORKLOADS: tuple[type[Workload], ...] = (Accounts, Chain, Communities, Events, Files, Follows, Jobs, Memberships,
-                                         Messages, Push, Queue, Reminders, Retries, Schedules, Scripts, Webhooks)
+                                         Messages, Push, Queue, Reminders, Retries, Schedules, Scripts, Tenants,
+                                         Webhooks)

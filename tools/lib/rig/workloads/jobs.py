@@ -33,6 +33,19 @@ class Delivery:
         return self.received_at, min(self.settled_at, self.asked_at + LEASE_S * CLOCK_MARGIN)
 
 
+def limit_violations(subject: str, deliveries: list[Delivery]) -> Iterator[str]:
+    flights = [delivery.flight for delivery in deliveries]
+    for moment, _ in flights:
+        count = sum(begin <= moment < end for begin, end in flights)
+        if count > MAX_IN_FLIGHT:
+            yield f"{count} messages of {subject} were in flight, but its limit is {MAX_IN_FLIGHT}"
+    for first in deliveries:
+        end = first.asked_at + WINDOW_S * CLOCK_MARGIN
+        count = sum(first.asked_at <= other.asked_at and other.received_at < end for other in deliveries)
+        if count > RATE_LIMIT:
+            yield f"{subject} got {count} messages in one window, but its limit is {RATE_LIMIT}"
+
+
 class Jobs(Publisher):
     kind = "jobs"
     weight = 8
@@ -139,18 +152,6 @@ class Jobs(Publisher):
             self.pausing.release()
         return 3
 
-    def check_limits(self) -> None:
-        flights = [delivery.flight for delivery in self.deliveries]
-        for moment, _ in flights:
-            count = sum(begin <= moment < end for begin, end in flights)
-            if count > MAX_IN_FLIGHT:
-                self.report(f"{count} messages of {self.group} were in flight, but its limit is {MAX_IN_FLIGHT}")
-        for first in self.deliveries:
-            end = first.asked_at + WINDOW_S * CLOCK_MARGIN
-            count = sum(first.asked_at <= other.asked_at and other.received_at < end for other in self.deliveries)
-            if count > RATE_LIMIT:
-                self.report(f"{self.group} got {count} messages in one window, but its limit is {RATE_LIMIT}")
-
     def move_violations(self, copies: list[str]) -> Iterator[Finding]:
         yield from self.duplicates("the dead letter", copies)
         for key in sorted({key for key, is_certain in self.failed.items() if is_certain} - set(copies)):
@@ -169,7 +170,8 @@ class Jobs(Publisher):
         if restored:  # it has undone an unknown part of what was recorded
             self.deliveries, self.results, self.failed, self.unique_ids = [], {}, {}, {}
             self.may_resume_late = False
-        self.check_limits()
+        for detail in limit_violations(self.group, self.deliveries):
+            self.report(detail)
         self.check_published([self.topic], restored)
         for message_id, key in self.results.items():
             job = self.api.require(self.users[0], "GET", f"{self.group}/jobs/{message_id}")
