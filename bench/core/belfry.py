@@ -53,6 +53,10 @@ class Belfry(Store):
             node.listen += ",url=http://" + node.listen  # for leader hints
             node.flags = [*(node.flags if count > 1 else []), "--limits", "off", "--log-file", node.log_path, *flags]
 
+    @classmethod
+    def setup(cls) -> list[str]:
+        return ["HTTP/1.1, JSON", "synced on a majority", "election 200 ms"]
+
     def use_default_hashing(self) -> "Belfry":
         for node in self.nodes:
             node.hashing_flags = []
@@ -139,6 +143,14 @@ class Belfry(Store):
 
     def queue_flags(self) -> list[str]:
         return ["--token=" + self.tokens()[0]]
+
+    def stored_messages(self, queue: str) -> int:
+        return int(send(self.ports, [Request("GET", "/v1/topics/" + queue, self.tokens()[0])])[0]["messages"])
+
+    def stored_writes(self) -> int:
+        """For clusters whose nodes hold all partitions."""
+        pages = "".join(node.probe("/metrics", 30)[1] for node in self.nodes)
+        return max(map(int, re.findall(r'^belfry_records\{kind="reminders"\} (\d+)$', pages, re.M)), default=0)
 
     def writes(self) -> list[Request]:
         return [post("/v1/reminders", token, {"title": VALUE}) for token in self.tokens()]

@@ -4,7 +4,7 @@ Without a workload it runs those marked *; `ratios` stands for those marked +. `
 workload's rows and flags. Exits with 1 if a server or a request fails.
 
 examples:
-  bench/run writes queue --against b8b9fbd5
+  bench/run writes queue --against 8ec1c298
   bench/run queue --rows publish_100 --systems belfry --rounds 1
   bench/run --publish
 """
@@ -22,7 +22,7 @@ from pathlib import Path
 from types import ModuleType
 
 from core import ROOT, Failed, programs, progress, publish, report, results, targets
-from core.flags import executable, natural, positive, positive_number, positives, some_of, variable
+from core.flags import absolute, executable, natural, positive, positive_number, positives, some_of, variable
 from core.session import Session
 
 WORKLOADS = {path.stem: path for path in sorted((ROOT / "bench/workloads").glob("[a-z]*.py"))}
@@ -53,8 +53,8 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add("--binary", action="append", type=executable, default=[], metavar="FILE",
         help="default: $BELFRY, or a new release build; of two, the first is the baseline")
     add("--against", metavar="FILE|COMMIT", help="a baseline: another belfry, measured in alternating rounds")
-    add("--systems", type=lambda text: text.lower().split(","), default=variable("KINDS"), metavar="NAME,...",
-        help="only these, such as belfry,etcd; default: all that are installed")
+    add("--systems", type=lambda text: text.lower().replace("redis", "valkey").split(","), default=variable("KINDS"),
+        metavar="NAME,...", help="only these, such as belfry,etcd; default: all that are installed")
     add("--rows", type=some_of(rows), metavar="NAME,...", help="only these rows of the workloads")
     add("--rounds", type=positive, default=variable("ROUNDS"), metavar="N", help="default: by row")
     add("--seconds", type=positive, default=variable("SECONDS_EACH"), metavar="S", help="of a round; default: by row")
@@ -74,10 +74,23 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add("--results", type=lambda path: Path(path).absolute(), default=ROOT / "build/performance.json", metavar="FILE",
         help="each row is saved there, and replaces its earlier run; the report goes beside it, as .md and .html "
              "(build/performance.json)")
-    add("--resume", action="store_true", help="skip the rows that the results have without a failure")
+    add("--resume", action="store_true", help="skip the rows that the results have of this build, without a failure")
     add("--check", action="store_true", help="also exit with 1 if a floor is missed")
     add("--publish", action="store_true",
-        help="measure nothing, and write the results into " + " and ".join(publish.PAGES))
+        help="measure nothing, and write one build's results into " + " and ".join(publish.PAGES))
+
+
+def command_of(workload: str, flags: Sequence[argparse.Action], options: argparse.Namespace,
+               defaults: argparse.Namespace) -> str:
+    """With those of the workload's own flags that were changed, except paths."""
+    words = ["bench/run", workload]
+    for flag in flags:
+        value = getattr(options, flag.dest)
+        if value != getattr(defaults, flag.dest) and flag.type is not absolute:
+            words += flag.option_strings[:1]
+            if flag.nargs != 0:
+                words.append(",".join(map(str, value)) if isinstance(value, list) else str(value))
+    return shlex.join(words)
 
 
 def parse(arguments: Sequence[str]) -> tuple[dict[str, ModuleType], argparse.Namespace]:
@@ -88,10 +101,11 @@ def parse(arguments: Sequence[str]) -> tuple[dict[str, ModuleType], argparse.Nam
     parser = argparse.ArgumentParser(prog="bench/run", usage="bench/run [WORKLOAD...] [FLAG...]", description=about,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     add_common_flags(parser, [row.name for module in modules.values() for row in module.ROWS])
+    groups = {name: parser.add_argument_group(name) for name in modules}
     for name, module in modules.items():
         try:
             if hasattr(module, "add_flags"):
-                module.add_flags(parser.add_argument_group(name).add_argument)
+                module.add_flags(groups[name].add_argument)
         except argparse.ArgumentError as error:
             parser.error(f"run {name} on its own, since it shares a flag with another workload ({error})")
     options, unknown = parser.parse_known_args(arguments[len(given):])
@@ -101,6 +115,8 @@ def parse(arguments: Sequence[str]) -> tuple[dict[str, ModuleType], argparse.Nam
         parser.error("at most two binaries can be compared")
     if options.disk and len(options.disk) != 2:
         parser.error("--disk takes two numbers, like 3000,125")
+    defaults = parser.parse_args([])
+    options.commands = {name: command_of(name, groups[name]._group_actions, options, defaults) for name in modules}
     return modules, options
 
 
@@ -114,16 +130,17 @@ def find_binaries(options: argparse.Namespace, needed: Sequence[str]) -> None:
     options.binary = os.path.abspath(options.binary or ROOT / "build/belfry")
     if not os.access(options.binary, os.X_OK):
         raise Failed(f"{options.binary} is not an executable file")
+    options.against_commit = options.against if options.against and not os.path.isfile(options.against) else None
     options.against = options.against and programs.binary_of(options.against)
 
 
 def write_pages(path: Path) -> None:
-    rows = list(results.load(path).values())
+    rows = results.load(path)
     if not rows:
         raise Failed(f"there are no results in {path}")
-    for page in publish.PAGES:
-        (ROOT / page).write_text(publish.rewritten((ROOT / page).read_text(), rows))
-        progress(f"wrote {page}")
+    for name, text in publish.files({page: (ROOT / page).read_text() for page in publish.PAGES}, rows).items():
+        (ROOT / name).write_text(text)
+        progress(f"wrote {name}")
 
 
 def run(modules: dict[str, ModuleType], options: argparse.Namespace) -> bool:
@@ -136,7 +153,7 @@ def run(modules: dict[str, ModuleType], options: argparse.Namespace) -> bool:
     options.results.with_suffix(".md").write_text(report.markdown(rows))
     options.results.with_suffix(".html").write_text(report.page(rows))
     misses_floor = any(judged.misses_floor for judged in targets.judge(rows))
-    return not any(row.failures for row in rows) and not (options.check and misses_floor)
+    return not any(row.failures or row.shortfalls for row in rows) and not (options.check and misses_floor)
 
 
 def main(arguments: Sequence[str]) -> int:

@@ -14,8 +14,8 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from core import Failed, programs
-from core.requests import CONTENT_LENGTH, PLACEHOLDER, VALUE_BYTES, Request, random_text
-from core.servers import Servers
+from core.requests import CONTENT_LENGTH, PLACEHOLDER, VALUE_BYTES, Request, fill, random_text
+from core.servers import Servers, check_stored
 
 CONNECTIONS = 64
 TIMEOUT_S = 30
@@ -28,6 +28,7 @@ class Result(NamedTuple):
     p50_ms: float
     p99_ms: float
     failed: int = 0
+    longest_wait_ms: float = 0  # of a client between two successes
 
     @property
     def rate(self) -> float:
@@ -109,6 +110,31 @@ def wrk(routes: Routes, seconds: int, connections: int = CONNECTIONS, may_fail: 
     return Result(sum(succeeded), max(micros) / 1e6, max(p50s) / 1000, max(p99s) / 1000, sum(refused + broken))
 
 
+# ---- HTTP, gRPC and RESP ----
+
+def template(protocol: str, port: int, request: Request) -> list[int | str]:
+    """A request may have one placeholder of each kind."""
+    text = request.filled().head() + request.body if protocol == "http" else request.body
+    number_at = random_at = random_length = 0
+    for found in PLACEHOLDER.finditer(text):
+        offset = len(fill(text[:found.start()]))
+        if found[1]:
+            random_at, random_length = offset, int(found[1])
+        else:
+            number_at = offset
+    return [port, request.path, fill(text).hex(), number_at, random_at, random_length]
+
+
+def generate(binary: str, protocol: str, routes: Routes, seconds: float, clients: int, rate: int = 0,
+             retry_ms: int = 0) -> Result:
+    """Runs bench_store_load in a closed loop, or at `rate`, where latency counts from when a request was due. With
+    `retry_ms`, a client sends a new request after a failure or that time, and pauses 10 ms between requests."""
+    plan = {"protocol": protocol, "seconds": seconds, "clients": clients, "rate": rate, "retry_ms": retry_ms,
+            "number": next(_first_numbers), "pool": _pool,
+            "templates": [template(protocol, port, request) for port in routes for request in routes[port]]}
+    return Result(**json.loads(programs.run(programs.built("bench_store_load", binary), stdin=json.dumps(plan))))
+
+
 # ---- HTTP at a fixed rate ----
 
 def has_succeeded(response: bytes) -> bool:
@@ -169,6 +195,9 @@ class Queue:
         output = programs.run(self.program, self.servers.protocol, mode, "--queue=" + self.name, *words,
                               "--ports=" + ",".join(map(str, self.servers.ports)), *self.servers.queue_flags())
         return dict(json.loads(output or "{}"))
+
+    def check_stored(self, confirmed: float) -> None:
+        check_stored(confirmed, lambda: self.servers.stored_messages(self.name + "0"))
 
     def store(self, mib: int) -> None:
         """Publishes large messages, which is the fastest way to fill a log."""

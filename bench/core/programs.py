@@ -7,11 +7,11 @@ import subprocess
 from core import ROOT, Failed, progress
 
 
-def run(*command: str) -> str:
+def run(*command: str, stdin: str = "") -> str:
     """Returns the command's output."""
     if not shutil.which(command[0]):
         raise Failed(f"{command[0]} is missing: run tools/deps --bench")
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    done = subprocess.run(command, input=stdin, capture_output=True, text=True)
     if done.returncode != 0:
         raise Failed(f"{os.path.basename(command[0])}: {(done.stderr or done.stdout).strip()}")
     return done.stdout

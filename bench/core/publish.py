@@ -1,45 +1,87 @@
-"""Writes results into the documentation, between the lines `<!-- bench/run NAME -->` and `<!-- end -->`.
+"""Writes one build's results into the documentation, between the lines `<!-- bench/run NAME -->` and `<!-- end -->`.
 
-NAME is a workload, `targets`, `headline`, or `others` for the workloads that have no block of their own.
+NAME is a workload, `machine`, `headline`, or `others` for the workloads that have no block of their own. Baselines and
+targets stay in the report.
 """
+import dataclasses
 import re
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
-from core import report
-from core.results import BASELINE, Measured
+from core import Failed, chart, report
+from core.results import BASELINE, BELFRY, Measured
 
-PAGES = ("README.md", "docs/performance.md")
+PAGES, CHART = ("README.md", "docs/performance.md"), "docs/comparison.svg"
 BLOCK = re.compile(r"^(<!-- bench/run (\w+) -->\n).*?^(<!-- end -->)$", re.M | re.S)
 COLUMNS = 120
-HEADLINE = ("durable writes/s", "durable writes with leader hints/s", "linearizable reads/s",
-            "failover pause after kill -9, ms", "messages published singly/s", "messages published by 100/s",
-            "messages of 4 KiB published/s", "messages of 64 KiB published/s", "messages received singly/s",
-            "messages received by 100/s", "delivery latency at 500/s: p99, ms", "publish 64 KiB: disk bytes per byte",
-            "durable writes of a single node/s")
+HEADLINE = ("durable writes with leader hints/s", "linearizable reads/s", "failover pause with a frozen node, ms",
+            "messages published singly/s", "messages of 64 KiB published/s", "durable writes of a single node/s")
 
 
-def headline(rows: Sequence[Measured]) -> list[str]:
-    found = [(figure, row) for figure in HEADLINE for row in rows if figure in row.figures]
-    systems = report.unique(system for figure, row in found for system in row.figures[figure] if system != BASELINE)
-    lines = [[figure, *(report.cell(row.figures[figure].get(system), False) for system in systems),
-              report.standing(row, figure)] for figure, row in found]
-    if not lines:
-        return []
-    return [report.table(["", *systems, "belfry is"], lines), report.caption([row for _, row in found], False)]
+def without_baseline(row: Measured) -> Measured:
+    row = Measured(**dataclasses.asdict(row))
+    for by_system in row.versions, row.setups, row.seconds, *row.figures.values():
+        assert isinstance(by_system, dict)
+        by_system.pop(BASELINE, None)
+    row.figures = {figure: systems for figure, systems in row.figures.items() if systems}
+    return row
 
 
-def rewritten(text: str, rows: Sequence[Measured]) -> str:
-    """A block for which there are no results stays as it is."""
-    workloads, placed = report.by_workload(rows), {block[2] for block in BLOCK.finditer(text)}
-    blocks = {name: report.figures(own) for name, own in workloads.items()}
+def objections(rows: Mapping[str, Measured]) -> Iterator[str]:
+    def mixed(subject: str, values: Mapping[str, str]) -> Iterator[str]:
+        if len(set(values.values())) > 1:
+            yield f"{subject}: " + "; ".join(f"{value} in {', '.join(name for name in values if values[name] == value)}"
+                                             for value in report.unique(values.values()))
+    for name, row in rows.items():
+        yield from ("a round failed: " + failure.split("\n")[0] for failure in row.failures)
+        if not row.rounds(BELFRY):
+            yield f"{name} has no figures of belfry"
+        elif not re.search(r"\([0-9a-f]+\)$", row.versions[BELFRY]):
+            yield f"belfry {row.versions[BELFRY]} is not a clean build of a commit"
+        if not row.failures and len({(row.rounds(system), seconds) for system, seconds in row.seconds.items()}) > 1:
+            yield f"the systems of {name} had different rounds: {report.rounds(row)}"
+    for system in report.unique(system for row in rows.values() for system in row.versions):
+        yield from mixed(f"several builds of {system}",
+                         {name: row.versions[system] for name, row in rows.items() if system in row.versions})
+    yield from mixed("several machines or conditions", {name: row.conditions for name, row in rows.items()})
+
+
+def workload_block(rows: Sequence[Measured]) -> list[str]:
+    commands = " and ".join(f"`{command}`" for command in report.unique(row.command for row in rows))
+    plots = [f"![The results of bench/run {row.workload}]({row.workload}.svg)" for row in rows if row.plot]
+    return [f"Command: {commands}.", *report.figures(rows), *plots]
+
+
+def headline(found: Mapping[str, Measured]) -> list[str]:
+    lines = [[figure, report.cell(row.figures[figure][BELFRY], False), report.standing(row, figure)]
+             for figure, row in found.items()]
+    return [report.table(["", "belfry", "belfry is"], lines), f"![The same figures, with the other systems']({CHART})",
+            report.caption(list(found.values()))]
+
+
+def files(pages: Mapping[str, str], results: Mapping[str, Measured]) -> dict[str, str]:
+    """Takes the pages by path, and returns them rewritten, with their images."""
+    named = {name: without_baseline(row) for name, row in results.items()}
+    rows = list(named.values())
+    workloads = report.by_workload(rows)
+    found = {figure: row for figure in HEADLINE for row in rows if figure in row.figures}
+    placed = [block[2] for text in pages.values() for block in BLOCK.finditer(text)]
+    problems = report.unique(objections(named))
+    problems += [f"the block {name} would keep older figures: measure it, or remove it from the page" for name in placed
+                 if name not in (*workloads, "machine", "others") and not (name == "headline" and found)]
+    if problems:
+        raise Failed("nothing is published, because\n" + "\n".join("- " + problem for problem in problems))
+    blocks = {name: workload_block(own) for name, own in workloads.items()}
     blocks["others"] = [part for name in workloads if name not in placed
                         for part in (f"## `bench/run {name}`", *blocks[name])]
-    blocks["targets"] = list(filter(None, [report.targets(rows)]))
-    blocks["headline"] = headline(rows)
+    blocks["headline"] = headline(found)
+    blocks["machine"] = [f"All figures are of belfry {rows[0].versions[BELFRY]}, measured on {report.settings(rows)}."]
 
     def replace(block: re.Match[str]) -> str:
         parts = [part if part.startswith("|") else textwrap.fill(part, COLUMNS, break_on_hyphens=False)
-                 for part in blocks.get(block[2], [])]
-        return block[1] + "\n" + "\n\n".join([*parts, block[3]]) if parts else block[0]
-    return BLOCK.sub(replace, text)
+                 for part in blocks[block[2]]]
+        return block[1] + "\n" + "\n\n".join([*parts, block[3]])
+    images = {f"docs/{row.workload}.svg": row.plot for row in rows if row.plot}
+    if found:
+        images[CHART] = chart.svg({figure: row.figures[figure] for figure, row in found.items()})
+    return {path: BLOCK.sub(replace, text) for path, text in pages.items()} | images

@@ -3,15 +3,11 @@ import html
 import statistics
 from collections.abc import Iterable, Sequence
 
-from core.results import BASELINE, BELFRY, Measured
+from core import chart
+from core.results import BASELINE, BELFRY, Measured, short
 from core.targets import NOISE, Judged, is_rate, judge
 
 COLUMN = " @ "
-PLOT_WIDTH = 200
-
-
-def short(value: float) -> str:
-    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
 
 
 def cell(values: Sequence[float] | None, with_range: bool = True) -> str:
@@ -39,10 +35,15 @@ def title(system: str, rows: Sequence[Measured]) -> str:
     return "belfry " + " or ".join(unique(row.versions[system].split()[0] for row in rows if system in row.versions))
 
 
-def caption(rows: Sequence[Measured], with_baseline: bool = True) -> str:
+def settings(rows: Sequence[Measured]) -> str:
+    """Names the last day for each machine."""
+    return "; ".join({row.conditions: row.setting for row in sorted(rows, key=lambda row: row.setting)}.values())
+
+
+def caption(rows: Sequence[Measured]) -> str:
     versions = unique(f"{'belfry' if system == BASELINE else system} {version}".strip() for row in rows
-                      for system, version in row.versions.items() if with_baseline or system != BASELINE)
-    return f"Measured on {'; '.join(unique(row.setting for row in rows))}: {', '.join(versions)}."
+                      for system, version in row.versions.items())
+    return f"Measured on {settings(rows)}: {', '.join(versions)}."
 
 
 def rounds(row: Measured) -> str:
@@ -88,10 +89,21 @@ def columns_table(row: Measured) -> str:
     return table([f"rounds: {rounds(row)}", "", *columns], lines)
 
 
+def setups_table(rows: Sequence[Measured]) -> str:
+    """A line for each system of a comparison."""
+    lines = {(system, row.versions[system], *setup): None
+             for row in rows for system, setup in row.setups.items() if system != BASELINE}
+    return table(["system", "version", "protocol", "durability", "timeouts"], list(lines)) if len(lines) > 1 else ""
+
+
 def figures(rows: Sequence[Measured]) -> list[str]:
     """The paragraphs for one workload."""
     failures = ["FAILED: " + failure.split("\n")[0] for row in rows for failure in row.failures]
-    return list(filter(None, [caption(rows), systems_table(rows), *map(columns_table, rows), *failures]))
+    shortfalls = " ".join(unique(shortfall for row in rows for shortfall in row.shortfalls))
+    has_ratios = any(" over " in figure for row in rows for figure in row.figures)
+    ratios = 'A figure with "over" is the median of the rounds\' own ratios.' if has_ratios else ""
+    return list(filter(None, [systems_table(rows), *map(columns_table, rows), setups_table(rows), ratios, shortfalls,
+                              *failures]))
 
 
 def target_line(judged: Judged) -> list[str]:
@@ -113,28 +125,14 @@ def by_workload(rows: Sequence[Measured]) -> dict[str, list[Measured]]:
 
 
 def markdown(rows: Sequence[Measured]) -> str:
-    parts = [part for name, own in by_workload(rows).items() for part in (f"## {name}", *figures(own))]
+    parts = [part for name, own in by_workload(rows).items() for part in (f"## {name}", caption(own), *figures(own))]
     if judged := targets(rows):
         parts += ["## Targets", judged]
     return "\n\n".join(parts) + "\n"
 
 
-def plot(figure: str, systems: dict[str, list[float]]) -> str:
-    """A bar for each median, and a line over each range."""
-    top, shapes = max(value for values in systems.values() for value in values), []
-    scale = PLOT_WIDTH / (top or 1)
-    for i, (system, values) in enumerate(systems.items()):
-        low, median, high = scale * min(values), scale * statistics.median(values), scale * max(values)
-        shapes.append(f'<g transform="translate(80 {20 * i})"><text x="-80" y="11">{html.escape(system)}</text>'
-                      f'<rect width="{median:.1f}" height="14" fill="{"#3b6fd4" if system == BELFRY else "#b0b4bc"}"/>'
-                      f'<path d="M{low:.1f} 7H{high:.1f}" stroke="black"/>'
-                      f'<text x="{high + 5:.1f}" y="11">{cell(values, False)}</text></g>')
-    return (f'<figure><figcaption>{html.escape(figure)}</figcaption>'
-            f'<svg width="360" height="{20 * len(systems)}">{"".join(shapes)}</svg></figure>')
-
-
 def page(rows: Sequence[Measured]) -> str:
-    plots = (plot(figure, systems) for row in rows for figure, systems in row.figures.items() if len(systems) > 1)
+    compared = {figure: systems for row in rows for figure, systems in row.figures.items() if len(systems) > 1}
     return ('<!doctype html><html lang="en"><meta charset="utf-8"><title>bench/run</title><style>'
-            "body{font:13px system-ui}figure{display:inline-block;vertical-align:top}pre{overflow:auto}</style>"
-            f"{''.join(plots)}<pre>{html.escape(markdown(rows))}</pre></html>\n")
+            "body{font:13px system-ui}pre{overflow:auto}</style>"
+            f"{chart.svg(compared)}<pre>{html.escape(markdown(rows))}</pre></html>\n")

@@ -26,6 +26,13 @@ def random_text(length: int) -> str:
     return "".join(random.choices(string.ascii_letters + string.digits, k=length))
 
 
+def fill(text: bytes) -> bytes:
+    """Replaces the placeholders."""
+    def replacement(found: re.Match[bytes]) -> bytes:
+        return (random_text(int(found[1])) if found[1] else str(next(_numbers))).encode()
+    return PLACEHOLDER.sub(replacement, text)
+
+
 @dataclasses.dataclass(frozen=True)
 class Request:
     method: str
@@ -34,9 +41,11 @@ class Request:
     body: bytes = b""
     content_type: str = "application/json"
     cookie: str = ""
+    idempotency_key: str = ""  # for loads.generate(), it may be NUMBER
 
     def headers(self) -> dict[str, str]:
-        headers = {"Authorization": self.token and "Bearer " + self.token, "Cookie": self.cookie}
+        headers = {"Authorization": self.token and "Bearer " + self.token, "Cookie": self.cookie,
+                   "Idempotency-Key": self.idempotency_key}
         if self.method != "GET":
             headers |= {"Content-Type": self.content_type, "Content-Length": str(len(self.body))}
         return {name.lower(): value for name, value in headers.items() if value}
@@ -46,10 +55,7 @@ class Request:
         return f"{self.method} {self.path} HTTP/1.1\r\nhost: localhost\r\n{lines}\r\n".encode()
 
     def filled(self) -> "Request":
-        """Replaces the placeholders."""
-        def fill(found: re.Match[bytes]) -> bytes:
-            return (random_text(int(found[1])) if found[1] else str(next(_numbers))).encode()
-        return dataclasses.replace(self, body=PLACEHOLDER.sub(fill, self.body))
+        return dataclasses.replace(self, body=fill(self.body))
 
     def encode(self) -> bytes:
         request = self.filled()

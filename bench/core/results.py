@@ -9,6 +9,10 @@ from core import Failed
 BELFRY, BASELINE = "belfry", "baseline"  # the binary under test, and that of --against
 
 
+def short(value: float) -> str:
+    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+
+
 @dataclasses.dataclass
 class Measured:
     """One row. Dictionaries of systems are by name."""
@@ -18,6 +22,15 @@ class Measured:
     seconds: dict[str, int] = dataclasses.field(default_factory=dict)  # of a round; 0 if it is not timed
     figures: dict[str, dict[str, list[float]]] = dataclasses.field(default_factory=dict)
     failures: list[str] = dataclasses.field(default_factory=list)
+    shortfalls: list[str] = dataclasses.field(default_factory=list)
+    setups: dict[str, list[str]] = dataclasses.field(default_factory=dict)
+    command: str = ""
+    plot: str = ""
+
+    @property
+    def conditions(self) -> str:
+        """The setting without the day."""
+        return self.setting.partition(", ")[2]
 
     def median(self, figure: str, system: str) -> float | None:
         values = self.figures.get(figure, {}).get(system)

@@ -9,16 +9,33 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
+from core import Failed
 from core.limits import Limits
 from core.requests import Request
 from harness.processes import anonymous_kib
 
 IDLE_CORES, IDLE_STEP_S, IDLE_WAIT_S = 0.2, 0.1, 10
+COUNT_WAIT_S = 30
 
 
 def cpu_seconds(pid: int) -> float:
     """User and system time of all threads, with the clock id that clock_getcpuclockid(3) gives."""
     return time.clock_gettime(~pid << 3 | 2)
+
+
+def cpu_seconds_with_children(pid: int) -> float:
+    """Adds the children that have exited, such as PostgreSQL's backends."""
+    ticks = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[13:15]
+    return cpu_seconds(pid) + sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
+
+
+def check_stored(acknowledged: float, count: Callable[[], int]) -> None:
+    """Fails unless all acknowledged writes are stored. A system's statistics may lag."""
+    deadline = time.monotonic() + COUNT_WAIT_S
+    while (stored := count()) < acknowledged:
+        if time.monotonic() >= deadline:
+            raise Failed(f"{acknowledged:.0f} writes were acknowledged, but only {stored} are stored")
+        time.sleep(0.5)
 
 
 def data_device() -> Path:
@@ -41,14 +58,18 @@ class Usage:
 class Servers:
     """Set `limits`, call open(), and close() it even if that fails."""
     name = ""
-    protocol = ""  # of bench_queue_load
+    protocol = ""  # of the load generators
 
     def __init__(self, count: int = 3) -> None:
         self.count = count
         self.ports: list[int] = []
         self.limits = [Limits() for _ in range(count)]
         self.is_wrapped = False
-        self.is_settled = True
+
+    @classmethod
+    def setup(cls) -> list[str]:
+        """Its protocol, durability and timeouts, which stand beside its figures."""
+        return ["", "", ""]
 
     def open(self) -> None:
         raise NotImplementedError
@@ -72,6 +93,9 @@ class Servers:
 
     def queue_flags(self) -> list[str]:
         return []
+
+    def stored_messages(self, queue: str) -> int:
+        raise NotImplementedError
 
     def main_pids(self) -> list[int]:
         """Of the servers that run."""
@@ -99,10 +123,10 @@ class Servers:
 
     def drain(self) -> None:
         """Waits for the work that a load has left behind, so that it does not slow the next load down."""
-        deadline, used = time.monotonic() + IDLE_WAIT_S, self.total(cpu_seconds)
+        deadline, used = time.monotonic() + IDLE_WAIT_S, self.total(cpu_seconds_with_children)
         while time.monotonic() < deadline:
             time.sleep(IDLE_STEP_S)
-            before, used = used, self.total(cpu_seconds)
+            before, used = used, self.total(cpu_seconds_with_children)
             if used - before < IDLE_CORES * IDLE_STEP_S:
                 break
         os.sync()
@@ -111,15 +135,15 @@ class Servers:
     def metered(self) -> Iterator[Usage]:
         """After the block, the result has what was used in it and for the work that it left behind."""
         os.sync()
-        usage = Usage(-self.total(cpu_seconds), -written_bytes())
+        usage = Usage(-self.total(cpu_seconds_with_children), -written_bytes())
         yield usage
         self.drain()
-        usage.cpu_seconds += self.total(cpu_seconds)
+        usage.cpu_seconds += self.total(cpu_seconds_with_children)
         usage.written_bytes += written_bytes()
 
 
 class Store(Servers):
-    """Servers that store values over HTTP."""
+    """Servers that store values."""
 
     def writes(self) -> list[Request]:
         raise NotImplementedError
@@ -128,9 +152,12 @@ class Store(Servers):
         """Creates the values that the requests read."""
         raise NotImplementedError
 
+    def stored_writes(self) -> int:
+        raise NotImplementedError
+
     def writes_by_leader(self) -> dict[int, list[Request]] | None:
         """Maps each port to the writes that its server leads. None if the servers do not tell."""
-        raise NotImplementedError
+        return None
 
     def busiest_leader(self) -> int:
         raise NotImplementedError

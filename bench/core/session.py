@@ -14,8 +14,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from core import GIB, Failed, programs, progress, results
-from core.report import short
-from core.results import BASELINE, BELFRY, Measured
+from core.belfry import Belfry
+from core.results import BASELINE, BELFRY, Measured, short
 from core.trial import Pool, Row, System, Trial
 
 FAILURES_MAX = 2  # of a system in a row; then its other rounds are skipped
@@ -56,7 +56,7 @@ class Session:
 
     def systems(self, row: Row) -> list[System]:
         def is_wanted(name: str) -> bool:
-            return not self.options.systems or name.lower() in self.options.systems
+            return not self.options.systems or name.split()[-1].lower() in self.options.systems
         systems = list(self.binaries) if is_wanted(BELFRY) else []
         for peer in (peer for peer in row.peers if is_wanted(peer.name)):
             if peer.is_installed():
@@ -80,7 +80,10 @@ class Session:
             for figure, value in row.measure(trial):
                 if not math.isnan(value):
                     measured.figures.setdefault(figure, {}).setdefault(system.name, []).append(value)
-                    progress(f"  {system.name:<9} {figure:<60} {short(value):>9}")
+                    progress(f"  {system.name:<11} {figure:<60} {short(value):>9}")
+            if trial.is_subject:
+                measured.plot = trial.plot
+                measured.shortfalls += trial.shortfalls
             for (name, _), servers in self.pool.servers.items():
                 if name == system.name:
                     trial.check_health(servers)
@@ -97,7 +100,9 @@ class Session:
             self.pool.close(lambda key: key[0] in (BELFRY, BASELINE))
             os.sync()
         measured = Measured(workload, setting(self.options), {system.name: system.version for system in systems},
-                            {system.name: self.size(row, system)[1] for system in systems})
+                            {system.name: self.size(row, system)[1] for system in systems},
+                            setups={system.name: (system.peer or Belfry).setup() for system in systems},
+                            command=self.options.commands.get(workload, ""))
         failures = dict.fromkeys(systems, 0)
         for number in range(self.options.rounds or row.rounds):
             progress(f"{row.name}, round {number + 1}, at {time.monotonic() - self.began:.0f} s")
@@ -106,12 +111,15 @@ class Session:
                     failures[system] += not self.run_round(row, system, measured)
         return measured
 
+    def is_current(self, row: Measured | None) -> bool:
+        return row is not None and not row.failures and row.versions.get(BELFRY) == self.binaries[0].version
+
     def run(self, rows: Sequence[tuple[str, Row]]) -> list[Measured]:
         """Takes each row with the name of its workload."""
         stored = results.load(self.options.results)
         with contextlib.closing(self.pool), noisy_neighbour() if self.options.neighbour else contextlib.nullcontext():
             for workload, row in rows:
-                if not self.options.resume or row.name not in stored or stored[row.name].failures:
+                if not self.options.resume or not self.is_current(stored.get(row.name)):
                     stored[row.name] = self.measure(workload, row)
                     results.save(self.options.results, stored)
                     self.pool.close_unused()

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from core.results import BASELINE, BELFRY, Measured
 
 NOISE = 0.1
-GAINS_OVER = "0.2.0"
+GAINS_OVER = "0.3.0"
 
 
 class Target(NamedTuple):
@@ -28,19 +28,13 @@ def is_rate(figure: str) -> bool:
 
 TARGETS = [
     # These floors are gains over release GAINS_OVER. Any other baseline only must not be faster, beyond the noise.
-    Target("messages published by 100/s", BASELINE, 1.3),
-    Target("messages of 4 KiB published/s", BASELINE, 1.2),
-    Target("messages of 64 KiB published/s", BASELINE, 1.35),
-    Target("messages published singly/s", BASELINE, 1),
-    Target("durable writes/s", BASELINE, 1),
-    Target("durable writes with leader hints/s", BASELINE, 1.2),
+    Target("one node, 4 clients: writes/s", BASELINE, 1.5),
+    Target("JavaScript, concurrency 1: jobs/s", BASELINE, 1.5),
 
-    Target("messages published by 100/s", "RabbitMQ", goal=10),
-    Target("messages of 4 KiB published/s", "NATS", goal=1.2),
-    Target("messages of 64 KiB published/s", "NATS", goal=1.05),
-    Target("messages published singly/s", "RabbitMQ", goal=3.5),
-    Target("durable writes/s", "etcd", goal=3.3),
-    Target("GETs/s", "nginx", goal=1),
+    Target("durable writes with leader hints/s", "etcd", goal=3),
+    Target("durable writes with leader hints/s", "PostgreSQL", goal=3),
+    Target("messages *published*/s", "NATS", goal=1),
+    Target("JavaScript, concurrency 1: jobs/s", "BullMQ", goal=1),
     Target("JavaScript, concurrency 100: jobs/s", "BullMQ", floor=1, goal=3),
 
     Target("CPU per write, four workers over one", floor=1.3),
@@ -52,9 +46,9 @@ TARGETS = [
     Target("increment with ten times the data: *", floor=2),
     Target("CPU per write, with increments every 5 s over without", floor=1.1),
 
-    *no_worse("GETs/s", "linearizable reads/s", "messages received singly/s", "messages received by 100/s",
-              "write latency at 500/s: p??, ms", "delivery latency at 500/s: p??, ms",
-              "failover pause after kill -9, ms", "* @ *x: goodput/s"),
+    *no_worse("*/s", "write latency at 500/s: p??, ms", "delivery latency at 500/s: p??, ms", "failover pause *, ms"),
+    *(Target(f"{work}, * @ 3x: goodput, %", floor=50, goal=90, more_is_better=True)
+      for work in ("publishes", "writes", "searches", "sign-ins")),
     Target("* @ *x: light, %", BASELINE, 1 - NOISE, more_is_better=True),
 
     Target("hot GET p99 beside cold reads over alone", floor=3, goal=1.3),
@@ -84,13 +78,15 @@ class Judged(NamedTuple):
 
 
 def judge(rows: Sequence[Measured]) -> Iterator[Judged]:
-    """Yields the targets for which the rows have all figures."""
+    """Yields the targets for which the rows have all figures. The first that matches a figure applies."""
+    seen = set()
     for target in TARGETS:
         for row in rows:
             for figure in fnmatch.filter(row.figures, target.figure):
                 own, other = row.median(figure, BELFRY), row.median(figure, target.over) if target.over else 1
-                if own is None or not other:
+                if own is None or not other or (figure, target.over) in seen:
                     continue
+                seen.add((figure, target.over))
                 is_gain = target.over == BASELINE and is_rate(figure)
                 if is_gain and not row.versions[BASELINE].startswith(GAINS_OVER):
                     yield Judged(figure, target._replace(floor=1 - NOISE), row, own / other)

@@ -62,6 +62,9 @@ class Trial:
     system: System
     seconds: int
     pool: Pool
+    # A workload may set these.
+    plot: str = ""  # an SVG image
+    shortfalls: Sequence[str] = ()  # sentences on requirements that a valid measurement has missed
 
     @property
     def is_subject(self) -> bool:
@@ -96,7 +99,7 @@ class Trial:
 
     def kept(self, kind: type[S], count: int = 3, *flags: str, wrapped: bool = True) -> S:
         """This system's running servers, which other rounds and rows share. `flags` are for belfry."""
-        key = self.system.name, (count, flags)
+        key = self.system.name, (self.system.peer, count, flags)
         self.pool.used.add(key)
         if key not in self.pool.servers:
             progress(f"  starting {self.system.name}")
@@ -117,9 +120,6 @@ class Trial:
             servers.wrap(lambda mib: queue().store(mib))
             servers.drain()
             servers.is_wrapped = True
-        if not servers.is_settled:
-            servers.settle()
-            servers.is_settled = True
         return servers
 
     def queue(self, servers: Servers) -> Queue:

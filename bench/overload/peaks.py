@@ -134,14 +134,15 @@ def load(trial: Trial, verdicts: Verdicts, work_name: str,
         light_share = prompt_share(begun(light, peak.start, peak.end))
         text += (f"; second half {sustained:.0%}, light {light_share:.0%}, {elections} elections, " +
                  (f"normal after {recovery} s" if recovery < math.inf else "not normal again"))
-        for column, value in (("goodput/s", point.goodput * capacity), ("light, %", 100 * light_share),
-                              ("normal after, s", recovery), ("elections", elections)):
+        for column, value in (("goodput/s", point.goodput * capacity), ("goodput, %", 100 * point.goodput),
+                              ("light, %", 100 * light_share), ("normal after, s", recovery), ("elections", elections)):
             yield f"{name} @ {multiple:g}x: {column}", value
-        verdicts.judge(f"{name}, {multiple:g}x", text, {
-            f"the generator offered only {point.offered:.1f}x": point.offered < (1 - UNSENT_MAX) * multiple,
-            "goodput": min(point.goodput, sustained) < GOODPUT_MIN * min(multiple, 1), "elections": elections,
-            "recovery": recovery > RECOVERY_MAX_S, "light account": light_share < PROMPT_SHARE},
-            is_required=multiple <= REQUIRED_MULTIPLE and work_name != "reads")
+        verdicts.judge(
+            f"{name}, {multiple:g}x", text,
+            {f"the generator offered only {point.offered:.1f}x": point.offered < (1 - UNSENT_MAX) * multiple},
+            is_required=multiple <= REQUIRED_MULTIPLE and work_name != "reads",
+            missed={"goodput": min(point.goodput, sustained) < GOODPUT_MIN * min(multiple, 1), "elections": elections,
+                    "recovery": recovery > RECOVERY_MAX_S, "the light account": light_share < PROMPT_SHARE})
     if dead:
         verdicts.add("FAIL", name, f"{dead} nodes died")
     return points

@@ -2,11 +2,11 @@
 import asyncio
 import itertools
 import json
+import os
 import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/clients/python"))
+sys.path.insert(0, os.environ["CLIENTS"] + "/python")
 
 from belfry_client import AsyncBelfry, AsyncWorker, Belfry, Worker
 

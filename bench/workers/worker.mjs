@@ -1,4 +1,5 @@
 // For workloads/workers.py: runs a worker until it has finished so many jobs, and prints what that took.
+// $CLIENTS is a tools/clients folder.
 //   belfry PORT TOPIC TOKEN JOBS CONCURRENCY
 //   bullmq PORT QUEUE NODE_MODULES JOBS CONCURRENCY
 //   fill   PORT QUEUE NODE_MODULES JOBS             adds BullMQ's jobs
@@ -30,7 +31,7 @@ async function measure(start) {
 }
 
 if (mode === "belfry") {
-  const { Belfry } = await import("../../tools/clients/javascript/index.js");
+  const { Belfry } = await import(`${process.env.CLIENTS}/javascript/index.js`);
   await measure(handler => {
     const worker = new Belfry({ nodes: `http://127.0.0.1:${port}`, key: access })
       .worker(name, "g", handler, { concurrency });

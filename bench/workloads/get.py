@@ -4,10 +4,10 @@ wrk keeps 64 connections to one node, and reads the reminders of 32 accounts. In
 three and leads nothing, and nginx is a proxy for two others."""
 from core import loads, programs
 from core.belfry import Belfry
-from core.peers import Nginx
 from core.requests import Request
 from core.servers import Servers
 from core.trial import Figures, Row, Trial
+from peers.nginx import Nginx
 
 
 def gets(trial: Trial, servers: Servers, name: str) -> Figures:

@@ -6,8 +6,8 @@ parts:
   memory   slow clients send or fetch more than the node's memory, and retry after a 503; then ten times as many
   balance  all clients search at one of three nodes, compared with a single node
 
-Each result is also printed with a verdict: ok, FAIL, or miss for goals that are only reported (reads, and more than
-three times capacity). --seconds is the length of each peak, and of `balance`.
+Each result is also printed with a verdict: ok, FAIL, or miss. A miss is only reported for reads and above three
+times capacity; any other makes the exit status 1. --seconds is the length of each peak, and of `balance`.
 
 examples:
   sudo bench/run overload load --works publishes --nodes 1 --multiples 3 --timeline
@@ -66,7 +66,8 @@ def run_loads(trial: Trial, verdicts: Verdicts) -> Figures:
     if trial.is_subject:
         path = Path(trial.options.plot)
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(plot.svg(curves))
+        trial.plot = plot.svg(curves)
+        path.write_text(trial.plot)
         progress(f"wrote {path}")
 
 
@@ -80,8 +81,9 @@ def overload(trial: Trial) -> Figures:
     if "memory" in options.parts:
         for case in options.cases:
             yield from memory.measure(trial, verdicts, case)
+    trial.shortfalls = verdicts.shortfalls
     if trial.is_subject and verdicts.counts["FAIL"]:
-        raise Failed(f"{verdicts.counts['FAIL']} of {verdicts.counts.total()} results miss a requirement")
+        raise Failed(f"{verdicts.counts['FAIL']} of {verdicts.counts.total()} results have failed")
 
 
-ROWS = [Row("overload", overload, rounds=1)]
+ROWS = [Row("overload", overload, rounds=3)]

@@ -5,13 +5,14 @@ import functools
 
 from core import Failed
 from core.flags import AddFlag, positive, variable
-from core.peers import Nats, Rabbitmq
 from core.requests import VALUE_BYTES
 from core.servers import Servers
 from core.trial import Figures, Row, Trial
+from peers.nats import Nats, SyncedNats
+from peers.rabbitmq import Rabbitmq
 
 PROGRAMS = ["bench_queue_load"]
-PEERS = [Rabbitmq, Nats]
+PEERS = [Rabbitmq, Nats, SyncedNats]
 RATE = 500
 WARM_UP_S, RECEIVE_WARM_UP_S = 0.3, 0.1
 SINGLE_RECEIVES_MAX_PER_S = 40_000
@@ -41,6 +42,7 @@ def receive(how: str, batch: int, consumers: int, trial: Trial) -> Figures:
     servers = trial.kept(Servers)
     queue, count = trial.queue(servers), min(trial.options.fill, SINGLE_RECEIVES_MAX_PER_S * batch * trial.seconds)
     count = queue.load("publish", batch=100, count=count, warm_up=0, seconds=trial.seconds)["confirmed"]
+    queue.check_stored(count)
     servers.drain()
     with servers.metered() as usage:
         result = queue.load("receive", batch=batch, consumers=consumers, count=count, warm_up=RECEIVE_WARM_UP_S,
@@ -55,6 +57,7 @@ def publish(rate_name: str, name: str, batch: int, size: int, publishers: int, t
     with servers.metered() as usage:
         result = queue.load("publish", batch=batch, size=size, publishers=publishers, warm_up=WARM_UP_S,
                             seconds=trial.seconds)
+    queue.check_stored(result["confirmed"])
     yield f"messages {rate_name}/s", result["messages"] / result["seconds"]
     yield f"publish {name}: CPU, µs", 1e6 * usage.cpu_seconds / result["confirmed"]
     yield f"publish {name}: disk bytes per byte", usage.written_bytes / result["confirmed"] / size

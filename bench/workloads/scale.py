@@ -118,7 +118,8 @@ def scale(trial: Trial) -> Figures:
     if trial.is_subject:
         path = Path(trial.options.plot)
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(plot.svg(curves, "The inverse of the busiest node's CPU time per request, or stored bytes."))
+        trial.plot = plot.svg(curves, "The inverse of the busiest node's CPU time per request, or stored bytes.")
+        path.write_text(trial.plot)
         progress(f"wrote {path}")
 
 

@@ -1,7 +1,8 @@
-"""The clients' workers on one node, beside BullMQ on a Redis that syncs every write.
+"""The clients' workers on one node, beside BullMQ on a Valkey that syncs every write.
 
 Each worker empties a backlog of jobs of 200 bytes with a handler that does nothing. All options but the concurrency are
 the defaults, so both systems keep finished jobs. The rate and the worker's CPU time leave out the first quarter.
+A baseline that is named by its commit runs with that commit's clients.
 """
 import contextlib
 import functools
@@ -14,11 +15,12 @@ from pathlib import Path
 
 from core import ROOT, Failed, programs
 from core.belfry import Belfry
-from core.peers import Redis
 from core.requests import random_text
+from core.results import BASELINE
 from core.servers import Servers
 from core.trial import Figures, Row, Trial
 from harness.client import ok
+from peers.valkey import Valkey
 
 PROGRAMS = ["bench_queue_load"]
 FOLDER = ROOT / "bench/workers"
@@ -35,13 +37,24 @@ def node_modules() -> str:
     return programs.run(str(ROOT / "tools/deps"), "--bullmq").strip()
 
 
-class Bullmq(Redis):
+@functools.cache
+def clients_of(commit: str | None) -> Path:
+    if not commit:
+        return ROOT / "tools/clients"
+    folder = ROOT / "build/clients" / commit
+    folder.mkdir(parents=True, exist_ok=True)
+    programs.run("git", "-C", str(ROOT), "archive", "-o", f"{folder}.tar", f"{commit}:tools/clients")
+    programs.run("tar", "-xf", f"{folder}.tar", "-C", str(folder))
+    return folder
+
+
+class Bullmq(Valkey):
     name = "BullMQ"
 
     @classmethod
     def version(cls) -> str:
         own = json.loads(Path(node_modules(), "bullmq/package.json").read_text())["version"]
-        return f"{own} on Redis {super().version()}"
+        return f"{own} on Valkey {super().version()}"
 
 
 @contextlib.contextmanager
@@ -59,11 +72,11 @@ def belfry_backlog(node: Belfry, language: str, count: int) -> Iterator[list[str
 
 
 @contextlib.contextmanager
-def bullmq_backlog(redis: Servers, count: int) -> Iterator[list[str]]:
-    program, place = ["node", str(FOLDER / "worker.mjs")], [str(redis.ports[0]), "jobs", node_modules()]
+def bullmq_backlog(valkey: Servers, count: int) -> Iterator[list[str]]:
+    program, place = ["node", str(FOLDER / "worker.mjs")], [str(valkey.ports[0]), "jobs", node_modules()]
     programs.run(*program, "fill", *place, str(count))
     yield [*program, "bullmq", *place]
-    with socket.create_connection(("127.0.0.1", redis.ports[0])) as connection, connection.makefile("rb") as replies:
+    with socket.create_connection(("127.0.0.1", valkey.ports[0])) as connection, connection.makefile("rb") as replies:
         connection.sendall(b"ZCARD bull:jobs:completed\r\nFLUSHALL\r\n")
         completed, _ = replies.readline(), replies.readline()
     if int(completed[1:]) != count:
@@ -75,10 +88,11 @@ def jobs(language: str, concurrency: int) -> Callable[[Trial], Figures]:
         servers, count = trial.kept(Servers, 1), trial.seconds * JOBS_PER_SECOND[concurrency]
         backlog = (belfry_backlog(servers, language, count) if isinstance(servers, Belfry)
                    else bullmq_backlog(servers, count))
+        clients = clients_of(trial.options.against_commit if trial.system.name == BASELINE else None)
         with backlog as command:
             servers.drain()
             with servers.metered() as usage:
-                result = json.loads(programs.run(*command, str(count), str(concurrency)))
+                result = json.loads(programs.run("env", f"CLIENTS={clients}", *command, str(count), str(concurrency)))
         name = f"{language}, concurrency {concurrency}"
         yield f"{name}: jobs/s", result["jobs"] / result["seconds"]
         yield f"{name}: worker's CPU per job, µs", 1e6 * result["cpu_seconds"] / result["jobs"]

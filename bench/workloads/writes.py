@@ -1,76 +1,81 @@
-"""Durable writes, linearizable reads and failover of three nodes, beside etcd and Redis.
+"""Durable writes, linearizable reads and failover, beside etcd, PostgreSQL and Valkey.
 
-A write creates a reminder, or a key, with 200 random bytes. wrk spreads 64 connections over the nodes. With leader
-hints, each account's writes go to the node that belfry names, and all of etcd's to its leader."""
+A write creates a reminder, a key or a row with 200 random bytes. 64 clients are spread over three nodes. With leader
+hints, each account's writes go to the node that belfry names, and all of etcd's to its leader. PostgreSQL's clients
+always use its primary."""
 import concurrent.futures
-import contextlib
-import csv
-import http.client
+import dataclasses
+import functools
+import os
+import signal
 import time
 
-from core import Failed, loads, programs
+from core import loads
+from core.belfry import ACCOUNTS, Belfry
 from core.flags import AddFlag, natural, variable
-from core.peers import Etcd, Redis
-from core.requests import VALUE_BYTES, Request
-from core.servers import Servers, Store
+from core.requests import NUMBER, VALUE, VALUE_BYTES, post, random_text, send, sign_up
+from core.servers import Store, Usage, check_stored
 from core.trial import Figures, Row, Trial
-from harness import Client
+from peers.etcd import Etcd, QuickEtcd
+from peers.postgresql import Postgresql
+from peers.valkey import Valkey
 
-PROGRAMS = ["bench_queue_load"]
+PROGRAMS = ["bench_queue_load", "bench_store_load"]
+CLUSTERS = [Etcd, Postgresql]
 RATE = 500
-WRITERS, RETRY_S, KILL_AT_S, WRITING_S, PAUSE_MAX_S = 16, 0.5, 0.5, 1.5, 60
-REDIS_SETS_PER_S = 50_000  # redis-benchmark takes a count, and no duration
+WRITERS, RETRY_MS, FAULT_AT_S, WRITING_S = 16, 100, 0.5, 1.5
 
 
 def add_flags(add: AddFlag) -> None:
     add("--kills", type=natural, default=variable("KILLS", 1), metavar="N", help="in each round (%(default)s)")
 
 
-def longest_wait_s(port: int, write: Request) -> float:
-    """Writes one value after another, and returns the longest time without an acknowledgement."""
-    longest, began = 0.0, time.monotonic()
-    with contextlib.closing(Client(port, timeout=RETRY_S)) as client:
-        last = began
-        while last < began + WRITING_S:
-            if time.monotonic() > began + PAUSE_MAX_S:
-                raise Failed(f"no write succeeds {PAUSE_MAX_S} s after the kill")
-            with contextlib.suppress(OSError, http.client.HTTPException):
-                request = write.filled()
-                if client.exchange(request.method, request.path, request.body, request.headers()).status < 300:
-                    longest, last = max(longest, time.monotonic() - last), time.monotonic()
-            time.sleep(0.01)
-    return longest
+def load(trial: Trial, store: Store, routes: loads.Routes, clients: int = loads.CONNECTIONS,
+         rate: int = 0) -> tuple[loads.Result, Usage]:
+    with store.metered() as usage:
+        if isinstance(store, Postgresql):
+            result = store.pgbench(routes[store.ports[0]][0], trial.seconds, clients, rate)
+        else:
+            result = loads.generate(trial.options.binary, store.protocol, routes, trial.seconds, clients, rate)
+    return result, usage
 
 
-def failover(trial: Trial) -> Figures:
-    """Kills the node that leads most, while clients write at the others."""
+def counted_load(trial: Trial, store: Store, routes: loads.Routes, clients: int = loads.CONNECTIONS,
+                 rate: int = 0) -> tuple[loads.Result, Usage]:
+    before = store.stored_writes()
+    result, usage = load(trial, store, routes, clients, rate)
+    check_stored(result.succeeded, lambda: store.stored_writes() - before)
+    return result, usage
+
+
+def failover(name: str, fault: signal.Signals, trial: Trial) -> Figures:
+    """Signals the node that leads most, while clients write at the others. A frozen one closes no connection."""
     for _ in range(trial.options.kills):
         store = trial.kept(Store, wrapped=False)
-        victim, writes = store.busiest_leader(), store.writes()
-        ports = [port for i, port in enumerate(store.ports) if i != victim]
-        with concurrent.futures.ThreadPoolExecutor(WRITERS) as pool:
-            waits = pool.map(longest_wait_s, ports * WRITERS, writes[:WRITERS])
-            time.sleep(KILL_AT_S)
-            store.kill(victim)
+        victim, before = store.busiest_leader(), store.stored_writes()
+        routes = loads.spread([port for i, port in enumerate(store.ports) if i != victim], store.writes())
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            writing = pool.submit(loads.generate, trial.options.binary, store.protocol, routes, WRITING_S, WRITERS,
+                                  retry_ms=RETRY_MS)
+            time.sleep(FAULT_AT_S)
+            os.kill(store.main_pids()[victim], fault)
+        store.kill(victim)
         store.launch(victim)
-        store.is_settled = False
-        yield "failover pause after kill -9, ms", 1000 * max(waits)
+        store.settle()
+        check_stored(writing.result().succeeded, lambda: store.stored_writes() - before)
+        yield f"failover pause {name}, ms", writing.result().longest_wait_ms
 
 
 def read(trial: Trial) -> Figures:
     store = trial.kept(Store)
-    routes = loads.spread(store.ports, store.reads())
-    with store.metered() as usage:
-        result = loads.wrk(routes, trial.seconds)
+    result, usage = load(trial, store, loads.spread(store.ports, store.reads()))
     yield "linearizable reads/s", result.rate
     yield "linearizable read: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
 
 
 def write_latency(trial: Trial) -> Figures:
     store = trial.kept(Store)
-    writes = store.writes()
-    with store.metered() as usage:
-        result = loads.paced(store.ports, writes, RATE, trial.seconds)
+    result, usage = counted_load(trial, store, loads.spread(store.ports, store.writes()), WRITERS, RATE)
     yield f"write latency at {RATE}/s: p50, ms", result.p50_ms
     yield f"write latency at {RATE}/s: p99, ms", result.p99_ms
     yield f"write at {RATE}/s: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
@@ -78,39 +83,52 @@ def write_latency(trial: Trial) -> Figures:
 
 def write(trial: Trial) -> Figures:
     store = trial.kept(Store)
-    routes = loads.spread(store.ports, store.writes())
-    with store.metered() as usage:
-        result = loads.wrk(routes, trial.seconds)
+    result, usage = counted_load(trial, store, loads.spread(store.ports, store.writes()))
     yield "durable writes/s", result.rate
     yield "write: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
     yield "write: p99, ms", result.p99_ms
     yield "write: disk bytes per byte", usage.written_bytes / result.succeeded / VALUE_BYTES
     if hinted := store.writes_by_leader():
-        with store.metered() as usage:
-            result = loads.wrk(hinted, trial.seconds)
+        result, usage = counted_load(trial, store, hinted)
     elif trial.is_subject:
         return
-    # A baseline without hints leaves its clients spread, so the load above counts for both.
+    # For a system without hints, the load above counts for both.
     yield "durable writes with leader hints/s", result.rate
     yield "write with leader hints: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
 
 
+def write_keyed(trial: Trial) -> Figures:
+    """An account has a limited number of idempotency keys, so each round has new accounts."""
+    cluster = trial.kept(Belfry)
+    sessions = send(cluster.ports, [sign_up("keyed" + random_text(12).lower()) for _ in range(ACCOUNTS)])
+    body = {"title": VALUE, "due_at": "2099-01-01T09:00:00Z"}
+    writes = [dataclasses.replace(post("/v1/reminders", session["access_token"], body), idempotency_key=NUMBER)
+              for session in sessions]
+    result, usage = counted_load(trial, cluster, loads.spread(cluster.ports, writes))
+    yield "durable writes with a date and an idempotency key/s", result.rate
+    yield "write with a date and an idempotency key: CPU, µs", 1e6 * usage.cpu_seconds / result.succeeded
+
+
 def write_alone(trial: Trial) -> Figures:
-    servers = trial.kept(Servers, 1)
-    if isinstance(servers, Store):
-        rate = loads.wrk({servers.ports[0]: servers.writes()}, trial.seconds).rate
-    else:
-        output = programs.run("redis-benchmark", "-p", str(servers.ports[0]), "-t", "set", "-d", str(VALUE_BYTES),
-                              "-r", "100000000", "-c", str(loads.CONNECTIONS), "--csv",
-                              "-n", str(REDIS_SETS_PER_S * trial.seconds))
-        rate = float(next(csv.reader(output.splitlines()[-1:]))[1])
-    servers.drain()
-    yield "durable writes of a single node/s", rate
+    store = trial.kept(Store, 1)
+    yield "durable writes of a single node/s", counted_load(trial, store, {store.ports[0]: store.writes()})[0].rate
 
 
-# The failover comes first, since a node takes the longer to start the more it stores.
-ROWS = [Row("write_alone", write_alone, [Redis], rounds=3, seconds=3),
-        Row("failover", failover, [Etcd], rounds=3, seconds=0),
-        Row("read", read, [Etcd], rounds=3, seconds=3),
-        Row("write_latency", write_latency, [Etcd], rounds=3, seconds=3),
-        Row("write", write, [Etcd])]
+def few_clients(where: str, count: int, trial: Trial) -> Figures:
+    store = trial.kept(Store, count)
+    routes = (count > 1 and store.writes_by_leader()) or loads.spread(store.ports, store.writes())
+    for clients in 1, 4, 10:
+        result, _ = counted_load(trial, store, routes, clients)
+        yield f"{where}, {clients} client{'s' * (clients > 1)}: writes/s", result.rate
+
+
+# The failovers come before the loads, since a node takes the longer to start the more it stores.
+ROWS = [Row("write_alone", write_alone, [Postgresql, Valkey], rounds=3, seconds=3),
+        Row("few_alone", functools.partial(few_clients, "one node", 1), [Postgresql, Valkey], rounds=3, seconds=2),
+        Row("failover", functools.partial(failover, "after kill -9", signal.SIGKILL), [QuickEtcd], seconds=0),
+        Row("frozen", functools.partial(failover, "with a frozen node", signal.SIGSTOP), [QuickEtcd], seconds=0),
+        Row("read", read, CLUSTERS, rounds=3, seconds=3),
+        Row("write_latency", write_latency, CLUSTERS, rounds=3, seconds=3),
+        Row("few", functools.partial(few_clients, "three nodes with hints", 3), CLUSTERS, rounds=3, seconds=2),
+        Row("write", write, CLUSTERS),
+        Row("write_keyed", write_keyed, rounds=3, seconds=3)]

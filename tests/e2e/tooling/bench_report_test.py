@@ -1,4 +1,5 @@
 """How bench/run alternates, saves, judges and publishes, with made-up figures and no servers."""
+import dataclasses
 import sys
 
 import pytest
@@ -7,7 +8,7 @@ from belfry import BINARY
 from harness.settings import ROOT
 
 sys.path.append(str(ROOT / "bench"))
-from core import Failed, command, publish, report, results
+from core import Failed, command, publish, report, results, servers
 from core.peers import Peer
 from core.results import Measured
 from core.session import Session
@@ -15,12 +16,13 @@ from core.trial import Row
 
 
 class Other(Peer):
-    name, program, package = "Other", "sh", "dash"
+    name, program = "Other", "sh"
 
 
-def measured(figure, baseline_version="0.2.0-dev", workload="queue", **systems):
-    versions = {name: {"belfry": "9.0.0", "baseline": baseline_version}.get(name, "1") for name in systems}
-    return Measured(workload, "a day", versions, dict.fromkeys(systems, 10), {figure: systems})
+def measured(figure, baseline_version="0.3.0-dev", workload="queue", **systems):
+    versions = {name: {"belfry": "9.0.0 (abcdef12)", "baseline": baseline_version}.get(name, "1") for name in systems}
+    return Measured(workload, "a day, 2 cores", versions, dict.fromkeys(systems, 10), {figure: systems},
+                    setups=dict.fromkeys(systems, ["TCP", "synced", "none"]), command="bench/run " + workload)
 
 
 def run(tmp_path, rows, *flags):
@@ -62,9 +64,9 @@ def test_resume_repeats_only_failed_and_unfinished_rows(tmp_path):
 
 
 @pytest.mark.parametrize("row, line", [
-    (measured("messages published by 100/s", belfry=[1, 129, 999], baseline=[100]), "| 1.29 | ≥ 1.3: **missed** |"),
-    (measured("messages published by 100/s", belfry=[131], baseline=[100]), "| 1.31 | ≥ 1.3: met |"),
-    (measured("messages published by 100/s", "0.3.0", belfry=[95], baseline=[100]), "| 0.95 | ≥ 0.9: met |"),
+    (measured("one node, 4 clients: writes/s", belfry=[1, 129, 999], baseline=[100]), "| 1.29 | ≥ 1.5: **missed** |"),
+    (measured("one node, 4 clients: writes/s", belfry=[151], baseline=[100]), "| 1.51 | ≥ 1.5: met |"),
+    (measured("one node, 4 clients: writes/s", "0.4.0", belfry=[95], baseline=[100]), "| 0.95 | ≥ 0.9: met |"),
     (measured("failover pause after kill -9, ms", belfry=[120], baseline=[100]), "| 1.2 | ≤ 1.1: **missed** |"),
     (measured("writes, 3 nodes @ 3x: light, %", belfry=[80], baseline=[100]), "| 0.8 | ≥ 0.9: **missed** |"),
     (measured("publish by 100: disk bytes per byte", belfry=[8]), "| 8 | ≤ 9: met |")])
@@ -72,16 +74,45 @@ def test_targets_are_judged_by_medians(row, line):
     assert report.targets([row]).endswith(line)
 
 
-def test_publishing_says_where_belfry_is_behind_and_keeps_other_blocks():
-    rows = [measured("messages of 64 KiB published/s", belfry=[500], baseline=[400], NATS=[1000], RabbitMQ=[510]),
-            measured("new things/s", workload="new", belfry=[7])]
-    readme, page = ((ROOT / path).read_text() for path in publish.PAGES)
-    assert "| 500 | 1,000 | 510 | **2.0× behind NATS**, level with RabbitMQ |" in publish.rewritten(readme, rows)
-    written = publish.rewritten(page, rows)
-    assert publish.rewritten(written, rows) == written
-    changed = [old[2] for old, new in zip(publish.BLOCK.finditer(page), publish.BLOCK.finditer(written), strict=True)
-               if old[0] != new[0]]
-    assert changed == ["targets", "queue", "others"]
+PAGES = {page: "".join(f"<!-- bench/run {name} -->\nold\n<!-- end -->\n" for name in names)
+         for page, names in {"readme": ["headline"], "page": ["machine", "queue", "others"]}.items()}
+ROWS = {"large": measured("messages of 64 KiB published/s", belfry=[500], baseline=[432], NATS=[1000], RabbitMQ=[510]),
+        "new": dataclasses.replace(measured("things/s", workload="new", belfry=[7]), plot="<svg/>",
+                                   setting="the next day, 2 cores", shortfalls=["It missed a requirement."])}
+
+
+def test_publishing_writes_one_build_with_its_losses():
+    files = publish.files(PAGES, ROWS)
+    assert "| 500 | **2.0× behind NATS**, level with RabbitMQ |" in files["readme"]
+    for text in "| NATS | 1 | TCP | synced | none |", "`bench/run queue`", "It missed a requirement.", "(new.svg)":
+        assert files["page"].count(text) == 1
+    assert not any(text in files[page] for page in PAGES for text in ("old", "432", "0.3.0", "floor"))
+    assert files["docs/new.svg"] == "<svg/>" and "RabbitMQ" in files[publish.CHART]
+    assert publish.files({page: files[page] for page in PAGES}, ROWS) == files
+
+
+@pytest.mark.parametrize("change, reason", [
+    ({"failures": ["large, NATS: refused"]}, "a round failed: large, NATS"),
+    ({"versions": {"belfry": "9.0.0 (12345678)"}}, r"several builds of belfry: .*12345678\) in large; .* in new"),
+    ({"versions": {"belfry": "9.0.0 (abcdef12-dirty)"}}, "not a clean build"),
+    ({"setting": "a day, 8 cores"}, "several machines"),
+    ({"seconds": {"belfry": 10, "NATS": 5}}, "different rounds"),
+    ({"figures": {"things/s": {"NATS": [1]}}}, "no figures of belfry"),
+    ({"workload": "new"}, "the block queue would keep older figures")])
+def test_publishing_refuses(change, reason):
+    with pytest.raises(Failed, match=reason):
+        publish.files(PAGES, ROWS | {"large": dataclasses.replace(ROWS["large"], **change)})
+
+
+def test_a_write_that_is_not_stored_fails_its_round(monkeypatch):
+    monkeypatch.setattr(servers, "COUNT_WAIT_S", 0)
+    with pytest.raises(Failed, match="10 writes were acknowledged, but only 9"):
+        servers.check_stored(10, lambda: 9)
+
+
+def test_a_command_has_the_flags_of_its_workload():
+    _, options = command.parse("get scale --nodes 3,9 --plot x.svg --resume".split())
+    assert options.commands == {"get": "bench/run get", "scale": "bench/run scale --nodes 3,9"}
 
 
 @pytest.mark.parametrize("line", [

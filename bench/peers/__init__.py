@@ -1,0 +1,1 @@
+"""The systems that belfry is compared with. bench/install-peers unpacks them."""
