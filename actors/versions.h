@@ -87,13 +87,16 @@ enum {
     GIFT_IN_USE_SINCE = 4, /* a given topic with new messages cannot be withdrawn */
     GRANTS_SINCE = 4,      /* actors/spaces/grant.h */
     GROUP_VIEWS_SINCE = 4, /* a group's jobs by state, and its history */
-    LINKS_END_SINCE = 4,   /* mailed links end when the credentials or the address change */
+    JOB_INTERRUPT_SINCE = 4,
+    JOB_WAIT_SINCE = 4,
+    LINKS_END_SINCE = 4, /* mailed links end when the credentials or the address change */
     MAIL_NOTICES_SINCE = 4,
     MEMBERSHIP_QUOTA_SINCE = 4,
     MOVE_BACK_SINCE = 4,  /* a dead letter returns to its own group only */
     MOVE_WAITS_SINCE = 4, /* for parked messages */
     PRIVATE_CHANNELS_SINCE = 4,
     PUBLISH_CANONICAL_SINCE = 4,
+    PUBLISH_OUTCOMES_SINCE = 4,
     QUIET_HOURS_SINCE = 4,
     READ_TO_SINCE = 4,
     REIMPORT_SINCE = 4,
@@ -111,6 +114,7 @@ enum {
     SYSTEM_DEPART_SINCE = 4,
     TENANTS_SINCE = 4,
     TOPIC_PROVISIONERS_SINCE = 4,
+    UNIQUE_LATEST_SINCE = 4,
     USAGE_TOPIC_EXTRAS_SINCE = 4,
     WEBHOOK_GROUP_CHECK_SINCE = 4,
     WEBHOOK_TAKE_OVER_SINCE = 4,

@@ -66,6 +66,7 @@ const struct field queue_group_out_fields[] = {
     FIELDS_NAMED("Group")};
 
 static const char *const encodings[] = {"utf8", "base64", NULL};
+static const char *const unique_modes[] = {[UNIQUE_FIRST] = "first", [UNIQUE_LATEST] = "latest", NULL};
 #define MESSAGE_FIELDS(body_flags, from)                                                                 \
     FIELD_ANY(1, queue_message_in, body, LIMIT_QUEUE_MESSAGE_BYTES / 3 * 4 + 4,                          \
               FIELD_IN_BYTES | FIELD_TEXT | body_flags),                                                 \
@@ -83,12 +84,15 @@ const struct field queue_message_in_fields[] = {
     FIELD_STRING(11, queue_message_in, unique_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES),
     FIELD_OBJECTS(12, queue_message_in, attributes, message_attribute_fields, struct message_attribute, 0,
                   LIMIT_MESSAGE_ATTRIBUTES, 0),
+    FIELD_ENUM(14, queue_message_in, unique_mode, unique_modes, 0),
     FIELD_STRING(16, queue_message_in, tenant, 1, LIMIT_TENANT_BYTES, FIELD_IN_BYTES),
     FIELDS_NAMED("NewMessage")};
-const struct field publish_in_fields[] = {FIELD_STRING(1, publish_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                          FIELD_OBJECTS(2, publish_in, messages, queue_message_in_fields,
-                                                        struct queue_message_in, 1, LIMIT_BATCH, FIELD_REQUIRED),
-                                          FIELDS_END};
+const struct field publish_in_fields[] = {
+    FIELD_STRING(1, publish_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_OBJECTS(2, publish_in, messages, queue_message_in_fields, struct queue_message_in, 1, LIMIT_BATCH,
+                  FIELD_REQUIRED),
+    {FIELD_AT(TYPE_BOOL, 3, publish_in, outcomes, FIELD_QUERY), .since = PUBLISH_OUTCOMES_SINCE},
+    FIELDS_END};
 const struct field raw_in_fields[] = {
     FIELD_STRING(1, raw_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
     FIELD_BLOB(2, raw_in, body, LIMIT_QUEUE_MESSAGE_BYTES),
@@ -101,8 +105,11 @@ const struct field raw_in_fields[] = {
     FIELD_STRING(9, raw_in, dedup_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES | FIELD_HEADER),
     FIELD_STRING(14, raw_in, tenant, 1, LIMIT_TENANT_BYTES, FIELD_IN_BYTES | FIELD_HEADER),
     FIELD_STRING(10, raw_in, unique_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_IN_BYTES | FIELD_HEADER),
+    FIELD_ENUM(12, raw_in, unique_mode, unique_modes, FIELD_HEADER),
+    {FIELD_AT(TYPE_BOOL, 13, raw_in, outcomes, FIELD_QUERY), .since = PUBLISH_OUTCOMES_SINCE},
     FIELDS_END};
-const struct field ids_out_fields[] = {FIELD_STRINGS(1, ids_out, ids, FIELD_REQUIRED), FIELDS_NAMED("Published")};
+const struct field ids_out_fields[] = {FIELD_STRINGS(1, ids_out, ids, FIELD_REQUIRED),
+                                       FIELD_STRINGS(2, ids_out, outcomes, 0), FIELDS_NAMED("Published")};
 
 const struct field receive_in_fields[] = {
     FIELD_STRING(1, receive_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
@@ -200,10 +207,12 @@ static const struct field queue_groups_in_fields[] = {
 const struct field queue_message_id_fields[] = {
     FIELD_STRING(1, queue_message_id_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
     FIELD_STRING(2, queue_message_id_in, id, 1, 64, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
-static const struct field cancel_in_fields[] = {FIELD_STRING(1, cancel_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                                FIELD_STRING(2, cancel_in, id, 1, 64, FIELD_QUERY | FIELD_REQUIRED),
-                                                {FIELD_AT(TYPE_BOOL, 3, cancel_in, force, FIELD_QUERY), .since = 3},
-                                                FIELDS_END};
+static const struct field cancel_in_fields[] = {
+    FIELD_STRING(1, cancel_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_STRING(2, cancel_in, id, 1, 64, FIELD_QUERY | FIELD_REQUIRED),
+    {FIELD_AT(TYPE_BOOL, 3, cancel_in, force, FIELD_QUERY), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 4, cancel_in, interrupt, FIELD_QUERY), .since = JOB_INTERRUPT_SINCE},
+    FIELDS_END};
 static const struct field dead_letter_in_fields[] = {
     FIELD_STRING(1, dead_letter_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
     FIELD_STRING(2, dead_letter_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
@@ -312,8 +321,8 @@ static const struct op ops[] = {
      "List a group's consumers", IN(consumers_in_fields, consumers_in), STATE, .out = consumer_out_fields,
      .steps = consumers_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_OBSERVE},
     {QUEUE_JOB, OP_PROCEDURE, 0, ROLE_USER, 200, "get_job", METHOD_GET, GROUP "/jobs/{id}",
-     "Get a message's state in a group", IN(job_in_fields, job_in), STATE, .out = job_out_fields, .steps = job_steps,
-     .since = 3, .scope = NEEDS_THIS_TOPIC_READ},
+     "Get a message's state in a group", IN(job_in_fields, job_in), .state_size = sizeof(struct job_wait),
+     .out = job_out_fields, .steps = job_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_READ},
     {QUEUE_GROUP_DELETE, OP_PROCEDURE, 0, ROLE_USER, 204, "delete_group", METHOD_DELETE, GROUP,
      "Delete a consumer group", IN(queue_group_in_fields, queue_group_in), STATE, .steps = delete_group_steps,
      .scope = NEEDS_THIS_TOPIC_BOTH},

@@ -81,8 +81,11 @@ enum queue_op {
 /* ---- what coalesced commands hold (actors/shared/coalesced.h) ---- */
 
 /* DO_PUBLISH: messages (publish_item.h). The answer: runs of ids. */
+enum publish_outcome { PUBLISH_STORED, PUBLISH_DUPLICATE, PUBLISH_REPLACED };
 struct id_run {
-    uint64_t first, count;
+    uint64_t first;
+    uint32_t count;
+    uint32_t outcome; /* 0 before PUBLISH_OUTCOMES_SINCE */
 };
 /* DO_PUBLISH_ONCE: this, then an item of DO_PUBLISH. The answer: a byte that is 1 for a repeated request, then runs. */
 struct publish_once {
@@ -129,7 +132,12 @@ struct settle_one {
     uint16_t reserved;
     uint64_t smallest, id, number;
 };
-enum settle_result { SETTLED_GONE, SETTLED_OK, SETTLED_SLIP /* it has destinations: where they are must be said */ };
+enum settle_result {
+    SETTLED_GONE,
+    SETTLED_OK,
+    SETTLED_SLIP,     /* it has destinations: where they are must be said */
+    SETTLED_CANCELLED /* extended, but its handler should end (interrupt.h) */
+};
 /* DO_ACK_RECEIVE: struct receive_ask, then an item of DO_SETTLE with SETTLE_ACK, whose group also receives. The answer:
  * that of DO_SETTLE, then struct received. Nothing is received if a result is SETTLED_SLIP, because the request may
  * still fail in its next round. */

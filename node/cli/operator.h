@@ -90,6 +90,7 @@ int operator_peek(struct line *line);
 int operator_redrive(struct line *line);
 int operator_purge(struct line *line);
 int operator_publish(struct line *line);
+int operator_job(struct line *line);
 int operator_receive(struct line *line);
 int operator_space_export(struct line *line);
 int operator_space_people(struct line *line);

@@ -46,6 +46,11 @@ int operator_publish(struct line *line)
 {
     struct buf path = {0}, body = {0}, answer = {0};
     operator_fill(&path, line->command->path, line, true);
+    if (line->options[OPTION_OUTCOME] != NULL) {
+        path.len--;
+        buf_add_lit(&path, "?outcomes=true");
+        buf_add_char(&path, 0);
+    }
     json_out_open(&body, NULL, '{');
     json_out_open(&body, "messages", '[');
     json_out_open(&body, NULL, '{');
@@ -55,6 +60,9 @@ int operator_publish(struct line *line)
     }
     if (line->options[OPTION_UNIQUE_ID] != NULL) {
         json_out_str(&body, "unique_id", line->options[OPTION_UNIQUE_ID]);
+    }
+    if (line->options[OPTION_LATEST] != NULL) {
+        json_out_str(&body, "unique_mode", "latest");
     }
     buf_add_lit(&body, "}]}");
     int status = operator_ask(line, "POST", (const char *)path.ptr, buf_bytes(&body), &answer);

@@ -1,12 +1,15 @@
 /* The reducer and the procedure that cancel a delayed message. */
 #include "actors/queue/control/cancel.h"
 
+#include "actors/queue/control/interrupt.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/system/api_key_scopes.h"
 
-const struct field cancel_ask_fields[] = {FIELD_INT(1, cancel_ask, message, 0, INT64_MAX, 0),
-                                          {FIELD_AT(TYPE_BOOL, 2, cancel_ask, force, 0), .since = 3},
-                                          FIELDS_END};
+const struct field cancel_ask_fields[] = {
+    FIELD_INT(1, cancel_ask, message, 0, INT64_MAX, 0),
+    {FIELD_AT(TYPE_BOOL, 2, cancel_ask, force, 0), .since = 3},
+    {FIELD_AT(TYPE_BOOL, 3, cancel_ask, interrupt, 0), .since = JOB_INTERRUPT_SINCE},
+    FIELDS_END};
 
 /* The row of a delayed message's time names its publisher, unless release 0.1.0 or a repair wrote it. */
 static enum err check_publisher(struct queue *queue, struct bytes row)
@@ -37,14 +40,14 @@ static enum err erase_available(struct queue *queue, uint64_t number)
     return OK;
 }
 
-static enum err cancel_undelayed(struct queue *queue, uint64_t id, bool force)
+static enum err cancel_undelayed(struct queue *queue, uint64_t id, const struct cancel_ask *in)
 {
     struct queue_message message;
     uint64_t number;
     TRY(queue_number_of(queue->rows, queue->tid, id, &number));
     TRY(queue_message_load(queue, number, &message));
     TRY(message.id == id ? OK : ERR_NOT_FOUND);
-    if (!force) {
+    if (!in->force) {
         return context_limit(queue->ctx, ERR_CONFLICT,
                              "The message is already available to consumers: only a delayed message can be cancelled. "
                              "The topic's owner can erase it with ?force=true");
@@ -53,6 +56,7 @@ static enum err cancel_undelayed(struct queue *queue, uint64_t id, bool force)
         return context_limit(queue->ctx, ERR_FORBIDDEN,
                              "Only the topic's owner or an administrator can erase a message that is available");
     }
+    TRY(in->interrupt ? interrupt_request(queue, number, &message) : OK);
     enum err err = erase_available(queue, number);
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* half of it may be written */
 }
@@ -73,7 +77,7 @@ enum err cancel_reduce(struct command_context *ctx, const void *raw, struct repl
         TRY(check_publisher(&queue, row));
         TRY(queue_delete_delayed(&queue, id));
     } else {
-        TRY(err == ERR_NOT_FOUND ? cancel_undelayed(&queue, id, in->force) : err);
+        TRY(err == ERR_NOT_FOUND ? cancel_undelayed(&queue, id, in) : err);
     }
     TRY(queue_release_dedup_id(&queue, id));
     return queue_save(&queue);
@@ -89,7 +93,10 @@ static enum err cancel_send(struct procedure *p)
         return ERR_NOT_FOUND;
     }
     FIELD_SET(cancel_ask_fields, &st->ask, struct cancel_ask, message, (int64_t)id);
-    if (in->force) {
+    if (in->interrupt) {
+        FIELD_SET(cancel_ask_fields, &st->ask, struct cancel_ask, interrupt, true);
+    }
+    if (in->force || in->interrupt) {
         if (!caller_has_scope(procedure_rows(p, 0), &p->caller, in->topic, NEEDS_THIS_TOPIC_BOTH)) {
             return reply_limit(p->reply, p->arena, ERR_FORBIDDEN,
                                "The API key lacks a scope: force needs topics:read and topics:write");

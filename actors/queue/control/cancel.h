@@ -7,7 +7,7 @@
 struct cancel_ask {
     struct fieldset set;
     int64_t message; /* its id */
-    bool force;
+    bool force, interrupt;
 };
 extern const struct field cancel_ask_fields[];
 enum err cancel_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
@@ -15,7 +15,7 @@ enum err cancel_reduce(struct command_context *ctx, const void *raw, struct repl
 struct cancel_in {
     struct fieldset set;
     struct bytes topic, id;
-    bool force;
+    bool force, interrupt;
 };
 struct cancel_state {
     struct client client;

@@ -73,7 +73,9 @@ static enum err add_busy(struct procedure *p, uint64_t tid, uint32_t gid, struct
     }
     struct buf id = {0};
     queue_message_id_add(&id, client_partition(p, st->client.shard), message.id);
-    OUT(busy_key, arena_copy(p->arena, message.key));
+    if (message.key.len > 0) { /* a unique job may have only a hash (successor.h) */
+        OUT(busy_key, arena_copy(p->arena, message.key));
+    }
     OUT(busy_id, arena_copy(p->arena, buf_bytes(&id)));
     buf_free(&id);
     return OK;

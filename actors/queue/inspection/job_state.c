@@ -12,9 +12,12 @@
 #include "node/codec/field_any.h"
 
 #define NAME_QUERY (FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES)
-const struct field job_in_fields[] = {FIELD_STRING(1, job_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                      FIELD_STRING(2, job_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                      FIELD_STRING(3, job_in, id, 1, 64, FIELD_QUERY | FIELD_REQUIRED), FIELDS_END};
+const struct field job_in_fields[] = {
+    FIELD_STRING(1, job_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_STRING(2, job_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_STRING(3, job_in, id, 1, 64, FIELD_QUERY | FIELD_REQUIRED),
+    {FIELD_AT(TYPE_INT, 4, job_in, wait_ms, FIELD_QUERY), .max = LIMIT_WAIT_MS, .since = JOB_WAIT_SINCE},
+    FIELDS_END};
 const struct field delayed_in_fields[] = {
     FIELD_STRING(1, delayed_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
     FIELD_STRING(2, delayed_in, group, 1, LIMIT_TOPIC_BYTES, FIELD_QUERY | FIELD_IN_BYTES), FIELD_CURSOR(3, delayed_in),
@@ -38,6 +41,7 @@ struct job_out {
     struct bytes id, last_error, progress, result;
     int state, reason, held_by;
     int64_t attempts, deliver_at, lease_until, died_at;
+    bool finished;
 };
 const struct field job_out_fields[] = {FIELD_STRING(1, job_out, id, 0, 0, FIELD_REQUIRED),
                                        FIELD_ENUM(2, job_out, state, states, FIELD_REQUIRED),
@@ -50,6 +54,7 @@ const struct field job_out_fields[] = {FIELD_STRING(1, job_out, id, 0, 0, FIELD_
                                        FIELD_ANY(9, job_out, progress, 0, FIELD_TEXT),
                                        FIELD_ANY(10, job_out, result, 0, FIELD_TEXT),
                                        FIELD_ENUM(20, job_out, held_by, hold_names, 0),
+                                       FIELD_BOOL(21, job_out, finished, 0),
                                        FIELDS_NAMED("JobState")};
 #define OUT(member, value) FIELD_SET(job_out_fields, out, struct job_out, member, value)
 
@@ -186,6 +191,68 @@ static struct bytes any_of(struct bytes value)
     return value.ptr[0] == JOB_NOTE_STRING_MARK ? bytes_of(value.ptr + 1, value.len - 1) : value;
 }
 
+enum { JOB_STEP_FIND, JOB_STEP_BEGIN, JOB_STEP_READ, JOB_STEP_LOOK };
+enum { JOB_WATCHES_MAX = 100 }; /* a job that is replaced so often ends the wait early */
+
+static bool is_final(enum shown_state state)
+{
+    return state == SHOWN_DONE || state == SHOWN_DEAD || state == SHOWN_MOVED || state == SHOWN_SKIPPED;
+}
+
+static enum err job_begin(struct procedure *p)
+{
+    const struct job_in *in = p->in;
+    struct job_wait *st = p->state;
+    TRY(inspect_message_begin(p));
+    if (in->wait_ms > 0 && !st->client.handle.topic.retain_acked) {
+        return reply_limit(p->reply, p->arena, ERR_CONFLICT,
+                           "The topic erases finished jobs, so there is no result to wait for: set retain_acked");
+    }
+    st->until_ms = p->now_ms + in->wait_ms;
+    return OK;
+}
+
+static enum err job_read(struct procedure *p)
+{
+    const struct client *client = p->state;
+    procedure_read(p, client_partition(p, client->shard));
+    return OK;
+}
+
+/* During a wait, the caller may lose the permission, or another topic may get the name. */
+static enum err check_still_allowed(struct procedure *p, const struct queue *queue)
+{
+    const struct job_wait *st = p->state;
+    if (st->watches == 0) {
+        return OK;
+    }
+    TRY(queue->tid == st->tid ? OK : ERR_NOT_FOUND);
+    return topic_allows(&queue->topic, &p->caller, USE_CONSUME) ? OK : topic_refuse(p, USE_CONSUME);
+}
+
+/* Waits for a change, or first watches the job's number; then the job is read again. Returns false if the time is over.
+ */
+static bool keep_waiting(struct procedure *p, uint64_t tid, uint64_t number)
+{
+    struct job_wait *st = p->state;
+    const unsigned partition = client_partition(p, st->client.shard);
+    if (p->now_ms >= st->until_ms || p->draining || st->watches == JOB_WATCHES_MAX) {
+        return false;
+    }
+    procedure_goto(p, JOB_STEP_READ);
+    if (st->watched == number) {
+        procedure_wait(p, st->until_ms - p->now_ms);
+        return true;
+    }
+    if (st->watches++ == 0) {
+        procedure_watch(p, job_watch_id(partition, tid, JOB_WATCH_ALL));
+    }
+    procedure_watch(p, job_watch_id(partition, tid, number));
+    st->tid = tid;
+    st->watched = number;
+    return true;
+}
+
 static enum err job_look(struct procedure *p)
 {
     const struct job_in *in = p->in;
@@ -196,6 +263,7 @@ static enum err job_look(struct procedure *p)
     struct job_note note = {0};
     struct bytes error = BYTES_NONE;
     TRY(topic_name_is_good(in->group) ? open_reading(p, in->group, &reading) : ERR_NOT_FOUND);
+    TRY(check_still_allowed(p, &reading.queue));
     TRY(job_find(&reading.queue, reading.group, client->at, &job));
     if (reading.group != NULL && job.state != JOB_DELAYED) {
         TRY(job_note_find(reading.ctx.rows, reading.queue.tid, reading.group->gid, job.number, &note));
@@ -204,6 +272,12 @@ static enum err job_look(struct procedure *p)
     OUT(id, in->id);
     TRY(show_place(p, &reading, &job, (enum job_end)note.end, out));
     TRY(show_hold(&reading, &job, out));
+    if (FIELD_HAS(job_in_fields, in, struct job_in, wait_ms)) {
+        OUT(finished, is_final((enum shown_state)out->state));
+        if (!out->finished && keep_waiting(p, reading.queue.tid, job.state == JOB_DELAYED ? client->at : job.number)) {
+            return OK;
+        }
+    }
     if (error.len > 0) {
         OUT(last_error, error);
     }
@@ -217,10 +291,10 @@ static enum err job_look(struct procedure *p)
     return procedure_done(p);
 }
 
-const struct step job_steps[] = {{"find", client_find_fresh, false},
-                                 {"begin", inspect_message_begin, false},
-                                 {"read", inspect_read, false},
-                                 {"look", job_look, false},
+const struct step job_steps[] = {[JOB_STEP_FIND] = {"find", client_find_fresh, false},
+                                 [JOB_STEP_BEGIN] = {"begin", job_begin, false},
+                                 [JOB_STEP_READ] = {"read", job_read, false},
+                                 [JOB_STEP_LOOK] = {"look", job_look, false},
                                  {0}};
 
 /* ---- delayed messages ---- */

@@ -7,6 +7,13 @@
 struct job_in { /* begins as struct queue_message_id_in */
     struct fieldset set;
     struct bytes topic, id, group;
+    int64_t wait_ms;
+};
+struct job_wait {
+    struct client client;
+    int64_t until_ms;
+    uint64_t tid, watched; /* the job's topic and number, once they are watched */
+    unsigned watches;
 };
 struct delayed_in {
     struct fieldset set;

@@ -133,6 +133,22 @@ static enum err encode_identity(struct procedure *p, const struct message_encode
     return OK;
 }
 
+/* A successor waits for its predecessor by their key. Without a key, they get a hash that leads to the same shard as
+ * their unique_id. */
+static enum err encode_latest(struct procedure *p, const struct message_encoder *encoder, struct publish_head *head,
+                              struct queue_message *message)
+{
+    if ((message->flags & QUEUE_MESSAGE_UNIQUE) == 0) {
+        return refuse_message(p, encoder, "unique_id", "required", "The unique_mode \"latest\" needs a unique_id");
+    }
+    TRY(p->known < UNIQUE_LATEST_SINCE ? ERR_UPGRADING : OK);
+    head->has_dedup = HAS_DEDUP_LATEST;
+    if (message->key_hash == 0) {
+        memcpy(&message->key_hash, head->dedup, sizeof message->key_hash);
+    }
+    return OK;
+}
+
 /* The one that was given, or with dedup_by_body the body's SHA-256 in hexadecimal. */
 static struct bytes dedup_id_of(struct procedure *p, const struct message_encoder *encoder,
                                 const struct queue_message_in *in, struct bytes body)
@@ -263,6 +279,7 @@ enum err message_encode(struct procedure *p, const struct message_encoder *encod
     if (dedup_id.len > 0 || in->unique_id.len > 0) {
         TRY(encode_identity(p, encoder, in, dedup_id, &head));
     }
+    TRY(in->unique_mode == UNIQUE_LATEST ? encode_latest(p, encoder, &head, &message) : OK);
     if (in->destinations.len > 0) {
         TRY(encode_destinations(p, encoder, in->destinations, &message.destinations));
     }

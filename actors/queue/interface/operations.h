@@ -45,7 +45,7 @@ enum body_form {
 struct queue_message_in {
     struct fieldset set;
     struct bytes body, key, headers, destinations, dedup_id, unique_id, attributes, tenant;
-    int encoding;
+    int encoding, unique_mode;
     int64_t delay_ms, deliver_at, ttl_ms, priority;
     /* Not in requests. */
     enum body_form form;
@@ -56,17 +56,20 @@ struct queue_message_in {
 struct publish_in {
     struct fieldset set;
     struct bytes topic, messages;
+    bool outcomes;
     struct publish_key idempotency;
 };
 struct raw_in {
     struct fieldset set;
     struct bytes topic, body, headers, key, dedup_id, unique_id, tenant;
     int64_t delay_ms, deliver_at, ttl_ms, priority;
+    int unique_mode;
+    bool outcomes;
     struct publish_key idempotency;
 };
 struct ids_out {
     struct fieldset set;
-    struct bytes ids;
+    struct bytes ids, outcomes;
 };
 struct receive_in {
     struct fieldset set;

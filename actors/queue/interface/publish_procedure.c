@@ -183,6 +183,8 @@ static enum err publish_sent(struct procedure *p)
             runs = bytes_of(runs.ptr + sizeof run, runs.len - sizeof run);
         }
         st->messages[i].id = run.first++;
+        TRY(run.outcome <= PUBLISH_REPLACED ? OK : ERR_INTERNAL);
+        st->messages[i].outcome = (enum publish_outcome)run.outcome;
         run.count--;
     }
     st->shard++;

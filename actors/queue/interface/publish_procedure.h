@@ -16,6 +16,7 @@ struct publish_request {
 struct published {
     unsigned partition; /* known after queue_publish_add */
     uint64_t id;
+    enum publish_outcome outcome;
     struct bytes item; /* private */
 };
 

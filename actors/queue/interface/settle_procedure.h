@@ -37,10 +37,15 @@ struct queue_settle {
 
 /* Ends a step (procedure_call). Acknowledged messages with destinations go on to their next topics. */
 enum err queue_settle(struct procedure *p, struct queue_settle *settle, const struct settle_request *request) MUST_USE;
+/* Afterwards: whether that receipt's lease was extended for a job that is cancelled. */
+static inline bool queue_settled_is_cancelled(const struct queue_settle *settle, size_t at)
+{
+    return settle->results[at] == SETTLED_CANCELLED;
+}
 /* Afterwards: false if that receipt's lease was lost. */
 static inline bool queue_settled(const struct queue_settle *settle, size_t at)
 {
-    return settle->results[at] == SETTLED_OK;
+    return settle->results[at] == SETTLED_OK || queue_settled_is_cancelled(settle, at);
 }
 
 /* Prepares acknowledgements for receive_request.acks. */

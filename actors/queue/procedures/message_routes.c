@@ -4,6 +4,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
 #include "actors/queue/rows/job_note.h"
+#include "node/base/json_out.h"
 #include "node/base/text.h"
 #include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
@@ -47,6 +48,7 @@ static enum err publish_call(struct procedure *p)
                                             .key = &in->idempotency,
                                             .may_vary = true};
     struct bytes rest = in->messages, item;
+    st->shows_outcomes = in->outcomes;
     queue_publish_init(p, &st->publish, &request);
     while (field_objects_next(&rest, &item)) {
         struct queue_message_in message = {0};
@@ -82,6 +84,8 @@ static enum err publish_raw_call(struct procedure *p)
     RAW_COPY(priority);
     RAW_COPY(dedup_id);
     RAW_COPY(unique_id);
+    RAW_COPY(unique_mode);
+    st->shows_outcomes = in->outcomes;
     queue_publish_init(p, &st->publish, &request);
     TRY(queue_publish_add(p, &st->publish, &message));
     return queue_publish(p, &st->publish);
@@ -89,7 +93,10 @@ static enum err publish_raw_call(struct procedure *p)
 
 static enum err publish_respond(struct procedure *p)
 {
-    const struct queue_publish *publish = &((const struct publish_state *)p->state)->publish;
+    static const char *const outcomes[] = {
+        [PUBLISH_STORED] = "stored", [PUBLISH_DUPLICATE] = "duplicate", [PUBLISH_REPLACED] = "replaced"};
+    const struct publish_state *st = p->state;
+    const struct queue_publish *publish = &st->publish;
     struct buf *out = &p->reply->body;
     p->reply->type = "application/json";
     p->reply->status = 201;
@@ -99,6 +106,12 @@ static enum err publish_respond(struct procedure *p)
     buf_add_lit(out, "{\"ids\":[");
     for (size_t i = 0; i < publish->len; i++) {
         json_message_id(out, NULL, publish->messages[i].partition, publish->messages[i].id);
+    }
+    if (st->shows_outcomes) {
+        buf_add_lit(out, "],\"outcomes\":[");
+        for (size_t i = 0; i < publish->len; i++) {
+            json_out_str(out, NULL, outcomes[publish->messages[i].outcome]);
+        }
     }
     buf_add_lit(out, "]}");
     return procedure_done(p);
@@ -248,7 +261,11 @@ static void add_results(const struct settle_state *st, struct buf *out)
 {
     buf_add_lit(out, "\"results\":[");
     for (size_t i = 0; i < st->len; i++) {
-        buf_add_bytes(out, queue_settled(&st->settle, i) ? BYTES_LIT("\"ok\",") : BYTES_LIT("\"gone\","));
+        if (queue_settled_is_cancelled(&st->settle, i)) {
+            buf_add_lit(out, "\"cancelled\",");
+        } else {
+            buf_add_bytes(out, queue_settled(&st->settle, i) ? BYTES_LIT("\"ok\",") : BYTES_LIT("\"gone\","));
+        }
     }
     out->len -= st->len > 0;
     buf_add_lit(out, "]}");

@@ -8,6 +8,7 @@
 struct publish_state {
     struct topic_handle handle;
     struct queue_publish publish;
+    bool shows_outcomes;
 };
 struct settle_state {
     struct topic_handle handle;

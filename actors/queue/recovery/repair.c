@@ -731,6 +731,7 @@ static enum err repair_topic(struct repair *repair, struct bytes name)
     TRY(queue.state.ordinal != 0 ? OK : ordinal_give(repair->rows, queue.tid, &queue.state.ordinal));
     queue.changed = true;
     queue.touched = false; /* nobody waits yet */
+    queue.job_changes.len = 0;
     return queue_save(&queue);
 }
 

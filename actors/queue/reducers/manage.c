@@ -108,6 +108,7 @@ static enum err erase_topic(struct command_context *ctx, struct queue *queue)
     TRY(rows_del(ctx->rows, TABLE_TOPIC, ctx->key));
     TRY(rows_del(ctx->rows, TABLE_QUEUE, key_of(&state)));
     context_touch(ctx, topic_watch_id(queue->name));
+    context_touch(ctx, job_watch_id(ctx->partition, queue->tid, JOB_WATCH_ALL));
     return rows_put(ctx->rows, TABLE_QUEUE_TIME, key_of(&sweep), BYTES_NONE);
 }
 

@@ -266,6 +266,7 @@ static enum err advance_key(struct queue *queue, struct queue_group *group, uint
 enum err queue_group_release(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash)
 {
     uint64_t holder;
+    job_changes_add(&queue->job_changes, number); /* every end of a job comes here */
     if (key_hash == 0) {
         return OK;
     }

@@ -203,6 +203,24 @@ enum err queue_append_to_run(struct queue *queue, struct queue_message message)
     return append(queue, message, true);
 }
 
+enum err queue_overwrite(struct queue *queue, uint64_t number, const struct queue_message *old,
+                         struct queue_message message)
+{
+    const struct queue_key old_expiry = expiry_key(queue, old->expires_at, number);
+    const struct queue_key expiry = expiry_key(queue, message.expires_at, number);
+    message.flags |= old->flags & QUEUE_MESSAGE_OUT_OF_ORDER;
+    message.published_at = old->published_at;
+    message.available_at = old->available_at;
+    message.available_date = old->available_date;
+    message.ordinal = old->ordinal;
+    queue->state.bytes += queue_message_bytes(&message) - queue_message_bytes(old);
+    queue->state.slips += message.destinations.len > 0;
+    queue->changed = true;
+    TRY(old->expires_at > 0 ? rows_del(queue->rows, TABLE_QUEUE_TIME, key_of(&old_expiry)) : OK);
+    TRY(message.expires_at > 0 ? rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&expiry), BYTES_NONE) : OK);
+    return message_rows_add(queue, number, &message, false);
+}
+
 /* It is delayed no more. One with a date may be late, as nobody was there or a clock was set: it lives from now on. */
 static enum err begin_to_live(struct queue *queue, struct queue_message *message)
 {
@@ -239,6 +257,7 @@ enum err queue_undelay(struct queue *queue, uint64_t id)
     err = err == OK ? rows_del(queue->rows, TABLE_QUEUE, key_of(&key)) : err;
     err = err == OK ? begin_to_live(queue, &message) : err;
     queue_count_delayed(&queue->state, id, copy.len, -1);
+    job_changes_add(&queue->job_changes, id);
     queue->moves += 1 + (unsigned)(copy.len / LIMIT_QUEUE_MOVE_BYTES);
     err = err == OK ? queue_append(queue, message) : err;
     buf_free(&copy);
@@ -256,6 +275,7 @@ enum err queue_delete_delayed(struct queue *queue, uint64_t id)
     TRY(queue_message_read(row, &message));
     struct queue_key time = delayed_time(queue->tid, &message, &table);
     queue_count_delayed(&queue->state, id, row.len, -1);
+    job_changes_add(&queue->job_changes, id);
     queue->changed = true;
     TRY((message.flags & QUEUE_MESSAGE_UNIQUE) != 0 ? unique_forget(queue, id) : OK);
     TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&key)));
@@ -327,6 +347,7 @@ static enum err erase_row(struct queue *queue, const struct leaving *leaving)
 {
     struct queue_key moved = queue_key(queue->tid, ROW_MOVED);
     struct queue_key keyed = keyed_key(queue, leaving->key_hash, leaving->number);
+    job_changes_add(&queue->job_changes, leaving->number);
     queue->state.retained--;
     queue->state.bytes -= leaving->size;
     queue->changed = true;

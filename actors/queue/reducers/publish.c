@@ -3,6 +3,7 @@
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/reducers/successor.h"
 #include "actors/queue/rows/unique.h"
 
 /* ---- deduplication ---- */
@@ -51,6 +52,12 @@ static bool is_unique(const struct queue_message *message)
     return (message->flags & QUEUE_MESSAGE_UNIQUE) != 0;
 }
 
+static bool is_latest(const struct queue *queue, const struct publish_head *head, const struct queue_message *message)
+{
+    return head->has_dedup == HAS_DEDUP_LATEST && is_unique(message) && message->key_hash != 0 &&
+           queue->ctx->known >= UNIQUE_LATEST_SINCE;
+}
+
 /* The id it was published under within the window; 0: it was not. */
 static enum err find_duplicate(struct queue *queue, struct unique_cache *cache, const struct publish_head *head,
                                const struct queue_message *message, uint64_t *out)
@@ -59,7 +66,7 @@ static enum err find_duplicate(struct queue *queue, struct unique_cache *cache, 
     struct bytes value;
     *out = 0;
     if (is_unique(message)) {
-        return unique_find(queue, cache, head->dedup, out);
+        return is_latest(queue, head, message) ? OK : unique_find(queue, cache, head->dedup, out);
     }
     if (!dedups(queue, head)) {
         return OK;
@@ -132,6 +139,7 @@ enum err queue_release_dedup_ids(struct queue *queue)
 struct need {
     struct room_need room; /* a message whose dedup_id comes twice in the request counts twice */
     struct unique_cache uniques;
+    struct successor_cache successors;
     size_t priorities_len;
     uint32_t priorities[LIMIT_PRIORITIES]; /* priorities that the topic has no lane for */
 };
@@ -166,13 +174,15 @@ static enum err count_need(struct queue *queue, struct bytes rest, struct need *
     struct publish_head head;
     struct queue_message message;
     need->room = (struct room_need){0};
-    need->uniques.len = need->priorities_len = 0;
+    need->uniques.len = need->successors.len = need->priorities_len = 0;
     while (publish_next(&rest, &head, &message)) {
         uint64_t duplicate;
         TRY(find_duplicate(queue, &need->uniques, &head, &message, &duplicate));
         if (duplicate == 0) { /* what was published already needs no room */
-            need->room.count++;
-            need->room.bytes += head.len;
+            struct replaceable old = {0};
+            TRY(is_latest(queue, &head, &message) ? successor_find(queue, &need->successors, head.dedup, &old) : OK);
+            need->room.count += old.id == 0;
+            need->room.bytes += head.len > old.bytes ? head.len - old.bytes : 0;
             need->room.has_unique_ids |= is_unique(&message);
             TRY(message.lease_s > 0 ? OK : count_priority(queue, need, message.priority)); /* a job's gives way */
         }
@@ -208,13 +218,14 @@ static int64_t between(int64_t low, int64_t value, int64_t high)
     return value < low ? low : value > high ? high : value;
 }
 
+/* *id is that of the message to replace, or 0 to get a new one. */
 static enum err publish_new(struct queue *queue, const struct caller *caller, const struct publish_head *head,
-                            struct queue_message message, uint64_t *out_id)
+                            struct queue_message message, uint64_t *id)
 {
     bool dated = head->deliver_at > 0;
     int64_t now = dated ? queue->ctx->wall_ms : queue->ctx->now_ms;
     int64_t at = now + between(0, dated ? head->deliver_at - now : head->delay_ms, LIMIT_DELAY_MS);
-    message.id = 0;
+    message.id = *id;
     message.flags = (uint8_t)((message.flags & ~QUEUE_MESSAGE_DATED) | (dated ? QUEUE_MESSAGE_DATED : 0));
     message.published_at = queue->ctx->now_ms;
     message.published_date = queue->ctx->wall_ms;
@@ -223,46 +234,71 @@ static enum err publish_new(struct queue *queue, const struct caller *caller, co
     }
     message.available_at = at;
     message.expires_at = message.expires_at > 0 ? at + between(0, message.expires_at, LIMIT_RETENTION_MS) : 0;
-    queue->state.published++;
-    *out_id = queue->state.next;
     if (at <= now) {
         queue_undate(queue, &message);
-        return queue_append_to_run(queue, message);
     }
-    message.id = queue->state.next++;
-    return put_delayed(queue, caller, &message);
+    if (*id != 0) {
+        bool is_stored;
+        TRY(successor_replace(queue, message, at > now, &is_stored));
+        if (is_stored) {
+            return OK;
+        }
+    } else {
+        queue->state.published++;
+        *id = message.id = queue->state.next;
+        queue->state.next += at > now; /* an available message takes that number itself */
+    }
+    return at > now ? put_delayed(queue, caller, &message) : queue_append_to_run(queue, message);
 }
 
 static enum err publish_one(struct queue *queue, struct unique_cache *cache, const struct caller *caller,
-                            const struct publish_head *head, const struct queue_message *message, uint64_t *out_id)
+                            const struct publish_head *head, const struct queue_message *message, struct id_run *out)
 {
-    TRY(find_duplicate(queue, cache, head, message, out_id));
-    if (*out_id != 0) {
+    TRY(find_duplicate(queue, cache, head, message, &out->first));
+    if (out->first != 0) {
+        out->outcome = queue->ctx->known >= PUBLISH_OUTCOMES_SINCE ? PUBLISH_DUPLICATE : 0;
         queue->state.duplicates++;
         queue->changed = true;
         return OK;
     }
-    TRY(publish_new(queue, caller, head, *message, out_id));
+    TRY(publish_new(queue, caller, head, *message, &out->first));
     if (is_unique(message)) {
-        return unique_put(queue, head->dedup, *out_id);
+        return unique_put(queue, head->dedup, (struct unique_holder){out->first, UNIQUE_FIRST});
     }
     if (!dedups(queue, head)) {
         return OK;
     }
-    const struct dedup_row kept = {queue->ctx->now_ms, *out_id};
+    const struct dedup_row kept = {queue->ctx->now_ms, out->first};
     return keep_dedup(queue, head->dedup, kept.at, bytes_of(&kept, sizeof kept));
 }
 
-static void add_run(struct id_run *run, uint64_t id, struct buf *out)
+static enum err publish_latest(struct queue *queue, struct successor_cache *cache, const struct caller *caller,
+                               const struct publish_head *head, const struct queue_message *message, struct id_run *out)
 {
-    if (run->count > 0 && id == run->first + run->count) {
+    struct replaceable old;
+    TRY(successor_find(queue, cache, head->dedup, &old));
+    out->first = old.id;
+    out->outcome = old.id != 0 ? PUBLISH_REPLACED : PUBLISH_STORED;
+    queue->state.duplicates += old.id != 0;
+    if (queue->state.sized_from == 0) { /* a delayed replacement keeps this id, and its bytes must count */
+        queue->state.sized_from = queue->state.next;
+    }
+    TRY(publish_new(queue, caller, head, *message, &out->first));
+    /* drop_oldest may have made room with the very message that this one was to replace. */
+    TRY(topic_is_over_capacity(&queue->topic, &queue->state) ? queue_room_at(queue, queue->ctx->now_ms) : OK);
+    return unique_put(queue, head->dedup, (struct unique_holder){out->first, UNIQUE_LATEST});
+}
+
+static void add_run(struct id_run *run, struct id_run one, struct buf *out)
+{
+    if (run->count > 0 && one.first == run->first + run->count && one.outcome == run->outcome) {
         run->count++;
         return;
     }
     if (run->count > 0) {
         buf_add(out, run, sizeof *run);
     }
-    *run = (struct id_run){id, 1};
+    *run = one;
 }
 
 /* Whether the command only goes on making room for its item, which it lacks. */
@@ -292,9 +328,10 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
     TRY(count_need(queue, all, &need));
     TRY(queue_make_room(queue, need.room, out));
     while (publish_next(&rest, &head, &message)) {
-        uint64_t id = 0;
-        TRY(publish_one(queue, &need.uniques, caller, &head, &message, &id));
-        add_run(&run, id, out);
+        struct id_run one = {.count = 1};
+        TRY(is_latest(queue, &head, &message) ? publish_latest(queue, &need.successors, caller, &head, &message, &one)
+                                              : publish_one(queue, &need.uniques, caller, &head, &message, &one));
+        add_run(&run, one, out);
     }
     if (run.count > 0) {
         buf_add(out, &run, sizeof run);

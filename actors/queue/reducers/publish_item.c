@@ -43,7 +43,7 @@ static void add_short(struct buf *out, const struct publish_head *head, const st
                                        [LEASE_S] = message->lease_s,
                                        [DELAY_MS] = (uint64_t)head->delay_ms,
                                        [DELIVER_AT] = (uint64_t)head->deliver_at,
-                                       [HAS_DEDUP] = head->has_dedup != 0,
+                                       [HAS_DEDUP] = head->has_dedup,
                                        [DEDUP_LOW] = get_le(head->dedup, 8),
                                        [DEDUP_HIGH] = get_le(head->dedup + 8, 8),
                                        [TENANT_HASH] = message->tenant_hash};

@@ -9,6 +9,7 @@
 
 #include "actors/queue/rows/message.h"
 
+enum { HAS_DEDUP_LATEST = 2 }; /* has_dedup of a message with UNIQUE_LATEST */
 /* What a publisher asks for with each message. */
 struct publish_head {
     uint32_t len; /* of the message, as queue_message_bytes counts it */

@@ -1,4 +1,5 @@
 /* DO_SETTLE: acknowledgements, refusals and longer leases. */
+#include "actors/queue/control/interrupt.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/routing_slip.h"
@@ -167,7 +168,9 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
             return OK;
         }
     }
-    *out = SETTLED_OK;
+    bool is_cancelled = false;
+    TRY(ask->verb == SETTLE_EXTEND ? interrupt_is_requested(queue, group, entry, &is_cancelled) : OK);
+    *out = is_cancelled ? SETTLED_CANCELLED : SETTLED_OK;
     open->changed = true;
     queue_group_is_active(queue, group);
     if (note.len > 0) {

@@ -150,7 +150,7 @@ enum err delivery_update(struct queue *queue, struct queue_group *group, struct 
 
 /* ---- those that are found by their number ---- */
 
-static struct queue_key flight_key(const struct queue *queue, const struct queue_group *group, uint64_t number)
+struct queue_key flight_key(const struct queue *queue, const struct queue_group *group, uint64_t number)
 {
     struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_FLIGHT);
     key_u64_add(&key, number);

@@ -62,6 +62,7 @@ struct delivery_entry *delivery_room(struct queue *queue, size_t len);
 int64_t delivery_next(struct bytes row); /* of a ROW_DELIVERY: its time */
 /* All its entries are marked; the caller writes it. */
 enum err delivery_mark(struct queue *queue, struct queue_group *group, struct delivery *delivery) MUST_USE;
+struct queue_key flight_key(const struct queue *queue, const struct queue_group *group, uint64_t number);
 /* Of a message that is in flight and marked; redriven: retention leaves it alone. Errors: ERR_NOT_FOUND. */
 enum err flight_mark(struct queue *queue, struct queue_group *group, uint64_t number, bool redriven) MUST_USE;
 enum err flight_find(struct queue *queue, const struct queue_group *group, uint64_t number,

@@ -16,7 +16,8 @@ enum drop_reason {
     DROP_REASONS,
     /* These ends have counters of their own. */
     DROP_AS_EXPIRED,
-    DROP_AS_ACKED
+    DROP_AS_ACKED,
+    DROP_AS_REPLACED /* no end: it comes again (successor.h) */
 };
 struct drop_counts {
     struct fieldset set;

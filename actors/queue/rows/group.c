@@ -90,6 +90,7 @@ enum err queue_save(struct queue *queue)
         TRY(topic_state_put(queue->rows, queue->tid, &queue->state, queue->name));
         queue->changed = false;
     }
+    job_changes_touch(&queue->job_changes, queue->ctx, queue->tid);
     if (queue->touched) {
         context_touch(queue->ctx, topic_watch_id(queue->name));
         queue->touched = false;
@@ -244,6 +245,7 @@ enum err queue_group_end(struct queue *queue, struct queue_group *group)
     }
     TRY(returned_end_group(queue, group));
     queue->state.groups--;
+    job_changes_add(&queue->job_changes, JOB_WATCH_ALL);
     TRY(queue_look_anew(queue, false)); /* some was kept for it alone */
     return rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&sweep), BYTES_NONE);
 }

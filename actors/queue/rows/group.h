@@ -6,6 +6,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/rows/drops.h"
 #include "actors/queue/rows/job_stats.h"
+#include "actors/queue/rows/job_watch.h"
 #include "actors/queue/rows/message_reader.h"
 #include "actors/shared/coalesced.h"
 
@@ -126,6 +127,7 @@ struct queue {
     struct queue_group *groups; /* those that were looked at */
     bool all;                   /* that is all of them */
     bool changed, touched;
+    struct job_changes job_changes;
     size_t sent;                    /* bytes of messages that go on to other topics */
     unsigned moves;                 /* messages moved or dropped in this command */
     unsigned deliveries, looked;    /* receives of this command */
@@ -216,6 +218,9 @@ enum err queue_number_of(struct rows *rows, uint64_t tid, uint64_t id, uint64_t 
 enum err queue_append(struct queue *queue, struct queue_message message) MUST_USE;
 /* The same for a message whose parts last until queue_save: it may share a row with its neighbours. */
 enum err queue_append_to_run(struct queue *queue, struct queue_message message) MUST_USE;
+/* Stores `message` in the place of `old`. Both have the same id, priority, tenant and key hash, which is not 0. */
+enum err queue_overwrite(struct queue *queue, uint64_t number, const struct queue_message *old,
+                         struct queue_message message) MUST_USE;
 /* The times of a delayed one with a date, as they will be by now_ms if no clock is set until then. */
 void queue_undate(const struct queue *queue, struct queue_message *message);
 /* The delayed one with that id becomes available. Errors: ERR_NOT_FOUND. */

@@ -19,6 +19,9 @@ enum queue_message_flags {
     QUEUE_MESSAGE_MOVED = 64     /* on its way for a move; if stored, it is for one group only (move_back.h) */
 };
 
+/* Of the messages with one unique_id, which one runs (unique.h, successor.h). */
+enum unique_mode { UNIQUE_FIRST, UNIQUE_LATEST };
+
 struct queue_message {
     uint8_t flags;
     uint32_t priority;

@@ -17,13 +17,22 @@ static struct queue_key id_key(const struct queue *queue, uint64_t id)
     return key;
 }
 
-static enum err find_holder(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t *out_id)
+enum err unique_holder_find(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], struct unique_holder *out)
 {
     struct queue_key key = digest_key(queue, digest);
     struct bytes value;
     TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &value));
-    TRY(value.len == sizeof *out_id ? OK : ERR_CORRUPT);
-    memcpy(out_id, value.ptr, sizeof *out_id);
+    TRY(value.len == sizeof out->id || value.len == sizeof out->id + 1 ? OK : ERR_CORRUPT);
+    memcpy(&out->id, value.ptr, sizeof out->id);
+    out->mode = value.len > sizeof out->id ? (enum unique_mode)value.ptr[sizeof out->id] : UNIQUE_FIRST;
+    return OK;
+}
+
+static enum err find_holder(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t *out_id)
+{
+    struct unique_holder holder;
+    TRY(unique_holder_find(queue, digest, &holder));
+    *out_id = holder.id;
     return OK;
 }
 
@@ -73,15 +82,17 @@ static enum err put_way_back(struct queue *queue, const uint8_t digest[UNIQUE_DI
     return rows_put(queue->rows, TABLE_QUEUE, key_of(&key), bytes_of(digest, UNIQUE_DIGEST_BYTES));
 }
 
-enum err unique_put(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t id)
+enum err unique_put(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], struct unique_holder holder)
 {
     struct queue_key key = digest_key(queue, digest);
     uint64_t former;
     enum err err = find_holder(queue, digest, &former);
     err = err == OK ? unique_forget(queue, former) : err;
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), bytes_of(&id, sizeof id)));
-    return put_way_back(queue, digest, id);
+    uint8_t row[sizeof holder.id + 1] = {[sizeof holder.id] = (uint8_t)holder.mode};
+    memcpy(row, &holder.id, sizeof holder.id);
+    TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), bytes_of(row, sizeof row - (holder.mode == UNIQUE_FIRST))));
+    return put_way_back(queue, digest, holder.id);
 }
 
 enum err unique_forget(struct queue *queue, uint64_t id)

@@ -15,10 +15,19 @@ struct unique_cache {
     bool is_unfinished[LIMIT_BATCH];
 };
 
+/* ROW_UNIQUE: the id, and the mode as a byte unless it is UNIQUE_FIRST. */
+struct unique_holder {
+    uint64_t id;
+    enum unique_mode mode;
+};
+/* Errors: ERR_NOT_FOUND. */
+enum err unique_holder_find(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES],
+                            struct unique_holder *out) MUST_USE;
 /* The id of the unfinished message with that digest of a unique_id, or 0. */
 enum err unique_find(struct queue *queue, struct unique_cache *cache, const uint8_t digest[UNIQUE_DIGEST_BYTES],
                      uint64_t *out_id) MUST_USE;
-enum err unique_put(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t id) MUST_USE;
+enum err unique_put(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES],
+                    struct unique_holder holder) MUST_USE;
 /* The message is erased. A later one may have its unique_id by now. */
 enum err unique_forget(struct queue *queue, uint64_t id) MUST_USE;
 

@@ -1,0 +1,52 @@
+/* belfry topics job: shows a job's state, and can wait for its end. */
+#include <jansson.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "node/base/clock.h"
+#include "node/cli/operator.h"
+
+enum { POLL_MS = 20000, TRIES = 5 };
+
+/* Whether the response shows a job that has ended, and whether that was a success. */
+static bool has_ended(struct bytes response, bool *out_is_done)
+{
+    json_t *job = json_loadb((const char *)response.ptr, response.len, JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
+    const char *state = json_string_value(json_object_get(job, "state"));
+    const bool is_finished = !json_is_false(json_object_get(job, "finished"));
+    *out_is_done = state != NULL && strcmp(state, "done") == 0;
+    json_decref(job);
+    return is_finished;
+}
+
+int operator_job(struct line *line)
+{
+    uint64_t wait_ms;
+    if (line->options[OPTION_WAIT] == NULL) {
+        return operator_call(line);
+    }
+    if (!command_quantity(BYTES_LIT("--wait"), line->options[OPTION_WAIT], QUANTITY_MS, 0, INT32_MAX, &wait_ms)) {
+        return END_USAGE;
+    }
+    const int64_t until_ms = clock_boot_ms(clock_system()) + (int64_t)wait_ms;
+    int64_t left_ms = (int64_t)wait_ms;
+    struct buf response = {0};
+    bool is_done = false;
+    int status;
+    do {
+        struct buf path = {0};
+        operator_fill(&path, line->command->path, line, true);
+        path.len--;
+        buf_printf(&path, "?wait_ms=%lld", (long long)MIN(left_ms, POLL_MS));
+        buf_add_char(&path, 0);
+        status = operator_insist(line, TRIES, "GET", (const char *)path.ptr, BYTES_NONE, &response);
+        buf_free(&path);
+        left_ms = until_ms - clock_boot_ms(clock_system());
+    } while (status == 200 && !has_ended(buf_bytes(&response), &is_done) && left_ms > 0);
+    const int end = operator_answer(line, status, &response, line->command->missing);
+    if (end == END_GOOD && !is_done) {
+        (void)fputs("belfry: the job is not done\n", stderr);
+        return END_FAILED;
+    }
+    return end;
+}
