@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from clients_support import CLIENTS, App, Mock, Reply
+from clients_support import CLIENTS, App, Mock, Reply, problem
 from harness import Cluster
 from harness.client import ok
 from shared_fixtures import node_fixture
@@ -243,3 +243,77 @@ def test_a_client_finds_the_leader_of_a_cluster(app, language):
             pass
         show(len(belfry.nodes))
         """, follower.signup("ada").token) == [[3]]
+
+
+def test_a_producer_gets_the_result_and_the_last_progress(app, node, language):
+    user, topic = node.signup(f"waiter_{language}"), f"waited_{language}"
+    ok(user.put(f"/v1/topics/{topic}", {"max_attempts": 1}))
+    shown = app.run(language, [url(node)], """
+        const belfry = new Belfry({ nodes, key }), topic = process.env.TOPIC, ids = [];
+        for (const body of [0, 1]) ids.push(await belfry.publish(topic, body));
+        show((await belfry.waitForJob(topic, "g", ids[0], { waitMs: 5 })).finished);
+        const worker = belfry.worker(topic, "g", async job => {
+          for (const value of ["too long".repeat(200), 50, 100]) job.reportProgress(value);
+          if (job.body === 0) throw new Error("fails");
+          return 7;
+        }, { keepResults: true, onError() {} });
+        worker.run();
+        for (const id of ids) {
+          const { state, progress, result } = await belfry.waitForJob(topic, "g", id);
+          show(state, progress, result);
+        }
+        process.exit();
+        """, """
+        import sys, threading
+        from belfry_client import current_job
+        belfry, topic = Belfry(nodes, key=key), os.environ["TOPIC"]
+        ids = [belfry.publish(topic, body) for body in (0, 1)]
+        show(belfry.wait_for_job(topic, "g", ids[0], wait=0.005)["finished"])
+        def handle(job):
+            for value in "too long" * 200, 50, 100:
+                current_job().report_progress(value)
+            return 7 // job["body"]
+        threading.Thread(target=belfry.worker(topic, "g", handle, keep_results=True).run, daemon=True).start()
+        for job in (belfry.wait_for_job(topic, "g", id) for id in ids):
+            show(job["state"], job.get("progress"), job.get("result"))
+        sys.stdout.flush()
+        os._exit(0)
+        """, key=user.token, TOPIC=topic)
+    assert shown == [[False], ["dead", 100, None], ["done", 100, 7]]
+
+
+def test_a_retry_sends_the_same_raw_body(app, mock, language):
+    replies = itertools.cycle([problem(503, "overloaded"), Reply(201, {"ids": ["1"]})])
+    server = mock(lambda seen: next(replies))
+    app.run(language, [server.url], """
+        const { api } = new Belfry({ nodes, key });
+        for (const body of [new Blob(["12"]), "12", Buffer.from("0123").subarray(1, 3), Uint8Array.of(49, 50).buffer]) {
+          await api.publishRawMessage({ topic: "t", body });
+        }
+        """, """
+        import io
+        for body in io.BytesIO(b"12"), io.StringIO("12"), iter([b"1", b"2"]), bytearray(b"12"):
+            Belfry(nodes, key=key).api.publish_raw_message("t", body)
+        """)
+    assert [seen.body for seen in server.seen] == [12] * 8
+
+
+def test_a_client_remembers_that_its_keys_are_used_up_but_publishes_with_one(app, mock, language):
+    used_up = Reply(422, {"code": "limit_reached", "detail": "An account may use at most 10000 Idempotency-Keys"})
+    server = mock(lambda seen: used_up if "title" in seen.body and seen.headers["Idempotency-Key"]
+                  else Reply(201, {"ids": ["1"]}))
+    app.run(language, [server.url], """
+        let now = 0;
+        performance.now = () => now;
+        const belfry = new Belfry({ nodes, key });
+        for (now of [0, 59000, 61000]) await belfry.api.createReminder({ body: { title: "tea" } });
+        await belfry.publish("t", 1);
+        """, """
+        import types, belfry_client.calls
+        belfry_client.calls.time = types.SimpleNamespace(monotonic=lambda: now)
+        belfry = Belfry(nodes, key=key)
+        for now in 0, 59, 61:
+            belfry.api.create_reminder({"title": "tea"})
+        belfry.publish("t", 1)
+        """)
+    assert ["Idempotency-Key" in seen.headers for seen in server.seen] == [True, False, False, True, False, True]

@@ -188,6 +188,18 @@ def test_a_handler_is_cancelled_when_another_consumer_has_its_job(scene):
     worker.expect("cancelled", "a", "lease_lost")
 
 
+def test_a_cancelled_job_interrupts_its_handler_and_does_not_return(scene):
+    job, = scene.publish("a", "listen", 50)
+    worker = scene.start()
+    worker.expect("started", "a", 1)
+    ok(scene.client.delete(f"{scene.path}/messages/{job}?interrupt=true"))
+    worker.tell("open", "progress a")
+    worker.expect("cancelled", "a", "cancelled")
+    scene.publish("b")
+    scene.expect(acked=1, dropped=1, in_flight=0, dead_letters=0)
+    assert worker.events("error") == []
+
+
 # ---- poison ----
 
 def test_only_the_job_that_crashes_the_worker_becomes_a_dead_letter(scene):

@@ -1,11 +1,40 @@
-// Converts the queue's requests and responses without loss, for the option exactBodies.
+// Refuses values of which nothing would arrive, and converts the queue's documents without loss for exactBodies.
 
 const UNSAFE_DIGITS = /\d{16}/, STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const FETCH_BODIES = /^((Shared)?ArrayBuffer|Blob|File|FormData)$/;
 const CHUNK_BYTES = 8_192, DEPTH_MAX = 64;
 
 /** The members of a request or response that can have a `body`. */
 function messagesOf(document) {
   return [document, document?.message, ...["messages", "items", "acks"].flatMap(name => document?.[name] ?? [])];
+}
+
+function kindOf(value) {
+  return Object.prototype.toString.call(value).slice("[object ".length, -1);
+}
+
+/** Refuses an object whose content JSON does not see: a Map, a Blob, a Promise. An empty collection loses nothing. */
+export function requireVisible(value, name) {
+  if (typeof value !== "object" || value === null || value.toJSON || Array.isArray(value)) return;
+  if (kindOf(value) === "Object" || JSON.stringify(value) !== "{}" || value[Symbol.iterator]?.().next().done) return;
+  throw new TypeError(`${name} (${kindOf(value)}) would be stored as {}: convert it to a JSON value`
+    + (name === "body" ? ", or send a Uint8Array with the option exactBodies" : ""));
+}
+
+/** Checks only whole values. A program may well work although a member of a body is lost. */
+export function requireVisibleMessages(document, isExact) {
+  requireVisible(document, "the request");
+  for (const message of messagesOf(document)) {
+    if (!isExact) requireVisible(message?.body, "body");
+    for (const name of ["headers", "result", "progress", "tags"]) requireVisible(message?.[name], name);
+  }
+}
+
+/** For a request that takes bytes: fetch would send any other object as "[object Object]". */
+export function requireBytes(body) {
+  if (typeof body !== "object" || ArrayBuffer.isView(body) || FETCH_BODIES.test(kindOf(body))) return;
+  if (!String(body).startsWith("[object ")) return;
+  throw new TypeError(`body (${kindOf(body)}) cannot be sent: pass a Uint8Array, a Blob or a string`);
 }
 
 function bytesOf(value) {

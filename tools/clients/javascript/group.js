@@ -19,6 +19,7 @@ export class Group {
   #place;
   #name;
   #calls = new Set();
+  #spare = []; // controllers of ended calls: a new one is costly
   #closed = false;
 
   /** All requests go through `api`, and so through a subclass's `send`. */
@@ -36,12 +37,13 @@ export class Group {
 
   async #call(name, input, limits) {
     if (this.#closed) throw new Error("the worker has stopped");
-    const call = new AbortController();
+    const call = this.#spare.pop() ?? new AbortController();
     this.#calls.add(call);
     try {
       return await this.#api[name](input, { ...limits, signal: call.signal });
     } finally {
       this.#calls.delete(call);
+      this.#spare.push(call);
     }
   }
 
@@ -67,7 +69,7 @@ export class Group {
     }
   }
 
-  /** Resolves to "ok" or "gone" for each receipt. A proxy's response is no reason to run a job again. */
+  /** Resolves to a result for each receipt. A proxy's response is no reason to run a job again. */
   async #settle(name, body, limits) {
     for (let tries = 1; ; tries++) {
       try {

@@ -136,7 +136,7 @@ export class PermanentError extends Error {
 
 /** The `reason` of a job's signal. */
 export class JobCancelled extends Error {
-  readonly code: "timeout" | "lease_lost" | "stop";
+  readonly code: "timeout" | "lease_lost" | "stop" | "cancelled";
 }
 
 export class BelfryError extends Error {
@@ -175,6 +175,9 @@ export class Belfry {
   /** Publishes one message, and resolves to its id. */
   publish(topic: string, body: Schemas["NewMessage"]["body"] | bigint | object,
     fields?: Omit<Schemas["NewMessage"], "body">, limits?: Limits): Promise<string>;
+  /** Resolves to a job's state when it has ended in the group, or with `finished: false` after `waitMs`. */
+  waitForJob(topic: string, group: string, id: string, options?: { waitMs?: number } & Limits):
+    Promise<Schemas["JobState"]>;
   /** A job is acknowledged when `handler` returns, and retried later if it throws. */
   worker<Body = any>(topic: string, group: string, handler: (job: RunningJob<Body>) => unknown,
     options?: WorkerOptions): Worker;

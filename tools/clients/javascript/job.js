@@ -6,6 +6,7 @@ const CANCELLATIONS = {
   timeout: "the job has exceeded its timeout",
   lease_lost: "the job's lease was lost, so it may run elsewhere",
   stop: "the worker is stopping",
+  cancelled: "the job was cancelled",
 };
 
 export class Snooze extends Error {
@@ -80,7 +81,7 @@ export class HeldJob {
     return this.#controller !== undefined;
   }
 
-  /** A timeout or a stop replaces a lost lease. */
+  /** Any other cause replaces a lost lease. */
   cancel(code) {
     if (this.cancellation && (code === "lease_lost" || this.cancellation.code !== "lease_lost")) return;
     this.cancellation = new JobCancelled(code);

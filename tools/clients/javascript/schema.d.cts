@@ -2372,9 +2372,12 @@ export interface components {
         type: string;
         value: string;
       }[];
+      /** @enum {string} */
+      unique_mode?: "first" | "latest";
     };
     Published: {
       ids: string[];
+      outcomes?: string[];
     };
     Message: {
       id: string;
@@ -2930,6 +2933,7 @@ export interface components {
       last_error?: string;
       progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      finished?: boolean;
     };
     AccountEvent: {
       /** @enum {string} */
@@ -10667,7 +10671,10 @@ export interface operations {
   };
   publishMessages: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Adds `outcomes` to the response: `stored`, `duplicate` or `replaced` for each message */
+        outcomes?: boolean;
+      };
       header?: {
         /** @description A retry with the same key and body gets the same ids and stores nothing */
         "Idempotency-Key"?: components["parameters"]["PublishKey"];
@@ -10693,6 +10700,7 @@ export interface operations {
         "application/json": {
           messages: components["schemas"]["NewMessage"][];
           readonly ids?: unknown;
+          readonly outcomes?: unknown;
         };
       };
     };
@@ -10714,7 +10722,10 @@ export interface operations {
   };
   publishRawMessage: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Adds `outcomes` to the response: `stored`, `duplicate` or `replaced` for each message */
+        outcomes?: boolean;
+      };
       header?: {
         /** @description Custom headers: Belfry-Header- followed by any name, each once, 50 at most */
         "Belfry-Header-NAME"?: string;
@@ -10726,6 +10737,7 @@ export interface operations {
         "Belfry-Priority"?: number;
         "Belfry-Dedup-Id"?: string;
         "Belfry-Unique-Id"?: string;
+        "Belfry-Unique-Mode"?: "first" | "latest";
         /** @description A retry with the same key and body gets the same ids and stores nothing */
         "Idempotency-Key"?: components["parameters"]["PublishKey"];
       };
@@ -13477,6 +13489,8 @@ export interface operations {
       query?: {
         /** @description Erases the message in any state, for all groups. Only the topic's owner may; an API key also needs `topics:read` */
         force?: boolean;
+        /** @description As `force`, and the consumers that hold the message get `cancelled` when they extend its lease */
+        interrupt?: boolean;
       };
       header?: never;
       path: {
@@ -13980,6 +13994,8 @@ export interface operations {
   getJob: {
     parameters: {
       query?: {
+        /** @description Waits so long for the job to end. `finished` then says whether it has */
+        wait_ms?: number;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };

@@ -12,6 +12,10 @@ export function requireMs(name, value) {
   return value;
 }
 
+export function timedOut(ms) {
+  return new Error(`timed out after ${Math.round(ms)} ms`);
+}
+
 /** The error of a call whose deadline has passed before it was sent. */
 export function tooLate(detail) {
   const error = new BelfryError(0, { code: "unreachable", detail: `the deadline has passed: ${detail}` });
@@ -71,7 +75,7 @@ export class Watchdog {
 
   arm(ms) {
     this.disarm();
-    this.#timer = later(() => this.#controller.abort(new Error(`timed out after ${Math.round(ms)} ms`)), ms);
+    this.#timer = later(() => this.#controller.abort(timedOut(ms)), ms);
   }
 
   disarm() {

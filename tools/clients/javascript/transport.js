@@ -1,6 +1,7 @@
 // Sends requests to a cluster: the list of nodes, timeouts, failover and retries.
 import { BelfryError, isForeign, refusal, unreachable } from "./errors.js";
 import { Leaders } from "./leaders.js";
+import { sendByNodeHttp, suitsNodeHttp } from "./node_http.js";
 import { redacted } from "./reasons.js";
 import { Watchdog, backoffMs, jitteredMs, sleep, tooLate } from "./timing.js";
 
@@ -14,6 +15,19 @@ function baseOf(address) {
   }
   const { origin, pathname } = new URL(address);
   return origin + pathname.replace(/\/+$/, "");
+}
+
+async function sendByFetch(node, { method = "GET", target, headers, body, signal }, timeoutMs) {
+  const watchdog = new Watchdog(signal);
+  watchdog.arm(timeoutMs);
+  try {
+    const options = { method, headers, body, redirect: "manual", signal: watchdog.signal };
+    const response = await watchdog.guard(fetch(node + target, options));
+    const bytes = new Uint8Array(await watchdog.guard(response.arrayBuffer()));
+    return { status: response.status, headers: response.headers, bytes };
+  } finally {
+    watchdog.release();
+  }
 }
 
 export class Transport {
@@ -40,23 +54,18 @@ export class Transport {
   }
 
   /** One request to one node. Throws a BelfryError unless the status is 2xx or 304. */
-  async exchange(node, { method = "GET", target, headers, body, timeoutMs = this.timeoutMs, signal, endsAt }) {
-    const watchdog = new Watchdog(signal);
-    let response, bytes;
-    watchdog.arm(Math.min(timeoutMs, (endsAt ?? Infinity) - performance.now()));
+  async exchange(node, request) {
+    const { timeoutMs = this.timeoutMs, signal, endsAt } = request;
+    const send = suitsNodeHttp(request) ? sendByNodeHttp : sendByFetch;
+    let response;
     try {
-      const options = { method, headers, body, redirect: "manual", signal: watchdog.signal };
-      response = await watchdog.guard(fetch(node + target, options));
-      bytes = new Uint8Array(await watchdog.guard(response.arrayBuffer()));
+      response = await send(node, request, Math.min(timeoutMs, (endsAt ?? Infinity) - performance.now()));
     } catch (error) {
       signal?.throwIfAborted();
       throw unreachable(node, error);
-    } finally {
-      watchdog.release();
     }
-    const result = { status: response.status, headers: response.headers, bytes };
-    if (!response.ok && response.status !== 304) throw refusal(result);
-    return result;
+    if (response.status < 200 || (response.status >= 300 && response.status !== 304)) throw refusal(response);
+    return response;
   }
 
   /** One attempt. A node is left if it fails, or if a proxy responds in its place. */

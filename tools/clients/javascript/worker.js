@@ -1,5 +1,6 @@
 // The queue worker: receives messages, runs a handler for each, extends their leases, and settles them.
 // python/belfry_client/dispatcher.py has the same state machine.
+import { requireVisible } from "./bodies.js";
 import { BelfryError, isForeign } from "./errors.js";
 import { Group, isUnsupported } from "./group.js";
 import { HeldJob, isPermanent, isSnooze } from "./job.js";
@@ -253,7 +254,9 @@ class Dispatcher {
     const { cancellation, receipt } = held;
     this.#running.delete(held);
     if (this.#isolated === held) this.#isolated = undefined;
-    if (cancellation?.code === "stop" && mayHaveQuit) {
+    if (held.isReporting && !cancellation) { // a settled job takes no more progress
+      held.afterReport = () => this.#conclude(held, value, failed, mayHaveQuit);
+    } else if (["stop", "cancelled"].includes(cancellation?.code) && mayHaveQuit) {
       this.#settle(held, this.#group.snooze(receipt, 0, cancellation.message));
     } else if (cancellation && (mayHaveQuit || cancellation.code === "timeout")) {
       this.#retry(held, cancellation);
@@ -287,6 +290,7 @@ class Dispatcher {
   /** The job has succeeded, so a result that cannot be stored is only reported. */
   #storable(result, job) {
     try {
+      requireVisible(result, "the job's result");
       if (new TextEncoder().encode(this.#client.json.stringify(result)).length <= RESULT_BYTES) return result;
       throw new RangeError(`the job's result has more than ${RESULT_BYTES} bytes, and is not stored`);
     } catch (error) {
@@ -347,6 +351,7 @@ class Dispatcher {
     jobs.forEach((held, at) => {
       if (results[at] !== "gone") {
         held.leaseEndsAt = Math.max(held.leaseEndsAt, sentAt + this.#leaseMs);
+        if (results[at] === "cancelled") this.#interrupt(held);
       } else if (this.#running.has(held)) {
         held.cancel("lease_lost");
       } else if (this.#waiting.includes(held)) {
@@ -356,7 +361,15 @@ class Dispatcher {
     });
   }
 
+  /** The job's message is erased. It is still settled, because it holds its key until then. */
+  #interrupt(held) {
+    const at = this.#waiting.indexOf(held);
+    if (at >= 0) this.#spawn(this.#giveBack(this.#waiting.splice(at, 1)));
+    else if (this.#running.has(held)) held.cancel("cancelled");
+  }
+
   #onProgress = (held, value) => {
+    if (!this.#running.has(held)) return;
     held.progress = value;
     if (!held.isReporting) this.#spawn(this.#sendProgress(held), held.job);
   };
@@ -365,13 +378,14 @@ class Dispatcher {
   async #sendProgress(held) {
     held.isReporting = true;
     try {
-      while (held.progress !== undefined && this.#running.has(held)) {
+      while (held.progress !== undefined) {
         const { progress } = held;
         held.progress = undefined;
-        await this.#renew([held], progress);
+        await this.#renew([held], progress).catch(error => void this.#report(error, held.job));
       }
     } finally {
       held.isReporting = false;
+      if (!this.#ended) held.afterReport?.();
     }
   }
 }

@@ -1411,9 +1411,11 @@ NewMessage = TypedDict('NewMessage', {
     'destinations': NotRequired['list[str]'],
     'unique_id': NotRequired['str'],
     'attributes': NotRequired['list[NewMessageAttributesItem]'],
+    'unique_mode': NotRequired["Literal['first', 'latest']"],
 })
 Published = TypedDict('Published', {
     'ids': 'list[str]',
+    'outcomes': NotRequired['list[str]'],
 })
 Message = TypedDict('Message', {
     'id': 'str',
@@ -1800,6 +1802,7 @@ JobState = TypedDict('JobState', {
     'last_error': NotRequired['str'],
     'progress': NotRequired['Any'],
     'result': NotRequired['Any'],
+    'finished': NotRequired['bool'],
 })
 AccountEvent: TypeAlias = 'AccountEventValue | AccountEventValue_ | AccountEventValue__ | AccountEventValue___ | AccountEventValue____ | AccountEventValue_____ | AccountEventValue______ | AccountEventValue_______ | AccountEventValue________ | AccountEventValue_________ | AccountEventValue__________ | AccountEventValue___________ | AccountEventValue____________ | AccountEventValue_____________ | AccountEventValue______________ | AccountEventValue_______________ | AccountEventValue________________ | AccountEventValue_________________ | AccountEventValue__________________ | AccountEventValue___________________ | AccountEventValue____________________ | AccountEventValue_____________________ | AccountEventValue______________________ | AccountEventValue_______________________ | AccountEventValue________________________ | AccountEventValue_________________________ | AccountEventValue__________________________ | AccountEventValue___________________________ | AccountEventValue____________________________ | AccountEventValue_____________________________ | AccountEventValueInvitationReceived | AccountEventValueInvitationEnded | AccountEventValueDoNotDisturbChanged'
 ReminderEvent: TypeAlias = 'ReminderEventValue | ReminderEventValue_'
@@ -2541,6 +2544,7 @@ SnoozeReminderBody = TypedDict('SnoozeReminderBody', {
 PublishMessagesBody = TypedDict('PublishMessagesBody', {
     'messages': 'list[NewMessage]',
     'ids': NotRequired['Any'],
+    'outcomes': NotRequired['Any'],
 })
 PutUserEmailBody = TypedDict('PutUserEmailBody', {
     'email': 'str',
@@ -3724,13 +3728,13 @@ class Api:
         'Browse retained messages without consuming them (GET /v1/topics/{topic}/messages)'
         return cast('MessagePage', self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def publish_messages(self, topic: str, body: PublishMessagesBody, *, headers: Mapping[str, str] | None = None) -> Published:
+    def publish_messages(self, topic: str, body: PublishMessagesBody, *, outcomes: bool | None = None, headers: Mapping[str, str] | None = None) -> Published:
         'Publish messages, all or none (POST /v1/topics/{topic}/messages)'
-        return cast('Published', self._call('publish_messages', {'topic': topic}, body, headers))
+        return cast('Published', self._call('publish_messages', {'topic': topic, 'outcomes': outcomes}, body, headers))
 
-    def publish_raw_message(self, topic: str, body: bytes, *, headers: Mapping[str, str] | None = None) -> Published:
+    def publish_raw_message(self, topic: str, body: bytes, *, outcomes: bool | None = None, headers: Mapping[str, str] | None = None) -> Published:
         'Publish the request body as one message (POST /v1/topics/{topic}/messages/raw)'
-        return cast('Published', self._call('publish_raw_message', {'topic': topic}, body, headers))
+        return cast('Published', self._call('publish_raw_message', {'topic': topic, 'outcomes': outcomes}, body, headers))
 
     def get_moves(self, topic: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MessageMoves:
         "Get a topic's latest moves (GET /v1/topics/{topic}/moves)"
@@ -4032,9 +4036,9 @@ class Api:
         'Get a retained message (GET /v1/topics/{topic}/messages/{id})'
         return cast('Message', self._call('get_message', {'topic': topic, 'id': id, 'consistency': consistency}, None, headers))
 
-    def cancel_message(self, topic: str, id: str, *, force: bool | None = None, headers: Mapping[str, str] | None = None) -> None:
+    def cancel_message(self, topic: str, id: str, *, force: bool | None = None, interrupt: bool | None = None, headers: Mapping[str, str] | None = None) -> None:
         'Cancel a delayed message, or erase any (DELETE /v1/topics/{topic}/messages/{id})'
-        self._call('cancel_message', {'topic': topic, 'id': id, 'force': force}, None, headers)
+        self._call('cancel_message', {'topic': topic, 'id': id, 'force': force, 'interrupt': interrupt}, None, headers)
 
     def cancel_move(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> MessageMove:
         'Cancel a running move (DELETE /v1/topics/{topic}/moves/{id})'
@@ -4088,9 +4092,9 @@ class Api:
         'Delete one dead letter (DELETE /v1/topics/{topic}/groups/{group}/dead-letters/{id})'
         self._call('delete_dead_letter', {'topic': topic, 'group': group, 'id': id}, None, headers)
 
-    def get_job(self, topic: str, group: str, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> JobState:
+    def get_job(self, topic: str, group: str, id: str, *, wait_ms: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> JobState:
         "Get a message's state in a group (GET /v1/topics/{topic}/groups/{group}/jobs/{id})"
-        return cast('JobState', self._call('get_job', {'topic': topic, 'group': group, 'id': id, 'consistency': consistency}, None, headers))
+        return cast('JobState', self._call('get_job', {'topic': topic, 'group': group, 'id': id, 'wait_ms': wait_ms, 'consistency': consistency}, None, headers))
 
 
 class Lists:
@@ -5138,13 +5142,13 @@ class AsyncApi:
         'Browse retained messages without consuming them (GET /v1/topics/{topic}/messages)'
         return cast('MessagePage', await self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    async def publish_messages(self, topic: str, body: PublishMessagesBody, *, headers: Mapping[str, str] | None = None) -> Published:
+    async def publish_messages(self, topic: str, body: PublishMessagesBody, *, outcomes: bool | None = None, headers: Mapping[str, str] | None = None) -> Published:
         'Publish messages, all or none (POST /v1/topics/{topic}/messages)'
-        return cast('Published', await self._call('publish_messages', {'topic': topic}, body, headers))
+        return cast('Published', await self._call('publish_messages', {'topic': topic, 'outcomes': outcomes}, body, headers))
 
-    async def publish_raw_message(self, topic: str, body: bytes, *, headers: Mapping[str, str] | None = None) -> Published:
+    async def publish_raw_message(self, topic: str, body: bytes, *, outcomes: bool | None = None, headers: Mapping[str, str] | None = None) -> Published:
         'Publish the request body as one message (POST /v1/topics/{topic}/messages/raw)'
-        return cast('Published', await self._call('publish_raw_message', {'topic': topic}, body, headers))
+        return cast('Published', await self._call('publish_raw_message', {'topic': topic, 'outcomes': outcomes}, body, headers))
 
     async def get_moves(self, topic: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MessageMoves:
         "Get a topic's latest moves (GET /v1/topics/{topic}/moves)"
@@ -5446,9 +5450,9 @@ class AsyncApi:
         'Get a retained message (GET /v1/topics/{topic}/messages/{id})'
         return cast('Message', await self._call('get_message', {'topic': topic, 'id': id, 'consistency': consistency}, None, headers))
 
-    async def cancel_message(self, topic: str, id: str, *, force: bool | None = None, headers: Mapping[str, str] | None = None) -> None:
+    async def cancel_message(self, topic: str, id: str, *, force: bool | None = None, interrupt: bool | None = None, headers: Mapping[str, str] | None = None) -> None:
         'Cancel a delayed message, or erase any (DELETE /v1/topics/{topic}/messages/{id})'
-        await self._call('cancel_message', {'topic': topic, 'id': id, 'force': force}, None, headers)
+        await self._call('cancel_message', {'topic': topic, 'id': id, 'force': force, 'interrupt': interrupt}, None, headers)
 
     async def cancel_move(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> MessageMove:
         'Cancel a running move (DELETE /v1/topics/{topic}/moves/{id})'
@@ -5502,9 +5506,9 @@ class AsyncApi:
         'Delete one dead letter (DELETE /v1/topics/{topic}/groups/{group}/dead-letters/{id})'
         await self._call('delete_dead_letter', {'topic': topic, 'group': group, 'id': id}, None, headers)
 
-    async def get_job(self, topic: str, group: str, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> JobState:
+    async def get_job(self, topic: str, group: str, id: str, *, wait_ms: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> JobState:
         "Get a message's state in a group (GET /v1/topics/{topic}/groups/{group}/jobs/{id})"
-        return cast('JobState', await self._call('get_job', {'topic': topic, 'group': group, 'id': id, 'consistency': consistency}, None, headers))
+        return cast('JobState', await self._call('get_job', {'topic': topic, 'group': group, 'id': id, 'wait_ms': wait_ms, 'consistency': consistency}, None, headers))
 
 
 class AsyncLists:

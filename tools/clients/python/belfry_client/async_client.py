@@ -5,7 +5,7 @@ import ssl
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from typing import Any
 
-from belfry_client.api import AsyncApi, AsyncLists, ChannelMessage, Delivery, Session
+from belfry_client.api import AsyncApi, AsyncLists, ChannelMessage, Delivery, JobState, Session
 from belfry_client.async_runtime import AsyncRuntime
 from belfry_client.async_worker import AsyncWorker
 from belfry_client.calls import Caller, next_page
@@ -93,6 +93,9 @@ class AsyncBelfry:
     async def publish(self, topic: str, body: Any, **fields: Any) -> str:
         published = await self._body("publish_messages", {"topic": topic}, {"messages": [{**fields, "body": body}]})
         return str(published["ids"][0])
+
+    async def wait_for_job(self, topic: str, group: str, id: str, *, wait: float | None = None) -> JobState:
+        return await self._caller.wait_for_job(self.api.get_job, (topic, group, id), wait)
 
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], Awaitable[object]], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,

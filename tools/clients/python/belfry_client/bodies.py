@@ -7,6 +7,7 @@ from typing import Any, NoReturn
 
 BYTES = (bytes, bytearray, memoryview)
 LISTS = ("messages", "items", "acks")  # the members whose items can have a `body`
+READ_BYTES = 65536
 INT_DIGITS_MAX = 4300  # Python's default limit
 
 
@@ -46,6 +47,17 @@ def encode(document: Any, exact: bool = False) -> bytes:
                     exact_message(value) if name == "message" else value for name, value in document.items()}
     text = json.dumps(document, allow_nan=False, ensure_ascii=False, separators=(",", ":"), default=refuse)
     return text.encode(errors="backslashreplace")
+
+
+def repeatable(body: Any) -> Any:
+    """Reads a file or an iterator that is a request's body: a retry would find it empty."""
+    if hasattr(body, "read"):
+        return b"".join(chunk.encode("latin-1") if isinstance(chunk, str) else chunk  # as http.client does
+                        for chunk in iter(lambda: body.read(READ_BYTES) or None, None))
+    try:
+        return body if isinstance(body, (str, bytes)) else bytes(memoryview(body))
+    except TypeError:
+        return b"".join(body)
 
 
 def integer_of(text: str) -> int | decimal.Decimal:

@@ -1,18 +1,23 @@
 """Turns an operation's name and arguments into a request, for both clients."""
 import dataclasses
 import json
+import math
 import re
+import time
 import uuid
 from collections.abc import Mapping
 from typing import Any
 from urllib.parse import quote, urlencode
 
 from belfry_client import bodies
-from belfry_client.api import OPERATIONS
+from belfry_client.api import OPERATIONS, JobState
 from belfry_client.credentials import Credentials
+from belfry_client.deadlines import require_seconds
 from belfry_client.edits import send_edit
 from belfry_client.errors import BelfryError
 from belfry_client.transport import Request, Response, Transport
+
+KEYLESS_S, JOB_POLL_S = 60, 20
 
 
 def is_out_of_keys(error: BelfryError) -> bool:
@@ -44,6 +49,8 @@ class Caller:
     transport: Transport
     credentials: Credentials
     exact_bodies: bool
+    # By operation, since publishes do not count toward the account's Idempotency-Keys.
+    keyless_until: dict[str, float] = dataclasses.field(default_factory=dict)
 
     async def send(self, name: str, parameters: Mapping[str, object] | None, body: Any,
                    headers: Mapping[str, str] | None, timeout: float | None, retry_for: float | None) -> Response:
@@ -52,39 +59,58 @@ class Caller:
         method, path, retry, sends, returns_json = OPERATIONS[name]
         is_queue = path.startswith("/v1/topics/")
         own = {header.lower(): value for header, value in (headers or {}).items()}
-        makes_key = retry == "key" and "idempotency-key" not in own
-        if makes_key:
-            own["idempotency-key"] = str(uuid.uuid4())
         if retry == "nonce":
             body = {"nonce": str(uuid.uuid4()), **(body or {})}
-        if timeout is None and isinstance(body, dict):
-            timeout = self.transport.timeout + body.get("wait_ms", 0) / 1000
+        if timeout is None:
+            fields: Mapping[str, Any] = body if isinstance(body, dict) else parameters or {}
+            timeout = self.transport.timeout + float(fields.get("wait_ms") or 0) / 1000
         if body is not None:
             own.setdefault("content-type", sends or "application/json")
             if sends == "application/json" and is_queue:
                 body = bodies.encode(body, self.exact_bodies)
             elif sends == "application/json":
                 body = json.dumps(body, allow_nan=False).encode()
+            else:
+                body = bodies.repeatable(body)
         target = target_of(name, path, parameters or {})
         request = Request(target, method, own, body, retry, timeout, retry_for, returns_json)
-        is_edit = retry == "edit" and not own.keys() & {"if-match", "if-none-match"}
-        try:
-            response = await (send_edit(request, self._attempt) if is_edit else self._attempt(request))
-        except BelfryError as error:
-            if not makes_key or not is_out_of_keys(error):
-                raise
-            del own["idempotency-key"]
-            response = await self._attempt(dataclasses.replace(request, headers=own, retry="once"))
+        if retry == "edit" and not own.keys() & {"if-match", "if-none-match"}:
+            response = await send_edit(request, self._attempt)
+        elif retry == "key" and "idempotency-key" not in own:
+            response = await self._send_with_key(name, request)
+        else:
+            response = await self._attempt(request)
         if response.status in (204, 304):
             response.body = None
         elif returns_json and response.headers.get_content_type().endswith(("/json", "+json")):
             response.body = bodies.decode(response.body, is_queue and self.exact_bodies)
         return response
 
+    async def _send_with_key(self, name: str, request: Request) -> Response:
+        """A refused key costs the cluster a write, so the refusal is remembered."""
+        if time.monotonic() >= self.keyless_until.get(name, -math.inf):
+            headers = {**request.headers, "idempotency-key": str(uuid.uuid4())}
+            try:
+                return await self._attempt(dataclasses.replace(request, headers=headers))
+            except BelfryError as error:
+                if not is_out_of_keys(error):
+                    raise
+                self.keyless_until[name] = time.monotonic() + KEYLESS_S
+        return await self._attempt(dataclasses.replace(request, retry="once"))
+
     async def _attempt(self, request: Request) -> Response:
         own = dict(request.headers)
         return await self.credentials.authorized(lambda authorization: self.transport.send(
             request if "authorization" in own else dataclasses.replace(request, headers=authorization | own)))
+
+    async def wait_for_job(self, get_job: Any, place: tuple[str, str, str], wait: float | None) -> JobState:
+        """`get_job` is the client's own method, so that the requests go through its `send`."""
+        until = math.inf if wait is None else time.monotonic() + require_seconds("wait", wait)
+        while True:
+            poll = min(max(until - time.monotonic(), 0), JOB_POLL_S)
+            job: JobState = await self.transport.runtime.resolve(get_job(*place, wait_ms=math.ceil(poll * 1000)))
+            if job.get("finished", True) or time.monotonic() >= until:
+                return job
 
     async def sign_out(self, log_out: Any) -> None:
         """`log_out` is the client's own method, so that the request goes through its `send`."""

@@ -5,7 +5,7 @@ import ssl
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from typing import Any
 
-from belfry_client.api import Api, ChannelMessage, Delivery, Lists, Session
+from belfry_client.api import Api, ChannelMessage, Delivery, JobState, Lists, Session
 from belfry_client.blocking_runtime import BlockingRuntime
 from belfry_client.calls import Caller, next_page
 from belfry_client.chat import MessageFilter, Replies
@@ -111,6 +111,10 @@ class Belfry:
         """Publishes one message, and returns its id. `fields` are those of NewMessage, such as delay_ms."""
         published = self.send("publish_messages", {"topic": topic}, {"messages": [{**fields, "body": body}]})
         return str(published.body["ids"][0])
+
+    def wait_for_job(self, topic: str, group: str, id: str, *, wait: float | None = None) -> JobState:
+        """Returns a job's state when it has ended in the group, or with `finished` false after `wait` seconds."""
+        return finish(self.__caller.wait_for_job(self.api.get_job, (topic, group, id), wait))
 
     def worker(self, topic: str, group: str, handler: Callable[[Delivery], object], *, concurrency: int = 1,
                visibility: float | None = None, backoff: float | None = None, backoff_max: float | None = None,

@@ -316,10 +316,12 @@ class Dispatcher:
 
     def _conclude(self, held: HeldJob, value: Any, failed: bool, may_have_quit: bool) -> None:
         """A cancelled handler that `may_have_quit` is not acknowledged, even if it has returned."""
-        del self.running[held]
+        self.running.pop(held, None)
         if self._isolated is held:
             self._isolated = None
-        if held.cancellation and (may_have_quit or held.cancellation.code == "timeout"):
+        if held.is_reporting and not held.cancellation:  # a settled job takes no more progress
+            held.after_report = lambda: self._conclude(held, value, failed, may_have_quit)
+        elif held.cancellation and (may_have_quit or held.cancellation.code == "timeout"):
             self._spawn(self._put_back(held, held.cancellation), held.job)
         elif failed or isinstance(value, (Snooze, PermanentError)):
             self._spawn(self._put_back(held, value), held.job)
@@ -336,7 +338,7 @@ class Dispatcher:
         try:
             if isinstance(error, Snooze):
                 await self._group.snooze(held.receipt, round(error.delay * 1000), str(error))
-            elif error is held.cancellation and isinstance(error, JobCancelled) and error.code == "stop":
+            elif error is held.cancellation and isinstance(error, JobCancelled) and error.code in ("stop", "cancelled"):
                 await self._group.snooze(held.receipt, 0, str(error))
             else:
                 reason = reason_of(error, self._settings.secrets())
@@ -407,19 +409,30 @@ class Dispatcher:
         sent_at, third = time.monotonic(), self._lease / 3
         results = await self._group.extend([held.receipt for held in jobs], round(self._lease * 1000), progress,
                                            timeout=min(third, self._settings.request_timeout), retry_for=2 * third)
-        gone = {held for held, result in zip(jobs, results) if result == "gone"}
-        for held in jobs:
-            if held not in gone:
+        for held, result in zip(jobs, results):
+            if result != "gone":
                 held.lease_ends_at = max(held.lease_ends_at, sent_at + self._lease)
+                if result == "cancelled":
+                    self._interrupt(held)
             elif held in self.running:
                 held.cancel("lease_lost")
             elif held in self._waiting:
                 self._waiting.remove(held)
                 self._forget([held])
 
+    def _interrupt(self, held: HeldJob) -> None:
+        """The job's message is erased. It is still settled, because it holds its key until then."""
+        if held in self._waiting:
+            self._waiting.remove(held)
+            self._spawn(self._give_back([held]))
+        elif held in self.running:
+            held.cancel("cancelled")
+
     def _on_progress(self, held: HeldJob, value: object) -> None:
         """For any thread."""
         def note() -> None:
+            if held not in self.running:
+                return
             held.progress = value
             if not held.is_reporting and not self.has_ended:
                 held.is_reporting = True
@@ -429,8 +442,13 @@ class Dispatcher:
     async def _send_progress(self, held: HeldJob) -> None:
         """A job has one such request in flight. The next carries the newest value."""
         try:
-            while held.progress is not None and held in self.running:
+            while held.progress is not None:
                 progress, held.progress = held.progress, None
-                await self._renew([held], progress)
+                try:
+                    await self._renew([held], progress)
+                except Exception as error:
+                    self._spawn(self._report(error, held.job))
         finally:
             held.is_reporting = False
+            if held.after_report and not self.has_ended:
+                held.after_report()

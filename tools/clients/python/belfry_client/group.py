@@ -52,7 +52,7 @@ class Group:
         return await self.receive(count, lease_ms, receipts)
 
     async def _settle(self, name: str, body: object, **limits: float) -> list[str]:
-        """Returns "ok" or "gone" for each receipt. A proxy's response is no reason to run a job again."""
+        """Returns a result for each receipt. A proxy's response is no reason to run a job again."""
         tries = 1
         while True:
             try:

@@ -9,9 +9,9 @@ from typing import Any, Literal
 from belfry_client import bodies
 from belfry_client.api import Delivery
 
-Cause = Literal["timeout", "lease_lost", "stop"]
+Cause = Literal["timeout", "lease_lost", "stop", "cancelled"]
 CANCELLATIONS = {"timeout": "the job has exceeded its timeout", "stop": "the worker is stopping",
-                 "lease_lost": "the job's lease was lost, so it may run elsewhere"}
+                 "lease_lost": "the job's lease was lost, so it may run elsewhere", "cancelled": "the job was cancelled"}
 
 
 class Snooze(Exception):
@@ -56,9 +56,10 @@ class HeldJob:
         self.result: object = None
         self.progress: object = None
         self.is_reporting = False
+        self.after_report: Callable[[], None] | None = None
 
     def cancel(self, code: Cause) -> None:
-        """A timeout or a stop replaces a lost lease."""
+        """Any other cause replaces a lost lease."""
         if self.cancellation and (code == "lease_lost" or self.cancellation.code != "lease_lost"):
             return
         is_first, self.cancellation = self.cancellation is None, JobCancelled(code)
@@ -76,7 +77,7 @@ class RunningJob:
 
     @property
     def cancelled(self) -> threading.Event:
-        """Set on a timeout, a lost lease or a stop. If the handler has read it, a cancelled job is not acknowledged."""
+        """Set when the handler should end. If the handler has read it, a cancelled job is not acknowledged."""
         with self._lock:
             if self._event is None:
                 event = self._event = threading.Event()
