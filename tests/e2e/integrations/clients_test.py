@@ -57,7 +57,8 @@ def new_key(node, user, *scopes):
 # ---- the guide's programs ----
 
 def test_the_programs_are_short():
-    limits = {"worker.mjs": 15, "worker.py": 15, "async_worker.py": 18, "bot.mjs": 20, "bot.py": 20}
+    limits = {"worker.mjs": 15, "worker.py": 15, "async_worker.py": 18, "bot.mjs": 20, "bot.py": 20,
+              "reports.mjs": 25}
     assert sorted(PROGRAMS) == sorted(limits) and len(BLOCKS) == len(limits) + 2, "no test runs a block of the guide"
     for name, code in PROGRAMS.items():
         assert len(code.splitlines()) <= limits[name] and max(map(len, code.splitlines())) <= 120, name
@@ -161,6 +162,13 @@ def test_workers_and_bots_outlive_a_kill_and_a_pause(app, jobs):
             messages = office.call("GET", f"/v1/channels/{office.channels[bot]}/messages?limit=200")["items"]
             answers = [(one["reply_to"], one["text"]) for one in reversed(messages) if one.get("automatic")]
             assert answers == [(message, f"You said: {text}") for message, text in asked.items()]
+
+
+def test_the_guide_schedules_a_job_and_waits_for_a_result(app, node):
+    key = node.signup("reporter").token
+    with app.running("reports.mjs", NODES=url(node), API_KEY=key) as process:
+        assert process.wait(120 * settings.SLOW) == 0
+    assert app.printed("reports.mjs") == ["ready", "done 100 { pages: 12 }"]
 
 
 def test_the_asyncio_worker_of_the_guide_works_and_stops(app, node):

@@ -19,7 +19,9 @@ from harness import settings
 from harness.settings import ROOT
 from releases import COMMITS
 
-BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```\n", (ROOT / "docs/guides/clients.md").read_text(), re.M | re.S)
+GUIDES = ((ROOT / "docs/guides/clients.md").read_text()
+          + (ROOT / "docs/guides/workers.md").read_text().partition("## Without a library")[0])
+BLOCKS = re.findall(r"^```(\w*)\n(.*?)^```\n", GUIDES, re.M | re.S)
 PROGRAMS = {code.split()[1]: code for language, code in BLOCKS if language != "sh"}  # by the name in the first line
 INSTALL_CLONE, INSTALL_PACKAGES = (code for language, code in BLOCKS if language == "sh")
 EXTENSIONS = {"js": "mjs", "python": "py"}

@@ -92,7 +92,10 @@ def parse(text, has_js_test=False):
 
 
 def read(path):
-    return parse(path.read_text(), has_js_test=path == GUIDES / "chat.md")
+    text = path.read_text()
+    if path == GUIDES / "workers.md":  # clients_test.py runs the programs before this section
+        text = text[text.index("## Without a library"):]
+    return parse(text, has_js_test=path == GUIDES / "chat.md")
 
 
 def matches(shown, output):
@@ -223,13 +226,6 @@ def test_benchmarking_from_the_package_alone(installed, clone):
     (clone / "build/belfry").symlink_to(installed / "package/usr/bin/belfry")
     run_benchmarks_twice(clone, [Block(block.commands.replace(SHARE, f"{installed}/package{SHARE}"), block.output)
                                  for block in read(BENCHMARKING).blocks])
-
-
-def test_the_worker_moves_on_from_a_dead_node(clone):
-    """Only the second node of the worker's list is up."""
-    page = read(GUIDES / "queue-worker.md")
-    blocks = [Block(block.commands.replace(":8080", ":8081"), block.output) for block in page.blocks]
-    run(clone, [Block("BELFRY_PORT=8081 tools/up 1"), *blocks], page.files)
 
 
 @pytest.mark.parametrize("text", [
