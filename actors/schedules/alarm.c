@@ -1,162 +1,257 @@
-/* The alarm of schedules: on a partition's leader, it sends one command for each schedule that is due. */
+/* The alarm of schedules: on a partition's leader, it plans a batch of due schedules, and sends them in one command. */
 #include "actors/auth/delegation.h"
 #include "actors/queue/rows/ownership.h"
 #include "actors/schedules/inner.h"
 #include "actors/schedules/timing.h"
 #include "actors/services/leaders.h"
+#include "actors/services/storage_charge.h"
 #include "actors/shared/steps.h"
 
-enum { STEP_LOAD = 2, STEP_NEXT = 5, LARGE_RUN_BYTES = 32 * 1024 };
-#define RUN_SET(run, member, value) FIELD_SET(schedule_run_fields, run, struct schedule_run, member, value)
+enum { STEP_READ, STEP_GATHER, STEP_AUTHORIZE, STEP_PLAN, STEP_SEND, STEP_CHECK, STEP_NEXT };
+enum { LARGE_RUN_BYTES = 32 * 1024 };
+enum account_state { ACCOUNT_UNREADABLE, ACCOUNT_REFUSED, ACCOUNT_ALLOWED };
 
-int64_t schedules_next_due(struct rows *rows)
-{
-    struct bytes key, value;
-    return rows_seek_ge(rows, TABLE_SCHEDULE_DUE, BYTES_NONE, &key, &value) == OK ? (int64_t)key_u64(key) : INT64_MAX;
-}
+struct due_schedule {
+    struct bytes key;
+    struct topic_schedule schedule;
+    struct topic topic;
+    bool is_account_down;
+    enum account_state account;
+    enum role role;
+    struct schedule_run run;
+};
 
 static unsigned partition_of(const struct procedure *p)
 {
     return ((const struct alarm_in *)p->in)->partition;
 }
 
+/* ---- reading ---- */
+
+static enum err load(struct procedure *p, struct bytes key, const struct due_schedule *previous,
+                     struct due_schedule *out)
+{
+    struct rows *rows = procedure_rows(p, partition_of(p));
+    struct bytes packed;
+    *out = (struct due_schedule){.key = key};
+    TRY(schedule_load(rows, p->arena, key, &out->schedule));
+    if (previous != NULL && bytes_eq(previous->schedule.topic, out->schedule.topic)) {
+        out->topic = previous->topic;
+        return OK;
+    }
+    TRY(rows_get(rows, TABLE_TOPIC, out->schedule.topic, &packed));
+    return field_unpack(topic_fields, arena_copy(p->arena, packed), &out->topic);
+}
+
+/* One barrier serves all accounts. Waiting for a partition that is down would delay the schedules of the others. */
+static void read_accounts(struct procedure *p)
+{
+    const struct schedule_alarm *alarm = p->state;
+    unsigned wanted = 0;
+    for (size_t i = 0; i < alarm->len; i++) {
+        struct due_schedule *due = &alarm->due[i];
+        if (!id_is_placed(due->schedule.account, p->partitions)) {
+            continue;
+        }
+        unsigned partition = id_partition(due->schedule.account);
+        due->is_account_down = procedure_is_down(p, partition);
+        if (!due->is_account_down && partition != partition_of(p) && partition != wanted) {
+            wanted = wanted == 0 ? partition : PROCEDURE_ALL_PARTITIONS;
+        }
+    }
+    if (wanted != 0) {
+        procedure_read(p, wanted);
+    }
+}
+
 static enum err gather(struct procedure *p)
 {
     struct schedule_alarm *alarm = p->state;
-    struct walk walk = walk_of(procedure_rows(p, partition_of(p)), TABLE_SCHEDULE_DUE, BYTES_NONE);
-    struct bytes due, value;
-    while (alarm->len < LIMIT_SCHEDULE_BATCH && walk_next(&walk, &due, &value) == OK &&
-           (int64_t)key_u64(due) <= p->wall_ms) {
-        struct bytes key = bytes_of(due.ptr + sizeof(uint64_t), due.len - sizeof(uint64_t));
-        alarm->keys[alarm->len++] = arena_copy(p->arena, key);
+    struct bytes keys[LIMIT_SCHEDULE_BATCH];
+    size_t len;
+    TRY(schedules_choose_due(procedure_rows(p, partition_of(p)), p->arena, p->wall_ms, keys, &len));
+    if (len == 0) {
+        return procedure_done(p);
     }
+    alarm->due = arena_alloc(p->arena, len * sizeof *alarm->due);
+    const size_t held = arena_held(p->arena);
+    for (size_t i = 0; i < len && arena_held(p->arena) - held < LIMIT_SCHEDULE_BATCH_BYTES; i++) {
+        enum err err = load(p, keys[i], alarm->len > 0 ? &alarm->due[alarm->len - 1] : NULL, &alarm->due[alarm->len]);
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        alarm->len += err == OK;
+    }
+    read_accounts(p);
     return alarm->len > 0 ? OK : procedure_done(p);
 }
 
-static enum err load(struct procedure *p)
-{
-    struct schedule_alarm *alarm = p->state;
-    struct rows *rows = procedure_rows(p, partition_of(p));
-    struct bytes packed;
-    enum err err = schedule_load(rows, p->arena, alarm->keys[alarm->at], &alarm->schedule);
-    if (err == OK) {
-        err = rows_get(rows, TABLE_TOPIC, alarm->schedule.topic, &packed);
-    }
-    if (err == ERR_NOT_FOUND || (err == OK && !SCHEDULE_HAS(&alarm->schedule, next_at))) { /* changed meanwhile */
-        procedure_goto(p, STEP_NEXT);
-        return OK;
-    }
-    TRY(err);
-    alarm->topic = (struct topic){0};
-    TRY(field_unpack(topic_fields, arena_copy(p->arena, packed), &alarm->topic));
-    struct id account = alarm->schedule.account;
-    /* Waiting for a partition that is down would delay the schedules of other accounts. */
-    alarm->has_read_account = !id_is_placed(account, p->partitions) || !procedure_is_down(p, id_partition(account));
-    if (alarm->has_read_account) {
-        delegation_read(p, account);
-    }
-    return OK;
-}
-
-static void send_run(struct procedure *p, int64_t next_at, struct bytes occurrences, const char *failure)
-{
-    struct schedule_alarm *alarm = p->state;
-    struct schedule_run *run = &alarm->run;
-    *run = (struct schedule_run){0};
-    RUN_SET(run, key, alarm->keys[alarm->at]);
-    RUN_SET(run, version, alarm->schedule.version);
-    if (next_at != SCHEDULE_NEVER) {
-        RUN_SET(run, next_at, next_at);
-    }
-    if (failure != NULL) {
-        RUN_SET(run, failure, bytes_str(failure));
-    } else {
-        RUN_SET(run, occurrences, occurrences);
-    }
-    p->payer = topic_storage_payer(&alarm->topic);
-    procedure_command(p, KIND_SCHEDULES, failure == NULL ? SCHEDULE_DO_RUN : SCHEDULE_DO_POSTPONE,
-                      (struct address){partition_of(p), alarm->schedule.topic}, run, false);
-}
-
-/* The occurrences stay open. */
-static enum err postpone(struct procedure *p, const char *reason)
+static enum err authorize(struct procedure *p)
 {
     const struct schedule_alarm *alarm = p->state;
-    send_run(p, alarm->schedule.next_at, BYTES_NONE, reason);
+    for (size_t i = 0; i < alarm->len; i++) {
+        struct due_schedule *due = &alarm->due[i];
+        struct caller caller = {0};
+        if (!due->is_account_down) {
+            enum err err = delegation_caller(p, due->schedule.account, &caller);
+            TRY(err == ERR_NOT_FOUND ? OK : err);
+            due->role = caller.role;
+            due->account =
+                err == OK && topic_allows(&due->topic, &caller, USE_MANAGE) ? ACCOUNT_ALLOWED : ACCOUNT_REFUSED;
+        }
+    }
     return OK;
+}
+
+/* ---- planning ---- */
+
+/* The occurrences stay open. */
+static void postpone(struct due_schedule *due, const char *reason)
+{
+    due->run = schedule_run_of(due->key, &due->schedule, due->schedule.next_at);
+    RUN_SET(&due->run, failure, bytes_str(reason));
 }
 
 /* Large messages go in several commands: a whole plan of them would exceed LIMIT_COMMAND_BYTES. */
-static enum err send_occurrences(struct procedure *p, const struct schedule_plan *plan)
+static enum err encode_run(struct procedure *p, struct due_schedule *due, const struct schedule_plan *plan)
 {
-    struct schedule_alarm *alarm = p->state;
     struct buf items = {0};
     enum err err = OK;
     size_t i = 0;
     for (; i < plan->len && items.len <= LARGE_RUN_BYTES && err == OK; i++) {
         struct schedule_occurrence occurrence = {0};
         struct bytes item = BYTES_NONE;
-        err = schedule_encode_message(p, &alarm->topic, SOURCE_SCHEDULE, &alarm->schedule, plan->times[i], &item);
+        err = schedule_encode_message(p, &due->topic, SOURCE_SCHEDULE, &due->schedule, plan->times[i], &item);
         FIELD_SET(schedule_occurrence_fields, &occurrence, struct schedule_occurrence, at, plan->times[i]);
         FIELD_SET(schedule_occurrence_fields, &occurrence, struct schedule_occurrence, item, item);
         field_objects_add(&items, schedule_occurrence_fields, &occurrence);
     }
-    if (err == OK) {
-        send_run(p, i < plan->len ? plan->times[i] : plan->next_at, arena_copy(p->arena, buf_bytes(&items)), NULL);
-    }
-    if (items.len > LARGE_RUN_BYTES) { /* the arena lasts for the whole batch, so end that here */
-        alarm->len = alarm->at + 1;
+    due->run = schedule_run_of(due->key, &due->schedule, i < plan->len ? plan->times[i] : plan->next_at);
+    RUN_SET(&due->run, occurrences, arena_copy(p->arena, buf_bytes(&items)));
+    if (plan->dropped > 0 && p->known >= SCHEDULE_CONTROL_SINCE) {
+        RUN_SET(&due->run, dropped, plan->dropped);
     }
     buf_free(&items);
     return err;
 }
 
-static enum err run(struct procedure *p)
+/* Returns the number of occurrences that it has computed. */
+static size_t plan_run(struct procedure *p, struct due_schedule *due)
 {
-    const struct schedule_alarm *alarm = p->state;
-    struct schedule_plan plan;
-    struct caller caller;
-    if (p->err != OK || !alarm->has_read_account) {
-        return postpone(p, "waiting: the account that set it up cannot be read now");
+    struct schedule_plan plan = {0};
+    if (due->account == ACCOUNT_UNREADABLE) {
+        postpone(due, "waiting: the account that set it up cannot be read now");
+    } else if (due->account == ACCOUNT_ALLOWED ? !schedule_plan_due(&due->schedule, p->wall_ms, &plan)
+                                               : !schedule_plan_drop(&due->schedule, p->wall_ms, &plan)) {
+        postpone(due, "waiting: the leading node lacks the time zone; install tzdata there");
+    } else if (encode_run(p, due, &plan) != OK) {
+        postpone(due, SCHEDULE_REFUSED);
+    } else if (due->account == ACCOUNT_REFUSED) {
+        RUN_SET(&due->run, failure,
+                BYTES_LIT("paused: the account that set it up is disabled, or may no longer manage the topic; a PUT "
+                          "takes it over"));
     }
-    enum err err = delegation_caller(p, alarm->schedule.account, &caller);
-    TRY(err == ERR_NOT_FOUND ? OK : err);
-    bool is_allowed = err == OK && topic_allows(&alarm->topic, &caller, USE_MANAGE);
-    if (is_allowed ? !schedule_plan_due(&alarm->schedule, p->wall_ms, &plan)
-                   : !schedule_plan_drop(&alarm->schedule, p->wall_ms, &plan)) {
-        return postpone(p, "waiting: the leading node lacks the time zone; install tzdata there");
+    return plan.len + plan.counted;
+}
+
+static enum err plan_batch(struct procedure *p)
+{
+    struct schedule_alarm *alarm = p->state;
+    size_t len = 0, bytes = 0, work = 0;
+    for (; len < alarm->len && bytes < LIMIT_SCHEDULE_BATCH_BYTES && work < LIMIT_SCHEDULE_BATCH_WORK; len++) {
+        work += plan_run(p, &alarm->due[len]);
+        bytes += alarm->due[len].run.occurrences.len;
     }
-    if (is_allowed) {
-        return send_occurrences(p, &plan);
+    alarm->len = len;
+    return OK;
+}
+
+/* ---- sending ---- */
+
+static void postpone_for_storage(struct due_schedule *due, enum err refusal)
+{
+    postpone(due, refusal == ERR_DISK_FULL ? "waiting: the disk is full"
+                                           : "waiting: the topic's account has reached its storage quota");
+}
+
+/* Each run has a payer of its own, whose refusal must not stop the others. The alarm's own role has no quota. */
+static void charge(struct procedure *p, struct due_schedule *due)
+{
+    const enum role own = p->caller.role;
+    p->caller.role = due->role;
+    p->payer = topic_storage_payer(&due->topic);
+    enum err refusal = procedure_charge(p, (struct charge_request){partition_of(p), KIND_SCHEDULES, SCHEDULE_DO_RUN,
+                                                                   &due->run, due->run.occurrences.len, OK});
+    p->caller.role = own;
+    if (refusal != OK) {
+        postpone_for_storage(due, refusal);
     }
-    send_run(p, plan.next_at, BYTES_NONE,
-             "paused: the account that set it up is disabled, or may no longer manage the topic; a PUT takes it over");
+}
+
+static void send_batch(struct procedure *p)
+{
+    struct schedule_alarm *alarm = p->state;
+    struct buf runs = {0};
+    bool publishes = false;
+    for (size_t i = alarm->at; i < alarm->end; i++) {
+        struct due_schedule *due = &alarm->due[i];
+        charge(p, due);
+        publishes = publishes || due->run.occurrences.len > 0;
+        field_objects_add(&runs, schedule_run_fields, &due->run);
+    }
+    schedule_batch_send(p, publishes ? SCHEDULE_DO_RUN_BATCH : SCHEDULE_DO_POSTPONE_BATCH, partition_of(p),
+                        buf_bytes(&runs));
+    buf_free(&runs);
+}
+
+static enum err send_runs(struct procedure *p)
+{
+    struct schedule_alarm *alarm = p->state;
+    const struct due_schedule *due = &alarm->due[alarm->at];
+    if (p->known >= SCHEDULE_CONTROL_SINCE) {
+        alarm->end = alarm->len;
+        send_batch(p);
+        return OK;
+    }
+    alarm->end = alarm->at + 1;
+    p->payer = topic_storage_payer(&due->topic);
+    procedure_command(p, KIND_SCHEDULES, due->run.occurrences.len > 0 ? SCHEDULE_DO_RUN : SCHEDULE_DO_POSTPONE,
+                      (struct address){partition_of(p), due->schedule.topic}, &due->run, false);
     return OK;
 }
 
 static enum err check_refusal(struct procedure *p)
 {
+    const struct schedule_alarm *alarm = p->state;
     if (p->err != ERR_LIMIT_REACHED && p->err != ERR_DISK_FULL) {
         return p->err;
     }
-    return postpone(p, p->err == ERR_DISK_FULL ? "waiting: the disk is full"
-                                               : "waiting: the topic's account has reached its storage quota");
+    for (size_t i = alarm->at; i < alarm->end; i++) {
+        postpone_for_storage(&alarm->due[i], p->err);
+    }
+    return send_runs(p);
 }
 
 static enum err next(struct procedure *p)
 {
     struct schedule_alarm *alarm = p->state;
-    if (++alarm->at == alarm->len) {
+    struct bytes results = buf_bytes(&p->answer.body), packed;
+    for (size_t i = alarm->at; i < alarm->end && field_objects_next(&results, &packed); i++) {
+        struct schedule_result result = {0};
+        TRY(field_unpack(schedule_result_fields, packed, &result));
+        schedule_count_result(p, &alarm->due[i].schedule, &result);
+    }
+    alarm->at = alarm->end;
+    if (alarm->at == alarm->len) {
         return procedure_done(p);
     }
-    procedure_goto(p, STEP_LOAD);
+    procedure_goto(p, STEP_SEND);
     return OK;
 }
 
-const struct step schedule_alarm_steps[] = {{"read", step_read_alarm_partition, false},
-                                            {"gather", gather, false},
-                                            [STEP_LOAD] = {"load", load, false},
-                                            {"run", run, true},
-                                            {"check", check_refusal, true},
+const struct step schedule_alarm_steps[] = {[STEP_READ] = {"read", step_read_alarm_partition, false},
+                                            [STEP_GATHER] = {"gather", gather, false},
+                                            [STEP_AUTHORIZE] = {"authorize", authorize, false},
+                                            [STEP_PLAN] = {"plan", plan_batch, false},
+                                            [STEP_SEND] = {"send", send_runs, false},
+                                            [STEP_CHECK] = {"check", check_refusal, true},
                                             [STEP_NEXT] = {"next", next, false},
                                             {0}};

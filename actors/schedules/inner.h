@@ -1,4 +1,4 @@
-/* The commands and procedures of schedules. A command's actor is the topic. */
+/* The commands and procedures of schedules. A command's actor is the topic, and a batch's is "*". */
 #ifndef BELFRY_ACTORS_SCHEDULES_INNER_H
 #define BELFRY_ACTORS_SCHEDULES_INNER_H
 
@@ -6,13 +6,14 @@
 #include "actors/queue/interface/topic_handle.h"
 #include "actors/schedules/schedules.h"
 
-/* DO_PUT and DO_DELETE. */
+/* DO_PUT, DO_DELETE, DO_PAUSE and DO_RESUME. */
 struct schedule_change {
     struct fieldset set;
     int64_t tid;
     struct bytes name;
-    struct bytes settings; /* a packed struct topic_schedule, with the next_at of a new timing */
-    int64_t growth;        /* for op.growth; not logged */
+    struct bytes settings;    /* a packed struct topic_schedule, with the next_at of a new timing */
+    int64_t growth;           /* for op.growth; not logged */
+    int64_t version, next_at; /* DO_RESUME: the next occurrence of that version, or SCHEDULE_NEVER */
 };
 
 struct schedule_occurrence {
@@ -29,12 +30,37 @@ struct schedule_run {
     struct bytes occurrences;
     int64_t next_at;      /* after those; missing: the schedule ends */
     struct bytes failure; /* why nothing is published now */
+    int64_t dropped;
+    bool restarts; /* it was ahead, and counts from now */
 };
-extern const struct field schedule_change_fields[], schedule_occurrence_fields[], schedule_run_fields[];
+#define RUN_SET(run, member, value) FIELD_SET(schedule_run_fields, run, struct schedule_run, member, value)
+#define SCHEDULE_REFUSED "waiting: the topic refuses the message"
+
+struct schedule_batch {
+    struct fieldset set;
+    struct bytes runs;
+};
+
+/* The response to a batch lists one of these for each run, in their order. */
+struct schedule_result {
+    struct fieldset set;
+    bool is_applied, has_failed;
+    int64_t published, skipped, blocked, dropped;
+    struct bytes reason;
+};
+extern const struct field schedule_change_fields[], schedule_occurrence_fields[], schedule_run_fields[],
+    schedule_batch_fields[], schedule_result_fields[];
 
 /* commands.c */
 enum err schedule_put_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 enum err schedule_delete_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
+enum err schedule_pause_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
+enum err schedule_resume_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
+
+/* runs.c */
+struct schedule_run schedule_run_of(struct bytes key, const struct topic_schedule *schedule, int64_t next_at);
+void schedule_batch_send(struct procedure *p, enum schedule_op op, unsigned partition, struct bytes runs);
+enum err schedule_batch_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 enum err schedule_run_reduce(struct command_context *ctx, const void *raw, struct reply *reply);
 
 /* message.c: encodes the message of one occurrence, in the arena. Errors: ERR_INVALID_FIELDS. */
@@ -53,18 +79,40 @@ struct schedule_request {
     struct topic_handle handle;
     struct schedule_change change;
 };
-extern const struct step schedule_put_steps[], schedule_get_steps[], schedule_list_steps[], schedule_delete_steps[];
+extern const struct step schedule_put_steps[], schedule_get_steps[], schedule_list_steps[], schedule_delete_steps[],
+    schedule_pause_steps[], schedule_resume_steps[];
+
+/* due.c. The keys are arena memory. */
+int64_t schedules_next_due(struct rows *rows);
+enum err schedules_choose_due(struct rows *rows, struct arena *arena, int64_t wall_ms,
+                              struct bytes out_keys[LIMIT_SCHEDULE_BATCH], size_t *out_len) MUST_USE;
 
 /* alarm.c */
 struct schedule_alarm {
-    struct bytes keys[LIMIT_SCHEDULE_BATCH];
-    size_t len, at;
-    struct topic_schedule schedule; /* of keys[at] */
-    struct topic topic;
-    bool has_read_account;
-    struct schedule_run run;
+    struct due_schedule *due;
+    size_t len;
+    size_t at, end; /* those of the current command */
 };
-int64_t schedules_next_due(struct rows *rows);
 extern const struct step schedule_alarm_steps[];
+
+/* ahead.c */
+int64_t schedule_planned_at(const struct topic_schedule *schedule);
+bool schedule_is_ahead(const struct topic_schedule *schedule, int64_t wall_ms);
+/* Forgets what it has published in the future. The caller sets next_at. */
+void schedule_restart(struct topic_schedule *schedule, int64_t wall_ms);
+/* The procedure's state, and its response. */
+struct schedule_reset {
+    struct fieldset set;
+    int64_t schedules_reset;
+    unsigned partition;
+    struct queue_key from;
+};
+extern const struct field schedule_reset_fields[];
+extern const struct step schedule_reset_steps[];
+
+/* metrics.c */
+void schedule_count_result(struct procedure *p, const struct topic_schedule *schedule,
+                           const struct schedule_result *result);
+void schedules_metrics(struct query_context *ctx, struct bytes led, struct buf *out);
 
 #endif

@@ -126,12 +126,64 @@ static enum err send_delete(struct procedure *p)
     return OK;
 }
 
+static enum err send_pause(struct procedure *p)
+{
+    TRY(authorize(p));
+    send_change(p, SCHEDULE_DO_PAUSE);
+    return OK;
+}
+
+static enum err send_resume(struct procedure *p)
+{
+    struct schedule_request *request = p->state;
+    struct topic_schedule stored;
+    int64_t next_at;
+    TRY(authorize(p));
+    TRY(load_stored(p, &stored));
+    TRY(schedule_first_occurrence(&stored, p->wall_ms, p->reply, &next_at));
+    CHANGE_SET(&request->change, version, stored.version);
+    CHANGE_SET(&request->change, next_at, next_at);
+    send_change(p, SCHEDULE_DO_RESUME);
+    return OK;
+}
+
+/* No command runs for a schedule that is ahead, so this reason is not stored. */
+static const struct topic_schedule *with_reason(const struct procedure *p, struct topic_schedule *schedule)
+{
+    if (schedule_is_ahead(schedule, p->wall_ms)) {
+        SCHEDULE_SET(
+            schedule, failure,
+            BYTES_LIT("waiting: it was planned while the cluster's clock was ahead; resume it to count from now"));
+    }
+    return schedule;
+}
+
+static enum err respond(struct procedure *p)
+{
+    struct topic_schedule schedule = {0};
+    TRY(field_unpack(topic_schedule_fields, arena_copy(p->arena, buf_bytes(&p->answer.body)), &schedule));
+    TRY(procedure_answer(p));
+    reply_struct(p->reply, topic_schedule_fields, with_reason(p, &schedule));
+    return OK;
+}
+
+static enum err add_to_page(struct procedure *p, struct bytes packed)
+{
+    struct topic_schedule schedule = {0};
+    struct buf shown = {0};
+    TRY(field_unpack(topic_schedule_fields, packed, &schedule));
+    field_pack(&shown, topic_schedule_fields, with_reason(p, &schedule));
+    reply_item(p->reply, topic_schedule_fields, buf_bytes(&shown));
+    buf_free(&shown);
+    return OK;
+}
+
 static enum err get(struct procedure *p)
 {
     struct topic_schedule schedule;
     TRY(authorize(p));
     TRY(load_stored(p, &schedule));
-    reply_struct(p->reply, topic_schedule_fields, &schedule);
+    reply_struct(p->reply, topic_schedule_fields, with_reason(p, &schedule));
     return procedure_done(p);
 }
 
@@ -173,15 +225,23 @@ static enum err list(struct procedure *p)
             set_cursor(p->reply, name);
             break;
         }
-        reply_item(p->reply, topic_schedule_fields, packed);
+        TRY(add_to_page(p, packed));
     }
     return err == OK || err == ERR_NOT_FOUND ? procedure_done(p) : err;
 }
 
 const struct step schedule_put_steps[] = {[STEP_FIND] = {"find", find, false},
                                           [STEP_RUN] = {"run", send_put, false},
-                                          [STEP_RESPOND] = {"respond", procedure_answer, false},
+                                          [STEP_RESPOND] = {"respond", respond, false},
                                           {0}};
+const struct step schedule_pause_steps[] = {[STEP_FIND] = {"find", find, false},
+                                            [STEP_RUN] = {"run", send_pause, false},
+                                            [STEP_RESPOND] = {"respond", respond, false},
+                                            {0}};
+const struct step schedule_resume_steps[] = {[STEP_FIND] = {"find", find, false},
+                                             [STEP_RUN] = {"run", send_resume, false},
+                                             [STEP_RESPOND] = {"respond", respond, false},
+                                             {0}};
 const struct step schedule_delete_steps[] = {
     [STEP_FIND] = {"find", find, false}, [STEP_RUN] = {"run", send_delete, false}, {0}};
 const struct step schedule_get_steps[] = {[STEP_FIND] = {"find", find, false}, [STEP_RUN] = {"run", get, false}, {0}};

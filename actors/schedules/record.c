@@ -1,6 +1,8 @@
 /* Stores schedules, and keeps their index by time in step with them. */
 #include "actors/schedules/record.h"
 
+#include <sys/param.h>
+
 #include "actors/calendar/limits.h"
 #include "actors/queue/limits.h"
 #include "actors/shared/packed_row.h"
@@ -33,22 +35,47 @@ const struct field schedule_message_fields[] = {
         FIELD_ENUM(10, topic_schedule, overlap, overlaps, shown_flags),                          \
         FIELD_ENUM(11, topic_schedule, missed, missed_rules, shown_flags),                       \
         FIELD_BOOL(12, topic_schedule, paused, shown_flags)
+#define CONTROL_FIELD(type, tag, member, flags) \
+    FIELD_AT(type, tag, topic_schedule, member, flags), .since = SCHEDULE_CONTROL_SINCE
 
 const struct field schedule_put_fields[] = {SETTINGS(FIELD_QUERY | FIELD_REQUIRED | FIELD_IN_BYTES, 0),
                                             FIELDS_NAMED("ScheduleSettings")};
-const struct field topic_schedule_fields[] = {SETTINGS(0, FIELD_REQUIRED),
-                                              FIELD_TIME(13, topic_schedule, next_at, 0),
-                                              FIELD_TIME(14, topic_schedule, last_at, 0),
-                                              FIELD_STRING(15, topic_schedule, last_id, 0, 0, 0),
-                                              FIELD_INT(16, topic_schedule, published, 0, INT64_MAX, FIELD_REQUIRED),
-                                              FIELD_INT(17, topic_schedule, skipped, 0, INT64_MAX, FIELD_REQUIRED),
-                                              FIELD_STRING(18, topic_schedule, failure, 0, 0, 0),
-                                              FIELD_TIME(19, topic_schedule, created_at, FIELD_REQUIRED),
-                                              FIELD_TIME(20, topic_schedule, updated_at, FIELD_REQUIRED),
-                                              FIELD_ID(21, topic_schedule, account, FIELD_HIDDEN),
-                                              FIELD_TIME(22, topic_schedule, wake_at, FIELD_HIDDEN),
-                                              FIELD_INT(23, topic_schedule, version, 0, INT64_MAX, FIELD_HIDDEN),
-                                              FIELDS_NAMED("Schedule")};
+const struct field topic_schedule_fields[] = {
+    SETTINGS(0, FIELD_REQUIRED),
+    FIELD_TIME(13, topic_schedule, next_at, 0),
+    FIELD_TIME(14, topic_schedule, last_at, 0),
+    FIELD_STRING(15, topic_schedule, last_id, 0, 0, 0),
+    FIELD_INT(16, topic_schedule, published, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_INT(17, topic_schedule, skipped, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_STRING(18, topic_schedule, failure, 0, 0, 0),
+    FIELD_TIME(19, topic_schedule, created_at, FIELD_REQUIRED),
+    FIELD_TIME(20, topic_schedule, updated_at, FIELD_REQUIRED),
+    FIELD_ID(21, topic_schedule, account, FIELD_HIDDEN),
+    FIELD_TIME(22, topic_schedule, wake_at, FIELD_HIDDEN),
+    FIELD_INT(23, topic_schedule, version, 0, INT64_MAX, FIELD_HIDDEN),
+    {CONTROL_FIELD(TYPE_TIME, 24, paused_at, 0)},
+    {CONTROL_FIELD(TYPE_INT, 25, dropped, 0), .max = INT64_MAX},
+    {CONTROL_FIELD(TYPE_STRING, 26, blocked_by, 0)},
+    {CONTROL_FIELD(TYPE_INT, 27, skips_in_a_row, FIELD_HIDDEN), .max = INT64_MAX},
+    {CONTROL_FIELD(TYPE_TIME, 28, planned_at, FIELD_HIDDEN)},
+    FIELDS_NAMED("Schedule")};
+
+void schedule_set_next(struct topic_schedule *schedule, int64_t next_at, int64_t not_before)
+{
+    if (next_at == SCHEDULE_NEVER) {
+        SCHEDULE_CLEAR(schedule, next_at);
+        SCHEDULE_CLEAR(schedule, wake_at);
+        return;
+    }
+    SCHEDULE_SET(schedule, next_at, next_at);
+    SCHEDULE_SET(schedule, wake_at, MAX(next_at, not_before));
+}
+
+void schedule_clear_failure(struct topic_schedule *schedule)
+{
+    SCHEDULE_CLEAR(schedule, failure);
+    SCHEDULE_CLEAR(schedule, blocked_by);
+}
 
 struct queue_key schedule_key(uint64_t tid, struct bytes name)
 {
@@ -88,6 +115,14 @@ enum err schedule_remove(struct rows *rows, struct bytes key, const struct topic
     struct queue_key due = schedule_due_key(stored->wake_at, key);
     TRY(rows_del(rows, TABLE_SCHEDULE, key));
     return SCHEDULE_HAS(stored, wake_at) ? rows_del(rows, TABLE_SCHEDULE_DUE, key_of(&due)) : OK;
+}
+
+enum err schedule_replace(struct command_context *ctx, struct bytes key, const struct topic_schedule *stored,
+                          struct topic_schedule *schedule)
+{
+    SCHEDULE_SET(schedule, version, (int64_t)ctx->version);
+    TRY(schedule_remove(ctx->rows, key, stored));
+    return schedule_insert(ctx->rows, key, schedule);
 }
 
 /* The record points into the row, so `visit` may use only its numbers once it has written. */

@@ -35,6 +35,10 @@ struct topic_schedule {
     struct id account; /* for which it acts (actors/auth/delegation.h) */
     int64_t wake_at;   /* its row in TABLE_SCHEDULE_DUE; present with next_at */
     int64_t version;   /* the log index of its last change */
+    int64_t paused_at; /* by a pause request, which outlasts a PUT */
+    int64_t dropped, skips_in_a_row;
+    struct bytes blocked_by;
+    int64_t planned_at; /* when next_at was computed */
 };
 extern const struct field schedule_message_fields[], schedule_put_fields[], topic_schedule_fields[];
 /* The first table is the beginning of the second, so these serve both. */
@@ -43,6 +47,11 @@ extern const struct field schedule_message_fields[], schedule_put_fields[], topi
     FIELD_SET(topic_schedule_fields, schedule, struct topic_schedule, member, value)
 #define SCHEDULE_CLEAR(schedule, member) FIELD_CLEAR(topic_schedule_fields, schedule, struct topic_schedule, member)
 
+#define SCHEDULE_NEVER INT64_MAX
+/* Sets next_at, which may be SCHEDULE_NEVER, and wake_at. */
+void schedule_set_next(struct topic_schedule *schedule, int64_t next_at, int64_t not_before);
+void schedule_clear_failure(struct topic_schedule *schedule);
+
 struct queue_key schedule_key(uint64_t tid, struct bytes name);
 struct queue_key schedule_due_key(int64_t wake_at, struct bytes key);
 /* Copies the record into the arena. Errors: ERR_NOT_FOUND. */
@@ -50,6 +59,9 @@ enum err schedule_load(struct rows *rows, struct arena *arena, struct bytes key,
 /* Writes the record and its index row. It must not be stored yet. */
 enum err schedule_insert(struct rows *rows, struct bytes key, const struct topic_schedule *schedule) MUST_USE;
 enum err schedule_remove(struct rows *rows, struct bytes key, const struct topic_schedule *stored) MUST_USE;
+/* Stores a changed copy of `stored` as a new version. */
+enum err schedule_replace(struct command_context *ctx, struct bytes key, const struct topic_schedule *stored,
+                          struct topic_schedule *schedule) MUST_USE;
 /* Removes all schedules of a topic. */
 enum err schedules_erase(struct rows *rows, uint64_t tid) MUST_USE;
 

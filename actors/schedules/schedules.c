@@ -17,6 +17,7 @@ static int64_t put_growth(const void *in, size_t size)
 }
 
 #define IN(table, type) .in = (table), .in_size = sizeof(struct type), .since = SCHEDULES_SINCE
+#define CONTROL_IN(table, type) .in = (table), .in_size = sizeof(struct type), .since = SCHEDULE_CONTROL_SINCE
 #define STEPS(table) .steps = (table), .state_size = sizeof(struct schedule_request)
 #define SCHEDULES "/v1/topics/{topic}/schedules"
 static const struct op ops[] = {
@@ -34,6 +35,16 @@ static const struct op ops[] = {
      .scope = NEEDS_THIS_TOPIC_BOTH},
     {SCHEDULE_ALARM, OP_PROCEDURE, .name = "run_schedules", .steps = schedule_alarm_steps,
      .state_size = sizeof(struct schedule_alarm), .since = SCHEDULES_SINCE},
+    {SCHEDULE_PAUSE, OP_PROCEDURE, 0, ROLE_USER, 200, "pause_schedule", METHOD_POST, SCHEDULES "/{name}/pause",
+     "Pause a schedule until it is resumed", CONTROL_IN(name_fields, topic_schedule), .out = topic_schedule_fields,
+     STEPS(schedule_pause_steps), .scope = NEEDS_THIS_TOPIC_BOTH},
+    {SCHEDULE_RESUME, OP_PROCEDURE, 0, ROLE_USER, 200, "resume_schedule", METHOD_POST, SCHEDULES "/{name}/resume",
+     "Resume a schedule", CONTROL_IN(name_fields, topic_schedule), .out = topic_schedule_fields,
+     STEPS(schedule_resume_steps), .scope = NEEDS_THIS_TOPIC_BOTH},
+    {SCHEDULE_RESET, OP_PROCEDURE, 0, ROLE_ADMIN, 200, "reset_schedules", METHOD_POST,
+     "/v1/cluster/clock/reset-schedules", "Restart the schedules that are ahead of the cluster's date",
+     .out = schedule_reset_fields, .steps = schedule_reset_steps, .state_size = sizeof(struct schedule_reset),
+     .since = SCHEDULE_CONTROL_SINCE, .scope = NEEDS_SESSION},
     {SCHEDULE_DO_PUT, OP_COMMAND, .name = "do_put", IN(schedule_change_fields, schedule_change),
      .out = topic_schedule_fields, .reduce = schedule_put_reduce, .growth = {USAGE_TOPIC_EXTRAS, put_growth}},
     {SCHEDULE_DO_DELETE, OP_COMMAND, OP_WHEN_FULL, .name = "do_delete", IN(schedule_change_fields, schedule_change),
@@ -43,15 +54,26 @@ static const struct op ops[] = {
      .reduce = schedule_run_reduce, .growth = {USAGE_TOPICS, growth_of_insert, .exempt = 1U << USAGE_TOPIC_EXTRAS}},
     {SCHEDULE_DO_POSTPONE, OP_COMMAND, OP_WHEN_FULL, .name = "do_postpone", IN(schedule_run_fields, schedule_run),
      .reduce = schedule_run_reduce},
+    {SCHEDULE_DO_PAUSE, OP_COMMAND, OP_WHEN_FULL, .name = "do_pause",
+     CONTROL_IN(schedule_change_fields, schedule_change), .out = topic_schedule_fields,
+     .reduce = schedule_pause_reduce},
+    {SCHEDULE_DO_RESUME, OP_COMMAND, .name = "do_resume", CONTROL_IN(schedule_change_fields, schedule_change),
+     .out = topic_schedule_fields, .reduce = schedule_resume_reduce},
+    /* The alarm charges each of its runs as a DO_RUN. */
+    {SCHEDULE_DO_RUN_BATCH, OP_COMMAND, .name = "do_run_batch", CONTROL_IN(schedule_batch_fields, schedule_batch),
+     .reduce = schedule_batch_reduce, .is_idempotent = true},
+    {SCHEDULE_DO_POSTPONE_BATCH, OP_COMMAND, OP_WHEN_FULL, .name = "do_postpone_batch",
+     CONTROL_IN(schedule_batch_fields, schedule_batch), .reduce = schedule_batch_reduce, .is_idempotent = true},
     {0}};
 
 static const struct alarm alarms[] = {{"schedules", SCHEDULE_ALARM, schedules_next_due, .by_date = true}, {0}};
 
 const struct kind schedules_kind = {.id = KIND_SCHEDULES,
                                     .name = "schedules",
-                                    .repeatable = true, /* PUT and DELETE are idempotent */
+                                    .repeatable = true, /* all requests are idempotent */
                                     .tables = schedules_tables,
                                     .ops = ops,
                                     .alarms = alarms,
                                     .check = schedules_check,
-                                    .repair = schedules_repair};
+                                    .repair = schedules_repair,
+                                    .metrics = schedules_metrics};

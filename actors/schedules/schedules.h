@@ -14,10 +14,20 @@ enum schedule_op {
     SCHEDULE_LIST,
     SCHEDULE_DELETE,
     SCHEDULE_ALARM,
+    SCHEDULE_PAUSE,
+    SCHEDULE_RESUME,
+    SCHEDULE_RESET,
     SCHEDULE_DO_PUT = 32,
     SCHEDULE_DO_DELETE,
     SCHEDULE_DO_RUN,
-    SCHEDULE_DO_POSTPONE /* DO_RUN without occurrences, admitted on a full disk */
+    SCHEDULE_DO_POSTPONE, /* DO_RUN without occurrences, admitted on a full disk */
+    SCHEDULE_DO_PAUSE,
+    SCHEDULE_DO_RESUME,
+    SCHEDULE_DO_RUN_BATCH,
+    SCHEDULE_DO_POSTPONE_BATCH
 };
+
+/* Counts a partition's schedules that would wait at that date, because they were planned at a later one. */
+unsigned schedules_count_ahead(struct rows *rows, int64_t wall_ms);
 
 #endif

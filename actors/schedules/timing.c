@@ -114,6 +114,23 @@ static int64_t first_open(const struct timetable *timetable, int64_t after_ms)
     return schedule->next_at > after_ms ? schedule->next_at : next_after(timetable, after_ms);
 }
 
+/* Counts the occurrences from `at`, which is one, up to `until_ms`. */
+static void count_dropped(const struct timetable *timetable, int64_t at, int64_t until_ms, struct schedule_plan *plan)
+{
+    const struct topic_schedule *schedule = timetable->schedule;
+    if (SCHEDULE_HAS(schedule, ends_at)) {
+        until_ms = MIN(until_ms, schedule->ends_at);
+    }
+    if (schedule->every_ms > 0) {
+        plan->dropped += at <= until_ms ? (until_ms - at) / schedule->every_ms + 1 : 0;
+        return;
+    }
+    for (; at <= until_ms && plan->counted < LIMIT_SCHEDULE_DROPS_COUNTED; at = next_after(timetable, at)) {
+        plan->counted++;
+        plan->dropped++;
+    }
+}
+
 bool schedule_plan_due(const struct topic_schedule *schedule, int64_t wall_ms, struct schedule_plan *out)
 {
     struct timetable timetable;
@@ -126,7 +143,13 @@ bool schedule_plan_due(const struct topic_schedule *schedule, int64_t wall_ms, s
     }
     int64_t at = first_open(&timetable, dropped_until);
     bool merges = schedule->missed == MISSED_ONCE && at <= wall_ms - LIMIT_SCHEDULE_LATE_MS;
-    for (out->len = 0; at <= wall_ms && out->len < LIMIT_SCHEDULE_RUNS; out->len++) {
+    *out = (struct schedule_plan){0};
+    if (merges) {
+        count_dropped(&timetable, next_after(&timetable, at), wall_ms, out);
+    } else {
+        count_dropped(&timetable, first_open(&timetable, 0), dropped_until, out);
+    }
+    for (; at <= wall_ms && out->len < LIMIT_SCHEDULE_RUNS; out->len++) {
         out->times[out->len] = at;
         at = next_after(&timetable, merges ? wall_ms : at);
     }
@@ -141,8 +164,8 @@ bool schedule_plan_drop(const struct topic_schedule *schedule, int64_t until_ms,
     if (!timetable_open(&timetable, schedule, schedule->next_at)) {
         return false;
     }
-    out->len = 0;
-    out->next_at = first_open(&timetable, until_ms);
+    *out = (struct schedule_plan){.next_at = first_open(&timetable, until_ms)};
+    count_dropped(&timetable, first_open(&timetable, 0), until_ms, out);
     zone_free(timetable.zone);
     return true;
 }

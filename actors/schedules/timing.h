@@ -4,8 +4,6 @@
 
 #include "actors/schedules/record.h"
 
-#define SCHEDULE_NEVER INT64_MAX
-
 /* Checks the timing of a request, and finds its first occurrence after `wall_ms`, or SCHEDULE_NEVER.
  * Errors: ERR_INVALID_FIELDS. */
 enum err schedule_first_occurrence(const struct topic_schedule *request, int64_t wall_ms, struct reply *reply,
@@ -16,6 +14,8 @@ struct schedule_plan {
     int64_t times[LIMIT_SCHEDULE_RUNS]; /* the occurrences to publish now */
     size_t len;
     int64_t next_at; /* the occurrence after those, or SCHEDULE_NEVER */
+    int64_t dropped; /* the occurrences that it leaves out */
+    size_t counted;  /* how many of these were computed one by one */
 };
 /* Applies the rule for missed runs to a schedule that has a next_at.
  * These two return false if this machine does not know the time zone. */

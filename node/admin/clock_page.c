@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "actors/reminders/reminders.h"
+#include "actors/schedules/schedules.h"
 #include "node/exec/background/row_task.h"
 #include "node/membership/timekeeper.h"
 #include "node/peers/peers.h"
@@ -21,15 +22,16 @@ struct clock_out {
     struct fieldset set;
     int64_t date;
     struct bytes nodes;
-    int64_t reminders_due; /* by the dates that were just set */
+    int64_t reminders_due, schedules_ahead; /* by the dates that were just set */
 };
 const struct field clock_out_fields[] = {
     FIELD_TIME(1, clock_out, date, FIELD_REQUIRED),
     FIELD_OBJECTS(2, clock_out, nodes, clock_node_fields, struct clock_node_out, 0, LIMIT_PEERS, FIELD_REQUIRED),
-    FIELD_INT(3, clock_out, reminders_due, 0, DUE_MOST, 0), FIELDS_NAMED("Clock")};
+    FIELD_INT(3, clock_out, reminders_due, 0, DUE_MOST, 0), FIELD_INT(4, clock_out, schedules_ahead, 0, INT64_MAX, 0),
+    FIELDS_NAMED("Clock")};
 
-/* due: the number of due reminders; -1: it is left out. */
-static void show(struct node *node, const struct clock_walls *walls, int64_t due, struct page_out *out)
+/* due: the number of due reminders; -1: it is left out, and so is `ahead`. */
+static void show(struct node *node, const struct clock_walls *walls, int64_t due, unsigned ahead, struct page_out *out)
 {
     struct buf nodes = {0};
     for (size_t i = 0; i < walls->len; i++) {
@@ -41,10 +43,11 @@ static void show(struct node *node, const struct clock_walls *walls, int64_t due
             field_objects_add(&nodes, clock_node_fields, &row);
         }
     }
-    struct clock_out answer = {.set.has = field_bit(due < 0 ? 2 : 3) - 1,
+    struct clock_out answer = {.set.has = field_bit(due < 0 ? 2 : 4) - 1,
                                .date = stamp_now(node).now_ms + walls->dates.offset_ms,
                                .nodes = buf_bytes(&nodes),
-                               .reminders_due = due};
+                               .reminders_due = due,
+                               .schedules_ahead = ahead};
     page_answer(out, clock_out_fields, &answer);
     buf_free(&nodes);
 }
@@ -57,7 +60,7 @@ int clock_page(struct node *node, const struct http_request *request, struct pag
         out->err = ERR_READ_ONLY;
         return 503;
     }
-    show(node, &walls, -1, out);
+    show(node, &walls, -1, 0, out);
     return 200;
 }
 
@@ -69,7 +72,7 @@ struct passed_set {
     struct node *node;
     struct page_wait *wait;
     int64_t after_ms, until_ms;
-    unsigned due;
+    unsigned due, ahead;
 };
 
 static void run_set(struct worker *base, struct worker_message *message)
@@ -82,10 +85,11 @@ static void run_set(struct worker *base, struct worker_message *message)
 static enum err count_due(struct row_task *task, struct procedure *p)
 {
     struct passed_set *passed = container_of(task, struct passed_set, count);
-    passed->due = 0;
+    passed->due = passed->ahead = 0;
     for (unsigned partition = 1; partition <= p->partitions; partition++) {
         passed->due += reminders_count_due(procedure_rows(p, partition), passed->after_ms, passed->until_ms,
                                            DUE_MOST - passed->due);
+        passed->ahead += schedules_count_ahead(procedure_rows(p, partition), passed->until_ms);
     }
     return OK;
 }
@@ -103,7 +107,11 @@ static void on_counted(struct row_task *task, enum err err)
     struct passed_set *passed = container_of(task, struct passed_set, count);
     struct page_wait *wait = passed->wait;
     struct page_out out = {0};
-    show(passed->node, &passed->walls, err == OK ? (int64_t)passed->due : -1, &out);
+    show(passed->node, &passed->walls, err == OK ? (int64_t)passed->due : -1, passed->ahead, &out);
+    if (err == OK && passed->ahead > 0) {
+        log_text(passed->node->log, LOG_WARN, "schedules are ahead of the cluster's date",
+                 "%u wait: run belfry clock reset-schedules", passed->ahead);
+    }
     pass_on(passed);
     wait->done(wait, buf_bytes(&out.body));
     buf_free(&out.body);

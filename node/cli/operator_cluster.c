@@ -199,6 +199,10 @@ static void print_clock(const json_t *clock)
         (void)printf("reminders that became due: %lld%s\n", (long long)json_integer_value(due),
                      json_integer_value(due) == DUE_MOST ? " or more" : "");
     }
+    long long ahead = json_integer_value(json_object_get(clock, "schedules_ahead"));
+    if (ahead > 0) {
+        (void)printf("schedules that are ahead and wait: %lld; belfry clock reset-schedules restarts them\n", ahead);
+    }
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         json_t *node = json_array_get(nodes, i);
         double ahead_s = (double)json_integer_value(json_object_get(node, "ahead_ms")) / 1000;

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "actors/auth/ask.h"
+#include "actors/services/storage_charge.h"
 #include "actors/usage/usage.h"
 #include "node/core/disk_reserve.h"
 #include "node/core/metrics.h"
@@ -216,6 +217,16 @@ static void serve_report(struct call *call, void *request)
     CHECK(pthread_mutex_unlock(&admission->mutex) == 0);
 }
 
+static void serve_charge(struct call *call, void *raw)
+{
+    struct charge_request *request = raw;
+    if (storage_is_limited(call->worker->node) &&
+        !storage_admit(call, request->partition, request->kind, request->op, request->in, request->size)) {
+        request->refusal = call->refused;
+        call->refused = OK;
+    }
+}
+
 static void metrics(struct node *node, struct buf *out)
 {
     struct storage_admission *admission = storage_admission_of(node);
@@ -245,7 +256,8 @@ static void destroy(void *state)
     free(admission);
 }
 
-static const struct module_service services[] = {{SERVICE_USAGE_REPORT, serve_report, true}, {0}};
+static const struct module_service services[] = {
+    {SERVICE_USAGE_REPORT, serve_report, true}, {SERVICE_STORAGE_CHARGE, serve_charge, false}, {0}};
 
 struct module storage_admission_module = {.create = create,
                                           .destroy = destroy,

@@ -46,6 +46,10 @@ def pass_time(node, **duration):
     settle(node)
 
 
+def counted(node, name):
+    return node.holder.metric(f"belfry_schedule_{name}_total")
+
+
 def hours(topic, schedule):
     """The published occurrences, in hours after the schedule's first one."""
     first, found, cursor = datetime.fromisoformat(schedule["next_at"]), [], ""
@@ -94,12 +98,73 @@ def test_a_pause_and_an_end_publish_nothing(node, topic):
     assert "next_at" not in topic.get("/schedules/s")
 
 
+def test_a_pause_request_outlasts_a_deploy_and_resuming_makes_up_for_nothing(node, topic):
+    path = topic.path + "/schedules/s"
+    running = put(topic)
+    assert expect(topic.owner.post(path + "/resume"), 200) == running
+    paused = expect(topic.owner.post(path + "/pause"), 200)
+    assert expect(topic.owner.post(path + "/pause"), 200) == paused
+    expect(topic.owner.put(path, paused), 200)
+    for deploy in {}, {"paused": False}, {"every_ms": 2 * HOUR_MS}:
+        after = put(topic, 200, **deploy)
+        assert (after["paused"], after["paused_at"], "next_at" in after) == (True, paused["paused_at"], False)
+    pass_time(node, hours=5)
+    assert "is resumed" in cli.operate(node, "topics", "resume-schedule", topic.name, "s")
+    resumed = topic.get("/schedules/s")
+    assert not resumed["paused"] and "paused_at" not in resumed
+    pass_time(node, hours=4)
+    assert hours(topic, resumed) == [0, 2]
+    assert "is paused" in cli.operate(node, "topics", "pause-schedule", topic.name, "s")
+    for action in "/pause", "/resume":
+        expect(topic.owner.post(path + "x" + action), 404)
+        expect(node.signup(next(names)).post(path + action), 403)
+
+
+def test_drops_are_counted_once_while_the_topic_is_full(node, topic):
+    expect(topic.owner.patch(topic.path, {"max_messages": 1}), 200)
+    topic.receive()
+    topic.publish("in the way")
+    first = put(topic, missed="once")["next_at"]
+    rule = {"recurrence": "FREQ=HOURLY", "starts_at": first, "missed": "once", "message": {"body": 1}}
+    expect(topic.owner.put(topic.path + "/schedules/rule", rule), 201)
+    before = counted(node, "failures")
+    pass_time(node, hours=3, minutes=10)
+    pass_time(node, seconds=10)
+    assert counted(node, "failures") >= before + 4
+    expect(topic.owner.patch(topic.path, {"max_messages": 100}), 200)
+    pass_time(node, seconds=10)
+    assert [(each["published"], each["dropped"]) for each in topic.get("/schedules")["items"]] == [(1, 2)] * 2
+    assert put(topic, 200)["dropped"] == 2
+
+
+def test_a_blocked_schedule_names_the_group_and_a_spare_group_blocks_nothing(node, topic):
+    expect(topic.owner.post(topic.path + "/groups/debug/receive", {}), 200)
+    put(topic, overlap="skip")
+    skipped, blocked = counted(node, "skipped"), counted(node, "blocked")
+    pass_time(node, hours=1)
+    job = topic.take()
+    pass_time(node, hours=2)
+    for shown in topic.get("/schedules/s"), put(topic, 200, overlap="skip"):
+        assert shown["blocked_by"] == "g" and shown["failure"].startswith("skipped: the group g ")
+    pass_time(node, hours=1)
+    assert (counted(node, "skipped") - skipped, counted(node, "blocked") - blocked) == (3, 1)
+    assert f'"schedule is blocked","topic":"{topic.name}","schedule":"s"' in node.holder.log_text()
+    assert topic.settle("ack", job) == "ok"
+    pass_time(node, hours=1)
+    after = topic.get("/schedules/s")
+    assert after["published"] == 2 and not {"failure", "blocked_by"} & after.keys()
+
+
 @pytest.mark.parametrize("missed, expected", [("all", list(range(32, 201))), ("once", [0, 200]), ("skip", [])])
 def test_the_rules_for_missed_runs(node, topic, missed, expected):
+    before = counted(node, "dropped")
     schedule = put(topic, missed=missed)
     pass_time(node, hours=200, minutes=30)
     pass_time(node, hours=1)
     assert hours(topic, schedule) == expected
+    after = topic.get("/schedules/s")
+    assert after["dropped"] == counted(node, "dropped") - before == 201 - len(expected)
+    assert after.get("failure", "").startswith("dropped: ") == (missed == "skip")
     assert datetime.fromisoformat(topic.get("/schedules/s")["next_at"]).minute == int(schedule["next_at"][14:16])
 
 

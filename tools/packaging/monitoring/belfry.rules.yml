@@ -252,6 +252,34 @@ groups:
         annotations:
           summary: "Messages of {{ $labels.topic }} have been waiting for {{ $labels.group }} for over ten minutes."
           description: "Its consumers are too slow or down: see belfry topics groups {{ $labels.topic }}. The topic * aggregates all but the largest topics: see belfry topics."
+      - alert: BelfryScheduleBlocked
+        expr: "increase(belfry_schedule_blocked_total[1h]) > 0"
+        for: 0s
+        labels: {severity: warn}
+        annotations:
+          summary: "A schedule has skipped three occurrences in a row."
+          description: "The log of {{ $labels.instance }} names it, and the group that has not finished its last message."
+      - alert: BelfryScheduleFailing
+        expr: "increase(belfry_schedule_failures_total[10m]) > 5 or increase(belfry_schedule_dropped_total[10m]) > 0"
+        for: 0s
+        labels: {severity: warn}
+        annotations:
+          summary: "A schedule cannot publish, or has dropped occurrences."
+          description: "The log of {{ $labels.instance }} names it. belfry topics schedules TOPIC shows the reason."
+      - alert: BelfrySchedulesLate
+        expr: "belfry_schedule_late_seconds > 30"
+        for: 2m
+        labels: {severity: warn}
+        annotations:
+          summary: "Schedules run over 30 seconds late on {{ $labels.instance }}."
+          description: "More are due than a partition can publish, or the node is unhealthy: see belfry status."
+      - alert: BelfryChatPipelineBroken
+        expr: "increase(belfry_chat_pipeline_bypassed_total[10m]) > 0 or increase(belfry_chat_pipeline_refused_total[10m]) > 0"
+        for: 0s
+        labels: {severity: warn}
+        annotations:
+          summary: "Chat messages bypass a stage of the pipeline, or are refused because of it."
+          description: "belfry pipeline shows the problem of each stage."
       - alert: BelfryDeadLetters
         # The second half sees groups whose counter is new, or that have none.
         expr: >-

@@ -245,6 +245,21 @@ tests:
       - {expr: 'count by (alertname, partition) (ALERTS{alertstate="firing"})', eval_time: 8m, exp_samples: [
           {labels: '{alertname="BelfryDeadLetters", partition="1"}', value: 1}]}
       - {expr: 'count(ALERTS)', eval_time: 19m, exp_samples: []}
+  - name: schedules and the chat pipeline; a single skip or failure is no alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x20'}
+      - {series: 'belfry_schedule_blocked_total{instance="a"}', values: '0x4 1x15'}
+      - {series: 'belfry_schedule_failures_total{instance="a"}', values: '0+6x20'}
+      - {series: 'belfry_schedule_dropped_total{instance="b"}', values: '0x4 1x15'}
+      - {series: 'belfry_schedule_failures_total{instance="c"}', values: '0x4 1x15'}
+      - {series: 'belfry_schedule_skipped_total{instance="c"}', values: '0x4 1x15'}
+      - {series: 'belfry_schedule_late_seconds{instance="a"}', values: '0+60x20'}
+      - {series: 'belfry_chat_pipeline_bypassed_total{instance="a"}', values: '0x4 1x15'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 8m, exp_samples: [
+          {labels: '{alertname="BelfryScheduleBlocked"}', value: 1}, {labels: '{alertname="BelfryScheduleFailing"}', value: 2},
+          {labels: '{alertname="BelfrySchedulesLate"}', value: 1}, {labels: '{alertname="BelfryChatPipelineBroken"}', value: 1}]}
   - name: replicas differ until one is replaced
     interval: 1m
     input_series:
