@@ -6,7 +6,9 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/control/purge.h"
 #include "actors/queue/control/trim.h"
+#include "actors/queue/inspection/history.h"
 #include "actors/queue/inspection/holds.h"
+#include "actors/queue/inspection/job_list.h"
 #include "actors/queue/inspection/job_state.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
@@ -150,6 +152,13 @@ static const struct field delivery_out_fields[] = {
     FIELDS_NAMED("Delivery")};
 static const struct field delayed_out_fields[] = {
     SHOWN_FIELDS, FIELD_TIME(17, queue_message_out, deliver_at, FIELD_REQUIRED), FIELDS_NAMED("DelayedMessage")};
+static const struct field listed_job_out_fields[] = {SHOWN_FIELDS,
+                                                     FIELD_INT(11, queue_message_out, attempts, 0, INT64_MAX, 0),
+                                                     FIELD_STRING(14, queue_message_out, last_error, 0, 0, FIELD_TEXT),
+                                                     FIELD_TIME(17, queue_message_out, deliver_at, 0),
+                                                     FIELD_TIME(40, queue_message_out, lease_until, 0),
+                                                     FIELD_BOOL(41, queue_message_out, parked, 0),
+                                                     FIELDS_NAMED("ListedJob")};
 static const struct field dead_out_fields[] = {
     SHOWN_FIELDS,
     FIELD_INT(11, queue_message_out, attempts, 0, INT64_MAX, FIELD_REQUIRED),
@@ -241,6 +250,9 @@ const struct field list_topics_fields[] = {
 #define STATE .state_size = sizeof(struct client)
 #define TOPIC "/v1/topics/{topic}"
 #define GROUP TOPIC "/groups/{group}"
+#define SHARD_QUERY                                                                                                 \
+    IN(shard_query_fields, shard_query), .out = shard_page_fields, .address = shard_query_address, .travels = true, \
+                                         .since = GROUP_VIEWS_SINCE
 static const struct op ops[] = {
     {QUEUE_PUT, OP_PROCEDURE, OP_TAGGED, ROLE_USER, 200, "put_topic", METHOD_PUT, TOPIC,
      "Create a topic, or change its settings", IN(put_in_fields, put_in), STATE, .out = topic_out_fields, .also = 201,
@@ -347,6 +359,17 @@ static const struct op ops[] = {
      "Extend the visibility timeout of messages", IN(extend_in_fields, settle_in),
      .state_size = sizeof(struct settle_state), .out = results_out_fields, .steps = extend_steps,
      .scope = NEEDS_THIS_TOPIC_READ},
+    {QUEUE_JOB_LIST, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_jobs", METHOD_GET, GROUP "/jobs",
+     "List a group's jobs in one state", IN(job_list_in_fields, job_list_in), STATE, .out = listed_job_out_fields,
+     .steps = job_list_steps, .since = GROUP_VIEWS_SINCE, .scope = NEEDS_THIS_TOPIC_READ},
+    {QUEUE_SHARD_JOBS, OP_QUERY, OP_LONG, ROLE_USER, 200, "shard_jobs", METHOD_GET, SHARD_QUERY,
+     .query = job_list_query},
+    {QUEUE_HISTORY, OP_PROCEDURE, 0, ROLE_USER, 200, "get_group_history", METHOD_GET, GROUP "/history",
+     "Get a group's backlog and rates in the last hour", IN(queue_group_in_fields, queue_group_in),
+     .state_size = sizeof(struct group_history_state), .out = group_history_fields, .steps = group_history_steps,
+     .since = GROUP_VIEWS_SINCE, .scope = NEEDS_THIS_TOPIC_OBSERVE},
+    {QUEUE_SHARD_HISTORY, OP_QUERY, 0, ROLE_USER, 200, "shard_history", METHOD_GET, SHARD_QUERY,
+     .query = group_history_query},
     {QUEUE_DEAD, OP_PROCEDURE, OP_PAGE, ROLE_USER, 200, "list_dead_letters", METHOD_GET, GROUP "/dead-letters",
      "List dead letters", IN(dead_in_fields, dead_in), STATE, .out = dead_out_fields, .steps = dead_steps,
      .scope = NEEDS_THIS_TOPIC_READ},

@@ -83,7 +83,8 @@ struct queue_message_out { /* for the description of the API; answers are writte
     struct id sender;
     int encoding, reason;
     int64_t attempt, attempts, published_at, priority, expires_at, died_at, deliver_at, first_delivered_at;
-    bool alone, last_attempt;
+    int64_t lease_until;
+    bool alone, last_attempt, parked;
 };
 struct queue_messages_out {
     struct fieldset set;
