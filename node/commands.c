@@ -287,9 +287,9 @@ static const struct command commands[] = {
      .missing = "this node runs an older release"},
     {"pipeline", "", "show the topics that the chat facade's messages pass", "pipeline", NULL, SHOWN, operator_call,
      .method = "GET", .path = "/v1/cluster/chat-pipeline", .missing = "this node runs an older release"},
-    {"pipeline set", "TOPICS", "send the chat facade's messages through topics", "pipeline set spam,translate",
+    {"pipeline set", "TOPICS [MODE]", "send the chat facade's messages through topics", "pipeline set spam,translate",
      "TOPICS are separated by commas, in their order. Missing ones are created. Each needs a worker that acknowledges\n"
-     "  its messages in the group chat.",
+     "  its messages in the group chat. With the MODE strict no message bypasses a stage, until you set lenient.",
      SHOWN, operator_set_chat_pipeline, .path = "/v1/cluster/chat-pipeline",
      .missing = "this node runs an older release"},
     {"pipeline clear", "", "deliver the chat facade's messages directly", "pipeline clear",

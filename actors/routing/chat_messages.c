@@ -7,6 +7,7 @@
 #include "actors/queue/procedures/json.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
+#include "actors/services/counters.h"
 #include "actors/services/leaders.h"
 #include "actors/shared/steps.h"
 #include "node/base/json_out.h"
@@ -38,29 +39,40 @@ static void add_envelope(struct procedure *p, struct buf *out)
     buf_add_char(out, '}');
 }
 
-/* The topics that the message visits. One that is missing, or that a user could read, is left out. */
-static enum err plan_route(struct procedure *p, struct bytes *out, size_t *out_len, bool *out_skips)
+/* A topic that is missing, or that a user could read, is left out. Without the last one, all are. */
+static enum err plan_route(struct procedure *p, struct bytes stages, struct chat_route *out)
 {
-    const struct chat_submission *message = p->in;
     struct procedure_context context;
-    struct bytes stages = message->pipeline.stages;
     struct chat_stage stage;
     struct chat_topic topic;
-    *out_len = 0;
     TRY(chat_topic_inspect(procedure_context(&context, p), CHAT_DELIVERY_TOPIC, &topic));
-    *out_skips = topic.status != ROUTE_OK;
-    if (*out_skips) {
+    *out = (struct chat_route){.unsuitable = CHAT_DELIVERY_TOPIC, .problem = topic.problem};
+    if (topic.status != ROUTE_OK) {
         return OK;
     }
-    while (*out_len < LIMIT_CHAT_STAGES && chat_stage_next(&stages, &stage) && !stage.is_removed) {
+    while (out->len < LIMIT_CHAT_STAGES && chat_stage_next(&stages, &stage) && !stage.is_removed) {
         TRY(chat_topic_inspect(procedure_context(&context, p), stage.topic, &topic));
-        *out_skips = *out_skips || topic.status != ROUTE_OK;
         if (topic.status == ROUTE_OK) {
-            out[(*out_len)++] = stage.topic;
+            out->topics[out->len++] = stage.topic;
+        } else {
+            out->unsuitable = stage.topic;
+            out->problem = topic.problem;
         }
     }
-    out[(*out_len)++] = CHAT_DELIVERY_TOPIC;
+    out->topics[out->len++] = CHAT_DELIVERY_TOPIC;
     return OK;
+}
+
+static struct bytes pack_names(struct procedure *p, const struct bytes *names, size_t len)
+{
+    struct buf packed = {0};
+    field_strings_begin(&packed, (uint32_t)len);
+    for (size_t i = 0; i < len; i++) {
+        field_strings_add(&packed, names[i]);
+    }
+    struct bytes copy = arena_copy(p->arena, buf_bytes(&packed));
+    buf_free(&packed);
+    return copy;
 }
 
 /* The nonce may be empty. */
@@ -93,7 +105,7 @@ static enum err publish_along(struct procedure *p, const struct bytes *route, si
     const struct chat_submission *submission = p->in;
     struct chat_submit_state *st = p->state;
     const struct publish_request request = {.handle = &st->handle, .source = SOURCE_PUBLISH, .count = 1};
-    struct buf body = {0}, destinations = {0};
+    struct buf body = {0};
     char key[KEY_BYTES];
     TRY(topic_locate(p, &st->handle, route[0]));
     TRY(topic_load(p, &st->handle));
@@ -101,19 +113,14 @@ static enum err publish_along(struct procedure *p, const struct bytes *route, si
     key[ID_TEXT_BYTES] = '/';
     id_format(submission->channel, key + ID_TEXT_BYTES + 1);
     add_envelope(p, &body);
-    field_strings_begin(&destinations, (uint32_t)len - 1);
-    for (size_t i = 1; i < len; i++) {
-        field_strings_add(&destinations, route[i]);
-    }
     const struct queue_message_in message = {.body = buf_bytes(&body),
                                              .form = BODY_JSON,
                                              .key = bytes_of(key, sizeof key),
-                                             .destinations = buf_bytes(&destinations)};
+                                             .destinations = pack_names(p, route + 1, len - 1)};
     p->caller = the_cluster;
     queue_publish_init(p, &st->publish, &request);
     enum err err = queue_publish_add(p, &st->publish, &message);
     buf_free(&body);
-    buf_free(&destinations);
     return err == OK ? queue_publish(p, &st->publish) : err;
 }
 
@@ -121,21 +128,39 @@ static enum err publish(struct procedure *p)
 {
     const struct chat_submission *message = p->in;
     struct chat_submit_state *st = p->state;
-    struct bytes route[LIMIT_CHAT_STAGES + 1];
-    size_t len;
-    bool skips;
+    const struct chat_route *route = &st->route;
     TRY(check_text(p, message->text));
-    TRY(plan_route(p, route, &len, &skips));
-    if (skips && !st->is_fresh) { /* this node may not know a new topic yet */
+    TRY(plan_route(p, message->pipeline.stages, &st->route));
+    if (route->problem != NULL && !st->is_fresh) { /* this node may not know a new topic yet */
         st->is_fresh = true;
         procedure_goto(p, SUBMIT_PUBLISH);
         return step_read_all(p);
     }
-    return len > 1 ? publish_along(p, route, len) : send_to_channel(p, message->channel, message->text, BYTES_NONE);
+    if (route->problem != NULL && message->pipeline.strict) {
+        return OK;
+    }
+    return route->len > 1 ? publish_along(p, route->topics, route->len)
+                          : send_to_channel(p, message->channel, message->text, BYTES_NONE);
+}
+
+static enum err report_problem(struct procedure *p)
+{
+    const bool is_strict = ((const struct chat_submission *)p->in)->pipeline.strict;
+    const struct chat_route *route = &((const struct chat_submit_state *)p->state)->route;
+    if (route->problem == NULL) {
+        return procedure_done(p);
+    }
+    procedure_count(p, (struct count_request){is_strict ? COUNTER_CHAT_REFUSED : COUNTER_CHAT_BYPASSED, 1,
+                                              .topic = route->unsuitable, .reason = bytes_str(route->problem)});
+    if (is_strict) {
+        return reply_limit(p->reply, p->arena, ERR_OPERATION_DISABLED,
+                           "The chat pipeline takes no messages until an administrator repairs one of its stages");
+    }
+    return procedure_done(p);
 }
 
 const struct step chat_submit_steps[] = {
-    [SUBMIT_PUBLISH] = {"publish", publish, false}, [SUBMIT_END] = {"end", procedure_done, false}, {0}};
+    [SUBMIT_PUBLISH] = {"publish", publish, false}, [SUBMIT_END] = {"end", report_problem, false}, {0}};
 
 /* ---- consuming ---- */
 
@@ -163,24 +188,25 @@ static enum err consumer_finish(struct chat_consumer *consumer, struct receipt r
     return OK;
 }
 
-static enum err consumer_acknowledge(struct procedure *p, struct chat_consumer *consumer)
+static enum err consumer_acknowledge(struct procedure *p, struct chat_consumer *consumer, struct bytes destinations)
 {
     const struct settle_request request = {.handle = &consumer->handle,
                                            .group = CHAT_GROUP,
                                            .verb = SETTLE_ACK,
                                            .receipts = consumer->receipts,
-                                           .len = consumer->receipts_len};
+                                           .len = consumer->receipts_len,
+                                           .destinations = destinations};
     p->caller = the_cluster;
     return queue_settle(p, &consumer->settle, &request);
 }
 
 /* ---- emptying a removed stage ---- */
 
-enum { PASS_OPEN, PASS_RECEIVE, PASS_ACKNOWLEDGE };
+enum { PASS_OPEN, PASS_RECEIVE, PASS_ACKNOWLEDGE, PASS_COUNT };
 
 static enum err pass_open(struct procedure *p)
 {
-    return consumer_open(p, p->state, ((const struct topic_in *)p->in)->topic);
+    return consumer_open(p, p->state, ((const struct chat_pass_in *)p->in)->topic);
 }
 
 static enum err pass_receive(struct procedure *p)
@@ -197,9 +223,22 @@ static enum err pass_one(struct procedure *p, const struct delivered *one, void 
 /* An acknowledgement sends each message on to its next topic. */
 static enum err pass_acknowledge(struct procedure *p)
 {
+    const struct chat_pass_in *in = p->in;
     struct chat_consumer *consumer = p->state;
     TRY(queue_each_delivered(p, &consumer->receive.lease, pass_one, consumer));
-    return consumer->receipts_len > 0 ? consumer_acknowledge(p, consumer) : ERR_NOT_FOUND;
+    return consumer->receipts_len > 0 ? consumer_acknowledge(p, consumer, in->destinations) : ERR_NOT_FOUND;
+}
+
+static enum err pass_count(struct procedure *p)
+{
+    const struct chat_pass_in *in = p->in;
+    const struct chat_consumer *consumer = p->state;
+    if (in->is_bypass) {
+        procedure_count(p, (struct count_request){COUNTER_CHAT_BYPASSED, (int64_t)consumer->receipts_len,
+                                                  .topic = in->topic,
+                                                  .reason = BYTES_LIT("The stage was removed with a backlog")});
+    }
+    return procedure_done(p);
 }
 
 /* An operation of its own, so that a timeout in the stage's partition does not end the delivery. It succeeds only if it
@@ -207,6 +246,7 @@ static enum err pass_acknowledge(struct procedure *p)
 const struct step chat_pass_steps[] = {[PASS_OPEN] = {"open", pass_open, false},
                                        [PASS_RECEIVE] = {"receive", pass_receive, false},
                                        [PASS_ACKNOWLEDGE] = {"acknowledge", pass_acknowledge, false},
+                                       [PASS_COUNT] = {"count", pass_count, false},
                                        {0}};
 
 /* ---- the background job ---- */
@@ -235,16 +275,34 @@ static enum err begin(struct procedure *p)
 {
     const struct errand_in *in = p->in;
     struct chat_delivery_state *st = p->state;
-    struct chat_pipeline pipeline;
     if (in->partition != partition_of_name(CHAT_DELIVERY_TOPIC, p->partitions)) {
         *in->again_ms = ELSEWHERE_MS;
         return procedure_done(p);
     }
     procedure_watch(p, topic_watch_id(CHAT_DELIVERY_TOPIC));
-    TRY(chat_pipeline_load(procedure_rows(p, in->partition), p->arena, &pipeline));
+    TRY(chat_pipeline_load(procedure_rows(p, in->partition), p->arena, &st->pipeline));
     p->caller = the_cluster;
-    st->stages = pipeline.stages;
+    st->stages = st->pipeline.stages;
     st->wait_ms = IDLE_MS;
+    return OK;
+}
+
+/* A strict pipeline sends the stage's backlog through all current stages, and keeps it while one is unsuitable. */
+static enum err empty_stage(struct procedure *p, struct bytes topic)
+{
+    struct chat_delivery_state *st = p->state;
+    const bool is_active = chat_pipeline_is_active(&st->pipeline);
+    st->removed = (struct chat_pass_in){.topic = topic, .is_bypass = is_active && !st->pipeline.strict};
+    if (is_active && st->pipeline.strict) {
+        struct chat_route route;
+        TRY(plan_route(p, st->pipeline.stages, &route));
+        if (route.problem != NULL) {
+            procedure_goto(p, STEP_OPEN_LAST);
+            return OK;
+        }
+        st->removed.destinations = pack_names(p, route.topics, route.len);
+    }
+    procedure_operate(p, &routing_kind, kind_op(&routing_kind, ROUTING_PASS_CHAT), &st->removed);
     return OK;
 }
 
@@ -265,9 +323,7 @@ static enum err find_removed(struct procedure *p)
             st->wait_ms = REMOVED_POLL_MS;
         }
         if (topic.tid == stage.tid && topic.has_group && topic.waiting > 0) {
-            st->removed.topic = stage.topic;
-            procedure_operate(p, &routing_kind, kind_op(&routing_kind, ROUTING_PASS_CHAT), &st->removed);
-            return OK;
+            return empty_stage(p, stage.topic);
         }
     }
     procedure_goto(p, STEP_OPEN_LAST);
@@ -300,7 +356,7 @@ static enum err end_run(struct procedure *p)
     struct chat_delivery_state *st = p->state;
     procedure_chain(p, last);
     if (st->consumer.receipts_len > 0) {
-        return consumer_acknowledge(p, &st->consumer);
+        return consumer_acknowledge(p, &st->consumer, BYTES_NONE);
     }
     if (st->wait_ms > 0) {
         procedure_wait(p, st->wait_ms);

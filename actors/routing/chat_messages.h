@@ -5,8 +5,22 @@
 #include "actors/queue/interface/publish_procedure.h"
 #include "actors/queue/interface/receive_procedure.h"
 #include "actors/routing/limits.h"
+#include "actors/shared/chat_pipeline.h"
 
+/* The topics that a message visits. */
+struct chat_route {
+    struct bytes topics[LIMIT_CHAT_STAGES + 1];
+    size_t len;
+    struct bytes unsuitable; /* one that is left out, if `problem` is set */
+    const char *problem;
+};
+struct chat_pass_in {
+    struct bytes topic;        /* a removed stage */
+    struct bytes destinations; /* where its messages go; empty: along their routing slips */
+    bool is_bypass;
+};
 struct chat_submit_state {
+    struct chat_route route;
     bool is_fresh; /* all partitions were read behind a barrier */
     struct topic_handle handle;
     struct queue_publish publish;
@@ -20,9 +34,10 @@ struct chat_consumer {
     size_t receipts_len; /* to be acknowledged */
 };
 struct chat_delivery_state {
-    struct bytes stages;     /* those that are still to be looked at */
-    struct topic_in removed; /* the one at hand */
-    int64_t wait_ms;         /* at the end of the run */
+    struct chat_pipeline pipeline;
+    struct bytes stages;         /* those that are still to be looked at */
+    struct chat_pass_in removed; /* the one at hand */
+    int64_t wait_ms;             /* at the end of the run */
     struct chat_consumer consumer;
     struct chat_delivery *deliveries;
     size_t len, next;

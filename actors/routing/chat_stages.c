@@ -41,6 +41,9 @@ enum err chat_pipeline_set_reduce(struct command_context *ctx, const void *in, s
         }
     }
     PIPELINE_SET(&merged, version, newer->version);
+    if (newer->strict) {
+        PIPELINE_SET(&merged, strict, true);
+    }
     PIPELINE_SET(&merged, stages, arena_copy(ctx->arena, buf_bytes(&stages)));
     buf_free(&stages);
     context_touch(ctx, topic_watch_id(CHAT_DELIVERY_TOPIC));
@@ -99,11 +102,14 @@ struct pipeline_out {
     struct fieldset set;
     struct bytes stages, removed;
     struct stage_out delivery;
-    bool incomplete;
+    bool incomplete, strict;
 };
-const struct field chat_pipeline_out_fields[] = {
-    STAGES_OUT(1, stages), STAGES_OUT(2, removed), FIELD_OBJECT(3, pipeline_out, delivery, stage_out_fields, 0),
-    FIELD_BOOL(4, pipeline_out, incomplete, FIELD_REQUIRED), FIELDS_NAMED("ChatPipeline")};
+const struct field chat_pipeline_out_fields[] = {STAGES_OUT(1, stages),
+                                                 STAGES_OUT(2, removed),
+                                                 FIELD_OBJECT(3, pipeline_out, delivery, stage_out_fields, 0),
+                                                 FIELD_BOOL(4, pipeline_out, incomplete, FIELD_REQUIRED),
+                                                 FIELD_BOOL(5, pipeline_out, strict, 0),
+                                                 FIELDS_NAMED("ChatPipeline")};
 #define OUT_SET(member, value) FIELD_SET(chat_pipeline_out_fields, &out, struct pipeline_out, member, value)
 
 static struct stage_out show_topic(struct bytes name, const struct chat_topic *topic)
@@ -170,6 +176,9 @@ enum err chat_pipeline_query(struct query_context *ctx, const void *in, struct r
     OUT_SET(stages, active);
     OUT_SET(removed, removed);
     OUT_SET(incomplete, is_uneven);
+    if (pipeline.strict) {
+        OUT_SET(strict, true);
+    }
     if (active.len + removed.len > 0 || (delivery.status == ROUTE_OK && delivery.waiting + delivery.dead_letters > 0)) {
         OUT_SET(delivery, show_topic(CHAT_DELIVERY_TOPIC, &delivery));
     }
@@ -180,7 +189,9 @@ enum err chat_pipeline_query(struct query_context *ctx, const void *in, struct r
 /* ---- PUT ---- */
 
 const struct field chat_pipeline_in_fields[] = {
-    FIELD_LIST(1, chat_pipeline_in, topics, 0, LIMIT_CHAT_STAGES, FIELD_REQUIRED), FIELDS_NAMED("NewChatPipeline")};
+    FIELD_LIST(1, chat_pipeline_in, topics, 0, LIMIT_CHAT_STAGES, FIELD_REQUIRED),
+    {FIELD_AT(TYPE_BOOL, 2, chat_pipeline_in, strict, 0), .since = STRICT_PIPELINE_SINCE},
+    FIELDS_NAMED("NewChatPipeline")};
 
 static enum err take_names(struct procedure *p)
 {
@@ -283,6 +294,7 @@ static enum err create_missing(struct procedure *p)
 
 static enum err make_pipeline(struct procedure *p)
 {
+    const struct chat_pipeline_in *in = p->in;
     struct chat_pipeline_change *change = p->state;
     struct procedure_context context;
     struct chat_pipeline newest;
@@ -298,6 +310,9 @@ static enum err make_pipeline(struct procedure *p)
     }
     PIPELINE_SET(&change->pipeline, stages, arena_copy(p->arena, buf_bytes(&stages)));
     PIPELINE_SET(&change->pipeline, version, routing_next_version(p, newest.version));
+    if (FIELD_HAS(chat_pipeline_in_fields, in, struct chat_pipeline_in, strict) ? in->strict : newest.strict) {
+        PIPELINE_SET(&change->pipeline, strict, true);
+    }
     buf_free(&stages);
     return OK;
 }
@@ -323,6 +338,7 @@ static enum err audit_change(struct procedure *p)
         buf_add_str(&names, i > 0 ? "," : "");
         buf_add_bytes(&names, change->names[i]);
     }
+    buf_add_str(&names, change->pipeline.strict ? " strict" : "");
     p->services->audit(p, "chat_pipeline_set", BYTES_NONE, buf_bytes(&names));
     buf_free(&names);
     return step_read_all(p);

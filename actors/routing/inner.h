@@ -118,6 +118,7 @@ enum err chat_topic_inspect(struct query_context *ctx, struct bytes name, struct
 struct chat_pipeline_in {
     struct fieldset set;
     struct bytes topics;
+    bool strict;
 };
 struct chat_pipeline_change {
     struct caller caller;

@@ -16,6 +16,7 @@ struct chat_pipeline {
     struct fieldset set;
     int64_t version;
     struct bytes stages; /* of struct chat_stage: the active ones in their order, then the removed ones, newest first */
+    bool strict;         /* no message bypasses a stage */
 };
 struct chat_stage {
     struct fieldset set;

@@ -1,6 +1,8 @@
 /* belfry keys create, bots create, bots key, events route and pipeline set. */
 #include "node/cli/operator_keys.h"
 
+#include <stdio.h>
+
 #include "node/base/json_out.h"
 #include "node/cli/operator.h"
 
@@ -68,9 +70,16 @@ int operator_route_events(struct line *line)
 
 int operator_set_chat_pipeline(struct line *line)
 {
+    if (line->words_len > 1 && strcmp(line->words[1], "strict") != 0 && strcmp(line->words[1], "lenient") != 0) {
+        (void)fprintf(stderr, "belfry: MODE must be strict or lenient\n");
+        return END_USAGE;
+    }
     struct buf request = {0};
     buf_add_char(&request, '{');
     add_list(&request, "topics", line->words[0] != NULL ? line->words[0] : "");
+    if (line->words_len > 1) {
+        json_out_bool(&request, "strict", strcmp(line->words[1], "strict") == 0);
+    }
     buf_add_char(&request, '}');
     return send_body(line, "PUT", &request);
 }

@@ -125,7 +125,7 @@ static enum err seek_ready(struct job_scan *scan, uint64_t *number)
         TRY(err == ERR_NOT_FOUND ? OK : err);
         *number = err == OK ? MIN(*number, group->state.cursor) : group->state.cursor;
     }
-    return message_reader_seek(&queue->reader, *number, number, &message);
+    return queue_message_seek(queue, *number, number, &message);
 }
 
 /* Moves *number to the next candidate, unless it is one. Errors: ERR_NOT_FOUND. */

@@ -229,6 +229,12 @@ static enum err add_slip(struct procedure *p, size_t at, struct buf *item)
     }
     TRY(err); /* the message is good until the next step */
     TRY(routing_slip_read(message.destinations, p->arena, &publisher, &names, &len));
+    if (st->request.destinations.len > 0) {
+        const struct caller signer = {.account = publisher.account, .role = (enum role)publisher.role};
+        message.destinations =
+            routing_slip_sign(routing_slip_make(st->request.destinations, p->arena), &signer, p->arena);
+        TRY(field_strings(st->request.destinations, p->arena, &names, &len));
+    }
     TRY(len > 0 ? OK : ERR_CORRUPT);
     TRY(resolve(p, names[0], &message, &target));
     const size_t before = message.body.len + message.headers.len;

@@ -19,6 +19,7 @@ struct settle_request {
     uint32_t priority;
     const struct ack_one *acks; /* for each receipt: its result as a job's note, and how the message goes on */
     struct bytes reason;        /* of a nack or a failure */
+    struct bytes destinations;  /* packed names that replace the rest of each message's routing slip */
     struct bytes progress;      /* of an extension, as a job's note */
 };
 

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "actors/auth/auth.h"
+#include "actors/queue/interface/trust.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/procedures/growth.h"
@@ -181,6 +182,7 @@ static enum err check_shards_and_quota(struct procedure *p)
     if (exists ? topic_allows(&before, &p->caller, USE_MANAGE) : st->put.how != PUT_CHANGE) {
         TRY(client_require_all(p, (unsigned)(exists ? before.partitions : st->handle.topic.partitions)));
     }
+    TRY(exists ? strict_stage_check_change(p, &before, st->handle.topic, st->put.owner) : OK);
     put_topic_charge(p, &st->put, &st->handle.topic, exists ? &before : NULL);
     struct id payer = p->known >= TOPIC_GIFTS_SINCE && !st->put.owner_pays ? p->caller.account : st->handle.topic.owner;
     if (exists && id_eq(*topic_payer(&before), payer) && id_is_none(st->put.owner) &&
@@ -368,6 +370,7 @@ static enum err delete_found(struct procedure *p)
     TRY(client_found(p));
     TRY(topic_allows_deletion(&st->handle.topic, &p->caller) ? OK : topic_refuse(p, USE_MANAGE));
     TRY(client_require_all(p, st->handle.shards));
+    TRY(strict_stage_check_deletion(p, &st->handle.topic));
     procedure_check(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->none);
     return OK;
 }
@@ -415,6 +418,8 @@ static enum err queue_group_send(struct procedure *p, enum queue_group_verb verb
 
 static enum err delete_group_send(struct procedure *p)
 {
+    const struct client *st = p->state;
+    TRY(strict_stage_check_deletion(p, &st->handle.topic));
     return queue_group_send(p, QUEUE_GROUP_END, 0);
 }
 

@@ -16,7 +16,7 @@ import ws
 from chat_users import PASSWORD, User
 from facade import Product, claims, facade_cluster
 from harness import wait
-from harness.cli import fails, operate
+from harness.cli import belfry, fails, operate
 
 pytestmark = pytest.mark.needs("time")
 ROOT = Path(__file__).resolve().parents[3]
@@ -62,7 +62,7 @@ def root(node):
 @pytest.fixture
 def pair(chat, root):
     yield Chatter(*chat[1]), Chatter(*chat[2])
-    root.call(200, "PUT", PIPELINE, {"topics": []})
+    root.call(200, "PUT", PIPELINE, {"topics": [], "strict": False})
 
 
 def take(root, topic):
@@ -83,7 +83,7 @@ def is_empty(root):
 @contextlib.contextmanager
 def manuals_worker(node, nodes):
     """Runs the commands and the program of the manual."""
-    manual = (ROOT / "docs/reference/chat-pipeline.md").read_text()
+    manual = (ROOT / "docs/reference/facade-chat.md").read_text()
     commands, program = (re.search(f"```{language}\n(.*?)```", manual, re.S)[1] for language in ("sh", "python"))
     assert len(program.splitlines()) == 15
     for line in commands.splitlines():
@@ -245,6 +245,59 @@ def test_a_user_who_is_given_a_topic_reads_and_forges_nothing(root, pair):
     assert root.call(422, "PUT", PIPELINE, {"topics": ["new"]})["errors"][0]["code"] == "topic_unsuitable"
     assert bob.items(DELIVERY + "/groups") == []
     root.call(204, "DELETE", DELIVERY)
+
+
+def counted(chat, name):
+    return sum(node.metric(f"belfry_chat_pipeline_{name}_total") for node, _ in chat)
+
+
+def test_a_bypass_is_counted_and_logged(chat, root, pair):
+    amy, bob = pair
+    before = counted(chat, "bypassed")
+    root.call(200, "PUT", PIPELINE, {"topics": ["replaced"]})
+    amy.send("backlog", bob)
+    root.call(200, "PUT", PIPELINE, {"topics": ["opened"]})
+    wait("the backlog is counted", lambda: counted(chat, "bypassed") > before)
+    root.call(200, "PATCH", "/topics/opened", {"consume": [amy.name]})
+    amy.get("/topics/opened")  # now the sender's node knows
+    amy.send("unfiltered", bob)
+    assert counted(chat, "bypassed") >= before + 2
+    wait("the warning", lambda: "chat messages bypass a stage" in chat[1][0].log_text())
+
+
+def test_a_strict_pipeline_keeps_its_stages_suitable_and_fails_closed(chat, node, root, pair):
+    amy, bob = pair
+    assert "strict or lenient" in belfry("pipeline", "set", "kept", "other", "--data", node.data, status=2).stderr
+    operate(node, "pipeline", "set", "kept", "strict")
+    for topic in "/topics/kept", DELIVERY:
+        for change in {"consume": [amy.name]}, {"publish": ["*"]}, {"owner": amy.name}, {"retain_acked": True}:
+            assert "strict chat pipeline" in root.call(409, "PATCH", topic, change)["detail"]
+        root.call(409, "DELETE", topic)
+        root.call(409, "DELETE", topic + "/groups/chat")
+    deputy = User(node)
+    operate(node, "admin", deputy.name)
+    root.call(200, "PATCH", "/topics/kept", {"consume": [deputy.name]})
+    root.call(200, "PATCH", "/users/" + deputy.name, {"role": "user"})
+    assert "problem" in chat[1][0].client(root.client.token).get("/v1" + PIPELINE).json["stages"][0]
+    amy.send("refused", bob, status=503)
+    assert counted(chat, "refused") == 1 and bob.texts_of(amy) == []
+    root.call(200, "PATCH", "/topics/kept", {"consume": []})
+    amy.send("accepted", bob)
+    ack(root, "kept", take(root, "kept"))
+    wait("the delivery", lambda: bob.texts_of(amy) == ["accepted"])
+
+
+def test_a_strict_pipeline_sends_a_replaced_stages_backlog_to_the_current_ones(root, pair):
+    amy, bob = pair
+    root.call(200, "PUT", PIPELINE, {"topics": ["old"], "strict": True})
+    for text in "spam", "ham":
+        amy.send(text, bob)
+    assert root.call(200, "PUT", PIPELINE, {"topics": ["new1", "new2"]})["strict"]
+    for changes in {"headers": {"drop": "spam"}}, {}:
+        ack(root, "new1", take(root, "new1"), **changes)
+        ack(root, "new2", take(root, "new2"))
+    wait("the delivery", lambda: bob.texts_of(amy) == ["ham"])
+    root.call(204, "DELETE", "/topics/old")
 
 
 def test_refusals(node, root, pair):
