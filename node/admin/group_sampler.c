@@ -1,5 +1,6 @@
 /* Once a minute, samples the consumer groups of the partitions that this node holds, on a reader thread. */
-#include "actors/queue/inspection/history.h"
+#include "actors/queue/inspection/group_samples.h"
+#include "actors/queue/queue.h"
 #include "node/core/damage.h"
 #include "node/core/disabled_operations.h"
 #include "node/core/module.h"

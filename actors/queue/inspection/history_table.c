@@ -2,7 +2,7 @@
 #include <pthread.h>
 #include <sys/param.h>
 
-#include "actors/queue/inspection/history.h"
+#include "actors/queue/inspection/group_samples.h"
 
 enum { SET_BITS = 8, WAYS = 16 };
 
