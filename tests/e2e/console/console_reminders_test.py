@@ -274,7 +274,6 @@ def test_operate_and_sessions(server, mail_server, tab):
     page = tab(root, "operate/queues/mails")
     for count in (1, 2):
         page.has(".publish")
-        page.js("document.querySelector('.publish').open = true")
         page.type(".publish [name=body]", '{"to":"x"}')
         if count == 2:
             page.js("document.querySelector('.publish [name=format]').value = 'text'")
@@ -282,6 +281,8 @@ def test_operate_and_sessions(server, mail_server, tab):
         page.wait(f"document.querySelectorAll('.bodies .format').length == {count}")
     assert page.texts(".bodies .format") == ["JSON", "Text"]
     assert [one["body"] for one in root.call("GET", "/topics/mails/messages")["items"]] == [{"to": "x"}, '{"to":"x"}']
+    page.push("Settings", ".page-tabs button")
+    page.has(".panel.setup:not([hidden])")
     page.fill(backoff_ms="2.5")
     page.push("Save", ".topic-settings button")
     has(root, "/topics/mails", backoff_ms=2500)

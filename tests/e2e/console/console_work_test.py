@@ -46,6 +46,10 @@ class Work(Looks):
             form.requestSubmit()
         }""", form, fields)
 
+    def tab(self, page, name):
+        page.click(f".page-tabs [name={name}]")
+        Village.settle(page, f".panel.{name}:not([hidden])")
+
     def look(self, page, name):
         """axe-core finds nothing, and it fits a phone. With SCREENSHOTS=FOLDER it keeps pictures."""
         Village.settle(page, "main")
@@ -138,23 +142,28 @@ class OneNode(Work):
         page, api = self.enter(self.node, "owner")
         self.go(page, "me/topics", ".new-topic")
         self.send(page, ".new-topic form", topic="mails")
+        self.tab(page, "setup")
+        self.look(page, "topic-settings")
         self.send(page, ".topic-settings form", visibility_ms="2.5", max_attempts="1", consume="reader, owner")
         wait_until("the settings are saved", lambda: api().get("/v1/topics/mails").json["max_attempts"] == 1)
         topic = api().get("/v1/topics/mails").json
         self.assertEqual((topic["visibility_ms"], sorted(topic["consume"]), topic["retention_ms"]),
                          (2500, ["owner", "reader"], 7 * 86400000))
+        self.tab(page, "retained")
         self.send(page, ".publish form", body="hello")
         self.shows(page, ".bodies pre", ["hello"])
         received = api().post("/v1/topics/mails/groups/g/receive", {"visibility_ms": 600000})
         receipt = received.json["messages"][0]["receipt"]
         self.expect(api().post("/v1/topics/mails/groups/g/nack", {"receipts": [receipt]}), 200)
         url = "http://127.0.0.1:%d/livez" % self.node.port
+        self.tab(page, "add-group")
         self.send(page, ".webhook form", name="hooked", url=url)
         self.assertRegex(page.wait("document.querySelector('.share input')?.value"), "^whsec_")
         self.shows(page, ".lines a[href$='/g']", ["Group g 1 dead letter"])
         self.look(page, "topic")
-        self.go(page, "me/topics/mails/hooked", ".webhook")
-        page.js("document.querySelector('.webhook').open = true")
+        self.go(page, "me/topics/mails/hooked", ".reasons")
+        self.tab(page, "setup")
+        self.look(page, "group-settings")
         self.assertEqual(page.wait("document.querySelector('.webhook [name=url]')?.value"), url)
         page.js("document.querySelector('.webhook .bad').click()")
         wait_until("the webhook is deleted", lambda: api().get("/v1/topics/mails/groups/hooked/webhook").status == 404)
@@ -179,7 +188,13 @@ class OneNode(Work):
         for message, (verb, body) in zip(received, verdicts.items()):
             self.expect(api().post(f"{group}/{verb}", {"receipts": [message["receipt"]], **body}), 200)
         self.go(page, "me/topics/reports/g", ".charts")
-        self.shows(page, ".consumers tbody th, .delayed pre, .chart:first-child strong", ["1", "web-1:4711", "snoozed"])
+        self.shows(page, ".consumers tbody th, .panel pre, .chart:first-child strong", ["1", "ready", "web-1:4711"])
+        self.shows(page, ".page-tabs small", ["1"] * 5)
+        for state, body in ("waiting", "snoozed"), ("delayed", "later"), ("dead", "failed"), ("in_flight", "running"):
+            self.tab(page, "jobs-" + state)
+            self.shows(page, ".panel pre", [body])
+        page.click(".job-details")
+        self.shows(page, ".panel .job-state pre", ['{"percent":40}'])
         self.send(page, ".group-settings form", max_in_flight="4", rate_limit="60", rate_window_ms="60",
                   dead_letter_topic="reports-dead")
         self.shows(page, ".limits", ["At most 4 in flight · At most 60 in 1 min"])
@@ -194,16 +209,42 @@ class OneNode(Work):
             self.send(page, "dialog form")
             page.wait("!document.querySelector('dialog form')")
 
+        self.tab(page, "jobs-dead")
         confirm(".drop")
-        confirm(".delayed .erase")
+        self.tab(page, "jobs-waiting")
+        confirm(".panel .erase")
         shown = api().get(group).json
         self.assertEqual([shown[name] for name in ("dead_letters", "waiting", "paused", "dead_letter_topic")],
                          [0, 0, True, "reports-dead"])
         self.go(page, "me/topics/reports", ".erase-all")
-        self.shows(page, ".delayed pre", ["later"])
+        self.tab(page, "jobs-delayed")
+        self.shows(page, ".panel pre", ["later"])
         self.look(page, "topic-delayed")
+        self.tab(page, "setup")
         confirm(".erase-all")
+        self.tab(page, "retained")
         self.shows(page, ".bodies pre", [])
+
+    def test_a_group_says_why_its_jobs_wait_and_opens_with_its_last_hour(self):
+        page, api = self.enter(self.node, "puzzled")
+        topic, group = "/v1/topics/stuck", "/v1/topics/stuck/groups/g"
+        self.expect(api().put(topic, {"max_messages": 3, "overflow": "drop_oldest", "visibility_ms": 600000}), 201)
+        self.expect(api().put(group, {"max_in_flight": 1}), 201)
+        for n in range(5):
+            self.expect(api().post(topic + "/messages", {"messages": [{"body": n}]}), 201)
+        samples = [{"at": f"2020-01-01T12:{n:02}:00Z", "depth": n, "acked": 60, "failed": 0} for n in range(10, 60)]
+        page.js("""history => {
+            const real = fetch
+            window.fetch = async (url, init) => url.endsWith("/history") ? Response.json(history) : real(url, init)
+        }""", {"date": "2020-01-01T12:59:30Z", "sample_ms": 60000, "samples": samples})
+        self.go(page, "me/topics/stuck/g", ".reasons.bad")
+        page.sees("No worker receives from this group")
+        self.shows(page, ".drops", ["Dropped unfinished: topic full (2)"])
+        page.wait("document.querySelector('.chart .line-0').getAttribute('d').split('L').length >= 50")
+        self.look(page, "group-reasons")
+        self.expect(api().post(group + "/receive", {}), 200)
+        self.go(page, "me/topics/stuck", ".held")
+        page.sees("at its limit of jobs in flight")
 
     def test_an_owner_takes_jobs_and_settles_them(self):
         page, api = self.enter(self.node, "inspector")
@@ -266,6 +307,7 @@ class OneNode(Work):
         self.assertEqual(api().get(path + "nightly").json["message"], {"body": [2 ** 53 + 1]})
         page.click(".schedules li:first-child [name=pause]")
         self.shows(page, ".schedules [name=pause]", ["Resume", "Pause"])
+        self.assertTrue(api().put(path + "daily", {"every_ms": 86400000, "message": message}).json["paused"])
         page.click(".schedules li:first-child [name=edit]")
         page.wait("document.querySelector('.schedules li form')")
         self.look(page, "topic-schedules")
@@ -288,8 +330,8 @@ class OneNode(Work):
         page.js("""async problem => {
             const real = fetch, {reached} = await import(document.querySelector("script").src.replace("main", "api"))
             reached.hear(() => { window.wasOffline = true })
-            window.fetch = async (url, init) => /schedules|consumers/.test(url) ? Response.json(problem, problem)
-                                                                                : real(url, init)
+            window.fetch = async (url, init) => /schedules|consumers|jobs|history|tenants/.test(url)
+                ? Response.json(problem, problem) : real(url, init)
         }""", {"status": 503, "code": "upgrading", "retryable": True})
         for view in ("mixed", "mixed/g"):
             self.go(page, "me/topics/" + view, ".bodies")

@@ -24,7 +24,8 @@ const Stages = ({ pipeline: { stages, removed, delivery } }) => html`<${Table} l
 function Form() {
   const [pipeline, loadProblem, again] = useFresh(PATH, REFRESH_MS)
   const [busy, problem, submit] = useSubmit(async fields => {
-    await call("PUT", PATH, { topics: fields.pipeline_topics.split(/[\s,]+/).filter(Boolean) })
+    const topics = fields.pipeline_topics.split(/[\s,]+/).filter(Boolean), strict = Boolean(fields.strict)
+    await call("PUT", PATH, { topics, ...strict !== Boolean(pipeline.strict) && { strict } })
     await again()
     tell(say("saved"))
   })
@@ -38,6 +39,8 @@ function Form() {
     ${pipeline.incomplete && html`<p class="error" role="status">${say("pipelineIncomplete")}</p>`}
     <${Field} key=${topics} name="pipeline_topics" label=${say("pipelineTopics")} hint=${say("pipelineHint")}
       defaultValue=${topics} error=${refusal} autocomplete="off" autocapitalize="none" spellcheck=${false} />
+    <label class="choice"><input key=${String(pipeline.strict)} type="checkbox" name="strict"
+      defaultChecked=${pipeline.strict} /><span>${say("pipelineStrict")}</span></label>
     <p class="buttons"><button disabled=${busy}>${say("save")}</button></p></form>
     ${pipeline.delivery && html`<${Stages} pipeline=${pipeline} />`}`
 }

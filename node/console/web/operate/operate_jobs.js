@@ -1,41 +1,14 @@
-/* Controlling a consumer group: its charts, consumers and limits, and the state of one job. */
-import { html, useRef, useState } from "../preact.js"
+/* Controlling a consumer group: its consumers and limits, and the state of one job. */
+import { html, useState } from "../preact.js"
 import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
-import { Chart } from "./operate_chart.js"
 import { Format, asText, getExact } from "./operate_message.js"
-import { Table, count, span } from "./operate_parts.js"
+import { Table, count } from "./operate_parts.js"
 import { Name, Refusal } from "./operate_topic.js"
 import { Field, complain, tell, useSubmit } from "../ui/parts.js"
 import { explainField, say } from "../words.js"
 
 export const LOOK_MS = 5000
-const HOUR_MS = 3600000,
-  SHORTEST_CHART_MS = 120000
-
-/** The samples are this page's own, so the charts begin when it opens. */
-export function GroupCharts({ group }) {
-  const kept = useRef([])
-  if (kept.current.at(-1)?.group !== group) {
-    const at = Date.now(),
-      earlier = kept.current.filter(one => at - one.at < HOUR_MS && at - one.at > LOOK_MS / 5)
-    kept.current = [...earlier, { group, at }]
-  }
-  const samples = kept.current,
-    from = samples[0].at,
-    to = Math.max(samples.at(-1).at, from + SHORTEST_CHART_MS)
-  const rate = counter =>
-    samples.slice(1).map(({ group: after, at }, n) => {
-      const before = samples[n]
-      return [at, (Math.max(0, counter(after) - counter(before.group)) * 1000) / (at - before.at)]
-    })
-  const chart = (title, points) => html`<${Chart} title=${say(title)} lines=${[points]} from=${from} to=${to}
-    stepMs=${LOOK_MS} sum=${values => values[0]} now=${points.length > 0 ? count(points.at(-1)[1]) : "…"} />`
-  const depths = samples.map(one => [one.at, one.group.depth]),
-    acked = rate(one => one.acked),
-    failed = rate(one => one.redelivered + one.died)
-  return html`<div class="charts">${chart("depth", depths)}${chart("isDone", acked)}${chart("failsRate", failed)}</div>`
-}
 
 export function Consumers({ page }) {
   const heads = [[say("consumer")], [say("inFlight"), "number"], [say("lastActive")]]
@@ -49,22 +22,12 @@ export function Consumers({ page }) {
   }</section>`
 }
 
-const isPaused = group => Boolean(group.paused || group.paused_until)
+export const isPaused = group => Boolean(group.paused || group.paused_until)
 
 export function PauseButton({ path, group, again }) {
   const toggle = () => call("POST", path + (isPaused(group) ? "/resume" : "/pause")).then(again, complain)
   return html`<button type="button" class="second pause" onClick=${toggle}>
     ${say(isPaused(group) ? "resumeGroup" : "pauseGroup")}</button>`
-}
-
-/** Says why a backlog may not move. */
-export function Restrictions({ group }) {
-  const limits = [
-    group.max_in_flight && say("limitedInFlight", { count: count(group.max_in_flight) }),
-    group.rate_limit && say("limitedRate", { count: count(group.rate_limit), span: span(group.rate_window_ms) }),
-  ].filter(Boolean)
-  return html`${isPaused(group) && html`<p class="late" role="status">${say("groupPaused")}</p>`}
-    ${limits.length > 0 && html`<p class="hint limits">${limits.join(" · ")}</p>`}`
 }
 
 const SETTINGS = ["max_in_flight", "rate_limit", "rate_window_ms", "dead_letter_topic"]
@@ -93,13 +56,13 @@ export function GroupSettings({ path, group, again }) {
   const number = (name, text, unit = 1) => html`<${Field} name=${name} type="number" min="0" required
     step=${unit > 1 ? "any" : 1} label=${say(text)} defaultValue=${shown[name] / unit}
     error=${explainField(problem, name)} />`
-  return html`<details class="group-settings"><summary>${say("groupSettings")}</summary><form onSubmit=${submit}>
+  return html`<section class="group-settings"><h2>${say("groupSettings")}</h2><form onSubmit=${submit}>
     <div class="settings">${number("max_in_flight", "maxInFlight")}${number("rate_limit", "rateLimit")}
       ${number("rate_window_ms", "rateWindowSeconds", 1000)}
       <${Name} name="dead_letter_topic" label=${say("deadLetterTopic")} defaultValue=${shown.dead_letter_topic}
         error=${explainField(problem, "dead_letter_topic")} /></div>
     <${Refusal} problem=${problem} fields=${SETTINGS} />
-    <button disabled=${busy}>${say("save")}</button></form></details>`
+    <button disabled=${busy}>${say("save")}</button></form></section>`
 }
 
 export function NewGroup({ pathOf, again }) {
@@ -108,16 +71,23 @@ export function NewGroup({ pathOf, again }) {
     form.reset()
     again()
   })
-  return html`<details class="new-group"><summary>${say("newGroup")}</summary><form onSubmit=${submit}>
+  return html`<section class="new-group"><h2>${say("newGroup")}</h2><form onSubmit=${submit}>
     <div class="row"><${Name} name="name" label=${say("name")} required pattern=".*[^\\s.].*" />
       <${Field} as="select" name="start" label=${say("groupStart")}><option value="start">${say("atOldest")}</option>
         <option value="end">${say("atEnd")}</option><//></div>
-    <${Refusal} problem=${problem} /><button disabled=${busy}>${say("create")}</button></form></details>`
+    <${Refusal} problem=${problem} /><button disabled=${busy}>${say("create")}</button></form></section>`
 }
 
 const Detail = ({ name, value }) =>
   value !== undefined &&
   html`<li><p>${say(name)} <${Format} of=${{ body: value }} /></p><pre dir="auto">${asText(value)}</pre></li>`
+
+export const JobState = ({ job }) => html`<ul class="bodies job-state">
+  <li><p><b class="code">${job.id}</b> <span class="state">${say("job_" + job.state)}</span>
+    ${job.attempts > 0 && html`<small>${say("attemptCount", { n: job.attempts })}</small>`}
+    ${job.deliver_at && html`<small>${say("dueAt", { when: inFull(new Date(job.deliver_at)) })}</small>`}</p></li>
+  <${Detail} name="jobProgress" value=${job.progress} /><${Detail} name="jobResult" value=${job.result} />
+  <${Detail} name="jobError" value=${job.last_error} /></ul>`
 
 export function FindJob({ path }) {
   const [job, setJob] = useState(null)
@@ -125,15 +95,8 @@ export function FindJob({ path }) {
     setJob(null)
     setJob(await getExact(`${path}/jobs/${encodeURIComponent(id.trim())}`))
   })
-  return html`<details class="find-job"><summary>${say("findJob")}</summary><form onSubmit=${submit}>
+  return html`<section class="find-job"><h2>${say("findJob")}</h2><form onSubmit=${submit}>
     <${Name} name="job" label=${say("messageId")} required pattern=" *[0-9]+-[0-9]+ *" />
     <${Refusal} problem=${problem} /><button disabled=${busy}>${say("showJob")}</button></form>
-    ${
-      job &&
-      html`<ul class="bodies"><li><p><b class="code">${job.id}</b> <span class="state">${say("job_" + job.state)}</span>
-        ${job.attempts > 0 && html`<small>${say("attemptCount", { n: job.attempts })}</small>`}
-        ${job.deliver_at && html`<small>${say("dueAt", { when: inFull(new Date(job.deliver_at)) })}</small>`}</p></li>
-      <${Detail} name="jobProgress" value=${job.progress} /><${Detail} name="jobResult" value=${job.result} />
-      <${Detail} name="jobError" value=${job.last_error} /></ul>`
-    }</details>`
+    ${job && html`<${JobState} job=${job} />`}</section>`
 }

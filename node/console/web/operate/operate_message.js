@@ -44,9 +44,9 @@ export function checkDigits(body) {
 /** The text {"a":1} and the object look alike, and are different things for a worker. */
 export const Format = ({ of }) => html`<small class="format">${say("format_" + formatOf(of))}</small>`
 
-export function Message({ message, children }) {
+export function Message({ message, children, footer }) {
   const [open, setOpen] = useState(false)
-  const { id, key, headers, published_at, reason, attempts, last_error, deliver_at } = message
+  const { id, key, headers, published_at, reason, attempts, last_error, deliver_at, lease_until, tenant } = message
   const body = asText(message.body),
     isCut = !open && body.length > LONG,
     published = new Date(published_at)
@@ -55,11 +55,15 @@ export function Message({ message, children }) {
       <${Format} of=${message} />
       ${deliver_at && html` <small>${say("dueAt", { when: inFull(new Date(deliver_at)) })}</small>`}
       ${key !== undefined && html` <small>${say("key")} <bdi>${key}</bdi></small>`}
+      ${tenant !== undefined && html` <small>${say("tenant")} <bdi>${tenant}</bdi></small>`}
+      ${message.parked && html` <span class="badge">${say("job_parked")}</span>`}
+      ${lease_until && html` <small>${say("leasedUntil", { when: inFull(new Date(lease_until)) })}</small>`}
+      ${!reason && attempts > 0 && html` <small>${say("attemptCount", { n: attempts })}</small>`}
       ${reason && html` <small class="late">${say("death_" + reason)} ${say("attempts", { n: attempts })}</small>`}
       ${children}</p>
     ${last_error && html`<p class="late"><bdi>${last_error}</bdi></p>`}
     <pre dir="auto">${isCut ? body.slice(0, LONG) + "…" : body}</pre>
     ${Object.entries(headers ?? {}).map(header)}
     ${isCut && html`<button type="button" class="quiet wide" onClick=${() => setOpen(true)}>${say("showAll")}</button>`}
-  </li>`
+    ${footer}</li>`
 }

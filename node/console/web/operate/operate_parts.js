@@ -61,3 +61,5 @@ export const Dot = ({ n }) => html`<i class=${"dot line-" + n % 6} aria-hidden="
 export const Table = ({ label, heads, children }) => html`<div class="table" role="region" aria-label=${label} tabindex="0"><table>
   <thead><tr>${heads.map(head => head === null ? html`<td></td>` : html`<th scope="col" class=${head[1]}>${head[0]}</th>`)}</tr></thead>
   <tbody>${children}</tbody></table></div>`
+
+export const Figure = ({ name, children, late }) => html`<div class=${late ? "late" : ""}><dt>${name}</dt><dd>${children}</dd></div>`

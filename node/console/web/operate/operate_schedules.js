@@ -8,6 +8,7 @@ import { FORMATS, asText, checkDigits, contentOf, formatOf, getExact, invalid } 
 import { count, span, useFresh } from "./operate_parts.js"
 import { Name, Refusal, pathOf } from "./operate_topic.js"
 import { Field, complain, tell, useSubmit } from "../ui/parts.js"
+import { route, to } from "../ui/route.js"
 import { explain, explainField, say } from "../words.js"
 
 const SHOWN = 20
@@ -89,7 +90,7 @@ const timingOf = ({ every_ms, cron, recurrence, time_zone }) =>
   every_ms ? say("scheduleEvery", { span: span(every_ms) }) : `${cron ?? recurrence} (${time_zone ?? "UTC"})`
 
 function Schedule({ schedule, changed }) {
-  const { topic, name, paused, next_at, last_at, published, skipped, failure } = schedule
+  const { topic, name, paused, next_at, last_at, published, skipped, dropped, failure, blocked_by } = schedule
   const [isEditing, setEditing] = useState(false),
     path = pathTo(topic, name)
   // Reads it first: the list may be out of date, and a PUT would bring back a deleted schedule.
@@ -99,7 +100,9 @@ function Schedule({ schedule, changed }) {
     setEditing(false)
     tell(say("saved"))
   }
-  const toggle = () => change(stored => ({ ...stored, paused: !paused })).catch(complain)
+  const toggleByPut = problem =>
+    problem.code === "upgrading" ? change(stored => ({ ...stored, paused: !paused })) : Promise.reject(problem)
+  const toggle = () => call("POST", path + (paused ? "/resume" : "/pause")).then(changed, toggleByPut).catch(complain)
   const remove = () =>
     confirmFirst({
       title: say("deleteSchedule"),
@@ -112,8 +115,14 @@ function Schedule({ schedule, changed }) {
       ${!next_at && html`<span class="badge">${say(paused ? "schedulePaused" : "scheduleEnded")}</span>`}</p>
     <p><${Run} label="nextRun" at=${next_at} /><${Run} label="lastRun" at=${last_at} />
       <small>${say("runsPublished", { n: published, count: count(published) })}</small>
-      ${skipped > 0 && html`<small>${say("runsSkipped", { n: skipped, count: count(skipped) })}</small>`}</p>
-    ${failure && html`<p class="late">${say("scheduleFailure")} <bdi lang="en">${failure}</bdi></p>`}
+      ${skipped > 0 && html`<small>${say("runsSkipped", { n: skipped, count: count(skipped) })}</small>`}
+      ${dropped > 0 && html`<small>${say("runsDropped", { n: dropped, count: count(dropped) })}</small>`}</p>
+    ${
+      blocked_by
+        ? html`<p class="late blocked">${say("scheduleBlocked")} <a href=${to(...route.get(), blocked_by)}>
+            <bdi>${blocked_by}</bdi></a></p>`
+        : failure && html`<p class="late">${say("scheduleFailure")} <bdi lang="en">${failure}</bdi></p>`
+    }
     ${
       isEditing
         ? html`<${ScheduleForm} schedule=${schedule} save=${save} cancel=${() => setEditing(false)} />`

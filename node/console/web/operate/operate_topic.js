@@ -72,7 +72,7 @@ export function Settings({ topic: current, again, gone }) {
     again()
     tell(say("saved"))
   })
-  return html`<details class="topic-settings"><summary>${say("topicSettings")}</summary><form onSubmit=${submit}>
+  return html`<section class="topic-settings"><h2>${say("topicSettings")}</h2><form onSubmit=${submit}>
     <div class="settings">${NUMBERS.map(
       ([
         name,
@@ -96,7 +96,7 @@ export function Settings({ topic: current, again, gone }) {
     <p class="buttons"><button disabled=${busy}>${say("save")}</button>
       <button type="button" class="second bad" onBlur=${() => setSure(false)}
         onClick=${event => (sure && event.detail < 2 ? call("DELETE", path).then(gone, complain) : setSure(true))}>
-        ${say(sure ? "reallyDeleteTopic" : "deleteTopic")}</button></p></form></details>`
+        ${say(sure ? "reallyDeleteTopic" : "deleteTopic")}</button></p></form></section>`
 }
 
 export function Publish({ topic, published }) {
@@ -115,7 +115,7 @@ export function Publish({ topic, published }) {
     tell(say("publishedAs", { id: ids[0] }))
     published()
   })
-  return html`<details class="publish"><summary>${say("testMessage")}</summary><form onSubmit=${submit}>
+  return html`<section class="publish"><h2>${say("testMessage")}</h2><form onSubmit=${submit}>
     <${Field} as="textarea" name="body" rows="3" required label=${say("messageBody")} hint=${say("testMessageHint")}
       spellcheck=${false} onInput=${guess} error=${explainField(problem, "message/body")} />
     <div class="row"><${Field} as="select" name="format" label=${say("bodyFormat")}
@@ -125,7 +125,7 @@ export function Publish({ topic, published }) {
       <${Name} name="key" label=${say("keyIfWanted")} />
       <${Name} name="unique_id" label=${say("uniqueIdIfWanted")} /></div>
     <${Refusal} problem=${problem} fields=${["message/body"]} />
-    <button disabled=${busy}>${say("publish")}</button></form></details>`
+    <button disabled=${busy}>${say("publish")}</button></form></section>`
 }
 
 /** The webhook of a group. Without `group`: makes one, and with it the group. */
@@ -148,8 +148,8 @@ function WebhookForm({ topic, group, hook, saved }) {
     ${secret && html`<${Share} address=${secret} text=${say("webhookSecret")} close=${() => setSecret(null)} />`}`
 }
 
-export const NewWebhook = ({ topic, again }) => html`<details class="webhook"><summary>${say("newWebhook")}</summary>
-  <p class="hint">${say("webhookHint")}</p><${WebhookForm} topic=${topic} saved=${again} /></details>`
+export const NewWebhook = ({ topic, again }) => html`<section class="webhook"><h2>${say("newWebhook")}</h2>
+  <p class="hint">${say("webhookHint")}</p><${WebhookForm} topic=${topic} saved=${again} /></section>`
 
 function Webhook({ topic, group }) {
   const path = pathOf(topic, group) + "/webhook",
@@ -167,8 +167,5 @@ function Webhook({ topic, group }) {
       onClick=${() => call("DELETE", path).then(() => setHook(null), complain)}>${say("deleteWebhook")}</button></p>`}`
 }
 
-export function GroupWebhook(props) {
-  const [open, setOpen] = useState(false)
-  return html`<details class="webhook" onToggle=${event => setOpen(event.target.open)}><summary>
-    ${say("groupWebhook")}</summary>${open && html`<${Webhook} ...${props} />`}</details>`
-}
+export const GroupWebhook = props =>
+  html`<section class="webhook"><h2>${say("groupWebhook")}</h2><${Webhook} ...${props} /></section>`

@@ -1,0 +1,67 @@
+/* The page of a consumer group. */
+import { html } from "../preact.js"
+import { call } from "../net/api.js"
+import { past } from "../ui/dates.js"
+import { GroupCharts } from "./operate_group_charts.js"
+import { DeadLetters, Messages } from "./operate_job_lists.js"
+import { Consumers, FindJob, GroupSettings, LOOK_MS, PauseButton } from "./operate_jobs.js"
+import { Figure, count, span, useFresh } from "./operate_parts.js"
+import { LATE_MS, Reasons } from "./operate_reasons.js"
+import { Tabs } from "./operate_tabs.js"
+import { TakeJob } from "./operate_take.js"
+import { GroupWebhook, pathOf } from "./operate_topic.js"
+import { Empty, Waiting, complain, tell } from "../ui/parts.js"
+import { explain, say } from "../words.js"
+
+function jobTabs(topic, group, delayed, again) {
+  const { group: name, depth, in_flight, waiting, dead_letters, delivered, acked, oldest_id } = group
+  const ofTopic = (list, version) => html`<${Messages} topic=${topic} list=${list} version=${version} again=${again} />`
+  const ofState = (state, title, total, more) => ({ name: state, title: say(title), total,
+    show: () => html`<${Messages} topic=${topic} group=${name} list=${"/jobs?state=" + state}
+      version=${`${total} ${delivered}`} again=${again} ...${more} />` })
+  return [
+    ofState("ready", "depth", depth, { fallback: oldest_id && ofTopic("/messages?from=" + oldest_id, 0) }),
+    ofState("in_flight", "inFlight", in_flight),
+    ofState("waiting", "retryingJobs", waiting,
+      { fallback: ofTopic("/delayed-messages?group=" + encodeURIComponent(name), waiting) }),
+    { name: "delayed", title: say("delayedJobs"), total: delayed, show: () => ofTopic("/delayed-messages", delayed) },
+    { name: "dead", title: say("deadLetters"), total: dead_letters, isLate: dead_letters > 0,
+      show: () => html`<${DeadLetters} path=${pathOf(topic, name)} total=${dead_letters} again=${again} />` },
+    ofState("done", "doneJobs", undefined, { version: acked, empty: "noDoneJobs" }),
+  ].map(tab => ({ ...tab, name: "jobs-" + tab.name }))
+}
+
+function Removal({ path, group, again, gone }) {
+  const seek = () => call("POST", path + "/seek", { to: "end" }).then(again, complain)
+  const remove = () => call("DELETE", path).then(gone, complain)
+  return html`<p class="buttons removal">
+    <button type="button" class="second" disabled=${group.depth === 0}
+      onClick=${() => tell(say("purged"), () => {}, seek)}>${say("purge")}</button>
+    <button type="button" class="second bad" onClick=${() => tell(say("groupDeleted"), () => {}, remove)}>
+      ${say("deleteGroup")}</button></p>`
+}
+
+export function Group({ topic, name, gone }) {
+  const path = pathOf(topic, name), [group, problem, readGroup] = useFresh(path, LOOK_MS)
+  const [consumers, refusal, readConsumers] = useFresh(path + "/consumers", LOOK_MS)
+  const [counts, , readTopic] = useFresh(pathOf(topic), LOOK_MS)
+  if (!group) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
+  const again = () => Promise.all([readGroup(), readConsumers(), readTopic()])
+  const isUpgrading = refusal?.code === "upgrading", delayed = counts?.delayed ?? 0, shared = { path, group, again }
+  const tabs = [...jobTabs(topic, group, delayed, again), {
+    name: "setup", title: say("settings"), form: !isUpgrading && html`<${GroupSettings} ...${shared} />`,
+    show: () => html`<${GroupWebhook} topic=${topic} group=${name} /><${Removal} ...${shared} gone=${gone} />`,
+  }]
+  return html`<${Reasons} group=${group} delayed=${delayed} />
+    <div class="summary"><dl class="figures">
+        <${Figure} name=${say("oldest")} late=${group.oldest_age_ms > LATE_MS}>
+          ${group.oldest_age_ms ? span(group.oldest_age_ms) : "–"}<//>
+        <${Figure} name=${say("doneEver")}>${count(group.acked)}<//>
+        <${Figure} name=${say("lastActive")}>${past(new Date(group.active_at))}<//></dl>
+      ${!isUpgrading && html`<${PauseButton} ...${shared} />`}</div>
+    <${GroupCharts} path=${path} group=${group} />
+    <div class="beside"><${Tabs} label=${say("jobsByState")} tabs=${tabs} first=${tabs.find(tab => tab.total)?.name} />
+      <div class="aside">${isUpgrading ? html`<p class="hint upgrading">${say("jobsUpgrading")}</p>`
+        : html`<${FindJob} path=${path} />`}
+        ${consumers && html`<${Consumers} page=${consumers} /><${TakeJob} path=${path} changed=${again} />`}</div></div>`
+}

@@ -1,0 +1,38 @@
+/* Says why a group's jobs are not running, and why some were dropped. */
+import { html } from "../preact.js"
+import { past } from "../ui/dates.js"
+import { isPaused } from "./operate_jobs.js"
+import { count, span } from "./operate_parts.js"
+import { say } from "../words.js"
+
+export const LATE_MS = 60000 // a backlog of this age is worth a look
+
+/** [whether it needs attention, a sentence] */
+function verdictOf(group, delayed) {
+  const hold = isPaused(group) ? "paused" : group.held_by
+  if (hold) return [true, say("held_" + hold)]
+  if (group.depth > 0 && group.in_flight === 0 && Date.now() - Date.parse(group.active_at) > LATE_MS) {
+    return [true, say("workersSilent", { when: past(new Date(group.active_at)) })]
+  }
+  if (group.depth > 0) return [group.oldest_age_ms > LATE_MS, say("awaitsWorkers")]
+  return [false, say(group.waiting + delayed > 0 ? "awaitsTime" : "nothingWaits")]
+}
+
+/** [reason, count]. Earlier releases stored no reasons. */
+function dropsOf({ dropped, dropped_by: known = {}, expired }) {
+  const other = dropped - Object.values(known).reduce((sum, n) => sum + n, 0)
+  return Object.entries({ ...known, expired, other }).filter(([, n]) => n > 0)
+}
+
+export function Reasons({ group, delayed }) {
+  const [isBad, verdict] = verdictOf(group, delayed), drops = dropsOf(group)
+  const limits = [
+    group.max_in_flight && say("limitedInFlight", { count: count(group.max_in_flight) }),
+    group.rate_limit && say("limitedRate", { count: count(group.rate_limit), span: span(group.rate_window_ms) }),
+  ].filter(Boolean)
+  return html`<div class=${"banner reasons " + (isBad ? "bad" : "good")}><p role="status"><b>${verdict}</b></p>
+    ${limits.length > 0 && html`<p class="limits">${limits.join(" · ")}</p>`}
+    ${group.busy_key !== undefined && html`<p>${say("busyKey", { n: group.parked })} <bdi>${group.busy_key}</bdi></p>`}
+    ${drops.length > 0 && html`<p class="drops">${say("droppedJobs")}${" "}
+      ${drops.map(([reason, n]) => `${say("drop_" + reason)} (${count(n)})`).join(" · ")}</p>`}</div>`
+}
