@@ -122,7 +122,7 @@ static enum err run_occurrences(struct command_context *ctx, struct topic_schedu
         }
         SCHEDULE_SET(schedule, last_at, occurrence.at);
         if (queue_message_id_parse(schedule->last_id, &partition, &last_id) && appended.id <= last_id) {
-            note_skip(ctx, schedule, BYTES_NONE, result);
+            note_skip(ctx, schedule, appended.blocking_group, result);
         } else {
             note_publish(ctx, schedule, appended.id);
         }
