@@ -9,6 +9,7 @@ import { Figure, count, span, useFresh } from "./operate_parts.js"
 import { LATE_MS, Reasons } from "./operate_reasons.js"
 import { Tabs } from "./operate_tabs.js"
 import { TakeJob } from "./operate_take.js"
+import { Tenants } from "./operate_tenants.js"
 import { GroupWebhook, pathOf } from "./operate_topic.js"
 import { Empty, Waiting, complain, tell } from "../ui/parts.js"
 import { explain, say } from "../words.js"
@@ -61,7 +62,9 @@ export function Group({ topic, name, gone }) {
       ${!isUpgrading && html`<${PauseButton} ...${shared} />`}</div>
     <${GroupCharts} path=${path} group=${group} />
     <div class="beside"><${Tabs} label=${say("jobsByState")} tabs=${tabs} first=${tabs.find(tab => tab.total)?.name} />
-      <div class="aside">${isUpgrading ? html`<p class="hint upgrading">${say("jobsUpgrading")}</p>`
+      <div class="aside">${group.tenants > 0 && html`<${Tenants} path=${path} total=${group.tenants} />`}
+        ${isUpgrading ? html`<p class="hint upgrading">${say("jobsUpgrading")}</p>`
         : html`<${FindJob} path=${path} />`}
-        ${consumers && html`<${Consumers} page=${consumers} /><${TakeJob} path=${path} changed=${again} />`}</div></div>`
+        ${consumers && html`<${Consumers} page=${consumers} />
+          <${TakeJob} path=${path} changed=${again} />`}</div></div>`
 }

@@ -30,11 +30,17 @@ export function PauseButton({ path, group, again }) {
     ${say(isPaused(group) ? "resumeGroup" : "pauseGroup")}</button>`
 }
 
-const SETTINGS = ["max_in_flight", "rate_limit", "rate_window_ms", "dead_letter_topic"]
+/* [setting, text, default, milliseconds of the unit that the form shows] */
+const LIMITS = [
+  ["max_in_flight", "maxInFlight", 0, 1],
+  ["tenant_max_in_flight", "tenantMaxInFlight", 0, 1],
+  ["rate_limit", "rateLimit", 0, 1],
+  ["tenant_rate_limit", "tenantRateLimit", 0, 1],
+  ["rate_window_ms", "rateWindowSeconds", 1000, 1000],
+  ["tenant_rate_window_ms", "tenantWindowSeconds", 1000, 1000],
+]
 const settingsOf = group => ({
-  max_in_flight: group.max_in_flight ?? 0,
-  rate_limit: group.rate_limit ?? 0,
-  rate_window_ms: group.rate_window_ms ?? 1000,
+  ...Object.fromEntries(LIMITS.map(([name, , usual]) => [name, group[name] ?? usual])),
   dead_letter_topic: group.dead_letter_topic ?? "",
 })
 
@@ -43,9 +49,7 @@ export function GroupSettings({ path, group, again }) {
   const [shown, setShown] = useState(settingsOf(group))
   const [busy, problem, submit] = useSubmit(async fields => {
     const wanted = {
-      max_in_flight: Number(fields.max_in_flight),
-      rate_limit: Number(fields.rate_limit),
-      rate_window_ms: Math.round(Number(fields.rate_window_ms) * 1000),
+      ...Object.fromEntries(LIMITS.map(([name, , , unit]) => [name, Math.round(Number(fields[name]) * unit)])),
       dead_letter_topic: fields.dead_letter_topic.trim(),
     }
     await call("PUT", path, Object.fromEntries(Object.entries(wanted).filter(([name, value]) => value !== shown[name])))
@@ -53,15 +57,14 @@ export function GroupSettings({ path, group, again }) {
     again()
     tell(say("saved"))
   })
-  const number = (name, text, unit = 1) => html`<${Field} name=${name} type="number" min="0" required
+  const number = ([name, text, , unit]) => html`<${Field} name=${name} type="number" min="0" required
     step=${unit > 1 ? "any" : 1} label=${say(text)} defaultValue=${shown[name] / unit}
     error=${explainField(problem, name)} />`
   return html`<section class="group-settings"><h2>${say("groupSettings")}</h2><form onSubmit=${submit}>
-    <div class="settings">${number("max_in_flight", "maxInFlight")}${number("rate_limit", "rateLimit")}
-      ${number("rate_window_ms", "rateWindowSeconds", 1000)}
+    <div class="settings">${LIMITS.map(number)}
       <${Name} name="dead_letter_topic" label=${say("deadLetterTopic")} defaultValue=${shown.dead_letter_topic}
         error=${explainField(problem, "dead_letter_topic")} /></div>
-    <${Refusal} problem=${problem} fields=${SETTINGS} />
+    <${Refusal} problem=${problem} fields=${Object.keys(shown)} />
     <button disabled=${busy}>${say("save")}</button></form></section>`
 }
 
@@ -85,7 +88,8 @@ const Detail = ({ name, value }) =>
 export const JobState = ({ job }) => html`<ul class="bodies job-state">
   <li><p><b class="code">${job.id}</b> <span class="state">${say("job_" + job.state)}</span>
     ${job.attempts > 0 && html`<small>${say("attemptCount", { n: job.attempts })}</small>`}
-    ${job.deliver_at && html`<small>${say("dueAt", { when: inFull(new Date(job.deliver_at)) })}</small>`}</p></li>
+    ${job.deliver_at && html`<small>${say("dueAt", { when: inFull(new Date(job.deliver_at)) })}</small>`}</p>
+    ${job.held_by && html`<p class="late">${say("held_" + job.held_by)}</p>`}</li>
   <${Detail} name="jobProgress" value=${job.progress} /><${Detail} name="jobResult" value=${job.result} />
   <${Detail} name="jobError" value=${job.last_error} /></ul>`
 

@@ -14,6 +14,7 @@ function verdictOf(group, delayed) {
   if (group.depth > 0 && group.in_flight === 0 && Date.now() - Date.parse(group.active_at) > LATE_MS) {
     return [true, say("workersSilent", { when: past(new Date(group.active_at)) })]
   }
+  if (group.held_tenants > 0) return [true, say("tenantsHeld", { n: group.held_tenants })]
   if (group.depth > 0) return [group.oldest_age_ms > LATE_MS, say("awaitsWorkers")]
   return [false, say(group.waiting + delayed > 0 ? "awaitsTime" : "nothingWaits")]
 }
@@ -24,14 +25,20 @@ function dropsOf({ dropped, dropped_by: known = {}, expired }) {
   return Object.entries({ ...known, expired, other }).filter(([, n]) => n > 0)
 }
 
+function limitsOf(group, prefix) {
+  const [inFlight, rate, windowMs] = ["max_in_flight", "rate_limit", "rate_window_ms"].map(name => group[prefix + name])
+  return [
+    inFlight && say("limitedInFlight", { count: count(inFlight) }),
+    rate && say("limitedRate", { count: count(rate), span: span(windowMs) }),
+  ].filter(Boolean).join(" · ")
+}
+
 export function Reasons({ group, delayed }) {
   const [isBad, verdict] = verdictOf(group, delayed), drops = dropsOf(group)
-  const limits = [
-    group.max_in_flight && say("limitedInFlight", { count: count(group.max_in_flight) }),
-    group.rate_limit && say("limitedRate", { count: count(group.rate_limit), span: span(group.rate_window_ms) }),
-  ].filter(Boolean)
+  const [limits, tenantLimits] = ["", "tenant_"].map(prefix => limitsOf(group, prefix))
   return html`<div class=${"banner reasons " + (isBad ? "bad" : "good")}><p role="status"><b>${verdict}</b></p>
-    ${limits.length > 0 && html`<p class="limits">${limits.join(" · ")}</p>`}
+    ${limits && html`<p class="limits">${limits}</p>`}
+    ${tenantLimits && html`<p class="limits">${say("eachTenant", { limits: tenantLimits })}</p>`}
     ${group.busy_key !== undefined && html`<p>${say("busyKey", { n: group.parked })} <bdi>${group.busy_key}</bdi></p>`}
     ${drops.length > 0 && html`<p class="drops">${say("droppedJobs")}${" "}
       ${drops.map(([reason, n]) => `${say("drop_" + reason)} (${count(n)})`).join(" · ")}</p>`}</div>`
