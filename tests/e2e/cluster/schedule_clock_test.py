@@ -17,7 +17,7 @@ SCHEDULES = "/v1/topics/t/schedules"
 
 def set_clock(node, ahead_ms):
     def skew_ms():
-        return abs(json.loads(operate(node, "clock", "--json"))["nodes"][0]["ahead_ms"])
+        return abs(json.loads(operate(node, "clock", "-o", "json"))["nodes"][0]["ahead_ms"])
 
     node.jump(ahead_ms)
     wait("the node notices", lambda: skew_ms() > DAY)
@@ -56,7 +56,8 @@ def test_schedules_after_the_clock_is_set_back():
 
         assert "failure" not in ok(ada.post(SCHEDULES + "/resumed/resume"))
         expect(node.login("ada").post("/v1/cluster/clock/reset-schedules"), 403)
-        wait("none is ahead", lambda: not json.loads(operate(node, "clock", "reset-schedules", "--json"))["schedules_reset"])
+        wait("none is ahead",
+             lambda: not json.loads(operate(node, "clock", "reset-schedules", "-o", "json"))["schedules_reset"])
         wait("they run again", lambda: all(has_run_after(name, time.time() - 3600) for name in ("reset", "resumed")))
         assert not any("failure" in each for each in ada.items(SCHEDULES))
         assert ok(ada.get(SCHEDULES + "/paused"))["paused"]

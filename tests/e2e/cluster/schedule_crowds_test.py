@@ -13,7 +13,8 @@ from rig.simulation.lab import SimulatedLab, impaired_routes
 from rig.simulation.world import Route
 from two_sets import FLAGS, partition_of_name
 
-pytestmark = [pytest.mark.release, pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest")]
+pytestmark = [pytest.mark.release,
+              pytest.mark.skipif(not simulated_mode.ENABLED, reason="needs tools/simulate --pytest")]
 
 
 def lateness(owner, topic, due):
