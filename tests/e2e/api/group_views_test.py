@@ -47,7 +47,8 @@ def test_each_job_is_in_the_list_of_its_state(owner):
     assert bodies(jobs(topic, "ready")) == ["ready1", "ready2", "ready3"]
 
 
-VARIANTS = {"keys": lambda n: {"key": f"k{n % 4}"}, "priorities": lambda n: {"priority": n % 3}}
+VARIANTS = {"keys": lambda n: {"key": f"k{n % 4}"}, "priorities": lambda n: {"priority": n % 3},
+            "tenants": lambda n: {"tenant": f"t{n // 8}"}}
 
 
 @pytest.mark.parametrize("settings", [{"partitions": 2}, {"retain_acked": False}])
@@ -104,6 +105,7 @@ def test_the_history_shows_how_a_backlog_began(node, owner):
         wait("a sample", lambda: [one["depth"] for one in samples()[-1:]] == [depth])
 
     wait("sampling has begun", lambda: advance(node, minutes=1) or samples())
+    sample(0, minutes=62)
     for _ in range(4):
         topic.publish(*range(5))
     sample(20)

@@ -282,7 +282,7 @@ def test_operate_and_sessions(server, mail_server, tab):
     assert page.texts(".bodies .format") == ["JSON", "Text"]
     assert [one["body"] for one in root.call("GET", "/topics/mails/messages")["items"]] == [{"to": "x"}, '{"to":"x"}']
     page.push("Settings", ".page-tabs button")
-    page.has(".panel.setup:not([hidden])")
+    page.has(".tab-panel.setup:not([hidden])")
     page.fill(backoff_ms="2.5")
     page.push("Save", ".topic-settings button")
     has(root, "/topics/mails", backoff_ms=2500)

@@ -48,7 +48,7 @@ class Work(Looks):
 
     def tab(self, page, name):
         page.click(f".page-tabs [name={name}]")
-        Village.settle(page, f".panel.{name}:not([hidden])")
+        Village.settle(page, f".tab-panel.{name}:not([hidden])")
 
     def look(self, page, name):
         """axe-core finds nothing, and it fits a phone. With SCREENSHOTS=FOLDER it keeps pictures."""
@@ -188,13 +188,14 @@ class OneNode(Work):
         for message, (verb, body) in zip(received, verdicts.items()):
             self.expect(api().post(f"{group}/{verb}", {"receipts": [message["receipt"]], **body}), 200)
         self.go(page, "me/topics/reports/g", ".charts")
-        self.shows(page, ".consumers tbody th, .panel pre, .chart:first-child strong", ["1", "ready", "web-1:4711"])
+        self.shows(page, ".consumers tbody th, .tab-panel pre, .chart:first-child strong",
+                   ["1", "ready", "web-1:4711"])
         self.shows(page, ".page-tabs small", ["1"] * 5)
         for state, body in ("waiting", "snoozed"), ("delayed", "later"), ("dead", "failed"), ("in_flight", "running"):
             self.tab(page, "jobs-" + state)
-            self.shows(page, ".panel pre", [body])
+            self.shows(page, ".tab-panel pre", [body])
         page.click(".job-details")
-        self.shows(page, ".panel .job-state pre", ['{"percent":40}'])
+        self.shows(page, ".tab-panel .job-state pre", ['{"percent":40}'])
         self.send(page, ".group-settings form", max_in_flight="4", rate_limit="60", rate_window_ms="60",
                   dead_letter_topic="reports-dead")
         self.shows(page, ".limits", ["At most 4 in flight · At most 60 in 1 min"])
@@ -212,13 +213,13 @@ class OneNode(Work):
         self.tab(page, "jobs-dead")
         confirm(".drop")
         self.tab(page, "jobs-waiting")
-        confirm(".panel .erase")
+        confirm(".tab-panel .erase")
         shown = api().get(group).json
         self.assertEqual([shown[name] for name in ("dead_letters", "waiting", "paused", "dead_letter_topic")],
                          [0, 0, True, "reports-dead"])
         self.go(page, "me/topics/reports", ".erase-all")
         self.tab(page, "jobs-delayed")
-        self.shows(page, ".panel pre", ["later"])
+        self.shows(page, ".tab-panel pre", ["later"])
         self.look(page, "topic-delayed")
         self.tab(page, "setup")
         confirm(".erase-all")
@@ -226,12 +227,13 @@ class OneNode(Work):
         self.shows(page, ".bodies pre", [])
 
     def test_a_group_says_why_its_jobs_wait_and_opens_with_its_last_hour(self):
+        self.expect_errors("status of 404 .*/webhook")
         page, api = self.enter(self.node, "puzzled")
         topic, group = "/v1/topics/stuck", "/v1/topics/stuck/groups/g"
         self.expect(api().put(topic, {"max_messages": 3, "overflow": "drop_oldest", "visibility_ms": 600000}), 201)
-        self.expect(api().put(group, {"max_in_flight": 1}), 201)
+        self.expect(api().put(group, {}), 201)
         for n in range(5):
-            self.expect(api().post(topic + "/messages", {"messages": [{"body": n}]}), 201)
+            self.expect(api().post(topic + "/messages", {"messages": [{"body": n, "tenant": "<b>acme"}]}), 201)
         samples = [{"at": f"2020-01-01T12:{n:02}:00Z", "depth": n, "acked": 60, "failed": 0} for n in range(10, 60)]
         page.js("""history => {
             const real = fetch
@@ -241,10 +243,15 @@ class OneNode(Work):
         page.sees("No worker receives from this group")
         self.shows(page, ".drops", ["Dropped unfinished: topic full (2)"])
         page.wait("document.querySelector('.chart .line-0').getAttribute('d').split('L').length >= 50")
-        self.look(page, "group-reasons")
-        self.expect(api().post(group + "/receive", {}), 200)
+        self.tab(page, "setup")
+        self.send(page, ".group-settings form", tenant_max_in_flight="1")
+        self.shows(page, ".limits", ["Each tenant: At most 1 in flight"])
+        self.expect(api().post(group + "/receive", {"max": 3, "wait_ms": 20000}), 200)
         self.go(page, "me/topics/stuck", ".held")
-        page.sees("at its limit of jobs in flight")
+        page.sees("their tenant is at its limit")
+        self.go(page, "me/topics/stuck/g", ".tenants")
+        self.shows(page, ".tenants tbody :is(bdi, small, td)", ["<b>acme", "at its limit in flight", "2", "1"])
+        self.look(page, "group-reasons")
 
     def test_an_owner_takes_jobs_and_settles_them(self):
         page, api = self.enter(self.node, "inspector")

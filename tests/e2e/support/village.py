@@ -160,7 +160,7 @@ class Village(Cluster):
         for topic, count in (("photos", 40), ("invoices", 3), ("welcome-mails", 0)):
             self.ask(ada, "PUT", "/topics/" + topic, {})
             if count:
-                self.ask(ada, "POST", "/topics/%s/messages" % topic, {"messages": [{"body": "%s %d" % (topic, n)} for n in range(count)]})
+                self.ask(ada, "POST", "/topics/%s/messages" % topic, {"messages": [{"body": "%s %d" % (topic, n), "tenant": ("acme", "acme", "globex")[n % 3]} for n in range(count)]})
             self.ask(ada, "POST", "/topics/%s/groups/workers/receive" % topic, {"max": 1})
         self.ask(ada, "PUT", "/topics/photos/schedules/clean-up",
                  {"cron": "30 2 1 1 *", "time_zone": "Europe/Berlin", "message": {"body": {"task": "clean-up"}}})

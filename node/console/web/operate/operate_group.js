@@ -54,7 +54,7 @@ export function Group({ topic, name, gone }) {
     show: () => html`<${GroupWebhook} topic=${topic} group=${name} /><${Removal} ...${shared} gone=${gone} />`,
   }]
   return html`<${Reasons} group=${group} delayed=${delayed} />
-    <div class="summary"><dl class="figures">
+    <div class="group-head"><dl class="figures">
         <${Figure} name=${say("oldest")} late=${group.oldest_age_ms > LATE_MS}>
           ${group.oldest_age_ms ? span(group.oldest_age_ms) : "–"}<//>
         <${Figure} name=${say("doneEver")}>${count(group.acked)}<//>
@@ -65,6 +65,6 @@ export function Group({ topic, name, gone }) {
       <div class="aside">${group.tenants > 0 && html`<${Tenants} path=${path} total=${group.tenants} />`}
         ${isUpgrading ? html`<p class="hint upgrading">${say("jobsUpgrading")}</p>`
         : html`<${FindJob} path=${path} />`}
-        ${consumers && html`<${Consumers} page=${consumers} />
-          <${TakeJob} path=${path} changed=${again} />`}</div></div>`
+        ${consumers && html`<${TakeJob} path=${path} changed=${again} />
+          <${Consumers} page=${consumers} />`}</div></div>`
 }

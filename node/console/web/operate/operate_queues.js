@@ -80,7 +80,7 @@ function Topic({ name }) {
   const purge = () => confirmFirst({ title: say("eraseAll"), text: say("eraseAllText"), act: () => call("POST", pathOf(name) + "/purge").then(published) })
   const list = (path, total) => html`<${Messages} key=${sent} topic=${name} list=${path} version=${total} again=${again} empty="noMessagesKept" />`
   const tabs = [
-    { name: "retained", title: say("oldestMessages"), total: topic.messages, show: () => list("/messages", topic.messages) },
+    { name: "retained", title: say("topicMessages"), total: topic.messages, show: () => list("/messages", topic.messages) },
     { name: "jobs-delayed", title: say("delayedJobs"), total: topic.delayed, show: () => list("/delayed-messages", topic.delayed) },
     { name: "add-group", title: say("newGroup"),
       form: html`<${NewGroup} pathOf=${group => pathOf(name, group)} again=${lookAtGroups} /><${NewWebhook} topic=${name} again=${lookAtGroups} />` },
@@ -92,7 +92,7 @@ function Topic({ name }) {
         <span class="gist">${say("group")} <b><bdi>${one.group}</bdi></b></span> <span>${backlogOf(one)}</span></a>
         ${one.held_by && html`<p class="late held">${say("held_" + one.held_by)}</p>`}</li>`)}</ul>`
       : html`<p class="hint">${say("nobodyReads")}</p>`}
-    <div class="beside"><${Tabs} label=${say("topic")} tabs=${tabs} />
+    <div class="beside halves"><${Tabs} label=${say("topic")} tabs=${tabs} />
       <div class="aside"><${Schedules} topic=${name} /><${Publish} topic=${name} published=${published} /></div></div>`
 }
 

@@ -9,7 +9,7 @@ export function Tabs({ label, tabs, first = tabs[0].name }) {
   const button = ({ name, title, total, isLate }) => html`<button type="button" key=${name} name=${name}
     aria-pressed=${name === chosen} onClick=${() => choose(name)}>${title}
     ${total !== undefined && html` <small class=${isLate ? "late" : ""}>${count(total)}</small>`}</button>`
-  const panel = ({ name, title, form, show }) => html`<div key=${name} class=${"panel " + name}
+  const panel = ({ name, title, form, show }) => html`<div key=${name} class=${"tab-panel " + name}
     hidden=${name !== chosen}><h2 class="hidden">${title}</h2>${form}${name === chosen && show?.()}</div>`
   return html`<div><div class="page-tabs" role="group" aria-label=${label}>${tabs.map(button)}</div>
     ${tabs.map(panel)}</div>`

@@ -174,7 +174,7 @@ const WORDS = {
   purged: ["The backlog will be purged.", "Les messages en attente vont être purgés."],
   deleteGroup: ["Delete group", "Supprimer le groupe"],
   groupDeleted: ["The group will be deleted.", "Le groupe va être supprimé."],
-  oldestMessages: ["Messages, oldest first", "Messages, les plus anciens d’abord"],
+  topicMessages: ["Messages", "Messages"],
   kept: ["Retained", "Conservés"],
 
   waits: ["{count} waiting", "{count} en attente"],
