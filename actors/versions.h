@@ -109,6 +109,7 @@ enum {
     SIGNUP_LINKS_SINCE = 4,
     SKIP_SINCE = 4,         /* of log entries */
     SPARE_GROUPS_SINCE = 4, /* a group without consumers does not hold unique ids */
+    SQS_DELIVERY_SINCE = 4, /* options of receives, late extensions, and purges that end leases */
     STRICT_PIPELINE_SINCE = 4,
     SUBSCRIBED_SESSIONS_STAY_SINCE = 4,
     SYSTEM_DEPART_SINCE = 4,

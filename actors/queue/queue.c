@@ -294,7 +294,7 @@ static const struct op ops[] = {
      .state_size = sizeof(struct trim_state), .out = trimmed_fields, .steps = trim_steps, .since = 3,
      .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_TOPIC_PURGE, OP_PROCEDURE, 0, ROLE_USER, 200, "purge_topic", METHOD_POST, TOPIC "/purge",
-     "Erase all messages of a topic", IN(topic_in_fields, topic_in), .state_size = sizeof(struct purge_state),
+     "Erase all messages of a topic", IN(topic_in_fields, purge_in), .state_size = sizeof(struct purge_state),
      .out = topic_purged_fields, .steps = purge_topic_steps, .since = 3, .scope = NEEDS_THIS_TOPIC_BOTH},
     {QUEUE_MOVE, OP_PROCEDURE, 0, ROLE_USER, 201, "start_move", METHOD_POST, TOPIC "/moves",
      "Move a group's messages to another topic", IN(start_move_fields, move_in),

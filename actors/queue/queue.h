@@ -100,9 +100,16 @@ struct publish_canonical {
     struct publish_once once;
     struct digest messages;
 };
+/* Since SQS_DELIVERY_SINCE (receive_options.h). */
+enum receive_option {
+    RECEIVE_KEY_BATCHES = 1, /* a message is followed by the next ones of its key (key_hold.h) */
+    RECEIVE_BURIES = 2,      /* a message dies not when its last attempt ends, but when such a receive meets it */
+    RECEIVE_NEEDS_DEAD_LETTER_TOPIC = 4, /* without one, max_attempts does not apply */
+    RECEIVE_REPEATABLE = 8               /* `consumer` names the request, whose retries get the same delivery */
+};
 /* DO_RECEIVE: this, the consumer's name if any, then the group's name. The answer: struct received. */
 struct receive_ask {
-    uint32_t max;
+    uint16_t max, options;
     uint32_t name_len;     /* of the consumer; since command version 3 */
     int64_t visibility_ms; /* -1: the topic's */
     uint64_t consumer;
@@ -122,7 +129,9 @@ enum settle_verb {
     /* Since command version 3. */
     SETTLE_RELEASE, /* uses no attempt */
     SETTLE_FAIL,
-    SETTLE_ACK_LATE /* also after the lease, unless somebody else has the message */
+    SETTLE_ACK_LATE, /* also after the lease, unless somebody else has the message */
+    /* Since SQS_DELIVERY_SINCE. */
+    SETTLE_EXTEND_LATE /* also after the lease, whoever has the message (late_extension.h); by 0 it is a NACK */
 };
 struct settle_ask {
     uint32_t verb, name_len;
@@ -164,7 +173,7 @@ enum err receive_peek(struct queue *queue, struct queue_group *group, uint64_t *
 /* A message that the group has not taken, and all that stand before it in its line, are ready (or parked). *out_more:
  * there are too many for one command, some are left. */
 enum err receive_up_to(struct queue *queue, struct queue_group *group, uint64_t number,
-                       const struct queue_message *message, bool *out_more) MUST_USE;
+                       const struct queue_message *message, uint64_t budget_start, bool *out_more) MUST_USE;
 /* That pending message is delivered. Errors: ERR_NOT_FOUND. */
 enum err receive_this(struct queue *queue, struct queue_group *group, uint64_t number, struct received *out) MUST_USE;
 /* Takes the group's next message into flight, without a delivery: the caller must end that in this command. Errors:

@@ -190,7 +190,7 @@ static void random_receive(struct world *world, struct p_part *part, struct buf 
     struct caller caller = caller_of(part->caller);
     part->group = (int)below(&world->random, GROUPS);
     part->whole = !chance(world, 40);
-    part->ask = (struct receive_ask){.max = 1 + (uint32_t)below(&world->random, chance(world, 5) ? 40 : 5),
+    part->ask = (struct receive_ask){.max = (uint16_t)(1 + below(&world->random, chance(world, 5) ? 40 : 5)),
                                      .visibility_ms = (int64_t)below(&world->random, 600) - 200,
                                      .consumer = below(&world->random, 3)};
     part->ask.max = part->whole || chance(world, 2) ? part->ask.max : 0;

@@ -192,6 +192,7 @@ static uint8_t m_settle_one(struct world *world, struct m_topic *topic, struct m
     case SETTLE_BURY: m_bury(topic, group, place, world->index, now); break;
     case SETTLE_ACK:
     case SETTLE_EXTEND: m_finish(topic, group, place, now); break;
+    case SETTLE_EXTEND_LATE:
     case SETTLE_ACK_LATE: fail();
     }
     return SETTLED_OK;
@@ -273,7 +274,7 @@ void step_ack_receive(struct world *world, int topic)
     struct reply reply = {0};
     struct received received;
     enum err err;
-    part.ask.max = (uint32_t)below(&world->random, 12);
+    part.ask.max = (uint16_t)below(&world->random, 12);
     part.ask.visibility_ms = (int64_t)below(&world->random, 600) - 200;
     random_settle(world, topic, &part.ask, &part, &items);
     part.whole = part.whole && part.ask.max > 0 && part.settle.verb == SETTLE_ACK;

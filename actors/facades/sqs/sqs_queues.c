@@ -1,6 +1,7 @@
 /* Creating, finding, changing, describing, purging and deleting a queue. */
 #include "actors/facades/sqs/inner.h"
 #include "actors/queue/control/dead_letter_topic.h"
+#include "actors/queue/control/purge.h"
 #include "actors/system/api_key_scopes.h"
 #include "node/codec/field_map.h"
 
@@ -344,7 +345,10 @@ const struct step sqs_untag_steps[] = {CHANGE_STEPS, {0}};
 
 static enum err purge(struct procedure *p)
 {
-    sqs_operate(p, QUEUE_TOPIC_PURGE, sqs_queue_in(p));
+    struct purge_in *in = arena_zalloc(p->arena, sizeof *in);
+    FIELD_SET(topic_in_fields, in, struct purge_in, topic, sqs_queue_in(p)->topic);
+    in->group = sqs_queue_in(p)->group;
+    sqs_operate(p, QUEUE_TOPIC_PURGE, in);
     return OK;
 }
 

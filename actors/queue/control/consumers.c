@@ -129,7 +129,8 @@ static enum err add_sightings(struct walk walk, bool of_names, size_t max, struc
             struct delivery delivery;
             struct bytes entries;
             TRY(delivery_read(row, &delivery, &entries));
-            one = (struct sighting){.consumer = delivery.consumer, .in_flight = delivery.len};
+            one = (struct sighting){.consumer = consumer_is_attempt(delivery.consumer) ? 0 : delivery.consumer,
+                                    .in_flight = delivery.len};
         }
         buf_add(out, &one, sizeof one);
     }

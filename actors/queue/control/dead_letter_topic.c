@@ -118,6 +118,10 @@ static enum err send_copy(struct queue *queue, struct queue_group *group, uint64
     TRY(last_error_find(queue->rows, queue->tid, group->gid, number, &error));
     message_metadata_read(&message, &metadata);
     if (queue->topic.keep_metadata || metadata.origin_topic.len > 0) {
+        if (queue->ctx->known >= SQS_DELIVERY_SINCE) {
+            METADATA_SET(&metadata, earlier_attempts,
+                         (metadata.origin_topic.len > 0 ? metadata.earlier_attempts : 0) + dead->attempts);
+        }
         METADATA_SET(&metadata, origin_topic, queue->name);
         if (id_is_none(metadata.origin_uid)) {
             METADATA_SET(&metadata, origin_uid, message_uid(&queue->topic, queue->ctx->partition, message.id));

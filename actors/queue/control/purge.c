@@ -4,9 +4,15 @@
 #include "actors/queue/reducers/routing_slip.h"
 
 #define COUNT FIELD_INT(1, purge_step, count, 0, INT64_MAX, FIELD_REQUIRED)
-const struct field purge_step_fields[] = {COUNT, FIELD_INT(2, purge_step, end, 0, INT64_MAX, 0),
-                                          FIELD_INT(3, purge_step, from, 0, INT64_MAX, 0),
-                                          FIELD_INT(4, purge_step, last, 0, INT64_MAX, 0), FIELDS_END};
+const struct field purge_step_fields[] = {
+    COUNT,
+    FIELD_INT(2, purge_step, end, 0, INT64_MAX, 0),
+    FIELD_INT(3, purge_step, from, 0, INT64_MAX, 0),
+    FIELD_INT(4, purge_step, last, 0, INT64_MAX, 0),
+    {FIELD_AT(TYPE_STRING, 5, purge_step, group, 0), .since = SQS_DELIVERY_SINCE},
+    {FIELD_AT(TYPE_INT, 6, purge_step, smallest, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
+    {FIELD_AT(TYPE_INT, 7, purge_step, delivery, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
+    FIELDS_END};
 const struct field topic_purged_fields[] = {COUNT, FIELDS_NAMED("TopicPurged")};
 #define STEP_SET(member, value) FIELD_SET(purge_step_fields, step, struct purge_step, member, (int64_t)(value))
 
@@ -79,6 +85,49 @@ static enum err erase_returned(struct queue *queue, const struct purge_step *ste
     return OK;
 }
 
+/* The receipts are not revoked, so a later acknowledgement succeeds. */
+static enum err end_erased_leases(struct queue *queue, struct queue_group *group, struct delivery *delivery)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < delivery->len; i++) {
+        struct queue_message message;
+        enum err err = queue_message_load(queue, delivery->entries[i].number, &message);
+        if (err == OK) {
+            delivery->entries[kept++] = delivery->entries[i];
+            queue->moves++;
+            continue;
+        }
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        TRY(queue_group_give_back(queue, group, delivery_taken(&delivery->entries[i]), 0)); /* which drops it */
+    }
+    delivery->len = kept;
+    return delivery_update(queue, group, delivery);
+}
+
+static enum err end_leases(struct queue *queue, struct purge_step *step)
+{
+    struct queue_group *group;
+    enum err err = queue_group_named(queue, step->group, &group);
+    while (err == OK && has_time(queue)) {
+        struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_DELIVERY);
+        const size_t prefix = key.len;
+        struct bytes found, row;
+        struct delivery delivery;
+        key_u64_add(&key, (uint64_t)step->smallest);
+        key_u64_add(&key, (uint64_t)step->delivery);
+        err = queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &key, prefix, &found, &row);
+        if (err != OK || key_read_u64(found.ptr + prefix) >= (uint64_t)step->last) {
+            break;
+        }
+        TRY(delivery_open(queue, group->gid, key_read_u64(found.ptr + prefix),
+                          key_read_u64(found.ptr + prefix + sizeof delivery.smallest), &delivery));
+        STEP_SET(smallest, delivery.smallest);
+        STEP_SET(delivery, delivery.id + 1);
+        TRY(end_erased_leases(queue, group, &delivery));
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 static enum err purge_some(struct queue *queue, struct purge_step *step)
 {
     if (step->end == 0) {
@@ -88,7 +137,10 @@ static enum err purge_some(struct queue *queue, struct purge_step *step)
     TRY(erase_delayed(queue, step));
     TRY(erase_available(queue, step));
     TRY(erase_returned(queue, step));
+    TRY(step->group.len > 0 ? end_leases(queue, step) : OK);
     if (has_time(queue)) {
+        FIELD_CLEAR(purge_step_fields, step, struct purge_step, smallest);
+        FIELD_CLEAR(purge_step_fields, step, struct purge_step, delivery);
         STEP_SET(end, 0);
         STEP_SET(from, 0);
         STEP_SET(last, 0);
@@ -119,6 +171,10 @@ static enum err purge_begin(struct procedure *p)
 static enum err purge_send(struct procedure *p)
 {
     struct purge_state *st = p->state;
+    const struct purge_in *in = p->in;
+    if (in->group.len > 0 && p->known >= SQS_DELIVERY_SINCE) {
+        FIELD_SET(purge_step_fields, &st->step, struct purge_step, group, in->group);
+    }
     procedure_command(p, KIND_QUEUE, QUEUE_DO_PURGE, client_address(p, st->client.shard), &st->step, false);
     return OK;
 }

@@ -4,12 +4,20 @@
 
 #include "actors/queue/procedures/client.h"
 
+struct purge_in {
+    struct fieldset set;
+    struct bytes topic;
+    struct bytes group; /* not in requests: this group also loses its leases of the erased messages */
+};
+
 /* The input and the result of DO_PURGE: each result is the next command's input. */
 struct purge_step {
     struct fieldset set;
-    int64_t count;      /* erased so far */
-    int64_t end;        /* messages with smaller ids are erased; 0: it has not begun, or is over */
-    int64_t from, last; /* the numbers that are left to look at, once no delayed message is left; else 0 */
+    int64_t count;              /* erased so far */
+    int64_t end;                /* messages with smaller ids are erased; 0: it has not begun, or is over */
+    int64_t from, last;         /* the numbers that are left to look at, once no delayed message is left; else 0 */
+    struct bytes group;         /* as in struct purge_in */
+    int64_t smallest, delivery; /* the first of its deliveries that is left to look at */
 };
 extern const struct field purge_step_fields[], topic_purged_fields[];
 enum err purge_reduce(struct command_context *ctx, const void *in, struct reply *reply);

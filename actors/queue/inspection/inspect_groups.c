@@ -8,6 +8,7 @@
 #include "actors/queue/inspection/holds.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
+#include "actors/queue/rows/key_hold.h"
 #include "actors/system/past_dates.h"
 
 #define OUT(member, value) FIELD_SET(queue_group_out_fields, out, struct queue_group_out, member, value)
@@ -55,11 +56,10 @@ enum err queue_group_busy(struct rows *rows, uint64_t tid, uint32_t gid, unsigne
     struct queue_key hold = queue_group_key(tid, gid, ROW_HOLD);
     key_u64_add(&hold, pending.key_hash);
     err = pending.state == PENDING_PARKED ? rows_get(rows, TABLE_QUEUE_GROUP, key_of(&hold), &value) : ERR_NOT_FOUND;
-    uint64_t number;
+    struct key_hold held;
     TRY(err);
-    TRY(value.len == sizeof number ? OK : ERR_CORRUPT);
-    memcpy(&number, value.ptr, sizeof number);
-    return queue_message_find(rows, tid, number, out);
+    TRY(key_hold_read(value, &held));
+    return queue_message_find(rows, tid, held.numbers[0], out);
 }
 
 /* The oldest of those that wait for a key, of the first pending ones: the key, and the message that has it. */

@@ -60,16 +60,27 @@ enum err topic_open_to_receive(struct procedure *p, struct topic_handle *handle,
     return load_with_shards(p, handle, plan);
 }
 
+static bool is_repeatable(const struct receive_request *request)
+{
+    return (request->options & RECEIVE_REPEATABLE) != 0;
+}
+
+static uint64_t consumer_of(const struct receive_request *request)
+{
+    return is_repeatable(request) ? consumer_of_attempt(request->attempt) : request->subscriber;
+}
+
 /* The item of DO_RECEIVE, or that of DO_ACK_RECEIVE. */
 static struct bytes make_item(struct procedure *p, bool with_acks)
 {
     const struct queue_receive *st = p->state;
     const struct receive_request *request = &st->request;
     struct buf item = {0};
-    struct receive_ask ask = {.max = request->max,
+    struct receive_ask ask = {.max = (uint16_t)request->max,
+                              .options = (uint16_t)request->options,
                               .name_len = (uint32_t)request->consumer_name.len,
                               .visibility_ms = request->visibility_ms,
-                              .consumer = request->subscriber};
+                              .consumer = consumer_of(request)};
     buf_add(&item, &ask, sizeof ask);
     buf_add_bytes(&item, request->consumer_name);
     if (with_acks) {
@@ -168,6 +179,11 @@ static enum err should_ask(struct procedure *p, unsigned shard, bool *out)
     uint64_t tid;
     uint32_t gid;
     TRY(shard_may_have(p, st->request.handle, shard, st->request.group, out));
+    if (!*out && is_repeatable(&st->request)) {
+        uint64_t held;
+        TRY(queue_in_flight(p, st->request.handle, shard, st->request.group, consumer_of(&st->request), &held));
+        *out = held > 0;
+    }
     if (*out || shard != 0 || st->item.len > 0 || st->request.consumer_name.len == 0) {
         return OK;
     }
@@ -433,6 +449,11 @@ enum err queue_receive(struct procedure *p, struct queue_receive *receive, const
                                       .woken = request->was_woken};
     if (p->known < JOB_CONTROL_SINCE) { /* the name is ignored until then: it is no reason to refuse a receive */
         receive->request.consumer_name = BYTES_NONE;
+    }
+    if (p->known < SQS_DELIVERY_SINCE) {
+        receive->request.options = 0;
+    } else if (is_repeatable(request)) { /* a retry looks at the shards in the same order */
+        receive->shard = receive->first = (unsigned)(request->attempt % request->handle->shards);
     }
     return procedure_call(p, &receive->frame, steps, first_steps[request->search], receive);
 }

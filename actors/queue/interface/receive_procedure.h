@@ -25,6 +25,8 @@ struct receive_request {
     int64_t wait_ms;
     struct bytes consumer_name;
     uint64_t subscriber;       /* under which DO_LEFT finds the messages */
+    unsigned options;          /* enum receive_option; ignored until the cluster knows them */
+    uint64_t attempt;          /* RECEIVE_REPEATABLE: a hash that names the request */
     struct queue_settle *acks; /* of the same group, from queue_settle_init: they are settled first */
 };
 

@@ -3,6 +3,7 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/ownership.h"
@@ -152,7 +153,8 @@ static enum err check_delays(struct rows *rows, uint64_t tid, const struct topic
 struct tally {
     uint64_t in_flight, ready, parked, waiting, dead, holds, consumers, flying, marks; /* flying: to a consumer */
     uint64_t last_errors;
-    uint64_t in_runs; /* parked without rows */
+    uint64_t holders, in_holds; /* messages that hold a key, and those that the rows name */
+    uint64_t in_runs;           /* parked without rows */
 };
 
 /* Only a message that is in flight, pending or dead has one. */
@@ -176,19 +178,21 @@ static enum err must_be_taken(struct queue *queue, struct queue_group *group, ui
     return OK;
 }
 
-/* Nobody else holds its key. */
+/* It holds its key, alone or in a batch. */
 static enum err must_hold(struct queue *queue, const struct queue_group *group, uint64_t number, uint64_t key_hash,
                           struct tally *tally)
 {
-    struct queue_key hold = queue_group_key(queue->tid, group->gid, ROW_HOLD);
-    struct bytes holder;
+    struct key_hold hold;
     if (key_hash == 0) {
         return OK;
     }
-    key_u64_add(&hold, key_hash);
-    MUST(rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&hold), &holder) == OK);
-    MUST(bytes_eq(holder, bytes_of(&number, sizeof number)));
-    tally->holds++;
+    TRY(key_hold_find(queue, group, key_hash, &hold));
+    MUST(key_hold_has(&hold, number));
+    tally->holders++;
+    if (number == hold.numbers[0]) {
+        tally->holds++;
+        tally->in_holds += hold.len;
+    }
     return OK;
 }
 
@@ -425,7 +429,7 @@ static enum err check_group(struct queue *queue, struct bytes name, uint32_t gid
     TRY(must_count(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, gid, ROW_REVOKED), g->revoked));
     TRY(count_untaken(queue, group, &untaken));
     MUST(tally.ready == g->ready && tally.parked + tally.in_runs == g->parked && tally.waiting == g->waiting);
-    MUST(tally.in_flight == g->in_flight && tally.dead == g->dead);
+    MUST(tally.in_flight == g->in_flight && tally.dead == g->dead && tally.holders == tally.in_holds);
     MUST(g->passed <= queue->state.available && queue->state.available - g->passed == untaken);
     struct queue_key resume = time_key(g->paused_until, TIME_RESUME, queue->tid);
     key_u32(&resume, gid);

@@ -7,6 +7,7 @@
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/queue.h"
 #include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/ownership.h"
 #include "actors/queue/rows/parked_runs.h"
@@ -381,10 +382,11 @@ static enum err repend_indexed(struct repair *repair)
     }
     TRY(end_of(err));
     while ((err = walk_next(&hold, &rest, &value)) == OK) {
-        uint64_t number;
-        TRY(value.len == sizeof number ? OK : ERR_CORRUPT);
-        memcpy(&number, value.ptr, sizeof number);
-        TRY(repend_here(repair, number, PENDING_READY, 0));
+        struct key_hold held;
+        TRY(key_hold_read(value, &held));
+        for (size_t i = 0; i < held.len; i++) {
+            TRY(repend_here(repair, held.numbers[i], held.is_batch ? PENDING_PARKED : PENDING_READY, 0));
+        }
     }
     return end_of(err);
 }
@@ -575,8 +577,9 @@ static enum err repair_holds(struct repair *repair)
         struct delivery delivery;
         TRY(open_delivery(repair, rest, &delivery));
         for (size_t i = 0; i < delivery.len; i++) {
-            TRY(queue_group_hold(repair->queue, repair->group, delivery.entries[i].number,
-                                 delivery.entries[i].key_hash));
+            const struct delivery_entry *entry = &delivery.entries[i];
+            TRY(entry->key_hash != 0 ? key_hold_join(repair->queue, repair->group, entry->key_hash, entry->number)
+                                     : OK);
         }
     }
     return end_of(err);

@@ -315,7 +315,7 @@ static enum err reserve_untaken(struct queue *queue, struct queue_group *group, 
 {
     bool more;
     struct pending pending;
-    TRY(receive_up_to(queue, group, job->number, &job->message, &more));
+    TRY(receive_up_to(queue, group, job->number, &job->message, 0, &more));
     DONE(more, more);
     if (more) {
         return OK;

@@ -1,6 +1,7 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
 #include "actors/queue/rows/delivery.h"
 #include "actors/queue/rows/job_note.h"
+#include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/parked_runs.h"
 #include "actors/queue/tenants/subqueue.h"
@@ -84,15 +85,10 @@ static struct queue_key wait_key(const struct queue *queue, const struct queue_g
 
 static enum err held_by(struct queue *queue, const struct queue_group *group, uint64_t key_hash, uint64_t *out)
 {
-    struct queue_key key = number_key(queue, group, ROW_HOLD, key_hash);
-    struct bytes value;
-    enum err err = rows_get(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &value);
-    *out = 0;
-    if (err == OK) {
-        TRY(value.len == sizeof *out ? OK : ERR_CORRUPT);
-        memcpy(out, value.ptr, sizeof *out);
-    }
-    return err == ERR_NOT_FOUND ? OK : err;
+    struct key_hold hold;
+    TRY(key_hold_find(queue, group, key_hash, &hold));
+    *out = hold.numbers[0];
+    return OK;
 }
 
 /* The first that is parked with that key; 0: none. */
@@ -239,18 +235,24 @@ enum err queue_group_hold(struct queue *queue, struct queue_group *group, uint64
                          : rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), bytes_of(&number, sizeof number));
 }
 
+enum err queue_group_next_parked(struct queue *queue, struct queue_group *group, uint64_t key_hash, uint64_t *out)
+{
+    bool waits = false;
+    TRY(first_parked(queue, group, key_hash, out));
+    TRY(*out != 0 ? waits_for_untaken(queue, group, *out, key_hash, &waits) : OK);
+    if (waits) {
+        *out = 0;
+    }
+    return OK;
+}
+
 /* If its key is free, the first that is parked becomes ready, unless what it waits for is not even taken. */
 static enum err advance_key(struct queue *queue, struct queue_group *group, uint64_t key_hash)
 {
     uint64_t number;
     struct pending pending;
-    bool waits;
-    TRY(first_parked(queue, group, key_hash, &number));
+    TRY(queue_group_next_parked(queue, group, key_hash, &number));
     if (number == 0) {
-        return OK;
-    }
-    TRY(waits_for_untaken(queue, group, number, key_hash, &waits));
-    if (waits) {
         return OK;
     }
     TRY(queue_group_pending(queue, group, number, &pending));
@@ -265,18 +267,25 @@ static enum err advance_key(struct queue *queue, struct queue_group *group, uint
 
 enum err queue_group_release(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash)
 {
-    uint64_t holder;
+    bool is_free = false;
     job_changes_add(&queue->job_changes, number); /* every end of a job comes here */
-    if (key_hash == 0) {
-        return OK;
+    TRY(key_hash != 0 ? key_hold_leave(queue, group, key_hash, number, &is_free) : OK);
+    return is_free ? advance_key(queue, group, key_hash) : OK;
+}
+
+/* For a message that holds its key. One of a batch is parked instead of ready (key_hold.h). */
+static enum err pend_again(struct queue *queue, struct queue_group *group, uint64_t number, struct pending pending)
+{
+    struct key_hold hold = {0};
+    if (pending.key_hash != 0 && pending.state == PENDING_READY) {
+        TRY(key_hold_find(queue, group, pending.key_hash, &hold));
     }
-    TRY(held_by(queue, group, key_hash, &holder));
-    if (holder == number) {
-        struct queue_key key = number_key(queue, group, ROW_HOLD, key_hash);
-        TRY(rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key)));
-        holder = 0;
+    if (!hold.is_batch) {
+        return queue_group_pend(queue, group, number, &pending);
     }
-    return holder == 0 ? advance_key(queue, group, key_hash) : OK;
+    pending.state = PENDING_PARKED;
+    TRY(queue_group_pend(queue, group, number, &pending));
+    return queue_group_release(queue, group, number, pending.key_hash);
 }
 
 static enum err leave_flight(struct queue *queue, struct queue_group *group, const struct taken *taken)
@@ -322,6 +331,12 @@ struct queue_key dead_time_key(uint64_t tid, uint32_t gid, uint64_t number, cons
 
 enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct taken taken, enum death reason)
 {
+    TRY(leave_flight(queue, group, &taken));
+    return queue_group_add_dead(queue, group, taken, reason);
+}
+
+enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, struct taken taken, enum death reason)
+{
     struct queue_key key = number_key(queue, group, ROW_DEAD, taken.number);
     struct dead dead = {.attempts = taken.attempts,
                         .priority = taken.priority,
@@ -336,7 +351,6 @@ enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct
     struct queue_key buried = buried_key(queue, group, dead.order, taken.number);
     struct queue_key time = dead_time_key(queue->tid, group->gid, taken.number, &dead);
     struct queue_message message;
-    TRY(leave_flight(queue, group, &taken));
     enum err err = queue_message_load(queue, taken.number, &message);
     if (err == OK) {
         group->state.dead++;
@@ -377,7 +391,7 @@ static enum err requeue(struct queue *queue, struct queue_group *group, struct t
                               .key_hash = taken.key_hash};
     group->state.timeouts += crash;
     TRY(job_stats_note(queue, group, taken.number, &message, why, delay_ms));
-    return queue_group_pend(queue, group, taken.number, &pending);
+    return pend_again(queue, group, taken.number, pending);
 }
 
 enum err queue_group_retry(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,
@@ -385,7 +399,7 @@ enum err queue_group_retry(struct queue *queue, struct queue_group *group, struc
 {
     taken.crashes = why == JOB_EVENT_TIMEOUT ? taken.crashes + (taken.crashes < CRASHES_MOST) : 0;
     bool used_up = queue->topic.max_attempts > 0 && taken.attempts >= (uint64_t)queue->topic.max_attempts;
-    return requeue(queue, group, taken, delay_ms, why, used_up);
+    return requeue(queue, group, taken, delay_ms, why, used_up && !taken.outlives_attempts);
 }
 
 enum err queue_group_give_back(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms)
@@ -478,5 +492,5 @@ enum err queue_group_wake(struct queue *queue, struct queue_group *group, uint64
     TRY(queue_group_unpend(queue, group, number, &pending));
     pending.state = PENDING_READY;
     queue->moves++;
-    return queue_group_pend(queue, group, number, &pending);
+    return pend_again(queue, group, number, pending);
 }

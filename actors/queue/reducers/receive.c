@@ -5,6 +5,8 @@
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/receive_options.h"
+#include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/parked_runs.h"
 #include "actors/queue/rows/receipts.h"
 #include "actors/queue/tenants/turns.h"
@@ -26,6 +28,8 @@ struct pick {
     uint64_t priorities_from;    /* more urgent lanes have nothing for the group */
     struct queue_message placed; /* of the last SOURCE_PLACE candidate, which was read to find it */
     unsigned parked;             /* one after the other, in their places */
+    unsigned options;            /* enum receive_option */
+    struct follower_search followers;
     bool full;
     bool is_move; /* the limits of tenants do not apply */
     unsigned catch_up_steps, turn_looks;
@@ -295,6 +299,11 @@ static enum err take_ready(struct pick *pick, const struct candidate *candidate)
     uint32_t lease_s = message.lease_s;
     bool expired = pending.redriven == 0 && queue_message_has_expired(pick->queue, &message),
          is_marked = delivery_marks(&message);
+    if (!expired && receive_buries(pick->queue, pick->group, pick->options, pending.attempts)) {
+        weigh(pick, size);
+        TRY(queue_group_unpend(pick->queue, pick->group, number, &pending));
+        return queue_group_add_dead(pick->queue, pick->group, taken_of(number, &pending, false), DEATH_ATTEMPTS);
+    }
     bool suspect = !expired && delivery_is_suspect(&pick->queue->topic, pending.attempts, pending.crashes);
     if (suspect && pick->len > 0) {
         pick->full = true; /* for the next receive */
@@ -322,6 +331,39 @@ static enum err take(struct pick *pick, const struct candidate *candidate)
     }
     TRY(queue_message_load(pick->queue, candidate->number, &message));
     return take_fresh(pick, candidate, &message);
+}
+
+/* Adds a parked message to the batch of its key, unless it must wait for its tenant's turn, is about to end, must come
+ * alone, or does not fit. */
+static enum err take_follower(struct pick *pick, uint64_t number)
+{
+    struct queue *queue = pick->queue;
+    struct queue_message message;
+    struct pending pending;
+    TRY(queue_group_pending(queue, pick->group, number, &pending));
+    TRY(queue_message_load(queue, number, &message));
+    const size_t size = queue_message_bytes(&message);
+    if (message.tenant_hash != 0 || (pending.redriven == 0 && queue_message_has_expired(queue, &message)) ||
+        receive_buries(queue, pick->group, pick->options, pending.attempts) ||
+        delivery_is_suspect(&queue->topic, pending.attempts, pending.crashes) || !has_room(pick, size)) {
+        return OK;
+    }
+    TRY(queue_group_unpend(queue, pick->group, number, &pending));
+    TRY(key_hold_join(queue, pick->group, pending.key_hash, number));
+    return add_entry(pick, taken_of(number, &pending, delivery_marks(&message)), message.lease_s, size);
+}
+
+/* RECEIVE_KEY_BATCHES: adds the messages that follow the entry `first` in its key, if there is such an entry. */
+static enum err take_followers(struct pick *pick, size_t first)
+{
+    const size_t end = MIN(pick->max, first + LIMIT_KEY_BATCH);
+    for (size_t last = first; last < pick->len && pick->len < end && !pick->full && pick->entries[last].key_hash != 0;
+         last++) {
+        uint64_t number;
+        TRY(receive_find_follower(pick->queue, pick->group, &pick->entries[last], &pick->followers, &number));
+        TRY(number != 0 ? take_follower(pick, number) : OK);
+    }
+    return OK;
 }
 
 /* Catches up as far as the first turn needs it. Sets pick->more if this command cannot. */
@@ -390,9 +432,10 @@ static enum err take_in_turn(struct pick *pick, struct candidate *candidate)
 
 static enum err pick_all(struct pick *pick)
 {
-    pick->budget_start = pick->queue->ctx->spent;
+    pick->budget_start = pick->followers.budget_start = pick->queue->ctx->spent;
     while (pick->len < pick->max && !pick->full && within_bounds(pick)) {
         struct candidate candidate;
+        const size_t first = pick->len;
         TRY(next_candidate(pick, &candidate));
         if (UNLIKELY(queue_has_tenants(pick->queue))) {
             TRY(take_in_turn(pick, &candidate));
@@ -402,6 +445,7 @@ static enum err pick_all(struct pick *pick)
         if (candidate.source == SOURCE_NONE) {
             return OK;
         }
+        TRY((pick->options & RECEIVE_KEY_BATCHES) != 0 ? take_followers(pick, first) : OK);
     }
     return OK;
 }
@@ -414,6 +458,7 @@ static enum err deliver(struct pick *pick, uint64_t consumer, struct received *o
                                 .consumer = consumer,
                                 .alone = pick->alone,
                                 .date = queue->topic.keep_metadata ? queue->ctx->wall_ms : 0,
+                                .terms = receive_terms(queue, pick->group, pick->options),
                                 .entries = pick->entries,
                                 .len = pick->len};
     for (size_t i = 0; i < pick->len; i++) {
@@ -458,12 +503,14 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
     if (!topic_allows(&queue->topic, caller, USE_CONSUME)) {
         return ERR_FORBIDDEN;
     }
+    TRY(ask.options == 0 || queue->ctx->known >= SQS_DELIVERY_SINCE ? OK : ERR_BAD_REQUEST);
     TRY(queue_group_for(queue, group, &pick.group));
     if (consumer.len > 0) {
         ask.consumer = consumer_label(consumer);
         TRY(consumer_note(queue, pick.group, consumer, ask.consumer));
     }
-    if (!throttle_is_open(&pick.group->state, queue->ctx->now_ms)) {
+    TRY((ask.options & RECEIVE_REPEATABLE) != 0 ? receive_repeat(queue, pick.group, &ask, out) : OK);
+    if (out->id != 0 || !throttle_is_open(&pick.group->state, queue->ctx->now_ms)) {
         return OK;
     }
     uint64_t flying = 0;
@@ -476,6 +523,7 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
     }
     const uint64_t allowance = throttle_allowance(&pick.group->state, queue->ctx->now_ms);
     pick.max = MIN(ask.max, allowance);
+    pick.options = ask.options;
     pick.visibility_ms = ask.visibility_ms;
     pick.entries = delivery_room(queue, pick.max);
     enum err err = pick_all(&pick);
@@ -536,9 +584,9 @@ static enum err next_of_line(struct pick *pick, const struct queue_message *mess
 }
 
 enum err receive_up_to(struct queue *queue, struct queue_group *group, uint64_t number,
-                       const struct queue_message *message, bool *out_more)
+                       const struct queue_message *message, uint64_t budget_start, bool *out_more)
 {
-    struct pick pick = {.queue = queue, .group = group, .max = 1};
+    struct pick pick = {.queue = queue, .group = group, .max = 1, .budget_start = budget_start};
     const struct queue_message line = {
         .flags = message->flags, .priority = message->priority, .tenant_hash = message->tenant_hash};
     struct candidate candidate = {0};

@@ -160,7 +160,7 @@ static enum err lease_ends(struct due_run *run, int64_t time, struct bytes rest)
             continue;
         }
         TRY(must(receipt_revoke(queue, group, &delivery, delivery_taken(entry))));
-        TRY(must(queue_group_retry(queue, group, delivery_taken(entry), 0, JOB_EVENT_TIMEOUT)));
+        TRY(must(queue_group_retry(queue, group, delivery_taken_back(&delivery, entry), 0, JOB_EVENT_TIMEOUT)));
     }
     delivery.len = kept;
     queue->moves += (unsigned)(kept / ENTRIES_A_MOVE); /* written anew */

@@ -2,6 +2,7 @@
 #include "actors/queue/control/interrupt.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/late_extension.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
@@ -26,7 +27,8 @@ struct open_delivery {
     struct queue_group *group;
     struct delivery delivery;
     bool open, changed;
-    bool acks_late; /* the item's verb was SETTLE_ACK_LATE */
+    bool acks_late;    /* the item's verb was SETTLE_ACK_LATE */
+    bool extends_late; /* or SETTLE_EXTEND_LATE */
 };
 
 static enum err close_delivery(struct queue *queue, struct open_delivery *open)
@@ -85,7 +87,8 @@ static enum err nack(struct queue *queue, struct queue_group *group, struct take
 static enum err settle_entry(struct queue *queue, struct queue_group *group, const struct settle_ask *ask,
                              struct delivery *delivery, struct delivery_entry *entry, struct bytes image)
 {
-    struct taken taken = delivery_taken(entry);
+    struct taken taken = delivery_taken_back(delivery, entry);
+    delivery->terms.repeatable_until = 0;
     if (ask->verb == SETTLE_EXTEND) {
         entry->deadline = queue->ctx->now_ms + (ask->ms < 0 ? queue->topic.visibility_ms : ask->ms);
         return OK;
@@ -105,6 +108,7 @@ static enum err settle_entry(struct queue *queue, struct queue_group *group, con
     case SETTLE_BURY: return queue_group_bury(queue, group, taken, DEATH_BURIED);
     case SETTLE_ACK:
     case SETTLE_ACK_LATE:
+    case SETTLE_EXTEND_LATE:
     case SETTLE_EXTEND: break;
     }
     return queue_group_finish(queue, group, taken);
@@ -141,6 +145,22 @@ static enum err ack_late(struct queue *queue, struct queue_group *group, const s
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
 }
 
+static enum err extend_late(struct queue *queue, struct queue_group *group, const struct settle_ask *ask,
+                            struct settle_one receipt, struct open_delivery *open, enum settle_result *out)
+{
+    enum late_extension found;
+    TRY(close_delivery(queue, open));
+    TRY(late_extension_apply(queue, group, &receipt, ask->ms, &found));
+    *out = found == LATE_GONE ? SETTLED_GONE : SETTLED_OK;
+    if (found != LATE_IN_FLIGHT) {
+        return OK;
+    }
+    TRY(open_delivery(queue, group, &receipt, open));
+    struct delivery_entry *entry = find_entry(&open->delivery, receipt.number);
+    open->changed = true;
+    return entry == NULL ? ERR_CORRUPT : settle_entry(queue, group, ask, &open->delivery, entry, BYTES_NONE);
+}
+
 /* A lease that is over counts until the message is taken back: nobody else has it yet. */
 static enum err settle_one(struct queue *queue, const struct settle_ask *ask, struct bytes name,
                            const struct settle_one *one, struct bytes image, struct open_delivery *open,
@@ -158,6 +178,9 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
     struct delivery_entry *entry = err == OK ? find_entry(&open->delivery, one->number) : NULL;
     if (entry == NULL) {
         TRY(err == OK || err == ERR_NOT_FOUND ? settle_again(queue, group, ask, one, out) : err);
+        if (open->extends_late) {
+            return extend_late(queue, group, ask, *one, open, out);
+        }
         return open->acks_late && *out == SETTLED_GONE ? ack_late(queue, group, one, note, out) : OK;
     }
     if (ask->verb == SETTLE_ACK && queue->state.slips > 0) {
@@ -181,6 +204,14 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
     return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* of what the entry says all must be there */
 }
 
+static enum settle_verb last_verb(unsigned known)
+{
+    if (known >= SQS_DELIVERY_SINCE) {
+        return SETTLE_EXTEND_LATE;
+    }
+    return known >= JOB_CONTROL_SINCE ? SETTLE_ACK_LATE : SETTLE_RETURN;
+}
+
 static bool is_whole(struct bytes item, unsigned known)
 {
     struct settle_ask ask;
@@ -188,8 +219,8 @@ static bool is_whole(struct bytes item, unsigned known)
         return false;
     }
     memcpy(&ask, item.ptr, sizeof ask);
-    if (ask.verb < SETTLE_ACK || ask.verb > (known >= JOB_CONTROL_SINCE ? SETTLE_ACK_LATE : SETTLE_RETURN) ||
-        ask.name_len > item.len - sizeof ask || ask.ms < -1 || ask.ms > LIMIT_DELAY_MS || ask.priority > UINT32_MAX) {
+    if (ask.verb < SETTLE_ACK || ask.verb > last_verb(known) || ask.name_len > item.len - sizeof ask || ask.ms < -1 ||
+        ask.ms > LIMIT_DELAY_MS || ask.priority > UINT32_MAX) {
         return false;
     }
     struct settle_one one;
@@ -212,7 +243,9 @@ enum err settle_item(struct queue *queue, const struct caller *caller, struct by
 {
     struct settle_ask ask;
     struct open_delivery open = {0};
-    TRY(!is_whole(item, queue != NULL ? queue->ctx->known : 3) ? ERR_BAD_REQUEST : queue == NULL ? ERR_NOT_FOUND : OK);
+    TRY(!is_whole(item, queue != NULL ? queue->ctx->known : version_own()) ? ERR_BAD_REQUEST
+        : queue == NULL                                                    ? ERR_NOT_FOUND
+                                                                           : OK);
     memcpy(&ask, item.ptr, sizeof ask);
     if (!topic_allows(&queue->topic, caller, USE_CONSUME)) {
         return ERR_FORBIDDEN;
@@ -220,6 +253,9 @@ enum err settle_item(struct queue *queue, const struct caller *caller, struct by
     if (ask.verb == SETTLE_ACK_LATE) {
         ask.verb = SETTLE_ACK;
         open.acks_late = true;
+    } else if (ask.verb == SETTLE_EXTEND_LATE) {
+        ask.verb = ask.ms == 0 ? SETTLE_NACK : SETTLE_EXTEND;
+        open.extends_late = true;
     }
     struct bytes name = bytes_of(item.ptr + sizeof ask, ask.name_len);
     struct bytes rest = bytes_of(name.ptr + name.len, item.len - sizeof ask - name.len);

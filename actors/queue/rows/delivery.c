@@ -24,7 +24,13 @@ int64_t delivery_next(struct bytes row)
 enum err delivery_read(struct bytes row, struct delivery *out, struct bytes *out_entries)
 {
     struct head head;
+    struct delivery_terms terms = {0};
     int64_t date = 0;
+    if (row.len > sizeof head &&
+        (row.len - sizeof head) % sizeof(struct delivery_entry) == sizeof date + sizeof terms) {
+        row.len -= sizeof terms;
+        memcpy(&terms, row.ptr + row.len, sizeof terms);
+    }
     if (row.len > sizeof head && (row.len - sizeof head) % sizeof(struct delivery_entry) == sizeof date) {
         row.len -= sizeof date;
         memcpy(&date, row.ptr + row.len, sizeof date);
@@ -34,7 +40,7 @@ enum err delivery_read(struct bytes row, struct delivery *out, struct bytes *out
     }
     memcpy(&head, row.ptr, sizeof head);
     *out_entries = bytes_of(row.ptr + sizeof head, row.len - sizeof head);
-    *out = (struct delivery){.consumer = head.consumer, .next = head.next, .date = date};
+    *out = (struct delivery){.consumer = head.consumer, .next = head.next, .date = date, .terms = terms};
     out->len = out->before = out_entries->len / sizeof(struct delivery_entry);
     return OK;
 }
@@ -107,8 +113,10 @@ static enum err put(struct queue *queue, struct queue_group *group, const struct
     struct buf value = {0};
     buf_add(&value, &head, sizeof head);
     buf_add(&value, delivery->entries, delivery->len * sizeof *delivery->entries);
-    if (delivery->date != 0) {
+    const bool has_terms = delivery->terms.repeatable_until != 0 || delivery->terms.outlives_attempts != 0;
+    if (delivery->date != 0 || has_terms) {
         buf_add(&value, &delivery->date, sizeof delivery->date);
+        buf_add(&value, &delivery->terms, has_terms ? sizeof delivery->terms : 0);
     }
     enum err err = rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), buf_bytes(&value));
     buf_free(&value);
@@ -202,6 +210,13 @@ struct taken delivery_taken(const struct delivery_entry *entry)
                           .crashes = entry->crashes,
                           .redriven = entry->redriven,
                           .marked = entry->marked};
+}
+
+struct taken delivery_taken_back(const struct delivery *delivery, const struct delivery_entry *entry)
+{
+    struct taken taken = delivery_taken(entry);
+    taken.outlives_attempts = delivery->terms.outlives_attempts != 0;
+    return taken;
 }
 
 /* ---- consumers ---- */

@@ -36,6 +36,22 @@ static inline bool consumer_is_counted(uint64_t consumer)
 {
     return consumer != 0 && (consumer < CONSUMER_LABEL || consumer % 2 == 1);
 }
+/* A repeatable receive is a counted consumer with an even number and this bit. */
+#define CONSUMER_ATTEMPT (1ULL << 62)
+static inline uint64_t consumer_of_attempt(uint64_t hash)
+{
+    return (hash & ~(CONSUMER_LABEL | 1)) | CONSUMER_ATTEMPT;
+}
+static inline bool consumer_is_attempt(uint64_t consumer)
+{
+    return consumer == consumer_of_attempt(consumer);
+}
+
+/* What the options of its receive say. They follow the date in the row, unless all is 0. */
+struct delivery_terms {
+    int64_t repeatable_until;   /* 0 once a message is settled or extended */
+    uint64_t outlives_attempts; /* 1: its messages return even from their last attempt */
+};
 
 struct delivery {
     uint64_t smallest; /* of the numbers when it was made */
@@ -44,9 +60,13 @@ struct delivery {
     bool alone;        /* a new one: its consumer gets nothing beside it */
     int64_t next;      /* first deadline; the time row's */
     int64_t date;      /* when it was made, if the topic keeps metadata; else 0, and not in the row */
+    struct delivery_terms terms;
     struct delivery_entry *entries;
     size_t len, before; /* entries now, and as it was read */
 };
+
+/* delivery_taken for a message that may be retried. */
+struct taken delivery_taken_back(const struct delivery *delivery, const struct delivery_entry *entry);
 
 /* Of a ROW_DELIVERY: what its value has, with the entries as bytes of the row. Errors: ERR_CORRUPT. */
 enum err delivery_read(struct bytes row, struct delivery *out, struct bytes *out_entries) MUST_USE;

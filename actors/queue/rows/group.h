@@ -299,7 +299,8 @@ void queue_group_is_active(struct queue *queue, struct queue_group *group);
 struct taken {
     uint64_t number, key_hash;
     uint32_t attempts, priority, crashes;
-    bool redriven, marked; /* marked: ROW_FLIGHT has it */
+    bool redriven, marked;  /* marked: ROW_FLIGHT has it */
+    bool outlives_attempts; /* as in struct delivery_terms */
 };
 bool queue_message_is_out_of_order(const struct queue_message *message);
 /* Is it taken, or finished, by this group? */
@@ -321,6 +322,9 @@ enum err queue_group_park(struct queue *queue, struct queue_group *group, uint64
                           const struct queue_message *message) MUST_USE;
 /* It goes into flight: its key is busy. */
 enum err queue_group_hold(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash) MUST_USE;
+/* The parked message that would be ready if its key were free; 0: none. */
+enum err queue_group_next_parked(struct queue *queue, struct queue_group *group, uint64_t key_hash,
+                                 uint64_t *out) MUST_USE;
 /* Its key is free: the next one of it is ready. */
 enum err queue_group_release(struct queue *queue, struct queue_group *group, uint64_t number,
                              uint64_t key_hash) MUST_USE;
@@ -333,6 +337,9 @@ enum err queue_group_give_back(struct queue *queue, struct queue_group *group, s
 /* From flight to the dead letters. */
 enum err queue_group_bury(struct queue *queue, struct queue_group *group, struct taken taken,
                           enum death reason) MUST_USE;
+/* The same for one that has just left another place. */
+enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, struct taken taken,
+                              enum death reason) MUST_USE;
 /* From flight to its end. */
 enum err queue_group_finish(struct queue *queue, struct queue_group *group, struct taken taken) MUST_USE;
 /* From ready or waiting to its end. */

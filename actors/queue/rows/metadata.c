@@ -21,6 +21,7 @@ const struct field message_metadata_fields[] = {
     FIELD_BLOB(10, message_metadata, origin_group, 0),
     FIELD_BLOB(11, message_metadata, only_group, 0),
     FIELD_BLOB(12, message_metadata, claimed_via, 0),
+    {FIELD_AT(TYPE_INT, 20, message_metadata, earlier_attempts, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
     FIELDS_END};
 
 /* ---- attributes ---- */

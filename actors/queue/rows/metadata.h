@@ -29,6 +29,7 @@ struct message_metadata {
     struct fieldset set;
     struct bytes attributes;
     struct id sender;
+    int64_t earlier_attempts; /* with origin_topic: in all topics in which it has died */
     struct bytes dedup_id;
     /* In a dead-letter topic: where it died last, and its message_uid from before it died first. */
     struct bytes origin_topic;

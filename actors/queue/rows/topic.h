@@ -148,7 +148,7 @@ enum queue_group_row {                        /* in TABLE_QUEUE_GROUP, behind ti
                        ROW_DEAD = 'd',     /* number */
                        ROW_RETURNED = 'e', /* number of what it was: a dead letter that came back from its next topic,
                                               itself (routing_slip.h) */
-                       ROW_HOLD = 'h',     /* key hash -> number of the message that later ones wait for */
+                       ROW_HOLD = 'h',     /* key hash -> the messages that later ones wait for (key_hold.h) */
                        ROW_PRIORITY_CURSOR = 'l',   /* priority -> number of the last one taken from there */
                        ROW_LAST_ERROR = 'n',        /* number -> text (last_error.h) */
                        ROW_REVOKED = 'x',           /* delivery, number (receipts.h) */

@@ -1,0 +1,70 @@
+/* Applies an outdated receipt's extension to its message, wherever that is now. */
+#include "actors/queue/reducers/late_extension.h"
+
+#include "actors/queue/rows/receipts.h"
+
+/* Searches backwards, because a delivery's key has its smallest number. Errors: ERR_NOT_FOUND. */
+static enum err find_current(struct queue *queue, const struct queue_group *group, struct settle_one *receipt)
+{
+    struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_DELIVERY);
+    const size_t prefix = key.len;
+    const uint64_t budget_start = queue->ctx->spent;
+    key_u64_add(&key, receipt->number + 1);
+    while (!budget_is_spent_since(queue->ctx, budget_start)) {
+        struct bytes found, row, entries;
+        struct delivery delivery;
+        TRY(rows_seek_lt(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), &found, &row));
+        TRY(bytes_start_with(found, bytes_of(key.b, prefix)) ? delivery_read(row, &delivery, &entries) : ERR_NOT_FOUND);
+        budget_spend(queue->ctx, 1);
+        budget_spend_bytes(queue->ctx, row.len);
+        for (size_t i = 0; i < delivery.len; i++) {
+            struct delivery_entry entry;
+            memcpy(&entry, entries.ptr + i * sizeof entry, sizeof entry);
+            if (entry.number == receipt->number) {
+                receipt->smallest = key_read_u64(found.ptr + prefix);
+                receipt->id = key_read_u64(found.ptr + prefix + sizeof receipt->smallest);
+                return OK;
+            }
+        }
+        key.len = 0;
+        key_bytes_add(&key, found);
+    }
+    return ERR_NOT_FOUND;
+}
+
+static enum err hide(struct queue *queue, struct queue_group *group, uint64_t number, struct pending pending,
+                     int64_t ms)
+{
+    queue_group_is_active(queue, group);
+    if (ms == 0) {
+        return pending.state == PENDING_WAITING ? queue_group_wake(queue, group, number) : OK;
+    }
+    TRY(queue_group_unpend(queue, group, number, &pending));
+    pending.state = PENDING_WAITING;
+    pending.until = queue->ctx->now_ms + (ms < 0 ? queue->topic.visibility_ms : ms);
+    return queue_group_pend(queue, group, number, &pending);
+}
+
+enum err late_extension_apply(struct queue *queue, struct queue_group *group, struct settle_one *receipt, int64_t ms,
+                              enum late_extension *out)
+{
+    struct queue_message message;
+    struct pending pending;
+    bool was_held;
+    *out = LATE_GONE;
+    TRY(receipt_is_revoked(queue, group, receipt, &was_held));
+    enum err err = was_held ? queue_message_load(queue, receipt->number, &message) : ERR_NOT_FOUND;
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    err = queue_group_pending(queue, group, receipt->number, &pending);
+    if (err == OK && pending.state != PENDING_PARKED) {
+        *out = LATE_HIDDEN;
+        return hide(queue, group, receipt->number, pending, ms);
+    }
+    if (err == ERR_NOT_FOUND) {
+        err = find_current(queue, group, receipt);
+        *out = err == OK ? LATE_IN_FLIGHT : LATE_GONE;
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
