@@ -67,9 +67,12 @@ static enum err refuse_signature(struct request *request, const char *code, cons
 static enum err check_signed_date(struct request *request, const struct sigv4 *signature, int64_t wall_ms)
 {
     char now[WHEN_TEXT_BYTES];
-    bool is_old = signature->date_ms < wall_ms - SIGV4_SKEW_MS;
+    bool is_old = signature->date_ms < wall_ms - signature->lifetime_ms;
     if (!is_old && signature->date_ms <= wall_ms + SIGV4_SKEW_MS) {
         return OK;
+    }
+    if (is_old && signature->is_presigned) {
+        return refuse_signature(request, SIGNATURE_WRONG, "Signature expired: the URL is older than its X-Amz-Expires");
     }
     when_format(wall_ms, now);
     struct reply *reply = &request->call.reply;
@@ -85,7 +88,7 @@ enum err request_check_signature(struct request *request, const struct token_ent
 {
     const struct stamp now = stamp_now(node_of(request));
     struct sigv4 signature;
-    if (http_header(request->http, "authorization").ptr == NULL) {
+    if (!sigv4_is_present(request->http)) {
         return refuse_signature(
             request, SIGNATURE_MISSING,
             "The request has no Authorization header: sign it with the credentials of `belfry keys create --signing`");
@@ -107,6 +110,12 @@ enum err request_check_signature(struct request *request, const struct token_ent
                                 "proxy changes the Host header");
     }
     TRY(err);
+    if (raw->path.len > 1) {
+        struct buf path = {0};
+        sigv4_add_normal_path(&path, raw->path);
+        raw->path = arena_copy(&request->arena, buf_bytes(&path));
+        buf_free(&path);
+    }
     raw->region = signature.region;
     raw->has_scopes = (*out)->claims.is_narrowed;
     return OK;

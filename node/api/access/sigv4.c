@@ -2,12 +2,18 @@
 #include "node/api/access/sigv4.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "node/base/text.h"
 #include "node/base/when.h"
 
-enum { DATE_CHARS = 16, DAY_CHARS = 8, HEADER_NAME_BYTES = 64 };
+enum { DATE_CHARS = SIGV4_DATE_CHARS, DAY_CHARS = 8, HEADER_NAME_BYTES = 64, EXPIRES_MAX_S = 7 * 24 * 3600 };
+
+/* The Authorization header has the first three, without their prefix. */
+enum part { CREDENTIAL, SIGNED_HEADERS, SIGNATURE, DATE, ALGORITHM, EXPIRES, PARTS };
+static const char *const parameters[PARTS] = {"X-Amz-Credential", "X-Amz-SignedHeaders", "X-Amz-Signature",
+                                              "X-Amz-Date",       "X-Amz-Algorithm",     "X-Amz-Expires"};
 
 /* ---- parsing ---- */
 
@@ -80,30 +86,118 @@ static const char *check_signed_headers(const struct http_request *http, struct 
     return has_host && has_target ? NULL : "SignedHeaders must have host, and x-amz-target if the request has it";
 }
 
-const char *sigv4_parse(const struct http_request *http, struct sigv4 *out)
+/* "Sun, 30 Aug 2015 12:36:00 GMT", or with "-0000" as botocore writes it. Any other text is returned as it is. */
+static struct bytes convert_http_date(struct bytes date, char out[DATE_CHARS + 1])
 {
-    struct bytes rest = http_header(http, "authorization"), credential = BYTES_NONE, hex = BYTES_NONE;
-    *out = (struct sigv4){.date = http_header(http, "x-amz-date")};
+    static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
+    struct bytes zone = date;
+    (void)bytes_cut(&zone, ' ');
+    const struct bytes day = bytes_cut(&zone, ' '), month = bytes_cut(&zone, ' '), year = bytes_cut(&zone, ' '),
+                       time = bytes_cut(&zone, ' ');
+    const bool is_utc = bytes_is(zone, "GMT") || bytes_is(zone, "-0000") || bytes_is(zone, "+0000");
+    for (size_t i = 0; i < 12 && is_utc && day.len == 2 && year.len == 4 && time.len == 8; i++) {
+        if (bytes_eq(month, bytes_of(months + 3 * i, 3))) {
+            const char *clock = (const char *)time.ptr;
+            (void)snprintf(out, DATE_CHARS + 1, "%.4s%c%c%.2sT%.2s%.2s%.2sZ", (const char *)year.ptr,
+                           (char)('0' + (i + 1) / 10), (char)('0' + (i + 1) % 10), (const char *)day.ptr, clock,
+                           clock + 3, clock + 6);
+            return bytes_str(out);
+        }
+    }
+    return date;
+}
+
+static const char *read_headers(const struct http_request *http, struct bytes parts[PARTS], struct sigv4 *out)
+{
+    struct bytes rest = http_header(http, "authorization");
     if (!bytes_is(bytes_cut(&rest, ' '), SIGV4_ALGORITHM)) {
         return "The Authorization header must begin with " SIGV4_ALGORITHM;
     }
     while (rest.len > 0) {
         struct bytes value = bytes_trim(bytes_cut(&rest, ',')), name = bytes_cut(&value, '=');
-        if (bytes_is(name, "Credential")) {
-            credential = value;
-        } else if (bytes_is(name, "SignedHeaders")) {
-            out->signed_headers = value;
-        } else if (bytes_is(name, "Signature")) {
-            hex = value;
+        for (enum part part = CREDENTIAL; part <= SIGNATURE; part++) {
+            if (bytes_is(name, parameters[part] + strlen("X-Amz-"))) {
+                parts[part] = value;
+            }
         }
     }
-    if (!parse_date(out->date, &out->date_ms)) {
-        return "The request needs an X-Amz-Date header such as 20150830T123600Z";
+    parts[DATE] = http_header(http, "x-amz-date");
+    if (parts[DATE].ptr == NULL) {
+        parts[DATE] = convert_http_date(http_header(http, "date"), out->converted_date);
     }
-    if (!parse_credential(credential, out)) {
+    return NULL;
+}
+
+/* Decodes the character at *at, and moves past it. */
+static uint8_t decode_next(struct bytes text, size_t *at)
+{
+    const uint8_t c = text.ptr[(*at)++];
+    const int high = c == '%' && text.len - *at >= 2 ? text_hex_digit(text.ptr[*at]) : -1;
+    const int low = high >= 0 ? text_hex_digit(text.ptr[*at + 1]) : -1;
+    if (low < 0) {
+        return c == '+' ? ' ' : c;
+    }
+    *at += 2;
+    return (uint8_t)(high << 4 | low);
+}
+
+static struct bytes find_parameter(struct bytes query, enum part part)
+{
+    while (query.len > 0) {
+        struct bytes value = bytes_cut(&query, '&');
+        if (bytes_is(bytes_cut(&value, '='), parameters[part])) {
+            return value;
+        }
+    }
+    return BYTES_NONE;
+}
+
+static const char *read_query(struct bytes query, struct bytes parts[PARTS], struct sigv4 *out)
+{
+    uint64_t seconds = SIGV4_SKEW_MS / 1000;
+    size_t used = 0;
+    for (enum part part = CREDENTIAL; part < PARTS; part++) {
+        const struct bytes value = find_parameter(query, part);
+        const size_t start = used;
+        if (value.len > sizeof out->decoded - used) {
+            return "The X-Amz- parameters of a signature can have at most 1024 bytes";
+        }
+        for (size_t at = 0; at < value.len;) {
+            out->decoded[used++] = decode_next(value, &at);
+        }
+        parts[part] = bytes_of(out->decoded + start, used - start);
+    }
+    if (parts[EXPIRES].len > 0 &&
+        (!text_parse_u64(parts[EXPIRES], &seconds) || seconds == 0 || seconds > EXPIRES_MAX_S)) {
+        return "X-Amz-Expires must be between 1 and 604800";
+    }
+    out->lifetime_ms = (int64_t)seconds * 1000;
+    return bytes_is(parts[ALGORITHM], SIGV4_ALGORITHM) ? NULL : "X-Amz-Algorithm must be " SIGV4_ALGORITHM;
+}
+
+bool sigv4_is_present(const struct http_request *http)
+{
+    return http_header(http, "authorization").ptr != NULL || find_parameter(http->query, ALGORITHM).ptr != NULL;
+}
+
+const char *sigv4_parse(const struct http_request *http, struct sigv4 *out)
+{
+    struct bytes parts[PARTS] = {0};
+    out->is_presigned = http_header(http, "authorization").ptr == NULL;
+    out->lifetime_ms = SIGV4_SKEW_MS;
+    const char *fault = out->is_presigned ? read_query(http->query, parts, out) : read_headers(http, parts, out);
+    if (fault != NULL) {
+        return fault;
+    }
+    out->date = parts[DATE];
+    out->signed_headers = parts[SIGNED_HEADERS];
+    if (!parse_date(out->date, &out->date_ms)) {
+        return "The request needs an X-Amz-Date such as 20150830T123600Z, or a Date header";
+    }
+    if (!parse_credential(parts[CREDENTIAL], out)) {
         return "Credential must be ACCESS_KEY_ID/DAY/REGION/SERVICE/aws4_request, with the day of X-Amz-Date";
     }
-    if (!parse_hash(hex, out->signature)) {
+    if (!parse_hash(parts[SIGNATURE], out->signature)) {
         return "Signature must have 64 hexadecimal digits";
     }
     return check_signed_headers(http, out->signed_headers);
@@ -117,6 +211,25 @@ static void add_encoded(struct buf *out, uint8_t c)
         buf_add_char(out, (char)c);
     } else {
         buf_printf(out, "%%%02X", c);
+    }
+}
+
+void sigv4_add_normal_path(struct buf *out, struct bytes path)
+{
+    const size_t start = out->len;
+    const bool ends_with_slash = path.len > 0 && path.ptr[path.len - 1] == '/';
+    while (path.len > 0) {
+        const struct bytes segment = bytes_cut(&path, '/');
+        if (bytes_is(segment, "..")) {
+            while (out->len > start && out->ptr[--out->len] != '/') {
+            }
+        } else if (segment.len > 0 && !bytes_is(segment, ".")) {
+            buf_add_char(out, '/');
+            buf_add_bytes(out, segment);
+        }
+    }
+    if (ends_with_slash || out->len == start) {
+        buf_add_char(out, '/');
     }
 }
 
@@ -134,11 +247,8 @@ static void add_path(struct buf *out, struct bytes path)
 
 static void add_reencoded(struct buf *out, struct bytes text)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        int high = text.ptr[i] == '%' && text.len - i > 2 ? text_hex_digit(text.ptr[i + 1]) : -1;
-        int low = high >= 0 ? text_hex_digit(text.ptr[i + 2]) : -1;
-        add_encoded(out, low >= 0 ? (uint8_t)(high << 4 | low) : text.ptr[i] == '+' ? ' ' : text.ptr[i]);
-        i += low >= 0 ? 2 : 0;
+    for (size_t at = 0; at < text.len;) {
+        add_encoded(out, decode_next(text, &at));
     }
 }
 
@@ -149,13 +259,13 @@ static int by_name_and_value(const void *left, const void *right)
     return order != 0 ? order : bytes_cmp(a, b);
 }
 
-static void add_query(struct buf *out, struct bytes query)
+static void add_query(struct buf *out, struct bytes query, bool is_presigned)
 {
     struct buf encoded = {0};
     size_t count = 0;
     while (query.len > 0) {
         struct bytes value = bytes_cut(&query, '&');
-        if (value.len > 0) {
+        if (value.len > 0 && !(is_presigned && bytes_start_with(value, BYTES_LIT("X-Amz-Signature=")))) {
             add_reencoded(&encoded, bytes_cut(&value, '='));
             buf_add_char(&encoded, '=');
             add_reencoded(&encoded, value);
@@ -199,17 +309,17 @@ static void add_header(struct buf *out, const struct http_request *http, struct 
     buf_add_char(out, '\n');
 }
 
-bool sigv4_matches(struct sigv4_hasher *hasher, const struct http_request *http, const struct sigv4 *signature,
-                   const struct sigv4_key *key, struct digest *out_body)
+static bool matches_with_path(struct sigv4_hasher *hasher, const struct http_request *http, struct bytes path,
+                              const struct sigv4 *signature, const struct sigv4_key *key, struct digest *out_body)
 {
     uint8_t digest[SIGV4_HASH_BYTES];
     struct buf *text = sigv4_begin(hasher, http->body, digest);
     memcpy(out_body->b, digest, sizeof out_body->b);
     buf_add_str(text, http_method_name(http->method));
     buf_add_char(text, '\n');
-    add_path(text, http->path);
+    add_path(text, path);
     buf_add_char(text, '\n');
-    add_query(text, http->query);
+    add_query(text, http->query, signature->is_presigned);
     buf_add_char(text, '\n');
     for (struct bytes rest = signature->signed_headers; rest.len > 0;) {
         add_header(text, http, bytes_cut(&rest, ';'));
@@ -220,4 +330,19 @@ bool sigv4_matches(struct sigv4_hasher *hasher, const struct http_request *http,
     sigv4_add_hex(text, digest);
     sigv4_sign(hasher, key, signature->date, signature->scope, digest);
     return crypto_verify_32(digest, signature->signature) == 0;
+}
+
+/* The specification wants the normal path, but some signers take it as it is sent. */
+bool sigv4_matches(struct sigv4_hasher *hasher, const struct http_request *http, const struct sigv4 *signature,
+                   const struct sigv4_key *key, struct digest *out_body)
+{
+    struct buf normal = {0};
+    if (matches_with_path(hasher, http, http->path, signature, key, out_body)) {
+        return true;
+    }
+    sigv4_add_normal_path(&normal, http->path);
+    const bool matches = !bytes_eq(buf_bytes(&normal), http->path) &&
+                         matches_with_path(hasher, http, buf_bytes(&normal), signature, key, out_body);
+    buf_free(&normal);
+    return matches;
 }

@@ -11,6 +11,8 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from botocore.auth import SigV4QueryAuth
+from botocore.awsrequest import AWSRequest
 
 import harness
 import sqs
@@ -120,6 +122,54 @@ def test_a_missing_or_malformed_signature_is_refused(ada):
         request.headers["Authorization"] = bad
         assert error_of(request) == (400, "IncompleteSignature"), bad
     assert ada.bodies() == []
+
+
+def test_the_path_is_normalised(cluster):
+    class Verbatim(Signer):
+        def _normalize_url_path(self, path):
+            return path
+    ada, body = Account(cluster), b"Action=SendMessage&MessageBody=x"
+    for path in "//000000000000/{}", "/./0//{}//", "/../a%20b/../0/{}", "/0/{}/other/..", "/a%20b/{}/.":
+        assert ada.request(None, body, path=path.format(ada.name)).send().status == 200, path
+    assert Request(ada.port, Verbatim(ada.key), None, body, path="//0/" + ada.name).send().status == 200
+    assert ada.bodies() == ["x"] * 6
+
+
+def test_canonical_headers_and_queries(cluster):
+    ada = Account(cluster)
+    dated = ada.sending(headers={"Date": "botocore fills it in"})
+    assert "X-Amz-Date" not in dated.headers and dated.send().status == 200
+    assert error_of(ada.sending(Signer(ada.key, lambda: time.time() - 1200), headers={"Date": "x"})) == WRONG
+    assert ada.sending(headers={"X-Spaces": 'a   "b  c"', "X-Empty": "", "X-Amz-Security-Token": "t"},
+                       path="/?b=2&b=1&a-b=%E1%88%B4~&a&B=").send().status == 200
+
+
+def test_a_presigned_url(cluster):
+    ada = Account(cluster)
+
+    def presigned(expires, age=0, old="", new=""):
+        class Aged(SigV4QueryAuth):
+            def _modify_request_before_signing(self, request):
+                request.context["timestamp"] = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() - age))
+                super()._modify_request_before_signing(request)
+        signed, request = AWSRequest("GET", ada.url + "?Action=SendMessage&MessageBody=a%20b"), ada.request()
+        Aged(Signer(ada.key).credentials, "sqs", sqs.REGION, expires).add_auth(signed)
+        request.method, request.path, request.headers = "GET", "/" + signed.url.split("/", 3)[3].replace(old, new), {}
+        return request
+    good = presigned(7200, age=3600)
+    assert good.send().status == 200
+    good.body = b"MessageBody=other"
+    for request in (good, presigned(60, age=120), presigned(7200, age=-3600), presigned(600, old="a%20b", new="c"),
+                    presigned(600, old="Expires=600", new="Expires=601")):
+        assert error_of(request) == WRONG
+    purge = presigned(600)
+    purge.headers["X-Amz-Target"] = "AmazonSQS.PurgeQueue"
+    for request in (purge, presigned(604801), presigned(600, old="HMAC", new="ECDSA-P256"),
+                    presigned(600, old="Credential=", new="Credential=" + "x" * 1024)):
+        assert error_of(request) == (400, "IncompleteSignature")
+    assert ada.bodies() == ["a b"]
+    settle(cluster)
+    assert good.path[-64:] not in cluster.nodes[1].log_text()
 
 
 def test_an_unknown_or_revoked_key_is_refused(cluster, ada):
