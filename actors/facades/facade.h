@@ -10,7 +10,7 @@
 #include "actors/kind.h"
 #include "node/codec/formats/form.h"
 
-enum { FACADE_PARAMS = 4, FACADE_COOKIES = 3, FACADE_HEADERS = 4 };
+enum { FACADE_PARAMS = 4, FACADE_COOKIES = 3, FACADE_HEADERS = 5 };
 
 struct facade_route {
     struct op op;    /* path NULL ends the table. in and in_size stay empty: every route gets a struct facade_in */
@@ -47,6 +47,7 @@ struct facade_request {
     struct bytes headers[FACADE_HEADERS]; /* struct facade, headers */
     struct bytes id;                      /* X-Request-Id */
     bool secure;                          /* it came over TLS */
+    bool is_exact;                        /* --sqs-exact */
     /* Once its signature is checked (struct facade, signing_service). */
     struct bytes region;
     struct digest body_digest;
@@ -126,6 +127,10 @@ struct facade_body {
 enum err facade_read_strictly(const struct facade_body *body, struct form *out) MUST_USE;
 enum err facade_read_leniently(const struct facade_body *body, struct form *out) MUST_USE;
 
+/* An account's rate limit applies to each of these separately. A route that stores what its caller sends has the
+ * usual one. */
+enum facade_allowance { ALLOWANCE_USUAL, ALLOWANCE_READS, ALLOWANCE_RECEIVES, ALLOWANCE_SETTLES };
+
 struct facade {
     const char *name;
     const char *cookie;                  /* where clients keep the token; NULL: in `Authorization: Bearer` */
@@ -148,6 +153,7 @@ struct facade {
     const char *(*route_of)(const struct facade_request *request);
     const char *headers[FACADE_HEADERS];
     const struct facade_route *routes;
+    enum facade_allowance (*allowance_of)(const struct op *op);              /* optional */
     enum err (*read_body)(const struct facade_body *body, struct form *out); /* NULL: facade_read_leniently */
     /* The clients open streams, and say later what they want to hear there (procedure_hear). This gives the stream
      * operation for what a text names; its input is a struct facade_hears. NULL: they hear of it by procedure_tell

@@ -108,6 +108,8 @@ const struct flag config_flags[] = {
             "who can give away topics that count against the new owner's quotas immediately; admins: only "
             "administrators; bots: bots too; all: every account",
             setting_topic_creators),
+    SWITCH("sqs-exact", sqs_exact,
+           "follow Amazon SQS in FIFO batches, dead-lettering and error codes; recommended, and the same on all nodes"),
     CHECKED("oidc-issuer", oidc_issuer, "", "URL of an OpenID Connect issuer for single sign-on; default: none",
             setting_issuer),
     TEXT("oidc-client-id", oidc_client_id, "", "ID of this cluster as the issuer's OAuth client"),

@@ -65,6 +65,7 @@ struct config {
     bool no_http2;
     bool is_private; /* actors/op_scope.h */
     bool link_previews;
+    bool sqs_exact;
     char link_preview_allow[CONFIG_JOIN];
     bool read_only; /* node/exec/writes/read_only.h */
     bool print_config, example_config, check_config, found;

@@ -298,6 +298,28 @@ static const char *route_of(const struct facade_request *request)
     return route->op.path;
 }
 
+/* A producer's burst must keep no worker from starting, receiving or deleting. Nor must polls hold up deletes. */
+static enum facade_allowance allowance_of(const struct op *op)
+{
+    if ((op->flags & OP_DELIVERS) != 0) {
+        return ALLOWANCE_RECEIVES;
+    }
+    if ((op->flags & OP_SETTLES) != 0) {
+        return ALLOWANCE_SETTLES;
+    }
+    return op->scope == NEEDS_THIS_TOPIC_WRITE || op->scope == NEEDS_THIS_TOPIC_BOTH ? ALLOWANCE_USUAL
+                                                                                     : ALLOWANCE_READS;
+}
+
+/* Celery exits if a receive gets a 403, and polls again after a 503. */
+static void fail(const struct facade_failure *why, struct reply *reply)
+{
+    sqs_fail(why, reply);
+    if (why->err == ERR_RATE_LIMITED && bytes_is(action_of(why->request), "ReceiveMessage")) {
+        reply->status = 503;
+    }
+}
+
 const struct facade sqs_facade = {.name = "sqs",
                                   .body_max = LIMIT_BODY_BYTES_MAX,
                                   .signing_service = "sqs",
@@ -305,6 +327,8 @@ const struct facade sqs_facade = {.name = "sqs",
                                   .headers = {[SQS_TARGET] = "x-amz-target",
                                               [SQS_HOST] = "host",
                                               [SQS_INVOCATION_ID] = "amz-sdk-invocation-id",
-                                              [SQS_FORWARDED_PROTO] = "x-forwarded-proto"},
+                                              [SQS_FORWARDED_PROTO] = "x-forwarded-proto",
+                                              [SQS_TRACE_ID] = "x-amzn-trace-id"},
                                   .routes = routes,
-                                  .fail = sqs_fail};
+                                  .allowance_of = allowance_of,
+                                  .fail = fail};

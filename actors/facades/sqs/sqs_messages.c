@@ -133,6 +133,11 @@ static bool is_batch(const struct sqs_state *st)
     return (st->in->route->variant & SQS_BATCH) != 0;
 }
 
+static bool is_exact(const struct sqs_state *st)
+{
+    return st->in->request->is_exact;
+}
+
 static enum err check_batch(struct procedure *p, const struct sqs_list *batch)
 {
     const struct sqs_entry *entries = batch->items;
@@ -263,6 +268,18 @@ static bool is_token(struct bytes text)
     return text.ptr == NULL || (text.len > 0 && text.len <= TOKEN_CHARS);
 }
 
+static struct sqs_fault check_fifo_ids(const struct topic *topic, const struct sqs_entry *entry)
+{
+    if (entry->group_id.ptr == NULL) {
+        return FAULT(SQS_MISSING_PARAMETER, "The request must contain the parameter MessageGroupId.");
+    }
+    if (entry->dedup_id.ptr == NULL && !topic->dedup_by_body) {
+        return FAULT(SQS_INVALID_PARAMETER, "The queue should either have ContentBasedDeduplication enabled or "
+                                            "MessageDeduplicationId provided explicitly.");
+    }
+    return NO_FAULT;
+}
+
 /* What depends on the queue's type: group, deduplication and delay. */
 static struct sqs_fault take_order(const struct topic *topic, const struct sqs_entry *entry,
                                    struct queue_message_in *out)
@@ -282,12 +299,9 @@ static struct sqs_fault take_order(const struct topic *topic, const struct sqs_e
                    ? NO_FAULT
                    : FAULT(SQS_INVALID_PARAMETER, "MessageDeduplicationId is valid only for FIFO queues.");
     }
-    if (entry->group_id.ptr == NULL) {
-        return FAULT(SQS_MISSING_PARAMETER, "The request must contain the parameter MessageGroupId.");
-    }
-    if (entry->dedup_id.ptr == NULL && !topic->dedup_by_body) {
-        return FAULT(SQS_INVALID_PARAMETER, "The queue should either have ContentBasedDeduplication enabled or "
-                                            "MessageDeduplicationId provided explicitly.");
+    const struct sqs_fault fault = check_fifo_ids(topic, entry);
+    if (fault.error != SQS_OK) {
+        return fault;
     }
     out->key = entry->group_id;
     out->dedup_id = entry->dedup_id;
@@ -325,6 +339,27 @@ static struct sqs_fault take_headers(struct procedure *p, const struct sqs_entry
                            "The only message system attribute is " TRACE_ATTRIBUTE ", a String of up to 4096 bytes.");
 }
 
+/* The request's X-Amzn-Trace-Id stands in for a missing attribute. Proxies add it, so a bad one is ignored. */
+static void add_request_trace(struct procedure *p, struct queue_message_in *message)
+{
+    static const struct field any = {.max = LIMIT_QUEUE_MESSAGE_HEADERS};
+    const struct bytes trace = ((const struct sqs_state *)p->state)->in->request->headers[SQS_TRACE_ID];
+    if (trace.len == 0 || text_utf8_prefix(trace) < trace.len) {
+        return;
+    }
+    struct field_map_draft draft = {0};
+    struct field_map own = field_map_of(message->headers);
+    struct bytes name, value;
+    bool is_good = field_map_add(&draft, &any, BYTES_LIT(TRACE_HEADER), trace) == MAP_GOOD;
+    while (is_good && field_map_next(&own, &name, &value)) {
+        is_good = field_map_add(&draft, &any, name, value) == MAP_GOOD;
+    }
+    const struct bytes headers = field_map_end(&draft, p->arena);
+    if (is_good) {
+        message->headers = headers;
+    }
+}
+
 /* *out_size is what counts toward the limits. */
 static struct sqs_fault take_message(struct procedure *p, size_t at, struct queue_message_in *out, size_t *out_size)
 {
@@ -344,6 +379,9 @@ static struct sqs_fault take_message(struct procedure *p, size_t at, struct queu
     out->attributes = result->attributes;
     fault = fault.error == SQS_OK ? take_order(&st->handle.topic, entry, out) : fault;
     fault = fault.error == SQS_OK ? take_headers(p, entry, result, out) : fault;
+    if (entry->system_attributes.len == 0) {
+        add_request_trace(p, out);
+    }
     if (fault.error == SQS_OK && *out_size > topic_message_bytes_max(&st->handle.topic)) {
         struct bytes why =
             sqs_format(p, "One or more parameters are invalid. Reason: Message must be shorter than %zu bytes.",
@@ -393,11 +431,24 @@ static enum err send_open(struct procedure *p)
     return topic_open(p, &st->handle, USE_PUBLISH, TOPIC_ACCEPT);
 }
 
+static enum err check_fifo_batch(struct procedure *p)
+{
+    const struct sqs_state *st = p->state;
+    for (size_t i = 0; i < st->len; i++) {
+        const struct sqs_fault fault = check_fifo_ids(&st->handle.topic, &st->entries[i]);
+        if (fault.error != SQS_OK) {
+            return sqs_refuse(p, SQS_INVALID_PARAMETER, "%s", fault.message);
+        }
+    }
+    return OK;
+}
+
 static enum err send_publish(struct procedure *p)
 {
     struct sqs_state *st = p->state;
     struct queue_message_in messages[SQS_BATCH_MAX];
     size_t count = 0, total = 0;
+    TRY(is_exact(st) && is_batch(st) && sqs_is_fifo(st->queue.topic) ? check_fifo_batch(p) : OK);
     for (size_t i = 0; i < st->len; i++) {
         size_t size;
         st->results[i].fault = take_message(p, i, &messages[count], &size);
@@ -461,19 +512,23 @@ static void write_system_attributes(struct procedure *p, struct sqs_writer w, co
                                     const struct message_metadata *metadata)
 {
     const struct queue_message *message = &one->message;
-    char sender[ID_TEXT_BYTES];
+    const bool shows_death = is_exact(p->state) && !id_is_none(metadata->origin_uid);
+    char sender[ID_TEXT_BYTES], origin[ID_TEXT_BYTES];
     id_format(metadata->sender, sender);
     sqs_open(w, "Attributes", '{');
     write_system_attribute(p, w, "SenderId", bytes_of(sender, id_is_none(metadata->sender) ? 0 : sizeof sender));
     write_system_number(p, w, "SentTimestamp", message->published_date);
-    write_system_number(p, w, "ApproximateReceiveCount", one->entry->attempts);
+    write_system_number(p, w, "ApproximateReceiveCount",
+                        one->entry->attempts + (shows_death ? metadata->earlier_attempts : 0));
     write_system_number(p, w, "ApproximateFirstReceiveTimestamp", one->first_date != 0 ? one->first_date : p->wall_ms);
     const struct bytes tenant = metadata->tenant.len > 0 ? metadata->tenant : header_of(message, GROUP_HEADER);
     write_system_attribute(p, w, "MessageGroupId", message->key.len > 0 ? message->key : tenant);
     write_system_attribute(p, w, TRACE_ATTRIBUTE, header_of(message, TRACE_HEADER));
     if (sqs_is_fifo(one->topic->name)) {
         write_system_attribute(p, w, "SequenceNumber", sequence_number(p, message->id));
-        write_system_attribute(p, w, "MessageDeduplicationId", metadata->dedup_id);
+        id_format(metadata->origin_uid, origin);
+        write_system_attribute(p, w, "MessageDeduplicationId",
+                               shows_death ? bytes_of(origin, sizeof origin) : metadata->dedup_id);
     }
     if (metadata->origin_topic.len > 0) {
         write_system_attribute(p, w, "DeadLetterQueueSourceArn", sqs_arn(p, metadata->origin_topic));
@@ -593,6 +648,10 @@ static enum err receive_begin(struct procedure *p)
     TRY(sqs_check_range(p, "MaxNumberOfMessages", request->max_messages, 1, SQS_BATCH_MAX));
     TRY(sqs_check_range(p, "WaitTimeSeconds", request->wait_s, 0, WAIT_MAX_S));
     TRY(sqs_check_range(p, "VisibilityTimeout", request->entry.visibility_s, 0, VISIBILITY_MAX_S));
+    if (is_exact(st) && sqs_is_fifo(st->queue.topic) && !is_token(request->attempt_id)) {
+        return sqs_refuse(p, SQS_INVALID_PARAMETER,
+                          "ReceiveRequestAttemptId has 1 to 128 letters, digits and punctuation marks.");
+    }
     return OK;
 }
 
@@ -603,6 +662,29 @@ static enum err receive_open(struct procedure *p)
     return topic_open_to_receive(p, &st->handle, &plan);
 }
 
+/* SQS cannot show a dead letter that stays in its group, so the default max_attempts of /v1 never makes one. */
+static unsigned receive_options_of(const struct sqs_state *st)
+{
+    if (!is_exact(st)) {
+        return st->handle.topic.max_attempts == LIMIT_ATTEMPTS_DEFAULT ? RECEIVE_NEEDS_DEAD_LETTER_TOPIC : 0;
+    }
+    unsigned options = RECEIVE_NEEDS_DEAD_LETTER_TOPIC | RECEIVE_BURIES;
+    if (sqs_is_fifo(st->queue.topic)) {
+        options |= RECEIVE_KEY_BATCHES | (st->request->attempt_id.len > 0 ? RECEIVE_REPEATABLE : 0U);
+    }
+    return options;
+}
+
+static uint64_t attempt_of(const struct procedure *p)
+{
+    const struct bytes id = ((const struct sqs_state *)p->state)->request->attempt_id;
+    if (id.len == 0) {
+        return 0;
+    }
+    const struct digest digest = digest_of(id_bytes(&p->caller.account), id);
+    return key_read_u64(digest.b);
+}
+
 static enum err receive_call(struct procedure *p)
 {
     struct sqs_state *st = p->state;
@@ -610,6 +692,8 @@ static enum err receive_call(struct procedure *p)
     const struct receive_request request = {.handle = &st->handle,
                                             .group = st->queue.group,
                                             .max = max.is_given ? (uint32_t)max.value : 1,
+                                            .options = receive_options_of(st),
+                                            .attempt = attempt_of(p),
                                             .visibility_ms = MAX(LEASE_MIN_MS, visibility_ms_of(st)),
                                             .wait_ms =
                                                 wait_s.is_given ? wait_s.value * 1000 : st->handle.topic.wait_ms};
@@ -647,6 +731,14 @@ static enum err delete_begin(struct procedure *p)
 }
 
 /* An extension by 0 would return the message only with the next alarm. */
+static enum settle_verb visibility_verb(const struct procedure *p, int64_t seconds)
+{
+    if (!sqs_is_fifo(sqs_queue_in(p)->topic) && p->known >= SQS_DELIVERY_SINCE) {
+        return SETTLE_EXTEND_LATE;
+    }
+    return seconds == 0 ? SETTLE_NACK : SETTLE_EXTEND;
+}
+
 static enum err visibility_begin(struct procedure *p)
 {
     struct sqs_state *st = p->state;
@@ -660,15 +752,19 @@ static enum err visibility_begin(struct procedure *p)
             result->fault = FAULT(SQS_INVALID_PARAMETER, "VisibilityTimeout must be between 0 and 43200.");
         } else {
             result->fault = take_receipt(&st->entries[i], result);
-            result->verb = seconds.value == 0 ? SETTLE_NACK : SETTLE_EXTEND;
+            result->verb = visibility_verb(p, seconds.value);
             result->ms = seconds.value * 1000;
         }
     }
     return OK;
 }
 
-static struct sqs_fault fault_of_gone(enum settle_verb verb)
+static struct sqs_fault fault_of_gone(const struct sqs_state *st, enum settle_verb verb)
 {
+    if (is_exact(st) && verb != SETTLE_ACK && verb != SETTLE_ACK_LATE) {
+        return FAULT(SQS_INVALID_PARAMETER, "The value for parameter ReceiptHandle is invalid. Reason: Message does "
+                                            "not exist or is not available for visibility timeout change.");
+    }
     if (verb == SETTLE_ACK) {
         return FAULT(SQS_INVALID_PARAMETER,
                      "The value for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.");
@@ -693,7 +789,7 @@ static enum err settle_round(struct procedure *p)
     for (struct sqs_result *result = st->results; result < st->results + st->len; result++) {
         if (result->stage == SENT) {
             result->stage = SETTLED;
-            result->fault = queue_settled(&st->settle, answered++) ? NO_FAULT : fault_of_gone(result->verb);
+            result->fault = queue_settled(&st->settle, answered++) ? NO_FAULT : fault_of_gone(st, result->verb);
         } else if (result->stage == UNSENT && result->fault.error == SQS_OK &&
                    (first == NULL || first->ms == result->ms)) {
             if (first == NULL) {

@@ -72,6 +72,7 @@ static const struct member request_members[] = {
     TEXTS(MAP, "Tags", "Tags", sqs_request, tags, SQS_LIST_MAX),
     TEXTS(MAP, "tags", "Tag", sqs_request, tags, SQS_LIST_MAX),
     TEXTS(LIST, "TagKeys", "TagKey", sqs_request, tag_keys, SQS_LIST_MAX),
+    SCALAR(TEXT, "ReceiveRequestAttemptId", sqs_request, attempt_id),
     SCALAR(TEXT, "TaskHandle", sqs_request, task_handle),
     SCALAR(TEXT, "SourceArn", sqs_request, source_arn),
     SCALAR(TEXT, "DestinationArn", sqs_request, destination_arn),

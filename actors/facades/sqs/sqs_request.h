@@ -40,6 +40,7 @@ struct sqs_request {
     struct sqs_entry entry; /* of an action that is no batch */
     struct sqs_list entries;
     struct bytes queue_url, queue_name, queue_owner, prefix, next_token, task_handle, source_arn, destination_arn;
+    struct bytes attempt_id;
     struct sqs_number max_results, max_messages, wait_s, rate;
     /* Of struct sqs_pair. */
     struct sqs_list attribute_names, system_attribute_names, message_attribute_names, tag_keys, attributes, tags;

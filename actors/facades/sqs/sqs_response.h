@@ -7,7 +7,7 @@
 #include "node/base/json_text.h"
 
 /* The places of struct facade_request.headers. */
-enum sqs_header { SQS_TARGET, SQS_HOST, SQS_INVOCATION_ID, SQS_FORWARDED_PROTO };
+enum sqs_header { SQS_TARGET, SQS_HOST, SQS_INVOCATION_ID, SQS_FORWARDED_PROTO, SQS_TRACE_ID };
 static inline bool sqs_is_query(const struct facade_request *request)
 {
     return request->headers[SQS_TARGET].ptr == NULL;

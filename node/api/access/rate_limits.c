@@ -21,13 +21,14 @@ enum rate_class rate_class_of(const struct op *op)
 static uint64_t key_of(size_t listener, enum rate_class class, const struct bucket_rate *rate,
                        const struct rate_caller *caller)
 {
-    uint8_t key[2 + sizeof caller->account + sizeof *rate] = {(uint8_t)(listener * RATE_CLASSES + class), 0};
+    uint8_t key[2 + sizeof caller->account + sizeof *rate] = {(uint8_t)(listener * RATE_CLASSES + class),
+                                                              (uint8_t)(caller->bucket << 1)};
     struct net_address owner = {{0}};
     const void *who = caller->account.b;
     if (id_is_none(caller->account)) {
         owner = net_address_owner(caller->address);
         who = owner.b;
-        key[1] = 1;
+        key[1] |= 1;
     }
     memcpy(key + 2, who, sizeof caller->account);
     memcpy(key + 2 + sizeof caller->account, rate, sizeof *rate);

@@ -14,6 +14,7 @@ enum rate_class rate_class_of(const struct op *op);
 struct rate_caller {
     struct id account;
     const struct net_address *address;
+    uint8_t bucket; /* a client may have several in one class */
 };
 /* Counts a request. Returns false if the client has sent too many; *out_wait_s says when it may send the next one. If
  * the class has a limit, adds the RateLimit header fields in both cases. */

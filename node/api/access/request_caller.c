@@ -16,10 +16,20 @@ enum flow_next request_refuse_role(struct request *request)
     return flow_fail(&request->flow, ERR_FORBIDDEN);
 }
 
+/* All requests with wrong credentials share one allowance. */
+static enum facade_allowance allowance_of(const struct request *request)
+{
+    const struct facade *facade = request->facade;
+    if (facade == NULL || facade->allowance_of == NULL || id_is_none(request->caller.account)) {
+        return ALLOWANCE_USUAL;
+    }
+    return facade->allowance_of(request->match.route->op);
+}
+
 bool request_is_within_limits(struct request *request)
 {
     const struct op *op = request->match.route->op;
-    struct rate_caller caller = {request->caller.account, &request->client.address};
+    struct rate_caller caller = {request->caller.account, &request->client.address, (uint8_t)allowance_of(request)};
     if (request->api->rate_account != NULL) {
         caller.account = request->api->rate_account(request);
     }

@@ -415,14 +415,15 @@ def visibility(a):
     assert queue.receive() == []
     queue.change_message_visibility(ReceiptHandle=first["ReceiptHandle"], VisibilityTimeout=0)
     second, = queue.receive()
-    with refused("MessageNotInflight"):
-        queue.change_message_visibility(ReceiptHandle=first["ReceiptHandle"], VisibilityTimeout=5)
+    queue.change_message_visibility(ReceiptHandle=first["ReceiptHandle"], VisibilityTimeout=100)
     queue.delete_message(ReceiptHandle=first["ReceiptHandle"])
     assert queue.counts() == [0, 1, 0], "an outdated handle is no error, and deletes nothing that another holds"
     a.passes(101)
     for _ in range(2):
         queue.delete_message(ReceiptHandle=second["ReceiptHandle"])
     assert queue.counts() == [0, 0, 0], "the latest handle outlives its timeout"
+    with refused("MessageNotInflight"):
+        queue.change_message_visibility(ReceiptHandle=second["ReceiptHandle"], VisibilityTimeout=5)
     with refused("ReceiptHandleIsInvalid", 404):
         queue.delete_message(ReceiptHandle="garbage")
 

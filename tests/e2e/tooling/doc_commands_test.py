@@ -163,7 +163,7 @@ def test_sqs_guide(clone):
     page = read(GUIDES / "sqs.md")
     start, *blocks = page.blocks
     isolated = Block("unset ${!AWS_@}; export PATH=$PWD/build:$PATH HOME=$PWD AWS_EC2_METADATA_DISABLED=true")
-    run(clone, [isolated, Block(start.commands.strip() + " --detach"), *blocks], page.files)
+    run(clone, [isolated, Block(start.commands.replace("belfry local", "belfry local --detach")), *blocks], page.files)
 
 
 @pytest.mark.failover

@@ -1,0 +1,352 @@
+"""Visibility, dead letters, purges, FIFO delivery and rate limits of the SQS facade, with and without --sqs-exact."""
+import contextlib
+import json
+import random
+
+import pytest
+
+import harness
+import sqs
+from harness import free_ports
+from harness.cli import operate
+from harness.client import expect
+from harness.hooks import advance, now_ms, settle
+from sqs import Request, Signer, refused
+
+
+@contextlib.contextmanager
+def running(*flags):
+    port, = free_ports(1)
+    listener = f"127.0.0.1:{port},facade=sqs"
+    with contextlib.closing(harness.Node("--partitions", "2", "--listen", listener, *flags)) as node:
+        node.start()
+        key = sqs.new_key(node)
+        node.sqs_port, node.signer = port, Signer(key, lambda: now_ms(node) / 1000)
+        node.sqs, node.v1 = sqs.client(port, key, clock=node.signer.clock), node.client(key["key"])
+        yield node
+        node.stop()
+        operate(node, "verify")
+
+
+@pytest.fixture(scope="module")
+def exact():
+    with running("--sqs-exact") as node:
+        yield node
+
+
+@pytest.fixture(scope="module")
+def plain():
+    with running() as node:
+        yield node
+
+
+@pytest.fixture(params=["plain", "exact"])
+def either(request):
+    return request.getfixturevalue(request.param)
+
+
+class Queue:
+    """Messages go by their bodies. In a FIFO queue, the first letter is the group."""
+
+    def __init__(self, node, fifo=False, dead=None, settings=None, **attributes):
+        self.node, self.fifo, self.name = node, fifo, f"q{next(sqs.numbers)}" + ".fifo" * fifo
+        self.topic, self.seen = "/v1/topics/" + self.name, {}
+        if settings is None:
+            attributes["VisibilityTimeout"] = "600"
+        else:
+            expect(node.v1.put(self.topic, {"visibility_ms": 600_000, **settings}), 201)
+        if fifo:
+            attributes["FifoQueue"] = "true"
+        if dead:
+            attributes["RedrivePolicy"] = json.dumps({"deadLetterTargetArn": "arn:aws:sqs:r:0:" + dead.name,
+                                                      "maxReceiveCount": 1})
+        self.url = node.sqs.create_queue(QueueName=self.name, Attributes=attributes)["QueueUrl"]
+
+    def call(self, action, **request):
+        return getattr(self.node.sqs, action)(QueueUrl=self.url, **request)
+
+    def entry(self, body):
+        ids = {"MessageGroupId": body[0], "MessageDeduplicationId": body[:9]} if self.fifo else {}
+        return {"Id": body[:9], "MessageBody": body, **ids}
+
+    def send(self, bodies):
+        assert not self.call("send_message_batch", Entries=list(map(self.entry, bodies.split())))["Failed"]
+        return self
+
+    def publish(self, messages):
+        expect(self.node.v1.post(self.topic + "/messages", {"messages": messages}), 201)
+
+    def receive(self, count=10, **more):
+        messages = self.call("receive_message", MaxNumberOfMessages=count, AttributeNames=["All"], **more)
+        self.seen |= {message["Body"]: message for message in messages.get("Messages", [])}
+        return " ".join(message["Body"] for message in messages.get("Messages", []))
+
+    def delete(self, bodies):
+        for body in bodies.split():
+            self.call("delete_message", ReceiptHandle=self.seen[body]["ReceiptHandle"])
+
+    def hide(self, body, seconds):
+        self.call("change_message_visibility", ReceiptHandle=self.seen[body]["ReceiptHandle"],
+                  VisibilityTimeout=seconds)
+
+    def counts(self):
+        settle(self.node)
+        attributes = self.call("get_queue_attributes", AttributeNames=["All"])["Attributes"]
+        return [int(attributes["ApproximateNumberOfMessages" + which]) for which in ("", "NotVisible")]
+
+    def after(self, seconds):
+        advance(self.node, seconds=seconds)
+        settle(self.node)
+        return self
+
+
+def test_without_the_setting_the_documented_differences_stay(plain):
+    dead = Queue(plain, fifo=True)
+    queue = Queue(plain, fifo=True, dead=dead).send("a1 a2")
+    sent = queue.call("send_message_batch", Entries=[queue.entry("b1"), {"Id": "bad", "MessageBody": "x"}])
+    assert [entry["Id"] for entry in sent["Failed"]] == ["bad"]
+    assert [queue.receive(ReceiveRequestAttemptId="same") for _ in range(2)] == ["a1 b1", ""]
+    assert dead.after(601).receive() == "a1 b1"
+    attributes = dead.seen["a1"]["Attributes"]
+    assert (attributes["ApproximateReceiveCount"], attributes["MessageDeduplicationId"]) == ("1", "a1")
+    with refused("MessageNotInflight"):
+        queue.hide("a1", 30)
+
+
+# ---- FIFO delivery ----
+
+@pytest.mark.parametrize("missing", ["MessageGroupId", "MessageDeduplicationId"])
+def test_a_fifo_batch_with_a_missing_id_is_refused_whole(exact, missing):
+    queue = Queue(exact, fifo=True)
+    bad = {name: value for name, value in queue.entry("a2").items() if name != missing}
+    with refused("InvalidParameterValue", text=missing):
+        queue.call("send_message_batch", Entries=[queue.entry("a1"), bad])
+    assert queue.counts() == [0, 0]
+
+
+@pytest.mark.parametrize("delay", ["0", "60"])
+def test_a_batch_is_filled_from_one_group_first(exact, delay):
+    queue = Queue(exact, fifo=True, DelaySeconds=delay).send("a1 b1 c1 a2 b2 a3 b3 c2").after(61)
+    assert [queue.receive(4) for _ in range(3)] == ["a1 a2 a3 b1", "c1 c2", ""]
+
+
+def test_a_group_is_blocked_while_any_of_its_batch_is_in_flight(exact):
+    queue = Queue(exact, fifo=True).send("a1 a2 a3")
+    assert queue.receive() == "a1 a2 a3"
+    queue.send("a4")
+    for body in "a3", "a1", "a2":
+        assert queue.receive() == "" and exact.v1.get(queue.topic + "/groups/sqs").json["busy_key"] == "a"
+        queue.delete(body)
+    assert queue.receive() == "a4"
+
+
+@pytest.mark.parametrize("extended", ["a1", "a2", "a3"])
+def test_a_batch_returns_in_order(exact, extended):
+    queue = Queue(exact, fifo=True).send("a1 a2 a3 a4")
+    assert queue.receive(2, VisibilityTimeout=0) == "a1 a2" and queue.receive(3) == "a1 a2 a3"
+    queue.hide(extended, 1200)
+    assert queue.after(601).receive() == "" and queue.counts() == [3, 1]
+    assert queue.after(600).receive() == "a1 a2 a3 a4"
+    assert [one["Attributes"]["ApproximateReceiveCount"] for one in queue.seen.values()] == ["3", "3", "2", "1"]
+
+
+def test_a_batch_beside_v1(exact):
+    queue = Queue(exact, fifo=True).send("a1 a2 a3 a4")
+    group = queue.topic + "/groups/sqs"
+    expect(exact.v1.put(group, {"max_in_flight": 3}), 200)
+    assert queue.receive() == "a1 a2 a3"
+    expect(exact.v1.post(group + "/nack", {"receipts": [queue.seen["a2"]["ReceiptHandle"]], "delay_ms": 1200_000}), 200)
+    assert queue.after(601).receive() == ""
+    queue.after(600)
+    assert [one["body"] for one in expect(exact.v1.post(group + "/receive", {"max": 9}), 200)["messages"]] == ["a1"]
+
+
+def test_a_batch_ends_at_the_size_of_a_response(exact):
+    queue = Queue(exact, fifo=True).send("a1" * 300_000).send("a2" * 300_000).send("a3")
+    assert len(queue.receive()) == 600_000 and queue.receive() == ""
+
+
+def test_batches_of_a_long_backlog(exact):
+    queue = Queue(exact, fifo=True).send("b1")
+    queue.publish([{"key": "a", "body": f"a{n}"} for n in range(1000)])
+    queue.send("b2 c1")
+    batch = queue.receive()
+    assert batch == "b1 a0 a1 a2 a3 a4 a5 a6 a7 a8", "b2 is out of reach"
+    assert queue.receive() == "c1"
+    queue.delete(batch)
+    assert queue.receive().split() == [f"a{n}" for n in range(9, 19)] and queue.receive() == "b2"
+
+
+def test_random_consumers_get_each_group_in_order(exact):
+    queue, left, flying = Queue(exact, fifo=True), [], []
+    for number in range(300):
+        action = random.choice(["send"] * 4 + ["receive"] * 3 + ["delete", "return"] * 2 * bool(flying) + ["wait"])
+        if action == "send":
+            left.append(random.choice("abc") + str(number))
+            queue.send(left[-1])
+        elif action == "receive":
+            count = random.randint(1, 10)
+            free = [body for body in left if all(body[0] != other[0] for other in flying)]
+            groups = [body[0] for body in free]
+            expected = sorted(free, key=lambda body: groups.index(body[0]))[:count]
+            assert queue.receive(count).split() == expected
+            flying += expected
+        elif action == "wait":
+            queue.after(601)
+            flying.clear()
+        else:
+            body = flying.pop(random.randrange(len(flying)))
+            if action == "delete":
+                queue.delete(body)
+                left.remove(body)
+            else:
+                queue.hide(body, 0)
+    assert queue.counts() == [len(left) - len(flying), len(flying)]
+
+
+def test_a_repeated_receive_gets_the_same_batch_and_a_new_timeout(exact):
+    queue = Queue(exact, fifo=True).send("a1 a2 b1")
+    assert queue.receive(ReceiveRequestAttemptId="x") == "a1 a2 b1"
+    first = dict(queue.seen)
+    assert queue.after(150).receive(ReceiveRequestAttemptId="x") == "a1 a2 b1" and queue.seen == first
+    assert queue.send("a3 c1").receive(ReceiveRequestAttemptId="x") == "a1 a2 b1"
+    assert queue.receive(ReceiveRequestAttemptId="y") == "c1"
+    assert "stream" not in exact.v1.get(queue.topic + "/groups/sqs/consumers").text
+    assert queue.after(451).receive(ReceiveRequestAttemptId="x") == "", "the id has expired, but not the timeout"
+    with refused("InvalidParameterValue", text="ReceiveRequestAttemptId"):
+        queue.receive(ReceiveRequestAttemptId="two words")
+
+
+@pytest.mark.parametrize("change", [lambda queue: queue.delete("a1"), lambda queue: queue.hide("a1", 900)])
+def test_a_changed_batch_is_not_repeated(exact, change):
+    queue = Queue(exact, fifo=True).send("a1 a2 a3 b1")
+    assert queue.receive(2, ReceiveRequestAttemptId="x") == "a1 a2"
+    change(queue)
+    assert queue.receive(2, ReceiveRequestAttemptId="x") == "b1"
+
+
+def test_another_account_cannot_repeat_a_receive(exact):
+    queue = Queue(exact, fifo=True).send("a1")
+    expect(exact.v1.patch(queue.topic, {"consume": ["*"]}), 200)
+    assert queue.receive(ReceiveRequestAttemptId="x") == "a1"
+    other = sqs.client(exact.sqs_port, sqs.new_key(exact), clock=exact.signer.clock)
+    assert "Messages" not in other.receive_message(QueueUrl=queue.url, ReceiveRequestAttemptId="x")
+
+
+# ---- dead letters ----
+
+def test_a_slow_job_that_succeeds_is_no_dead_letter(exact):
+    dead = Queue(exact)
+    queue = Queue(exact, dead=dead).send("slow late")
+    assert queue.receive() == "slow late" and queue.after(601).counts() == [2, 0]
+    queue.delete("slow")
+    queue.hide("late", 600)
+    assert queue.receive() == ""
+    queue.delete("late")
+    assert queue.counts() == dead.counts() == [0, 0]
+
+
+@pytest.mark.parametrize("fifo", [False, True])
+def test_the_next_receive_moves_dead_letters_and_their_count_goes_on(exact, fifo):
+    last = Queue(exact, fifo)
+    dead = Queue(exact, fifo, dead=last)
+    queue = Queue(exact, fifo, dead=dead).send("a1 a2 a3")
+    assert queue.receive(2, VisibilityTimeout=0) == "a1 a2" and dead.counts() == [0, 0]
+    assert queue.receive() == "a3"
+    message_id = queue.seen["a1"]["MessageId"]
+    for each, count in (dead, "2"), (last, "3"):
+        assert each.counts() == [2, 0] and each.receive() == "a1 a2" and each.seen["a1"]["MessageId"] == message_id
+        assert each.seen["a1"]["Attributes"]["ApproximateReceiveCount"] == count
+        assert each.seen["a1"]["Attributes"].get("MessageDeduplicationId") == (message_id if fifo else None)
+        assert dead.after(601).receive() == ""
+    expect(exact.v1.post(last.topic + "/moves", {"group": "sqs"}), 201)
+    assert dead.after(1).receive() == "a1 a2" and dead.seen["a1"]["Attributes"]["ApproximateReceiveCount"] == "1"
+
+
+def test_a_message_of_a_topic_with_defaults_does_not_vanish(either):
+    queue = Queue(either, settings={}).send("x")
+    for _ in range(17):
+        assert queue.receive(VisibilityTimeout=0) == "x"
+    assert queue.receive() == "x" and queue.after(601).counts() == [1, 0]
+    assert either.v1.get(queue.topic).json["max_attempts"] == 16
+
+
+# ---- visibility ----
+
+def test_a_late_heartbeat_succeeds(either):
+    queue = Queue(either).send("x")
+    queue.receive()
+    for seconds in 601, 300:
+        queue.after(seconds).hide("x", 600)
+    assert queue.after(301).receive() == "" and queue.counts() == [0, 1]
+    queue.hide("x", 0)
+    assert queue.receive() == "x" and queue.seen["x"]["Attributes"]["ApproximateReceiveCount"] == "2"
+
+
+def test_an_earlier_handle_changes_the_current_timeout(either):
+    queue = Queue(either).send("x y z")
+    queue.receive()
+    queue.seen["earlier"] = queue.seen["y"]
+    assert [queue.after(601).receive(2), queue.receive()] == ["x y", "z"]
+    queue.hide("earlier", 1200)
+    assert queue.after(601).receive() == "x z"
+    queue.hide("earlier", 0)
+    assert queue.receive() == "y"
+
+
+@pytest.mark.parametrize("mode, code", [("plain", "MessageNotInflight"), ("exact", "InvalidParameterValue")])
+def test_a_heartbeat_fails_for_a_deleted_message_and_an_expired_fifo_handle(request, mode, code):
+    queue, fifo = (Queue(request.getfixturevalue(mode), fifo).send("x y") for fifo in (False, True))
+    assert queue.receive() == fifo.receive() == "x y"
+    queue.delete("x")
+    queue.after(601).delete("y")
+    for each, body in (queue, "x"), (queue, "y"), (fifo, "x"):
+        with refused(code):
+            each.hide(body, 30)
+
+
+# ---- purges ----
+
+def test_a_purge_includes_messages_in_flight(either):
+    queue = Queue(either, fifo=True).send("a1 a2")
+    queue.receive()
+    for first in range(0, 1500, 500):  # more than one command ends
+        queue.publish([{"key": str(n), "body": "x"} for n in range(first, first + 500)])
+        expect(either.v1.post(queue.topic + "/groups/sqs/receive", {"max": 500}), 200)
+    queue.call("purge_queue")
+    assert queue.counts() == [0, 0] and queue.send("a3").receive() == "a3"
+    queue.delete("a1")
+    assert queue.send("a4").receive() == ""
+
+
+# ---- traces and rate limits ----
+
+def test_the_trace_header_becomes_an_attribute(plain):
+    queue = Queue(plain)
+    own = {"MessageSystemAttributes": {"AWSTraceHeader": {"DataType": "String", "StringValue": "own"}}}
+    for trace, entries in (("Root=1", [queue.entry("a") | {"MessageGroupId": "g"}, queue.entry("b") | own]),
+                           ("x" * 5000, [queue.entry("c")])):
+        Request(plain.sqs_port, plain.signer, "SendMessageBatch", {"QueueUrl": queue.url, "Entries": entries},
+                headers={"X-Amzn-Trace-Id": trace}).send()
+    queue.receive()
+    assert [queue.seen[body]["Attributes"].get("AWSTraceHeader") for body in "abc"] == ["Root=1", "own", None]
+    assert queue.seen["a"]["Attributes"]["MessageGroupId"] == "g"
+
+
+def test_sends_do_not_use_up_the_allowance_of_a_worker():
+    with running("--limits", "write=4/86400") as node:
+        queue = Queue(node).send("a b").send("c d").send("e")
+        for action, request in ("send_message", {"MessageBody": "x"}), ("tag_queue", {"Tags": {"a": "b"}}):
+            with refused("RequestThrottled", 403):
+                queue.call(action, **request)
+        assert node.sqs.list_queues()["QueueUrls"] == [queue.url] and queue.counts() == [5, 0]
+        assert [queue.receive(1) for _ in range(4)] == list("abcd")
+        with refused("RequestThrottled", 503):
+            queue.receive()
+        queue.delete("a b c d")
+        with refused("RequestThrottled", 403):
+            queue.hide("a", 1)
+        stranger = Signer({"access_key_id": "unknown", "secret_access_key": "x"})
+        responses = [Request(node.sqs_port, stranger, action).send()
+                     for action in ("SendMessage", "ReceiveMessage", "DeleteMessage", "SendMessage", "ListQueues")]
+        assert ["RequestThrottled" in response.text for response in responses] == [False] * 4 + [True]
