@@ -52,8 +52,10 @@ def encode(document: Any, exact: bool = False) -> bytes:
 def repeatable(body: Any) -> Any:
     """Reads a file or an iterator that is a request's body: a retry would find it empty."""
     if hasattr(body, "read"):
-        return b"".join(chunk.encode("latin-1") if isinstance(chunk, str) else chunk  # as http.client does
-                        for chunk in iter(lambda: body.read(READ_BYTES) or None, None))
+        chunks = []
+        while chunk := body.read(READ_BYTES):
+            chunks.append(chunk.encode("latin-1") if isinstance(chunk, str) else chunk)  # as http.client does
+        return b"".join(chunks)
     try:
         return body if isinstance(body, (str, bytes)) else bytes(memoryview(body))
     except TypeError:

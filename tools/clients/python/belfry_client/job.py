@@ -11,7 +11,8 @@ from belfry_client.api import Delivery
 
 Cause = Literal["timeout", "lease_lost", "stop", "cancelled"]
 CANCELLATIONS = {"timeout": "the job has exceeded its timeout", "stop": "the worker is stopping",
-                 "lease_lost": "the job's lease was lost, so it may run elsewhere", "cancelled": "the job was cancelled"}
+                 "lease_lost": "the job's lease was lost, so it may run elsewhere",
+                 "cancelled": "the job was cancelled"}
 
 
 class Snooze(Exception):
