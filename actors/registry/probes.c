@@ -5,7 +5,6 @@
 #include "actors/messages/probes.h"
 #include "actors/moves/moves.h"
 #include "actors/queue/procedures/probes.h"
-#include "actors/queue/tenants/tenant_list.h"
 #include "actors/shared/page.h"
 #include "actors/spaces/spaces.h"
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "actors/queue/procedures/probes.h"
 #include "actors/queue/tenants/turns.h"
 #include "node/base/text.h"
 

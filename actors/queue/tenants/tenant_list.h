@@ -1,4 +1,4 @@
-/* Shows a group's largest tenants, and the limit that holds a tenant's messages. */
+/* Shows a group's largest tenants. */
 #ifndef BELFRY_ACTORS_QUEUE_TENANT_LIST_H
 #define BELFRY_ACTORS_QUEUE_TENANT_LIST_H
 
@@ -17,6 +17,5 @@ struct tenant_list {
 };
 extern const struct field tenants_in_fields[], tenant_out_fields[];
 extern const struct step tenants_steps[];
-enum err probe_tenants(const struct probe *probe, const struct hint *hint);
 
 #endif
