@@ -84,9 +84,9 @@ static void print_kind(const struct kind *kind, unsigned version)
 
 /* A replay shows most changes of these. It misses two members that trade places if both are 0 in the fixture, and a
  * constant that the fixture does not use. */
-#define MEMBER(type, member)                                                              \
-    {                                                                                     \
-#type "." #member, offsetof(struct type, member), sizeof((struct type){0}.member) \
+#define MEMBER(type, member)                                                                    \
+    {                                                                                           \
+#type "." #member, offsetof(struct type, member), sizeof(((struct type *)NULL)->member) \
     }
 #define CONSTANT(name) \
     {                  \
@@ -172,6 +172,29 @@ static const struct {
                MEMBER(rate_log, wake_at),
                MEMBER(rate_log, len),
                MEMBER(rate_log, slots),
+               MEMBER(topic_state, tenants),
+               MEMBER(topic_tenants, subqueues),
+               MEMBER(topic_tenants, prioritized),
+               MEMBER(topic_tenants, newest),
+               MEMBER(topic_tenants, streak_from),
+               MEMBER(topic_tenants, streak_next_ordinal),
+               MEMBER(topic_tenants, catch_up_at),
+               MEMBER(queue_group_state, tenants),
+               MEMBER(group_tenants, limits),
+               MEMBER(group_tenants, counts),
+               MEMBER(group_tenants, seen),
+               MEMBER(group_tenants, review_from),
+               MEMBER(group_tenants, sequence),
+               MEMBER(group_tenants, plain_tickets),
+               MEMBER(tenant_limits, max_in_flight),
+               MEMBER(tenant_limits, rate_limit),
+               MEMBER(tenant_limits, rate_window_ms),
+               MEMBER(tenant_counts, rows),
+               MEMBER(tenant_counts, active),
+               MEMBER(tenant_counts, ready),
+               MEMBER(tenant_counts, held),
+               MEMBER(tenant_counts, held_by_rate),
+               MEMBER(tenant_counts, held_messages),
                MEMBER(rate_slot, until),
                MEMBER(rate_slot, count),
                MEMBER(group_share, version),
@@ -252,6 +275,19 @@ static const struct {
                  CONSTANT(ROW_DELIVERY),
                  CONSTANT(ROW_FLIGHT),
                  CONSTANT(ROW_CONSUMER),
+                 CONSTANT(ROW_SUBQUEUE),
+                 CONSTANT(ROW_SUBQUEUE_ENTRY),
+                 CONSTANT(ROW_SUBQUEUE_NEWEST),
+                 CONSTANT(ROW_TENANT),
+                 CONSTANT(ROW_TENANT_OF),
+                 CONSTANT(ROW_TENANT_SIZE),
+                 CONSTANT(ROW_TURN),
+                 CONSTANT(ROW_TICKET),
+                 CONSTANT(ROW_OFFER),
+                 CONSTANT(ROW_POSITION),
+                 CONSTANT(ROW_HEAD),
+                 CONSTANT(TIME_CATCH_UP),
+                 CONSTANT(TIME_TENANT),
                  CONSTANT(TIME_SWEEP),
                  CONSTANT(TIME_LEASE),
                  CONSTANT(TIME_WAIT),

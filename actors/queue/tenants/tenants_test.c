@@ -113,6 +113,64 @@ static void test_a_new_group_does_not_read_a_backlog(void **state)
     queue_world_close(world);
 }
 
+/* ---- peeking and repairing ---- */
+
+/* Messages 1 to 3 are of one tenant, and 4 to 6 of another. */
+static struct world *world_of_two_tenants(void)
+{
+    struct world *world = tenant_world();
+    set_limits(world, RICH, 0, (struct tenant_limits){0, 100, 1000});
+    publish_for(world, 1, 1, 3);
+    publish_for(world, 2, 1, 3);
+    return world;
+}
+
+static void test_a_peek_names_the_next_delivery(void **state)
+{
+    (void)state;
+    struct world *world = world_of_two_tenants();
+    for (int n = 0; n < 6; n++) {
+        struct command_context ctx = {.rows = rows_of(world), .arena = &world->arenas[1], .now_ms = world->now};
+        struct queue queue;
+        struct queue_group *group;
+        struct received received = {0};
+        uint64_t number;
+        uint32_t priority;
+        assert_int_equal(queue_open(&queue, &ctx, bytes_str(topic_names_of[RICH])), OK);
+        assert_int_equal(queue_group_load(&queue, 1, &group), OK);
+        assert_int_equal(receive_peek(&queue, group, &number, &priority), OK);
+        (void)receive_counting(world, &received);
+        assert_int_equal(received.smallest, number);
+    }
+    queue_world_close(world);
+}
+
+static void test_no_message_is_lost_with_another_row(void **state)
+{
+    (void)state;
+    for (size_t at = 0, rows = 1; at < rows; at++) {
+        struct world *world = world_of_two_tenants();
+        struct received received = {0};
+        struct buf receipts = {0};
+        bool more, delivered[IDS] = {false};
+        assert_int_equal(receive_some(world, 3, &received, &more), 3);
+        settle_last(world, &received, SETTLE_NACK, -1);
+        rows = world->replicas[0].rows.len;
+        const struct model_row lost = world->replicas[0].rows.list[at];
+        if (lost.table != TABLE_TOPIC && lost.table != TABLE_QUEUE_MESSAGE) {
+            assert_int_equal(rows_del(rows_of(world), lost.table, arena_copy(&world->arenas[1], lost.key)), OK);
+        }
+        assert_int_equal(queue_kind.repair(rows_of(world)), OK);
+        check_rows(world);
+        world->now += large.visibility_ms;
+        step_run_due(world);
+        receive_all(world, 0, delivered, &receipts);
+        assert_int_equal(receipts.len, 6 * sizeof(struct settle_one));
+        buf_free(&receipts);
+        queue_world_close(world);
+    }
+}
+
 /* ---- random commands ---- */
 
 static void publish_random(struct world *world, int topic)
@@ -169,6 +227,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_receive_costs_the_same_with_any_number_of_tenants),
                                        cmocka_unit_test(test_a_new_group_does_not_read_a_backlog),
+                                       cmocka_unit_test(test_a_peek_names_the_next_delivery),
+                                       cmocka_unit_test(test_no_message_is_lost_with_another_row),
                                        cmocka_unit_test(test_rows_stay_consistent_under_all_commands)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

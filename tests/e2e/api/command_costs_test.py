@@ -97,6 +97,17 @@ def test_a_publish_that_has_begun_to_drop_is_finished_without_its_client(node, a
     assert_none_costly(node)
 
 
+def test_many_groups_count_and_lose_many_tenants_in_steps(node, ada):
+    topic = Topic(ada)
+    add_groups(topic)
+    publish(topic, [{"body": "x", "tenant": str(i)} for i in range(100)])
+    advance(node, seconds=2)
+    settle(node)
+    assert topic.get("/groups/g99")["tenants"] == 100
+    assert expect(ada.post(topic.path + "/purge"), 200)["count"] == 100
+    assert_none_costly(node)
+
+
 def test_a_publish_that_cannot_fit_drops_nothing(ada):
     topic = crowded(ada, overflow="drop_oldest")
     expect(topic.send(body_of(1001)), 413)

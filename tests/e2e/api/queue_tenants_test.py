@@ -349,4 +349,5 @@ def test_beside_release_0_3_0_tenants_wait_for_the_upgrade():
             assert expect(topic.owner.request(method, topic.path + path, body), 503)["code"] == "upgrading", path
         put_group(topic, max_in_flight=2)
         client = sqs.client(ports[0], sqs.signing_key(topic.owner), "json")
-        client.send_message(QueueUrl=client.create_queue(QueueName="q")["QueueUrl"], MessageBody="x", MessageGroupId="a")
+        url = client.create_queue(QueueName="q")["QueueUrl"]
+        client.send_message(QueueUrl=url, MessageBody="x", MessageGroupId="a")

@@ -67,6 +67,29 @@ def test_a_deadline_bounds_each_kind_of_wait(app, mock, language):
     assert not shown[0][1] and not shown[3][1]
 
 
+def test_tenants_are_published_limited_and_listed(app, node, language):
+    user, topic = node.signup(f"fair_{language}"), f"fair_{language}"
+    ok(user.put(f"/v1/topics/{topic}", {}))
+    shown = app.run(language, [url(node)], """
+        const belfry = new Belfry({ nodes, key }), group = { topic: process.env.TOPIC, group: "g" };
+        await belfry.api.putGroup({ ...group, body: { tenant_max_in_flight: 1 } });
+        for (const tenant of "aab") await belfry.publish(group.topic, "job", { tenant });
+        show(...(await belfry.api.receiveMessages({ ...group, body: { max: 9 } })).messages.map(job => job.tenant));
+        const [largest] = (await belfry.api.listTenants(group)).items;
+        show(largest.tenant, largest.held_by);
+        """, """
+        belfry, topic = Belfry(nodes, key=key), os.environ["TOPIC"]
+        belfry.api.put_group(topic, "g", {"tenant_max_in_flight": 1})
+        for tenant in "aab":
+            belfry.publish(topic, "job", tenant=tenant)
+        jobs = belfry.api.receive_messages(topic, "g", {"max": 9})["messages"]
+        show(*(job["tenant"] for job in jobs))
+        largest = belfry.api.list_tenants(topic, "g")["items"][0]
+        show(largest["tenant"], largest["held_by"])
+        """, user.token, TOPIC=topic)
+    assert shown == [["a", "b"], ["a", "tenant_max_in_flight"]]
+
+
 def test_exact_bodies_arrive_unchanged_also_on_a_retry(app, node, language):
     user, topic = node.signup(f"exact_{language}"), f"exact_{language}"
     ok(user.put(f"/v1/topics/{topic}", {}))

@@ -88,6 +88,20 @@ def test_deduplication_ids_count():
         assert list(audit.usage_faults(audit.read_rows(node), audit.read_usage(node))) == []
 
 
+def test_tenants_count_once_for_each_group():
+    with running("off") as node:
+        ada = node.signup("ada")
+        topic = Topic(ada)
+        ok(ada.post(topic.path + "/messages", {"messages": [{"body": "x", "tenant": f"{n:100}"} for n in range(100)]}))
+        before = stored(node, ada)
+        for group in "abc":
+            ok(ada.put(f"{topic.path}/groups/{group}", {"tenant_max_in_flight": 1}))
+        assert 100_000 < stored(node, ada) - before < 150_000
+        assert list(audit.usage_faults(audit.read_rows(node), audit.read_usage(node))) == []
+        ok(ada.post(topic.path + "/purge"))
+        assert stored(node, ada) == 0
+
+
 def test_reasons_stop_at_the_quota_and_nacks_go_on():
     with running("storage-mib=1") as node:
         ada = node.signup("ada")

@@ -40,7 +40,9 @@ class Tenants(Publisher):
     def publish_job(self, rng: random.Random) -> int:
         key, tenant = self.unique(), rng.choice(TENANTS)
         options: list[dict[str, object]] = [{}, {}, {"priority": 1}, {"key": str(rng.randrange(20))}]
-        message = {"body": key, **({"tenant": tenant} if tenant else {}), **rng.choice(options)}
+        message = rng.choice(options) | {"body": key}
+        if tenant:
+            message["tenant"] = tenant
         self.write(key, "published", self.users[0], "POST", f"/topics/{self.topic}/messages", {"messages": [message]})
         return 1
 
