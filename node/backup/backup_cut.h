@@ -4,8 +4,7 @@
  * The test: open a snapshot, then have the node do a linearizable read of all partitions. If that read finds nothing
  * beyond the snapshot, the snapshot holds everything that any node had applied when it was opened, and so all that its
  * own entries can depend on. Under load the test fails, so the leaders are asked to pause (node/partition/pause.h).
- * Only success depends on the pause, never correctness. docs/operations/backup-consistency.md has the whole
- * argument. */
+ * Only success depends on the pause, never correctness. */
 #ifndef BELFRY_BACKUP_CUT_H
 #define BELFRY_BACKUP_CUT_H
 
