@@ -79,7 +79,7 @@ def costs(trial: Trial, messages: int, change: int) -> tuple[Cost, Cost]:
         servers.nodes[0].flags += flags
         servers.cluster.start()
         earlier = wait("the chain begins", lambda: increments(folder), 600)
-        writer = next(pid for pid in servers.pids() if "\0backup-increments" in Path(f"/proc/{pid}/cmdline").read_text())
+        writer = next(pid for pid in servers.pids() if "backup-increments" in Path(f"/proc/{pid}/cmdline").read_text())
         time.sleep(1)
         os.kill(writer, signal.SIGSTOP)  # so that one increment has the whole change
         store(servers, queue, change)

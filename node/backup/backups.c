@@ -43,7 +43,7 @@ struct backups {
     uint64_t reserve_bytes;
     struct id cluster;
     bool has_increments;
-    /* The job may outlive the node (backup_process_close), so it uses this only under the mutex, and not after `cut`.
+    /* The job may outlive the node (backup_process_close), so it uses this only under the mutex; then it is NULL.
      */
     const struct node *node;
     struct job job;            /* the only one; the tick reads the two times below only while the queue is idle */
@@ -85,7 +85,7 @@ static void job_log(struct backups *backups, enum log_level level, const char *m
     (void)vsnprintf(text, sizeof text, fmt, arguments);
     va_end(arguments);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    if (!atomic_load(&backups->cut)) {
+    if (backups->node != NULL) {
         log_text(backups->node->log, level, msg, "%s", text);
     }
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
@@ -100,7 +100,7 @@ static struct node_standing standing_of(struct backups *backups)
 {
     struct node_standing standing = {.behind_ms = -1};
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    if (!atomic_load(&backups->cut)) {
+    if (backups->node != NULL) {
         standing.behind_ms = partitions_behind_ms(backups->node);
         standing.leads = atomic_load(&backups->node->partitions[0].leader);
     }
@@ -217,7 +217,7 @@ static int64_t look(struct backups *backups)
             newest_ms = entry->label.made_ms;
         }
     }
-    if (err != OK && err != ERR_NOT_FOUND) {
+    if (err != OK && err != ERR_NOT_FOUND && !atomic_load(&backups->cut)) {
         job_log(backups, LOG_WARN, "cannot list the backups", "%s: %s", backups->dir, why);
     }
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
@@ -256,7 +256,7 @@ static uint64_t tidy(struct backups *backups, const char *made, bool good, size_
             bytes = backups->catalog.entries[i].bytes;
         }
     }
-    if (err != OK) {
+    if (err != OK && !atomic_load(&backups->cut)) {
         job_log(backups, LOG_WARN, "cannot delete old or unfinished backups", "%s: %s", backups->dir, why);
     }
     return bytes;
@@ -297,6 +297,9 @@ static bool drill(struct backups *backups, const char *file, uint64_t bytes, con
     backups->drilled_ms = good ? backups->drill.finished_ms : backups->drilled_ms;
     int64_t took_ms = backups->drill.finished_ms - backups->drill.started_ms;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    if (atomic_load(&backups->cut)) {
+        return false;
+    }
     job_log(backups, good ? LOG_INFO : LOG_ERROR, good ? "restore drill succeeded" : "restore drill failed",
             "%s%s%s: %lld ms%s%s", file, at != NULL ? " --at " : "", at != NULL ? at : "", (long long)took_ms,
             good ? "" : ": ", good ? "" : why);
@@ -519,12 +522,13 @@ static void backups_free(struct backups *backups)
     if (backups == NULL) {
         return;
     }
-    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     atomic_store(&backups->cut, true);
-    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     if (!backup_process_close(&backups->process)) {
         log_text(backups->node->log, LOG_WARN, "the backup directory does not respond",
                  "%s: stopping without waiting for it", backups->dir);
+        CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+        backups->node = NULL;
+        CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
         return;
     }
     (void)pthread_mutex_destroy(&backups->mutex);

@@ -127,6 +127,10 @@ static void print_command(const struct command_index *index, const struct comman
 
 void command_help_details(const struct command_index *index, const struct command *command)
 {
+    if (command->summary == NULL) {
+        (void)printf("belfry %s is internal: a node starts it\n", command->name);
+        return;
+    }
     print_command(index, command, command->options);
     command_help_verbs(index, command->name);
 }

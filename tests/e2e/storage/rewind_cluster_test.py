@@ -11,6 +11,7 @@ from fake_s3 import FakeS3
 from harness import Cluster, wait
 from harness.cli import belfry, succeeds
 from harness.client import ok
+from harness.hooks import settle
 from outage import outage_of
 
 
@@ -84,6 +85,7 @@ def test_a_halt_is_recorded_as_a_doubt_and_a_skipped_entry_is_replayed(tmp_path,
     for flag, value in zip(place.flags[::2], place.flags[1::2]):
         monkeypatch.setenv("BELFRY_" + flag[2:].upper().replace("-", "_"), value)
     with outage_of(3) as outage:
+        settle(outage.cluster)
         saved(outage.nodes[0])
         outage.poison()
         entry = outage.halted()

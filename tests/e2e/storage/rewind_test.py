@@ -320,11 +320,13 @@ def test_a_failure_is_shown_until_the_chain_goes_on(place):
 
 
 def test_a_hung_directory_blocks_neither_writes_nor_the_shutdown(place):
-    """A lease blocks whoever opens the file, as a hung mount would."""
+    """A lease blocks whoever opens the file, as a hung mount would. The kernel breaks each after 45 s."""
     place.dir.mkdir()
-    with open(place.dir / "belfry-x.backup", "w") as file, contextlib.closing(Node(*SMALL, *place.flags)) as node:
-        fcntl.fcntl(file, fcntl.F_SETSIG, signal.SIGURG)  # which is ignored
-        fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+    with contextlib.ExitStack() as stack, contextlib.closing(Node(*SMALL, *place.flags)) as node:
+        for name in "jihgfedcba":  # the node opens the last one first
+            file = stack.enter_context(open(place.dir / f"belfry-{name}.backup", "w"))
+            fcntl.fcntl(file, fcntl.F_SETSIG, signal.SIGURG)  # which is ignored
+            fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK)
         user = node.start().signup("ada")
         wait("the node hangs in open()", lambda: fcntl.fcntl(file, fcntl.F_GETLEASE) != fcntl.F_WRLCK)
         remind(user, "a")

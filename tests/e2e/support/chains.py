@@ -1,13 +1,15 @@
 """A place with chains of increments, for the nodes that write it and the restores that read it."""
 import contextlib
+import http.client
 import json
+import socket
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
 from harness import Client, Node, wait
-from harness.cli import fails, operate, succeeds
+from harness.cli import fails, succeeds
 from harness.client import ok
 from harness.hooks import now_ms
 
@@ -15,7 +17,12 @@ SMALL = ("--partitions", "2", "--workers", "1", "--limits", "off")
 
 
 def status(node: Node) -> Any:
-    return json.loads(operate(node, "backups", "-o", "json"))
+    """As `belfry backups`, whose start is too costly for polling."""
+    with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
+        connection.sock = socket.socket(socket.AF_UNIX)
+        connection.sock.connect(f"{node.data}/belfry.sock")
+        connection.request("GET", "/v1/cluster/backup")
+        return json.load(connection.getresponse())
 
 
 def time_text(seconds: float) -> str:
@@ -29,10 +36,9 @@ def cut_of(increment: Path) -> str:
 def saved(node: Node, timeout: float = 40) -> str:
     """Waits until the increments have every write so far, and returns the time of the last one."""
     now = time_text(now_ms(node) / 1000 + 0.1)
-    found = wait("the increments have all writes",
-                 lambda: (each := status(node)["increments"]).get("complete_at", "") > now and each,
-                 timeout, 0.3, node.log_tail)
-    return str(found["restorable_until"])
+    wait("the increments have all writes", lambda: str(status(node)["increments"].get("complete_at", "")) > now,
+         timeout, 0.1, node.log_tail)
+    return str(status(node)["increments"]["restorable_until"])
 
 
 def remind(user: Client, title: str) -> None:
