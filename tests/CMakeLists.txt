@@ -15,6 +15,9 @@ foreach(test actors_queue_tenants_tenants_test actors_queue_queue_test actors_qu
   target_sources(${test} PRIVATE $<TARGET_OBJECTS:queue_model>)
 endforeach()
 
+file(GLOB BELFRY_QUEUE_LEDGER CONFIGURE_DEPENDS queue_ledger/*.c)
+target_sources(tests_queue_ledger_ledger_test PRIVATE ${BELFRY_QUEUE_LEDGER})
+
 # A node with a kind that only tests want: its kinds.c stands before that of the library.
 belfry_program(belfry_waits ../node/main.c ../actors/registry/kinds.c waits/tally.c)
 target_compile_definitions(belfry_waits PRIVATE TEST_KIND=tally_kind)
