@@ -77,6 +77,21 @@ def test_the_giver_lists_and_withdraws_until_the_owner_receives(node, users):
     expect(ada.delete(kept.path), 403)
 
 
+@pytest.mark.parametrize("partitions", [1, 2])
+def test_a_topic_with_messages_from_after_the_transfer_cannot_be_withdrawn(node, users, partitions):
+    ada, bob = users
+    third = node.signup(next(names))
+    for key in (None, "a", "b", "c", "d"):
+        topic = Topic(ada, publish=["*"], partitions=partitions)
+        expect(ada.post(topic.path + "/messages", {"messages": [{"body": n, "key": str(n)} for n in range(9)]}), 201)
+        expect(ada.patch(topic.path, {"owner": bob.user["username"]}), 200)
+        if key:
+            expect(third.post(topic.path + "/messages", {"messages": [{"body": "mine", "key": key}]}), 201)
+            assert "since the transfer" in expect(ada.delete(topic.path), 403)["detail"]
+            assert len(expect(bob.get(topic.path + "/messages"), 200)["items"]) == 10
+        expect((bob if key else ada).delete(topic.path), 204)
+
+
 def test_the_owners_stream_accepts(node, users):
     ada, bob = users
     topic = give(ada, bob)

@@ -177,4 +177,11 @@ def test_one_hung_server_with_many_webhooks_blocks_no_other_and_no_shutdown():
         other.call("POST", other.topic + "/messages", {"messages": [{"body": "m"}]})
         wait("the other webhook posts", lambda: other.receiver.posts)
         assert is_open(connections[0])
+        other.call("PUT", "/v1/topics/unsent", {"max_attempts": 1})
+        other.call("POST", "/v1/topics/unsent/messages", {"messages": [{"body": "m"}]})
+        group = "/v1/topics/unsent/groups/g"
+        other.call("PUT", group, {})
+        other.call("PUT", group + "/webhook", {"url": f"http://127.0.0.1:{hung.getsockname()[1]}/"})
+        wait("its message is returned", lambda: (shown := other.call("GET", group))["delivered"] > shown["in_flight"])
+        assert other.call("GET", group)["died"] == 0
         node.stop()
