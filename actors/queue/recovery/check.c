@@ -521,6 +521,10 @@ static enum err check_group_time(struct queue *queue, int64_t at, enum queue_tim
         TRY(tenants_check_time(queue, group, key_read_u64(rest.ptr + 4), at));
     } else if (type == TIME_RATE) {
         MUST(group->state.rate.wake_at == at);
+    } else if (type == TIME_RENEWAL) {
+        struct job_note note;
+        TRY(job_note_find(queue->rows, queue->tid, group->gid, key_read_u64(rest.ptr + 4), &note));
+        MUST(note.retained_until == at);
     } else if (type == TIME_DEAD) {
         struct dead dead;
         TRY(queue_group_dead(queue, group, key_read_u64(rest.ptr + 4), &dead));
@@ -553,6 +557,7 @@ static enum err check_time(struct rows *rows, struct arena *arena, struct bytes 
     case TIME_WAIT:
     case TIME_DEAD:
     case TIME_RATE:
+    case TIME_RENEWAL:
     case TIME_RESUME: return check_group_time(&queue, at, (enum queue_time)key.ptr[8], rest);
     case TIME_RETAIN: MUST(queue.state.retain_at == at); return OK;
     case TIME_DEDUP: MUST(queue.state.dedup_at == at); return OK;
@@ -570,7 +575,6 @@ static enum err check_time(struct rows *rows, struct arena *arena, struct bytes 
         MUST(has_row(rows, TABLE_QUEUE, &delayed));
         return OK;
     }
-    case TIME_RENEWAL:
     case TIME_SWEEP: break;
     }
     return ERR_CORRUPT;

@@ -1,4 +1,5 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
+#include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/delivery.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/key_hold.h"
@@ -391,7 +392,11 @@ static enum err requeue(struct queue *queue, struct queue_group *group, struct t
                               .key_hash = taken.key_hash};
     group->state.timeouts += crash;
     TRY(job_stats_note(queue, group, taken.number, &message, why, delay_ms));
-    return pend_again(queue, group, taken.number, pending);
+    /* Without max_attempts, only retention ends a message that always fails. */
+    TRY(why == JOB_EVENT_NOTHING || queue->topic.max_attempts > 0 ? renewal_start(queue, group, taken.number, delay_ms)
+                                                                  : OK);
+    TRY(pend_again(queue, group, taken.number, pending));
+    return renewal_review(queue, taken.number);
 }
 
 enum err queue_group_retry(struct queue *queue, struct queue_group *group, struct taken taken, int64_t delay_ms,

@@ -2,6 +2,7 @@
  * message has expired or retention is over, it goes as soon as nobody has anything to do with it, whatever stands
  * before it. */
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/delivery.h"
 
 enum { LOOKS_A_MOVE = 8 };
@@ -73,7 +74,10 @@ static bool is_quiet(const struct queue *queue, const struct queue_group *group)
 {
     const struct queue_group_state *state = &group->state;
     int64_t now = queue->ctx->now_ms;
-    uint64_t backlog = backlog_of(&queue->state, state) + state->parked + state->waiting;
+    uint64_t backlog = backlog_of(&queue->state, state);
+    if (queue->ctx->known < RETENTION_RENEWAL_SINCE) {
+        backlog += state->parked + state->waiting;
+    }
     return state->idle != 0 || (backlog > 0 && state->in_flight == 0 && !is_paused(state, now) &&
                                 quiet_since(state, queue->ctx->known) + queue->topic.idle_group_ms <= now);
 }
@@ -143,7 +147,7 @@ static bool holds(const struct queue *queue, const struct queue_group *group, en
     switch (claim) {
     case CLAIM_NONE: return false;
     case CLAIM_PERSON: return true;
-    case CLAIM_FLIGHT: return !reason->old;
+    case CLAIM_FLIGHT: return !reason->old || queue->ctx->known >= RETENTION_RENEWAL_SINCE;
     case CLAIM_UNTAKEN:
     case CLAIM_PENDING: break;
     }
@@ -162,7 +166,11 @@ static enum err judge(struct queue *queue, uint64_t number, const struct queue_m
     for (struct queue_group *group = queue->groups; group != NULL && out->free; group = group->next) {
         enum claim claim;
         TRY(claim_of(queue, group, number, message, &claim));
-        out->free = !holds(queue, group, claim, reason);
+        bool is_renewed = false;
+        if (claim == CLAIM_PENDING && reason->old && !reason->expired) {
+            TRY(renewal_keeps(queue, group, number, &is_renewed));
+        }
+        out->free = !is_renewed && !holds(queue, group, claim, reason);
         out->claimed = out->claimed || claim != CLAIM_NONE;
         out->lost = out->lost || ((claim == CLAIM_UNTAKEN || claim == CLAIM_PENDING) && !reason->expired);
     }
@@ -300,18 +308,61 @@ enum err queue_expire(struct queue *queue, uint64_t number)
     return OK;
 }
 
+/* Deliveries that begin at that number or before it are marked: each of them once. */
+static enum err mark_up_to(struct queue *queue, struct queue_group *group, uint64_t number, unsigned *looks)
+{
+    struct delivery delivery;
+    while (group->flight_smallest <= number) {
+        struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_DELIVERY);
+        const size_t prefix = key.len;
+        struct bytes found, value;
+        key_u64_add(&key, group->flight_smallest);
+        key_u64_add(&key, group->flight_id);
+        enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &key, prefix, &found, &value);
+        group->flight_smallest = err == OK ? key_read_u64(found.ptr + prefix) : UINT64_MAX;
+        TRY(err == ERR_NOT_FOUND ? OK : err);
+        if (group->flight_smallest > number) {
+            group->flight_id = 0;
+            break;
+        }
+        uint64_t id = key_read_u64(found.ptr + prefix + 8);
+        TRY(delivery_open(queue, group->gid, group->flight_smallest, id, &delivery));
+        TRY(delivery_mark(queue, group, &delivery));
+        TRY(delivery_update(queue, group, &delivery));
+        group->flight_id = id + 1;
+        *looks += (unsigned)delivery.len;
+        budget_spend(queue->ctx, delivery.len);
+    }
+    return OK;
+}
+
+/* Lets judge() see whether the message is running or postponed. All deliveries below `aged` are marked. */
+static enum err prepare_aging(struct queue *queue, uint64_t number)
+{
+    unsigned looks = 0;
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        if (group->state.in_flight > 0) {
+            group->flight_smallest = queue->state.aged;
+            group->flight_id = 0;
+            budget_spend(queue->ctx, 1);
+            TRY(mark_up_to(queue, group, number, &looks));
+        }
+        TRY(renewal_cover_wait(queue, group, number));
+    }
+    queue->state.aged = number + 1;
+    return OK;
+}
+
 enum err queue_age(struct queue *queue, uint64_t number, bool *out_kept)
 {
     struct queue_message message;
-    *out_kept = false;
+    struct verdict verdict;
     TRY(queue_all_groups(queue));
+    TRY(queue->ctx->known >= RETENTION_RENEWAL_SINCE ? prepare_aging(queue, number) : OK);
     TRY(queue_message_load(queue, number, &message));
-    for (struct queue_group *group = queue->groups; group != NULL && !*out_kept; group = group->next) {
-        enum claim claim;
-        TRY(claim_of(queue, group, number, &message, &claim));
-        *out_kept = claim == CLAIM_PERSON;
-    }
-    if (!*out_kept) {
+    TRY(judge(queue, number, &message, &(struct reason){.old = true}, &verdict));
+    *out_kept = !verdict.free;
+    if (verdict.free) {
         TRY(leave_place(queue, number));
         return queue_drop(queue, number, DROP_RETENTION);
     }
@@ -363,34 +414,6 @@ static void begin_anew(struct queue *queue)
         queue->state.swept_at = queue->ctx->now_ms;
         queue->changed = true;
     }
-}
-
-/* Deliveries that begin at that number or before it are marked: each of them once. */
-static enum err mark_up_to(struct queue *queue, struct queue_group *group, uint64_t number, unsigned *looks)
-{
-    struct delivery delivery;
-    while (group->flight_smallest <= number) {
-        struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_DELIVERY);
-        const size_t prefix = key.len;
-        struct bytes found, value;
-        key_u64_add(&key, group->flight_smallest);
-        key_u64_add(&key, group->flight_id);
-        enum err err = queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &key, prefix, &found, &value);
-        group->flight_smallest = err == OK ? key_read_u64(found.ptr + prefix) : UINT64_MAX;
-        TRY(err == ERR_NOT_FOUND ? OK : err);
-        if (group->flight_smallest > number) {
-            group->flight_id = 0;
-            break;
-        }
-        uint64_t id = key_read_u64(found.ptr + prefix + 8);
-        TRY(delivery_open(queue, group->gid, group->flight_smallest, id, &delivery));
-        TRY(delivery_mark(queue, group, &delivery));
-        TRY(delivery_update(queue, group, &delivery));
-        group->flight_id = id + 1;
-        *looks += (unsigned)delivery.len;
-        budget_spend(queue->ctx, delivery.len);
-    }
-    return OK;
 }
 
 /* The next message of the sweep. Errors: ERR_NOT_FOUND. */

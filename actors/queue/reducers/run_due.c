@@ -8,6 +8,7 @@
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/reducers/capacity.h"
+#include "actors/queue/reducers/renewal.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/message_rows.h"
 #include "actors/queue/rows/receipts.h"
@@ -171,6 +172,10 @@ static enum err wait_ends(struct due_run *run, struct bytes rest)
 {
     struct queue_group *group;
     TRY(queue_group_load(&run->queue, key_read_u32(rest.ptr), &group));
+    bool has_backlog = group->state.ready > 0 || group->state.passed < run->queue.state.available;
+    if (!has_backlog && run->ctx->known >= RETENTION_RENEWAL_SINCE) { /* a wait does not count toward idle_group_ms */
+        queue_group_is_active(&run->queue, group);
+    }
     return must(queue_group_wake(&run->queue, group, key_read_u64(rest.ptr + 4)));
 }
 
@@ -201,6 +206,13 @@ static enum err burial_ends(struct due_run *run, struct bytes rest)
     queue->moves++;
     TRY(must(queue_let_go(queue, number)));
     return job_note_end(queue, group, number, JOB_END_SKIPPED);
+}
+
+static enum err renewal_ends(struct due_run *run, struct bytes time, uint64_t number)
+{
+    run->queue.moves++;
+    TRY(must(rows_del(run->queue.rows, TABLE_QUEUE_TIME, time)));
+    return must(renewal_review(&run->queue, number));
 }
 
 static enum err rate_allows_more(struct due_run *run, struct bytes rest)
@@ -317,7 +329,7 @@ static enum err due_of_topic(struct due_run *run, struct bytes time)
     case TIME_ROOM: return room_is_made(run);
     case TIME_SPLIT: return message_rows_split(&run->queue, key_read_u64(rest.ptr));
     case TIME_MOVE: return message_move_run(&run->queue, (int64_t)key_read_u64(time.ptr));
-    case TIME_RENEWAL:
+    case TIME_RENEWAL: return renewal_ends(run, time, key_read_u64(rest.ptr + 4));
     case TIME_SWEEP: break;
     }
     return ERR_CORRUPT;
@@ -338,6 +350,9 @@ static enum err erase_time_of_group_row(struct due_run *run, uint64_t tid, struc
     struct pending pending;
     struct dead dead;
     struct queue_key time;
+    if (rest.ptr[4] == ROW_NOTE) {
+        return job_note_erase_time(run->ctx->rows, tid, gid, key_read_u64(rest.ptr + 5));
+    }
     if (rest.ptr[4] == ROW_DELIVERY) {
         time = time_key(delivery_next(value), TIME_LEASE, tid);
     } else if (rest.ptr[4] == ROW_PENDING && value.len == sizeof pending) {

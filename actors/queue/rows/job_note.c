@@ -1,9 +1,13 @@
 /* Reads, writes and counts the notes of jobs. */
 #include "actors/queue/rows/job_note.h"
 
-static const struct field note_fields[] = {FIELD_BLOB(1, job_note, progress, 0), FIELD_BLOB(2, job_note, result, 0),
-                                           FIELD_INT(3, job_note, end, JOB_END_NONE, JOB_END_MOVED, 0),
-                                           FIELD_TIME(4, job_note, first_date, 0), FIELDS_END};
+static const struct field note_fields[] = {
+    FIELD_BLOB(1, job_note, progress, 0),
+    FIELD_BLOB(2, job_note, result, 0),
+    FIELD_INT(3, job_note, end, JOB_END_NONE, JOB_END_MOVED, 0),
+    FIELD_TIME(4, job_note, first_date, 0),
+    {FIELD_AT(TYPE_INT, 10, job_note, retained_until, 0), .max = INT64_MAX, .since = RETENTION_RENEWAL_SINCE},
+    FIELDS_END};
 #define NOTE_SET(note, member, value) FIELD_SET(note_fields, note, struct job_note, member, value)
 
 static struct queue_key note_key(uint64_t tid, uint32_t gid, uint64_t number)
@@ -49,6 +53,8 @@ static enum err update(struct queue *queue, struct queue_group *group, uint64_t 
         NOTE_SET(&note, progress, change.progress);
     } else if (change.result.len > 0) {
         NOTE_SET(&note, result, change.result);
+    } else if (change.retained_until != 0) {
+        NOTE_SET(&note, retained_until, change.retained_until);
     } else if (change.first_date != 0) {
         NOTE_SET(&note, first_date, change.first_date);
     } else {
@@ -82,6 +88,29 @@ enum err job_note_first_date(struct queue *queue, struct queue_group *group, uin
     return update(queue, group, number, (struct job_note){.first_date = date});
 }
 
+struct queue_key job_note_time_key(uint64_t tid, uint32_t gid, uint64_t number, int64_t retained_until)
+{
+    struct queue_key key = time_key(retained_until, TIME_RENEWAL, tid);
+    key_u32(&key, gid);
+    key_u64_add(&key, number);
+    return key;
+}
+
+enum err job_note_erase_time(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t number)
+{
+    struct job_note note;
+    TRY(job_note_find(rows, tid, gid, number, &note));
+    struct queue_key time = job_note_time_key(tid, gid, number, note.retained_until);
+    enum err err = note.retained_until != 0 ? rows_del(rows, TABLE_QUEUE_TIME, key_of(&time)) : OK;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+enum err job_note_retain(struct queue *queue, struct queue_group *group, uint64_t number, int64_t until)
+{
+    TRY(job_note_erase_time(queue->rows, queue->tid, group->gid, number));
+    return update(queue, group, number, (struct job_note){.retained_until = until});
+}
+
 static enum err forget(struct queue *queue, struct queue_group *group, uint64_t number)
 {
     struct queue_key key = note_key(queue->tid, group->gid, number);
@@ -94,6 +123,7 @@ static enum err forget(struct queue *queue, struct queue_group *group, uint64_t 
     group->changed = true;
     budget_spend_bytes(queue->ctx, row.len);
     queue->moves += queue_extra_work(queue->ctx, row.len);
+    TRY(job_note_erase_time(queue->rows, queue->tid, group->gid, number));
     return rows_del(queue->rows, TABLE_QUEUE_GROUP, key_of(&key));
 }
 

@@ -12,7 +12,8 @@ struct job_note {
     struct fieldset set;
     struct bytes progress, result;
     int64_t end;
-    int64_t first_date; /* of its first attempt, once that is over (keep_metadata) */
+    int64_t first_date;     /* of its first attempt, once that is over (keep_metadata) */
+    int64_t retained_until; /* renewal.h */
 };
 
 /* The values point into the row. Without a row, all is zero. */
@@ -23,6 +24,11 @@ enum err job_note_progress(struct queue *queue, struct queue_group *group, uint6
 enum err job_note_result(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes value) MUST_USE;
 enum err job_note_end(struct queue *queue, struct queue_group *group, uint64_t number, enum job_end end) MUST_USE;
 enum err job_note_first_date(struct queue *queue, struct queue_group *group, uint64_t number, int64_t date) MUST_USE;
+enum err job_note_retain(struct queue *queue, struct queue_group *group, uint64_t number, int64_t until) MUST_USE;
+/* The TIME_RENEWAL that a note has while it keeps its message beyond the retention. */
+struct queue_key job_note_time_key(uint64_t tid, uint32_t gid, uint64_t number, int64_t retained_until);
+/* Erases that time, if any. */
+enum err job_note_erase_time(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t number) MUST_USE;
 /* In all groups that are open. */
 enum err job_notes_forget(struct queue *queue, uint64_t number) MUST_USE;
 

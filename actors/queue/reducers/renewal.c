@@ -1,0 +1,46 @@
+/* Keeps postponed jobs beyond their topic's retention. */
+#include "actors/queue/reducers/renewal.h"
+
+#include "actors/queue/rows/job_note.h"
+
+enum err renewal_start(struct queue *queue, struct queue_group *group, uint64_t number, int64_t delay_ms)
+{
+    if (delay_ms <= 0 || queue->ctx->known < RETENTION_RENEWAL_SINCE) {
+        return OK;
+    }
+    budget_spend(queue->ctx, 3);
+    return job_note_retain(queue, group, number, queue->ctx->now_ms + delay_ms + queue->topic.retention_ms);
+}
+
+enum err renewal_review(struct queue *queue, uint64_t number)
+{
+    return number < queue->state.aged && queue->ctx->known >= RETENTION_RENEWAL_SINCE ? queue_let_go(queue, number)
+                                                                                      : OK;
+}
+
+enum err renewal_cover_wait(struct queue *queue, struct queue_group *group, uint64_t number)
+{
+    struct pending pending;
+    struct job_note note;
+    if (group->state.waiting == 0) {
+        return OK;
+    }
+    budget_spend(queue->ctx, 1);
+    enum err err = queue_group_pending(queue, group, number, &pending);
+    if (err != OK || pending.state != PENDING_WAITING) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    const int64_t until = pending.until + queue->topic.retention_ms;
+    budget_spend(queue->ctx, 4);
+    TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
+    return note.retained_until < until ? job_note_retain(queue, group, number, until) : OK;
+}
+
+enum err renewal_keeps(struct queue *queue, const struct queue_group *group, uint64_t number, bool *out)
+{
+    struct job_note note = {0};
+    TRY(group->state.note_bytes > 0 ? job_note_find(queue->rows, queue->tid, group->gid, number, &note) : OK);
+    struct queue_key time = job_note_time_key(queue->tid, group->gid, number, note.retained_until);
+    *out = note.retained_until > queue->ctx->now_ms;
+    return *out ? rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE) : OK;
+}

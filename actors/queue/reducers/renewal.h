@@ -1,0 +1,17 @@
+/* A group that postpones a job renews its retention, which then counts from the end of the delay. The job's note holds
+ * the new end. It gets a time only once the message has outlived the topic's own retention. */
+#ifndef BELFRY_ACTORS_QUEUE_RENEWAL_H
+#define BELFRY_ACTORS_QUEUE_RENEWAL_H
+
+#include "actors/queue/rows/group.h"
+
+/* The message is about to wait for so long. Call renewal_review when it is pending. */
+enum err renewal_start(struct queue *queue, struct queue_group *group, uint64_t number, int64_t delay_ms) MUST_USE;
+/* Erases a message that has outlived the retention, unless it is still running, renewed or dead somewhere. */
+enum err renewal_review(struct queue *queue, uint64_t number) MUST_USE;
+/* The topic's retention has reached the message: renews it if it is waiting. */
+enum err renewal_cover_wait(struct queue *queue, struct queue_group *group, uint64_t number) MUST_USE;
+/* Whether a pending message is still retained. If so, it is reviewed when that ends. */
+enum err renewal_keeps(struct queue *queue, const struct queue_group *group, uint64_t number, bool *out) MUST_USE;
+
+#endif
