@@ -9,7 +9,6 @@
 #include "node/codec/field_map.h"
 
 enum { MOVE_WORK = 4 }; /* in moves: the outbox row, the note, and erasing */
-#define HEADER_PREFIX "dead-letter-"
 
 enum err dead_letter_topic_find(struct rows *rows, const struct topic *topic, uint32_t gid,
                                 struct dead_letter_topic *out)
@@ -62,19 +61,19 @@ static struct bytes headers_of(const struct queue *queue, const struct queue_gro
     struct bytes name, value;
     struct buf id = {0}, attempts = {0};
     while (field_map_next(&own, &name, &value)) {
-        if (!bytes_start_with(name, BYTES_LIT(HEADER_PREFIX))) {
+        if (!bytes_start_with(name, BYTES_LIT(DEAD_LETTER_HEADER))) {
             add_header(&draft, name, value);
         }
     }
     queue_message_id_add(&id, queue->ctx->partition, message->id);
     buf_add_u64(&attempts, dead->attempts);
-    add_header(&draft, BYTES_LIT(HEADER_PREFIX "topic"), queue->name);
-    add_header(&draft, BYTES_LIT(HEADER_PREFIX "group"), group->name);
-    add_header(&draft, BYTES_LIT(HEADER_PREFIX "id"), buf_bytes(&id));
-    add_header(&draft, BYTES_LIT(HEADER_PREFIX "reason"), bytes_str(death_names[dead->reason]));
-    add_header(&draft, BYTES_LIT(HEADER_PREFIX "attempts"), buf_bytes(&attempts));
+    add_header(&draft, BYTES_LIT(DEAD_LETTER_HEADER "topic"), queue->name);
+    add_header(&draft, BYTES_LIT(DEAD_LETTER_HEADER "group"), group->name);
+    add_header(&draft, BYTES_LIT(DEAD_LETTER_HEADER "id"), buf_bytes(&id));
+    add_header(&draft, BYTES_LIT(DEAD_LETTER_HEADER "reason"), bytes_str(death_names[dead->reason]));
+    add_header(&draft, BYTES_LIT(DEAD_LETTER_HEADER "attempts"), buf_bytes(&attempts));
     if (error.len > 0) {
-        add_header(&draft, BYTES_LIT(HEADER_PREFIX "error"), error);
+        add_header(&draft, BYTES_LIT(DEAD_LETTER_HEADER "error"), error);
     }
     buf_free(&id);
     buf_free(&attempts);
@@ -127,6 +126,11 @@ static enum err send_copy(struct queue *queue, struct queue_group *group, uint64
             METADATA_SET(&metadata, origin_uid, message_uid(&queue->topic, queue->ctx->partition, message.id));
         }
     }
+    if (queue->ctx->known >= MOVE_BACK_SINCE) {
+        METADATA_SET(&metadata, origin_topic, queue->name);
+        METADATA_SET(&metadata, origin_group, group->name);
+    }
+    message.flags &= (uint8_t)~QUEUE_MESSAGE_MOVED;
     message.headers =
         message_headers_with(headers_of(queue, group, &message, dead, error), &metadata, queue->ctx->arena);
     return dead_letter_send(queue, group, number, message, target);

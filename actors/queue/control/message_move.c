@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "actors/queue/control/dead_letter_topic.h"
+#include "actors/queue/control/move_back.h"
 #include "actors/queue/inspection/inspect.h"
 #include "actors/queue/interface/append.h"
 #include "actors/queue/procedures/client.h"
@@ -160,10 +161,8 @@ enum { BATCH_MAX = 16, BATCHES_PER_S = 10, BATCH_WORK = 128 /* in moves, for lar
 static enum err send_one(struct queue *queue, struct queue_group *group, struct taken taken, struct message_move *move)
 {
     struct queue_message message;
-    struct message_metadata metadata;
     TRY(queue_message_load(queue, taken.number, &message));
-    message_metadata_read(&message, &metadata);
-    const struct dead_letter_topic target = {move->owner, move->to.len > 0 ? move->to : metadata.origin_topic};
+    const struct dead_letter_topic target = {move->owner, move_back_address(queue, move->to, &message)};
     if (target.name.len == 0) {
         fail(move, MOVE_UNKNOWN_ORIGIN);
         return queue_group_give_back(queue, group, taken, 0);
@@ -233,7 +232,6 @@ enum err message_move_arrive(struct command_context *ctx, struct queue_message *
     FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_topic);
     FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_uid);
     message->headers = message_headers_with(message->headers, &metadata, ctx->arena);
-    message->flags &= (uint8_t)~QUEUE_MESSAGE_MOVED;
     message->published_at = ctx->now_ms;
     message->published_date = ctx->wall_ms;
     return OK;
@@ -244,6 +242,7 @@ enum err message_move_come_back(struct queue *queue, struct queue_message messag
     struct history history;
     TRY(load(queue, &history));
     message.destinations = BYTES_NONE;
+    message.flags &= (uint8_t)~QUEUE_MESSAGE_MOVED;
     TRY(queue_store_forwarded(queue, message));
     if (history.newest.moved == 0) {
         return OK; /* it is from an earlier move */

@@ -1,6 +1,7 @@
 /* Stores the messages that reducers bring to a topic. */
 #include "actors/queue/interface/append.h"
 
+#include "actors/queue/control/move_back.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/job.h"
 
@@ -14,7 +15,7 @@ static unsigned partition_of(const struct command_context *ctx, const struct top
 enum err queue_store_forwarded(struct queue *queue, struct queue_message message)
 {
     message.id = 0;
-    message.flags &= (uint8_t) ~(QUEUE_MESSAGE_UNIQUE | QUEUE_MESSAGE_TO_OWNER | QUEUE_MESSAGE_MOVED);
+    message.flags &= (uint8_t) ~(QUEUE_MESSAGE_UNIQUE | QUEUE_MESSAGE_TO_OWNER);
     queue->state.published++;
     return queue_append(queue, message);
 }
@@ -32,11 +33,13 @@ static enum err append_forwarded(struct queue *queue, const struct append_reques
         out->elsewhere = partition;
         return OK;
     }
+    TRY((message.flags & QUEUE_MESSAGE_MOVED) != 0 ? move_back_admit(queue, &message) : OK);
     TRY(queue_make_room(queue, (struct room_need){.count = 1, .bytes = request->bytes}, NULL));
     if (message.expires_at > 0) { /* its time to live begins anew */
         message.expires_at = queue->ctx->now_ms + message.expires_at - message.available_at;
     }
-    return queue_store_forwarded(queue, message);
+    TRY(queue_store_forwarded(queue, message));
+    return move_back_pass_others(queue, &message);
 }
 
 static enum err name_blocker(struct queue *queue, struct appended *out)

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "actors/queue/control/move_back.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/rows/last_error.h"
@@ -373,6 +374,13 @@ static bool may(const struct queue *queue, const struct job_found *job, enum job
     return false;
 }
 
+static bool is_for_other_group(struct queue *queue, const struct queue_group *group, const struct job_found *job)
+{
+    struct queue_message message;
+    return (job->message.flags & QUEUE_MESSAGE_MOVED) != 0 && queue_message_load(queue, job->number, &message) == OK &&
+           move_back_excludes(&message, group->name);
+}
+
 static enum err carry_out(struct queue *queue, struct queue_group *group, const struct job_ask *in,
                           const struct job_found *job, struct job_done *done)
 {
@@ -399,7 +407,8 @@ enum err job_reduce(struct command_context *ctx, const void *raw, struct reply *
     }
     TRY(topic_name_is_good(in->group) ? queue_group_for(&queue, in->group, &group) : ERR_BAD_REQUEST);
     enum err err = in->verb == JOB_KICK_SOME ? ERR_NOT_FOUND : job_find(&queue, group, (uint64_t)in->message, &job);
-    bool can = in->verb == JOB_KICK_SOME || (err == OK && may(&queue, &job, (enum job_verb)in->verb));
+    bool can = in->verb == JOB_KICK_SOME ||
+               (err == OK && !is_for_other_group(&queue, group, &job) && may(&queue, &job, (enum job_verb)in->verb));
     can = can && (in->verb != JOB_RESERVE || throttle_allowance(&group->state, ctx->now_ms) > 0);
     TRY(err == ERR_NOT_FOUND ? OK : err);
     FIELD_SET(job_done_fields, &done, struct job_done, count, can);

@@ -306,7 +306,10 @@ static enum err leave_flight(struct queue *queue, struct queue_group *group, con
 
 enum err queue_group_expire(struct queue *queue, struct queue_group *group, uint64_t number, uint64_t key_hash)
 {
-    group->state.expired++;
+    struct queue_message message = {0};
+    enum err err = queue->ctx->known >= MOVE_BACK_SINCE ? queue_message_load(queue, number, &message) : OK;
+    TRY(err == ERR_NOT_FOUND ? OK : err);
+    group->state.expired += (message.flags & QUEUE_MESSAGE_MOVED) == 0; /* else it was for another group */
     group->changed = true;
     TRY(last_error_forget(queue, group, number));
     TRY(queue_group_release(queue, group, number, key_hash));

@@ -1,4 +1,5 @@
 /* The messages of a topic: becoming available, and being erased. */
+#include "actors/queue/control/move_back.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/rows/group.h"
 #include "actors/queue/rows/job_note.h"
@@ -406,10 +407,12 @@ enum err queue_lose(struct queue *queue, uint64_t number, enum drop_reason reaso
     TRY(queue_all_groups(queue));
     TRY(queue_message_load(queue, number, &message));
     struct leaving leaving = leaving_of(number, &message);
+    const struct bytes only_group = arena_copy(queue->ctx->arena, move_back_group(&message));
     message.key = message.headers = message.destinations = message.body = BYTES_NONE; /* they are the row's */
     TRY(erase_row(queue, &leaving));
     for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
-        TRY(group_lose(queue, group, number, &message, reason));
+        bool is_owed = only_group.len == 0 || bytes_eq(only_group, group->name);
+        TRY(group_lose(queue, group, number, &message, is_owed ? reason : DROP_UNCOUNTED));
     }
     return leave_priority(queue, &leaving, true);
 }

@@ -2,6 +2,7 @@
 #include <sys/param.h>
 
 #include "actors/queue/control/consumers.h"
+#include "actors/queue/control/move_back.h"
 #include "actors/queue/control/throttle.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/queue.h"
@@ -51,6 +52,11 @@ static void prefer(struct candidate *best, struct candidate other)
     if (best->source == SOURCE_NONE || before) {
         *best = other;
     }
+}
+
+static bool is_skipped(const struct pick *pick, const struct queue_message *message)
+{
+    return queue_message_has_expired(pick->queue, message) || move_back_excludes(message, pick->group->name);
 }
 
 /* One more message is looked at; false: it is enough. */
@@ -259,7 +265,7 @@ static enum err skip_backlog(struct pick *pick)
 /* One that is met for the first time. */
 static enum err take_fresh(struct pick *pick, const struct candidate *candidate, const struct queue_message *message)
 {
-    bool waits, expired = queue_message_has_expired(pick->queue, message);
+    bool waits, expired = is_skipped(pick, message);
     size_t size = queue_message_bytes(message);
     uint64_t key_hash = message->key_hash;
     struct queue_message copy = *message;
@@ -297,8 +303,7 @@ static enum err take_ready(struct pick *pick, const struct candidate *candidate)
     TRY(queue_message_load(pick->queue, number, &message));
     size_t size = queue_message_bytes(&message);
     uint32_t lease_s = message.lease_s;
-    bool expired = pending.redriven == 0 && queue_message_has_expired(pick->queue, &message),
-         is_marked = delivery_marks(&message);
+    bool expired = pending.redriven == 0 && is_skipped(pick, &message), is_marked = delivery_marks(&message);
     if (!expired && receive_buries(pick->queue, pick->group, pick->options, pending.attempts)) {
         weigh(pick, size);
         TRY(queue_group_unpend(pick->queue, pick->group, number, &pending));

@@ -86,5 +86,5 @@ enum err successor_replace(struct queue *queue, struct queue_message newer, bool
         return queue_overwrite(queue, old.number, &old.message, newer);
     }
     queue->state.holes = MAX(queue->state.holes, old.number + 1);
-    return queue_lose(queue, old.number, DROP_AS_REPLACED);
+    return queue_lose(queue, old.number, DROP_UNCOUNTED);
 }

@@ -26,7 +26,7 @@ void drops_count(struct queue_group *group, enum drop_reason reason)
         group->state.expired++;
     } else if (reason == DROP_AS_ACKED) {
         group->state.acked++;
-    } else if (reason != DROP_AS_REPLACED) {
+    } else if (reason != DROP_UNCOUNTED) {
         group->state.dropped++;
         group->unsaved_drops.by[reason]++;
         group->unsaved_drops.set.has |= field_bit(reason);

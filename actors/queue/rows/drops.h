@@ -14,10 +14,10 @@ enum drop_reason {
     DROP_UNDELIVERABLE_LIMIT,
     DROP_ERASED_IN_FLIGHT,
     DROP_REASONS,
+    DROP_UNCOUNTED = DROP_REASONS, /* the group loses no work */
     /* These ends have counters of their own. */
     DROP_AS_EXPIRED,
     DROP_AS_ACKED,
-    DROP_AS_REPLACED /* no end: it comes again (successor.h) */
 };
 struct drop_counts {
     struct fieldset set;

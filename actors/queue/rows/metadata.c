@@ -160,6 +160,18 @@ static struct bytes behind_map(struct bytes headers)
     return map.entries == 0 ? map.left : BYTES_NONE;
 }
 
+struct bytes message_header(const struct queue_message *message, const char *wanted)
+{
+    struct field_map map = field_map_of(message->headers);
+    struct bytes name, value;
+    while (field_map_next(&map, &name, &value)) {
+        if (bytes_is(name, wanted)) {
+            return value;
+        }
+    }
+    return BYTES_NONE;
+}
+
 void message_metadata_read(const struct queue_message *message, struct message_metadata *out)
 {
     struct bytes packed = behind_map(message->headers);

@@ -40,6 +40,8 @@ struct message_metadata {
 extern const struct field message_metadata_fields[];
 #define METADATA_SET(ptr, member, value) FIELD_SET(message_metadata_fields, ptr, struct message_metadata, member, value)
 
+/* Borrows from the message. It is empty if there is no such header. */
+struct bytes message_header(const struct queue_message *message, const char *wanted);
 /* Borrows from the message. All is zero if it has none, or none that can be read: reducers take any bytes as headers.
  */
 void message_metadata_read(const struct queue_message *message, struct message_metadata *out);

@@ -3,10 +3,10 @@
 #include "actors/auth/delegation.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/json.h"
+#include "actors/queue/rows/metadata.h"
 #include "actors/queue/webhooks/webhook.h"
 #include "node/base/backoff.h"
 #include "node/base/json_out.h"
-#include "node/codec/field_map.h"
 
 enum {
     STEP_FIND,
@@ -191,18 +191,6 @@ static enum err waited(struct procedure *p)
 
 /* ---- sending ---- */
 
-static struct bytes header_of(const struct queue_message *message, const char *wanted)
-{
-    struct field_map map = field_map_of(message->headers);
-    struct bytes name, value;
-    while (field_map_next(&map, &name, &value)) {
-        if (bytes_is(name, wanted)) {
-            return value;
-        }
-    }
-    return BYTES_NONE;
-}
-
 /* The payload: type, timestamp and data, as the Standard Webhooks specification has them. */
 static void write_post(struct procedure *p, uint64_t tid, unsigned partition, const struct queue_message *message,
                        struct webhook_post *out)
@@ -222,8 +210,8 @@ static void write_post(struct procedure *p, uint64_t tid, unsigned partition, co
     *out = (struct webhook_post){.url = run->webhook.url,
                                  .id = arena_copy(p->arena, buf_bytes(&id)),
                                  .body = arena_copy(p->arena, buf_bytes(text)),
-                                 .traceparent = arena_copy(p->arena, header_of(message, "traceparent")),
-                                 .tracestate = arena_copy(p->arena, header_of(message, "tracestate")),
+                                 .traceparent = arena_copy(p->arena, message_header(message, "traceparent")),
+                                 .tracestate = arena_copy(p->arena, message_header(message, "tracestate")),
                                  .secret = secret_of(run),
                                  .previous = webhook_previous_secret(p, &run->webhook)};
     text->len = 0;
