@@ -13,18 +13,22 @@
 
 static const char *const statuses[] = {"running", "completed", "cancelled", "failed", NULL};
 static const char *const failures[] = {"undeliverable", "unknown_origin", "source_changed", NULL};
-const struct field message_move_fields[] = {FIELD_ID(1, message_move, id, FIELD_REQUIRED),
-                                            FIELD_STRING(2, message_move, group, 0, 0, FIELD_REQUIRED),
-                                            FIELD_STRING(3, message_move, to, 0, 0, 0),
-                                            FIELD_INT(4, message_move, rate_limit, 0, INT64_MAX, 0),
-                                            FIELD_ENUM(5, message_move, status, statuses, FIELD_REQUIRED),
-                                            FIELD_INT(6, message_move, total, 0, INT64_MAX, FIELD_REQUIRED),
-                                            FIELD_INT(7, message_move, moved, 0, INT64_MAX, FIELD_REQUIRED),
-                                            FIELD_TIME(8, message_move, started_at, FIELD_REQUIRED),
-                                            FIELD_ENUM(9, message_move, failure, failures, 0),
-                                            FIELD_ID(10, message_move, owner, FIELD_HIDDEN),
-                                            FIELD_INT(11, message_move, due_at, 0, INT64_MAX, FIELD_HIDDEN),
-                                            FIELDS_NAMED("MessageMove")};
+const struct field message_move_fields[] = {
+    FIELD_ID(1, message_move, id, FIELD_REQUIRED),
+    FIELD_STRING(2, message_move, group, 0, 0, FIELD_REQUIRED),
+    FIELD_STRING(3, message_move, to, 0, 0, 0),
+    FIELD_INT(4, message_move, rate_limit, 0, INT64_MAX, 0),
+    FIELD_ENUM(5, message_move, status, statuses, FIELD_REQUIRED),
+    FIELD_INT(6, message_move, total, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_INT(7, message_move, moved, 0, INT64_MAX, FIELD_REQUIRED),
+    FIELD_TIME(8, message_move, started_at, FIELD_REQUIRED),
+    FIELD_ENUM(9, message_move, failure, failures, 0),
+    FIELD_ID(10, message_move, owner, FIELD_HIDDEN),
+    FIELD_INT(11, message_move, due_at, 0, INT64_MAX, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_INT, 12, message_move, parked, 0), .max = INT64_MAX, .since = MOVE_WAITS_SINCE},
+    {FIELD_AT(TYPE_INT, 13, message_move, end, FIELD_HIDDEN), .max = INT64_MAX, .since = MOVE_WAITS_SINCE},
+    {FIELD_AT(TYPE_INT, 14, message_move, covered, FIELD_HIDDEN), .max = INT64_MAX, .since = MOVE_WAITS_SINCE},
+    FIELDS_NAMED("MessageMove")};
 const struct field message_moves_fields[] = {FIELD_OBJECTS(1, message_moves, moves, message_move_fields,
                                                            struct message_move, 0, LIMIT_MOVES_KEPT, FIELD_REQUIRED),
                                              FIELDS_NAMED("MessageMoves")};
@@ -75,6 +79,9 @@ static enum err store(struct queue *queue, struct message_move *move, struct byt
     struct bytes rest = older, item;
     struct buf row = {0};
     TRY(move->due_at != 0 ? rows_del(queue->rows, TABLE_QUEUE_TIME, key_of(&time)) : OK);
+    if (move->parked == 0 || move->status != MOVE_RUNNING) {
+        FIELD_CLEAR(message_move_fields, move, struct message_move, parked);
+    }
     MOVE_SET(move, due_at, move->status == MOVE_RUNNING ? due_at : 0);
     time = time_key(move->due_at, TIME_MOVE, queue->tid);
     TRY(move->due_at != 0 ? rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE) : OK);
@@ -121,6 +128,10 @@ static enum err start(struct queue *queue, const struct move_in *in, struct hist
     MOVE_SET(move, status, move->total > 0 ? MOVE_RUNNING : MOVE_COMPLETED);
     MOVE_SET(move, started_at, queue->ctx->wall_ms);
     MOVE_SET(move, owner, queue->topic.owner);
+    if (queue->ctx->known >= MOVE_WAITS_SINCE) {
+        MOVE_SET(move, end, (int64_t)queue->state.next);
+        MOVE_SET(move, covered, (int64_t)queue->state.available);
+    }
     return store(queue, move, history->all, queue->ctx->now_ms);
 }
 
@@ -158,6 +169,34 @@ enum err move_reduce(struct command_context *ctx, const void *raw, struct reply 
 
 enum { BATCH_MAX = 16, BATCHES_PER_S = 10, BATCH_WORK = 128 /* in moves, for large messages */ };
 
+enum { PARKED_POLL_MS = 1000 };
+
+/* What a group still has of the messages from before the move. */
+struct remainder {
+    bool has_any;
+    bool is_blocked; /* all of it waits for keys that consumers hold */
+};
+
+static enum err find_remainder(struct queue *queue, const struct queue_group *group, const struct message_move *move,
+                               struct remainder *out)
+{
+    const struct queue_group_state *state = &group->state;
+    const struct queue_key key = queue_group_key(queue->tid, group->gid, ROW_PENDING);
+    struct bytes found, row;
+    *out = (struct remainder){0};
+    if (move->end == 0) {
+        return OK;
+    }
+    enum err err = state->ready + state->parked > 0
+                       ? queue_seek_ge(queue->rows, TABLE_QUEUE_GROUP, &key, key.len, &found, &row)
+                       : ERR_NOT_FOUND;
+    bool has_pending = err == OK && key_read_u64(found.ptr + key.len) < (uint64_t)move->end;
+    bool has_untaken = state->passed < (uint64_t)move->covered;
+    out->has_any = has_pending || state->passed < (uint64_t)move->covered + state->ready + state->parked;
+    out->is_blocked = has_pending && !has_untaken && state->ready == 0 && state->in_flight + state->waiting > 0;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 static enum err send_one(struct queue *queue, struct queue_group *group, struct taken taken, struct message_move *move)
 {
     struct queue_message message;
@@ -170,11 +209,20 @@ static enum err send_one(struct queue *queue, struct queue_group *group, struct 
     message.flags |= QUEUE_MESSAGE_MOVED;
     TRY(dead_letter_send(queue, group, taken.number, message, &target));
     MOVE_SET(move, moved, move->moved + 1);
-    if (move->moved >= move->total) {
-        MOVE_SET(move, status, MOVE_COMPLETED);
+    if (move->end != 0 && taken.number >= (uint64_t)move->end) {
+        MOVE_SET(move, covered, move->covered + 1);
     }
     queue_group_is_active(queue, group);
-    return queue_group_finish(queue, group, taken);
+    TRY(queue_group_finish(queue, group, taken));
+    if (move->moved < move->total) {
+        return OK;
+    }
+    /* The total left out what consumers held. If that has come back, it has taken the place of others. */
+    struct remainder remainder;
+    TRY(find_remainder(queue, group, move, &remainder));
+    MOVE_SET(move, total, move->moved + remainder.has_any);
+    MOVE_SET(move, status, remainder.has_any ? MOVE_RUNNING : MOVE_COMPLETED);
+    return OK;
 }
 
 /* Sets *out_pause_ms to the time until the next batch. */
@@ -184,18 +232,26 @@ static enum err send_batch(struct queue *queue, struct queue_group *group, struc
     const int64_t batch = move->rate_limit > 0 ? MIN(MAX(move->rate_limit / BATCHES_PER_S, 1), BATCH_MAX) : BATCH_MAX;
     const uint64_t budget_start = queue->ctx->spent;
     const unsigned work_max = queue->moves + BATCH_WORK;
+    move->parked = 0;
     for (int64_t sent = 1; sent <= batch && move->status == MOVE_RUNNING && queue->moves < work_max &&
                            !budget_is_spent_since(queue->ctx, budget_start);
          sent++) {
         struct taken taken;
-        bool more;
-        enum err err = receive_take(queue, group, &taken, &more);
+        struct remainder remainder;
+        bool more = false;
+        TRY(find_remainder(queue, group, move, &remainder));
+        enum err err = remainder.is_blocked ? ERR_NOT_FOUND : receive_take(queue, group, &taken, &more);
+        TRY(err == ERR_NOT_FOUND ? find_remainder(queue, group, move, &remainder) : err);
+        if (err == ERR_NOT_FOUND && !more && remainder.has_any) {
+            MOVE_SET(move, parked, (int64_t)group->state.parked);
+            *out_pause_ms = PARKED_POLL_MS;
+            return OK;
+        }
         if (err == ERR_NOT_FOUND) {
             MOVE_SET(move, status, more ? MOVE_RUNNING : MOVE_COMPLETED);
             *out_pause_ms = MAX(*out_pause_ms, 1); /* in another command */
             return OK;
         }
-        TRY(err);
         TRY(send_one(queue, group, taken, move));
         if (move->rate_limit > 0) {
             *out_pause_ms = (sent * 1000 + move->rate_limit - 1) / move->rate_limit;

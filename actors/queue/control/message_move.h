@@ -16,9 +16,12 @@ struct message_move {
     struct bytes group, to;
     int64_t rate_limit, total, moved, started_at;
     int status, failure;
+    int64_t parked; /* while it waits for their keys */
     /* Not shown. */
     struct id owner; /* of the topic at the start */
     int64_t due_at;
+    int64_t end;     /* the topic's next number at the start; 0 before MOVE_WAITS_SINCE */
+    int64_t covered; /* topic_state.available at the start, and the later messages that have moved */
 };
 struct message_moves {
     struct fieldset set;
