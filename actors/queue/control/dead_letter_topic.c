@@ -92,7 +92,7 @@ static struct bytes slip_to(const struct dead_letter_topic *target, struct arena
 }
 
 enum err dead_letter_send(struct queue *queue, struct queue_group *group, uint64_t number, struct queue_message message,
-                          const struct dead_letter_topic *target)
+                          const struct dead_letter_topic *target, struct returned_past past)
 {
     const unsigned partition = partition_of_name(target->name, queue->ctx->partitions);
     struct buf image = {0};
@@ -102,7 +102,7 @@ enum err dead_letter_send(struct queue *queue, struct queue_group *group, uint64
     message.lease_s = 0;
     queue_message_add(&image, &message);
     queue->moves += MOVE_WORK + queue_extra_work(queue->ctx, image.len);
-    enum err err = routing_slip_send(queue, group, number, partition, buf_bytes(&image));
+    enum err err = routing_slip_send(queue, group, number, partition, buf_bytes(&image), past);
     buf_free(&image);
     return err;
 }
@@ -133,7 +133,8 @@ static enum err send_copy(struct queue *queue, struct queue_group *group, uint64
     message.flags &= (uint8_t)~QUEUE_MESSAGE_MOVED;
     message.headers =
         message_headers_with(headers_of(queue, group, &message, dead, error), &metadata, queue->ctx->arena);
-    return dead_letter_send(queue, group, number, message, target);
+    return dead_letter_send(queue, group, number, message, target,
+                            (struct returned_past){.attempts = dead->attempts, .has_died = true});
 }
 
 static enum err keep_for_retention(struct queue *queue, struct queue_group *group, uint64_t number, struct dead dead)

@@ -4,6 +4,7 @@
 #define BELFRY_ACTORS_QUEUE_DEAD_LETTER_TOPIC_H
 
 #include "actors/queue/rows/group.h"
+#include "actors/queue/rows/returned.h"
 
 #define DEAD_LETTER_HEADER "dead-letter-" /* begins the headers that say where and why a message died */
 
@@ -33,7 +34,7 @@ static inline bool dead_letter_is_moving(const struct dead *dead)
 }
 /* Sends a copy of the message to that topic, without its time to live and its destinations. */
 enum err dead_letter_send(struct queue *queue, struct queue_group *group, uint64_t number, struct queue_message message,
-                          const struct dead_letter_topic *target) MUST_USE;
+                          const struct dead_letter_topic *target, struct returned_past past) MUST_USE;
 /* Sends such a dead letter on. If the group has no dead-letter topic any more, it stays as any other. */
 enum err dead_letter_move(struct queue *queue, struct queue_group *group, uint64_t number,
                           const struct dead *dead) MUST_USE;

@@ -207,7 +207,7 @@ static enum err send_one(struct queue *queue, struct queue_group *group, struct 
         return queue_group_give_back(queue, group, taken, 0);
     }
     message.flags |= QUEUE_MESSAGE_MOVED;
-    TRY(dead_letter_send(queue, group, taken.number, message, &target));
+    TRY(dead_letter_send(queue, group, taken.number, message, &target, (struct returned_past){0}));
     MOVE_SET(move, moved, move->moved + 1);
     if (move->end != 0 && taken.number >= (uint64_t)move->end) {
         MOVE_SET(move, covered, move->covered + 1);

@@ -3,6 +3,7 @@
 
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/rows/last_error.h"
+#include "actors/queue/rows/returned.h"
 
 static enum err dead_begin(struct procedure *p)
 {
@@ -25,8 +26,10 @@ static enum err add_dead(struct procedure *p, struct message_reader *reader, uin
     json_message(p, client_partition(p, st->shard), &message, &dead);
     if (value.len == sizeof dead) {
         TRY(last_error_find(inspect_shard_rows(p), reader->tid, gid, number, &error));
-        json_last_error(p, error);
+    } else {
+        error = returned_last_error(value);
     }
+    json_last_error(p, error);
     return OK;
 }
 

@@ -2,11 +2,13 @@
 #include "actors/queue/inspection/job_state.h"
 
 #include "actors/hint.h"
+#include "actors/queue/control/move_back.h"
 #include "actors/queue/inspection/holds.h"
 #include "actors/queue/inspection/inspect.h"
 #include "actors/queue/reducers/job.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
+#include "actors/queue/rows/returned.h"
 #include "actors/system/past_dates.h"
 #include "node/base/json_out.h"
 #include "node/codec/field_any.h"
@@ -134,6 +136,10 @@ static enum err show_away(struct procedure *p, struct reading *reading, uint64_t
         TRY(row.len >= sizeof dead ? OK : ERR_CORRUPT);
         memcpy(&dead, row.ptr, sizeof dead);
         show_dead(p, &dead, out);
+        struct bytes error = returned_last_error(row);
+        if (error.len > 0) {
+            OUT(last_error, error);
+        }
         return OK;
     }
     if (err == ERR_NOT_FOUND && state->in_flight > 0) {
@@ -151,6 +157,10 @@ static enum err show_place(struct procedure *p, struct reading *reading, const s
                            struct job_out *out)
 {
     OUT(attempts, job->pending.attempts);
+    if (reading->group != NULL && move_back_excludes(&job->message, reading->group->name)) {
+        OUT(state, SHOWN_SKIPPED);
+        return OK;
+    }
     switch (job->state) {
     case JOB_DELAYED:
         OUT(state, SHOWN_DELAYED);

@@ -52,14 +52,20 @@ struct parcel {
     struct fieldset set;
     int64_t source, tid, gid, number; /* where it comes from */
     struct bytes topic, image;        /* where it goes; its first destination is that topic */
+    int64_t attempts, cause;          /* as in struct returned_past */
+    bool has_died;
 };
-static const struct field parcel_fields[] = {FIELD_INT(1, parcel, source, 1, ID_PARTITION_MAX, 0),
-                                             FIELD_INT(2, parcel, tid, 0, INT64_MAX, 0),
-                                             FIELD_INT(3, parcel, gid, 0, UINT32_MAX, 0),
-                                             FIELD_INT(4, parcel, number, 0, INT64_MAX, 0),
-                                             FIELD_BLOB(5, parcel, topic, LIMIT_TOPIC_BYTES),
-                                             FIELD_BLOB(6, parcel, image, LIMIT_COMMAND_BYTES),
-                                             FIELDS_END};
+static const struct field parcel_fields[] = {
+    FIELD_INT(1, parcel, source, 1, ID_PARTITION_MAX, 0),
+    FIELD_INT(2, parcel, tid, 0, INT64_MAX, 0),
+    FIELD_INT(3, parcel, gid, 0, UINT32_MAX, 0),
+    FIELD_INT(4, parcel, number, 0, INT64_MAX, 0),
+    FIELD_BLOB(5, parcel, topic, LIMIT_TOPIC_BYTES),
+    FIELD_BLOB(6, parcel, image, LIMIT_COMMAND_BYTES),
+    {FIELD_AT(TYPE_INT, 7, parcel, attempts, 0), .max = UINT32_MAX, .since = RETURNED_CAUSE_SINCE},
+    {FIELD_AT(TYPE_INT, 8, parcel, cause, 0), .max = RETURNED_FULL, .since = RETURNED_CAUSE_SINCE},
+    {FIELD_AT(TYPE_BOOL, 9, parcel, has_died, 0), .since = RETURNED_CAUSE_SINCE},
+    FIELDS_END};
 #define SET(member, value) FIELD_SET(parcel_fields, &parcel, struct parcel, member, value)
 
 static enum err send(struct command_context *ctx, unsigned target, uint8_t type, const struct parcel *parcel)
@@ -80,7 +86,7 @@ static enum err first_name(struct queue *queue, struct bytes image, struct bytes
 }
 
 enum err routing_slip_send(struct queue *queue, struct queue_group *group, uint64_t number, unsigned target,
-                           struct bytes image)
+                           struct bytes image, struct returned_past past)
 {
     struct parcel parcel = {0};
     struct bytes name;
@@ -91,6 +97,10 @@ enum err routing_slip_send(struct queue *queue, struct queue_group *group, uint6
     SET(number, (int64_t)number);
     SET(topic, name);
     SET(image, image);
+    if (queue->ctx->known >= RETURNED_CAUSE_SINCE) {
+        SET(attempts, past.attempts);
+        SET(has_died, past.has_died);
+    }
     return send(queue->ctx, target, SLIP, &parcel);
 }
 
@@ -105,7 +115,7 @@ static bool is_full(struct queue *queue, size_t bytes)
 }
 
 enum err routing_slip_go_on(struct queue *queue, struct queue_group *group, const struct settle_one *one,
-                            struct bytes image, bool *out_waits)
+                            struct bytes image, uint32_t attempts, bool *out_waits)
 {
     struct queue_message message;
     *out_waits = false;
@@ -121,9 +131,11 @@ enum err routing_slip_go_on(struct queue *queue, struct queue_group *group, cons
         return OK;
     }
     if (one->target == ROUTING_SLIP_NOWHERE || one->target > queue->ctx->partitions) {
-        return returned_put(queue, group, one->number, image);
+        return returned_put(queue, group, one->number, image,
+                            (struct returned_past){.attempts = attempts, .cause = RETURNED_MISSING});
     }
-    return routing_slip_send(queue, group, one->number, one->target, image);
+    return routing_slip_send(queue, group, one->number, one->target, image,
+                             (struct returned_past){.attempts = attempts});
 }
 
 enum err routing_slip_settle_returned(struct queue *queue, struct queue_group *group, const struct dead_ask *in,
@@ -135,6 +147,8 @@ enum err routing_slip_settle_returned(struct queue *queue, struct queue_group *g
     if (value.len <= sizeof(struct dead)) {
         return ERR_CORRUPT;
     }
+    struct dead dead;
+    memcpy(&dead, value.ptr, sizeof dead);
     size_t len = value.len - sizeof(struct dead);
     budget_spend_bytes(queue->ctx, 2 * len);
     if (in->verb == DEAD_REDRIVE && is_full(queue, len)) {
@@ -148,7 +162,8 @@ enum err routing_slip_settle_returned(struct queue *queue, struct queue_group *g
         return OK;
     }
     TRY(first_name(queue, image, &name));
-    return routing_slip_send(queue, group, number, partition_of_name(name, queue->ctx->partitions), image);
+    return routing_slip_send(queue, group, number, partition_of_name(name, queue->ctx->partitions), image,
+                             (struct returned_past){.attempts = dead.attempts});
 }
 
 enum err routing_slip_all_returned(struct queue *queue, struct queue_group *group, const struct dead_ask *in,
@@ -211,6 +226,10 @@ static enum err arrive(struct command_context *ctx, struct id account, struct by
     if (err != ERR_NOT_FOUND && err != ERR_FORBIDDEN && err != ERR_TOPIC_FULL) {
         return err;
     }
+    if (ctx->known >= RETURNED_CAUSE_SINCE) {
+        enum returned_cause refusal = err == ERR_FORBIDDEN ? RETURNED_FORBIDDEN : RETURNED_FULL;
+        SET(cause, err == ERR_NOT_FOUND ? RETURNED_MISSING : refusal);
+    }
     return send(ctx, (unsigned)parcel.source, SLIP_BACK, &parcel);
 }
 
@@ -235,7 +254,8 @@ static enum err come_back(struct command_context *ctx, struct id account, struct
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err; /* the topic or group was deleted meanwhile */
     }
-    TRY(returned_put(&queue, group, (uint64_t)parcel.number, parcel.image));
+    const struct returned_past past = {(uint32_t)parcel.attempts, parcel.has_died, (enum returned_cause)parcel.cause};
+    TRY(returned_put(&queue, group, (uint64_t)parcel.number, parcel.image, past));
     return queue_save(&queue);
 }
 

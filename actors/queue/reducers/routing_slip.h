@@ -9,6 +9,7 @@
 #define BELFRY_ACTORS_QUEUE_ROUTING_SLIP_H
 
 #include "actors/queue/queue.h"
+#include "actors/queue/rows/returned.h"
 
 /* struct queue_message.destinations: the publisher (struct routing_slip_publisher), then the names as packed strings.
  */
@@ -29,10 +30,10 @@ enum { ROUTING_SLIP_NOWHERE = UINT16_MAX }; /* struct settle_one.target: there i
 /* A message is acknowledged: sends it on. *out_waits: it has destinations, and one->target does not say where the
  * first of them is, or too many go at once: nothing was done. */
 enum err routing_slip_go_on(struct queue *queue, struct queue_group *group, const struct settle_one *one,
-                            struct bytes image, bool *out_waits) MUST_USE;
+                            struct bytes image, uint32_t attempts, bool *out_waits) MUST_USE;
 /* Sends the image to its first destination, in that partition. It comes back under this number if it must. */
 enum err routing_slip_send(struct queue *queue, struct queue_group *group, uint64_t number, unsigned target,
-                           struct bytes image) MUST_USE;
+                           struct bytes image, struct returned_past past) MUST_USE;
 /* Dead letters that came back (ROW_RETURNED) are tried once more, or forgotten: the oldest, up to in->max in all, of
  * which *count are done; or the one of that number. Errors: ERR_NOT_FOUND. */
 enum err routing_slip_all_returned(struct queue *queue, struct queue_group *group, const struct dead_ask *in,

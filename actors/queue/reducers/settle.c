@@ -185,7 +185,7 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
     }
     if (ask->verb == SETTLE_ACK && queue->state.slips > 0) {
         bool waits;
-        TRY(routing_slip_go_on(queue, group, one, image, &waits));
+        TRY(routing_slip_go_on(queue, group, one, image, entry->attempts, &waits));
         if (waits) {
             *out = SETTLED_SLIP;
             return OK;

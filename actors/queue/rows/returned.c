@@ -1,6 +1,8 @@
 /* Stores and counts the dead letters that came back. */
 #include "actors/queue/rows/returned.h"
 
+#include "actors/queue/control/dead_letter_topic.h"
+#include "actors/queue/rows/metadata.h"
 #include "actors/shared/packed_row.h"
 
 enum { ORDER_SIZED = 1 }; /* in dead.order, which these rows do not use otherwise: the byte counters include the row */
@@ -99,9 +101,34 @@ static enum err drop_oldest(struct queue *queue, struct queue_group *group)
     return returned_erase(queue, group, key_read_u64(key.ptr + prefix.len), row);
 }
 
-enum err returned_put(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image)
+struct bytes returned_last_error(struct bytes row)
 {
-    const struct dead dead = {.at = queue->ctx->now_ms,
+    static const char *const causes[] = {[RETURNED_UNKNOWN] = "",
+                                         [RETURNED_MISSING] = "The next topic does not exist",
+                                         [RETURNED_FORBIDDEN] = "The sender may not publish to the next topic",
+                                         [RETURNED_FULL] = "The next topic is full"};
+    struct queue_message message;
+    struct dead dead;
+    if (row.len < sizeof dead ||
+        queue_message_read(bytes_of(row.ptr + sizeof dead, row.len - sizeof dead), &message) != OK) {
+        return BYTES_NONE;
+    }
+    memcpy(&dead, row.ptr, sizeof dead);
+    struct bytes own = (message.flags & QUEUE_MESSAGE_TO_OWNER) != 0
+                           ? message_header(&message, DEAD_LETTER_HEADER "error")
+                           : BYTES_NONE;
+    return own.len > 0 || dead.crashes >= ARRAY_LEN(causes) ? own : bytes_str(causes[dead.crashes]);
+}
+
+enum err returned_put(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image,
+                      struct returned_past past)
+{
+    if (queue->ctx->known < RETURNED_CAUSE_SINCE) {
+        past = (struct returned_past){0};
+    }
+    const struct dead dead = {.attempts = past.attempts,
+                              .crashes = past.cause,
+                              .at = queue->ctx->now_ms,
                               .reason = DEATH_UNDELIVERABLE,
                               .order = queue->ctx->known >= RETURNED_SIZE_SINCE ? ORDER_SIZED : 0};
     struct queue_key key = returned_key(queue, group, number);
@@ -117,7 +144,7 @@ enum err returned_put(struct queue *queue, struct queue_group *group, uint64_t n
     }
     buf_add(&row, &dead, sizeof dead);
     buf_add_bytes(&row, image);
-    group->state.died++;
+    group->state.died += !past.has_died;
     err = rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), buf_bytes(&row));
     if (err == OK) {
         err = count_row(queue, group, buf_bytes(&row), 1);

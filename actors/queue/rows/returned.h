@@ -14,8 +14,19 @@ struct returned_size {
 enum err returned_size_find(struct rows *rows, uint64_t tid, uint32_t gid, struct returned_size *out) MUST_USE;
 
 struct queue_key returned_key(const struct queue *queue, const struct queue_group *group, uint64_t number);
+/* Why the next topic did not take the message. Stored in dead.crashes. */
+enum returned_cause { RETURNED_UNKNOWN, RETURNED_MISSING, RETURNED_FORBIDDEN, RETURNED_FULL };
+/* What a message takes along, in case it comes back. It is ignored before RETURNED_CAUSE_SINCE. */
+struct returned_past {
+    uint32_t attempts;
+    bool has_died; /* `died` has counted it */
+    enum returned_cause cause;
+};
+/* The last_error of a stored row: the consumer's, or else the cause. */
+struct bytes returned_last_error(struct bytes row);
 /* Drops the oldest if the group has LIMIT_RETURNED. */
-enum err returned_put(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image) MUST_USE;
+enum err returned_put(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes image,
+                      struct returned_past past) MUST_USE;
 /* `row` is the stored value. */
 enum err returned_erase(struct queue *queue, struct queue_group *group, uint64_t number, struct bytes row) MUST_USE;
 /* Subtracts the rows of a group that is about to be swept. */
