@@ -125,7 +125,7 @@ enum settle_verb {
     SETTLE_NACK,
     SETTLE_EXTEND,
     SETTLE_BURY,
-    SETTLE_RETURN, /* a NACK that counts for nothing */
+    SETTLE_RETURN, /* a NACK that a job's statistics omit; it uses an attempt */
     /* Since command version 3. */
     SETTLE_RELEASE, /* uses no attempt */
     SETTLE_FAIL,

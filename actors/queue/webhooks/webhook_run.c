@@ -300,10 +300,13 @@ static enum err refuse(struct procedure *p)
         return OK;
     }
     bool counts = !run->posts[run->at].unsent && run->posts[run->at].status != GONE;
+    const enum settle_verb uncounted = p->known >= JOB_CONTROL_SINCE ? SETTLE_RELEASE : SETTLE_RETURN;
     const struct settle_request request = {
         .handle = &run->handle,
         .group = run->group,
-        .verb = counts ? SETTLE_NACK : SETTLE_RETURN,
+        .verb = counts ? SETTLE_NACK : uncounted,
+        .reason =
+            counts && p->known >= NACK_BACKOFF_SINCE ? bytes_str(webhook_failure(p, &run->posts[run->at])) : BYTES_NONE,
         .receipts = &run->receipts[run->at],
         .len = 1,
         .ms = counts ? webhook_retry_ms(p, &run->webhook, run->attempts[run->at], &run->posts[run->at]) : 0};
