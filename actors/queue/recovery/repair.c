@@ -6,6 +6,7 @@
 #include "actors/queue/control/control.h"
 #include "actors/queue/control/message_move.h"
 #include "actors/queue/queue.h"
+#include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/key_hold.h"
 #include "actors/queue/rows/message_rows.h"
@@ -319,7 +320,7 @@ static enum err repair_deliveries(struct repair *repair)
         TRY(open_delivery(repair, rest, &delivery));
         for (size_t i = 0; i < delivery.len; i++) {
             const struct delivery_entry *entry = &delivery.entries[i];
-            next_is_behind(queue, entry->number);
+            next_is_behind(queue, entry->number & ~SEEK_LEASE);
             buf_add(&repair->flying, &entry->number, sizeof entry->number);
             TRY(entry->marked ? flight_mark(queue, repair->group, entry->number, entry->redriven) : OK);
         }

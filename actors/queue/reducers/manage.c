@@ -5,6 +5,7 @@
 #include "actors/queue/recovery/renumber.h"
 #include "actors/queue/reducers/capacity.h"
 #include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/ownership.h"
 #include "actors/queue/tenants/subqueue.h"
@@ -467,6 +468,10 @@ static enum err begin_anew(struct queue *queue, struct queue_group *old, uint64_
     group->state.start = group->state.cursor = start;
     group->state.passed = passed;
     queue->touched = true;
+    if (queue->ctx->known >= SPARE_GROUPS_SINCE && old->state.receipts_from != 0) {
+        group->state.receipts_from = queue->ctx->version * LIMIT_DELIVERIES_EACH; /* it has had consumers */
+    }
+    TRY(seek_leases_inherit(queue, group, old));
     return control_inherit(queue, group, old);
 }
 

@@ -1,5 +1,6 @@
 /* Where a message is in a group, and its moves from place to place (queue.md). */
 #include "actors/queue/reducers/renewal.h"
+#include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/delivery.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/key_hold.h"
@@ -364,7 +365,7 @@ enum err queue_group_add_dead(struct queue *queue, struct queue_group *group, st
         TRY(rows_put(queue->rows, TABLE_QUEUE_TIME, key_of(&time), BYTES_NONE));
         TRY(dead.order != 0 ? rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&buried), BYTES_NONE) : OK);
     } else if (err == ERR_NOT_FOUND) {
-        drops_count(group, DROP_ERASED_IN_FLIGHT);
+        drops_count(group, (taken.number & SEEK_LEASE) != 0 ? DROP_UNCOUNTED : DROP_ERASED_IN_FLIGHT);
         TRY(last_error_forget(queue, group, taken.number));
     } else {
         return err;

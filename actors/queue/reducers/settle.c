@@ -4,6 +4,7 @@
 #include "actors/queue/queue.h"
 #include "actors/queue/reducers/late_extension.h"
 #include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/job_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/queue/rows/receipts.h"
@@ -161,6 +162,25 @@ static enum err extend_late(struct queue *queue, struct queue_group *group, cons
     return entry == NULL ? ERR_CORRUPT : settle_entry(queue, group, ask, &open->delivery, entry, BYTES_NONE);
 }
 
+/* A receipt from before a seek is gone, but its worker is free again (seek_leases.h). */
+static enum err end_seek_lease(struct queue *queue, struct bytes name, const struct settle_one *one,
+                               struct open_delivery *open)
+{
+    struct queue_group *group;
+    enum err err = topic_name_is_good(name) ? queue_group_named(queue, name, &group) : ERR_NOT_FOUND;
+    if (err == OK) {
+        err = open_delivery(queue, group, one, open);
+    }
+    struct delivery_entry *entry = err == OK ? find_entry(&open->delivery, one->number | SEEK_LEASE) : NULL;
+    if (entry == NULL) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    const struct taken taken = delivery_taken(entry);
+    remove_entry(&open->delivery, entry);
+    open->changed = true;
+    return queue_group_give_back(queue, group, taken, 0);
+}
+
 /* A lease that is over counts until the message is taken back: nobody else has it yet. */
 static enum err settle_one(struct queue *queue, const struct settle_ask *ask, struct bytes name,
                            const struct settle_one *one, struct bytes image, struct open_delivery *open,
@@ -171,6 +191,9 @@ static enum err settle_one(struct queue *queue, const struct settle_ask *ask, st
     struct queue_group *group;
     *out = SETTLED_GONE;
     enum err err = queue_group_load(queue, one->gid, &group);
+    if (err == ERR_NOT_FOUND && ask->verb != SETTLE_EXTEND && queue->ctx->known >= SEEK_LEASES_SINCE) {
+        return end_seek_lease(queue, name, one, open);
+    }
     if (err != OK || !bytes_eq(group->name, name)) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
