@@ -351,7 +351,7 @@ const struct step patch_topic_steps[] = PUT_STEPS(patch_begin);
 
 /* ---- what goes to all partitions of a topic ---- */
 
-enum { EACH_SEND = 1, DELETE_SEND }; /* rows */
+enum { EACH_SEND = 1, DELETE_SEND = 3 }; /* rows */
 
 /* The next partition, from that row on; true: there is one. */
 static bool each_next(struct procedure *p, unsigned row)
@@ -364,6 +364,13 @@ static bool each_next(struct procedure *p, unsigned row)
     return true;
 }
 
+/* Such a topic must not lose some partitions before another refuses. */
+static bool withdraws_wide_topic(const struct procedure *p)
+{
+    const struct client *st = p->state;
+    return st->handle.shards > 1 && !topic_allows(&st->handle.topic, &p->caller, USE_MANAGE);
+}
+
 static enum err delete_found(struct procedure *p)
 {
     const struct client *st = p->state;
@@ -371,6 +378,30 @@ static enum err delete_found(struct procedure *p)
     TRY(topic_allows_deletion(&st->handle.topic, &p->caller) ? OK : topic_refuse(p, USE_MANAGE));
     TRY(client_require_all(p, st->handle.shards));
     TRY(strict_stage_check_deletion(p, &st->handle.topic));
+    if (withdraws_wide_topic(p)) {
+        procedure_read(p, PROCEDURE_ALL_PARTITIONS);
+    }
+    return OK;
+}
+
+static enum err delete_check(struct procedure *p)
+{
+    const struct client *st = p->state;
+    for (unsigned shard = 0; shard < st->handle.shards && withdraws_wide_topic(p); shard++) {
+        struct rows *rows = procedure_rows(p, client_partition(p, shard));
+        struct topic topic;
+        struct topic_state state;
+        struct bytes name;
+        enum err err = topic_find(rows, st->handle.name, &topic);
+        if (err == ERR_NOT_FOUND) {
+            continue; /* an earlier request has deleted it there */
+        }
+        TRY(err);
+        TRY(topic_state_find(rows, (uint64_t)topic.tid, &state, &name));
+        if (topic_gift_is_in_use(&topic, &state, &p->caller, p->known)) {
+            return reply_limit(p->reply, p->arena, ERR_FORBIDDEN, TOPIC_GIFT_IN_USE);
+        }
+    }
     procedure_check(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->none);
     return OK;
 }
@@ -394,11 +425,10 @@ static enum err delete_sent(struct procedure *p)
     return OK;
 }
 
-const struct step delete_topic_steps[] = {{"find", client_find_fresh, false},
-                                          {"found", delete_found, false},
-                                          {"send", delete_send, false},
-                                          {"sent", delete_sent, true},
-                                          {0}};
+const struct step
+    delete_topic_steps[] = {{"find", client_find_fresh, false}, {"found", delete_found, false},
+                            {"check", delete_check, false},     [DELETE_SEND] = {"send", delete_send, false},
+                            {"sent", delete_sent, true},        {0}};
 
 /* ---- groups ---- */
 

@@ -117,6 +117,7 @@ static enum err create_topic(struct command_context *ctx, struct topic *topic, s
 {
     struct topic_state state = {.next = queue_first_number(ctx), .first = queue_first_number(ctx)};
     topic_complete(topic, NULL);
+    topic_note_gift(NULL, topic);
     TRY(ordinal_give(ctx->rows, ctx->version, &state.ordinal));
     if (!TOPIC_GIVEN(topic, created_at)) {
         FIELD_SET(topic_fields, topic, struct topic, created_at, ctx->wall_ms);
@@ -132,6 +133,7 @@ static enum err change_topic(struct command_context *ctx, struct queue *queue, s
 {
     FIELD_SET(topic_fields, topic, struct topic, created_at, queue->topic.created_at);
     FIELD_SET(topic_fields, topic, struct topic, tid, queue->topic.tid);
+    topic_note_gift(queue, topic);
     TRY(topic_index_users(ctx->rows, &queue->topic, false));
     if (!id_eq(*topic_payer(&queue->topic), *topic_payer(topic)) || queue->topic.is_given != topic->is_given) {
         TRY(topic_count(ctx->rows, &queue->topic, -1));
@@ -240,6 +242,9 @@ enum err delete_topic_reduce(struct command_context *ctx, const void *in, struct
     TRY(queue_open(&queue, ctx, ctx->key));
     if (!topic_allows_deletion(&queue.topic, &ctx->caller)) {
         return ERR_FORBIDDEN;
+    }
+    if (topic_gift_is_in_use(&queue.topic, &queue.state, &ctx->caller, ctx->known)) {
+        return context_limit(ctx, ERR_FORBIDDEN, TOPIC_GIFT_IN_USE);
     }
     return erase_topic(ctx, &queue);
 }

@@ -108,6 +108,24 @@ bool topic_allows_deletion(const struct topic *topic, const struct caller *calle
     return topic_allows(topic, caller, USE_MANAGE) || (has_giver(topic) && id_eq(topic->giver, caller->account));
 }
 
+bool topic_gift_is_in_use(const struct topic *topic, const struct topic_state *state, const struct caller *caller,
+                          unsigned known)
+{
+    return known >= GIFT_IN_USE_SINCE && !topic_allows(topic, caller, USE_MANAGE) &&
+           state->published > (uint64_t)topic->published_when_given &&
+           state->retained + state->delayed + state->returned_bytes > 0;
+}
+
+void topic_note_gift(const struct queue *queue, struct topic *topic)
+{
+    FIELD_CLEAR(topic_fields, topic, struct topic, published_when_given);
+    if (queue != NULL && topic->is_given && queue->ctx->known >= GIFT_IN_USE_SINCE) {
+        bool is_new = !id_eq(queue->topic.owner, topic->owner);
+        FIELD_SET(topic_fields, topic, struct topic, published_when_given,
+                  is_new ? (int64_t)queue->state.published : queue->topic.published_when_given);
+    }
+}
+
 enum err topic_count(struct rows *rows, const struct topic *topic, int by)
 {
     if (has_giver(topic)) {

@@ -20,6 +20,13 @@ static inline const struct id *topic_storage_payer(const struct topic *topic)
 
 /* Whoever manages the topic may delete it, and so may its giver until it is accepted. */
 bool topic_allows_deletion(const struct topic *topic, const struct caller *caller);
+/* But a giver may not while this partition has messages, and any came after the transfer. */
+bool topic_gift_is_in_use(const struct topic *topic, const struct topic_state *state, const struct caller *caller,
+                          unsigned known);
+#define TOPIC_GIFT_IN_USE \
+    "The topic has received messages since the transfer: only its owner or an administrator can delete it"
+/* Records the transfer in the settings that are about to replace those of `queue`, which is NULL for a new topic. */
+void topic_note_gift(const struct queue *queue, struct topic *topic);
 /* The key in the index of unaccepted topics, in TABLE_QUEUE. */
 struct queue_key topic_given_key(struct id giver, struct bytes name);
 
