@@ -100,7 +100,7 @@ static uint64_t allowed_causes(const struct ledger *ledger, const struct job *jo
         return causes;
     }
     if (job->only_for != ANY_GROUP && job->only_for != g) {
-        return causes | BIT(CAUSE_UNCOUNTED);
+        return causes | BIT(DROP_UNCOUNTED);
     }
     causes |= topic->overflow == OVERFLOW_DROP_OLDEST && job->is_erased ? BIT(DROP_OVERFLOW) : 0;
     causes |= entry->place == DEAD && now >= entry->dead_until ? BIT(DROP_DEAD_LETTER_RETENTION) : 0;
@@ -121,7 +121,7 @@ static void close_entry(struct ledger *ledger, struct view *view, struct job *jo
         view->may_count[cause] += (causes & BIT(cause)) != 0;
     }
     view->closed++;
-    view->must_count += (causes & BIT(CAUSE_UNCOUNTED)) == 0;
+    view->must_count += (causes & BIT(DROP_UNCOUNTED)) == 0;
     entry->is_finished = true;
 }
 

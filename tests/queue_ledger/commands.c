@@ -119,7 +119,7 @@ void note_parcels(struct ledger *ledger)
         if (transit.group != ANY_GROUP) {
             struct entry *entry = &transit.job->entries[transit.group];
             bool is_dead_letter = transit.job->topic == WORK && entry->place == DEAD;
-            entry->requested |= BIT(is_dead_letter ? CAUSE_UNCOUNTED : DROP_AS_ACKED);
+            entry->requested |= BIT(is_dead_letter ? DROP_UNCOUNTED : DROP_AS_ACKED);
             entry->is_sent_dead = entry->is_sent_dead || is_dead_letter;
             note_use(ledger, F_DEAD_LETTER_TOPIC, is_dead_letter);
         }

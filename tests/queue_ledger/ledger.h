@@ -43,8 +43,8 @@ enum { WORK, DEAD_LETTERS, TOPICS };
 enum { MAIN, SECOND, SPARE, GROUPS, ANY_GROUP = GROUPS };
 enum { JOBS_MAX = 2048, LEASES_MAX = 4096, UNIQUE_IDS = 2, STREAM_CONSUMER = 1, RATE_WINDOW_MS = 300 };
 enum place { CLOSED, DELAYED, AVAILABLE, WAITING, RUNNING, DEAD };
-/* Causes are bits: an enum drop_reason, or this one, which no counter shows. */
-enum { CAUSE_UNCOUNTED = DROP_REASONS, CAUSES = DROP_AS_ACKED + 1 };
+/* Causes are bits, one for each enum drop_reason. */
+enum { CAUSES = DROP_AS_ACKED + 1 };
 #define BIT(n) (1ULL << (n))
 
 /* A job in one group. */

@@ -69,7 +69,7 @@ void step_dead_letters(struct ledger *ledger, int topic, int g, enum dead_verb v
                 &(struct dead_ask){.group = ledger_group_name(g), .verb = verb, .max = LIMIT_BATCH});
     for (struct job *job = ledger->jobs; job < ledger->jobs + ledger->jobs_len; job++) {
         if (job->topic == topic && job->entries[g].place == DEAD) {
-            job->entries[g].requested = verb == DEAD_PURGE ? BIT(CAUSE_UNCOUNTED) : 0;
+            job->entries[g].requested = verb == DEAD_PURGE ? BIT(DROP_UNCOUNTED) : 0;
             note_use(ledger, verb == DEAD_PURGE ? F_DELETE_DEAD : F_REDRIVE, ledger->enabled != 0);
         }
     }
@@ -79,7 +79,7 @@ void step_dead_letters(struct ledger *ledger, int topic, int g, enum dead_verb v
 static void request_deletion(struct job *job)
 {
     for (int g = 0; g < GROUPS; g++) {
-        job->entries[g].requested = BIT(job->entries[g].place == DELAYED ? CAUSE_UNCOUNTED : DROP_DELETED);
+        job->entries[g].requested = BIT(job->entries[g].place == DELAYED ? DROP_UNCOUNTED : DROP_DELETED);
     }
 }
 

@@ -164,7 +164,7 @@ void step_by_id(struct ledger *ledger, int g)
     for (int other = 0; other < GROUPS && done.count > 0 && ask.verb == JOB_DELETE; other++) {
         struct entry *entry = &job->entries[other];
         if (other == g || entry->place == DELAYED) {
-            entry->requested = BIT(entry->place == DELAYED || entry->place == DEAD ? CAUSE_UNCOUNTED : DROP_AS_ACKED);
+            entry->requested = BIT(entry->place == DELAYED || entry->place == DEAD ? DROP_UNCOUNTED : DROP_AS_ACKED);
         }
     }
     note_use(ledger, F_BY_ID, done.count > 0);
