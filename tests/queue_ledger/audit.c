@@ -130,7 +130,7 @@ static void audit_entry(struct ledger *ledger, struct queue *queue, struct view 
 {
     struct entry *entry = &job->entries[g];
     const enum place place = place_of(queue, view, job);
-    if (place != entry->place && getenv("TRACE") != NULL) {
+    if (place != entry->place && ledger->is_traced) {
         printf("  topic %d, id %llu, group %d: place %d -> %d\n", job->topic, (unsigned long long)job->id, g,
                entry->place, place);
     }
@@ -163,6 +163,7 @@ static void audit_job(struct ledger *ledger, struct queue *queue, struct view vi
     job->is_erased = was_erased || job_find(queue, NULL, job->id, &found) != OK;
     if (!job->is_erased) {
         job->number = found.number;
+        job->tenant = found.message.tenant_hash;
         job->available_at = found.message.available_at;
         job->expires_at = found.message.expires_at;
     }

@@ -38,7 +38,7 @@ enum err run_command(struct ledger *ledger, uint8_t op, int topic, const void *i
     ledger->reply = (struct reply){0};
     enum err err = kind_op(&queue_kind, op)->reduce(&ctx, in, &ledger->reply);
     buf_free(&ctx.touched);
-    if (getenv("TRACE") != NULL) {
+    if (ledger->is_traced) {
         printf("%lld ms: operation %u on topic %d: error %d\n", (long long)ledger->now_ms, op, topic, err);
     }
     assert_true(err == OK || err == ERR_NOT_FOUND || err == ERR_CONFLICT || err == ERR_LIMIT_REACHED);

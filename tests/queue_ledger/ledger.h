@@ -21,7 +21,9 @@
     X(KEY) X(PRIORITY) X(DELAY) X(DATE) X(TTL) X(DEDUP) X(UNIQUE) X(SLIP) \
     X(SECOND_GROUP) X(SPARE_GROUP) X(PAUSE) X(MAX_IN_FLIGHT) X(RATE_LIMIT) X(DEAD_LETTER_TOPIC) \
     X(STREAM) X(NACK) X(SNOOZE) X(FAIL) X(BURY) X(EXTEND) X(LATE_ACK) X(BY_ID) \
-    X(REDRIVE) X(DELETE_DEAD) X(MOVE) X(SEEK) X(DELETE_GROUP) X(CANCEL) X(PURGE) X(TRIM) X(REPAIR)
+    X(REDRIVE) X(DELETE_DEAD) X(MOVE) X(SEEK) X(DELETE_GROUP) X(CANCEL) X(PURGE) X(TRIM) X(REPAIR) \
+    /* Since command version 4. */ \
+    X(TENANT) X(TENANT_MAX_IN_FLIGHT) X(TENANT_RATE_LIMIT)
 /* clang-format on */
 #define FEATURE_CONSTANT(name) F_##name,
 enum feature { FEATURES(FEATURE_CONSTANT) FEATURE_COUNT };
@@ -57,7 +59,7 @@ struct entry {
 };
 struct job {
     int topic;
-    uint64_t id, number;
+    uint64_t id, number, tenant;
     int64_t available_at, expires_at;
     bool is_erased, is_settled; /* settled: erased, and closed in all groups */
     bool is_to_move;
@@ -88,9 +90,9 @@ struct ledger {
     uint64_t seed, index;
     unsigned known;
     int64_t now_ms;
-    uint64_t enabled, used; /* features */
+    uint64_t wanted, enabled, used; /* features */
     uint64_t faults, seen_causes;
-    bool expects_faults, is_moving;
+    bool expects_faults, is_traced, is_moving;
     struct topic settings[TOPICS]; /* only the numbers are valid */
     struct ledger_group groups[TOPICS][GROUPS];
     struct job jobs[JOBS_MAX], *uniques[UNIQUE_IDS];

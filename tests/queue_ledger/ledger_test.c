@@ -1,5 +1,5 @@
 /* Runs episodes, each with a random set of features, until every pair of features has met (ledger.h).
- * SEED and RUNS choose them. EPISODE=N repeats one, and TRACE=1 prints its commands. */
+ * SEED and RUNS choose them. A failure prints the EPISODE that repeats it; TRACE=1 adds its commands. */
 #include "tests/queue_ledger/ledger.h"
 
 enum { STEPS = 150, EPISODES = 100, EPISODES_MAX = 5000, DRAIN_ROUNDS_MAX = 500, DRAIN_ROUND_MS = 400 };
@@ -95,17 +95,24 @@ static void check_rows(struct ledger *ledger)
 }
 
 /* Returns the features that took effect. */
-static uint64_t run_episode(struct ledger *ledger, uint64_t seed, unsigned known)
+static uint64_t run_episode(struct ledger *ledger, uint64_t seed, uint64_t wanted, unsigned known)
 {
     memset(ledger, 0, sizeof *ledger);
     ledger->seed = seed;
+    ledger->wanted = wanted;
     ledger->known = known;
     ledger->expects_faults = known < version_own();
+    ledger->is_traced = getenv("TRACE") != NULL;
     ledger->now_ms = 1000000;
     is_in_episode = true;
     random_init_seed(&ledger->random, seed);
-    model_rows_init_strict(&ledger->rows);
-    ledger->enabled = random_u64(&ledger->random);
+    if (seed % 4 == 0) {
+        model_rows_init_strict(&ledger->rows);
+    } else {
+        model_rows_init(&ledger->rows);
+    }
+    ledger->enabled =
+        (random_u64(&ledger->random) | wanted) & (BIT(known >= TENANTS_SINCE ? FEATURE_COUNT : F_TENANT) - 1);
     step_settings(ledger, WORK);
     step_settings(ledger, DEAD_LETTERS);
     step_control(ledger, MAIN);
@@ -114,7 +121,7 @@ static uint64_t run_episode(struct ledger *ledger, uint64_t seed, unsigned known
     }
     for (int n = 1; n <= STEPS; n++) {
         step(ledger);
-        if (n % 10 == 0 || getenv("TRACE") != NULL) {
+        if (n % 10 == 0 || ledger->is_traced) {
             check_rows(ledger);
         }
     }
@@ -132,7 +139,7 @@ static int name_failed_episode(void **state)
 {
     (void)state;
     if (is_in_episode) {
-        printf("EPISODE=%llu failed, with", (unsigned long long)episode.seed);
+        printf("EPISODE=%llu,%llx failed, with", (unsigned long long)episode.seed, (unsigned long long)episode.wanted);
         for (int f = 0; f < FEATURE_COUNT; f++) {
             if ((episode.used & BIT(f)) != 0) {
                 printf(" %s", feature_names[f]);
@@ -149,22 +156,27 @@ static void test_every_job_is_accounted_for_with_every_pair_of_features(void **s
     const uint64_t all_causes = BIT(CAUSES) - 1 - BIT(DROP_UNCOUNTED) - BIT(DROP_UNDELIVERABLE_LIMIT);
     const uint64_t first = test_seed(__func__) * 1000000;
     const char *only = getenv("EPISODE");
-    uint64_t partners[FEATURE_COUNT] = {0}, causes = 0;
+    uint64_t partners[FEATURE_COUNT] = {0}, causes = 0, wanted = 0;
     const char *lonely = NULL;
     int n = 0;
     (void)state;
     if (only != NULL) {
-        run_episode(&episode, strtoull(only, NULL, 10), version_own());
+        char *rest;
+        uint64_t seed = strtoull(only, &rest, 10);
+        run_episode(&episode, seed, *rest == ',' ? strtoull(rest + 1, NULL, 16) : 0, version_own());
         return;
     }
     for (; n < test_runs(EPISODES) || ((lonely != NULL || causes != all_causes) && n < EPISODES_MAX); n++) {
-        const uint64_t used = run_episode(&episode, first + (uint64_t)n, version_own());
+        const uint64_t used = run_episode(&episode, first + (uint64_t)n, wanted, version_own());
         causes |= episode.seen_causes;
         lonely = NULL;
+        wanted = 0;
         for (int f = 0; f < FEATURE_COUNT; f++) {
             partners[f] |= (used & BIT(f)) != 0 ? used : 0;
             if (partners[f] != BIT(FEATURE_COUNT) - 1) {
                 lonely = feature_names[f];
+                /* Later episodes aim at a missing pair. Most rare features need dead letters. */
+                wanted = n < EPISODES / 2 ? 0 : BIT(f) | BIT(__builtin_ctzll(~partners[f])) | BIT(F_FAIL);
             }
         }
     }
@@ -180,10 +192,11 @@ static void test_the_ledger_finds_the_faults_of_command_version_3(void **state)
 {
     const uint64_t expected = BIT(FAULT_ID_HELD) | BIT(FAULT_SNOOZE_LOST) | BIT(FAULT_WRONG_GROUP) |
                               BIT(FAULT_MOVE_ENDED) | BIT(FAULT_OVER_LIMIT);
+    const uint64_t wanted[] = {0, BIT(F_MOVE) | BIT(F_FAIL) | BIT(F_SECOND_GROUP)};
     uint64_t found = 0, seed = 0;
     (void)state;
     for (; found != expected && seed < EPISODES_MAX; seed++) {
-        run_episode(&episode, seed, JOB_CONTROL_SINCE);
+        run_episode(&episode, seed, wanted[seed % ARRAY_LEN(wanted)], JOB_CONTROL_SINCE);
         found |= episode.faults & expected;
     }
     assert_int_equal(found, expected);

@@ -56,6 +56,13 @@ void step_control(struct ledger *ledger, int g)
         CONTROL(rate_limit, 2 + draw(ledger, 4));
         CONTROL(rate_window_ms, RATE_WINDOW_MS);
     }
+    if (uses(ledger, F_TENANT_MAX_IN_FLIGHT, 1)) {
+        CONTROL(tenant_max_in_flight, 1 + draw(ledger, 3));
+    }
+    if (uses(ledger, F_TENANT_RATE_LIMIT, 1)) {
+        CONTROL(tenant_rate_limit, 1 + draw(ledger, 4));
+        CONTROL(tenant_rate_window_ms, RATE_WINDOW_MS);
+    }
     bool moves_dead = (uses(ledger, F_DEAD_LETTER_TOPIC, 1) || uses(ledger, F_MOVE, 1)) && draw(ledger, 4) > 0;
     CONTROL(dead_letter_topic, moves_dead ? ledger_topic_name(DEAD_LETTERS) : BYTES_NONE);
     note_use(ledger, F_SPARE_GROUP, run_command(ledger, QUEUE_DO_CONTROL, WORK, &ask) == OK && g == SPARE);
@@ -147,6 +154,9 @@ void step_owner(struct ledger *ledger, int g)
         step_settings(ledger, WORK);
     } else if (applies(ledger, F_REPAIR, 6)) {
         assert_int_equal(queue_repair(&ledger->rows.rows), OK);
+        for (int each = 0; each < GROUPS; each++) {
+            end_leases(ledger, each); /* a repair forgets the tenants of erased messages */
+        }
     }
     audit(ledger);
 }

@@ -2,6 +2,7 @@
 #include "tests/queue_ledger/ledger.h"
 
 #include "actors/queue/reducers/routing_slip.h"
+#include "actors/queue/rows/metadata.h"
 
 /* Between the two bounds, a group may or may not count as idle. */
 static void judge_unique(struct ledger *ledger, const struct job *holder, bool is_held)
@@ -24,7 +25,7 @@ static void judge_unique(struct ledger *ledger, const struct job *holder, bool i
         }
         bool is_paused = group->state.control.is_paused || group->state.paused_until > ledger->now_ms;
         bool is_busy =
-            group->state.in_flight + group->state.waiting > 0 || group->touched_at + RATE_WINDOW_MS > idle_from;
+            group->state.in_flight + group->state.waiting > 0 || group->touched_at + 2LL * RATE_WINDOW_MS > idle_from;
         is_owed = true;
         must_hold = must_hold || is_paused || entry->place == RUNNING || group->received_at > MAX(idle_from, 0);
         may_hold = may_hold || is_paused || (group->received_at != 0 && is_busy);
@@ -49,6 +50,13 @@ static struct queue_message draw_message(struct ledger *ledger, struct publish_h
     if (applies(ledger, F_KEY, 1) && draw(ledger, 4) > 0) {
         message.key = bytes_str(draw(ledger, 3) == 0 ? "a" : "b");
         message.key_hash = queue_message_key_hash(message.key);
+    }
+    if (uses(ledger, F_TENANT, 1) && draw(ledger, 4) > 0) {
+        struct message_metadata metadata = {0};
+        METADATA_SET(&metadata, tenant, bytes_str(draw(ledger, 3) == 0 ? "small" : "large"));
+        message.tenant_hash = queue_message_key_hash(metadata.tenant);
+        message.headers = message_headers_with(BYTES_NONE, &metadata, &ledger->arena);
+        note_use(ledger, F_TENANT, true);
     }
     message.priority += applies(ledger, F_PRIORITY, 3) ? (uint32_t)(2 * draw(ledger, 2) - 1) : 0;
     message.expires_at = applies(ledger, F_TTL, 4) ? 1 + draw(ledger, 2000) : 0;

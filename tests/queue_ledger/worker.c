@@ -1,15 +1,25 @@
 /* Receives and settles jobs, as workers do. */
 #include "tests/queue_ledger/ledger.h"
 
-static void check_limit(struct ledger *ledger, int g)
+static void check_limits(struct ledger *ledger, const struct lease *newest)
 {
-    const uint32_t limit = ledger->groups[WORK][g].state.control.max_in_flight;
-    uint32_t held = 0;
-    for (const struct lease *lease = ledger->leases; lease < ledger->leases + ledger->leases_len; lease++) {
-        held += lease->is_limited && lease->group == g && lease->until > ledger->now_ms;
+    const struct queue_group_state *state = &ledger->groups[newest->job->topic][newest->group].state;
+    const uint64_t tenant = newest->job->tenant;
+    const int64_t limit = state->control.max_in_flight,
+                  own_limit = tenant != 0 ? state->tenants.limits.max_in_flight : 0;
+    int64_t held = 0, own = 0;
+    for (const struct lease *lease = ledger->leases; lease <= newest; lease++) {
+        if (lease->is_limited && lease->group == newest->group && lease->until > ledger->now_ms) {
+            held++;
+            own += lease->job->tenant == tenant;
+        }
     }
-    require(ledger, limit == 0 || held <= limit, FAULT_OVER_LIMIT, NULL);
+    require(ledger, (limit == 0 || held <= limit) && (own_limit == 0 || own <= own_limit), FAULT_OVER_LIMIT,
+            newest->job);
     note_use(ledger, F_MAX_IN_FLIGHT, limit > 0 && held == limit);
+    note_use(ledger, F_TENANT_MAX_IN_FLIGHT, own_limit > 0 && own == own_limit);
+    note_use(ledger, F_RATE_LIMIT, state->control.rate_limit > 0);
+    note_use(ledger, F_TENANT_RATE_LIMIT, tenant != 0 && state->tenants.limits.rate_limit > 0);
 }
 
 static size_t add_leases(struct ledger *ledger, int topic, int g, const struct received *received)
@@ -24,22 +34,20 @@ static size_t add_leases(struct ledger *ledger, int topic, int g, const struct r
                      OK);
     for (const struct delivery_entry *entry = delivery.entries; entry < delivery.entries + delivery.len; entry++) {
         assert_true(ledger->leases_len < LEASES_MAX);
-        ledger->leases[ledger->leases_len++] = (struct lease){.job = job_at(ledger, topic, entry->number),
-                                                              .group = g,
-                                                              .receipt = {.gid = received->gid,
-                                                                          .smallest = received->smallest,
-                                                                          .id = received->id,
-                                                                          .number = entry->number},
-                                                              .until = entry->deadline,
-                                                              .is_limited = group->state.control.max_in_flight > 0};
+        ledger->leases[ledger->leases_len++] = (struct lease){
+            .job = job_at(ledger, topic, entry->number),
+            .group = g,
+            .receipt = {.gid = received->gid,
+                        .smallest = received->smallest,
+                        .id = received->id,
+                        .number = entry->number},
+            .until = entry->deadline,
+            .is_limited = group->state.control.max_in_flight + group->state.tenants.limits.max_in_flight > 0};
+        check_limits(ledger, &ledger->leases[ledger->leases_len - 1]);
     }
     group->received_at = group->touched_at = ledger->now_ms;
     group->may_be_idle = false;
     note_use(ledger, F_SECOND_GROUP, g == SECOND);
-    note_use(ledger, F_RATE_LIMIT, group->state.control.rate_limit > 0);
-    if (topic == WORK) {
-        check_limit(ledger, g);
-    }
     return delivery.len;
 }
 

@@ -476,8 +476,8 @@ static enum err begin_anew(struct queue *queue, struct queue_group *old, uint64_
     if (queue->ctx->known >= SPARE_GROUPS_SINCE && old->state.receipts_from != 0) {
         group->state.receipts_from = queue->ctx->version * LIMIT_DELIVERIES_EACH; /* it has had consumers */
     }
-    TRY(seek_leases_inherit(queue, group, old));
-    return control_inherit(queue, group, old);
+    TRY(control_inherit(queue, group, old));
+    return seek_leases_inherit(queue, group, old);
 }
 
 static enum err seek(struct queue *queue, struct queue_group *group, const struct queue_group_ask *in)

@@ -1,6 +1,27 @@
 /* Carries a limited group's leases over a seek. */
 #include "actors/queue/reducers/seek_leases.h"
 
+#include "actors/queue/tenants/tenant.h"
+
+/* The lease also counts for its tenant, if it has one. */
+static enum err copy_tenant(struct queue *queue, struct queue_group *group, struct queue_group *old, uint64_t number)
+{
+    struct queue_key key = tenant_key(queue, group, ROW_TENANT_OF, number | SEEK_LEASE), value = {.len = 0};
+    struct tenant before, tenant;
+    uint64_t hash;
+    enum err err = queue_group_has_tenants(old) ? tenant_of(queue, old, number, &hash) : ERR_NOT_FOUND;
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    key_u64_add(&value, hash);
+    TRY(rows_put(queue->rows, TABLE_QUEUE_GROUP, key_of(&key), key_of(&value)));
+    TRY(tenant_open(queue, old, hash, &before));
+    TRY(tenant_open(queue, group, hash, &tenant));
+    tenant.row.name = before.row.name;
+    tenant.row.in_flight++;
+    return tenant_save(&tenant);
+}
+
 static enum err copy_delivery(struct queue *queue, struct queue_group *group, const struct delivery *old)
 {
     struct delivery copy = {
@@ -14,17 +35,21 @@ static enum err copy_delivery(struct queue *queue, struct queue_group *group, co
     return delivery_put_new(queue, group, &copy);
 }
 
-enum err seek_leases_inherit(struct queue *queue, struct queue_group *group, const struct queue_group *old)
+enum err seek_leases_inherit(struct queue *queue, struct queue_group *group, struct queue_group *old)
 {
     struct walk walk = queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, old->gid, ROW_DELIVERY));
     struct bytes key, row;
     enum err err = OK;
-    if (queue->ctx->known < SEEK_LEASES_SINCE || old->state.control.max_in_flight == 0) {
+    bool is_limited = old->state.control.max_in_flight > 0 || old->state.tenants.limits.max_in_flight > 0;
+    if (queue->ctx->known < SEEK_LEASES_SINCE || !is_limited) {
         return OK;
     }
     while (!budget_is_spent(queue->ctx) && (err = walk_next(&walk, &key, &row)) == OK) {
         struct delivery delivery;
         TRY(delivery_open(queue, old->gid, key_read_u64(key.ptr), key_read_u64(key.ptr + 8), &delivery));
+        for (size_t i = 0; i < delivery.len; i++) {
+            TRY(copy_tenant(queue, group, old, delivery.entries[i].number));
+        }
         TRY(copy_delivery(queue, group, &delivery));
     }
     return err == ERR_NOT_FOUND ? OK : err;

@@ -8,6 +8,6 @@
 #define SEEK_LEASE (1ULL << 62) /* in the number of such an entry */
 
 /* Copies as many as the command's budget allows. */
-enum err seek_leases_inherit(struct queue *queue, struct queue_group *group, const struct queue_group *old) MUST_USE;
+enum err seek_leases_inherit(struct queue *queue, struct queue_group *group, struct queue_group *old) MUST_USE;
 
 #endif

@@ -18,9 +18,9 @@ const struct field message_metadata_fields[] = {
     FIELD_BLOB(4, message_metadata, origin_topic, 0),
     FIELD_ID(5, message_metadata, origin_uid, 0),
     {FIELD_AT(TYPE_BYTES, 6, message_metadata, tenant, FIELD_HIDDEN), .since = TENANTS_SINCE},
-    FIELD_BLOB(10, message_metadata, origin_group, 0),
-    FIELD_BLOB(11, message_metadata, only_group, 0),
-    FIELD_BLOB(12, message_metadata, claimed_via, 0),
+    {FIELD_AT(TYPE_BYTES, 10, message_metadata, origin_group, FIELD_HIDDEN), .since = MOVE_BACK_SINCE},
+    {FIELD_AT(TYPE_BYTES, 11, message_metadata, only_group, FIELD_HIDDEN), .since = MOVE_BACK_SINCE},
+    {FIELD_AT(TYPE_BYTES, 12, message_metadata, claimed_via, FIELD_HIDDEN), .since = MOVE_BACK_SINCE},
     {FIELD_AT(TYPE_INT, 20, message_metadata, earlier_attempts, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
     FIELDS_END};
 

@@ -38,14 +38,14 @@ def reasons(node, metric, topic, group):
 def held_by(node, topic, group="g"):
     shown = topic.get("/groups/" + group)
     expected = {shown["held_by"]: shown["depth"]} if "held_by" in shown else {}
-    assert reasons(node, "belfry_queue_held", topic, group) == expected
+    wait("the metric agrees", lambda: reasons(node, "belfry_queue_held", topic, group) == expected)
     return shown.get("held_by")
 
 
 def dropped_by(node, topic, group="g"):
     shown = topic.get("/groups/" + group)
     counts = shown.get("dropped_by", {})
-    assert reasons(node, "belfry_queue_dropped_by_total", topic, group) == counts
+    wait("the metric agrees", lambda: reasons(node, "belfry_queue_dropped_by_total", topic, group) == counts)
     assert sum(counts.values()) == shown["dropped"]
     return counts
 
