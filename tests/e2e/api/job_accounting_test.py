@@ -38,6 +38,7 @@ def reasons(node, metric, topic, group):
 def held_by(node, topic, group="g"):
     shown = topic.get("/groups/" + group)
     expected = {shown["held_by"]: shown["depth"]} if "held_by" in shown else {}
+    advance(node, minutes=1)  # the metrics are cached
     wait("the metric agrees", lambda: reasons(node, "belfry_queue_held", topic, group) == expected)
     return shown.get("held_by")
 
@@ -45,6 +46,7 @@ def held_by(node, topic, group="g"):
 def dropped_by(node, topic, group="g"):
     shown = topic.get("/groups/" + group)
     counts = shown.get("dropped_by", {})
+    advance(node, minutes=1)  # the metrics are cached
     wait("the metric agrees", lambda: reasons(node, "belfry_queue_dropped_by_total", topic, group) == counts)
     assert sum(counts.values()) == shown["dropped"]
     return counts
